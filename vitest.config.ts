@@ -2,18 +2,18 @@
 // protocol on localhost; cluster tests use a real kube-apiserver; e2e tests use a full cluster.
 import { configDefaults, defineConfig } from 'vitest/config'
 import { SOFTWARE_GPU } from './e2e/gpu/environment.ts'
-import { COMPILED_ONCE } from './federation/process/testing/startable.ts'
+import { COMPILE_CACHE_ENV } from './federation/process/testing/startable.ts'
 
 const seconds = (n: number): number => n * 1000
 const minutes = (n: number): number => seconds(60 * n)
 
 const suffixed = (suffix: string): string[] => [`**/*.${suffix}.test.ts`]
 const OTHER_SUITES = ['loopback', 'cluster', 'story'].flatMap(suffixed)
-const NEVER = [...configDefaults.exclude, '.tributary/**', 'dist/**']
-const SEEDED = './e2e/suites/seed.ts'
+const EXCLUDED = [...configDefaults.exclude, '.tributary/**', 'dist/**']
+const SEED_SETUP = './e2e/suites/seed.ts'
 
 /** Generous poll timeout: a loaded machine can stall for many seconds, which must not fail a test. */
-const PATIENT = { timeout: seconds(90) }
+const LONG_POLL = { timeout: seconds(90) }
 
 export default defineConfig({
   test: {
@@ -22,9 +22,9 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: ['**/*.test.ts'],
-          exclude: [...NEVER, ...OTHER_SUITES],
-          setupFiles: ['./e2e/suites/no-sockets.ts', SEEDED],
-          env: { ...COMPILED_ONCE, ...SOFTWARE_GPU },
+          exclude: [...EXCLUDED, ...OTHER_SUITES],
+          setupFiles: ['./e2e/suites/no-sockets.ts', SEED_SETUP],
+          env: { ...COMPILE_CACHE_ENV, ...SOFTWARE_GPU },
           // Test files share a worker process, because reloading modules for each file dominated the run time.
           isolate: false,
           // One worker per CPU, because these tests are CPU-bound.
@@ -38,24 +38,24 @@ export default defineConfig({
         test: {
           name: 'loopback',
           include: suffixed('loopback'),
-          exclude: NEVER,
+          exclude: EXCLUDED,
           globalSetup: './e2e/suites/bundles.ts',
-          setupFiles: [SEEDED],
-          env: { ...COMPILED_ONCE, ...SOFTWARE_GPU },
+          setupFiles: [SEED_SETUP],
+          env: { ...COMPILE_CACHE_ENV, ...SOFTWARE_GPU },
           // These tests mostly wait for child processes, so one worker per CPU would leave the CPUs idle.
           maxWorkers: 3,
           sequence: { groupOrder: 1 },
           testTimeout: minutes(4),
           hookTimeout: minutes(2),
-          expect: { poll: PATIENT },
+          expect: { poll: LONG_POLL },
         },
       },
       {
         test: {
           name: 'cluster',
           include: suffixed('cluster'),
-          exclude: NEVER,
-          setupFiles: [SEEDED],
+          exclude: EXCLUDED,
+          setupFiles: [SEED_SETUP],
           fileParallelism: false,
           testTimeout: minutes(3),
           hookTimeout: minutes(5),
@@ -65,7 +65,7 @@ export default defineConfig({
         test: {
           name: 'story',
           include: suffixed('story'),
-          exclude: NEVER,
+          exclude: EXCLUDED,
           // No two files share a cluster, and they spend most of their time waiting.
           maxWorkers: 2,
           sequence: { groupOrder: 2 },

@@ -6,18 +6,18 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 
 /** Half of the round trip is spent in each direction; opening a connection costs one round trip, too. */
 async function startDelayProxy(targetPort: number, roundTripMs: number): Promise<number> {
-  const keep = (socket: Socket): void => {
+  const configure = (socket: Socket): void => {
     socket.setNoDelay(true)
     socket.on('error', () => socket.destroy())
   }
   const server = createServer({ pauseOnConnect: true }, (near) => {
-    keep(near)
+    configure(near)
     // The TCP handshake takes one round trip before any data flows.
     setTimeout(() => {
       const far = connect(targetPort, '127.0.0.1')
-      keep(far)
-      delayed(near, far, roundTripMs / 2)
-      delayed(far, near, roundTripMs / 2)
+      configure(far)
+      forwardWithDelay(near, far, roundTripMs / 2)
+      forwardWithDelay(far, near, roundTripMs / 2)
       near.resume()
     }, roundTripMs)
   })
@@ -26,7 +26,7 @@ async function startDelayProxy(targetPort: number, roundTripMs: number): Promise
   return (server.address() as AddressInfo).port
 }
 
-function delayed(from: Socket, to: Socket, delayMs: number): void {
+function forwardWithDelay(from: Socket, to: Socket, delayMs: number): void {
   from.on('data', (piece) => setTimeout(() => to.write(piece), delayMs))
   from.on('end', () => setTimeout(() => to.end(), delayMs))
   from.on('close', () => setTimeout(() => to.destroy(), delayMs))

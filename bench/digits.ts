@@ -4,15 +4,15 @@
  */
 import { join } from 'node:path'
 
-import { readLines, shuffled } from '../examples/prepared.ts'
+import { readLines, toShuffled } from '../examples/prepared.ts'
 import type { Samples } from '#training/index.ts'
 import { Random } from '#training/runtime/random.ts'
 
 const FILE = join(import.meta.dirname, '../examples/digits/data/mnist_5k.csv.gz')
 const PIXELS = 28 * 28
-const BRIGHTEST = 255
+const MAX_PIXEL = 255
 const TEST_ROWS = 1000
-const SHARDS_A_CLIENT = 2
+const SHARDS_PER_CLIENT = 2
 
 export interface Digits {
   /** One row per digit: pixels from 0 to 1, and the label. */
@@ -26,9 +26,9 @@ export type Distribution = 'IID' | 'non-IID'
 
 export function readDigits(distribution: Distribution, clients: number, seed: number): Digits {
   const all = readAll()
-  const order = shuffled([...Array(all.count).keys()], new Random(seed, 1))
+  const order = toShuffled([...Array(all.count).keys()], new Random(seed, 1))
   const rest = order.slice(TEST_ROWS)
-  const shards = distribution === 'IID' ? clients : clients * SHARDS_A_CLIENT
+  const shards = distribution === 'IID' ? clients : clients * SHARDS_PER_CLIENT
   const arranged = distribution === 'IID' ? rest : rest.toSorted((a, b) => (all.y[a] ?? 0) - (all.y[b] ?? 0))
   const parts = Array.from({ length: shards }, (_, index) =>
     arranged.slice(
@@ -36,7 +36,7 @@ export function readDigits(distribution: Distribution, clients: number, seed: nu
       Math.floor(((index + 1) * rest.length) / shards),
     ),
   )
-  const dealt = shuffled(parts, new Random(seed, 2))
+  const dealt = toShuffled(parts, new Random(seed, 2))
   const each = shards / clients
   return {
     all,
@@ -47,7 +47,7 @@ export function readDigits(distribution: Distribution, clients: number, seed: nu
   }
 }
 
-export function rowsOf({ all }: Digits, rows: readonly number[]): Samples {
+export function selectRows({ all }: Digits, rows: readonly number[]): Samples {
   const x = new Float32Array(rows.length * PIXELS)
   for (const [index, row] of rows.entries())
     x.set(all.x.subarray(row * PIXELS, (row + 1) * PIXELS), index * PIXELS)
@@ -62,7 +62,7 @@ function readAll(): Samples {
     const cells = line.split(',').map(Number)
     y[index] = cells.pop() ?? 0
     x.set(
-      cells.map((grey) => grey / BRIGHTEST),
+      cells.map((grey) => grey / MAX_PIXEL),
       index * PIXELS,
     )
   }

@@ -3,7 +3,7 @@ import type { StrategyConfigurationInput } from '#federation/aggregation/configu
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { mergeUpdates } from '#federation/aggregation/merge.ts'
 import type { OpenReader } from '#federation/aggregation/reader.ts'
-import { strategyOf } from '#federation/aggregation/strategies.ts'
+import { createStrategy } from '#federation/aggregation/strategies.ts'
 
 export interface LocalUpdate {
   readonly participant: string
@@ -15,7 +15,7 @@ export interface LocalUpdate {
 }
 
 /** Returns the new global parameters. Supports only strategies without server state. */
-export async function merged(
+export async function mergeInMemory(
   strategy: StrategyConfigurationInput,
   base: Float32Array,
   updates: readonly LocalUpdate[],
@@ -23,7 +23,7 @@ export async function merged(
   const result = new Uint8Array(base.byteLength)
   let written = 0
   await mergeUpdates({
-    strategy: strategyOf(readStrategyConfiguration(strategy)),
+    strategy: createStrategy(readStrategyConfiguration(strategy)),
     updates: updates.map(({ difference, ...update }) => ({ ...update, open: inMemory(difference) })),
     base: inMemory(base),
     parameterCount: base.length,
@@ -38,7 +38,7 @@ export async function merged(
   return new Float32Array(result.buffer)
 }
 
-export function differenceOf(trained: Float32Array, base: Float32Array): Float32Array {
+export function subtract(trained: Float32Array, base: Float32Array): Float32Array {
   return trained.map((value, index) => value - (base[index] ?? 0))
 }
 

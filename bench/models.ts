@@ -19,7 +19,7 @@ const OPSET = 17
 
 /** @param sizes inputs, hidden layers, outputs; Relu between layers */
 export function denseModel(sizes: readonly number[], seed: number): Uint8Array {
-  const draft = new Draft(seed)
+  const draft = new ModelBuilder(seed)
   let value = 'x'
   for (const [index, outputs] of sizes.slice(1).entries()) {
     const inputs = sizes[index] ?? 0
@@ -36,7 +36,7 @@ export function twoLayerNetwork(seed: number): Uint8Array {
 
 /** Two 5×5 convolutions of 32 and 64 channels, each with Relu and 2×2 max pooling, 512 units, 10 classes. */
 export function convolutionalNetwork(seed: number): Uint8Array {
-  const draft = new Draft(seed)
+  const draft = new ModelBuilder(seed)
   const block = (value: string, channels: readonly [number, number]): string => {
     const [inputs, outputs] = channels
     const attributes = { pads: ints([2, 2, 2, 2]), kernel_shape: ints([5, 5]) }
@@ -55,7 +55,7 @@ export function convolutionalNetwork(seed: number): Uint8Array {
 
 /** An LSTM of 128 units that reads 28 rows of 28 values, 10 classes. */
 export function recurrentNetwork(seed: number): Uint8Array {
-  const draft = new Draft(seed)
+  const draft = new ModelBuilder(seed)
   const rows = draft.add('Transpose', ['x'], { perm: ints([1, 0, 2]) })
   const read = draft.recurrent(rows, { inputs: 28, hidden: 128 })
   return draft.write(
@@ -64,7 +64,7 @@ export function recurrentNetwork(seed: number): Uint8Array {
   )
 }
 
-class Draft {
+class ModelBuilder {
   readonly #random: Random
   readonly #nodes: Node[] = []
   readonly #initializers = new Map<string, TensorValue>()

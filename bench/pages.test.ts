@@ -6,14 +6,14 @@ import { describe, expect, it } from 'vitest'
 
 import { RELIABILITY } from '#e2e/faults/reliability.ts'
 import { PERFORMANCE } from './performance.ts'
-import { fileNameOf, markdown } from './report/page.ts'
-import { Recorded } from './report/record.ts'
+import { getPageName, renderMarkdown } from './report/page.ts'
+import { ResultsFile } from './report/record.ts'
 
 const DOCS = join(import.meta.dirname, '../docs')
 
 describe.each([PERFORMANCE, RELIABILITY])('docs: $title', (page) => {
-  const read = (extension: string): string => readFileSync(join(DOCS, fileNameOf(page) + extension), 'utf8')
-  const recorded = Recorded.parse(JSON.parse(read('.json')))
+  const read = (extension: string): string => readFileSync(join(DOCS, getPageName(page) + extension), 'utf8')
+  const recorded = ResultsFile.parse(JSON.parse(read('.json')))
 
   it('describes every recorded part and refers only to recorded rows', () => {
     expect(Object.keys(page.parts).toSorted()).toEqual(recorded.parts.map(({ name }) => name))
@@ -23,6 +23,6 @@ describe.each([PERFORMANCE, RELIABILITY])('docs: $title', (page) => {
   })
 
   it('is up to date with its results and descriptions (regenerate with main.ts --page)', () => {
-    expect(read('.md')).toBe(markdown(page, recorded))
+    expect(read('.md')).toBe(renderMarkdown(page, recorded))
   })
 })

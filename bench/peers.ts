@@ -23,15 +23,15 @@ export const NO_TELEMETRY = {
  * Returns the path of a Python interpreter that has `requirements` (pip lines such as "torch==2.15.0"). The first
  * install takes minutes. Also disables telemetry for all child processes started afterwards.
  */
-export async function peerPython(requirements: readonly string[]): Promise<string> {
+export async function getBenchmarkPython(requirements: readonly string[]): Promise<string> {
   Object.assign(process.env, NO_TELEMETRY)
-  return process.env['TRIBUTARY_BENCH_PYTHON'] ?? (await pythonWith(requirements))
+  return process.env['TRIBUTARY_BENCH_PYTHON'] ?? (await ensureVenv(requirements))
 }
 
 /** @param requirements as for getBenchmarkPython; may include `pip install` options */
-export async function pythonWith(requirements: readonly string[]): Promise<string> {
+export async function ensureVenv(requirements: readonly string[]): Promise<string> {
   Object.assign(process.env, NO_TELEMETRY)
-  const venv = join(VENVS, keyOf(requirements))
+  const venv = join(VENVS, hashRequirements(requirements))
   const python = join(venv, 'bin', 'python')
   if (await exists(join(venv, 'complete'))) return python
   await rm(venv, { recursive: true, force: true })
@@ -45,7 +45,7 @@ export async function readRequirements(file: string | URL): Promise<string[]> {
   return lines.map((line) => line.replace(/#.*/, '').trim()).filter((line) => line !== '')
 }
 
-function keyOf(requirements: readonly string[]): string {
+function hashRequirements(requirements: readonly string[]): string {
   return createHash('sha256')
     .update([...requirements].sort().join('\n'))
     .digest('hex')

@@ -15,7 +15,7 @@ interface Stat {
 
 /** User and system CPU seconds used by these processes and their descendants. */
 export function cpuSeconds(roots: readonly number[]): number {
-  return treeOf(roots).reduce((sum, { seconds }) => sum + seconds, 0)
+  return listProcessTree(roots).reduce((sum, { seconds }) => sum + seconds, 0)
 }
 
 export interface Memory {
@@ -26,29 +26,31 @@ export interface Memory {
 }
 
 /** Memory of these processes and their descendants, in MB (1e6 bytes). */
-export function heldMegabytes(roots: readonly number[]): Memory {
-  const held = treeOf(roots).map(({ pid }) => read(`/proc/${pid}/smaps_rollup`))
+export function readMemoryUsage(roots: readonly number[]): Memory {
+  const held = listProcessTree(roots).map(({ pid }) => read(`/proc/${pid}/smaps_rollup`))
   const total = (kind: string): number => held.reduce((sum, text) => sum + megabytes(text, kind), 0)
   return { resident: total('Rss'), proportional: total('Pss') }
 }
 
 /** Highest peak RSS, in MB, among the processes in the tree of `root` that have `word` as an argument. */
-export function peakMegabytesOf(root: number, word: string): number {
-  const found = treeOf([root]).filter(({ pid }) => read(`/proc/${pid}/cmdline`).split('\0').includes(word))
+export function readPeakMegabytes(root: number, word: string): number {
+  const found = listProcessTree([root]).filter(({ pid }) =>
+    read(`/proc/${pid}/cmdline`).split('\0').includes(word),
+  )
   return Math.max(0, ...found.map(({ pid }) => megabytes(read(`/proc/${pid}/status`), 'VmHWM')))
 }
 
 /** Kills a child process and all its descendants. */
-export async function end(child: ChildProcess): Promise<void> {
+export async function killTree(child: ChildProcess): Promise<void> {
   if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return
   const exit = once(child, 'exit')
-  const below = treeOf([child.pid]).map(({ pid }) => pid)
+  const below = listProcessTree([child.pid]).map(({ pid }) => pid)
   for (const pid of below) kill(pid)
   await exit
 }
 
 /** Starts a program with a minimal environment. `output()` returns the tail of its stdout and stderr. */
-export function start(
+export function startProcess(
   command: string,
   args: readonly string[],
   options: { env: Readonly<Record<string, string>>; cwd?: string },
@@ -73,8 +75,8 @@ function kill(pid: number): void {
   }
 }
 
-function treeOf(roots: readonly number[]): Stat[] {
-  const all = readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? statOf(Number(name)) : []))
+function listProcessTree(roots: readonly number[]): Stat[] {
+  const all = readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? readStat(Number(name)) : []))
   const wanted = new Set(roots)
   for (let found = -1; found !== wanted.size;) {
     found = wanted.size
@@ -83,7 +85,7 @@ function treeOf(roots: readonly number[]): Stat[] {
   return all.filter(({ pid }) => wanted.has(pid))
 }
 
-function statOf(pid: number): Stat[] {
+function readStat(pid: number): Stat[] {
   const text = read(`/proc/${pid}/stat`)
   // The command name is in parentheses and may contain any character, so parse from the last ")".
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')

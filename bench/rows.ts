@@ -59,7 +59,7 @@ export function report(
   args: readonly string[] = process.argv.slice(2),
 ): void {
   const whole = Result.parse(result)
-  for (const each of whole.rows) process.stdout.write(`${inWords(each)}\n`)
+  for (const each of whole.rows) process.stdout.write(`${formatRow(each)}\n`)
   process.stdout.write(
     `load average ${loadavg()
       .map((load) => load.toFixed(2))
@@ -69,15 +69,15 @@ export function report(
   if (typeof values.out === 'string') writeFileSync(values.out, `${JSON.stringify(whole, null, 2)}\n`)
 }
 
-export function inWords({ name, value, unit, goal, direction, reached, note }: Row): string {
-  const figure = value === null ? 'not measured' : withUnit(value, unit)
+export function formatRow({ name, value, unit, goal, direction, reached, note }: Row): string {
+  const figure = value === null ? 'not measured' : formatWithUnit(value, unit)
   const verdict = reached ? 'reached' : 'NOT REACHED'
-  const bound = `${direction === 'atLeast' ? '≥' : '≤'} ${withUnit(goal, unit)}`
+  const bound = `${direction === 'atLeast' ? '≥' : '≤'} ${formatWithUnit(goal, unit)}`
   return `${name}: ${figure} (goal ${bound}, ${verdict})${note === '' ? '' : `; ${note}`}`
 }
 
 /** Formats a value with its unit: three significant digits, or as an integer from 100 up. */
-export function withUnit(value: number, unit: string): string {
+export function formatWithUnit(value: number, unit: string): string {
   const digits = Math.abs(value) >= 100 ? value.toFixed(0) : String(Number(value.toPrecision(3)))
   return unit === 'x' ? `${digits}×` : `${digits} ${unit}`
 }

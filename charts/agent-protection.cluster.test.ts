@@ -4,15 +4,24 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Registry } from 'prom-client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { kubectlOf, refusalOf, type Kubectl } from '#crds/testing/cluster.ts'
-import { listeningProfile } from '#crds/testing/manifests.ts'
+import { createKubectl, captureRejection, type Kubectl } from '#crds/testing/cluster.ts'
+import { profileWithSensor } from '#crds/testing/manifests.ts'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { testCertificate, type TestCertificate } from '#federation/wire/testing/certificate.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
-import { operatorEnvironment } from '#operator/settings.ts'
+import { parseOperatorEnvironment } from '#operator/settings.ts'
 import { startOperator, type RunningOperator } from '#operator/start-operator.ts'
-import { ADDRESS, CHART, environmentOf, find, helm, NAMESPACE, podOf, rendered } from './testing/helm.ts'
+import {
+  ADDRESS,
+  CHART,
+  getEnvironment,
+  find,
+  helm,
+  NAMESPACE,
+  getPodSpec,
+  renderChart,
+} from './testing/helm.ts'
 
 const hub = { address: ADDRESS }
 const tls = { secretName: 'our-tls' }
@@ -22,7 +31,7 @@ const COPY = 'tributary-agent-access'
 
 describe('agent TLS and tokens in the chart', () => {
   it('renders no TLS or token settings by default', async () => {
-    const objects = (await rendered()).filter(({ kind }) => kind !== 'CustomResourceDefinition')
+    const objects = (await renderChart()).filter(({ kind }) => kind !== 'CustomResourceDefinition')
     expect(JSON.stringify(objects)).not.toMatch(/agent-(tls|tokens|access)|"HTTPS"/)
   })
 
@@ -32,10 +41,10 @@ describe('agent TLS and tokens in the chart', () => {
   ])(
     'mounts $name into the agent, and only $keys into the operator',
     async ({ name, agent, scheme, keys }) => {
-      const objects = await rendered({ hub, agent })
+      const objects = await renderChart({ hub, agent })
       const volume = { name: `agent-${name}`, secret: { secretName: `our-${name}`, defaultMode: 0o440 } }
       const mountPath = `/etc/tributary/agent-${name}`
-      const { volumes, containers } = podOf(objects, 'agent')
+      const { volumes, containers } = getPodSpec(objects, 'agent')
       expect(volumes.slice(1)).toEqual([volume])
       expect(containers[0]?.args.at(-1)).toBe(`--${name}-folder=${mountPath}`)
       expect(containers[0]).toHaveProperty('volumeMounts.1', { name: volume.name, mountPath, readOnly: true })
@@ -45,15 +54,15 @@ describe('agent TLS and tokens in the chart', () => {
           port: 'predict',
           scheme,
         })
-      const operator = podOf(objects, 'operator')
+      const operator = getPodSpec(objects, 'operator')
       const items = keys.map((key) => ({ key, path: key }))
       expect(operator.volumes.slice(1)).toEqual([
         { ...volume, secret: { ...volume.secret, optional: true, items } },
       ])
       expect(operator.containers[0]).toHaveProperty('volumeMounts.1.mountPath', mountPath)
-      expect(environmentOf(operator, {})[`TRIBUTARY_AGENT_${name.toUpperCase()}_FOLDER`]).toBe(mountPath)
+      expect(getEnvironment(operator, {})[`TRIBUTARY_AGENT_${name.toUpperCase()}_FOLDER`]).toBe(mountPath)
       expect(JSON.stringify(find(objects, 'ClusterRole', 'tributary-operator'))).toContain(COPY)
-      expect(JSON.stringify(podOf(objects, 'agent-fetcher'))).not.toContain(volume.name)
+      expect(JSON.stringify(getPodSpec(objects, 'agent-fetcher'))).not.toContain(volume.name)
     },
   )
 })
@@ -67,7 +76,7 @@ describe('agent access Secret managed by the operator', () => {
 
   beforeAll(async () => {
     server = await startApiServer()
-    kubectl = kubectlOf(server)
+    kubectl = createKubectl(server)
     const values = { hub, agent: { tls, tokens } }
     const target = [`--namespace=${NAMESPACE}`, '--create-namespace', `--kubeconfig=${server.kubeconfig}`]
     await helm(['install', 'tributary', CHART, ...target], values)
@@ -81,12 +90,12 @@ describe('agent access Secret managed by the operator', () => {
     }
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
     const provided = { POD_NAME: 'tributary-operator-0', POD_NAMESPACE: NAMESPACE }
-    const environment = operatorEnvironment({
-      ...environmentOf(podOf(await rendered(values), 'operator'), provided),
+    const environment = parseOperatorEnvironment({
+      ...getEnvironment(getPodSpec(await renderChart(values), 'operator'), provided),
       TRIBUTARY_AGENT_TLS_FOLDER: folder,
       TRIBUTARY_AGENT_TOKENS_FOLDER: folder,
       // No hub runs here.
-      TRIBUTARY_HUB_ADDRESS: `127.0.0.1:${String(await lastingPort())}`,
+      TRIBUTARY_HUB_ADDRESS: `127.0.0.1:${String(await findStablePort())}`,
       TRIBUTARY_HEALTH_PORT: '0',
       KUBECONFIG: await server.kubeconfigFor(ACCOUNT, ['system:authenticated', 'system:serviceaccounts']),
     })
@@ -98,8 +107,8 @@ describe('agent access Secret managed by the operator', () => {
     await server.stop()
   })
 
-  const patiently = { timeout: 90_000, interval: 500 }
-  const apply = (name: string, spec = {}) => kubectl(['apply', '--filename=-'], listeningProfile(spec, name))
+  const pollOptions = { timeout: 90_000, interval: 500 }
+  const apply = (name: string, spec = {}) => kubectl(['apply', '--filename=-'], profileWithSensor(spec, name))
 
   async function copy(): Promise<{ owners: string[]; files: Record<string, string> } | undefined> {
     const text = await kubectl(['get', 'secret', COPY, '--ignore-not-found', '--output=json'])
@@ -117,33 +126,33 @@ describe('agent access Secret managed by the operator', () => {
   it('copies certificates and tokens for collectors, but not the private key', async () => {
     await apply('first')
     const files = { 'tls.crt': made.certificate, 'ca.crt': made.authority, inference: 'one' }
-    await expect.poll(copy, patiently).toEqual({ owners: ['first'], files })
+    await expect.poll(copy, pollOptions).toEqual({ owners: ['first'], files })
     const pod = () => kubectl(['get', 'daemonsets', '--output=jsonpath={.items[*].spec.template.spec}'])
-    await expect.poll(pod, patiently).toContain(`"mountPath":"/secrets/${COPY}"`)
+    await expect.poll(pod, pollOptions).toContain(`"mountPath":"/secrets/${COPY}"`)
   })
 
   it('updates the copy shared by all profiles in a namespace', async () => {
     writeFileSync(join(folder, 'inference'), 'one\ntwo\n')
     await apply('second')
     await expect
-      .poll(copy, patiently)
+      .poll(copy, pollOptions)
       .toMatchObject({ owners: ['first', 'second'], files: { inference: 'one\ntwo' } })
   })
 
   it('deletes the copy when no profile has actuators', async () => {
     await apply('first', { actuators: undefined })
-    await expect.poll(copy, patiently).toMatchObject({ owners: ['second'] })
+    await expect.poll(copy, pollOptions).toMatchObject({ owners: ['second'] })
     await apply('second', { actuators: undefined })
-    await expect.poll(copy, patiently).toBeUndefined()
+    await expect.poll(copy, pollOptions).toBeUndefined()
   })
 
   it("cannot create other Secrets in that namespace or read the agents' Secrets", async () => {
     const other = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'other' } }
     const as = `--as=${ACCOUNT}`
     for (const refusal of [
-      await refusalOf(kubectl(['create', '--filename=-', as], other)),
-      await refusalOf(kubectl(['apply', '--server-side', '--filename=-', as], other)),
-      await refusalOf(kubectl(['get', 'secret', tls.secretName, `--namespace=${NAMESPACE}`, as])),
+      await captureRejection(kubectl(['create', '--filename=-', as], other)),
+      await captureRejection(kubectl(['apply', '--server-side', '--filename=-', as], other)),
+      await captureRejection(kubectl(['get', 'secret', tls.secretName, `--namespace=${NAMESPACE}`, as])),
     ])
       expect(refusal).toContain('forbidden')
   })

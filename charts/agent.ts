@@ -7,10 +7,10 @@ import type { Construct } from 'constructs'
 import { agentProtection, HAS_TLS } from './agent-protection.ts'
 import {
   fromPod,
-  imageOf,
-  MADE_BY_OPERATOR,
+  imageFields,
+  CREATED_BY_OPERATOR,
   metadata,
-  nameOf,
+  resourceName,
   podValues,
   probe,
   restrictedContainer,
@@ -25,9 +25,9 @@ import { TemplateChart } from './template-chart.ts'
 const STORE_FOLDER = '/var/lib/tributary'
 
 /** Reads a key of the ConfigMap that the operator creates on first start; the pod waits until it exists. */
-const trusted = (name: string, key: string): k8s.EnvVar => ({
+const fromTrustConfigMap = (name: string, key: string): k8s.EnvVar => ({
   name,
-  valueFrom: { configMapKeyRef: { name: MADE_BY_OPERATOR.trust, key } },
+  valueFrom: { configMapKeyRef: { name: CREATED_BY_OPERATOR.trust, key } },
 })
 
 /** Fields shared by both DaemonSets. */
@@ -37,7 +37,7 @@ const perNode = {
 }
 
 const common = {
-  ...imageOf('edgeAgent'),
+  ...imageFields('edgeAgent'),
   securityContext: { ...restrictedContainer, runAsUser: 0 },
   // FallbackToLogsOnError would copy the log tail into the pod status. The agent writes its own termination message.
   terminationMessagePolicy: 'File',
@@ -50,7 +50,10 @@ const serving: k8s.Container = {
   ...common,
   args: ['serve', `--state-folder=${STORE_FOLDER}`, '--port', text('agent.port')],
   // Public keys only: the hub's Secrets hold private keys and are never mounted here.
-  env: [trusted('TRIBUTARY_SIGNING_PUBLIC_KEY', 'signing.pub'), fromPod('TRIBUTARY_POD_UID', 'metadata.uid')],
+  env: [
+    fromTrustConfigMap('TRIBUTARY_SIGNING_PUBLIC_KEY', 'signing.pub'),
+    fromPod('TRIBUTARY_POD_UID', 'metadata.uid'),
+  ],
   // With hostNetwork, the API server defaults hostPort to containerPort.
   ports: [{ name: 'predict', containerPort: 8000 }],
   livenessProbe: probe('/v2/health/live', 'predict'),
@@ -64,7 +67,7 @@ const fetching: k8s.Container = {
   args: ['fetch', `--state-folder=${STORE_FOLDER}`],
   env: [
     variable('TRIBUTARY_HUB_ADDRESS', action('include "tributary.hubAddress" . | quote')),
-    trusted('TRIBUTARY_HUB_CA', 'ca.crt'),
+    fromTrustConfigMap('TRIBUTARY_HUB_CA', 'ca.crt'),
     fromPod('TRIBUTARY_POD_UID', 'metadata.uid'),
     variable('HTTPS_PROXY', text('proxy.edge')),
   ],
@@ -113,7 +116,7 @@ export class AgentChart extends TemplateChart {
         template: {
           metadata: { labels: selectorLabels(component) },
           spec: {
-            serviceAccountName: nameOf('agent'),
+            serviceAccountName: resourceName('agent'),
             automountServiceAccountToken: false,
             enableServiceLinks: false,
             dnsPolicy: 'Default',

@@ -85,12 +85,12 @@ describe('chart values', () => {
   })
 
   it('reject unknown keys, except where the API server validates them', () => {
-    const judgedByTheServer = /^\.global$|\.(resources|tolerations)/
+    const validatedByServer = /^\.global$|\.(resources|tolerations)/
     const open = [...walk(valuesSchema())].filter(
       ({ node, path }) =>
         node['properties'] !== undefined &&
         node['additionalProperties'] !== false &&
-        !judgedByTheServer.test(path),
+        !validatedByServer.test(path),
     )
     expect(open.map(({ path }) => path)).toEqual([])
   })

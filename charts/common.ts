@@ -9,10 +9,10 @@ export type Component = 'operator' | 'hub' | 'agent'
 type Workload = Component | 'agent-fetcher'
 
 /** Names are fixed because pods find the hub through the environment variables derived from its Service name. */
-export const nameOf = (component: Workload): string => `tributary-${component}`
+export const resourceName = (component: Workload): string => `tributary-${component}`
 
 /** Objects that the operator creates at startup, owned by its Deployment. */
-export const MADE_BY_OPERATOR = {
+export const CREATED_BY_OPERATOR = {
   hubTls: 'tributary-hub-tls',
   signingKey: 'tributary-signing-key',
   trust: 'tributary-trust',
@@ -26,7 +26,7 @@ export const HEALTH_PORT = 8080
 /** UID of the operator and hub containers; must match the images. */
 export const NON_ROOT_USER = 65532
 
-export const TOKEN_FOLDER = '/var/run/secrets/tributary'
+export const TOKEN_DIR = '/var/run/secrets/tributary'
 
 const INSTANCE = action('.Release.Name | quote')
 
@@ -44,7 +44,7 @@ export const labels = (component: Workload): Record<string, string> => ({
 })
 
 export const clusterMetadata = (component: Workload): k8s.ObjectMeta => ({
-  name: nameOf(component),
+  name: resourceName(component),
   labels: labels(component),
 })
 
@@ -71,7 +71,7 @@ export const podValues = (component: Component): Record<string, unknown> => ({
   [`${TEMPLATE}/spec/containers/0/resources`]: block(`${component}.resources`),
 })
 
-export const imageOf = (image: 'operator' | 'edgeAgent'): { image: string; imagePullPolicy: string } => ({
+export const imageFields = (image: 'operator' | 'edgeAgent'): { image: string; imagePullPolicy: string } => ({
   image: action(imageReference(image)),
   imagePullPolicy: action(`.Values.image.${image}.pullPolicy`),
 })
@@ -121,7 +121,7 @@ export const restrictedPod: k8s.PodSecurityContext = {
   seccompProfile: { type: 'RuntimeDefault' },
 }
 
-const tokenGoodFor = (expirationSeconds: number): k8s.Volume => ({
+const projectedToken = (expirationSeconds: number): k8s.Volume => ({
   name: 'token',
   projected: {
     sources: [{ serviceAccountToken: { audience: TOKEN_AUDIENCE, expirationSeconds, path: 'token' } }],
@@ -129,10 +129,10 @@ const tokenGoodFor = (expirationSeconds: number): k8s.Volume => ({
 })
 
 /** The token with which edge pods authenticate to the hub; the kubelet renews it. */
-export const tokenVolume = tokenGoodFor(EDGE_TOKEN_SECONDS)
+export const tokenVolume = projectedToken(EDGE_TOKEN_SECONDS)
 /** Short-lived, because this token can submit any plan and the operator's kubelet can always renew it. */
-export const operatorTokenVolume = tokenGoodFor(3600)
+export const operatorTokenVolume = projectedToken(3600)
 
-export const tokenMount: k8s.VolumeMount = { name: 'token', mountPath: TOKEN_FOLDER, readOnly: true }
+export const tokenMount: k8s.VolumeMount = { name: 'token', mountPath: TOKEN_DIR, readOnly: true }
 
-export const TOKEN_FILE: k8s.EnvVar = variable('TRIBUTARY_TOKEN_FILE', `${TOKEN_FOLDER}/token`)
+export const TOKEN_FILE: k8s.EnvVar = variable('TRIBUTARY_TOKEN_FILE', `${TOKEN_DIR}/token`)

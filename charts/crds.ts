@@ -1,14 +1,14 @@
 // Emits the CRDs as ordinary templates, because Helm never upgrades files in a chart's crds/ directory.
 import { customResourceDefinition, KINDS, type Kind } from '#crds/definition.ts'
 import { GROUP } from '#crds/names.ts'
-import { action, onlyIf, templateOf } from './helm.ts'
+import { action, onlyIf, renderTemplate } from './helm.ts'
 
 interface Manifest {
   metadata: { name: string }
   [field: string]: unknown
 }
 
-function templated(kind: Kind): string {
+function renderCrdTemplate(kind: Kind): string {
   const definition = customResourceDefinition(kind) as unknown as Manifest
   const metadata = {
     ...definition.metadata,
@@ -19,9 +19,9 @@ function templated(kind: Kind): string {
     },
     annotations: onlyIf('.Values.crds.keep', { 'helm.sh/resource-policy': 'keep' }),
   }
-  return `{{- if .Values.crds.install }}\n${templateOf({ ...definition, metadata })}{{- end }}\n`
+  return `{{- if .Values.crds.install }}\n${renderTemplate({ ...definition, metadata })}{{- end }}\n`
 }
 
 /** The CRD templates, keyed by path relative to templates/. */
 export const definitionTemplates = (): Record<string, string> =>
-  Object.fromEntries(KINDS.map((kind) => [`crds/${GROUP}_${kind.plural}.yaml`, templated(kind)]))
+  Object.fromEntries(KINDS.map((kind) => [`crds/${GROUP}_${kind.plural}.yaml`, renderCrdTemplate(kind)]))

@@ -1,6 +1,6 @@
 // Tests how placeholders are printed in a template.
 import { describe, expect, it } from 'vitest'
-import { action, block, onlyIf, plain, templateOf, text } from './helm.ts'
+import { action, block, onlyIf, plain, renderTemplate, text } from './helm.ts'
 
 const lines = (...all: string[]): string => `${all.join('\n')}\n`
 
@@ -82,6 +82,6 @@ describe('renderTemplate', () => {
       want: lines('a:', '  -', '    {{- if .Values.x }}', '    b: 1', '    {{- end }}', '    c: 2'),
     },
   ])('$name', ({ manifest, want }) => {
-    expect(templateOf(manifest)).toBe(want)
+    expect(renderTemplate(manifest)).toBe(want)
   })
 })

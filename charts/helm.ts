@@ -41,10 +41,10 @@ const isCollection = (value: unknown): value is object => typeof value === 'obje
 const isEmpty = (value: object): boolean => Object.keys(value).length === 0
 
 /** Prints one field or list item; `lead` is the text before the value: `key:` or `-`. */
-function printed(lead: string, value: unknown, indent: number): string[] {
+function printEntry(lead: string, value: unknown, indent: number): string[] {
   const margin = ' '.repeat(indent)
   const placeholder = decode(value)
-  if (placeholder !== undefined) return printedPlaceholder(lead, placeholder, indent)
+  if (placeholder !== undefined) return printPlaceholder(lead, placeholder, indent)
   if (!isCollection(value) || isEmpty(value)) return [`${margin}${lead} ${scalar(value)}`]
   if (lead !== '-') return [`${margin}${lead}`, ...lines(value, indent + 2)]
   const [first = '', ...rest] = lines(value, indent + 2)
@@ -54,7 +54,7 @@ function printed(lead: string, value: unknown, indent: number): string[] {
     : [`${margin}- ${first.trimStart()}`, ...rest]
 }
 
-function printedPlaceholder(lead: string, placeholder: Placeholder, indent: number): string[] {
+function printPlaceholder(lead: string, placeholder: Placeholder, indent: number): string[] {
   const margin = ' '.repeat(indent)
   if ('action' in placeholder) return [`${margin}${lead} {{ ${placeholder.action} }}`]
   if ('itemsOf' in placeholder) {
@@ -63,7 +63,7 @@ function printedPlaceholder(lead: string, placeholder: Placeholder, indent: numb
   }
   if ('onlyIf' in placeholder) {
     const { onlyIf: condition, then } = placeholder
-    return [`${margin}{{- if ${condition} }}`, ...printed(lead, then, indent), `${margin}{{- end }}`]
+    return [`${margin}{{- if ${condition} }}`, ...printEntry(lead, then, indent), `${margin}{{- end }}`]
   }
   return [
     `${margin}{{- with ${placeholder.blockOf} }}`,
@@ -75,9 +75,9 @@ function printedPlaceholder(lead: string, placeholder: Placeholder, indent: numb
 
 function lines(value: object, indent: number): string[] {
   return Array.isArray(value)
-    ? value.flatMap((item: unknown) => printed('-', item, indent))
-    : Object.entries(value).flatMap(([key, item]) => printed(`${scalar(key)}:`, item, indent))
+    ? value.flatMap((item: unknown) => printEntry('-', item, indent))
+    : Object.entries(value).flatMap(([key, item]) => printEntry(`${scalar(key)}:`, item, indent))
 }
 
 /** Renders one manifest as a template, without the document separator. */
-export const templateOf = (manifest: object): string => `${lines(manifest, 0).join('\n')}\n`
+export const renderTemplate = (manifest: object): string => `${lines(manifest, 0).join('\n')}\n`

@@ -7,11 +7,11 @@ import {
   HEALTH_PORT,
   healthProbes,
   HUB_PORT,
-  imageOf,
+  imageFields,
   LOG_LEVEL,
-  MADE_BY_OPERATOR,
+  CREATED_BY_OPERATOR,
   metadata,
-  nameOf,
+  resourceName,
   podValues,
   restrictedContainer,
   restrictedPod,
@@ -34,12 +34,12 @@ const isPersistence = (type: string): string => `eq .Values.hub.persistence.type
 
 const container: k8s.Container = {
   name: 'hub',
-  ...imageOf('operator'),
+  ...imageFields('operator'),
   args: ['hub'],
   env: [
     fromPod('POD_NAMESPACE', 'metadata.namespace'),
-    variable('TRIBUTARY_OPERATOR_SERVICE_ACCOUNT', nameOf('operator')),
-    variable('TRIBUTARY_AGENT_SERVICE_ACCOUNT', nameOf('agent')),
+    variable('TRIBUTARY_OPERATOR_SERVICE_ACCOUNT', resourceName('operator')),
+    variable('TRIBUTARY_AGENT_SERVICE_ACCOUNT', resourceName('agent')),
     variable('TRIBUTARY_TLS_FOLDER', TLS_FOLDER),
     variable('TRIBUTARY_SIGNING_FOLDER', SIGNING_FOLDER),
     variable('TRIBUTARY_DATA_FOLDER', DATA_FOLDER),
@@ -75,11 +75,11 @@ const container: k8s.Container = {
 const volumes: k8s.Volume[] = [
   {
     name: 'tls',
-    secret: { secretName: MADE_BY_OPERATOR.hubTls, defaultMode: ownerOnly },
+    secret: { secretName: CREATED_BY_OPERATOR.hubTls, defaultMode: ownerOnly },
   },
   {
     name: 'signing',
-    secret: { secretName: MADE_BY_OPERATOR.signingKey, defaultMode: ownerOnly },
+    secret: { secretName: CREATED_BY_OPERATOR.signingKey, defaultMode: ownerOnly },
   },
 ]
 
@@ -142,13 +142,13 @@ export class HubChart extends TemplateChart {
     const statefulSet = new k8s.KubeStatefulSet(this, 'statefulset', {
       metadata: metadata('hub'),
       spec: {
-        serviceName: nameOf('hub'),
+        serviceName: resourceName('hub'),
         replicas: 1,
         selector: { matchLabels: selectorLabels('hub') },
         template: {
           metadata: { labels: selectorLabels('hub') },
           spec: {
-            serviceAccountName: nameOf('hub'),
+            serviceAccountName: resourceName('hub'),
             automountServiceAccountToken: true,
             securityContext: restrictedPod,
             terminationGracePeriodSeconds: 30,

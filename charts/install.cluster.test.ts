@@ -5,10 +5,10 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { kubectlOf, refusalOf, type Kubectl } from '#crds/testing/cluster.ts'
+import { createKubectl, captureRejection, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalRound } from '#crds/testing/manifests.ts'
 import { chartFiles } from './chart.ts'
-import { ADDRESS, CHART, helm, NAMESPACE, podOf, rendered, type Workload } from './testing/helm.ts'
+import { ADDRESS, CHART, helm, NAMESPACE, getPodSpec, renderChart, type Workload } from './testing/helm.ts'
 
 const VALUES = { hub: { address: ADDRESS } }
 
@@ -17,7 +17,7 @@ let kubectl: Kubectl
 
 beforeAll(async () => {
   server = await startApiServer()
-  kubectl = kubectlOf(server)
+  kubectl = createKubectl(server)
   for (const [name, level] of [
     [NAMESPACE, 'privileged'],
     ['strict', 'restricted'],
@@ -51,17 +51,17 @@ describe('chart objects', () => {
       values: { service: { type: 'LoadBalancer' }, persistence: { type: 'EmptyDir' } },
     },
   ])('are all accepted $name', async ({ values }) => {
-    for (const object of await rendered({ hub: { address: ADDRESS, ...values } })) {
-      const said = await kubectl(
+    for (const object of await renderChart({ hub: { address: ADDRESS, ...values } })) {
+      const output = await kubectl(
         ['apply', '--server-side', '--dry-run=server', '--validate=strict', '--filename=-'],
         object,
       )
-      expect(said).toContain('serverside-applied')
+      expect(output).toContain('serverside-applied')
     }
   })
 
   it('include valid NetworkPolicies', async () => {
-    const objects = await rendered({ ...VALUES, networkPolicy: { enabled: true } })
+    const objects = await renderChart({ ...VALUES, networkPolicy: { enabled: true } })
     const items = objects.filter(({ kind }) => kind === 'NetworkPolicy')
     const apply = ['apply', '--dry-run=server', '--validate=strict', '--output=name', '--filename=-']
     expect((await kubectl(apply, { apiVersion: 'v1', kind: 'List', items })).trim().split('\n')).toEqual([
@@ -71,7 +71,7 @@ describe('chart objects', () => {
   })
 
   const createPod = async (component: Workload, namespace: string): Promise<string | undefined> => {
-    const spec = podOf(await rendered(), component)
+    const spec = getPodSpec(await renderChart(), component)
     const volumes = [...spec.volumes, ...(component === 'hub' ? [{ name: 'data', emptyDir: {} }] : [])]
     const pod = {
       apiVersion: 'v1',
@@ -79,7 +79,7 @@ describe('chart objects', () => {
       metadata: { name: component, namespace },
       spec: { ...spec, volumes },
     }
-    return refusalOf(kubectl(['create', '--dry-run=server', '--filename=-'], pod))
+    return captureRejection(kubectl(['create', '--dry-run=server', '--filename=-'], pod))
   }
 
   it.each(['operator', 'hub'] as const)(
@@ -107,17 +107,17 @@ describe('chart objects', () => {
 
 describe('installation notes', () => {
   const notes = async (values: object): Promise<string> => {
-    const said = await helm(['install', 'tributary', CHART, '--dry-run=client', ...onCluster()], values)
-    return said.slice(said.indexOf('NOTES:'))
+    const output = await helm(['install', 'tributary', CHART, '--dry-run=client', ...onCluster()], values)
+    return output.slice(output.indexOf('NOTES:'))
   }
 
   it('give the hub address, the required Pod Security level and the uninstall commands', async () => {
-    const said = await notes(VALUES)
-    expect(said).toContain(`Edge nodes reach the hub at ${ADDRESS} (outbound only).`)
-    expect(said).toContain('It must forward to port 30843 of any node')
-    expect(said).toContain('pod-security.kubernetes.io/enforce=privileged')
-    expect(said).toContain('delete persistentvolumeclaim data-tributary-hub-0')
-    expect(said).not.toContain('WARNING')
+    const output = await notes(VALUES)
+    expect(output).toContain(`Edge nodes reach the hub at ${ADDRESS} (outbound only).`)
+    expect(output).toContain('It must forward to port 30843 of any node')
+    expect(output).toContain('pod-security.kubernetes.io/enforce=privileged')
+    expect(output).toContain('delete persistentvolumeclaim data-tributary-hub-0')
+    expect(output).not.toContain('WARNING')
   })
 
   it('omit disabled features and warn about an EmptyDir volume', async () => {
@@ -126,10 +126,10 @@ describe('installation notes', () => {
       crds: { keep: false },
       hub: { address: ADDRESS, persistence: { type: 'EmptyDir' } },
     }
-    const said = await notes(values)
-    expect(said).toContain('WARNING: hub.persistence.type is EmptyDir.')
+    const output = await notes(values)
+    expect(output).toContain('WARNING: hub.persistence.type is EmptyDir.')
     for (const absent of ['persistentvolumeclaim', 'customresourcedefinition', 'enforce=privileged']) {
-      expect(said).not.toContain(absent)
+      expect(output).not.toContain(absent)
     }
   })
 })
@@ -139,9 +139,9 @@ describe('an installed chart', () => {
     await install()
   })
 
-  const may = async (component: string, question: string, namespace = NAMESPACE): Promise<boolean> => {
+  const isAllowed = async (component: string, question: string, namespace = NAMESPACE): Promise<boolean> => {
     const subject = `--as=system:serviceaccount:${NAMESPACE}:tributary-${component}`
-    const refused = await refusalOf(
+    const refused = await captureRejection(
       kubectl(['auth', 'can-i', ...question.split(' '), subject, `--namespace=${namespace}`]),
     )
     return refused === undefined
@@ -161,7 +161,7 @@ describe('an installed chart', () => {
     ['hub', 'create tokenreviews.authentication.k8s.io'],
     ['hub', 'get configmaps'],
   ])('allows the %s to %s in any namespace', async (component, question) => {
-    expect(await may(component, question, 'default')).toBe(true)
+    expect(await isAllowed(component, question, 'default')).toBe(true)
   })
 
   it.each([
@@ -171,8 +171,8 @@ describe('an installed chart', () => {
     ['operator', 'update leases.coordination.k8s.io/tributary-operator'],
     ['operator', 'get deployments.apps/tributary-operator'],
   ])('allows the %s to %s only in the release namespace', async (component, question) => {
-    expect(await may(component, question)).toBe(true)
-    expect(await may(component, question, 'default')).toBe(false)
+    expect(await isAllowed(component, question)).toBe(true)
+    expect(await isAllowed(component, question, 'default')).toBe(false)
   })
 
   it.each([
@@ -192,7 +192,7 @@ describe('an installed chart', () => {
     ['agent', 'get configmaps'],
     ['agent', 'get pods'],
   ])('does not allow the %s to %s', async (component, question) => {
-    expect(await may(component, question)).toBe(false)
+    expect(await isAllowed(component, question)).toBe(false)
   })
 
   it('changes no object when it is installed again', async () => {
@@ -214,13 +214,13 @@ describe('an installed chart', () => {
       ['install', 'second', CHART, '--namespace=default', `--kubeconfig=${server.kubeconfig}`],
       VALUES,
     )
-    expect(await refusalOf(second)).toMatch(/exists and cannot be imported into the current release/)
+    expect(await captureRejection(second)).toMatch(/exists and cannot be imported into the current release/)
   })
 
   it("expands the hub's volume with the two commands in the README", async () => {
     const larger = { hub: { address: ADDRESS, persistence: { size: '20Gi' } } }
-    expect(await refusalOf(install(CHART, larger))).toContain('updates to statefulset spec')
-    await boundClaim()
+    expect(await captureRejection(install(CHART, larger))).toContain('updates to statefulset spec')
+    await createBoundClaim()
     const commands = chartFiles()['README.md']?.match(
       /patch persistentvolumeclaim (\S+) \\\n *--patch '(.*)'\n.* delete statefulset (\S+) --cascade=orphan\n/,
     )
@@ -247,7 +247,7 @@ describe('an installed chart', () => {
 })
 
 /** Creates the hub's PVC as a provisioner would have bound it, with a storage class that allows expansion. */
-async function boundClaim(): Promise<void> {
+async function createBoundClaim(): Promise<void> {
   const storageClassName = 'growing'
   await kubectl(['apply', '--filename=-'], {
     ...{ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: storageClassName } },
@@ -289,7 +289,9 @@ describe('CRDs', () => {
     rmSync(older, { recursive: true })
     expect(await phaseColumn()).toBe('As it was.')
     await waitFor({ what: 'FederatedRounds to be served', timeoutMs: 30_000 }, async () =>
-      (await refusalOf(kubectl(['apply', '--filename=-'], minimalRound()))) === undefined ? true : undefined,
+      (await captureRejection(kubectl(['apply', '--filename=-'], minimalRound()))) === undefined
+        ? true
+        : undefined,
     )
     await install()
     expect(await phaseColumn()).toBe('Current phase of the campaign.')
@@ -341,7 +343,7 @@ describe('uninstalling', () => {
   it('lets a release with another name adopt kept CRDs with --take-ownership', async () => {
     const release = (name: string, ...flags: string[]): Promise<string> =>
       helm(['install', name, CHART, ...flags, ...onCluster()], VALUES)
-    expect(await refusalOf(release('other'))).toContain('cannot be imported into the current release')
+    expect(await captureRejection(release('other'))).toContain('cannot be imported into the current release')
     await release('other', '--take-ownership')
     await helm(['uninstall', 'other', ...onCluster()])
     await release('tributary', '--take-ownership')

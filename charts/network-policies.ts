@@ -6,7 +6,7 @@ import { block, blockFrom, items, onlyIf } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
 
 const tcp = (port: number) => ({ protocol: 'TCP', port })
-const podsOf = (component: 'operator' | 'hub') => [
+const podPeers = (component: 'operator' | 'hub') => [
   { podSelector: { matchLabels: selectorLabels(component) } },
 ]
 
@@ -27,11 +27,11 @@ export class NetworkPolicyChart extends TemplateChart {
     super(scope, id)
     this.addPolicy('operator', {
       ingress: [metrics],
-      egress: [...clusterServices, { to: podsOf('hub'), ports: [tcp(HUB_PORT)] }],
+      egress: [...clusterServices, { to: podPeers('hub'), ports: [tcp(HUB_PORT)] }],
     })
     this.addPolicy('hub', {
       ingress: [
-        { from: podsOf('operator'), ports: [tcp(HUB_PORT)] },
+        { from: podPeers('operator'), ports: [tcp(HUB_PORT)] },
         { from: block('networkPolicy.hubFrom'), ports: [tcp(HUB_PORT)] },
         metrics,
       ],

@@ -7,11 +7,11 @@ import {
   fromPod,
   HEALTH_PORT,
   healthProbes,
-  imageOf,
+  imageFields,
   imageReference,
   LOG_LEVEL,
   metadata,
-  nameOf,
+  resourceName,
   podValues,
   restrictedContainer,
   restrictedPod,
@@ -35,7 +35,7 @@ const environment: k8s.EnvVar[] = [
   variable('TRIBUTARY_AGENT_PORT', text('agent.port')),
   variable('TRIBUTARY_COLLECTOR', action('.Values.collector | toJson | quote')),
   // Owner of the objects that the operator creates in its namespace, so that uninstalling removes them.
-  variable('TRIBUTARY_DEPLOYMENT_NAME', nameOf('operator')),
+  variable('TRIBUTARY_DEPLOYMENT_NAME', resourceName('operator')),
   TOKEN_FILE,
   LOG_LEVEL,
   variable('TRIBUTARY_REQUEST_TIMEOUT_SECONDS', text('operator.requestTimeoutSeconds')),
@@ -46,7 +46,7 @@ const environment: k8s.EnvVar[] = [
 
 const container: k8s.Container = {
   name: 'operator',
-  ...imageOf('operator'),
+  ...imageFields('operator'),
   args: ['operator'],
   env: environment,
   ports: [{ name: 'health', containerPort: HEALTH_PORT }],
@@ -66,7 +66,7 @@ export class OperatorChart extends TemplateChart {
         template: {
           metadata: { labels: selectorLabels('operator') },
           spec: {
-            serviceAccountName: nameOf('operator'),
+            serviceAccountName: resourceName('operator'),
             automountServiceAccountToken: true,
             securityContext: restrictedPod,
             terminationGracePeriodSeconds: 30,

@@ -6,7 +6,14 @@ import { GROUP } from '#crds/names.ts'
 import { KINDS } from '#crds/definition.ts'
 import { AGENT_ACCESS_SECRET } from '#operator/device-profile/agent-access.ts'
 import { IS_PROTECTED } from './agent-protection.ts'
-import { clusterMetadata, labels, MADE_BY_OPERATOR, metadata, nameOf, type Component } from './common.ts'
+import {
+  clusterMetadata,
+  labels,
+  CREATED_BY_OPERATOR,
+  metadata,
+  resourceName,
+  type Component,
+} from './common.ts'
 import { action, block, onlyIf } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
 
@@ -43,7 +50,7 @@ const agentAccessRule: Rule = {
   verbs: ['create', 'patch', 'delete'],
 }
 
-const { hubTls, signingKey, trust, deletedCampaigns, lease } = MADE_BY_OPERATOR
+const { hubTls, signingKey, trust, deletedCampaigns, lease } = CREATED_BY_OPERATOR
 
 const operatorRules: Rule[] = [
   // RBAC cannot limit a plain create to a name.
@@ -62,7 +69,12 @@ const operatorRules: Rule[] = [
     resourceNames: [lease],
     verbs: ['get', 'update'],
   },
-  { apiGroups: ['apps'], resources: ['deployments'], resourceNames: [nameOf('operator')], verbs: ['get'] },
+  {
+    apiGroups: ['apps'],
+    resources: ['deployments'],
+    resourceNames: [resourceName('operator')],
+    verbs: ['get'],
+  },
 ]
 
 const hubClusterRules: Rule[] = [
@@ -129,7 +141,7 @@ export class RbacChart extends TemplateChart {
     })
     new k8s.KubeClusterRoleBinding(this, `${component}-cluster-role-binding`, {
       metadata: clusterMetadata(component),
-      roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: nameOf(component) },
+      roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: resourceName(component) },
       subjects: [this.subject(component)],
     })
     return role
@@ -139,7 +151,7 @@ export class RbacChart extends TemplateChart {
     new k8s.KubeRole(this, `${component}-role`, { metadata: metadata(component), rules })
     new k8s.KubeRoleBinding(this, `${component}-role-binding`, {
       metadata: metadata(component),
-      roleRef: { apiGroup: RBAC, kind: 'Role', name: nameOf(component) },
+      roleRef: { apiGroup: RBAC, kind: 'Role', name: resourceName(component) },
       subjects: [this.subject(component)],
     })
   }
@@ -147,7 +159,7 @@ export class RbacChart extends TemplateChart {
   private subject(component: Component): k8s.Subject {
     return {
       kind: 'ServiceAccount',
-      name: nameOf(component),
+      name: resourceName(component),
       namespace: action('.Release.Namespace | quote'),
     }
   }

@@ -21,18 +21,18 @@ function rows(schema: JsonSchema, values: unknown, path = ''): Row[] {
 }
 
 /** Longer defaults, such as the affinity that keeps pods off edge nodes, do not fit in the table. */
-const MAXIMUM_LENGTH = 100
+const MAX_DEFAULT_LENGTH = 100
 
-function shown(value: unknown): string {
+function formatDefault(value: unknown): string {
   const json = JSON.stringify(value)
-  return json.length > MAXIMUM_LENGTH ? 'see values.yaml' : `\`${json}\``
+  return json.length > MAX_DEFAULT_LENGTH ? 'see values.yaml' : `\`${json}\``
 }
 
 export function readmeFile(): string {
   const text = readFileSync(new URL('text/README.md', import.meta.url), 'utf8')
   const table = rows(valuesSchema(), Values.parse({})).map(
     ({ path, value, description }) =>
-      `| \`${path}\` | ${shown(value)} | ${description.replaceAll('|', '\\|')} |\n`,
+      `| \`${path}\` | ${formatDefault(value)} | ${description.replaceAll('|', '\\|')} |\n`,
   )
   return `<!-- Generated from charts/ by \`make generate\`. Do not edit. -->\n${text}${table.join('')}`
 }

@@ -1,18 +1,18 @@
 // Tests what Helm renders for valid values and which errors it prints for invalid ones. Needs helm but no API server.
 import { describe, expect, it } from 'vitest'
-import { operatorEnvironment, hubEnvironment } from '#operator/settings.ts'
+import { parseOperatorEnvironment, parseHubEnvironment } from '#operator/settings.ts'
 import { HubSettings, ServingSettings } from '#edge-agent/environment.ts'
-import { refusalOf } from '#crds/testing/cluster.ts'
+import { captureRejection } from '#crds/testing/cluster.ts'
 import {
   ADDRESS,
   CHART,
   type Rendered,
   type Workload,
-  environmentOf,
+  getEnvironment,
   find,
   helm,
-  podOf,
-  rendered,
+  getPodSpec,
+  renderChart,
 } from './testing/helm.ts'
 
 const withAddress = (values: Record<string, object> = {}): Record<string, object> => ({
@@ -34,14 +34,14 @@ describe('helm lint', () => {
 })
 
 describe('helm template', () => {
-  const service = async (values: object) => find(await rendered(values), 'Service', 'tributary-hub')
+  const service = async (values: object) => find(await renderChart(values), 'Service', 'tributary-hub')
   const hubVolumes = async (persistence: object) =>
-    podOf(await rendered(withAddress({ hub: { persistence } })), 'hub').volumes.filter(
+    getPodSpec(await renderChart(withAddress({ hub: { persistence } })), 'hub').volumes.filter(
       ({ name }) => name === 'data',
     )
 
   it('renders every object with the chart labels, in the release namespace', async () => {
-    const objects = await rendered()
+    const objects = await renderChart()
     for (const { kind, metadata } of objects) {
       expect(metadata.labels).toMatchObject({
         'app.kubernetes.io/name': 'tributary',
@@ -66,7 +66,7 @@ describe('helm template', () => {
   })
 
   it("uses the configured volume type for the hub's data", async () => {
-    const claimed = find(await rendered(), 'StatefulSet', 'tributary-hub').spec
+    const claimed = find(await renderChart(), 'StatefulSet', 'tributary-hub').spec
     expect(claimed).toMatchObject({
       volumeClaimTemplates: [
         { metadata: { name: 'data' }, spec: { resources: { requests: { storage: '10Gi' } } } },
@@ -86,7 +86,7 @@ describe('helm template', () => {
   it('sets the storage class, and deletes the claim on uninstall when keep is false', async () => {
     const persistence = { storageClassName: 'fast', keep: false }
     const { spec } = find(
-      await rendered(withAddress({ hub: { persistence } })),
+      await renderChart(withAddress({ hub: { persistence } })),
       'StatefulSet',
       'tributary-hub',
     )
@@ -102,18 +102,18 @@ describe('helm template', () => {
       operator: { repository: 'registry.example.com/operator', tag: 'dev', pullPolicy: 'Never' },
       edgeAgent: { digest, tag: 'unused' },
     }
-    const objects = await rendered({ ...withAddress(), image, imagePullSecrets: [{ name: 'registry' }] })
+    const objects = await renderChart({ ...withAddress(), image, imagePullSecrets: [{ name: 'registry' }] })
     for (const component of ['operator', 'hub'] as const) {
-      const [container] = podOf(objects, component).containers
+      const [container] = getPodSpec(objects, component).containers
       expect(container).toMatchObject({
         image: 'registry.example.com/operator:dev',
         imagePullPolicy: 'Never',
       })
     }
-    const agent = podOf(objects, 'agent')
+    const agent = getPodSpec(objects, 'agent')
     expect(agent.containers[0]?.image).toBe(`tributary/edge-agent@${digest}`)
     expect(agent['imagePullSecrets']).toEqual([{ name: 'registry' }])
-    expect(podOf(await rendered(), 'hub').containers[0]?.image).toBe('tributary/operator:0.2.0')
+    expect(getPodSpec(await renderChart(), 'hub').containers[0]?.image).toBe('tributary/operator:0.2.0')
   })
 
   it("applies each component's pod values", async () => {
@@ -125,9 +125,9 @@ describe('helm template', () => {
       podAnnotations: { scrape: 'true' },
       serviceAccount: { annotations: { role: 'x' } },
     }
-    const objects = await rendered(withAddress({ operator: own, hub: own, agent: own }))
+    const objects = await renderChart(withAddress({ operator: own, hub: own, agent: own }))
     for (const component of ['operator', 'hub', 'agent'] as const) {
-      const { nodeSelector, tolerations, affinity, containers } = podOf(objects, component)
+      const { nodeSelector, tolerations, affinity, containers } = getPodSpec(objects, component)
       expect({ nodeSelector, tolerations, affinity }).toMatchObject({
         nodeSelector: own.nodeSelector,
         tolerations: own.tolerations,
@@ -147,31 +147,31 @@ describe('helm template', () => {
   it('gives every workload its PriorityClass, and none by default', async () => {
     const workloads = ['operator', 'hub', 'agent', 'agent-fetcher'] as const
     const classes = (objects: Rendered[]) =>
-      workloads.map((name) => podOf(objects, name)['priorityClassName'])
+      workloads.map((name) => getPodSpec(objects, name)['priorityClassName'])
     const names = ['operator', 'hub', 'agent', 'collector']
     const values = Object.fromEntries(names.map((name) => [name, { priorityClassName: name }]))
-    const objects = await rendered(withAddress(values))
+    const objects = await renderChart(withAddress(values))
     expect(classes(objects)).toEqual(['operator', 'hub', 'agent', 'agent'])
-    const environment = environmentOf(podOf(objects, 'operator'), { POD_NAME: 'a', POD_NAMESPACE: 'b' })
-    expect(operatorEnvironment(environment).TRIBUTARY_COLLECTOR.priorityClassName).toBe('collector')
-    expect(classes(await rendered())).toEqual(workloads.map(() => undefined))
+    const environment = getEnvironment(getPodSpec(objects, 'operator'), { POD_NAME: 'a', POD_NAMESPACE: 'b' })
+    expect(parseOperatorEnvironment(environment).TRIBUTARY_COLLECTOR.priorityClassName).toBe('collector')
+    expect(classes(await renderChart())).toEqual(workloads.map(() => undefined))
   })
 
   it('mounts a token into the fetcher but not into the serving pod', async () => {
-    const objects = await rendered()
-    const volumesOf = (workload: Workload) => podOf(objects, workload).volumes.map(({ name }) => name)
+    const objects = await renderChart()
+    const volumesOf = (workload: Workload) => getPodSpec(objects, workload).volumes.map(({ name }) => name)
     expect([volumesOf('agent'), volumesOf('agent-fetcher')]).toEqual([['store'], ['token', 'store']])
     for (const workload of ['agent', 'agent-fetcher'] as const)
-      expect(podOf(objects, workload)['automountServiceAccountToken']).toBe(false)
+      expect(getPodSpec(objects, workload)['automountServiceAccountToken']).toBe(false)
   })
 
   it("gives the fetcher the agent's placement and store, but its own resources and annotations", async () => {
     const fetcher = { resources: { limits: { memory: '99Mi' } }, podAnnotations: { a: 'b' } }
     const place = { nodeSelector: { disk: 'fast' }, hostNetwork: false, storePath: '/srv/models' }
-    const objects = await rendered(
+    const objects = await renderChart(
       withAddress({ agent: { ...place, podAnnotations: { port: '8000' }, fetcher } }),
     )
-    const [serving, fetching] = [podOf(objects, 'agent'), podOf(objects, 'agent-fetcher')]
+    const [serving, fetching] = [getPodSpec(objects, 'agent'), getPodSpec(objects, 'agent-fetcher')]
     for (const shared of ['nodeSelector', 'tolerations', 'hostNetwork', 'serviceAccountName'])
       expect(fetching[shared]).toEqual(serving[shared])
     expect(fetching.volumes).toEqual(expect.arrayContaining(serving.volumes))
@@ -181,13 +181,16 @@ describe('helm template', () => {
   })
 
   it('gives the fetcher no resources when they are removed with null', async () => {
-    const objects = await rendered(withAddress({ agent: { fetcher: { resources: null } } }))
-    expect(podOf(objects, 'agent-fetcher').containers[0]).not.toHaveProperty('resources')
+    const objects = await renderChart(withAddress({ agent: { fetcher: { resources: null } } }))
+    expect(getPodSpec(objects, 'agent-fetcher').containers[0]).not.toHaveProperty('resources')
   })
 
   it('runs agents on the host network unless hostNetwork is false', async () => {
-    expect(podOf(await rendered(), 'agent')['hostNetwork']).toBe(true)
-    const apart = podOf(await rendered(withAddress({ agent: { hostNetwork: false, port: 9000 } })), 'agent')
+    expect(getPodSpec(await renderChart(), 'agent')['hostNetwork']).toBe(true)
+    const apart = getPodSpec(
+      await renderChart(withAddress({ agent: { hostNetwork: false, port: 9000 } })),
+      'agent',
+    )
     expect(apart['hostNetwork']).toBeUndefined()
     expect(apart.containers[0]).toMatchObject({ ports: [{ containerPort: 9000 }] })
     expect(apart.containers[0]?.args.slice(-2)).toEqual(['--port', '9000'])
@@ -195,15 +198,14 @@ describe('helm template', () => {
 
   it('accepts maxUnavailable as a number or a percentage', async () => {
     const allowed = async (maxUnavailable: string | number): Promise<unknown> =>
-      find(await rendered(withAddress({ agent: { maxUnavailable } })), 'DaemonSet', 'tributary-agent').spec?.[
-        'updateStrategy'
-      ]
+      find(await renderChart(withAddress({ agent: { maxUnavailable } })), 'DaemonSet', 'tributary-agent')
+        .spec?.['updateStrategy']
     expect(await allowed(3)).toEqual({ type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 3 } })
     expect(await allowed('20%')).toEqual({ type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '20%' } })
   })
 
   it('supports the OnDelete update strategy for agents', async () => {
-    const objects = await rendered(withAddress({ agent: { updateStrategy: 'OnDelete' } }))
+    const objects = await renderChart(withAddress({ agent: { updateStrategy: 'OnDelete' } }))
     expect(find(objects, 'DaemonSet', 'tributary-agent').spec?.['updateStrategy']).toEqual({
       type: 'OnDelete',
     })
@@ -264,13 +266,13 @@ describe('helm template', () => {
       },
     },
   ])('schedules agents on $name', async ({ agent, want }) => {
-    const { nodeSelector, affinity } = podOf(await rendered(withAddress({ agent })), 'agent')
+    const { nodeSelector, affinity } = getPodSpec(await renderChart(withAddress({ agent })), 'agent')
     expect({ nodeSelector, affinity }).toEqual(want)
   })
 
   it('annotates the CRDs according to crds.keep, and omits them when crds.install is false', async () => {
     const definitions = async (crds: object) =>
-      (await rendered(withAddress({ crds }))).filter(({ kind }) => kind === 'CustomResourceDefinition')
+      (await renderChart(withAddress({ crds }))).filter(({ kind }) => kind === 'CustomResourceDefinition')
     const kept = await definitions({})
     expect(kept.map(({ metadata }) => metadata.annotations)).toEqual(
       kept.map(() => ({ 'helm.sh/resource-policy': 'keep' })),
@@ -284,7 +286,7 @@ describe('helm template', () => {
   })
 
   it('accepts global values from a parent chart', async () => {
-    expect(await rendered(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(20)
+    expect(await renderChart(withAddress({ global: { registry: 'example.com' } }))).toHaveLength(20)
   })
 })
 
@@ -292,7 +294,7 @@ describe('NetworkPolicies', () => {
   const tcp = (...ports: number[]) => ports.map((port) => ({ protocol: 'TCP', port }))
   const dns = { ports: [{ protocol: 'UDP', port: 53 }, ...tcp(53)] }
   const policies = async (values: object) => {
-    const objects = await rendered(withAddress({ networkPolicy: { enabled: true, ...values } }))
+    const objects = await renderChart(withAddress({ networkPolicy: { enabled: true, ...values } }))
     const [operator, hub] = ['operator', 'hub'].map(
       (name) => find(objects, 'NetworkPolicy', `tributary-${name}`).spec,
     )
@@ -302,7 +304,7 @@ describe('NetworkPolicies', () => {
   }
 
   it('are absent by default', async () => {
-    expect((await rendered()).map(({ kind }) => kind)).not.toContain('NetworkPolicy')
+    expect((await renderChart()).map(({ kind }) => kind)).not.toContain('NetworkPolicy')
   })
 
   it('allow edge nodes, metrics, the API server and DNS', async () => {
@@ -334,51 +336,51 @@ describe('rendered containers', () => {
   const provided = { POD_NAME: 'tributary-operator-0', POD_NAMESPACE: 'tributary-system' }
 
   it('get the environment variables that their programs read', async () => {
-    const objects = await rendered({ ...withAddress(), logLevel: 'debug', agent: { gpu: true } })
-    const operator = environmentOf(podOf(objects, 'operator'), provided)
-    const { TRIBUTARY_COLLECTOR: collector, ...settings } = operatorEnvironment(operator)
+    const objects = await renderChart({ ...withAddress(), logLevel: 'debug', agent: { gpu: true } })
+    const operator = getEnvironment(getPodSpec(objects, 'operator'), provided)
+    const { TRIBUTARY_COLLECTOR: collector, ...settings } = parseOperatorEnvironment(operator)
     expect(collector).toEqual(JSON.parse(operator['TRIBUTARY_COLLECTOR'] ?? ''))
     delete operator['TRIBUTARY_COLLECTOR']
     const read = Object.entries(settings).map(([name, value]) => [name, String(value)])
     expect(Object.fromEntries(read)).toMatchObject({ ...operator, TRIBUTARY_LOG_LEVEL: 'debug' })
-    const { HTTPS_PROXY, NO_PROXY, NODE_EXTRA_CA_CERTS, ...hub } = environmentOf(
-      podOf(objects, 'hub'),
+    const { HTTPS_PROXY, NO_PROXY, NODE_EXTRA_CA_CERTS, ...hub } = getEnvironment(
+      getPodSpec(objects, 'hub'),
       provided,
     )
     // An empty value means unset.
     expect([HTTPS_PROXY, NO_PROXY, NODE_EXTRA_CA_CERTS]).toEqual(['', '', ''])
-    expect(hubEnvironment(hub)).toMatchObject({
+    expect(parseHubEnvironment(hub)).toMatchObject({
       ...hub,
       TRIBUTARY_LOG_LEVEL: 'debug',
       TRIBUTARY_ORPHAN_GRACE_SECONDS: 3600,
       TRIBUTARY_ALLOWED_SOURCES: ['*'],
     })
-    const serving = environmentOf(podOf(objects, 'agent'), provided)
+    const serving = getEnvironment(getPodSpec(objects, 'agent'), provided)
     expect(Object.keys(serving)).toEqual(Object.keys(ServingSettings.shape))
-    const fetching = environmentOf(podOf(objects, 'agent-fetcher'), provided)
+    const fetching = getEnvironment(getPodSpec(objects, 'agent-fetcher'), provided)
     expect(Object.keys(fetching)).toEqual([...Object.keys(HubSettings.shape), 'HTTPS_PROXY'])
   })
 
   it.each([0, 5, 2_000_000])('get a grace period of %d s for orphaned models', async (seconds) => {
-    const objects = await rendered(withAddress({ hub: { orphanGraceSeconds: seconds } }))
-    const environment = environmentOf(podOf(objects, 'hub'), provided)
+    const objects = await renderChart(withAddress({ hub: { orphanGraceSeconds: seconds } }))
+    const environment = getEnvironment(getPodSpec(objects, 'hub'), provided)
     expect(environment['TRIBUTARY_ORPHAN_GRACE_SECONDS']).toBe(String(seconds))
-    expect(hubEnvironment(environment).TRIBUTARY_ORPHAN_GRACE_SECONDS).toBe(seconds)
+    expect(parseHubEnvironment(environment).TRIBUTARY_ORPHAN_GRACE_SECONDS).toBe(seconds)
   })
 
   it.each([
     { allowedSources: [] },
     { allowedSources: ['https://*.example.com', 'https://a.example:8443/b,c'] },
   ])('get the allowed sources $allowedSources', async (hub) => {
-    const environment = environmentOf(podOf(await rendered(withAddress({ hub })), 'hub'), provided)
-    expect(hubEnvironment(environment).TRIBUTARY_ALLOWED_SOURCES).toEqual(hub.allowedSources)
+    const environment = getEnvironment(getPodSpec(await renderChart(withAddress({ hub })), 'hub'), provided)
+    expect(parseHubEnvironment(environment).TRIBUTARY_ALLOWED_SOURCES).toEqual(hub.allowedSources)
   })
 
   it('do not enable the GPU by default, and use the RuntimeClass only for serving', async () => {
-    const objects = await rendered({ ...withAddress(), agent: { runtimeClassName: 'nvidia' } })
-    expect(podOf(objects, 'agent')).toMatchObject({ runtimeClassName: 'nvidia' })
-    expect(podOf(objects, 'agent-fetcher')).not.toHaveProperty('runtimeClassName')
-    expect(environmentOf(podOf(objects, 'agent'), provided)).not.toHaveProperty('TRIBUTARY_GPU')
+    const objects = await renderChart({ ...withAddress(), agent: { runtimeClassName: 'nvidia' } })
+    expect(getPodSpec(objects, 'agent')).toMatchObject({ runtimeClassName: 'nvidia' })
+    expect(getPodSpec(objects, 'agent-fetcher')).not.toHaveProperty('runtimeClassName')
+    expect(getEnvironment(getPodSpec(objects, 'agent'), provided)).not.toHaveProperty('TRIBUTARY_GPU')
   })
 
   it('get the configured proxies and certificate authorities', async () => {
@@ -388,8 +390,8 @@ describe('rendered containers', () => {
       exceptions: ['10.0.0.0/8', 'example'],
     }
     const authorities = { configMap: 'company', key: 'root.pem' }
-    const objects = await rendered({ ...withAddress(), proxy, authorities })
-    const of = (workload: Workload) => environmentOf(podOf(objects, workload), provided)
+    const objects = await renderChart({ ...withAddress(), proxy, authorities })
+    const of = (workload: Workload) => getEnvironment(getPodSpec(objects, workload), provided)
     expect(of('agent-fetcher')).toMatchObject({ HTTPS_PROXY: proxy.edge })
     expect(of('operator')).toMatchObject({ TRIBUTARY_EDGE_PROXY: proxy.edge })
     expect(of('operator')).not.toHaveProperty('HTTPS_PROXY')
@@ -397,7 +399,7 @@ describe('rendered containers', () => {
     const given = { HTTPS_PROXY: proxy.hub, NO_PROXY: '10.0.0.0/8,example', NODE_EXTRA_CA_CERTS: file }
     expect(of('hub')).toMatchObject(given)
     const items = [{ key: 'root.pem', path: 'ca.crt' }]
-    const { volumes, containers } = podOf(objects, 'hub')
+    const { volumes, containers } = getPodSpec(objects, 'hub')
     expect(volumes).toContainEqual({ name: 'authorities', configMap: { name: 'company', items } })
     const mount = { name: 'authorities', mountPath: '/etc/tributary/authorities', readOnly: true }
     expect(containers[0]).toMatchObject({ volumeMounts: expect.arrayContaining([mount]) as unknown })
@@ -405,8 +407,8 @@ describe('rendered containers', () => {
 
   it('mount export credentials as optional Secrets', async () => {
     const publish = { registrySecret: 'our-registry', s3Secret: 'our-bucket' }
-    const { volumes, containers } = podOf(await rendered(withAddress({ hub: { publish } })), 'hub')
-    const folder = environmentOf({ containers, volumes }, provided)['TRIBUTARY_PUBLISHING_FOLDER'] ?? ''
+    const { volumes, containers } = getPodSpec(await renderChart(withAddress({ hub: { publish } })), 'hub')
+    const folder = getEnvironment({ containers, volumes }, provided)['TRIBUTARY_PUBLISHING_FOLDER'] ?? ''
     const mounts = { registries: publish.registrySecret, s3: publish.s3Secret }
     for (const [name, secretName] of Object.entries(mounts)) {
       expect(volumes).toContainEqual({ name, secret: { secretName, defaultMode: 0o440, optional: true } })
@@ -496,7 +498,7 @@ describe('helm template rejects', () => {
       says: ['/image/operator/digest', "'abc'"],
     },
   ])('$name', async ({ values, says }) => {
-    const refusal = await refusalOf(helm(['template', 'tributary', CHART], values))
+    const refusal = await captureRejection(helm(['template', 'tributary', CHART], values))
     expect(refusal).toBeDefined()
     for (const words of says) expect(refusal).toContain(words)
   })

@@ -5,12 +5,12 @@ import { Registry } from 'prom-client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { kubectlOf, refusalOf, type Kubectl } from '#crds/testing/cluster.ts'
+import { createKubectl, captureRejection, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel, minimalProfile, minimalRound, type Manifest } from '#crds/testing/manifests.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
-import { operatorEnvironment } from '#operator/settings.ts'
+import { parseOperatorEnvironment } from '#operator/settings.ts'
 import { startOperator, type RunningOperator } from '#operator/start-operator.ts'
-import { ADDRESS, CHART, environmentOf, helm, NAMESPACE, podOf, rendered } from './testing/helm.ts'
+import { ADDRESS, CHART, getEnvironment, helm, NAMESPACE, getPodSpec, renderChart } from './testing/helm.ts'
 
 const ACCOUNT = `system:serviceaccount:${NAMESPACE}:tributary-operator`
 
@@ -33,12 +33,12 @@ describe("operator with the chart's RBAC rules", () => {
 
   beforeAll(async () => {
     server = await startApiServer()
-    kubectl = kubectlOf(server)
+    kubectl = createKubectl(server)
     const target = [`--namespace=${NAMESPACE}`, '--create-namespace', `--kubeconfig=${server.kubeconfig}`]
     await helm(['install', 'tributary', CHART, ...target], { hub: { address: ADDRESS } })
     const provided = { POD_NAME: 'tributary-operator-0', POD_NAMESPACE: NAMESPACE }
-    const environment = operatorEnvironment({
-      ...environmentOf(podOf(await rendered(), 'operator'), provided),
+    const environment = parseOperatorEnvironment({
+      ...getEnvironment(getPodSpec(await renderChart(), 'operator'), provided),
       // No hub runs here: the operator must start and report without one.
       TRIBUTARY_HUB_ADDRESS: '127.0.0.1:9',
       TRIBUTARY_HEALTH_PORT: '0',
@@ -56,7 +56,7 @@ describe("operator with the chart's RBAC rules", () => {
       await kubectl(['get', ...resource.split(' '), `--namespace=${NAMESPACE}`, '--output=json']),
     ) as Owned
 
-  const reasonOf = (resource: string): Promise<string> =>
+  const getReadyReason = (resource: string): Promise<string> =>
     kubectl([
       'get',
       ...resource.split(' '),
@@ -65,7 +65,9 @@ describe("operator with the chart's RBAC rules", () => {
 
   it('creates the Secrets, ConfigMap and Lease, owned by its Deployment', async () => {
     await waitFor({ what: 'the lease', timeoutMs: 60_000 }, async () =>
-      (await refusalOf(read('lease tributary-operator').then(() => ''))) === undefined ? true : undefined,
+      (await captureRejection(read('lease tributary-operator').then(() => ''))) === undefined
+        ? true
+        : undefined,
     )
     const { metadata } = (await read('deployment tributary-operator')) as { metadata: { uid?: string } }
     for (const name of [
@@ -103,7 +105,7 @@ describe("operator with the chart's RBAC rules", () => {
       await apply(manifest)
     for (const resource of ['devprof gateway', 'em digits', 'fr digits']) {
       await waitFor({ what: `a status of ${resource}`, timeoutMs: 60_000 }, async () =>
-        (await reasonOf(resource)) === '' ? undefined : true,
+        (await getReadyReason(resource)) === '' ? undefined : true,
       )
     }
     const collectors = () => kubectl(['get', 'daemonsets', '--output=name'])

@@ -2,7 +2,7 @@
 // synthesis, which would otherwise mangle the placeholder.
 import { Chart, JsonPatch, type ApiObject } from 'cdk8s'
 import type { Construct } from 'constructs'
-import { templateOf } from './helm.ts'
+import { renderTemplate } from './helm.ts'
 
 export class TemplateChart extends Chart {
   readonly #fields = new Map<ApiObject, Record<string, unknown>>()
@@ -24,10 +24,10 @@ export class TemplateChart extends Chart {
 
   /** The chart's objects as YAML documents of a Helm template. */
   templates(): string {
-    return this.apiObjects.map((object) => templateOf(this.#filled(object))).join('---\n')
+    return this.apiObjects.map((object) => renderTemplate(this.#applyPatches(object))).join('---\n')
   }
 
-  #filled(object: ApiObject): object {
+  #applyPatches(object: ApiObject): object {
     const fields = Object.entries(this.#fields.get(object) ?? {})
     const patches = fields.map(([path, value]) => JsonPatch.add(path, value))
     const appended = Object.entries(this.#items.get(object) ?? {}).flatMap(([path, items]) =>

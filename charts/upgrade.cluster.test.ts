@@ -8,7 +8,7 @@ import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
 import { run } from '#e2e/cluster/run.ts'
 import { hasCommit } from '#e2e/compatibility/release.ts'
-import { ADDRESS, CHART, helm, NAMESPACE, rendered, type Rendered } from './testing/helm.ts'
+import { ADDRESS, CHART, helm, NAMESPACE, renderChart, type Rendered } from './testing/helm.ts'
 
 const RELEASES = ['9a42cf6', '4c8f96b']
 
@@ -56,7 +56,7 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
   it('keeps the values of the installation and applies the defaults of newer ones', async () => {
     const values = { hub, logLevel: 'debug', agent: { port: 9000 } }
     await installRelease(commit, values)
-    expect(await upgrade()).toEqual(await rendered(values))
+    expect(await upgrade()).toEqual(await renderChart(values))
   })
 
   it('accepts a partially set group of newer values, and keeps it in the next upgrade', async () => {
@@ -67,7 +67,7 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
       proxy: { edge: 'http://site:3128' },
     }
     await installRelease(commit, { hub, crds })
-    const expected = await rendered({ hub, crds, ...added })
+    const expected = await renderChart({ hub, crds, ...added })
     expect(await upgrade(added)).toEqual(expected)
     expect(await upgrade()).toEqual(expected)
   })
@@ -81,6 +81,6 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
       agent: { nodeSelector },
     }
     await installRelease(commit, values)
-    expect(await upgrade()).toEqual(await rendered(values))
+    expect(await upgrade()).toEqual(await renderChart(values))
   })
 })

@@ -1,16 +1,16 @@
 // Checks on a real API server which permissions the default Kubernetes roles grant on the three kinds.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
-import { kubectlOf, type Kubectl } from '#crds/testing/cluster.ts'
-import { rendered } from './testing/helm.ts'
+import { createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
+import { renderChart } from './testing/helm.ts'
 
 let server: ApiServer
 let kubectl: Kubectl
 
 beforeAll(async () => {
   server = await startApiServer()
-  kubectl = kubectlOf(server)
-  const items = (await rendered()).filter(({ kind }) => kind === 'ClusterRole')
+  kubectl = createKubectl(server)
+  const items = (await renderChart()).filter(({ kind }) => kind === 'ClusterRole')
   await kubectl(['apply', '--filename=-'], { apiVersion: 'v1', kind: 'List', items })
 }, 180_000)
 
@@ -19,7 +19,7 @@ afterAll(async () => {
 })
 
 /** No controller aggregates roles here, so this resolves the role's aggregation selector itself. */
-async function partsOf(role: string): Promise<string[]> {
+async function getAggregatedRoles(role: string): Promise<string[]> {
   const path = '{.aggregationRule.clusterRoleSelectors[0].matchLabels}'
   const labels = await kubectl(['get', 'clusterrole', role, `--output=jsonpath=${path}`])
   if (labels === '') return [role]
@@ -28,7 +28,7 @@ async function partsOf(role: string): Promise<string[]> {
   return (await kubectl([...parts, '--output=jsonpath={.items[*].metadata.name}'])).split(' ')
 }
 
-async function rightsOf(user: string): Promise<Record<string, string>> {
+async function getPermissions(user: string): Promise<Record<string, string>> {
   const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectRulesReview' }
   const create = ['create', '--filename=-', '--validate=false', `--as=${user}`]
   const rules = JSON.parse(
@@ -57,7 +57,7 @@ it.each([
   { role: 'admin', want: { federatedrounds: write, edgemodels: write, deviceprofiles: read } },
   { role: 'tributary-deviceprofile-edit', want: { deviceprofiles: write } },
 ])('$role grants exactly the expected verbs, and none on a status', async ({ role, want }) => {
-  for (const [index, part] of (await partsOf(role)).entries())
+  for (const [index, part] of (await getAggregatedRoles(role)).entries())
     await kubectl(['create', 'rolebinding', `${role}-${index}`, `--clusterrole=${part}`, `--user=${role}`])
-  await expect.poll(() => rightsOf(role), { timeout: 30_000 }).toEqual(want)
+  await expect.poll(() => getPermissions(role), { timeout: 30_000 }).toEqual(want)
 })

@@ -31,32 +31,34 @@ function withoutKubernetes(node: unknown): unknown {
  * Makes a field nullable. Users remove a default with `null`, and Helm normally drops both before validation. With
  * --reuse-values the default is already gone, so the `null` reaches the schema.
  */
-function removable(schema: JsonSchema, defaults: unknown): JsonSchema {
+function makeNullable(schema: JsonSchema, defaults: unknown): JsonSchema {
   const { type, anyOf, enum: choices } = schema as { type?: string; anyOf?: object[]; enum?: unknown[] }
   return {
-    ...withRemovableFields(schema, defaults),
+    ...withNullableFields(schema, defaults),
     ...(type && { type: [type, 'null'] }),
     ...(anyOf && { anyOf: [...anyOf, { type: 'null' }] }),
     ...(choices && { enum: [...choices, null] }),
   }
 }
 
-function withRemovableFields(schema: JsonSchema, defaults: unknown): JsonSchema {
+function withNullableFields(schema: JsonSchema, defaults: unknown): JsonSchema {
   if (typeof defaults !== 'object' || defaults === null || Object.keys(defaults).length === 0) return schema
   const { properties, additionalProperties: entries } = schema
   const fields = Object.entries(properties ?? {}).map(([name, field]): [string, JsonSchema] => [
     name,
-    name in defaults ? removable(field, (defaults as Record<string, unknown>)[name]) : field,
+    name in defaults ? makeNullable(field, (defaults as Record<string, unknown>)[name]) : field,
   ])
   return {
     ...schema,
     ...(properties && { properties: Object.fromEntries(fields) }),
-    ...(typeof entries === 'object' && { additionalProperties: removable(entries as JsonSchema, undefined) }),
+    ...(typeof entries === 'object' && {
+      additionalProperties: makeNullable(entries as JsonSchema, undefined),
+    }),
   }
 }
 
 export const valuesSchemaFile = (): string =>
-  `${JSON.stringify(withRemovableFields(valuesSchema(), Values.parse({})), null, 2)}\n`
+  `${JSON.stringify(withNullableFields(valuesSchema(), Values.parse({})), null, 2)}\n`
 
 const HEADER = ` Values of the tributary chart. Generated from charts/values.ts by \`make generate\`. values.schema.json\n defines the allowed values; unknown keys are rejected.`
 
@@ -73,13 +75,13 @@ function describeFields(map: YAMLMap, schema: JsonSchema, depth: number): void {
     if (!isScalar(key)) continue
     const field = schema.properties?.[String(key.value)]
     if (field?.description === undefined) continue
-    key.commentBefore = wrapped(field.description, 108 - 2 * depth)
+    key.commentBefore = wrapText(field.description, 108 - 2 * depth)
     key.spaceBefore = depth === 0 && key !== map.items[0]?.key
     if (isMap(value) && field.properties !== undefined) describeFields(value, field, depth + 1)
   }
 }
 
-function wrapped(sentence: string, width: number): string {
+function wrapText(sentence: string, width: number): string {
   const lines: string[] = ['']
   for (const word of sentence.split(' ')) {
     const line = lines.at(-1) ?? ''

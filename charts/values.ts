@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements } from '#crds/kubernetes.ts'
 import { CollectorSettings } from '#operator/collector-settings.ts'
-import { DEFAULT_ORPHAN_GRACE_SECONDS, LONGEST_ORPHAN_GRACE_SECONDS } from '#operator/settings.ts'
+import { DEFAULT_ORPHAN_GRACE_SECONDS, MAX_ORPHAN_GRACE_SECONDS } from '#operator/settings.ts'
 import { protectionValues } from './protection-values.ts'
 import { AllowedSources, Authorities, NetworkPolicy, Proxy, Publish } from './network-values.ts'
 import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'
@@ -128,7 +128,7 @@ const Hub = z
     orphanGraceSeconds: z
       .int()
       .min(0)
-      .max(LONGEST_ORPHAN_GRACE_SECONDS)
+      .max(MAX_ORPHAN_GRACE_SECONDS)
       .default(DEFAULT_ORPHAN_GRACE_SECONDS)
       .describe(
         'How long nodes keep serving a model whose EdgeModel disappeared without the hub seeing a deletion, such as after a restore. Its versions stay on the hub.',

@@ -9,7 +9,7 @@ import { roundSeed } from '#edge-agent/train/seed.ts'
 import { splitSamples } from '#edge-agent/train/split.ts'
 import { mergeUpdates } from '#federation/aggregation/merge.ts'
 import { inMemory, zeros } from '#federation/aggregation/reader.ts'
-import { strategyOf } from '#federation/aggregation/strategies.ts'
+import { createStrategy } from '#federation/aggregation/strategies.ts'
 import {
   type CompiledModel,
   compileTraining,
@@ -21,8 +21,8 @@ import {
 } from '#training/index.ts'
 import { BatchSizeError } from '#training/compiler/batch-size.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
-import type { DatasetPart } from '#operator/federated-round/model-part.ts'
-import { trainingConfiguration } from '#operator/federated-round/plan.ts'
+import type { NodeDataset } from '#operator/federated-round/model-part.ts'
+import { buildTrainingConfig } from '#operator/federated-round/plan.ts'
 
 export interface Campaign {
   readonly spec: FederatedRoundSpec
@@ -33,15 +33,15 @@ export interface Campaign {
 }
 
 /** The table columns that the model trains on. */
-export type Columns = Omit<DatasetPart, 'hostPath'>
+export type Columns = Omit<NodeDataset, 'hostPath'>
 
 /** A training setup. Each part holds one participant's samples; their parameters are averaged after each round. */
-export interface Arm {
+export interface Baseline {
   readonly name: string
   readonly parts: ReadonlyMap<string, Samples>
 }
 
-export interface ArmResult {
+export interface BaselineResult {
   readonly name: string
   /** The metric on the shared test set after each round. */
   readonly metrics: number[]
@@ -66,7 +66,7 @@ export async function compileCampaign(spec: FederatedRoundSpec, model: Uint8Arra
     objective: _ofStrategy,
     classWeights: _ofSurvey,
     ...configuration
-  } = trainingConfiguration(spec) as Record<string, unknown>
+  } = buildTrainingConfig(spec) as Record<string, unknown>
   const compile = (evaluationBatchSize: number): Promise<CompiledModel> =>
     compileTraining(readModel(model), {
       ...(configuration as TrainingConfigurationInput),
@@ -92,42 +92,47 @@ export async function readTables(
   columns: Columns,
 ): Promise<Map<string, Table>> {
   const tables = new Map<string, Table>()
-  for (const [place, path] of files) tables.set(place, await readColumns(path, columns))
+  for (const [participant, path] of files) tables.set(participant, await readColumns(path, columns))
   return tables
 }
 
-export function holdoutOf({ evaluation }: FederatedRoundSpec): { fraction: number; kind: HoldoutSplit } {
+export function getHoldout({ evaluation }: FederatedRoundSpec): { fraction: number; kind: HoldoutSplit } {
   const kind = evaluation.split === 'Tail' ? HoldoutSplit.TAIL : HoldoutSplit.RANDOM
   return { fraction: evaluation.holdoutFraction, kind }
 }
 
 /** Returns each participant's training samples, excluding the holdout split as a node does. */
-export function trainingParts(
+export function splitTrainingSamples(
   { spec, compiled }: Campaign,
   tables: ReadonlyMap<string, Table>,
   seed: number,
 ): Map<string, Samples> {
   const parts = new Map<string, Samples>()
-  for (const [place, table] of tables) {
+  for (const [participant, table] of tables) {
     const samples = toSamples(table, compiled.manifest)
     parts.set(
-      place,
-      splitSamples(samples, { ...holdoutOf(spec), seed, spans: table.spans }, table.path).training,
+      participant,
+      splitSamples(samples, { ...getHoldout(spec), seed, spans: table.spans }, table.path).training,
     )
   }
   return parts
 }
 
-export async function runArm(campaign: Campaign, arm: Arm, test: Samples, seed: number): Promise<ArmResult> {
+export async function runBaseline(
+  campaign: Campaign,
+  baseline: Baseline,
+  test: Samples,
+  seed: number,
+): Promise<BaselineResult> {
   const { initialParameters } = campaign.compiled
   let parameters: Float32Array = new Float32Array(Uint8Array.from(initialParameters).buffer)
   const measured: number[] = []
   for (let round = 1; round <= campaign.spec.rounds; round++) {
-    parameters = await runRound(campaign, arm, { parameters, round, seed })
+    parameters = await runRound(campaign, baseline, { parameters, round, seed })
     const { metrics } = await campaign.trainer.evaluate({ parameters, samples: test })
     measured.push(metrics.accuracy ?? metrics.loss ?? NaN)
   }
-  return { name: arm.name, metrics: measured, parameters }
+  return { name: baseline.name, metrics: measured, parameters }
 }
 
 interface Round {
@@ -138,12 +143,12 @@ interface Round {
 
 async function runRound(
   campaign: Campaign,
-  arm: Arm,
+  baseline: Baseline,
   { parameters, round, seed }: Round,
 ): Promise<Float32Array> {
   const { epochs, optimizer } = campaign.spec.training
   const updates: { participant: string; samples: number; parameters: Float32Array }[] = []
-  for (const [participant, samples] of arm.parts) {
+  for (const [participant, samples] of baseline.parts) {
     const request = { parameters, samples, epochs, learningRate: optimizer.learningRate }
     const result = await campaign.trainer.trainEpochs({
       ...request,
@@ -154,7 +159,7 @@ async function runRound(
   const merged = new Float32Array(parameters.length)
   let filled = 0
   await mergeUpdates({
-    strategy: strategyOf({ type: 'FedAvg' }),
+    strategy: createStrategy({ type: 'FedAvg' }),
     updates: updates.map((update) => ({ ...update, open: inMemory(update.parameters) })),
     // A full parameter vector is a delta from a zero vector.
     base: zeros(parameters.length),
@@ -172,7 +177,7 @@ async function runRound(
 }
 
 /** Exports the trained parameters as a standalone ONNX model. */
-export async function asModel(campaign: Campaign, parameters: Float32Array): Promise<Uint8Array> {
+export async function exportModel(campaign: Campaign, parameters: Float32Array): Promise<Uint8Array> {
   const { buffer, byteOffset, byteLength } = parameters
   return await publishModel(
     campaign.model,

@@ -1,8 +1,8 @@
 // Defines the arguments of `tributary check`.
 import { Command } from 'commander'
-import { orFailure } from './failure.ts'
+import { runAndReportErrors } from './failure.ts'
 
-export function checkCommand(): Command {
+export function createCheckCommand(): Command {
   return new Command('check')
     .description(
       'validate manifests as the API server would (exit status 2 on errors) and warn about settings that cannot work',
@@ -10,6 +10,6 @@ export function checkCommand(): Command {
     .argument('<file...>', 'YAML or JSON files; objects of other API groups are skipped')
     .option('--json', 'print the counts, errors and warnings as one JSON object')
     .action((files: string[], options: { json?: boolean }) =>
-      orFailure(async () => (await import('./check.ts')).checkFiles(files, options)),
+      runAndReportErrors(async () => (await import('./check.ts')).checkFiles(files, options)),
     )
 }

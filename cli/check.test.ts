@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
-import { listeningProfile } from '#crds/testing/manifests.ts'
+import { profileWithSensor } from '#crds/testing/manifests.ts'
 
 it('prints a warning for a valid but unusable profile, as text and as JSON, and exits with 0', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'tributary-check-'))
   onTestFinished(async () => await rm(folder, { recursive: true }))
   const file = join(folder, 'profile.json')
-  await writeFile(file, JSON.stringify(listeningProfile()).replace(':8883', ':99999'))
+  await writeFile(file, JSON.stringify(profileWithSensor()).replace(':8883', ':99999'))
   const check = async (...flags: string[]) =>
     await promisify(execFile)(process.execPath, [
       join(import.meta.dirname, 'main.ts'),

@@ -13,7 +13,7 @@ import {
   ModelError,
   type TrainingConfigurationInput,
 } from '#training/index.ts'
-import { attempt, readBounded } from '#federation/files.ts'
+import { withFileErrors, readBounded } from '#federation/files.ts'
 
 export interface CompileFlags {
   readonly out: string
@@ -29,51 +29,51 @@ export interface CompileFlags {
   readonly json?: true
 }
 
-const CONFIGURATION_LIMIT = 2 ** 20
+const MAX_CONFIGURATION_BYTES = 2 ** 20
 
 /** Compiles the model, writes the output files and returns the report. */
 export async function compileInto(folder: string, model: Model, flags: CompileFlags): Promise<CompileReport> {
-  const compiled = await compileTraining(model, await configurationFrom(flags))
-  await attempt(folder, 'write', () => mkdir(folder, { recursive: true }))
-  for (const [name, content] of Object.entries(filesOf(compiled))) {
+  const compiled = await compileTraining(model, await buildConfiguration(flags))
+  await withFileErrors(folder, 'write', () => mkdir(folder, { recursive: true }))
+  for (const [name, content] of Object.entries(getOutputFiles(compiled))) {
     const file = path.join(folder, name)
-    await attempt(file, 'write', () => writeFile(file, content))
+    await withFileErrors(file, 'write', () => writeFile(file, content))
   }
   return compiled.report
 }
 
-function filesOf(compiled: CompiledModel): Record<string, Uint8Array | string> {
+function getOutputFiles(compiled: CompiledModel): Record<string, Uint8Array | string> {
   return {
     'training-step.onnx': compiled.trainingStep,
     'evaluation.onnx': compiled.evaluation,
     ...(compiled.base && { 'base.bin': compiled.base }),
     ...(compiled.gpuStep && { 'gpu-step.onnx': compiled.gpuStep }),
-    'manifest.json': jsonText(compiled.manifest),
+    'manifest.json': formatJson(compiled.manifest),
     'parameters.bin': compiled.initialParameters,
-    'report.json': jsonText(compiled.report),
+    'report.json': formatJson(compiled.report),
   }
 }
 
 /** Merges the configuration file and the flags. The compiler's schema validates the result. */
-async function configurationFrom(flags: CompileFlags): Promise<TrainingConfigurationInput> {
+async function buildConfiguration(flags: CompileFlags): Promise<TrainingConfigurationInput> {
   const { loss, optimizer, batchSize, evaluationBatchSize, frozen, output, memoryLimit, threads } = flags
-  const given = {
-    ...(flags.configuration !== undefined && (await configurationFile(flags.configuration))),
+  const configuration = {
+    ...(flags.configuration !== undefined && (await readConfigurationFile(flags.configuration))),
     ...(loss !== undefined && { loss: { type: loss } }),
     ...(optimizer !== undefined && { optimizer: { type: optimizer } }),
-    ...(batchSize !== undefined && { batchSize: wholeNumber('--batch-size', batchSize) }),
+    ...(batchSize !== undefined && { batchSize: parsePositiveInteger('--batch-size', batchSize) }),
     ...(evaluationBatchSize !== undefined && {
-      evaluationBatchSize: wholeNumber('--evaluation-batch-size', evaluationBatchSize),
+      evaluationBatchSize: parsePositiveInteger('--evaluation-batch-size', evaluationBatchSize),
     }),
-    ...(memoryLimit !== undefined && { memoryLimitBytes: bytes('--memory-limit', memoryLimit) }),
-    ...(threads !== undefined && { threads: wholeNumber('--threads', threads) }),
+    ...(memoryLimit !== undefined && { memoryLimitBytes: parseBytes('--memory-limit', memoryLimit) }),
+    ...(threads !== undefined && { threads: parsePositiveInteger('--threads', threads) }),
     ...(frozen !== undefined && { frozen }),
     ...(output !== undefined && { output }),
   }
-  return given as TrainingConfigurationInput
+  return configuration as TrainingConfigurationInput
 }
 
-function wholeNumber(flag: string, text: string): number {
+function parsePositiveInteger(flag: string, text: string): number {
   if (/^[1-9][0-9]*$/.test(text)) return Number(text)
   throw new ModelError(`${flag} is ${JSON.stringify(text)}, expected a positive integer`)
 }
@@ -88,7 +88,7 @@ const UNITS: Readonly<Record<string, number>> = {
   Gi: 2 ** 30,
 }
 
-function bytes(flag: string, text: string): number {
+function parseBytes(flag: string, text: string): number {
   const [, count, unit = ''] = /^([1-9][0-9]*)(k|M|G|Ki|Mi|Gi)?$/.exec(text) ?? []
   if (count !== undefined) return Number(count) * (UNITS[unit] ?? 1)
   throw new ModelError(
@@ -96,14 +96,14 @@ function bytes(flag: string, text: string): number {
   )
 }
 
-async function configurationFile(file: string): Promise<object> {
-  const text = Buffer.from(await readBounded(file, CONFIGURATION_LIMIT)).toString('utf8')
-  const value = parsed(text)
+async function readConfigurationFile(file: string): Promise<object> {
+  const text = Buffer.from(await readBounded(file, MAX_CONFIGURATION_BYTES)).toString('utf8')
+  const value = tryParseJson(text)
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
   throw new ModelError(`${file} is not a training configuration: expected a JSON object`)
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
@@ -111,6 +111,6 @@ function parsed(text: string): unknown {
   }
 }
 
-function jsonText(value: unknown): string {
+function formatJson(value: unknown): string {
   return `${JSON.stringify(value, undefined, 2)}\n`
 }

@@ -5,7 +5,7 @@ import type { InspectFlags } from './data/inspect-folder.ts'
 const DEFAULT_SAMPLES = 5
 const MAX_SAMPLES = 1_000_000
 
-export function dataCommand(): Command {
+export function createDataCommand(): Command {
   const data = new Command('data').description('inspect device data')
   data
     .command('inspect')

@@ -10,12 +10,12 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { LOCAL, ScriptedCampaign, rowsAsCsv } from '#edge-agent/testing/campaign.ts'
 import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { SIGNING } from '#edge-agent/testing/published.ts'
-import { ScriptedDistribution, versionAnswering } from '#edge-agent/testing/scripted-distribution.ts'
-import { startable } from '#federation/process/testing/startable.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { ScriptedDistribution, probeServedVersion } from '#edge-agent/testing/scripted-distribution.ts'
+import { resolveEntry } from '#federation/process/testing/startable.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 
 const PARENT = new URL('../federation/process/testing/parent.ts', import.meta.url)
-const TOOL = startable(new URL('./main.ts', import.meta.url))
+const TOOL = resolveEntry(new URL('./main.ts', import.meta.url))
 const program = [fileURLToPath(PARENT), fileURLToPath(TOOL), 'edge']
 
 let folder: string
@@ -28,7 +28,7 @@ beforeEach(async () => {
 })
 afterEach(async () => {
   await parent.kill('SIGKILL')
-  if (!ended) process.kill(numberOf(parent), 'SIGKILL')
+  if (!ended) process.kill(readPid(parent), 'SIGKILL')
   await rm(folder, { recursive: true })
 })
 
@@ -44,11 +44,11 @@ it('loads ONNX Runtime only to train, and exits during multithreaded training wh
     }
     const flags = ['train', '--data-folder', folder, '--work-folder', join(folder, 'work')]
     parent = await startEdgeProcess(folder, flags, { hub: campaign.hub.endpoint, environment, program })
-    await expect.poll(() => campaign.said('hello').length).toBe(1)
-    expect(librariesOf(parent)).not.toContain('onnxruntime')
+    await expect.poll(() => campaign.received('hello').length).toBe(1)
+    expect(readMemoryMaps(parent)).not.toContain('onnxruntime')
     campaign.assignTraining({ training: { ...LOCAL, epochs: 1_000_000 } })
-    await expect.poll(() => campaign.said('progress').length).toBeGreaterThan(0)
-    expect(librariesOf(parent)).toContain('onnxruntime')
+    await expect.poll(() => campaign.received('progress').length).toBeGreaterThan(0)
+    expect(readMemoryMaps(parent)).toContain('onnxruntime')
     expect(await parent.kill('SIGKILL')).toBe('SIGKILL')
     await parent.silent
     ended = true
@@ -61,27 +61,27 @@ it('loads ONNX Runtime only to train, and exits during multithreaded training wh
 it('serves only on the given address and exits when its parent is killed', async () => {
   const distribution = await ScriptedDistribution.start()
   try {
-    const port = await lastingPort()
-    distribution.want({ version: 1 })
+    const port = await findStablePort()
+    distribution.rollOut({ version: 1 })
     const flags = ['agent', '--state-folder', join(folder, 'state'), '--port', String(port)]
     const settings = { hub: distribution.hub.endpoint, environment: SIGNING, program }
     parent = await startEdgeProcess(folder, [...flags, '--host', '127.0.0.1'], settings)
-    await expect.poll(async () => await versionAnswering(port)).toBe(1)
+    await expect.poll(async () => await probeServedVersion(port)).toBe(1)
     await expect(fetch(`http://127.0.0.2:${port}/healthz`)).rejects.toThrow('fetch failed')
     await parent.kill('SIGKILL')
     await parent.silent
     ended = true
-    expect(await versionAnswering(port)).toBeUndefined()
+    expect(await probeServedVersion(port)).toBeUndefined()
   } finally {
     distribution.hub.close()
   }
 })
 
-function librariesOf(parent: EdgeProcess): string {
-  return readFileSync(`/proc/${numberOf(parent)}/maps`, 'utf8')
+function readMemoryMaps(parent: EdgeProcess): string {
+  return readFileSync(`/proc/${readPid(parent)}/maps`, 'utf8')
 }
 
 /** Reads the PID of the edge process from its log. */
-function numberOf({ log }: EdgeProcess): number {
+function readPid({ log }: EdgeProcess): number {
   return Number(/"pid":(\d+)/.exec(log())?.[1])
 }

@@ -1,18 +1,18 @@
 // Error handling for CLI commands.
 
 /** Runs a command. On error, prints one line to stderr and sets exit status 1. */
-export async function orFailure(work: () => Promise<void>): Promise<void> {
+export async function runAndReportErrors(work: () => Promise<void>): Promise<void> {
   try {
     await work()
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error)
-    process.stderr.write(`tributary: ${onOneLine(message)}\n`)
+    process.stderr.write(`tributary: ${toSingleLine(message)}\n`)
     process.exitCode = 1
   }
 }
 
 /** Joins a multi-line message, such as a schema error with one issue per line. */
-function onOneLine(message: string): string {
+function toSingleLine(message: string): string {
   return message
     .replace('✖ ', '')
     .replaceAll(/\s*\n✖/g, ';')

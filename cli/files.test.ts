@@ -11,7 +11,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { readModel } from '#training/index.ts'
 import { readModelFile } from './files.ts'
 
-const exported = (name: string): string =>
+const getExportPath = (name: string): string =>
   fileURLToPath(new URL(`../training/zoo/torch/${name}`, import.meta.url))
 
 describe('readModelFile with external data', () => {
@@ -24,8 +24,8 @@ describe('readModelFile with external data', () => {
     model = path.join(parent, 'folder/model.onnx')
     data = path.join(parent, 'folder/mlp-default.onnx.data')
     await mkdir(path.dirname(model))
-    await copyFile(exported('mlp-default.onnx'), model)
-    await copyFile(exported('mlp-default.onnx.data'), data)
+    await copyFile(getExportPath('mlp-default.onnx'), model)
+    await copyFile(getExportPath('mlp-default.onnx.data'), data)
   })
 
   afterEach(async () => {
@@ -33,13 +33,13 @@ describe('readModelFile with external data', () => {
   })
 
   /** Overwrites the external data entries of the first external tensor. */
-  async function describedAs(entries: Record<string, string>): Promise<void> {
+  async function setExternalData(entries: Record<string, string>): Promise<void> {
     const proto = fromBinary(ModelProtoSchema, await readFile(model))
     const tensor = proto.graph?.initializer.find(({ externalData }) => externalData.length > 0)
-    const said = new Map(tensor?.externalData.map(({ key, value }) => [key, value]))
-    for (const [key, value] of Object.entries(entries)) said.set(key, value)
+    const current = new Map(tensor?.externalData.map(({ key, value }) => [key, value]))
+    for (const [key, value] of Object.entries(entries)) current.set(key, value)
     if (tensor) {
-      tensor.externalData = [...said].map(([key, value]) =>
+      tensor.externalData = [...current].map(([key, value]) =>
         create(StringStringEntryProtoSchema, { key, value }),
       )
     }
@@ -47,7 +47,7 @@ describe('readModelFile with external data', () => {
   }
 
   it('reads the same weights as from a single-file export', async () => {
-    const single = readModel(await readFile(exported('mlp-optimized.onnx')))
+    const single = readModel(await readFile(getExportPath('mlp-optimized.onnx')))
     expect((await readModelFile(model)).initializers).toEqual(single.initializers)
   })
 
@@ -58,7 +58,7 @@ describe('readModelFile with external data', () => {
   ])('rejects a location that is $name', async ({ location }) => {
     await copyFile(data, path.join(parent, 'secret'))
     await symlink('../secret', path.join(parent, 'folder/link'))
-    await describedAs({ location })
+    await setExternalData({ location })
     await expect(readModelFile(model)).rejects.toThrow(
       `the model's external data file "${location}" is outside the model's directory`,
     )
@@ -84,7 +84,7 @@ describe('readModelFile with external data', () => {
     },
   ])('rejects external data with $name', async ({ entries, want }) => {
     await mkdir(path.join(parent, 'folder/inner'))
-    await describedAs(entries)
+    await setExternalData(entries)
     await expect(readModelFile(model)).rejects.toThrow(want)
   })
 

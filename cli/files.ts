@@ -4,8 +4,8 @@ import { realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { buffer } from 'node:stream/consumers'
 
-import { attempt, readBounded } from '#federation/files.ts'
-import { type DataPlace, selfContained } from '#training/model/external-data.ts'
+import { withFileErrors, readBounded } from '#federation/files.ts'
+import { type ExternalDataRef, inlineExternalData } from '#training/model/external-data.ts'
 import { type Model, ModelError, readModel } from '#training/index.ts'
 import { DEFAULT_LIMITS } from '#training/model/model.ts'
 
@@ -15,16 +15,18 @@ export async function readModelFile(file: string): Promise<Model> {
 
 /** Returns the model as a single file, with its external data inlined. */
 export async function readModelBytes(file: string): Promise<Uint8Array> {
-  return selfContained(await readBounded(file, DEFAULT_LIMITS.bytes), (place) => readData(file, place))
+  return inlineExternalData(await readBounded(file, DEFAULT_LIMITS.bytes), (place) =>
+    readExternalData(file, place),
+  )
 }
 
 /** The model is untrusted, so external data is read only from regular files inside the model's directory. */
-async function readData(
+async function readExternalData(
   model: string,
-  { location, offset, length }: DataPlace,
+  { location, offset, length }: ExternalDataRef,
 ): Promise<Buffer<ArrayBuffer>> {
   const file = path.join(path.dirname(model), location)
-  const [folder, real] = await attempt(file, 'read', () =>
+  const [folder, real] = await withFileErrors(file, 'read', () =>
     Promise.all([realpath(path.dirname(model)), realpath(file)]),
   )
   if (!real.startsWith(path.join(folder, path.sep))) {
@@ -32,12 +34,12 @@ async function readData(
       `the model's external data file ${JSON.stringify(location)} is outside the model's directory`,
     )
   }
-  const found = await attempt(file, 'read', () => stat(real))
+  const found = await withFileErrors(file, 'read', () => stat(real))
   if (!found.isFile()) throw new ModelError(`${file} is not a file`)
   if (found.size < offset + length) {
     throw new ModelError(`${file} has ${found.size} bytes; the model needs ${offset + length}`)
   }
   if (length === 0) return Buffer.alloc(0)
   const part = { start: offset, end: offset + length - 1 }
-  return attempt(file, 'read', () => buffer(createReadStream(real, part)))
+  return withFileErrors(file, 'read', () => buffer(createReadStream(real, part)))
 }

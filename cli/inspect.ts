@@ -3,20 +3,24 @@
  * problems that prevent training.
  */
 import type { ValueInfo } from '#training/model/graph.ts'
-import { examine } from '#training/compiler/examination.ts'
-import { freezingsOf, hintsOf, type Freezing } from '#training/compiler/hints.ts'
+import { checkTrainability } from '#training/compiler/examination.ts'
+import { summarizeFrozen, collectHints, type FrozenSummary } from '#training/compiler/hints.ts'
 import { elementCount } from '#training/manifest.ts'
 import type { Model } from '#training/model/model.ts'
 import { FOLDABLE_OPERATORS, OPERATORS } from '#training/operators/index.ts'
-import { type FoundParameters, frameworkNamesOf, type ModelParameter } from '#training/compiler/parameters.ts'
-import { parametersOf, withOutput } from '#training/compiler/prepare.ts'
-import { countsOf } from '#training/compiler/report.ts'
+import {
+  type FoundParameters,
+  getFrameworkNames,
+  type ModelParameter,
+} from '#training/compiler/parameters.ts'
+import { listParameters, selectOutput } from '#training/compiler/prepare.ts'
+import { countOperators } from '#training/compiler/report.ts'
 
 /** yes: differentiable. constants: allowed only where it depends on neither the input nor a parameter. */
 export type Gradient = 'yes' | 'constants' | 'no'
 
 /** learns: updated by gradient. state: updated without a gradient. constant: never updated. */
-export type Part = 'learns' | 'state' | 'constant'
+export type ParameterRole = 'learns' | 'state' | 'constant'
 
 export interface Inspection {
   trainable: boolean
@@ -29,26 +33,29 @@ export interface Inspection {
   outputs: (ValueInfo | { name: string })[]
   operators: { operator: string; count: number; gradient: Gradient }[]
   /** Float32 initializers, and parameters that were split out of them. */
-  parameters: { name: string; knownAs?: string; shape: number[]; part: Part }[]
-  elements: Record<Part, number>
+  parameters: { name: string; knownAs?: string; shape: number[]; part: ParameterRole }[]
+  elements: Record<ParameterRole, number>
   /** The parameters that each `frozen` pattern matched. */
-  frozen: Freezing[]
+  frozen: FrozenSummary[]
   /** Suggestions for re-exporting the model, one sentence each. */
   hints: string[]
 }
 
 /** Training settings that affect the inspection. */
-interface Choices {
+interface InspectOptions {
   readonly frozen?: readonly string[]
   readonly output?: string
 }
 
-export async function inspect(model: Model, { frozen = [], output }: Choices): Promise<Inspection> {
-  const trained = withOutput(model, output)
-  const { problems, warnings } = await examine(trained, frozen)
-  const found = parametersOf(trained, frozen)
+export async function inspectModel(
+  model: Model,
+  { frozen = [], output }: InspectOptions,
+): Promise<Inspection> {
+  const trained = selectOutput(model, output)
+  const { problems, warnings } = await checkTrainability(trained, frozen)
+  const found = listParameters(trained, frozen)
   const parameters = describeParameters(trained, found)
-  const total = (part: Part): number =>
+  const total = (part: ParameterRole): number =>
     parameters
       .filter((parameter) => parameter.part === part)
       .reduce((sum, { shape }) => sum + elementCount(shape), 0)
@@ -59,36 +66,39 @@ export async function inspect(model: Model, { frozen = [], output }: Choices): P
     nodes: model.nodes.length,
     inputs: [...model.inputs],
     outputs: [...model.outputs],
-    operators: [...countsOf(model)]
-      .map(([operator, count]) => ({ operator, count, gradient: gradientOf(operator) }))
+    operators: [...countOperators(model)]
+      .map(([operator, count]) => ({ operator, count, gradient: getGradientSupport(operator) }))
       .sort((a, b) => (a.operator < b.operator ? -1 : 1)),
     parameters,
     elements: { learns: total('learns'), state: total('state'), constant: total('constant') },
-    frozen: problems.length === 0 ? freezingsOf(frozen, found.frozen) : [],
-    hints: [...warnings, ...hintsOf(trained, found)],
+    frozen: problems.length === 0 ? summarizeFrozen(frozen, found.frozen) : [],
+    hints: [...warnings, ...collectHints(trained, found)],
   }
 }
 
-function gradientOf(operator: string): Gradient {
+function getGradientSupport(operator: string): Gradient {
   if (OPERATORS.has(operator)) return 'yes'
   return FOLDABLE_OPERATORS.has(operator) ? 'constants' : 'no'
 }
 
 function describeParameters(model: Model, { parameters, frozen }: FoundParameters): Inspection['parameters'] {
-  const names = frameworkNamesOf(model)
+  const names = getFrameworkNames(model)
   const known = new Set([...parameters, ...frozen].map(({ initializer }) => initializer))
   const constants = [...model.initializers].filter(
     ([name, { type }]) => type === 'float32' && !known.has(name),
   )
-  const described = (parameter: ModelParameter, part: Part): Inspection['parameters'][number] => ({
+  const describeParameter = (
+    parameter: ModelParameter,
+    part: ParameterRole,
+  ): Inspection['parameters'][number] => ({
     name: parameter.name,
-    ...names.besides(parameter),
+    ...names.getAlias(parameter),
     shape: [...parameter.value.shape],
     part,
   })
   return [
-    ...parameters.map((parameter) => described(parameter, parameter.trainable ? 'learns' : 'state')),
-    ...frozen.map((parameter) => described(parameter, 'constant')),
+    ...parameters.map((parameter) => describeParameter(parameter, parameter.trainable ? 'learns' : 'state')),
+    ...frozen.map((parameter) => describeParameter(parameter, 'constant')),
     ...constants.map(([name, { shape }]) => ({ name, shape: [...shape], part: 'constant' as const })),
   ]
 }

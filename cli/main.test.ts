@@ -19,13 +19,13 @@ const inTwoFiles = fileURLToPath(new URL('../training/zoo/torch/mlp-default.onnx
 const linear = fileURLToPath(new URL('../training/zoo/sklearn/logistic-default.onnx', import.meta.url))
 const classifier = fileURLToPath(new URL('../training/zoo/sklearn/classifier.onnx', import.meta.url))
 
-interface Answer {
+interface CliResult {
   status: number
   stdout: string
   stderr: string
 }
 
-async function tributary(...args: string[]): Promise<Answer> {
+async function tributary(...args: string[]): Promise<CliResult> {
   return await new Promise((resolve) => {
     execFile(process.execPath, [entry, ...args], { timeout: 120_000 }, (error, stdout, stderr) => {
       resolve({ status: error ? Number(error.code) : 0, stdout, stderr })
@@ -169,7 +169,7 @@ describe('tributary model', () => {
     expect(readModel(await readFile(out))).toEqual(await readModelFile(inTwoFiles))
   })
 
-  const refused: { name: string; args: () => string[]; want: RegExp }[] = [
+  const errorCases: { name: string; args: () => string[]; want: RegExp }[] = [
     {
       name: 'a missing file',
       args: () => ['inspect', inFolder('nothing.onnx')],
@@ -237,7 +237,7 @@ describe('tributary model', () => {
     ...['compile', file, '--out', inFolder('out')],
     ...flags,
   ]
-  it.each(refused)('rejects $name with a one-line error', async ({ args, want }) => {
+  it.each(errorCases)('rejects $name with a one-line error', async ({ args, want }) => {
     const { status, stdout, stderr } = await tributary('model', ...args())
     expect(status).toBe(1)
     expect(stdout).toBe('')

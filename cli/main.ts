@@ -7,44 +7,44 @@ import { runOwnRole } from '#federation/process/role.ts'
 import { HUB_ROLES } from '#operator/roles.ts'
 import { SIMULATION_ROLES } from '#simulation/roles.ts'
 import packageDescription from '../package.json' with { type: 'json' }
-import { checkCommand } from './check-command.ts'
-import { dataCommand } from './data-command.ts'
-import { modelCommand } from './model-command.ts'
-import { newCommand } from './new-command.ts'
-import { rolloutCommand } from './rollout-command.ts'
-import { runCommand } from './run-command.ts'
-import { simulateCommand } from './simulate-command.ts'
-import type { Surroundings } from './surroundings.ts'
-import { watchCommand } from './watch-command.ts'
+import { createCheckCommand } from './check-command.ts'
+import { createDataCommand } from './data-command.ts'
+import { createModelCommand } from './model-command.ts'
+import { createNewCommand } from './new-command.ts'
+import { createRolloutCommand } from './rollout-command.ts'
+import { createRunCommand } from './run-command.ts'
+import { createSimulateCommand } from './simulate-command.ts'
+import type { Dependencies } from './surroundings.ts'
+import { createWatchCommand } from './watch-command.ts'
 
-const surroundings: Surroundings = {
+const dependencies: Dependencies = {
   entry: new URL(import.meta.url),
   environment: process.env,
   now: () => Date.now(),
   random: Math.random,
 }
 
-async function runTool(): Promise<void> {
+async function runCli(): Promise<void> {
   const program = new Command('tributary')
     .description('Federated learning as a Kubernetes resource, locally or on a cluster')
     .version(packageDescription.version)
-  program.addCommand(newCommand())
-  program.addCommand(runCommand(surroundings))
-  program.addCommand(simulateCommand(surroundings))
-  program.addCommand(watchCommand(surroundings))
-  program.addCommand(rolloutCommand())
-  program.addCommand(checkCommand())
-  program.addCommand(modelCommand())
-  program.addCommand(dataCommand())
+  program.addCommand(createNewCommand())
+  program.addCommand(createRunCommand(dependencies))
+  program.addCommand(createSimulateCommand(dependencies))
+  program.addCommand(createWatchCommand(dependencies))
+  program.addCommand(createRolloutCommand())
+  program.addCommand(createCheckCommand())
+  program.addCommand(createModelCommand())
+  program.addCommand(createDataCommand())
   await program.parseAsync()
 }
 
 async function runEdge(args: readonly string[]): Promise<void> {
   const { runEdgeProgram } = await import('#edge-agent/program.ts')
-  await runEdgeProgram(args, surroundings)
+  await runEdgeProgram(args, dependencies)
 }
 
 await runOwnRole({ ...EDGE_ROLES, ...HUB_ROLES, ...SIMULATION_ROLES }, async () => {
   const [command, ...args] = process.argv.slice(2)
-  await (command === 'edge' ? runEdge(args) : runTool())
+  await (command === 'edge' ? runEdge(args) : runCli())
 })

@@ -1,12 +1,12 @@
 // Defines the subcommands and flags of `tributary model`. Their implementations are loaded lazily.
 import { Command } from 'commander'
-import { typesIn } from '#training/choice.ts'
+import { listTypes } from '#training/choice.ts'
 import { LOSSES, OPTIMIZERS } from '#training/configuration.ts'
 import type { CompileFlags } from './compile.ts'
-import { orFailure } from './failure.ts'
+import { runAndReportErrors } from './failure.ts'
 import type { InspectFlags, PackFlags } from './model.ts'
 
-export function modelCommand(): Command {
+export function createModelCommand(): Command {
   const model = new Command('model').description('inspect, compile or pack an ONNX model')
   model
     .command('inspect')
@@ -18,10 +18,10 @@ export function modelCommand(): Command {
     .option('--frozen <pattern...>', 'parameters to freeze, such as body.*; * matches any characters')
     .option('--json', 'print JSON')
     .action((file: string, flags: InspectFlags) =>
-      orFailure(async () => (await import('./model.ts')).inspectFile(file, flags)),
+      runAndReportErrors(async () => (await import('./model.ts')).inspectFile(file, flags)),
     )
 
-  compileFlags(
+  addCompileFlags(
     model
       .command('compile')
       .description('write training-step.onnx, evaluation.onnx, manifest.json, parameters.bin and report.json')
@@ -29,7 +29,7 @@ export function modelCommand(): Command {
   )
     .option('--json', 'print the report as JSON')
     .action((file: string, flags: CompileFlags) =>
-      orFailure(async () => (await import('./model.ts')).compileFile(file, flags)),
+      runAndReportErrors(async () => (await import('./model.ts')).compileFile(file, flags)),
     )
 
   model
@@ -45,16 +45,16 @@ export function modelCommand(): Command {
       'fix the size of a dynamic dimension, given by name or as input:axis, for example sequence=128; can be repeated',
     )
     .action((file: string, flags: PackFlags) =>
-      orFailure(async () => (await import('./model.ts')).packFile(file, flags)),
+      runAndReportErrors(async () => (await import('./model.ts')).packFile(file, flags)),
     )
   return model
 }
 
-function compileFlags(command: Command): Command {
+function addCompileFlags(command: Command): Command {
   return command
     .requiredOption('--out <folder>', 'output directory; created if missing')
-    .option('--loss <type>', typesIn(LOSSES).join(', '))
-    .option('--optimizer <type>', typesIn(OPTIMIZERS).join(', '))
+    .option('--loss <type>', listTypes(LOSSES).join(', '))
+    .option('--optimizer <type>', listTypes(OPTIMIZERS).join(', '))
     .option('--batch-size <rows>', 'rows per training batch')
     .option('--evaluation-batch-size <rows>', 'rows per evaluation batch (default: the training batch size)')
     .option('--memory-limit <bytes>', 'memory limit for training, excluding the samples, for example 64Mi')

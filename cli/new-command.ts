@@ -1,20 +1,20 @@
 // Defines the arguments of `tributary new`.
 import { Argument, Command } from 'commander'
 import { DEVICES, EXAMPLES, type Example } from './examples.ts'
-import { orFailure } from './failure.ts'
+import { runAndReportErrors } from './failure.ts'
 
 interface Flags {
   devices: string[]
 }
 
-export function newCommand(): Command {
+export function createNewCommand(): Command {
   return new Command('new')
     .description('create an example campaign folder with manifests, a model and data for each device')
     .addArgument(new Argument('<example>', 'example to start from').choices(EXAMPLES))
     .argument('[folder]', 'folder to create (default: the example name)')
     .option('--devices <name...>', 'device names', DEVICES)
     .action((example: Example, folder: string = example, { devices }: Flags) =>
-      orFailure(async () => {
+      runAndReportErrors(async () => {
         const { writeExample } = await import('./new.ts')
         const { nodes } = writeExample({ example, folder, devices, seed: 1 })
         const rows = [...nodes.values()].reduce((sum, file) => sum + file.rows, 0)

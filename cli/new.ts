@@ -2,7 +2,7 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { prepare as prepareDigits } from '../examples/digits/samples.ts'
-import { exampleFolder, type PreparedData, type PrepareRequest } from '../examples/prepared.ts'
+import { getExampleDir, type PreparedData, type PrepareRequest } from '../examples/prepared.ts'
 import { prepare as prepareTraffic } from '../examples/traffic/samples.ts'
 import type { Example } from './examples.ts'
 
@@ -26,12 +26,12 @@ export function writeExample({ example, folder, devices, seed }: NewRequest): Pr
   const prepared = PREPARE[example]({ nodes: devices, outDir: join(folder, 'data'), seed })
   renameSync(prepared.test.path, join(folder, 'test.csv'))
   writeManifests(example, folder)
-  cpSync(join(exampleFolder(example), 'model.onnx'), join(folder, 'model.onnx'))
+  cpSync(join(getExampleDir(example), 'model.onnx'), join(folder, 'model.onnx'))
   return prepared
 }
 
 function writeManifests(example: string, folder: string): void {
-  const from = join(exampleFolder(example), 'manifests')
+  const from = join(getExampleDir(example), 'manifests')
   mkdirSync(join(folder, 'manifests'), { recursive: true })
   for (const name of readdirSync(from)) {
     const text = readFileSync(join(from, name), 'utf8')

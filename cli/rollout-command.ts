@@ -1,12 +1,12 @@
 // Defines the arguments of `tributary rollout`, which also runs as the plugin `kubectl tributary rollout`.
 import { Command, InvalidArgumentError } from 'commander'
-import { orFailure } from './failure.ts'
+import { runAndReportErrors } from './failure.ts'
 import type { Action } from './rollout-patch.ts'
 import type { ChangeFlags, StatusFlags } from './rollout.ts'
 
 const UNIT_SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600 }
 
-export function rolloutCommand(): Command {
+export function createRolloutCommand(): Command {
   const rollout = new Command('rollout').description(
     'watch or control the rollout of an EdgeModel on a cluster',
   )
@@ -15,14 +15,14 @@ export function rolloutCommand(): Command {
       .command(name)
       .description(description)
       .argument('<name>', 'name of the EdgeModel')
-      .option('-n, --namespace <name>', "namespace (default: the context's namespace)", withoutEquals)
+      .option('-n, --namespace <name>', "namespace (default: the context's namespace)", stripLeadingEquals)
       .option('--context <name>', 'kubeconfig context to use')
       .option('--kubeconfig <file>', 'kubeconfig file to use instead of KUBECONFIG or ~/.kube/config')
       .option('--as <user>', 'user or service account to impersonate')
       .option('--as-group <group>', 'group to impersonate, with --as; can be repeated', collect)
   const addChange = (action: Action, description: string): Command =>
     add(action, description).action((name: string, flags: ChangeFlags) =>
-      orFailure(async () => (await import('./rollout.ts')).changeRollout(action, name, flags)),
+      runAndReportErrors(async () => (await import('./rollout.ts')).changeRollout(action, name, flags)),
     )
 
   add(
@@ -37,7 +37,7 @@ export function rolloutCommand(): Command {
       0,
     )
     .action((name: string, flags: StatusFlags) =>
-      orFailure(async () => (await import('./rollout.ts')).showStatus(name, flags)),
+      runAndReportErrors(async () => (await import('./rollout.ts')).showStatus(name, flags)),
     )
   addChange('abort', 'stop the current rollout and roll its nodes back')
   addChange('reject', 'reject a version, including the stable version or a queued one').requiredOption(
@@ -62,7 +62,7 @@ export function rolloutCommand(): Command {
 }
 
 /** kubectl accepts `-n=plant` for `-n plant`. */
-function withoutEquals(text: string): string {
+function stripLeadingEquals(text: string): string {
   return text.replace(/^=/, '')
 }
 
@@ -76,13 +76,13 @@ function parseVersion(text: string): number {
 }
 
 function parseBoolean(argument: string): boolean {
-  const text = withoutEquals(argument)
+  const text = stripLeadingEquals(argument)
   if (text !== 'true' && text !== 'false') throw new InvalidArgumentError('Expected true or false.')
   return text === 'true'
 }
 
 function parseDuration(argument: string): number {
-  const text = withoutEquals(argument)
+  const text = stripLeadingEquals(argument)
   if (text === '0') return 0
   const [, count, unit = ''] = /^(\d{1,6})([smh])$/.exec(text) ?? []
   const seconds = UNIT_SECONDS[unit]

@@ -6,7 +6,7 @@ import { planChange, type Action, type ActionFlags } from './rollout-patch.ts'
 
 const NOW = '2026-01-02T03:04:05Z'
 
-function modelWith(versions: number[], status: EdgeModelStatus = {}): EdgeModelResource {
+function createModel(versions: number[], status: EdgeModelStatus = {}): EdgeModelResource {
   return {
     ...minimalModel({ rollout: {} }),
     status: {
@@ -29,7 +29,7 @@ const COMMANDS: { action: Action; flag: keyof ActionFlags }[] = [
 
 it.each(COMMANDS)('$action fails for a version that does not exist or was lost', ({ action, flag }) => {
   const plan = (versions: number[], version: number) => () =>
-    planChange(action, modelWith(versions), { [flag]: version })
+    planChange(action, createModel(versions), { [flag]: version })
   expect(plan([], 2)).toThrow('the EdgeModel has no version yet')
   expect(plan(FEW, 7)).toThrow('version 7 does not exist; the newest is 6')
   expect(plan(FEW, 4)).toThrow('version 4 does not exist; the newest are 6, 5, 1')
@@ -42,18 +42,18 @@ it.each(COMMANDS)('$action fails for a version that does not exist or was lost',
 it.each(COMMANDS)(
   '$action accepts a version that is listed in the status or older than the list',
   ({ action, flag }) => {
-    expect(planChange(action, modelWith(FEW), { [flag]: 5 }).summary).toContain('version 5')
-    expect(planChange(action, modelWith(MANY), { [flag]: 4 }).summary).toContain('version 4')
+    expect(planChange(action, createModel(FEW), { [flag]: 5 }).summary).toContain('version 5')
+    expect(planChange(action, createModel(MANY), { [flag]: 4 }).summary).toContain('version 4')
   },
 )
 
 it('retry without a revision fails if the rejected version was lost', () => {
-  const model = modelWith(FEW, { rollout: { stableVersion: 1, refusedVersions: [3], heldNodes: 0 } })
+  const model = createModel(FEW, { rollout: { stableVersion: 1, refusedVersions: [3], heldNodes: 0 } })
   expect(() => planChange('retry', model, {})).toThrow('the hub has lost version 3')
 })
 
 it.each(['HubDataLost', 'AdoptionRequired'])('%s blocks retry and promote, but not abort', (reason) => {
-  const model = modelWith(FEW, {
+  const model = createModel(FEW, {
     rollout: { stableVersion: 1, candidateVersion: 6, heldNodes: 0 },
     conditions: [{ type: 'Stalled', status: 'True', reason, message: 'details', lastTransitionTime: NOW }],
   })

@@ -19,7 +19,7 @@ interface Change {
   readonly summary: string
 }
 
-interface Current {
+interface RolloutState {
   readonly spec: Rollout
   readonly status: NonNullable<EdgeModelStatus['rollout']>
   readonly model: EdgeModelResource
@@ -28,23 +28,23 @@ interface Current {
 }
 
 /** Maximum length of spec.rollout.reject.versions. */
-const MAXIMUM_REJECTED = 64
+const MAX_REJECTED = 64
 /** Maximum length of status.versions. */
-const MAXIMUM_LISTED = 10
+const MAX_LISTED = 10
 
 export function planChange(action: Action, model: EdgeModelResource, flags: ActionFlags): Change {
   if (flags.toRevision !== undefined) {
     requireVersion(model, flags.toRevision)
-    const patch = { ...unblock(model.spec.rollout, flags.toRevision), version: flags.toRevision }
+    const patch = { ...clearRejections(model.spec.rollout, flags.toRevision), version: flags.toRevision }
     return {
       patch,
       summary: `pinned version ${flags.toRevision}; remove spec.rollout.version to roll out newer ones`,
     }
   }
-  return { abort, reject, retry, promote, undo }[action](readCurrent(model), flags)
+  return { abort, reject, retry, promote, undo }[action](readRolloutState(model), flags)
 }
 
-function readCurrent(model: EdgeModelResource): Current {
+function readRolloutState(model: EdgeModelResource): RolloutState {
   const { metadata, status } = model
   const spec = model.spec.rollout
   if (!spec)
@@ -64,7 +64,7 @@ function requireVersion({ status = {} }: EdgeModelResource, version: number): vo
   if (status.history?.lostVersions?.includes(version))
     throw new Error(`the hub has lost version ${version}, and no node has uploaded it; ${known}`)
   // The version may be too old to be listed in the status; only the hub can check it.
-  if (listed.length === MAXIMUM_LISTED && version < Math.min(...listed)) return
+  if (listed.length === MAX_LISTED && version < Math.min(...listed)) return
   const newest = Math.max(...listed)
   throw new Error(
     `version ${version} does not exist; ${version > newest ? `the newest is ${newest}` : known}`,
@@ -83,18 +83,18 @@ function requireNoRecovery({ status }: EdgeModelResource): void {
     )
 }
 
-function requireCandidate({ status }: Current): number {
+function requireCandidate({ status }: RolloutState): number {
   if (status.candidateVersion === undefined) throw new Error('no rollout is in progress')
   return status.candidateVersion
 }
 
-function requireNoPin({ spec }: Current, remedy: string): void {
+function requireNoPin({ spec }: RolloutState, remedy: string): void {
   if (spec.version !== undefined)
     throw new Error(`spec.rollout.version pins version ${spec.version}; ${remedy}`)
 }
 
 /** Removes the fields that would roll the version out. */
-function withdraw(spec: Rollout, version: number): object {
+function clearRolloutRequests(spec: Rollout, version: number): object {
   return {
     ...(spec.retry?.version === version && { retry: null }),
     ...(spec.promote?.version === version && { promote: null }),
@@ -102,7 +102,7 @@ function withdraw(spec: Rollout, version: number): object {
 }
 
 /** Removes the fields that would reject the version. */
-function unblock(spec: Rollout | undefined, version: number): object {
+function clearRejections(spec: Rollout | undefined, version: number): object {
   const versions = spec?.reject?.versions.filter((each) => each !== version) ?? []
   return {
     ...(spec?.abort?.version === version && { abort: null }),
@@ -110,15 +110,15 @@ function unblock(spec: Rollout | undefined, version: number): object {
   }
 }
 
-function abort(current: Current): Change {
+function abort(current: RolloutState): Change {
   const version = requireCandidate(current)
   return {
-    patch: { ...withdraw(current.spec, version), abort: { version } },
+    patch: { ...clearRolloutRequests(current.spec, version), abort: { version } },
     summary: `abort of version ${version} requested`,
   }
 }
 
-function reject(current: Current, { revision: version = 0 }: ActionFlags): Change {
+function reject(current: RolloutState, { revision: version = 0 }: ActionFlags): Change {
   const { spec, status, model } = current
   requireVersion(model, version)
   if (spec.version === version) requireNoPin(current, 'pin another version with `rollout undo --to-revision`')
@@ -127,14 +127,14 @@ function reject(current: Current, { revision: version = 0 }: ActionFlags): Chang
       `no stable version before ${version} is known; pin one with \`rollout undo --to-revision\``,
     )
   // Truncating is safe: the hub remembers rejected versions after they leave the list.
-  const versions = [...new Set([...(spec.reject?.versions ?? []), version])].slice(-MAXIMUM_REJECTED)
+  const versions = [...new Set([...(spec.reject?.versions ?? []), version])].slice(-MAX_REJECTED)
   return {
-    patch: { ...withdraw(spec, version), reject: { versions } },
+    patch: { ...clearRolloutRequests(spec, version), reject: { versions } },
     summary: `rejection of version ${version} requested`,
   }
 }
 
-function retry(current: Current, { revision }: ActionFlags): Change {
+function retry(current: RolloutState, { revision }: ActionFlags): Change {
   const { spec, status, model, id } = current
   requireNoRecovery(model)
   const { stableVersion = 0, refusedVersions = [] } = status
@@ -147,11 +147,15 @@ function retry(current: Current, { revision }: ActionFlags): Change {
     throw new Error(`version ${version} is not newer than the stable version ${stableVersion}`)
   if (status.candidateVersion !== undefined)
     throw new Error(`the rollout of version ${status.candidateVersion} is in progress; abort it first`)
-  const patch = { ...withdraw(spec, version), ...unblock(spec, version), retry: { version, id } }
+  const patch = {
+    ...clearRolloutRequests(spec, version),
+    ...clearRejections(spec, version),
+    retry: { version, id },
+  }
   return { patch, summary: `retry of version ${version} requested` }
 }
 
-function promote(current: Current, { full }: ActionFlags): Change {
+function promote(current: RolloutState, { full }: ActionFlags): Change {
   const { spec, status, model, id } = current
   if (spec.paused && !full) return { patch: { paused: false }, summary: 'rollout resumed' }
   requireNoRecovery(model)
@@ -161,7 +165,7 @@ function promote(current: Current, { full }: ActionFlags): Change {
   return { patch: { promote: { version, step, id }, ...(spec.paused && { paused: false }) }, summary }
 }
 
-function undo(current: Current): Change {
+function undo(current: RolloutState): Change {
   const { candidateVersion, stableVersion = 0, previousVersion = 0 } = current.status
   if (candidateVersion !== undefined) return abort(current)
   const { patch, summary } = reject(current, { revision: stableVersion })

@@ -4,7 +4,7 @@ import { describeRollout } from './rollout-status.ts'
 
 const CAUSE = 'version 2 was aborted'
 
-function linesOf(message: string, rollout: object): string[] {
+function getDetailLines(message: string, rollout: object): string[] {
   const conditions = [{ type: 'RolledOut', status: 'False', reason: 'Measuring', message }]
   const model = { metadata: { generation: 1 }, status: { observedGeneration: 1, conditions, rollout } }
   return describeRollout(model as EdgeModelResource)
@@ -16,7 +16,7 @@ it.each([
   { message: 'undecided: accuracy', want: [`last rejection: ${CAUSE}`] },
   { message: `${CAUSE}; 2 of 2 nodes`, want: [] },
 ])('shows the last rejection only once when the condition message is $message', ({ message, want }) => {
-  expect(linesOf(message, { lastRejection: CAUSE })).toEqual(want)
+  expect(getDetailLines(message, { lastRejection: CAUSE })).toEqual(want)
 })
 
 it.each([
@@ -27,7 +27,7 @@ it.each([
   'shows the confidence interval of $metric only for an undecided gate (verdict $verdict)',
   ({ range, ...gate }) => {
     expect(
-      linesOf('', { gates: [{ ...gate, low: 0.18, high: 0.25, count: 1880, limit: 'the limit' }] }),
+      getDetailLines('', { gates: [{ ...gate, low: 0.18, high: 0.25, count: 1880, limit: 'the limit' }] }),
     ).toEqual([
       `gate ${gate.metric}: ${gate.verdict}; measured ${gate.value} over 1880 predictions${range}, required the limit`,
     ])
@@ -36,7 +36,7 @@ it.each([
 
 it('labels the value of a latency gate as a share of requests, not as seconds', () => {
   const gate = { metric: 'latencyP95Seconds', verdict: 'Failed', value: 0, low: 0.7, high: 1, count: 8 }
-  expect(linesOf('', { gates: [gate] })[0]).toContain(
+  expect(getDetailLines('', { gates: [gate] })[0]).toContain(
     'measured a share of 0 within the limit over 8 predictions',
   )
 })

@@ -24,11 +24,11 @@ export function describeRollout({ metadata, status }: EdgeModelResource): Rollou
   const shown = stalled?.status === 'True' ? stalled : rolledOut
   const details = [...describeDetails(status.rollout), ...describeRejection(status.rollout, shown.message)]
   const text = [`${shown.reason}: ${shown.message}`, ...details].join('\n  ')
-  if (shown === stalled || FAILED.includes(shown.reason)) return { text, outcome: 'failed' }
+  if (shown === stalled || FAILURE_REASONS.includes(shown.reason)) return { text, outcome: 'failed' }
   return { text, outcome: rolledOut.status === 'True' ? 'succeeded' : 'running' }
 }
 
-const FAILED = ['RolledBack', 'ProgressDeadlineExceeded', 'HubOutdated']
+const FAILURE_REASONS = ['RolledBack', 'ProgressDeadlineExceeded', 'HubOutdated']
 
 function describeDetails(rollout: EdgeModelStatus['rollout']): string[] {
   if (!rollout) return []
@@ -45,10 +45,10 @@ function describeDetails(rollout: EdgeModelStatus['rollout']): string[] {
 function describeGate({ metric, verdict, value, count = 0, limit = 'unknown', low, high }: Gate): string {
   // `low` and `high` bound the fraction of bad predictions.
   const range = metric === 'errorRate' ? [low, high] : [1 - high, 1 - low]
-  const [least, most] = range.map((share) => Number(share.toFixed(6)))
-  const doubt = verdict === 'Undecided' && count > 0 ? ` (the true value may be ${least} to ${most})` : ''
+  const [lower, upper] = range.map((share) => Number(share.toFixed(6)))
+  const interval = verdict === 'Undecided' && count > 0 ? ` (the true value may be ${lower} to ${upper})` : ''
   const measured = value === undefined ? 'nothing' : describeGateValue(metric, value)
-  return `gate ${metric}: ${verdict}; measured ${measured} over ${count} predictions${doubt}, required ${limit}`
+  return `gate ${metric}: ${verdict}; measured ${measured} over ${count} predictions${interval}, required ${limit}`
 }
 
 function describeRejection(rollout: EdgeModelStatus['rollout'], alreadyShown: string): string[] {

@@ -1,10 +1,10 @@
 // Runs the rollout commands against a real API server. The hub's real planner evaluates the spec that they write.
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { installKinds, kubectlOf, type Kubectl } from '#crds/testing/cluster.ts'
+import { installCrds, createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel } from '#crds/testing/manifests.ts'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
-import { rolloutStatus, stagedFact } from '#operator/edge-model/staged.ts'
+import { buildRolloutStatus, evaluateStagedRollout } from '#operator/edge-model/staged.ts'
 import { TestHub } from '#operator/hub/rollout/testing/test-hub.ts'
 import type { EdgeModelResource } from '#operator/resources.ts'
 import { ProcessGroup } from './testing/process-group.ts'
@@ -22,8 +22,8 @@ const hub = new TestHub(NODES, {})
 
 beforeAll(async () => {
   server = await startApiServer()
-  kubectl = kubectlOf(server)
-  await installKinds(kubectl)
+  kubectl = createKubectl(server)
+  await installCrds(kubectl)
   await kubectl(['apply', '--filename=-'], MODEL)
 }, 300_000)
 afterAll(() => server.stop())
@@ -40,8 +40,8 @@ async function reconcile(): Promise<string> {
     versions: hub.versions
       .map(({ version }) => ({ version, digest: `sha256:${'0'.repeat(64)}`, createdAt: NOW }))
       .reverse(),
-    rollout: rolloutStatus(state, 0),
-    conditions: [{ type: 'RolledOut', ...stagedFact(state), lastTransitionTime: NOW }],
+    rollout: buildRolloutStatus(state, 0),
+    conditions: [{ type: 'RolledOut', ...evaluateStagedRollout(state), lastTransitionTime: NOW }],
   }
   await kubectl(['replace', '--subresource=status', '--filename=-'], { ...model, status })
   return NODES.map((node) => hub.desired(node))

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Registry } from 'prom-client'
 import { createKubeClient } from '#operator/kube/client.ts'
 import { isConflict } from '#operator/kube/errors.ts'
-import { loadUserKubeConfig, namespaceOf } from '#operator/kube/kube-config.ts'
+import { loadUserKubeConfig, getNamespace } from '#operator/kube/kube-config.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { edgeModels, type EdgeModelResource } from '#operator/resources.ts'
 import { planChange, type Action, type ActionFlags } from './rollout-patch.ts'
@@ -25,7 +25,7 @@ export interface StatusFlags extends ConnectionFlags {
 }
 
 const POLL_MS = 1_000
-const MAXIMUM_ATTEMPTS = 5
+const MAX_ATTEMPTS = 5
 
 /** Adds impersonation headers to every request, because the Kubernetes client cannot impersonate groups. */
 function impersonate(config: ReturnType<typeof loadUserKubeConfig>, { as, asGroup }: ConnectionFlags): void {
@@ -46,7 +46,7 @@ function connect(name: string, flags: ConnectionFlags) {
   impersonate(config, flags)
   const metrics = createKubeMetrics(new Registry())
   const client = createKubeClient(config, { metrics, userAgent: 'kubectl-tributary' })
-  const ref = { namespace: namespace ?? namespaceOf(config), name }
+  const ref = { namespace: namespace ?? getNamespace(config), name }
   const read = async (): Promise<EdgeModelResource> => {
     const model = await client.get(edgeModels, ref)
     if (!model) throw new Error(`EdgeModel ${name} not found in namespace ${ref.namespace}`)
@@ -67,7 +67,7 @@ export async function changeRollout(action: Action, name: string, flags: ChangeF
         throw new Error('the rollout changed while the command was running; check its status')
       const body = { metadata: { resourceVersion: model.metadata.resourceVersion }, spec: { rollout: patch } }
       const patched = await client.mergePatch(edgeModels, ref, body).catch((error: unknown) => {
-        if (isConflict(error) && attempt < MAXIMUM_ATTEMPTS) return undefined
+        if (isConflict(error) && attempt < MAX_ATTEMPTS) return undefined
         throw error
       })
       if (!patched) continue

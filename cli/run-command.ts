@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import type { RunFlags } from './run/process.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { Dependencies } from './surroundings.ts'
 
-export function runCommand(surroundings: Surroundings): Command {
+export function createRunCommand(dependencies: Dependencies): Command {
   return new Command('run')
     .description(
       "run a campaign folder locally without a cluster: starts the hub, the operator, and each device's training and agent processes",
@@ -19,9 +19,9 @@ export function runCommand(surroundings: Surroundings): Command {
     .option('--out <folder>', 'save the merged model, its signed manifest and all objects to this directory')
     .action(async (folder: string, flags: RunFlags) => {
       const root = await mkdtemp(join(tmpdir(), 'tributary-run-'))
-      const { shareCompiledCode } = await import('./run/compiled-code.ts')
-      surroundings.environment['NODE_COMPILE_CACHE'] = await shareCompiledCode(join(root, 'code'))
+      const { warmCompileCache } = await import('./run/compiled-code.ts')
+      dependencies.environment['NODE_COMPILE_CACHE'] = await warmCompileCache(join(root, 'code'))
       const { runAndExit } = await import('./run/process.ts')
-      await runAndExit(folder, flags, root, surroundings)
+      await runAndExit(folder, flags, root, dependencies)
     })
 }

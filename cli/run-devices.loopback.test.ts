@@ -6,12 +6,12 @@ import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
-import { startable } from '#federation/process/testing/startable.ts'
+import { resolveEntry } from '#federation/process/testing/startable.ts'
 import { LACKS_GPU_PROVIDER } from '#training/testing/gpu.ts'
 import { writeCampaign } from './testing/campaign-folder.ts'
 import { ProcessGroup } from './testing/process-group.ts'
 
-const TOOL = fileURLToPath(startable(new URL('./main.ts', import.meta.url)))
+const TOOL = fileURLToPath(resolveEntry(new URL('./main.ts', import.meta.url)))
 const NO_DRIVER = { VK_ICD_FILENAMES: '/none.json' }
 
 function start(device: string, environment = {}, spec = {}): { run: ProcessGroup; folder: string } {
@@ -39,7 +39,7 @@ function start(device: string, environment = {}, spec = {}): { run: ProcessGroup
   return { run, folder }
 }
 
-async function statusAfter({ run, folder }: ReturnType<typeof start>): Promise<FederatedRoundStatus> {
+async function waitForFinalStatus({ run, folder }: ReturnType<typeof start>): Promise<FederatedRoundStatus> {
   expect(await run.ended, run.output + run.errors).toBe(0)
   expect(run.output).toContain('  a: version 2, ')
   const objects = parseAllDocuments(readFileSync(join(folder, 'kept/objects.yaml'), 'utf8'))
@@ -50,8 +50,8 @@ async function statusAfter({ run, folder }: ReturnType<typeof start>): Promise<F
 it.skipIf(LACKS_GPU_PROVIDER)(
   'trains adapters to the same loss on a GPU as on the CPU fallback of device Auto',
   async () => {
-    const gpu = await statusAfter(start('GPU'))
-    const cpu = await statusAfter(start('Auto', NO_DRIVER))
+    const gpu = await waitForFinalStatus(start('GPU'))
+    const cpu = await waitForFinalStatus(start('Auto', NO_DRIVER))
     expect(gpu.trainedOn).toMatchObject([{ device: 'GPU', reason: 'Requested', nodes: ['a', 'b'] }])
     expect(cpu.trainedOn).toMatchObject([{ device: 'CPU', reason: 'NoGpu', nodes: ['a', 'b'] }])
     const [last = NaN, first = NaN] = cpu.history?.map(({ metrics }) => metrics['loss']) ?? []

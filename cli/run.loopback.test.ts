@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { startable } from '#federation/process/testing/startable.ts'
+import { resolveEntry } from '#federation/process/testing/startable.ts'
 import { int } from '#training/model/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 import { predict } from './run/inference.ts'
 import { writeCampaign } from './testing/campaign-folder.ts'
 import { ProcessGroup } from './testing/process-group.ts'
 
-const TOOL = fileURLToPath(startable(new URL('./main.ts', import.meta.url)))
+const TOOL = fileURLToPath(resolveEntry(new URL('./main.ts', import.meta.url)))
 /** 127.0.0.1 in the notation of /proc/net/tcp. */
 const LOOPBACK = '0100007F'
 

@@ -1,9 +1,9 @@
 // Defines the arguments of `tributary simulate`.
 import { Command } from 'commander'
 import type { SimulateFlags } from './simulate.ts'
-import type { Surroundings } from './surroundings.ts'
+import type { Dependencies } from './surroundings.ts'
 
-export function simulateCommand({ entry }: Pick<Surroundings, 'entry'>): Command {
+export function createSimulateCommand({ entry }: Pick<Dependencies, 'entry'>): Command {
   return new Command('simulate')
     .description("compare a folder's FederatedRounds on virtual devices in virtual time")
     .argument('<folder>', 'folder with manifests, fleet.yaml, the ONNX model and the data')

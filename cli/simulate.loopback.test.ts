@@ -5,18 +5,18 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { startable } from '#federation/process/testing/startable.ts'
+import { resolveEntry } from '#federation/process/testing/startable.ts'
 import { ResultRecord } from '#federation/coordinator/store/records.ts'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
 import { createClock } from '#operator/kube/clock.ts'
-import { prepare } from '#simulation/prepare.ts'
+import { prepareSimulation } from '#simulation/prepare.ts'
 import { simulate } from '#simulation/simulate.ts'
 import { writeTestFolder } from '#simulation/testing/folder.ts'
 import { startLocalCampaign } from './run/local-campaign.ts'
-import { outcomeOf } from './run/outcome.ts'
+import { waitForOutcome } from './run/outcome.ts'
 
-const ENTRY = startable(new URL('./main.ts', import.meta.url))
+const ENTRY = resolveEntry(new URL('./main.ts', import.meta.url))
 const ROUNDS = 3
 
 let folder: string
@@ -29,7 +29,7 @@ afterEach(() => {
   for (const made of [folder, root]) rmSync(made, { recursive: true })
 })
 
-async function trainedByProcesses(signal: AbortSignal): Promise<Record<string, string>> {
+async function trainWithProcesses(signal: AbortSignal): Promise<Record<string, string>> {
   const clock = createClock({ now: () => Date.now(), monotonic: () => performance.now() })
   const { PATH = '', NODE_COMPILE_CACHE = '' } = process.env
   const campaign = await startLocalCampaign(await readCampaignFolder(folder), root, {
@@ -39,7 +39,7 @@ async function trainedByProcesses(signal: AbortSignal): Promise<Record<string, s
     environment: { PATH, NODE_COMPILE_CACHE },
   })
   try {
-    const outcome = await outcomeOf(campaign.caches, {
+    const outcome = await waitForOutcome(campaign.caches, {
       signal,
       now: () => clock.now(),
       onPoll: () => undefined,
@@ -55,15 +55,15 @@ async function trainedByProcesses(signal: AbortSignal): Promise<Record<string, s
   }
 }
 
-async function simulated(signal: AbortSignal): Promise<Record<string, string>> {
-  const arms = await simulate(await prepare(folder), {
-    crew: { entry: ENTRY, shardEntry: ENTRY, threads: 2 },
+async function trainInSimulation(signal: AbortSignal): Promise<Record<string, string>> {
+  const runs = await simulate(await prepareSimulation(folder), {
+    pool: { entry: ENTRY, shardEntry: ENTRY, threads: 2 },
     startCompiler: (own) => startModelCompiler({ entry: ENTRY, folder: own }),
     log: pino({ level: 'silent' }),
     onRound: () => undefined,
     signal,
   })
-  return Object.fromEntries(arms.map(({ name, rounds }) => [name, rounds.at(-1)?.parameters ?? '']))
+  return Object.fromEntries(runs.map(({ name, rounds }) => [name, rounds.at(-1)?.parameters ?? '']))
 }
 
 it('produces the same parameter digests in a simulation as in tributary run', async ({ signal }) => {
@@ -76,7 +76,7 @@ it('produces the same parameter digests in a simulation as in tributary run', as
     },
     data: { north: 21, south: 34 },
   })
-  const digests = await simulated(signal)
+  const digests = await trainInSimulation(signal)
   expect(new Set(Object.values(digests)).size).toBe(3)
-  expect(await trainedByProcesses(signal)).toEqual(digests)
+  expect(await trainWithProcesses(signal)).toEqual(digests)
 })

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { startable } from '#federation/process/testing/startable.ts'
+import { resolveEntry } from '#federation/process/testing/startable.ts'
 import { writeTestFolder } from '#simulation/testing/folder.ts'
 import { ProcessGroup } from './testing/process-group.ts'
 
-const TOOL = fileURLToPath(startable(new URL('./main.ts', import.meta.url)))
+const TOOL = fileURLToPath(resolveEntry(new URL('./main.ts', import.meta.url)))
 const FLEET = 'devices: 6'
 
 let folder: string
@@ -55,9 +55,9 @@ describe('tributary simulate', () => {
       rounds: { short: { rounds: 1, completion, participants } },
       data: { a: 30, b: 30 },
     })
-    const fileOf = (device: string): string => globSync(join(folder, 'data', device, '*'))[0] ?? ''
-    appendFileSync(fileOf('a'), '\n1\n')
-    writeFileSync(fileOf('b'), 'something,else\n1,2\n')
+    const getDataFile = (device: string): string => globSync(join(folder, 'data', device, '*'))[0] ?? ''
+    appendFileSync(getDataFile('a'), '\n1\n')
+    writeFileSync(getDataFile('b'), 'something,else\n1,2\n')
     expect(await start().ended, tool?.errors).toBe(0)
     expect(tool?.output).toMatch(/\nwarning: \S+: 30 samples; skipped: brokenLine 1\n/)
     expect(tool?.output).toContain('\nwarning: b: DatasetMismatch: ')

@@ -1,5 +1,5 @@
 /** Process-level dependencies, which main.ts injects into the commands. */
-export interface Surroundings {
+export interface Dependencies {
   /** Entry module of every worker thread and child process. */
   readonly entry: URL
   /** Environment variables. Child processes inherit changes to this object. */

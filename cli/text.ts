@@ -1,53 +1,53 @@
 /* Formats model inspections and compile reports as plain text with aligned columns and no colors. */
 import type { Fusion } from '#training/compiler/builder.ts'
-import { quoted, type ValueInfo } from '#training/model/graph.ts'
-import type { Freezing } from '#training/compiler/hints.ts'
+import { quote, type ValueInfo } from '#training/model/graph.ts'
+import type { FrozenSummary } from '#training/compiler/hints.ts'
 import { elementCount } from '#training/manifest.ts'
-import { planText } from '#training/memory/memory-plan.ts'
+import { formatMemoryPlan } from '#training/memory/memory-plan.ts'
 import type { CompileReport, ReportedParameter } from '#training/compiler/report.ts'
 import type { Inspection } from './inspect.ts'
 
-export function inspectionText(inspection: Inspection): string {
+export function formatInspection(inspection: Inspection): string {
   const { inputs, outputs, operators, parameters, elements, problems } = inspection
-  return lines([
+  return joinLines([
     `opset ${inspection.opset}, ${inspection.nodes} nodes`,
-    ...inputs.map((info) => `input  ${valueText(info)}`),
-    ...outputs.map((info) => `output ${valueText(info)}`),
+    ...inputs.map((info) => `input  ${formatValueInfo(info)}`),
+    ...outputs.map((info) => `output ${formatValueInfo(info)}`),
     '',
-    ...table([
+    ...formatTable([
       ['operator', 'count', 'gradient'],
-      ...operators.map(({ operator, count, gradient }) => [safe(operator), String(count), gradient]),
+      ...operators.map(({ operator, count, gradient }) => [escapeName(operator), String(count), gradient]),
     ]),
     '',
-    ...table([
+    ...formatTable([
       ['parameter', 'shape', 'elements', ''],
-      ...parameters.map((parameter) => [...sized(parameter), parameter.part]),
+      ...parameters.map((parameter) => [...toParameterCells(parameter), parameter.part]),
     ]),
     '',
     `elements: ${elements.learns} trainable, ${elements.state} running state, ${elements.constant} constant`,
-    ...freezingLines(inspection.frozen),
-    ...hintLines(inspection.hints),
+    ...formatFrozen(inspection.frozen),
+    ...formatHints(inspection.hints),
     ...(problems.length === 0
       ? ['can be trained']
       : ['cannot be trained:', ...problems.map((text) => `  - ${text}`)]),
   ])
 }
 
-export function reportText(report: CompileReport): string {
+export function formatReport(report: CompileReport): string {
   const { operators, parameters, elements, nodes, memory, files } = report
-  return lines([
-    ...table([
+  return joinLines([
+    ...formatTable([
       ['operator', 'model', 'training step', 'evaluation'],
       ...operators.map((entry) => [
-        safe(entry.operator),
+        escapeName(entry.operator),
         ...[entry.model, entry.trainingStep, entry.evaluation].map(String),
       ]),
       ['all', String(nodes.model), String(nodes.trainingStep), String(nodes.evaluation)],
     ]),
     '',
-    ...table([
+    ...formatTable([
       ['parameter', 'shape', 'elements', ''],
-      ...parameters.map((parameter) => [...sized(parameter), parameter.kind]),
+      ...parameters.map((parameter) => [...toParameterCells(parameter), parameter.kind]),
     ]),
     '',
     `elements     ${elements.trained} trained, ${elements.state} state, ${elements.frozen} frozen; ` +
@@ -55,32 +55,32 @@ export function reportText(report: CompileReport): string {
     `folded       ${nodes.folded} of ${nodes.model} model nodes (constant or unused), ${nodes.foldedInStep} more in ` +
       'the training step',
     `removed      ${nodes.repeatedInStep} redundant nodes from the training step`,
-    `fused        ${fusionsOf(report)}`,
+    `fused        ${formatFusions(report)}`,
     `batch        ${report.batchSize} rows in training, ${report.evaluationBatchSize} in evaluation`,
-    `threads      ${threadsOf(report)}`,
+    `threads      ${formatThreads(report)}`,
     `calls        up to ${report.stepsPerCall} steps each`,
-    `memory       ${size(memory.parameters)} parameters, ${size(memory.optimizerState)} optimizer state, ` +
-      `${size(memory.values)} activations; estimated training peak ${size(memory.peak)}`,
-    `plan         ${planOf(report)}`,
+    `memory       ${formatBytes(memory.parameters)} parameters, ${formatBytes(memory.optimizerState)} optimizer state, ` +
+      `${formatBytes(memory.values)} activations; estimated training peak ${formatBytes(memory.peak)}`,
+    `plan         ${formatPlan(report)}`,
     `arithmetic   ${report.multiplyAddsPerSample} multiply-adds per sample in the forward pass`,
-    `files        training step ${size(files.trainingStep)}, evaluation ${size(files.evaluation)}`,
-    ...freezingLines(report.frozen),
-    ...hintLines(report.hints),
+    `files        training step ${formatBytes(files.trainingStep)}, evaluation ${formatBytes(files.evaluation)}`,
+    ...formatFrozen(report.frozen),
+    ...formatHints(report.hints),
   ])
 }
 
-function freezingLines(frozen: readonly Freezing[]): string[] {
+function formatFrozen(frozen: readonly FrozenSummary[]): string[] {
   return frozen.map(
     ({ pattern, tensors, elements }) =>
-      `${safe(pattern)} freezes ${elements} elements in ${tensors} ${tensors === 1 ? 'tensor' : 'tensors'}`,
+      `${escapeName(pattern)} freezes ${elements} elements in ${tensors} ${tensors === 1 ? 'tensor' : 'tensors'}`,
   )
 }
 
-function hintLines(hints: readonly string[]): string[] {
+function formatHints(hints: readonly string[]): string[] {
   return hints.length === 0 ? [] : ['hints:', ...hints.map((text) => `  - ${text}`)]
 }
 
-function fusionsOf({ fusions }: CompileReport): string {
+function formatFusions({ fusions }: CompileReport): string {
   const texts = fusions.map(({ fusion, count }) => `${FUSIONS[fusion]} (${count})`)
   return texts.length === 0 ? 'nothing' : texts.join(', ')
 }
@@ -94,42 +94,46 @@ const FUSIONS: Readonly<Record<Fusion, string>> = {
   LastStepAsState: 'last recurrent step from the state',
 }
 
-function threadsOf({ threads, shards }: CompileReport): string {
+function formatThreads({ threads, shards }: CompileReport): string {
   if (threads === 1) return '1'
   return `${threads}, ${shards > 1 ? `each batch in ${shards} shards` : 'used within each operator'}`
 }
 
-function planOf({ plan }: CompileReport): string {
+function formatPlan({ plan }: CompileReport): string {
   const { memoryLimitBytes, recomputedNodes } = plan
-  const limit = memoryLimitBytes === undefined ? 'no limit' : `limit ${size(memoryLimitBytes)}`
-  const again = recomputedNodes > 0 ? ` (${recomputedNodes} nodes)` : ''
-  return `${limit}: ${planText(plan)}${again}`
+  const limit = memoryLimitBytes === undefined ? 'no limit' : `limit ${formatBytes(memoryLimitBytes)}`
+  const recomputed = recomputedNodes > 0 ? ` (${recomputedNodes} nodes)` : ''
+  return `${limit}: ${formatMemoryPlan(plan)}${recomputed}`
 }
 
-function lines(parts: readonly string[]): string {
+function joinLines(parts: readonly string[]): string {
   return `${parts.join('\n')}\n`
 }
 
-function sized({ name, knownAs, shape }: ReportedParameter | Inspection['parameters'][number]): string[] {
-  const both = knownAs === undefined ? safe(name) : `${safe(name)} (${safe(knownAs)})`
+function toParameterCells({
+  name,
+  knownAs,
+  shape,
+}: ReportedParameter | Inspection['parameters'][number]): string[] {
+  const both = knownAs === undefined ? escapeName(name) : `${escapeName(name)} (${escapeName(knownAs)})`
   return [both, `[${shape.join(', ')}]`, String(elementCount(shape))]
 }
 
-function valueText(info: ValueInfo | { name: string }): string {
-  if (!('type' in info)) return safe(info.name)
+function formatValueInfo(info: ValueInfo | { name: string }): string {
+  if (!('type' in info)) return escapeName(info.name)
   const sizes = info.shape.map((entry) =>
-    typeof entry === 'number' ? entry : safe(entry === '' ? '?' : entry),
+    typeof entry === 'number' ? entry : escapeName(entry === '' ? '?' : entry),
   )
-  return `${safe(info.name)} ${info.type} [${sizes.join(', ')}]`
+  return `${escapeName(info.name)} ${info.type} [${sizes.join(', ')}]`
 }
 
 /** Escapes control characters, because names come from an untrusted model file. */
-function safe(text: string): string {
-  return quoted(text).slice(1, -1)
+function escapeName(text: string): string {
+  return quote(text).slice(1, -1)
 }
 
 /** Pads each column to its widest cell and right-aligns numbers. */
-function table(rows: readonly (readonly string[])[]): string[] {
+function formatTable(rows: readonly (readonly string[])[]): string[] {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)))
   return rows.map((row, index) =>
     row
@@ -144,7 +148,7 @@ function table(rows: readonly (readonly string[])[]): string[] {
 
 const UNITS = ['bytes', 'KiB', 'MiB', 'GiB'] as const
 
-function size(bytes: number): string {
+function formatBytes(bytes: number): string {
   const power = bytes < 1 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(bytes) / 10))
   const value = bytes / 2 ** (10 * power)
   return `${power === 0 ? value : value.toFixed(1)} ${UNITS[power] ?? ''}`

@@ -1,9 +1,9 @@
 // Defines the arguments of `tributary watch`, which also runs as the plugin `kubectl tributary watch`.
 import { Command } from 'commander'
-import type { Surroundings } from './surroundings.ts'
+import type { Dependencies } from './surroundings.ts'
 import type { WatchFlags } from './watch.ts'
 
-export function watchCommand(surroundings: Surroundings): Command {
+export function createWatchCommand(dependencies: Dependencies): Command {
   return new Command('watch')
     .description(
       'watch a FederatedRound on a cluster until it finishes; exit status 0 if it completes, 1 if it fails',
@@ -14,6 +14,6 @@ export function watchCommand(surroundings: Surroundings): Command {
     .option('--kubeconfig <file>', 'kubeconfig file to use instead of KUBECONFIG or ~/.kube/config')
     .action(async (name: string, flags: WatchFlags) => {
       const { watchAndExit } = await import('./watch.ts')
-      await watchAndExit(name, flags, surroundings)
+      await watchAndExit(name, flags, dependencies)
     })
 }

@@ -4,16 +4,16 @@ import { Registry } from 'prom-client'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
 import { createClock } from '#operator/kube/clock.ts'
-import { messageOf } from '#operator/kube/errors.ts'
+import { errorMessage } from '#operator/kube/errors.ts'
 import { startInformer } from '#operator/kube/informer.ts'
-import { loadUserKubeConfig, namespaceOf } from '#operator/kube/kube-config.ts'
+import { loadUserKubeConfig, getNamespace } from '#operator/kube/kube-config.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { events } from '#operator/kube/resources.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
 import { federatedRounds, type FederatedRoundResource } from '#operator/resources.ts'
-import { failureLines } from './objects/failure.ts'
-import { Progress } from './objects/progress.ts'
-import type { Surroundings } from './surroundings.ts'
+import { formatFailure } from './objects/failure.ts'
+import { ProgressPrinter } from './objects/progress.ts'
+import type { Dependencies } from './surroundings.ts'
 
 export interface WatchFlags {
   namespace?: string
@@ -27,7 +27,7 @@ const EXIT = { completed: 0, failed: 1, interrupted: 130 }
 export async function watchAndExit(
   name: string,
   flags: WatchFlags,
-  surroundings: Surroundings,
+  dependencies: Dependencies,
 ): Promise<never> {
   process.once('SIGINT', () => process.exit(EXIT.interrupted))
   try {
@@ -35,49 +35,51 @@ export async function watchAndExit(
     const config = loadUserKubeConfig({ ...(file && { file }), ...(context && { context }) })
     const metrics = createKubeMetrics(new Registry())
     const client = createKubeClient(config, { metrics, userAgent: 'kubectl-tributary' })
-    const ref = { namespace: flags.namespace ?? namespaceOf(config), name }
+    const ref = { namespace: flags.namespace ?? getNamespace(config), name }
     const print = (line: string): void => void process.stdout.write(`${line}\n`)
-    const round = await lastOf(client, ref, { print, surroundings })
+    const round = await watchUntilFinished(client, ref, { print, surroundings: dependencies })
     if (round.status?.phase === 'Completed') process.exit(EXIT.completed)
-    print(failureLines(round, await client.listAll(events, { namespace: ref.namespace }), surroundings.now()))
+    print(
+      formatFailure(round, await client.listAll(events, { namespace: ref.namespace }), dependencies.now()),
+    )
   } catch (error) {
-    process.stderr.write(`tributary: ${messageOf(error)}\n`)
+    process.stderr.write(`tributary: ${errorMessage(error)}\n`)
   }
   process.exit(EXIT.failed)
 }
 
 /** Prints progress until the campaign completes or fails, and returns its final state. */
-async function lastOf(
+async function watchUntilFinished(
   client: KubeClient,
   ref: ObjectRef,
-  { print, surroundings }: { print: (line: string) => void; surroundings: Surroundings },
+  { print, surroundings: dependencies }: { print: (line: string) => void; surroundings: Dependencies },
 ): Promise<FederatedRoundResource> {
   const first = await client.get(federatedRounds, ref)
   if (!first) throw new Error(`FederatedRound ${ref.name} not found in namespace ${ref.namespace ?? ''}`)
-  const progress = new Progress(print, [ref.name])
-  const over = Promise.withResolvers<FederatedRoundResource>()
+  const progress = new ProgressPrinter(print, [ref.name])
+  const finished = Promise.withResolvers<FederatedRoundResource>()
   const informer = startInformer({
     client,
     type: federatedRounds,
     namespace: ref.namespace,
     fieldSelector: `metadata.name=${ref.name}`,
-    clock: createClock({ now: surroundings.now, monotonic: () => performance.now() }),
-    random: surroundings.random,
+    clock: createClock({ now: dependencies.now, monotonic: () => performance.now() }),
+    random: dependencies.random,
     log: pino({ level: 'warn' }, pino.destination(2)),
     metrics: createKubeMetrics(new Registry()),
   })
   const unsubscribe = informer.cache.subscribe(({ type, object }) => {
-    if (type === 'deleted') over.reject(new Error(`FederatedRound ${ref.name} was deleted`))
+    if (type === 'deleted') finished.reject(new Error(`FederatedRound ${ref.name} was deleted`))
     else progress.show(object)
-    if (isOver(object)) over.resolve(object)
+    if (isFinished(object)) finished.resolve(object)
   })
   try {
-    return await over.promise
+    return await finished.promise
   } finally {
     unsubscribe()
     await informer.stop()
   }
 }
 
-const isOver = ({ status }: FederatedRoundResource): boolean =>
+const isFinished = ({ status }: FederatedRoundResource): boolean =>
   status?.phase === 'Completed' || status?.phase === 'Failed'

@@ -114,8 +114,8 @@ export const Actuators = z
   .describe('Devices that the nodes control with predictions on the latest readings.')
 export type Actuator = z.output<typeof Actuator>
 
-const TELLS_EACH = "(has(a.mqtt) && a.mqtt.topic.contains('{device}'))"
-const HEARS_SEVERAL = "has(s.mqtt) && (has(s.device) || s.mqtt.topic.contains('{device}'))"
+const HAS_TOPIC_PER_DEVICE = "(has(a.mqtt) && a.mqtt.topic.contains('{device}'))"
+const HAS_SEVERAL_DEVICES = "has(s.mqtt) && (has(s.device) || s.mqtt.topic.contains('{device}'))"
 
 /** Spec-level rules that relate actuators to sensors. */
 export const actuatorRules = [
@@ -125,7 +125,7 @@ export const actuatorRules = [
     { fieldPath: '.actuators' },
   ),
   rule(
-    `!has(self.actuators) || !has(self.sensors) || self.actuators.all(a, !(has(a.switchOn) || has(a.setPoint)) || ${TELLS_EACH} || !self.datasets.exists(d, d.name == a.dataset && has(d.sensor) && self.sensors.exists(s, s.name == d.sensor && ${HEARS_SEVERAL})))`,
+    `!has(self.actuators) || !has(self.sensors) || self.actuators.all(a, !(has(a.switchOn) || has(a.setPoint)) || ${HAS_TOPIC_PER_DEVICE} || !self.datasets.exists(d, d.name == a.dataset && has(d.sensor) && self.sensors.exists(s, s.name == d.sensor && ${HAS_SEVERAL_DEVICES})))`,
     'several devices would switch one target: add {device} to the actuator topic, or limit its sensor to one device',
     { fieldPath: '.actuators' },
   ),

@@ -1,18 +1,18 @@
 // spec.aggregation of a FederatedRound. The strategies come from federation/aggregation. The minimum number of updates
 // for each is validated here on apply, and again by the hub.
 import { z } from 'zod'
-import { type Bound, STRATEGIES } from '#federation/aggregation/configuration.ts'
-import { formula, MOST_COMPARED } from '#federation/aggregation/preconditions.ts'
+import { type CountBound, STRATEGIES } from '#federation/aggregation/configuration.ts'
+import { formatBound, MAX_PAIRWISE_UPDATES } from '#federation/aggregation/preconditions.ts'
 import {
   hasDefaults,
-  meaningsOf,
-  memberOf,
+  describeTypes,
+  memberName,
   memberRules,
-  membersOf,
-  typesOf,
+  memberSchemas,
+  typeEnum,
   typesWithMember,
 } from './members.ts'
-import { listOf, rule, validations, type Rule } from './rules.ts'
+import { celList, rule, validations, type Rule } from './rules.ts'
 
 /** Types with defaults come first; the API server reports errors in this order. */
 const inOrder = typesWithMember(STRATEGIES).toSorted(
@@ -23,8 +23,8 @@ export const Aggregation = z
   .object({
     strategy: z
       .object({
-        type: typesOf(STRATEGIES).default('FedAvg').describe(meaningsOf(STRATEGIES)),
-        ...membersOf(STRATEGIES),
+        type: typeEnum(STRATEGIES).default('FedAvg').describe(describeTypes(STRATEGIES)),
+        ...memberSchemas(STRATEGIES),
       })
       .meta(validations(...memberRules(STRATEGIES, inOrder)))
       .prefault({})
@@ -39,12 +39,12 @@ const quorum = 'self.completion.minUpdates'
 const buffer = `${strategy}.fedBuff`
 
 /** Requires the quorum to cover the strategy's minimum number of updates. */
-function isEnough(type: string, bound: Bound): Rule {
-  const member = `${strategy}.${memberOf(type)}`
-  const needed = formula(bound, (parameter) => `${member}.${parameter}`)
+function quorumRule(type: string, bound: CountBound): Rule {
+  const member = `${strategy}.${memberName(type)}`
+  const needed = formatBound(bound, (parameter) => `${member}.${parameter}`)
   return rule(
     `${strategyType} != '${type}' || !has(${member}) || ${quorum} >= ${needed}`,
-    `completion.minUpdates is too low for ${type}: it needs at least ${formula(bound)} updates`,
+    `completion.minUpdates is too low for ${type}: it needs at least ${formatBound(bound)} updates`,
     { fieldPath: '.completion.minUpdates' },
   )
 }
@@ -56,14 +56,14 @@ const comparing = rows.flatMap(([type, { comparesUpdates }]) => (comparesUpdates
 const summable = rows.flatMap(([type, { allowsTiers }]) => (allowsTiers ? [type] : []))
 
 /** A CEL test for strategies that accept sums, and their names for messages. */
-export const takesSums = { cel: `${strategyType} in ${listOf(summable)}`, types: summable.join(', ') }
+export const acceptsSums = { cel: `${strategyType} in ${celList(summable)}`, types: summable.join(', ') }
 
 /** Spec-level rules which ensure that every round that reaches its quorum can be merged. */
 export const aggregationRules: Rule[] = [
-  ...rows.flatMap(([type, { fewest = [] }]) => fewest.map((bound) => isEnough(type, bound))),
+  ...rows.flatMap(([type, { minUpdates: fewest = [] }]) => fewest.map((bound) => quorumRule(type, bound))),
   rule(
-    `!(${strategyType} in ${listOf(comparing)}) || (has(self.participants.perRound) && self.participants.perRound <= ${MOST_COMPARED})`,
-    `a strategy that compares updates pairwise requires participants.perRound of at most ${MOST_COMPARED}`,
+    `!(${strategyType} in ${celList(comparing)}) || (has(self.participants.perRound) && self.participants.perRound <= ${MAX_PAIRWISE_UPDATES})`,
+    `a strategy that compares updates pairwise requires participants.perRound of at most ${MAX_PAIRWISE_UPDATES}`,
     { fieldPath: '.participants.perRound', value: strategyType },
   ),
   rule(

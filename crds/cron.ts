@@ -1,5 +1,5 @@
 // A schedule in CronJob syntax: five fields, or a descriptor such as @daily. Only the syntax is validated here.
-import { matching } from './rules.ts'
+import { patternString } from './rules.ts'
 
 /** CRD patterns have no case-insensitive flag. */
 const inAnyCase = (names: string): string =>
@@ -24,7 +24,7 @@ const CRON_FIELDS = [
 const DURATION = '(([0-9]+([.][0-9]*)?|[.][0-9]+)(h|m|s|ms|us|µs|ns))+'
 const DESCRIPTOR = `@(yearly|annually|monthly|weekly|daily|midnight|hourly|every ${DURATION})`
 
-export const CronSchedule = matching(
+export const CronSchedule = patternString(
   new RegExp(`^(\\s*${CRON_FIELDS.join('\\s+')}\\s*|${DESCRIPTOR})$`),
   100,
   'a schedule of five fields: minute, hour, day of month, month, day of week, such as "0 2 * * *" for 02:00 daily. Or @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m"',

@@ -1,10 +1,10 @@
 // Data set fields that order rows by time and group them by source.
 import { z } from 'zod'
-import { matching, rule, validations } from './rules.ts'
+import { patternString, rule, validations } from './rules.ts'
 
 const ColumnName = z.string().min(1).max(256)
 
-export const TimeZone = matching(
+export const TimeZone = patternString(
   /^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$/,
   64,
   'an IANA time zone name, such as Europe/Berlin',

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { CsvSettings } from './csv.ts'
 import { DataTime, GroupBy, LongForm } from './data-time.ts'
 import { ObjectName } from './kubernetes.ts'
-import { type Rule, matching, rule, validations } from './rules.ts'
+import { type Rule, patternString, rule, validations } from './rules.ts'
 import { ShortName } from './sensors.ts'
 import { SqliteSettings } from './sqlite.ts'
 
@@ -14,7 +14,7 @@ const [CSV, SQLITE] = [
 ]
 const OTHERS = ['jsonl', 'ndjson', 'parquet', 'npy', 'npz']
 const ARROW = ['arrow', 'arrows', 'feather', 'ipc']
-const ENDINGS = [...CSV, ...OTHERS, ...ARROW, ...SQLITE]
+const EXTENSIONS = [...CSV, ...OTHERS, ...ARROW, ...SQLITE]
 
 /** One segment of a glob. It cannot start with a dot, so the glob cannot escape its directory. */
 const PATTERN_PART = '[A-Za-z0-9_*?-][A-Za-z0-9._*?=%-]*'
@@ -25,7 +25,7 @@ const IS_PLAIN = new RegExp(`^(${PART})+$`)
 const LETTERS = 'using letters, digits, -, _ and ., without hidden or parent directories'
 
 /** @param endings file extensions to which the field does not apply */
-const goesWithItsFiles = (field: string, what: string, endings: readonly string[]): Rule =>
+const fileFormatRule = (field: string, what: string, endings: readonly string[]): Rule =>
   rule(
     `!has(self.${field}) || !has(self.hostPath) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](${endings.join('|')})([.]|$)')`,
     `${field} applies only to ${what}: remove it for other files`,
@@ -33,7 +33,7 @@ const goesWithItsFiles = (field: string, what: string, endings: readonly string[
   )
 
 /** Fields that configure file reading. They do not apply to sensors, whose rows have a fixed format. */
-const OF_FILES = ['files', 'csv', 'sqlite', 'missing', 'rename', 'time', 'groupBy', 'longForm', 'reread']
+const FILE_FIELDS = ['files', 'csv', 'sqlite', 'missing', 'rename', 'time', 'groupBy', 'longForm', 'reread']
 
 const ColumnName = z.string().min(1).max(256)
 
@@ -56,7 +56,7 @@ export const Dataset = z
       .describe(
         'Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the format is auto-detected.',
       ),
-    files: matching(
+    files: patternString(
       new RegExp(`^${PATTERN_PART}([/]${PATTERN_PART})*$`),
       256,
       'a file pattern, such as counts-*.csv or site=*/*.parquet, using letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories',
@@ -103,7 +103,7 @@ export const Dataset = z
   .meta(
     validations(
       rule('has(self.hostPath) != has(self.sensor)', 'must set exactly one of hostPath and sensor'),
-      ...OF_FILES.map((field) =>
+      ...FILE_FIELDS.map((field) =>
         rule(`!has(self.sensor) || !has(self.${field})`, 'requires hostPath and cannot be used with sensor', {
           fieldPath: `.${field}`,
         }),
@@ -113,8 +113,8 @@ export const Dataset = z
       }),
       // Training pods mount the file's directory, which must not be the node's root.
       rule(
-        `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${ENDINGS.join('|')})([.](gz|zst))?$')`,
-        `must be an absolute file path outside /, such as /srv/x.csv, ${LETTERS}, ending in .${ENDINGS.join(', .')}, optionally plus .gz or .zst; or a directory, if files is set`,
+        `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${EXTENSIONS.join('|')})([.](gz|zst))?$')`,
+        `must be an absolute file path outside /, such as /srv/x.csv, ${LETTERS}, ending in .${EXTENSIONS.join(', .')}, optionally plus .gz or .zst; or a directory, if files is set`,
         { fieldPath: '.hostPath', value: 'self.hostPath' },
       ),
       rule(
@@ -122,8 +122,8 @@ export const Dataset = z
         `must be an absolute directory path, such as /srv/counts, ${LETTERS}`,
         { fieldPath: '.hostPath', value: 'self.hostPath' },
       ),
-      goesWithItsFiles('csv', 'CSV files', [...OTHERS, ...SQLITE]),
-      goesWithItsFiles('sqlite', 'SQLite databases', [...CSV, ...OTHERS]),
+      fileFormatRule('csv', 'CSV files', [...OTHERS, ...SQLITE]),
+      fileFormatRule('sqlite', 'SQLite databases', [...CSV, ...OTHERS]),
       rule(
         `!has(self.hostPath) || has(self.files) || !(has(self.csv) || has(self.sqlite)) || !self.hostPath.matches(r'[.](${ARROW.join('|')})$')`,
         'csv and sqlite do not apply to Arrow files: remove them',

@@ -9,18 +9,18 @@ import { DeviceProfileSpec } from './device-profile.ts'
 import { EdgeModelSpec } from './edge-model.ts'
 import { FederatedRoundSpec } from './federated-round.ts'
 import { GROUP } from './names.ts'
-import { RIGHT_CHANGES, WRONG_CHANGES, type Change } from './testing/changes.ts'
-import { installKinds, kubectlOf, refusalOf, type Kubectl } from './testing/cluster.ts'
+import { VALID_CHANGES, INVALID_CHANGES, type Change } from './testing/changes.ts'
+import { installCrds, createKubectl, captureRejection, type Kubectl } from './testing/cluster.ts'
 import {
-  listeningProfile,
+  profileWithSensor,
   minimalModel,
   minimalProfile,
   minimalRound,
-  retrained,
-  staged,
+  modelWithRetraining,
+  modelWithRollout,
   type Manifest,
 } from './testing/manifests.ts'
-import { WRONG_MANIFESTS } from './testing/wrong-manifests.ts'
+import { INVALID_MANIFESTS } from './testing/wrong-manifests.ts'
 
 const SHAPES = {
   FederatedRound: FederatedRoundSpec,
@@ -39,8 +39,8 @@ describe('CRDs on an API server', () => {
 
   beforeAll(async () => {
     server = await startApiServer()
-    kubectl = kubectlOf(server)
-    await installKinds(kubectl)
+    kubectl = createKubectl(server)
+    await installCrds(kubectl)
     await kubectl(['create', 'namespace', 'examples'])
   })
 
@@ -48,7 +48,7 @@ describe('CRDs on an API server', () => {
     await server.stop()
   })
 
-  const applied = async (manifest: Manifest): Promise<Manifest> =>
+  const applyManifest = async (manifest: Manifest): Promise<Manifest> =>
     JSON.parse(await kubectl(['apply', '--filename=-', '--output=json'], manifest)) as Manifest
 
   it('are established and structural', async () => {
@@ -64,24 +64,28 @@ describe('CRDs on an API server', () => {
     expect(conditions.match(/Established/g)).toHaveLength(KINDS.length)
   })
 
-  it.each([minimalRound(), minimalModel(), staged(), retrained(), minimalProfile(), listeningProfile()])(
-    'apply the same defaults as the zod schema to $kind $metadata.name',
-    async (manifest) => {
-      const { spec } = await applied(manifest)
-      expect(spec).toEqual(SHAPES[manifest.kind as keyof typeof SHAPES].parse(manifest.spec))
-    },
-  )
+  it.each([
+    minimalRound(),
+    minimalModel(),
+    modelWithRollout(),
+    modelWithRetraining(),
+    minimalProfile(),
+    profileWithSensor(),
+  ])('apply the same defaults as the zod schema to $kind $metadata.name', async (manifest) => {
+    const { spec } = await applyManifest(manifest)
+    expect(spec).toEqual(SHAPES[manifest.kind as keyof typeof SHAPES].parse(manifest.spec))
+  })
 
   it.each([minimalRound({}, 'unseen'), minimalModel({}, 'unseen'), minimalProfile({}, 'unseen')])(
     'default observedGeneration of a new $kind to -1',
     async (manifest) => {
-      expect(await applied(manifest)).toMatchObject({ status: { observedGeneration: -1 } })
+      expect(await applyManifest(manifest)).toMatchObject({ status: { observedGeneration: -1 } })
     },
   )
 
   it('accept integers as quantities', async () => {
     const resources = { requests: { cpu: 1 }, limits: { cpu: 2, memory: '1.5Gi' } }
-    const { spec } = await applied(minimalRound({ template: { resources } }, 'whole-numbers'))
+    const { spec } = await applyManifest(minimalRound({ template: { resources } }, 'whole-numbers'))
     expect(spec).toMatchObject({ template: { resources } })
   })
 
@@ -90,7 +94,7 @@ describe('CRDs on an API server', () => {
     const participants = { profiles: ['gateway'], perRound: 4 }
     const spec = { aggregation: { strategy }, participants, completion: { minUpdates: 4 } }
     const fedBuff = { bufferSize: 4, maxStaleness: 20, serverLearningRate: 1 }
-    expect(await applied(minimalRound(spec, 'buffered'))).toMatchObject({
+    expect(await applyManifest(minimalRound(spec, 'buffered'))).toMatchObject({
       spec: { aggregation: { strategy: { type: 'FedBuff', fedBuff } } },
     })
   })
@@ -98,7 +102,7 @@ describe('CRDs on an API server', () => {
   it.each([1, '50%'])(
     'accept zones with a quorum of %s, and default the controller settings',
     async (minUpdates) => {
-      const { spec } = await applied(
+      const { spec } = await applyManifest(
         minimalRound({ hierarchy: { type: 'Zones', zones: { minUpdates } } }, 'zones'),
       )
       const parsed = FederatedRoundSpec.parse({
@@ -110,26 +114,28 @@ describe('CRDs on an API server', () => {
   )
 
   it.each(examples)('accept the example %s', async (file) => {
-    const said = await kubectl([
+    const output = await kubectl([
       'create',
       '--dry-run=server',
       '--validate=strict',
       '--namespace=examples',
       `--filename=${ROOT}${file}`,
     ])
-    expect(said).toContain('created (server dry run)')
+    expect(output).toContain('created (server dry run)')
   })
 
   describe('reject', () => {
-    it.each(WRONG_MANIFESTS)('$name', async ({ manifest, says }) => {
-      const refusal = await refusalOf(kubectl(['create', '--filename=-', '--dry-run=server'], manifest))
+    it.each(INVALID_MANIFESTS)('$name', async ({ manifest, says }) => {
+      const refusal = await captureRejection(
+        kubectl(['create', '--filename=-', '--dry-run=server'], manifest),
+      )
       expect(refusal).toBeDefined()
       for (const words of says) expect(refusal).toContain(words)
     })
   })
 
-  const changed = async ({ stored, change }: Change): Promise<Manifest> => {
-    const { kind, metadata } = await applied(stored)
+  const patchSpec = async ({ stored, change }: Change): Promise<Manifest> => {
+    const { kind, metadata } = await applyManifest(stored)
     const patch = `--patch=${JSON.stringify({ spec: change })}`
     return JSON.parse(
       await kubectl(['patch', kind, metadata.name, '--type=merge', patch, '--output=json']),
@@ -137,12 +143,12 @@ describe('CRDs on an API server', () => {
   }
 
   describe('enforce immutability of', () => {
-    it.each(WRONG_CHANGES)('$name', async (change) => {
-      expect(await refusalOf(changed(change).then(String))).toContain(change.says)
+    it.each(INVALID_CHANGES)('$name', async (change) => {
+      expect(await captureRejection(patchSpec(change).then(String))).toContain(change.says)
     })
 
-    it.each(RIGHT_CHANGES)('everything except $name', async (change) => {
-      expect((await changed(change)).spec).toMatchObject(change.change)
+    it.each(VALID_CHANGES)('everything except $name', async (change) => {
+      expect((await patchSpec(change)).spec).toMatchObject(change.change)
     })
   })
 
@@ -163,7 +169,7 @@ describe('CRDs on an API server', () => {
     }
 
     it('a FederatedRound in one line', async () => {
-      await applied(minimalRound({}, 'shown'))
+      await applyManifest(minimalRound({}, 'shown'))
       const line = await status('fr', 'shown', {
         phase: 'Training',
         roundProgress: '3/20',
@@ -176,7 +182,7 @@ describe('CRDs on an API server', () => {
     })
 
     it('the controller and state of each of fifty zones', async () => {
-      await applied(minimalRound({ hierarchy: { type: 'Zones' } }, 'fifty'))
+      await applyManifest(minimalRound({ hierarchy: { type: 'Zones' } }, 'fifty'))
       const tiers = Array.from({ length: 50 }, (_, k) => ({
         ...{
           zone: `zone-${k}`,
@@ -209,7 +215,7 @@ describe('CRDs on an API server', () => {
     })
 
     it('the reason for waiting with --output=wide', async () => {
-      await applied(minimalRound({}, 'waiting'))
+      await applyManifest(minimalRound({}, 'waiting'))
       const condition = {
         type: 'Progressing',
         status: 'False',
@@ -221,7 +227,7 @@ describe('CRDs on an API server', () => {
     })
 
     it('an EdgeModel and a DeviceProfile in one line', async () => {
-      await applied(minimalModel({}, 'shown'))
+      await applyManifest(minimalModel({}, 'shown'))
       const line = await status('em', 'shown', {
         latestVersion: 'v4',
         phase: 'RollingOut',
@@ -232,7 +238,7 @@ describe('CRDs on an API server', () => {
       await status('em', 'shown', { rollout: { step: '2/3', heldNodes: 0 } })
       const wide = await kubectl(['get', 'em', 'shown', '--output=wide'])
       expect(wide).toMatch(/ AGE +STEP +REASON\n.* 2\/3 +\n$/)
-      await applied(minimalProfile({}, 'shown'))
+      await applyManifest(minimalProfile({}, 'shown'))
       const profile = await status('devprof', 'shown', { matchedNodes: 4, readyNodes: 3, devices: 12 })
       expect(profile).toMatch(/^NAME +NODES +READY +DEVICES +AGE\nshown +4 +3 +12 +\S+\n$/)
     })

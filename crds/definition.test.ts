@@ -8,7 +8,7 @@ import { customResourceDefinition, KINDS, openApiSchema } from './definition.ts'
 import { customResourceDefinitionFile, customResourceDefinitionYaml } from './generate.ts'
 import { walk, type SchemaNode } from './testing/walk.ts'
 
-const REFUSED_KEYWORDS = [
+const FORBIDDEN_KEYWORDS = [
   '$ref',
   '$defs',
   'definitions',
@@ -31,7 +31,7 @@ const isObject = (value: unknown): value is SchemaNode =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Checks on a single schema node, keyed by the problem that they detect. */
-const COMPLAINTS: Record<string, (node: SchemaNode) => boolean> = {
+const CHECKS: Record<string, (node: SchemaNode) => boolean> = {
   'additionalProperties beside properties': (node) =>
     isObject(node['properties']) && 'additionalProperties' in node,
   'exclusiveMinimum is a number': (node) => typeof node['exclusiveMinimum'] === 'number',
@@ -44,9 +44,9 @@ const COMPLAINTS: Record<string, (node: SchemaNode) => boolean> = {
   'no items': (node) => node['type'] === 'array' && !isObject(node['items']),
 }
 
-const complaints = (node: SchemaNode): string[] => [
-  ...REFUSED_KEYWORDS.filter((keyword) => keyword in node),
-  ...Object.keys(COMPLAINTS).filter((name) => COMPLAINTS[name]?.(node)),
+const findProblems = (node: SchemaNode): string[] => [
+  ...FORBIDDEN_KEYWORDS.filter((keyword) => keyword in node),
+  ...Object.keys(CHECKS).filter((name) => CHECKS[name]?.(node)),
 ]
 
 const unbounded = (node: SchemaNode): string[] => {
@@ -66,7 +66,7 @@ describe.each(KINDS.map((kind) => ({ name: kind.kind, kind })))('$name', ({ kind
   ]
 
   it.each(roots)('%s uses only keywords allowed in a structural schema', (_name, root) => {
-    expect(findings(root, complaints)).toEqual([])
+    expect(findings(root, findProblems)).toEqual([])
   })
 
   it.each(roots)('%s bounds every list, map and string', (_name, root) => {
@@ -119,7 +119,7 @@ describe('structural schema check', () => {
     },
     { name: 'an untyped field', shape: z.object({ a: z.unknown() }), want: '.a: no type' },
   ])('finds $name', ({ shape, want }) => {
-    expect(findings(openApiSchema(shape), complaints)).toContain(want)
+    expect(findings(openApiSchema(shape), findProblems)).toContain(want)
   })
 
   it('finds an unbounded string inside a list', () => {

@@ -131,35 +131,35 @@ export const KINDS: Kind[] = [
 export function openApiSchema(shape: z.ZodType): Record<string, unknown> {
   const schema = z.toJSONSchema(shape, { target: 'openapi-3.0', io: 'input', reused: 'inline' })
   const { $schema: _dialect, ...rest } = schema as Record<string, unknown>
-  return structural(rest) as Record<string, unknown>
+  return toStructural(rest) as Record<string, unknown>
 }
 
 type SchemaNode = Record<string, unknown>
 
-function structural(node: unknown): unknown {
-  if (Array.isArray(node)) return node.map(structural)
+function toStructural(node: unknown): unknown {
+  if (Array.isArray(node)) return node.map(toStructural)
   if (typeof node !== 'object' || node === null) return node
   const kept = Object.entries(withDefault(node as SchemaNode)).filter((entry) =>
-    isWanted(node as SchemaNode, entry),
+    isSupportedKeyword(node as SchemaNode, entry),
   )
-  return Object.fromEntries(kept.map(([key, value]) => inItsWords(key, structural(value))))
+  return Object.fromEntries(kept.map(([key, value]) => toKubernetesKeyword(key, toStructural(value))))
 }
 
 /**
  * Maps `uniqueItems` and our `cel` keyword (training/choice.ts), used by schemas shared with plans, to x-kubernetes-*.
  */
-function inItsWords(key: string, value: unknown): [string, unknown] {
+function toKubernetesKeyword(key: string, value: unknown): [string, unknown] {
   if (key === 'uniqueItems') return ['x-kubernetes-list-type', 'set']
   return [key === 'cel' ? 'x-kubernetes-validations' : key, value]
 }
 
 /** False for keywords that zod emits but the API server rejects or does not need. */
-function isWanted(node: SchemaNode, [key, value]: [string, unknown]): boolean {
+function isSupportedKeyword(node: SchemaNode, [key, value]: [string, unknown]): boolean {
   switch (key) {
     case 'propertyNames': // key schemas of maps
       return typeof value !== 'object'
     case 'pattern': // dropped next to a format, or when a CEL rule checks the same pattern
-      return typeof value !== 'string' || (node['format'] !== 'date-time' && !hasRuleOf(node, value))
+      return typeof value !== 'string' || (node['format'] !== 'date-time' && !hasRuleForPattern(node, value))
     case 'anyOf':
       return node['x-kubernetes-int-or-string'] !== true
     case 'minimum':
@@ -170,7 +170,7 @@ function isWanted(node: SchemaNode, [key, value]: [string, unknown]): boolean {
   }
 }
 
-const hasRuleOf = (node: SchemaNode, pattern: string): boolean =>
+const hasRuleForPattern = (node: SchemaNode, pattern: string): boolean =>
   JSON.stringify(node['x-kubernetes-validations'] ?? '').includes(JSON.stringify(pattern).slice(1, -1))
 
 /** `kubectl explain` does not show defaults, so they are appended to the description. */
@@ -181,7 +181,7 @@ function withDefault(node: SchemaNode): SchemaNode {
 }
 
 /** Default status, so that clients do not treat an object as ready before the operator has reconciled it. */
-const NOT_SEEN_YET = { observedGeneration: -1 }
+const INITIAL_STATUS = { observedGeneration: -1 }
 
 export function customResourceDefinition(kind: Kind): Record<string, unknown> {
   return {
@@ -217,7 +217,7 @@ export function customResourceDefinition(kind: Kind): Record<string, unknown> {
                 kind: { type: 'string' },
                 metadata: { type: 'object' },
                 spec: openApiSchema(kind.spec),
-                status: { ...openApiSchema(kind.status), default: NOT_SEEN_YET },
+                status: { ...openApiSchema(kind.status), default: INITIAL_STATUS },
               },
             },
           },

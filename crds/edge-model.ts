@@ -7,24 +7,24 @@ import { PublishTo } from './publish-to.ts'
 import { HistoryStatus, Recovery } from './recovery.ts'
 import { Retraining, RetrainingStatus } from './retraining.ts'
 import { Rollout, RolloutStatus } from './rollout.ts'
-import { immutable, matching, rule, validations } from './rules.ts'
+import { immutable, patternString, rule, validations } from './rules.ts'
 
 /** Parses a configmap:// storageUri into name and key; undefined for any other URI. */
-export function configMapOf(storageUri: string): { name: string; key: string } | undefined {
+export function parseConfigMapUri(storageUri: string): { name: string; key: string } | undefined {
   const [, name, key] = /^configmap:\/\/([^/]+)\/([^/]+)$/.exec(storageUri) ?? []
   return name === undefined || key === undefined ? undefined : { name, key }
 }
 
 const Source = z
   .object({
-    storageUri: matching(
+    storageUri: patternString(
       /^(configmap:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[-._a-zA-Z0-9]+|https:\/\/[^\s/?#@]+\/[^\s]*)$/,
       2048,
       'configmap://NAME/KEY or https://HOST/PATH',
     ).describe(
       'Location of the first version: configmap://NAME/KEY for a ConfigMap in the same namespace (below 1 MiB), or https://HOST/PATH.',
     ),
-    digest: matching(/^sha256:[0-9a-f]{64}$/, 71, 'sha256: followed by 64 lower-case hexadecimal digits')
+    digest: patternString(/^sha256:[0-9a-f]{64}$/, 71, 'sha256: followed by 64 lower-case hexadecimal digits')
       .optional()
       .describe('Expected digest of the file, sha256:HEX. Required for https.'),
   })

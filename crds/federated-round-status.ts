@@ -37,7 +37,7 @@ const AttentionNeeded = z.object({
   message: z.string().max(512).describe('Human-readable details.'),
 })
 
-const RefusedUpdate = z.object({
+const RejectedUpdate = z.object({
   round: z.int().min(1).describe('Round of the update.'),
   node: z.string().max(253).describe('Name of the node.'),
   acceptedDigest: z.string().max(80).describe('SHA-256 of the accepted update.'),
@@ -45,9 +45,9 @@ const RefusedUpdate = z.object({
 })
 
 /** Maximum edge controllers per campaign; nodes in further zones connect directly to the hub. */
-export const MOST_ZONES = 100
+export const MAX_ZONES = 100
 
-const Tier = z.object({
+const ZoneStatus = z.object({
   zone: z.string().max(63).describe('Zone name: the value of the node label.'),
   state: z
     .string()
@@ -160,13 +160,13 @@ export const FederatedRoundStatus = z
       .optional()
       .describe('ZONES column: zones whose edge controller accepts updates, out of those with work.'),
     tiers: z
-      .array(Tier)
-      .max(MOST_ZONES)
+      .array(ZoneStatus)
+      .max(MAX_ZONES)
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['zone'] })
       .optional()
       .describe('Zones and their edge controllers. Omitted if spec.hierarchy is Flat.'),
     refusedUpdates: z
-      .array(RefusedUpdate)
+      .array(RejectedUpdate)
       .max(10)
       .optional()
       .describe(

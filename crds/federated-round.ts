@@ -1,13 +1,13 @@
 // FederatedRound: one federated campaign for one EdgeModel. The single source of its type, schema, defaults,
 // descriptions and CEL rules.
 import { z } from 'zod'
-import { lossesOf } from '#training/configuration.ts'
+import { listLosses } from '#training/configuration.ts'
 import { Aggregation, aggregationRules } from './aggregation.ts'
 import { Hierarchy, hierarchyRules } from './hierarchy.ts'
 import { LateUpdates, lateUpdatesRules } from './late-updates.ts'
 import { LabelSelector, ObjectName, ResourceRequirements, Toleration } from './kubernetes.ts'
 import { Personalization } from './personalization.ts'
-import { immutable, listOf, rule, seconds, validations } from './rules.ts'
+import { immutable, celList, rule, seconds, validations } from './rules.ts'
 import { Survey } from './survey.ts'
 import { Evaluation, Training } from './training.ts'
 import { Transfer } from './transfer.ts'
@@ -182,8 +182,8 @@ export const FederatedRoundSpec = z
       ...hierarchyRules,
       ...lateUpdatesRules,
       rule(
-        `!has(self.until) || self.until.metric == 'loss' || (self.until.metric == 'accuracy') == (self.training.loss.type in ${listOf(lossesOf('Classes'))})`,
-        `until.metric does not match training.loss.type: accuracy applies to ${lossesOf('Classes').join(' and ')}, meanAbsoluteError and meanSquaredError to ${lossesOf('Numbers').join(' and ')}`,
+        `!has(self.until) || self.until.metric == 'loss' || (self.until.metric == 'accuracy') == (self.training.loss.type in ${celList(listLosses('Classes'))})`,
+        `until.metric does not match training.loss.type: accuracy applies to ${listLosses('Classes').join(' and ')}, meanAbsoluteError and meanSquaredError to ${listLosses('Numbers').join(' and ')}`,
         { fieldPath: '.until.metric', value: 'self.until.metric' },
       ),
     ),

@@ -1,9 +1,9 @@
 // spec.hierarchy of a FederatedRound: nodes send updates either to the hub, or to an edge controller in their zone,
 // which merges them and forwards one intermediate update.
 import { z } from 'zod'
-import { strategyType, takesSums } from './aggregation.ts'
+import { strategyType, acceptsSums } from './aggregation.ts'
 import { LabelKey, LabelSelector, ObjectName, ResourceRequirements } from './kubernetes.ts'
-import { goesWithItsType } from './members.ts'
+import { memberRequiresType } from './members.ts'
 import { rule, seconds, validations, type Rule } from './rules.ts'
 
 const DEFAULT_LABEL = 'topology.kubernetes.io/zone'
@@ -80,7 +80,7 @@ export const Hierarchy = z
       ),
     zones: Zones.optional().describe('Parameters of type Zones.'),
   })
-  .meta(validations(...goesWithItsType('Zones')))
+  .meta(validations(...memberRequiresType('Zones')))
   .prefault({})
   .describe('Aggregation topology. type and zones.nodeLabel are immutable.')
 
@@ -88,7 +88,7 @@ type Hierarchy = z.output<typeof Hierarchy>
 export type Zones = z.output<typeof Zones>
 
 /** The zone settings with defaults applied; undefined for a flat campaign. */
-export function zonesOf({ type, zones }: Hierarchy): Zones | undefined {
+export function getZoneSettings({ type, zones }: Hierarchy): Zones | undefined {
   return type === 'Zones' ? (zones ?? Zones.parse({})) : undefined
 }
 
@@ -104,8 +104,8 @@ export const hierarchyRules: Rule[] = [
     { fieldPath: '.hierarchy' },
   ),
   rule(
-    `self.hierarchy.type != 'Zones' || ${takesSums.cel}`,
-    `this strategy needs individual updates: hierarchy.type Zones supports ${takesSums.types}`,
+    `self.hierarchy.type != 'Zones' || ${acceptsSums.cel}`,
+    `this strategy needs individual updates: hierarchy.type Zones supports ${acceptsSums.types}`,
     { fieldPath: '.hierarchy.type', value: strategyType },
   ),
   rule(

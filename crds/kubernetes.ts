@@ -1,13 +1,13 @@
 // Kubernetes API types that the three kinds embed, under their upstream names, with bounds that keep CEL rules cheap.
 import { z } from 'zod'
-import { matching, rule, validations } from './rules.ts'
+import { patternString, rule, validations } from './rules.ts'
 
 /** A qualified label key: an optional DNS prefix and a name. */
 const LABEL_KEY = /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$/
 
-export const LabelKey = matching(LABEL_KEY, 317, 'a label key such as site or example.com/site')
+export const LabelKey = patternString(LABEL_KEY, 317, 'a label key such as site or example.com/site')
 
-const LabelValue = matching(
+const LabelValue = patternString(
   /^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$/,
   63,
   'a label value: letters, digits, -, _ and ., or empty',
@@ -176,7 +176,7 @@ export type ResourceRequirements = z.infer<typeof ResourceRequirements>
 export const HOST_PATH = /^(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$/
 
 /** A Kubernetes object name. */
-export const ObjectName = matching(
+export const ObjectName = patternString(
   /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/,
   253,
   'a name: lower-case letters, digits, - and .',

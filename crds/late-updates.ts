@@ -1,6 +1,6 @@
 // spec.lateUpdates of a FederatedRound: how to handle an update from a slow or offline node after its round closed.
 import { z } from 'zod'
-import { strategyType, takesSums } from './aggregation.ts'
+import { strategyType, acceptsSums } from './aggregation.ts'
 import { immutable, rule, type Rule } from './rules.ts'
 
 export const LateUpdates = z
@@ -14,8 +14,8 @@ export const LateUpdates = z
 export const lateUpdatesRules: Rule[] = [
   immutable('FederatedRound', 'lateUpdates'),
   rule(
-    `self.lateUpdates == 'Drop' || ${takesSums.cel}`,
-    `this strategy supports lateUpdates Drop only: Carry and Discount support ${takesSums.types}`,
+    `self.lateUpdates == 'Drop' || ${acceptsSums.cel}`,
+    `this strategy supports lateUpdates Drop only: Carry and Discount support ${acceptsSums.types}`,
     { fieldPath: '.lateUpdates', value: strategyType },
   ),
 ]

@@ -1,19 +1,19 @@
 // Kubernetes-style unions: a `type` discriminator plus one member per type that has parameters. `type: FedAvgM` allows
 // `fedAvgM: {…}` and no other member. The types come from tables that are also used to parse plans.
 import { z } from 'zod'
-import { type Row, ruled, type Table, type TypeIn, typesIn } from '#training/choice.ts'
+import { type Row, withRule, type Table, type TypeIn, listTypes } from '#training/choice.ts'
 import { rule, type Rule } from './rules.ts'
 
 /** The member name for a type: FedAvgM gives fedAvgM, SGD gives sgd, RMSProp gives rmsProp. */
-export const memberOf = (type: string): string =>
+export const memberName = (type: string): string =>
   type.replace(/^([A-Z]+(?=[A-Z][a-z]|$)|[A-Z])/, (start) => start.toLowerCase())
 
 /** The schema of the `type` field, without default or description. */
-export const typesOf = <T extends Table>(table: T): z.ZodEnum<{ [Type in TypeIn<T>]: Type }> =>
-  z.enum(typesIn(table))
+export const typeEnum = <T extends Table>(table: T): z.ZodEnum<{ [Type in TypeIn<T>]: Type }> =>
+  z.enum(listTypes(table))
 
 /** Describes all types, such as "Int8 and Int4: unbiased rounding. TopK: the largest values." */
-export function meaningsOf(table: Table): string {
+export function describeTypes(table: Table): string {
   const groups: { names: string[]; meaning: string }[] = []
   for (const [name, { meaning }] of Object.entries(table)) {
     const last = groups.at(-1)
@@ -26,14 +26,14 @@ export function meaningsOf(table: Table): string {
 }
 
 /** The member schemas of all types. Untyped, because only `flattenUnion` reads members by name. */
-export function membersOf(table: Table): object {
+export function memberSchemas(table: Table): object {
   return Object.fromEntries(
     typesWithMember(table).map((type) => {
       const { parameters, rule } = table[type] as Row
       const member = z.object(parameters)
       return [
-        memberOf(type),
-        (rule ? ruled(member, rule) : member).optional().describe(`Parameters of type ${type}.`),
+        memberName(type),
+        (rule ? withRule(member, rule) : member).optional().describe(`Parameters of type ${type}.`),
       ]
     }),
   )
@@ -41,8 +41,8 @@ export function membersOf(table: Table): object {
 
 /** Rules that allow each member only with its own type, and require it if the type has mandatory parameters. */
 export const memberRules = (table: Table, types = typesWithMember(table)): Rule[] => [
-  ...goesWithItsType(...types),
-  ...needsItsMember(...types.filter((type) => !hasDefaults(table, type))),
+  ...memberRequiresType(...types),
+  ...typeRequiresMember(...types.filter((type) => !hasDefaults(table, type))),
 ]
 
 export const typesWithMember = (table: Table): string[] =>
@@ -53,9 +53,9 @@ export const hasDefaults = (table: Table, type: string): boolean =>
   z.object(table[type]?.parameters ?? {}).safeParse({}).success
 
 /** Rules that allow a member only with its own type. */
-export const goesWithItsType = (...types: string[]): Rule[] =>
+export const memberRequiresType = (...types: string[]): Rule[] =>
   types.map((type) => {
-    const member = memberOf(type)
+    const member = memberName(type)
     return rule(`!has(self.${member}) || self.type == '${type}'`, `${member} requires type ${type}`, {
       fieldPath: `.${member}`,
       value: 'self.type',
@@ -63,9 +63,9 @@ export const goesWithItsType = (...types: string[]): Rule[] =>
   })
 
 /** Rules that require the member of each given type. */
-export const needsItsMember = (...types: string[]): Rule[] =>
+export const typeRequiresMember = (...types: string[]): Rule[] =>
   types.map((type) => {
-    const member = memberOf(type)
+    const member = memberName(type)
     return rule(
       `!has(self.type) || self.type != '${type}' || has(self.${member})`,
       `type ${type} requires ${member}`,
@@ -74,7 +74,7 @@ export const needsItsMember = (...types: string[]): Rule[] =>
   })
 
 /** Converts a union to the form used in plans, with the parameters next to `type`. */
-export function flat(choice: { readonly type: string }): { type: string } & Record<string, unknown> {
-  const parameters = (choice as Record<string, unknown>)[memberOf(choice.type)]
+export function flattenUnion(choice: { readonly type: string }): { type: string } & Record<string, unknown> {
+  const parameters = (choice as Record<string, unknown>)[memberName(choice.type)]
   return { type: choice.type, ...(parameters as object | undefined) }
 }

@@ -1,7 +1,7 @@
 // spec.inputs of an EdgeModel: the columns that form the model's input, and their preprocessing.
 import { z } from 'zod'
 import { Window, windowRules } from './model-window.ts'
-import { goesWithItsType, needsItsMember } from './members.ts'
+import { memberRequiresType, typeRequiresMember } from './members.ts'
 import { Categories, categoriesRules } from './categories.ts'
 import { rule, validations } from './rules.ts'
 
@@ -21,7 +21,7 @@ const Scale = z
       .optional()
       .describe('Parameters of type Fixed.'),
   })
-  .meta(validations(...goesWithItsType('Fixed'), ...needsItsMember('Fixed')))
+  .meta(validations(...memberRequiresType('Fixed'), ...typeRequiresMember('Fixed')))
   .describe('Scaling of the column. It is built into the model, so inference requests send raw values.')
 
 const Missing = z
@@ -37,7 +37,7 @@ const Missing = z
       .optional()
       .describe('Parameters of type Fixed.'),
   })
-  .meta(validations(...goesWithItsType('Fixed'), ...needsItsMember('Fixed')))
+  .meta(validations(...memberRequiresType('Fixed'), ...typeRequiresMember('Fixed')))
   .describe(
     'Handling of cells that are empty or hold NA, NaN, null or similar. Inference requests send null in JSON and NaN in binary.',
   )
@@ -52,7 +52,7 @@ const Column = z
   .meta(validations(...categoriesRules))
 
 /** Whether the column needs statistics from the survey of the nodes. */
-export function isLearnt({ scale, missing }: Pick<z.output<typeof Column>, 'scale' | 'missing'>): boolean {
+export function needsSurvey({ scale, missing }: Pick<z.output<typeof Column>, 'scale' | 'missing'>): boolean {
   return scale?.type === 'Standard' || missing?.type === 'Mean'
 }
 

@@ -30,13 +30,13 @@ export const Window = z
   )
 
 /** The scales of all values must fit in one message. */
-const MOST_VALUES = 32_768
+const MAX_VALUES = 32_768
 
 /** Input-level rules. */
 export const windowRules = [
   rule(
-    `!has(self.window) || self.window.rows * self.columns.size() <= ${MOST_VALUES}`,
-    `a window may have at most ${MOST_VALUES} values (rows times columns)`,
+    `!has(self.window) || self.window.rows * self.columns.size() <= ${MAX_VALUES}`,
+    `a window may have at most ${MAX_VALUES} values (rows times columns)`,
     { fieldPath: '.window.rows' },
   ),
   rule(

@@ -1,30 +1,38 @@
 // The MQTT connection of a sensor or an actuator.
 import { z } from 'zod'
 import { HOST, SecretRef } from './connections.ts'
-import { matching, rule, seconds, validations } from './rules.ts'
+import { patternString, rule, seconds, validations } from './rules.ts'
 
-const MqttAddress = matching(
+const MqttAddress = patternString(
   new RegExp(`^(mqtts?://${HOST}(:[0-9]{1,5})?|wss?://${HOST}(:[0-9]{1,5})?(/[-A-Za-z0-9._~%/]*)?)$`),
   300,
   'mqtts://HOST:PORT, or mqtt://HOST:PORT without TLS; for WebSockets wss://HOST:PORT/PATH or ws://HOST:PORT/PATH',
 ).describe('Address of the broker. Default ports: 8883 for mqtts, 1883 for mqtt, 443 for wss and 80 for ws.')
 
-const ClientId = matching(/^([-A-Za-z0-9_.:@/]|[{]node[}])+$/, 128, 'letters, digits, - _ . : @ / and {node}')
+const ClientId = patternString(
+  /^([-A-Za-z0-9_.:@/]|[{]node[}])+$/,
+  128,
+  'letters, digits, - _ . : @ / and {node}',
+)
   .optional()
   .describe(
     'MQTT client ID; {node} expands to the node name. A broker allows one connection per ID, so each sensor on each node needs its own; actuators can share one. If unset, generated from the node, DeviceProfile and connection.',
   )
 
 /** CEL check that a placeholder occurs at most once and fills a whole topic level. */
-const once = (word: string): string =>
+const placeholderCheck = (word: string): string =>
   `self.topic.split('/').filter(level, level.contains('{${word}}')).size() <= 1 && self.topic.split('/').all(level, !level.contains('{${word}}') || level == '{${word}}')`
 
 const placeholderRules = (...words: string[]) =>
   words.map((word) =>
-    rule(once(word), `{${word}} must be one whole level of the topic, such as plant/{${word}}/values`, {
-      fieldPath: '.topic',
-      value: 'self.topic',
-    }),
+    rule(
+      placeholderCheck(word),
+      `{${word}} must be one whole level of the topic, such as plant/{${word}}/values`,
+      {
+        fieldPath: '.topic',
+        value: 'self.topic',
+      },
+    ),
   )
 
 const Topic = z.string().min(1).max(256)

@@ -1,10 +1,10 @@
 // The OPC UA connection of a sensor or an actuator.
 import { z } from 'zod'
 import { HOST, SecretRef } from './connections.ts'
-import { matching } from './rules.ts'
+import { patternString } from './rules.ts'
 
 const opcUa = {
-  address: matching(
+  address: patternString(
     new RegExp(`^opc[.]tcp://${HOST}(:[0-9]{1,5})?(/[^ ]*)?$`),
     300,
     'opc.tcp://HOST:PORT/PATH',
@@ -27,7 +27,7 @@ export const OpcUaSource = z
 export const OpcUaTarget = z
   .object({
     ...opcUa,
-    nodeId: matching(
+    nodeId: patternString(
       /^(ns=[0-9]{1,5};|nsu=[^;]+;)?[isgb]=.+$/,
       256,
       'a node ID, such as ns=2;s=Speed',

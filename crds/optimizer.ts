@@ -1,18 +1,18 @@
 // spec.training.optimizer of a FederatedRound. Parameters and defaults come from training/.
 import { z } from 'zod'
 import { OPTIMIZERS } from '#training/configuration.ts'
-import { meaningsOf, memberRules, membersOf, typesOf } from './members.ts'
+import { describeTypes, memberRules, memberSchemas, typeEnum } from './members.ts'
 import { validations } from './rules.ts'
 
 export const Optimizer = z
   .object({
-    type: typesOf(OPTIMIZERS)
+    type: typeEnum(OPTIMIZERS)
       .default('SGD')
       .describe(
-        `SGD, Adam (Kingma and Ba 2015), AdamW (Loshchilov and Hutter 2019), Adagrad (Duchi et al. 2011) and RMSProp follow torch.optim; ${meaningsOf(OPTIMIZERS)}`,
+        `SGD, Adam (Kingma and Ba 2015), AdamW (Loshchilov and Hutter 2019), Adagrad (Duchi et al. 2011) and RMSProp follow torch.optim; ${describeTypes(OPTIMIZERS)}`,
       ),
     learningRate: z.number().gt(0).max(1000).default(0.01).describe('Step size.'),
-    ...membersOf(OPTIMIZERS),
+    ...memberSchemas(OPTIMIZERS),
   })
   .meta(validations(...memberRules(OPTIMIZERS)))
   .prefault({})

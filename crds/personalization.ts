@@ -1,13 +1,13 @@
 // spec.personalization of a FederatedRound: each node keeps some parameters, or a whole second model, to itself.
 import { z } from 'zod'
 import { PERSONALIZATIONS } from '#training/configuration.ts'
-import { meaningsOf, memberRules, membersOf, typesOf } from './members.ts'
+import { describeTypes, memberRules, memberSchemas, typeEnum } from './members.ts'
 import { validations } from './rules.ts'
 
 export const Personalization = z
   .object({
-    type: typesOf(PERSONALIZATIONS).describe(meaningsOf(PERSONALIZATIONS)),
-    ...membersOf(PERSONALIZATIONS),
+    type: typeEnum(PERSONALIZATIONS).describe(describeTypes(PERSONALIZATIONS)),
+    ...memberSchemas(PERSONALIZATIONS),
   })
   .meta(validations(...memberRules(PERSONALIZATIONS)))
   .describe(

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { DeviceProfileSpec } from './device-profile.ts'
 import { profileWarnings } from './profile-warnings.ts'
-import { listeningProfile } from './testing/manifests.ts'
+import { profileWithSensor } from './testing/manifests.ts'
 
 const address = 'mqtt://127.0.0.1'
 const opcua = { address: 'opc.tcp://127.0.0.1:4840' }
@@ -17,8 +17,8 @@ const switched = (on: string, off = 'OFF') => ({
 })
 
 /** Returns the paths of the fields that get a warning. */
-function warned(sensor: object = {}, actuator: object = {}): string[] {
-  const { spec } = listeningProfile({
+function getWarnedFields(sensor: object = {}, actuator: object = {}): string[] {
+  const { spec } = profileWithSensor({
     sensors: [
       { name: 's', mqtt: { address, topic: 'a/{device}' }, properties: [{ name: 'value' }], ...sensor },
     ],
@@ -43,7 +43,7 @@ it.each([
 ])(
   'warns of a feedback loop between sensor topic %s and actuator topic %s: %s',
   (subscription, topic, isWarned) => {
-    const fields = warned({ mqtt: { address, topic: subscription } }, { mqtt: { address, topic } })
+    const fields = getWarnedFields({ mqtt: { address, topic: subscription } }, { mqtt: { address, topic } })
     expect(fields).toEqual(isWarned ? ['spec.actuators[0].mqtt.topic'] : [])
   },
 )
@@ -57,7 +57,7 @@ it.each([
   ['mqtt://[::1]:0', ['spec.actuators[0].mqtt.address']],
   ['mqtt://127.0.0.1:99999', ['spec.actuators[0].mqtt.address']],
 ])("an actuator that uses the sensor's topic on broker %s gets warnings for %j", (other, want) => {
-  expect(warned({}, { mqtt: { address: other, topic: 'a/{device}' } })).toEqual(want)
+  expect(getWarnedFields({}, { mqtt: { address: other, topic: 'a/{device}' } })).toEqual(want)
 })
 
 it.each<[string, object, object, string[]]>([
@@ -137,7 +137,7 @@ it.each<[string, object, object, string[]]>([
     [],
   ],
 ])('%s', (_name, sensor, actuator, want) => {
-  expect(warned(sensor, actuator)).toEqual(want)
+  expect(getWarnedFields(sensor, actuator)).toEqual(want)
 })
 
 it.each([
@@ -145,7 +145,7 @@ it.each([
   { other: switched('BRIGHT', 'DIM'), want: [] },
   { other: {}, want: [] },
 ])('warns of two actuators on one topic only if they send the same states (%#)', ({ other, want }) => {
-  const { spec } = listeningProfile({
+  const { spec } = profileWithSensor({
     sensors: [{ name: 's', ...topic('a/{device}'), properties: [{ name: 'value' }] }],
     datasets: [{ name: 'd', sensor: 's' }],
     actuators: [switched('ON'), other].map((fields, place) => ({

@@ -14,16 +14,16 @@ const UNKNOWN_PLACEHOLDER = /[{](?!(?:device|node|property)[}])[A-Za-z]+[}]/
 
 /** Each warning starts with the field path and ends with the remedy. */
 export function profileWarnings({ sensors = [], actuators = [], datasets }: Spec): string[] {
-  const ofSensors = sensors.flatMap((sensor, place) =>
+  const sensorWarnings = sensors.flatMap((sensor, index) =>
     [
       ...portWarnings(sensor),
       ...nodeIdWarnings(sensor),
       ...placeholderWarnings(sensor),
       ...timeZoneWarnings(sensor),
       ...propertyWarnings(sensor),
-    ].map((text) => `spec.sensors[${place}].${text}`),
+    ].map((text) => `spec.sensors[${index}].${text}`),
   )
-  const ofActuators = actuators.flatMap((actuator, place) => {
+  const actuatorWarnings = actuators.flatMap((actuator, index) => {
     const dataset = datasets.find(({ name }) => name === actuator.dataset)
     const sensor = sensors.find(({ name }) => name === dataset?.sensor)
     return [
@@ -33,10 +33,10 @@ export function profileWarnings({ sensors = [], actuators = [], datasets }: Spec
       ...jsonWarnings(actuator),
       ...placeholderWarnings(actuator),
       ...switchWarnings(actuator, sensor),
-      ...rivalWarnings(actuator, actuators.slice(0, place)),
-    ].map((text) => `spec.actuators[${place}].${text}`)
+      ...conflictWarnings(actuator, actuators.slice(0, index)),
+    ].map((text) => `spec.actuators[${index}].${text}`)
   })
-  return [...ofSensors, ...ofActuators]
+  return [...sensorWarnings, ...actuatorWarnings]
 }
 
 function portWarnings(part: Sensor | Actuator): string[] {
@@ -48,11 +48,11 @@ function portWarnings(part: Sensor | Actuator): string[] {
 
 function nodeIdWarnings({ opcua, properties }: Sensor): string[] {
   if (!opcua) return []
-  return properties.flatMap(({ name, field = name }, place) =>
+  return properties.flatMap(({ name, field = name }, index) =>
     NODE_ID.test(field)
       ? []
       : [
-          `properties[${place}].field: ${JSON.stringify(field)} is not a node ID: use one such as ns=2;s=Speed`,
+          `properties[${index}].field: ${JSON.stringify(field)} is not a node ID: use one such as ns=2;s=Speed`,
         ],
   )
 }
@@ -62,7 +62,9 @@ function feedbackWarnings({ mqtt: target }: Actuator, sensors: readonly Sensor[]
   return sensors
     .filter(
       ({ mqtt }) =>
-        mqtt && brokerOf(mqtt.address) === brokerOf(target.address) && matches(mqtt.topic, target.topic),
+        mqtt &&
+        normalizeBroker(mqtt.address) === normalizeBroker(target.address) &&
+        matches(mqtt.topic, target.topic),
     )
     .map(
       ({ name }) =>
@@ -101,7 +103,7 @@ function timeZoneWarnings({ timeZone }: Sensor): string[] {
 }
 
 function propertyWarnings({ mqtt, stepSeconds, properties }: Sensor): string[] {
-  return properties.flatMap(({ field = '', values = [], aggregate, carryForwardSeconds }, place) => {
+  return properties.flatMap(({ field = '', values = [], aggregate, carryForwardSeconds }, index) => {
     const hasSteps = stepSeconds !== undefined
     // The mean of two states is the share of time in one of them, which may be intended.
     const hasStates = new Set(values.map(({ value }) => value)).size > 2
@@ -119,7 +121,7 @@ function propertyWarnings({ mqtt, stepSeconds, properties }: Sensor): string[] {
         'aggregate: the mean of two states in values can equal a third: use Last',
       ],
     ]
-    return warnings.filter(([applies]) => applies).map(([, text]) => `properties[${place}].${text}`)
+    return warnings.filter(([applies]) => applies).map(([, text]) => `properties[${index}].${text}`)
   })
 }
 
@@ -138,25 +140,25 @@ function switchWarnings({ switchOn, switchOff, failSafe }: Actuator, sensor: Sen
 }
 
 /** Different payloads on one topic may address different things, such as a lamp's state and its brightness. */
-function rivalWarnings(actuator: Actuator, earlier: readonly Actuator[]): string[] {
-  const keyOf = ({ mqtt, dataset, switchOn, setPoint }: Actuator) =>
+function conflictWarnings(actuator: Actuator, earlier: readonly Actuator[]): string[] {
+  const commandKey = ({ mqtt, dataset, switchOn, setPoint }: Actuator) =>
     mqtt &&
     (switchOn ?? setPoint) &&
     JSON.stringify([
-      brokerOf(mqtt.address),
+      normalizeBroker(mqtt.address),
       mqtt.topic,
       mqtt.topic.includes('{device}') && dataset,
       switchOn?.payload,
     ])
-  const key = keyOf(actuator)
-  const rival = key === undefined ? undefined : earlier.find((other) => keyOf(other) === key)
+  const key = commandKey(actuator)
+  const rival = key === undefined ? undefined : earlier.find((other) => commandKey(other) === key)
   if (!rival) return []
   return [
     `mqtt.topic: actuator ${rival.name} sends the same commands to this topic, and their repeats overwrite each other: use one actuator per topic`,
   ]
 }
 
-function brokerOf(address: string): string {
+function normalizeBroker(address: string): string {
   const [, scheme = '', host = '', port] = ADDRESS.exec(address.toLowerCase()) ?? []
   return `${host === 'localhost' ? '127.0.0.1' : host} ${Number(port ?? DEFAULT_PORTS[scheme])}`
 }
@@ -170,5 +172,5 @@ function matches(subscription: string, topic: string): boolean {
   const isOpen = filter.at(-1) === '#'
   const fixed = isOpen ? filter.slice(0, -1) : filter
   if (isOpen ? levels.length < fixed.length : levels.length !== fixed.length) return false
-  return fixed.every((level, place) => WILDCARDS.has(level) || level === levels[place])
+  return fixed.every((level, index) => WILDCARDS.has(level) || level === levels[index])
 }

@@ -1,7 +1,7 @@
 // spec.publishTo of an EdgeModel: where rolled-out versions are exported. Credentials come from the installation, never
 // from the manifest.
 import { z } from 'zod'
-import { matching } from './rules.ts'
+import { patternString } from './rules.ts'
 
 const HOST = '[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?'
 const REPOSITORY = '(/[a-z0-9]+([._-]+[a-z0-9]+)*)*'
@@ -12,7 +12,7 @@ const PREFIX = '(/[a-zA-Z0-9_][-._a-zA-Z0-9]*)*'
 export const PublishTo = z
   .array(
     z.object({
-      storageUri: matching(
+      storageUri: patternString(
         new RegExp(`^(oci://${HOST}${REPOSITORY}|s3://${BUCKET}${PREFIX})$`),
         200,
         'oci://HOST/PATH or s3://BUCKET/PATH, without a tag or trailing slash',

@@ -4,7 +4,7 @@ import type { Dataset } from './dataset.ts'
 import type { DeviceProfileSpec } from './device-profile.ts'
 
 /** The default; the chart can override it. */
-export const READINGS_FOLDER = '/var/lib/tributary-readings'
+export const READINGS_DIR = '/var/lib/tributary-readings'
 export const READINGS_TABLE = 'readings'
 
 export interface ProfileName {
@@ -22,28 +22,31 @@ export type FileDataset = Omit<Dataset, 'sensor' | 'hostPath'> & {
 }
 
 /** Keyed by name, so a recreated profile finds its rows again. Unambiguous, because neither name can contain `_`. */
-export const folderOfProfile = (root: string, { namespace, name }: ProfileName): string =>
+export const getProfileDir = (root: string, { namespace, name }: ProfileName): string =>
   `${root}/${namespace}_${name}`
 
-export const fileOfSensor = (sensor: string): string => `${sensor}.sqlite`
+export const getSensorFile = (sensor: string): string => `${sensor}.sqlite`
 
 /** Returns the spec with its sensor data sets resolved to files. */
 export function withFiles(
   profile: ProfileName & { readonly spec: DeviceProfileSpec },
-  root = READINGS_FOLDER,
+  root = READINGS_DIR,
 ): FilesSpec {
-  return { ...profile.spec, datasets: filesOf(profile, root) }
+  return { ...profile.spec, datasets: resolveDatasets(profile, root) }
 }
 
 export type FilesSpec = Omit<DeviceProfileSpec, 'datasets'> & { datasets: FileDataset[] }
 
-function filesOf(profile: ProfileName & { readonly spec: DeviceProfileSpec }, root: string): FileDataset[] {
+function resolveDatasets(
+  profile: ProfileName & { readonly spec: DeviceProfileSpec },
+  root: string,
+): FileDataset[] {
   return profile.spec.datasets.map(({ sensor, hostPath = '', ...dataset }) => {
     if (sensor === undefined) return { ...dataset, hostPath }
     const step = profile.spec.sensors?.find(({ name }) => name === sensor)?.stepSeconds
     return {
       ...dataset,
-      hostPath: `${folderOfProfile(root, profile)}/${fileOfSensor(sensor)}`,
+      hostPath: `${getProfileDir(root, profile)}/${getSensorFile(sensor)}`,
       sqlite: { table: READINGS_TABLE },
       time: { column: 'time', format: 'Milliseconds', timeZone: 'UTC' },
       groupBy: ['device'],

@@ -154,7 +154,7 @@ type Reasons = typeof REASONS
 export type Reason = { [Kind in keyof Reasons]: keyof Reasons[Kind] }[keyof Reasons]
 
 /** Whether the reason is valid for this FederatedRound condition. */
-export function isReasonOf(condition: string, reason: Reason): boolean {
+export function isValidReason(condition: string, reason: Reason): boolean {
   const rows: Partial<Record<Reason, Row>> = REASONS.FederatedRound
   return rows[reason]?.conditions.includes(condition) ?? false
 }

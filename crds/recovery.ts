@@ -1,12 +1,13 @@
 // spec.recovery (user decisions when the hub cannot recover an EdgeModel itself) and status.history (detects data
 // loss).
 import { z } from 'zod'
-import { matching, rule, validations } from './rules.ts'
+import { patternString, rule, validations } from './rules.ts'
 
 /** Reasons of an EdgeModel that is waiting for recovery or for the user's decision. */
 export const RECOVERY_REASONS = ['HubDataLost', 'AdoptionRequired'] as const
 
-const uid = (): z.ZodString => matching(/^[A-Za-z0-9-]{1,64}$/, 64, 'the UID shown in the Stalled condition')
+const uid = (): z.ZodString =>
+  patternString(/^[A-Za-z0-9-]{1,64}$/, 64, 'the UID shown in the Stalled condition')
 
 export const Recovery = z
   .object({

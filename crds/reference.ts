@@ -22,7 +22,13 @@ interface Field {
 }
 
 /** Kubernetes types, whose nested fields are documented upstream. */
-const OF_KUBERNETES = new Set(['nodeSelector', 'resources', 'tolerations', 'imagePullSecrets', 'conditions'])
+const KUBERNETES_FIELDS = new Set([
+  'nodeSelector',
+  'resources',
+  'tolerations',
+  'imagePullSecrets',
+  'conditions',
+])
 
 const END = '<!-- end -->'
 
@@ -32,12 +38,12 @@ export function withReasons(
   reasons: Readonly<Record<string, Readonly<Record<string, Row>>>>,
 ): string {
   return Object.entries(reasons).reduce(
-    (text, [kind, rows]) => between(text, `reasons ${kind}`, explanation(rows)),
+    (text, [kind, rows]) => replaceSection(text, `reasons ${kind}`, renderReasonTable(rows)),
     page,
   )
 }
 
-function explanation(rows: Readonly<Record<string, Row>>): string[] {
+function renderReasonTable(rows: Readonly<Record<string, Row>>): string[] {
   const table = Object.entries(rows).flatMap(([reason, { conditions, meaning }]) =>
     meaning === undefined ? [] : [`| ${code([reason])} | ${code(conditions)} | ${meaning} |`],
   )
@@ -56,12 +62,12 @@ const code = (names: readonly string[]): string => names.map((name) => `\`${name
 /** Replaces the tables between `<!-- fields KIND.spec -->` (or `KIND.status`) and `<!-- end -->` in the page. */
 export function withFields(page: string, kinds: readonly Kind[]): string {
   return kinds.reduce((text, { kind, spec, status }) => {
-    const withSpec = between(text, `fields ${kind}.spec`, specification(openApiSchema(spec)))
-    return between(withSpec, `fields ${kind}.status`, observation(openApiSchema(status)))
+    const withSpec = replaceSection(text, `fields ${kind}.spec`, renderSpecTable(openApiSchema(spec)))
+    return replaceSection(withSpec, `fields ${kind}.status`, renderStatusTable(openApiSchema(status)))
   }, page)
 }
 
-function between(page: string, name: string, lines: string[]): string {
+function replaceSection(page: string, name: string, lines: string[]): string {
   const begin = `<!-- ${name} -->\n`
   const [before = '', after = ''] = page.split(begin)
   const end = after.indexOf(END)
@@ -69,10 +75,10 @@ function between(page: string, name: string, lines: string[]): string {
   return `${before}${begin}\n${lines.join('\n')}\n\n${after.slice(end)}`
 }
 
-function specification(shape: Field): string[] {
-  const rows = fieldsOf(shape).map(({ path, field, isRequired }) => {
-    const value = isRequired ? 'required' : defaultOf(field)
-    return `| \`${path}\` | ${typeOf(field)} | ${value} | ${meaningOf(field)} |`
+function renderSpecTable(shape: Field): string[] {
+  const rows = listFields(shape).map(({ path, field, isRequired }) => {
+    const value = isRequired ? 'required' : formatDefault(field)
+    return `| \`${path}\` | ${formatType(field)} | ${value} | ${formatDescription(field)} |`
   })
   const rules = (shape['x-kubernetes-validations'] ?? [])
     // Immutability is already stated in the field's description.
@@ -82,8 +88,8 @@ function specification(shape: Field): string[] {
   return ['| field | type | default | meaning |', '|---|---|---|---|', ...rows, ...checks]
 }
 
-function observation(shape: Field): string[] {
-  const rows = fieldsOf(shape).map(({ path, field }) => `| \`${path}\` | ${meaningOf(field)} |`)
+function renderStatusTable(shape: Field): string[] {
+  const rows = listFields(shape).map(({ path, field }) => `| \`${path}\` | ${formatDescription(field)} |`)
   return ['| field | meaning |', '|---|---|', ...rows]
 }
 
@@ -93,22 +99,22 @@ interface FieldRow {
   isRequired: boolean
 }
 
-function fieldsOf({ properties = {}, required = [] }: Field, above = ''): FieldRow[] {
+function listFields({ properties = {}, required = [] }: Field, above = ''): FieldRow[] {
   return Object.entries(properties).flatMap(([name, field]) => {
     const inner = field.items?.properties ? field.items : field
     const path = `${above}${name}${inner === field ? '' : '[]'}`
     const row = { path, field, isRequired: required.includes(name) }
-    return [row, ...(OF_KUBERNETES.has(name) ? [] : fieldsOf(inner, `${path}.`))]
+    return [row, ...(KUBERNETES_FIELDS.has(name) ? [] : listFields(inner, `${path}.`))]
   })
 }
 
-function typeOf(field: Field): string {
+function formatType(field: Field): string {
   const { type, items, additionalProperties, pattern } = field
-  if (field.enum) return field.enum.map((value) => escaped(`\`${value}\``)).join(', ')
-  if (items) return items.properties ? 'list' : `list of ${typeOf(items)}`
+  if (field.enum) return field.enum.map((value) => escapeCell(`\`${value}\``)).join(', ')
+  if (items) return items.properties ? 'list' : `list of ${formatType(items)}`
   if (additionalProperties) return 'map'
   if (type === undefined) return numberOr(pattern)
-  return type + limitsOf(field)
+  return type + formatLimits(field)
 }
 
 function numberOr(pattern: string | undefined): string {
@@ -116,29 +122,29 @@ function numberOr(pattern: string | undefined): string {
   return pattern.endsWith('%$') ? 'number or percentage' : 'quantity'
 }
 
-function limitsOf({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: Field): string {
+function formatLimits({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: Field): string {
   if (minimum === undefined) return ''
-  if (maximum === undefined) return `, at least ${short(minimum)}`
-  if (!exclusiveMinimum && !exclusiveMaximum) return `, ${short(minimum)} to ${short(maximum)}`
+  if (maximum === undefined) return `, at least ${formatNumber(minimum)}`
+  if (!exclusiveMinimum && !exclusiveMaximum) return `, ${formatNumber(minimum)} to ${formatNumber(maximum)}`
   const least = exclusiveMinimum ? 'above' : 'at least'
-  return `, ${least} ${short(minimum)}, ${exclusiveMaximum ? 'below' : 'at most'} ${short(maximum)}`
+  return `, ${least} ${formatNumber(minimum)}, ${exclusiveMaximum ? 'below' : 'at most'} ${formatNumber(maximum)}`
 }
 
 /** 1e9 instead of 1000000000. */
-function short(value: number): string {
+function formatNumber(value: number): string {
   const isRound = Math.abs(value) >= 1e6 && value % 1e6 === 0
   return isRound ? value.toExponential().replace('+', '') : String(value)
 }
 
-function defaultOf({ default: value }: Field): string {
+function formatDefault({ default: value }: Field): string {
   const json = JSON.stringify(value ?? {})
   return json === '{}' ? '' : `\`${json}\``
 }
 
 /** Strips the default, which has its own column, and references to docs/api.md itself. */
-function meaningOf({ description = '', default: value }: Field): string {
+function formatDescription({ description = '', default: value }: Field): string {
   const text = description.replace(` Default: ${String(value)}.`, '').replace(/; docs\/api\.md [^.]*\./, '.')
-  return escaped(text).replaceAll('*', '\\*')
+  return escapeCell(text).replaceAll('*', '\\*')
 }
 
-const escaped = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\t', '\\t')
+const escapeCell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\t', '\\t')

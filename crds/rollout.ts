@@ -45,7 +45,7 @@ const LIMITS = {
 type Metric = keyof typeof LIMITS
 const METRICS = Object.keys(LIMITS) as Metric[]
 
-const takesItsLimit = (metric: Metric) => {
+const gateLimitRule = (metric: Metric) => {
   const limits: readonly string[] = LIMITS[metric]
   const given = ['atMost', 'atLeast', 'worseByAtMost'].map((limit) =>
     limits.includes(limit) ? `(has(self.${limit}) ? 1 : 0)` : `(has(self.${limit}) ? 2 : 0)`,
@@ -79,7 +79,7 @@ const Gate = z
   })
   .meta(
     validations(
-      ...METRICS.map(takesItsLimit),
+      ...METRICS.map(gateLimitRule),
       rule(
         "self.metric != 'errorRate' || !has(self.atMost) || self.atMost < 1.0",
         'for errorRate, must be a share below 1, such as 0.01 for 1 %',

@@ -44,10 +44,11 @@ export function immutable(kind: string, field: string, presence: 'Always' | 'Opt
 }
 
 /** Formats strings as a CEL list literal. */
-export const listOf = (texts: readonly string[]): string => `[${texts.map((text) => `'${text}'`).join(', ')}]`
+export const celList = (texts: readonly string[]): string =>
+  `[${texts.map((text) => `'${text}'`).join(', ')}]`
 
 /** A string that must match a pattern. The error describes the expected format instead of quoting the pattern. */
-export function matching(pattern: RegExp, maxLength: number, what: string): z.ZodString {
+export function patternString(pattern: RegExp, maxLength: number, what: string): z.ZodString {
   return z
     .string()
     .max(maxLength)

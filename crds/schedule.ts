@@ -1,16 +1,16 @@
 // spec.training.schedule of a FederatedRound: the learning rate per round. The formulas are in training/runtime.
 import { z } from 'zod'
 import { SCHEDULES, warmupRounds } from '#training/runtime/schedule.ts'
-import { memberRules, membersOf, typesOf } from './members.ts'
+import { memberRules, memberSchemas, typeEnum } from './members.ts'
 import { validations } from './rules.ts'
 
 export const Schedule = z
   .object({
-    type: typesOf(SCHEDULES)
+    type: typeEnum(SCHEDULES)
       .default('Constant')
       .describe('Shape of the decay. Cosine follows Loshchilov and Hutter 2017.'),
     warmupRounds,
-    ...membersOf(SCHEDULES),
+    ...memberSchemas(SCHEDULES),
   })
   .meta(validations(...memberRules(SCHEDULES)))
   .prefault({})

@@ -4,10 +4,10 @@ import { oneConnection } from './connections.ts'
 import { TimeZone } from './data-time.ts'
 import { MqttSource } from './mqtt.ts'
 import { OpcUaSource } from './opcua.ts'
-import { matching, rule, seconds, validations } from './rules.ts'
+import { patternString, rule, seconds, validations } from './rules.ts'
 
 /** Name of a sensor or actuator; also used in file, volume and metric names. */
-export const ShortName = matching(
+export const ShortName = patternString(
   /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/,
   63,
   'a name of at most 63 lower-case letters, digits and -',
@@ -32,7 +32,7 @@ const TextValue = z.object({
 
 const Property = z
   .object({
-    name: matching(WITHOUT_QUOTES, 63, 'a name without quotes or control characters').describe(
+    name: patternString(WITHOUT_QUOTES, 63, 'a name without quotes or control characters').describe(
       'Column name that EdgeModels refer to.',
     ),
     field: FieldPath.optional().describe(
@@ -126,7 +126,7 @@ const Sensor = z
     retentionSeconds: seconds(60, 315_360_000)
       .default(2_592_000)
       .describe('Older rows are deleted. Default: 30 days.'),
-    maximumSize: matching(/^[1-9][0-9]{0,5}(Mi|Gi|Ti)$/, 8, 'a size such as 500Mi or 1Gi')
+    maximumSize: patternString(/^[1-9][0-9]{0,5}(Mi|Gi|Ti)$/, 8, 'a size such as 500Mi or 1Gi')
       .default('1Gi')
       .describe('Disk space limit for the rows on each node. The oldest are deleted first.'),
   })

@@ -25,13 +25,13 @@ const SurveyedColumn = z.object({
 })
 
 /** Keeps the status small. */
-export const MOST_COLUMNS = 100
+export const MAX_SURVEY_COLUMNS = 100
 
 export const SurveyStatus = z
   .object({
     nodes: z.int().min(0).describe('Nodes that reported statistics.'),
     samples: z.int().min(0).describe('Total training samples.'),
-    columns: z.array(SurveyedColumn).max(MOST_COLUMNS).describe('The first columns of the input.'),
+    columns: z.array(SurveyedColumn).max(MAX_SURVEY_COLUMNS).describe('The first columns of the input.'),
     classes: z
       .array(
         z.object({
@@ -39,7 +39,7 @@ export const SurveyStatus = z
           samples: z.int().min(0).describe('Training samples in the class.'),
         }),
       )
-      .max(MOST_COLUMNS)
+      .max(MAX_SURVEY_COLUMNS)
       .optional()
       .describe('The first classes that the EdgeModel declares.'),
   })

@@ -2,13 +2,13 @@
 import { z } from 'zod'
 import { ADAPTER_FIELDS, Device, GradientClipping, LOSSES } from '#training/configuration.ts'
 import { Quantity } from './kubernetes.ts'
-import { meaningsOf, memberRules, membersOf, typesOf } from './members.ts'
+import { describeTypes, memberRules, memberSchemas, typeEnum } from './members.ts'
 import { Optimizer } from './optimizer.ts'
 import { Schedule } from './schedule.ts'
 import { rule, seconds, validations } from './rules.ts'
 
 const Loss = z
-  .object({ type: typesOf(LOSSES).describe(meaningsOf(LOSSES)), ...membersOf(LOSSES) })
+  .object({ type: typeEnum(LOSSES).describe(describeTypes(LOSSES)), ...memberSchemas(LOSSES) })
   .meta(validations(...memberRules(LOSSES)))
   .describe('Loss function, averaged over the samples of a batch.')
 

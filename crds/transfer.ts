@@ -1,11 +1,14 @@
 // spec.transfer of a FederatedRound: encoding of updates and parameters. The codecs are in federation/codecs.
 import { z } from 'zod'
 import { BIASED, CODECS, Download } from '#federation/tensors/configuration.ts'
-import { meaningsOf, memberRules, membersOf, typesOf } from './members.ts'
-import { listOf, rule, validations } from './rules.ts'
+import { describeTypes, memberRules, memberSchemas, typeEnum } from './members.ts'
+import { celList, rule, validations } from './rules.ts'
 
 const Codec = z
-  .object({ type: typesOf(CODECS).default('Float32').describe(meaningsOf(CODECS)), ...membersOf(CODECS) })
+  .object({
+    type: typeEnum(CODECS).default('Float32').describe(describeTypes(CODECS)),
+    ...memberSchemas(CODECS),
+  })
   .meta(validations(...memberRules(CODECS)))
   .prefault({})
   .describe('Encoding of updates.')
@@ -23,7 +26,7 @@ const Upload = z
   .meta(
     validations(
       rule(
-        `!has(self.codec) || !(self.codec.type in ${listOf(BIASED)}) || self.errorFeedback`,
+        `!has(self.codec) || !(self.codec.type in ${celList(BIASED)}) || self.errorFeedback`,
         `${BIASED.join(' and ')} drop most values and require errorFeedback: true`,
         { fieldPath: '.errorFeedback', value: 'self.codec.type' },
       ),

@@ -13,7 +13,7 @@ interface Manifest {
   spec: unknown
 }
 
-const documented = (): Manifest[] => {
+const readExamples = (): Manifest[] => {
   const page = readFileSync(new URL('../docs/api.md', import.meta.url), 'utf8')
   const blocks = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)].map(
     ([, yaml]) => parse(yaml ?? '') as Manifest,
@@ -83,13 +83,13 @@ describe('docs/api.md', () => {
 
   it('has one example manifest per kind', () => {
     expect(
-      documented()
+      readExamples()
         .map(({ kind }) => kind)
         .sort(),
     ).toEqual(Object.keys(shapes).sort())
   })
 
-  it.each(documented())('has a $kind example that parses without losing fields', ({ kind, spec }) => {
+  it.each(readExamples())('has a $kind example that parses without losing fields', ({ kind, spec }) => {
     const read = shapes[kind as keyof typeof shapes].safeParse(spec)
     const ellipsis = kind === 'EdgeModel' // its digest is shortened to sha256:…
     expect(read.error?.issues.map(({ path }) => path.join('.')) ?? []).toEqual(

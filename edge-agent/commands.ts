@@ -1,7 +1,7 @@
 // Declares the commands and flags of the edge program. program.ts implements them.
 import { Command } from 'commander'
 
-import { OWNERS_COMMANDS, type OwnersCommand } from './agent/owners-commands.ts'
+import { OVERRIDE_COMMANDS, type OverrideCommand } from './agent/owners-commands.ts'
 import { TERMINATION_LOG } from './ending.ts'
 
 export interface CommonFlags {
@@ -48,7 +48,7 @@ export interface CollectFlags extends CommonFlags {
   certificatesFolder: string
 }
 
-export interface OwnerFlags {
+export interface OverrideFlags {
   stateFolder: string
 }
 
@@ -60,7 +60,7 @@ export interface Actions {
   readonly agent: (flags: ServeFlags & FetchFlags) => Promise<void>
   readonly aggregate: (flags: AggregateFlags) => Promise<void>
   readonly collect: (flags: CollectFlags) => Promise<void>
-  readonly own: (command: OwnersCommand, model: string, flags: OwnerFlags) => Promise<void>
+  readonly override: (command: OverrideCommand, model: string, flags: OverrideFlags) => Promise<void>
 }
 
 const TOKEN_FILE = [
@@ -88,7 +88,7 @@ const TOKENS_FOLDER = [
   'directory with the files "inference" and "feedback", one bearer token per line (default: no authentication)',
 ] as const
 
-export function commands(version: string, actions: Actions): Command {
+export function createCli(version: string, actions: Actions): Command {
   const edge = new Command('tributary-edge').version(version)
   addCampaignCommands(edge, actions)
   addAgentCommands(edge, actions)
@@ -96,7 +96,7 @@ export function commands(version: string, actions: Actions): Command {
   for (const command of edge.commands) {
     command.option('--termination-log <file>', 'file to write the failure reason to', TERMINATION_LOG)
   }
-  addOwnersCommands(edge, actions)
+  addOverrideCommands(edge, actions)
   return edge
 }
 
@@ -176,18 +176,18 @@ function addCollectCommand(edge: Command, { collect }: Actions): void {
 }
 
 /** Users run these next to `serve`, so they must not write the pod's termination log. */
-function addOwnersCommands(edge: Command, { own }: Actions): void {
-  const descriptions: Record<OwnersCommand, string> = {
+function addOverrideCommands(edge: Command, { override }: Actions): void {
+  const descriptions: Record<OverrideCommand, string> = {
     hold: 'keep the loaded version of a model on this node, overriding the hub',
     release: 'remove the hold so that new versions can become active',
     confirm: 'allow the version that is awaiting confirmation to become active',
   }
-  for (const command of OWNERS_COMMANDS) {
+  for (const command of OVERRIDE_COMMANDS) {
     edge
       .command(command)
       .description(descriptions[command])
       .argument('<namespace>/<name>', 'namespace and name of the EdgeModel')
       .option(...MODELS_FOLDER)
-      .action(async (model: string, flags: OwnerFlags) => await own(command, model, flags))
+      .action(async (model: string, flags: OverrideFlags) => await override(command, model, flags))
   }
 }

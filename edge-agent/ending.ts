@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Logger } from 'pino'
 
 import { SettingsError } from './environment.ts'
-import { causeWithoutData } from './train/causes.ts'
+import { describeDataFreeError } from './train/causes.ts'
 
 const EXIT_SETTINGS = 2
 /** 128 + SIGTERM. Nonzero, so that a training pod stopped by a reboot is restarted. */
@@ -16,58 +16,58 @@ const EXIT_STOPPED = 143
 const GRACE_MS = 2_000
 /** Kubernetes' default terminationMessagePath. */
 export const TERMINATION_LOG = '/dev/termination-log'
-const MESSAGE_CHARACTERS = 1024
+const MAX_MESSAGE_LENGTH = 1024
 
-export class TokenExpired extends Error {
-  override readonly name = 'TokenExpired'
+export class TokenExpiredError extends Error {
+  override readonly name = 'TokenExpiredError'
 }
 
-class ParentEnded extends Error {
-  override readonly name = 'ParentEnded'
+class ParentExitedError extends Error {
+  override readonly name = 'ParentExitedError'
 }
 
 /** Runs the command and exits the process: with status 0 if the command completes, nonzero otherwise. */
-export async function endWith(
-  command: (ending: AbortController) => Promise<unknown>,
+export async function runAndExit(
+  command: (shutdown: AbortController) => Promise<unknown>,
   { log, terminationLog }: { log: Logger; terminationLog: string },
 ): Promise<never> {
-  const ending = new AbortController()
-  const { signal } = ending
-  listen(ending)
+  const shutdown = new AbortController()
+  const { signal } = shutdown
+  watchShutdownTriggers(shutdown)
   try {
     checkTerminationLog(terminationLog)
-    const outcome = await Promise.race([command(ending), graceAfter(signal)])
+    const outcome = await Promise.race([command(shutdown), rejectAfterGracePeriod(signal)])
     log.info({ outcome }, 'finished')
     process.exit(0)
   } catch (error) {
-    if (signal.aborted && !(signal.reason instanceof TokenExpired)) {
+    if (signal.aborted && !(signal.reason instanceof TokenExpiredError)) {
       log.info({ reason: String(signal.reason) }, 'stopped')
       // process.exit() waits for busy threads, and there is no parent left to kill this process.
-      if (signal.reason instanceof ParentEnded) process.kill(process.pid, 'SIGKILL')
+      if (signal.reason instanceof ParentExitedError) process.kill(process.pid, 'SIGKILL')
       process.exit(EXIT_STOPPED)
     }
     const cause: unknown = signal.aborted ? signal.reason : error
-    log.fatal(cause instanceof SettingsError || cause instanceof TokenExpired ? cause.message : cause)
-    leaveMessage(cause, terminationLog)
+    log.fatal(cause instanceof SettingsError || cause instanceof TokenExpiredError ? cause.message : cause)
+    writeTerminationMessage(cause, terminationLog)
     process.exit(error instanceof SettingsError ? EXIT_SETTINGS : 1)
   }
 }
 
-function listen(ending: AbortController): void {
+function watchShutdownTriggers(shutdown: AbortController): void {
   for (const name of ['SIGTERM', 'SIGINT'] as const) {
     process.once(name, () => {
-      ending.abort(new Error(`received ${name}`))
+      shutdown.abort(new Error(`received ${name}`))
     })
   }
   if (process.send === undefined) return
   const end = () => {
-    ending.abort(new ParentEnded('the parent process exited'))
+    shutdown.abort(new ParentExitedError('the parent process exited'))
   }
   if (process.connected) process.once('disconnect', end)
   else end()
 }
 
-async function graceAfter(signal: AbortSignal): Promise<never> {
+async function rejectAfterGracePeriod(signal: AbortSignal): Promise<never> {
   if (!signal.aborted) await once(signal, 'abort')
   await delay(GRACE_MS)
   throw signal.reason
@@ -85,9 +85,9 @@ function checkTerminationLog(path: string): void {
 }
 
 /** The message leaves the node. That is safe because this thread never reads the data set. */
-function leaveMessage(error: unknown, path: string): void {
+function writeTerminationMessage(error: unknown, path: string): void {
   try {
-    writeFileSync(path, causeWithoutData(error).slice(0, MESSAGE_CHARACTERS), { flag: 'r+' })
+    writeFileSync(path, describeDataFreeError(error).slice(0, MAX_MESSAGE_LENGTH), { flag: 'r+' })
   } catch {
     // Not running in a pod.
   }

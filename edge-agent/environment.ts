@@ -5,11 +5,11 @@ import { isIP } from 'node:net'
 
 import { z } from 'zod'
 
-import { LEAST_BYTES_PER_SECOND } from '#federation/wire/pacer.ts'
+import { MIN_BYTES_PER_SECOND } from '#federation/wire/pacer.ts'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
 
-const authority = z.string().refine(isAuthority, "expected the X.509 certificate of the hub's CA, in PEM")
+const authority = z.string().refine(isCertificate, "expected the X.509 certificate of the hub's CA, in PEM")
 
 const podUid = z.string().min(1).max(64).optional()
 
@@ -27,7 +27,7 @@ export const HubSettings = z.object({
   TRIBUTARY_POD_UID: podUid,
 })
 
-const expectedRate = `expected bytes per second, at least ${LEAST_BYTES_PER_SECOND}`
+const expectedRate = `expected bytes per second, at least ${MIN_BYTES_PER_SECOND}`
 
 /** Bandwidth limit for transfers over the node's link. */
 const LinkSettings = z.object({
@@ -35,7 +35,7 @@ const LinkSettings = z.object({
     .string()
     .regex(/^\d{4,15}$/, expectedRate)
     .transform(Number)
-    .refine((value) => value >= LEAST_BYTES_PER_SECOND, expectedRate)
+    .refine((value) => value >= MIN_BYTES_PER_SECOND, expectedRate)
     .optional(),
 })
 
@@ -167,7 +167,7 @@ function readKey(pem: string): KeyObject | undefined {
   }
 }
 
-function isAuthority(pem: string): boolean {
+function isCertificate(pem: string): boolean {
   try {
     return new X509Certificate(pem).raw.length > 0
   } catch {

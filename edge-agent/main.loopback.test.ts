@@ -12,14 +12,14 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { blobPath, updatePath } from '#federation/wire/names.ts'
 import { selfSignedCertificate } from '#federation/wire/testing/certificate.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
 import { TestProxy } from '#federation/wire/testing/test-proxy.ts'
 
 import { LOCAL, ScriptedCampaign, rowsAsCsv } from './testing/campaign.ts'
 import { type EdgeProcess, PROGRAM, startEdgeProcess } from './testing/edge-process.ts'
 import { SIGNING, publish } from './testing/published.ts'
-import { ScriptedDistribution, versionAnswering } from './testing/scripted-distribution.ts'
+import { ScriptedDistribution, probeServedVersion } from './testing/scripted-distribution.ts'
 
 const CAMPAIGN = 'f0000000-0000-4000-8000-00000000000c'
 
@@ -82,7 +82,7 @@ describe('train', () => {
       ...campaign.hub.endpoint,
       readToken: async () => Promise.resolve(token.setExpirationTime(inAYear).encode()),
     }
-    campaign.refusal = { code: status.UNAUTHENTICATED, details: 'the token is not valid' }
+    campaign.streamError = { code: status.UNAUTHENTICATED, details: 'the token is not valid' }
     const pod = await startPod()
     expect(await pod.exited).toBe(1)
     expect(pod.log()).toContain('was not renewed, and the hub rejects it; exiting')
@@ -93,13 +93,13 @@ describe('train', () => {
     for (let death = 1; death <= 2; death++) {
       campaign.messages.length = 0
       const pod = await startPod()
-      await expect.poll(() => campaign.said('progress').length).toBeGreaterThan(0)
+      await expect.poll(() => campaign.received('progress').length).toBeGreaterThan(0)
       await pod.kill('SIGKILL')
     }
     await startPod()
     const message = expect.stringContaining('raise spec.template.resources.limits.memory') as string
     await expect
-      .poll(() => campaign.said('failure'))
+      .poll(() => campaign.received('failure'))
       .toEqual([{ round: 1, reason: 'TrainerKilled', message }])
   })
 
@@ -117,7 +117,7 @@ describe('train', () => {
       await startPod(hub, { HTTPS_PROXY: proxy.url.href })
       const path = updatePath(CAMPAIGN, 1, 'edge-a')
       await expect.poll(() => controller.hub.uploads.get(path)?.accepted).toBe(true)
-      expect(new Set(proxy.asked)).toEqual(new Set(['localhost:1']))
+      expect(new Set(proxy.targets)).toEqual(new Set(['localhost:1']))
     } finally {
       proxy.close()
       controller.hub.close()
@@ -137,12 +137,12 @@ describe('train', () => {
 
   it('locks its work directory, and the next pod acquires the lock after a kill', async () => {
     const first = await startPod()
-    await expect.poll(() => campaign.said('hello').length).toBe(1)
+    await expect.poll(() => campaign.received('hello').length).toBe(1)
     const second = await startPod()
     await expect.poll(() => second.log()).toContain('in use by another pod')
-    expect(campaign.said('hello')).toHaveLength(1)
+    expect(campaign.received('hello')).toHaveLength(1)
     await first.kill('SIGKILL')
-    await expect.poll(() => campaign.said('hello').length).toBe(2)
+    await expect.poll(() => campaign.received('hello').length).toBe(2)
     campaign.finish()
     expect(await second.exited).toBe(0)
     expect(await readdir(join(folder, 'work'))).toEqual(['lock'])
@@ -168,7 +168,7 @@ describe('train', () => {
 
   it('exits promptly with status 143 on SIGTERM', async () => {
     const pod = await startPod()
-    await expect.poll(() => campaign.said('hello').length).toBe(1)
+    await expect.poll(() => campaign.received('hello').length).toBe(1)
     expect(await pod.kill('SIGTERM')).toBe(143)
   })
 
@@ -214,15 +214,15 @@ it('aggregate listens only on the address given by --host', async () => {
     const port = () => Number(/"address":"127\.0\.0\.1:(\d+)"/.exec(controller.log())?.[1])
     await expect.poll(port).toBeGreaterThan(0)
     expect([
-      await takesConnections('127.0.0.1', port()),
-      await takesConnections('127.0.0.2', port()),
+      await acceptsConnections('127.0.0.1', port()),
+      await acceptsConnections('127.0.0.2', port()),
     ]).toEqual([true, false])
   } finally {
     hub.close()
   }
 })
 
-async function takesConnections(host: string, port: number): Promise<boolean> {
+async function acceptsConnections(host: string, port: number): Promise<boolean> {
   const socket = connect({ host, port })
   try {
     await once(socket, 'connect')
@@ -246,7 +246,7 @@ describe('agent', () => {
     hub.close()
   })
 
-  const want = (version: number) => distribution.want({ version })
+  const want = (version: number) => distribution.rollOut({ version })
 
   async function startAgent(port: number): Promise<EdgeProcess> {
     const flags = ['agent', '--state-folder', join(folder, 'state'), '--port', String(port)]
@@ -258,7 +258,7 @@ describe('agent', () => {
   const reported = () => distribution.reported?.version
 
   it('serves a complete, verified version after every kill and never downgrades', async () => {
-    const port = await lastingPort()
+    const port = await findStablePort()
     want(1)
     let agent = await startAgent(port)
     await expect.poll(reported).toBe(1)
@@ -267,16 +267,16 @@ describe('agent', () => {
       want(version)
       await new Promise((resolve) => setTimeout(resolve, Math.random() * 400))
       await agent.kill('SIGKILL')
-      distribution.desire([publish({ version: 1 }).wanted])
+      distribution.setDesired([publish({ version: 1 }).wanted])
       agent = await startAgent(port)
-      await expect.poll(async () => await versionAnswering(port)).toBeGreaterThanOrEqual(least)
-      least = (await versionAnswering(port)) ?? Infinity
+      await expect.poll(async () => await probeServedVersion(port)).toBeGreaterThanOrEqual(least)
+      least = (await probeServedVersion(port)) ?? Infinity
       expect(least).toBeLessThanOrEqual(version)
     }
   })
 
   it('exits promptly on SIGTERM, serves without the hub, and reconnects to it', async () => {
-    const port = await lastingPort()
+    const port = await findStablePort()
     want(1)
     const first = await startAgent(port)
     await expect.poll(reported).toBe(1)
@@ -284,7 +284,7 @@ describe('agent', () => {
     const { endpoint } = hub
     hub.endpoint = { ...endpoint, port: 1 }
     const offline = await startAgent(port)
-    await expect.poll(async () => await versionAnswering(port)).toBe(1)
+    await expect.poll(async () => await probeServedVersion(port)).toBe(1)
     expect((await fetch(`http://127.0.0.1:${port}/v2/health/ready`)).status).toBe(200)
     expect((await fetch(`http://127.0.0.1:${port}/healthz`)).status).toBe(200)
     expect(await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()).toContain(
@@ -294,21 +294,21 @@ describe('agent', () => {
 
     hub.endpoint = endpoint
     await startAgent(port)
-    await expect.poll(async () => await versionAnswering(port)).toBe(1)
+    await expect.poll(async () => await probeServedVersion(port)).toBe(1)
     hub.cutConnections()
     want(2)
-    await expect.poll(async () => await versionAnswering(port)).toBe(2)
+    await expect.poll(async () => await probeServedVersion(port)).toBe(2)
   })
 
   it('downloads models from the edge controller and falls back to the hub for a corrupt one', async () => {
     const controller = await TestHub.start({}, await selfSignedCertificate())
     try {
       const mirror = controller.parent('north', 1)
-      const port = await lastingPort()
+      const port = await findStablePort()
       const [first, second] = [publish({ version: 1 }), publish({ version: 2 })]
       for (const bytes of [first.envelope, first.model, second.envelope, second.model])
         controller.addBlob(bytes)
-      distribution.desire([{ ...first.wanted, mirror }])
+      distribution.setDesired([{ ...first.wanted, mirror }])
       const agent = await startAgent(port)
       await expect.poll(reported).toBe(1)
       expect(hub.requests).toEqual([])
@@ -316,8 +316,8 @@ describe('agent', () => {
       // The signed manifest is valid; the model has the right length but different bytes.
       controller.blobs.set(blobPath(second.manifest.model.digest), Buffer.from(second.model).fill(1, 20, 30))
       for (const bytes of [second.envelope, second.model]) hub.addBlob(bytes)
-      distribution.desire([{ ...second.wanted, mirror }])
-      await expect.poll(async () => await versionAnswering(port)).toBe(2)
+      distribution.setDesired([{ ...second.wanted, mirror }])
+      await expect.poll(async () => await probeServedVersion(port)).toBe(2)
       expect(hub.requests.map(({ path }) => path)).toContain(blobPath(second.manifest.model.digest))
       expect(agent.log()).toContain('download from edge controller failed; falling back to the hub')
     } finally {
@@ -326,7 +326,7 @@ describe('agent', () => {
   })
 
   it('keeps its version and reports VersionRollback when the hub requests an older one', async () => {
-    const port = await lastingPort()
+    const port = await findStablePort()
     want(2)
     await startAgent(port)
     await expect.poll(reported).toBe(2)
@@ -338,6 +338,6 @@ describe('agent', () => {
         failureReason: 'VersionRollback',
         failedVersion: 1,
       })
-    expect(await versionAnswering(port)).toBe(2)
+    expect(await probeServedVersion(port)).toBe(2)
   })
 })

@@ -8,6 +8,6 @@ import { EDGE_ROLES } from './roles.ts'
 await runOwnRole(EDGE_ROLES, async () => {
   const { runEdgeProgram } = await import('./program.ts')
   const entry = new URL(import.meta.url)
-  const surroundings = { entry, environment: process.env, now: () => Date.now(), random: Math.random }
-  await runEdgeProgram(process.argv.slice(2), surroundings)
+  const dependencies = { entry, environment: process.env, now: () => Date.now(), random: Math.random }
+  await runEdgeProgram(process.argv.slice(2), dependencies)
 })

@@ -11,7 +11,7 @@ import { type HubEndpoint, formatHubAddress } from '#federation/wire/endpoint.ts
 import { PodToken } from '#federation/wire/token.ts'
 
 import packageDescription from '../package.json' with { type: 'json' }
-import type { ServingOptions } from './agent/serving.ts'
+import type { ServerOptions } from './agent/serving.ts'
 import {
   type Actions,
   type AggregateFlags,
@@ -21,9 +21,9 @@ import {
   type PrepareFlags,
   type ServeFlags,
   type TrainFlags,
-  commands,
+  createCli,
 } from './commands.ts'
-import { TokenExpired, endWith } from './ending.ts'
+import { TokenExpiredError, runAndExit } from './ending.ts'
 import {
   AggregateSettings,
   AgentSettings,
@@ -40,7 +40,7 @@ import {
 import type { TrainOptions } from './train/train.ts'
 
 /** Process-level dependencies that the entry file injects. */
-export interface Surroundings {
+export interface Dependencies {
   /** The entry file. Worker threads and child processes start from it and run one of EDGE_ROLES. */
   readonly entry: URL
   readonly environment: Readonly<Record<string, string | undefined>>
@@ -49,55 +49,56 @@ export interface Surroundings {
   readonly random: () => number
 }
 
-interface Context extends Surroundings {
+interface Context extends Dependencies {
   readonly log: Logger
   /** Aborted to shut the process down, for example on a signal or an expired token. */
-  readonly ending: AbortController
+  readonly shutdown: AbortController
 }
 
 const softwareVersion = packageDescription.version
 
 /** @param args command-line arguments, without the program name */
-export async function runEdgeProgram(args: readonly string[], surroundings: Surroundings): Promise<void> {
+export async function runEdgeProgram(args: readonly string[], dependencies: Dependencies): Promise<void> {
   // Log synchronously: a killed process would otherwise lose its last lines.
   const log = pino({ ...LOG_FORMAT, name: 'tributary-edge' }, destination({ sync: true }))
-  const ends =
+  const toAction =
     <Flags extends CommonFlags>(command: (flags: Flags, context: Context) => Promise<unknown>) =>
     async (flags: Flags): Promise<void> => {
       const { terminationLog } = flags
-      const work = async (ending: AbortController) => await command(flags, { ...surroundings, log, ending })
-      await endWith(work, { log, terminationLog })
+      const work = async (shutdown: AbortController) =>
+        await command(flags, { ...dependencies, log, shutdown })
+      await runAndExit(work, { log, terminationLog })
     }
-  const program = commands(softwareVersion, {
-    train: ends(train),
-    prepare: ends(prepare),
-    serve: ends(serve),
-    fetch: ends(fetchModels),
-    agent: ends(agent),
-    aggregate: ends(aggregate),
-    collect: ends(collect),
-    own: async (...word) => await own(word, surroundings),
+  const program = createCli(softwareVersion, {
+    train: toAction(train),
+    prepare: toAction(prepare),
+    serve: toAction(serve),
+    fetch: toAction(fetchModels),
+    agent: toAction(agent),
+    aggregate: toAction(aggregate),
+    collect: toAction(collect),
+    override: async (...overrideArgs) => await runOverrideCommand(overrideArgs, dependencies),
   })
   await program.parseAsync(args, { from: 'user' })
 }
 
-function hubEndpoint(
+function createHubEndpoint(
   settings: Pick<TrainSettings, 'TRIBUTARY_HUB_ADDRESS' | 'TRIBUTARY_HUB_CA' | 'TRIBUTARY_POD_UID'>,
   tokenFile: string,
-  { environment, log, ending }: Context,
+  { environment, log, shutdown }: Context,
 ): HubEndpoint {
   const { TRIBUTARY_HUB_ADDRESS: address, TRIBUTARY_HUB_CA: authority } = settings
   const token = new PodToken(tokenFile, { podUid: settings.TRIBUTARY_POD_UID })
   const onRefused = async () => {
-    const reason = await token.reasonToEnd()
-    if (reason !== undefined) ending.abort(new TokenExpired(reason))
+    const reason = await token.reasonToExit()
+    if (reason !== undefined) shutdown.abort(new TokenExpiredError(reason))
   }
   return {
     ...address,
     authority,
     proxy: readProxy(address, environment),
     readToken: async () => await token.read(),
-    onRefused: () => {
+    onTokenRejected: () => {
       onRefused().catch((error: unknown) => log.warn({ error: String(error) }, 'failed to read the token'))
     },
   }
@@ -105,13 +106,13 @@ function hubEndpoint(
 
 async function train(flags: TrainFlags, context: Context): Promise<string> {
   const { entry, log, random, now } = context
-  const { signal } = context.ending
+  const { signal } = context.shutdown
   const settings = readSettings(TrainSettings, context.environment)
   const { runTraining } = await import('./train/train.ts')
-  const { inOwnFolder } = await import('./folder/own.ts')
+  const { withExclusiveDir } = await import('./folder/own.ts')
   await mkdir(flags.workFolder, { recursive: true })
   const options: TrainOptions = {
-    hub: hubEndpoint(settings, flags.tokenFile, context),
+    hub: createHubEndpoint(settings, flags.tokenFile, context),
     campaign: settings.TRIBUTARY_CAMPAIGN,
     node: settings.TRIBUTARY_NODE_NAME,
     pod: settings.TRIBUTARY_POD_UID,
@@ -127,21 +128,21 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
     signal,
   }
   const work = async () => await runTraining(options)
-  return await inOwnFolder(flags.workFolder, { log, signal, now }, work)
+  return await withExclusiveDir(flags.workFolder, { log, signal, now }, work)
 }
 
 async function prepare(flags: PrepareFlags, { environment, log, now }: Context): Promise<string> {
   const owner = readNumber('--owner', flags.owner, 0xffff_fffe)
-  const { giveFolder, prepareFolder } = await import('./folder/prepare.ts')
-  if (flags.folder !== undefined) return await giveFolder(flags.folder, owner)
+  const { ensureOwnedDir, prepareCampaignDir } = await import('./folder/prepare.ts')
+  if (flags.folder !== undefined) return await ensureOwnedDir(flags.folder, owner)
   const settings = readSettings(PrepareSettings, environment)
   const { TRIBUTARY_CAMPAIGN: campaign, TRIBUTARY_DELETED_CAMPAIGNS: deleted = [] } = settings
   const keepDays = readNumber('--keep-days', flags.keepDays, 36_500)
   const { campaignsFolder } = flags
-  return await prepareFolder({ campaignsFolder, campaign, deleted, owner, keepDays, now: now(), log })
+  return await prepareCampaignDir({ campaignsFolder, campaign, deleted, owner, keepDays, now: now(), log })
 }
 
-function servingOptions(flags: ServeFlags, { entry, environment, log, ending }: Context): ServingOptions {
+function readServerOptions(flags: ServeFlags, { entry, environment, log, shutdown }: Context): ServerOptions {
   const settings = readSettings(ServingSettings, environment)
   return {
     keys: readPublicKeys(settings.TRIBUTARY_SIGNING_PUBLIC_KEY),
@@ -155,40 +156,40 @@ function servingOptions(flags: ServeFlags, { entry, environment, log, ending }: 
     threadEntry: entry,
     softwareVersion,
     log,
-    signal: ending.signal,
+    signal: shutdown.signal,
   }
 }
 
 async function serve(flags: ServeFlags, context: Context): Promise<never> {
-  const options = servingOptions(flags, context)
-  const { runServing } = await import('./agent/serve.ts')
-  return await runServing(options)
+  const options = readServerOptions(flags, context)
+  const { runServer } = await import('./agent/serve.ts')
+  return await runServer(options)
 }
 
 async function fetchModels(flags: FetchFlags, context: Context): Promise<never> {
-  const hub = hubEndpoint(readSettings(HubSettings, context.environment), flags.tokenFile, context)
-  const { runFetching } = await import('./agent/fetch.ts')
+  const hub = createHubEndpoint(readSettings(HubSettings, context.environment), flags.tokenFile, context)
+  const { runFetcher } = await import('./agent/fetch.ts')
   const { stateFolder } = flags
-  const { log, random, ending } = context
-  return await runFetching({ hub, stateFolder, softwareVersion, log, random, signal: ending.signal })
+  const { log, random, shutdown } = context
+  return await runFetcher({ hub, stateFolder, softwareVersion, log, random, signal: shutdown.signal })
 }
 
 async function agent(flags: ServeFlags & FetchFlags, context: Context): Promise<never> {
   const settings = readSettings(AgentSettings, context.environment)
-  const hub = hubEndpoint(settings, flags.tokenFile, context)
+  const hub = createHubEndpoint(settings, flags.tokenFile, context)
   const { runAgent } = await import('./agent/agent.ts')
-  return await runAgent({ ...servingOptions(flags, context), hub, random: context.random })
+  return await runAgent({ ...readServerOptions(flags, context), hub, random: context.random })
 }
 
 async function aggregate(flags: AggregateFlags, context: Context): Promise<string> {
   const { log, random, now } = context
-  const { signal } = context.ending
+  const { signal } = context.shutdown
   const settings = readSettings(AggregateSettings, context.environment)
   const { runAggregation } = await import('./controller/aggregate.ts')
   const { loadKernels } = await import('#kernels/native-kernels.ts')
-  const { inOwnFolder } = await import('./folder/own.ts')
+  const { withExclusiveDir } = await import('./folder/own.ts')
   const options = {
-    hub: hubEndpoint(settings, flags.tokenFile, context),
+    hub: createHubEndpoint(settings, flags.tokenFile, context),
     campaign: settings.TRIBUTARY_CAMPAIGN,
     pod: settings.TRIBUTARY_POD_UID,
     zone: settings.TRIBUTARY_TIER,
@@ -209,40 +210,40 @@ async function aggregate(flags: AggregateFlags, context: Context): Promise<strin
   }
   await mkdir(flags.stateFolder, { recursive: true })
   const work = async () => await runAggregation(options)
-  return await inOwnFolder(flags.stateFolder, { log, signal, now }, work)
+  return await withExclusiveDir(flags.stateFolder, { log, signal, now }, work)
 }
 
 async function collect(flags: CollectFlags, context: Context): Promise<never> {
-  const { entry, environment, log, random, now, ending } = context
+  const { entry, environment, log, random, now, shutdown } = context
   const settings = readSettings(CollectSettings, environment)
-  const { readCollection } = await import('./collect/configuration.ts')
-  const { runCollection } = await import('./collect/collect.ts')
-  const { inOwnFolder } = await import('./folder/own.ts')
+  const { parseCollectorConfig } = await import('./collect/configuration.ts')
+  const { runCollector } = await import('./collect/collect.ts')
+  const { withExclusiveDir } = await import('./folder/own.ts')
   const { readingsFolder, secretsFolder, certificatesFolder, tokenFile } = flags
-  const { signal } = ending
+  const { signal } = shutdown
   const options = {
-    configuration: readCollection(settings.TRIBUTARY_COLLECTION),
+    configuration: parseCollectorConfig(settings.TRIBUTARY_COLLECTION),
     profile: settings.TRIBUTARY_PROFILE,
     node: settings.TRIBUTARY_NODE_NAME,
-    hub: hubEndpoint(settings, tokenFile, context),
+    hub: createHubEndpoint(settings, tokenFile, context),
     agent: `http://${formatHubAddress({ host: settings.TRIBUTARY_NODE_ADDRESS, port: settings.TRIBUTARY_AGENT_PORT })}`,
     ...{ readingsFolder, secretsFolder, certificatesFolder, threadEntry: entry, softwareVersion },
     ...{ log, now, random, signal },
   }
   await mkdir(readingsFolder, { recursive: true })
-  return await inOwnFolder(readingsFolder, { log, signal, now }, async () => await runCollection(options))
+  return await withExclusiveDir(readingsFolder, { log, signal, now }, async () => await runCollector(options))
 }
 
 /** Applies a local override and prints the resulting state or the error. */
-async function own(
-  [command, path, { stateFolder }]: Parameters<Actions['own']>,
-  { now }: Surroundings,
+async function runOverrideCommand(
+  [command, path, { stateFolder }]: Parameters<Actions['override']>,
+  { now }: Dependencies,
 ): Promise<void> {
-  const { giveOwnersWord } = await import('./agent/owners-word.ts')
+  const { applyOverride } = await import('./agent/owners-word.ts')
   const { ModelStore } = await import('./agent/model-store.ts')
   try {
     const store = new ModelStore(join(stateFolder, 'models'))
-    process.stdout.write(`${await giveOwnersWord(store, { command, path, nowMs: now() })}\n`)
+    process.stdout.write(`${await applyOverride(store, { command, path, nowMs: now() })}\n`)
   } catch (error) {
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
     process.exitCode = 1

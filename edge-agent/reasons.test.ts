@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 
 import { describe, expect, it } from 'vitest'
 
-import { REFUSAL_REASONS } from './agent/refusals.ts'
+import { REJECTION_REASONS } from './agent/refusals.ts'
 import { FAILURE_REASONS } from './train/failures.ts'
 
 const page = readFileSync(new URL('../docs/api.md', import.meta.url), 'utf8')
@@ -11,7 +11,7 @@ const page = readFileSync(new URL('../docs/api.md', import.meta.url), 'utf8')
 describe('docs/api.md', () => {
   it.each([
     { part: 'Reasons of a training pod', reasons: FAILURE_REASONS },
-    { part: 'Reasons of an agent', reasons: REFUSAL_REASONS },
+    { part: 'Reasons of an agent', reasons: REJECTION_REASONS },
   ])('lists exactly the reasons and descriptions from the code under "$part"', ({ part, reasons }) => {
     const section = page.split(/^### /m).find((text) => text.startsWith(part)) ?? ''
     const rows = [...section.matchAll(/^\| `(\w+)` \| (.+) \|$/gm)].map(([, reason, meaning]) => [

@@ -8,30 +8,34 @@ import { DeviceProfileSpec } from '#crds/device-profile.ts'
 import { withFiles } from '#crds/readings.ts'
 import { EdgeModelSpec } from '#crds/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { type Arm, type Campaign, openCampaign, readTables, trainingParts } from '#cli/arms.ts'
-import { describedModel } from '#training/data/described-model.ts'
+import { type Baseline, type Campaign, openCampaign, readTables, splitTrainingSamples } from '#cli/arms.ts'
+import { applyDataSettings } from '#training/data/described-model.ts'
 import type { Samples } from '#training/index.ts'
-import { dataOf } from '#operator/edge-model/data.ts'
-import { datasetPart, modelPart } from '#operator/federated-round/model-part.ts'
+import { serializeDataSpec } from '#operator/edge-model/data.ts'
+import { buildNodeDataset, getModelDataConfig } from '#operator/federated-round/model-part.ts'
 
-import { exampleFolder, type PreparedData } from './prepared.ts'
+import { getExampleDir, type PreparedData } from './prepared.ts'
 
 export async function openExample(example: string): Promise<Campaign> {
-  const folder = exampleFolder(example)
+  const folder = getExampleDir(example)
   const spec = FederatedRoundSpec.parse(readSpec(join(folder, 'manifests/federated-round.yaml')))
   const profile = DeviceProfileSpec.parse(readSpec(join(folder, 'manifests/device-profile.yaml')))
   const { datasets } = withFiles({ namespace: 'default', name: example, spec: profile })
   const dataset = datasets.find(({ name }) => name === spec.dataset)
   if (!dataset) throw new Error(`${example}: the device profile has no data set ${spec.dataset}`)
   const described = EdgeModelSpec.parse(readSpec(join(folder, 'manifests/edge-model.yaml')))
-  const [file, data] = [readFileSync(join(folder, 'model.onnx')), dataOf(described)]
-  const model = data === '' ? file : describedModel(file, data)
-  return await openCampaign(spec, model, datasetPart(dataset, modelPart(described), datasets))
+  const [file, data] = [readFileSync(join(folder, 'model.onnx')), serializeDataSpec(described)]
+  const model = data === '' ? file : applyDataSettings(file, data)
+  return await openCampaign(spec, model, buildNodeDataset(dataset, getModelDataConfig(described), datasets))
 }
 
-export async function armsOf(campaign: Campaign, data: PreparedData, seed: number): Promise<Arm[]> {
+export async function buildBaselines(
+  campaign: Campaign,
+  data: PreparedData,
+  seed: number,
+): Promise<Baseline[]> {
   const files = new Map([...data.nodes].map(([node, { path }]) => [node, path]))
-  const parts = trainingParts(campaign, await readTables(files, campaign.columns), seed)
+  const parts = splitTrainingSamples(campaign, await readTables(files, campaign.columns), seed)
   const alone = [...parts].map(([node, samples]) => ({ name: node, parts: new Map([[node, samples]]) }))
   const pooled = new Map([['pooled', concatenate([...parts.values()])]])
   return [...alone, { name: 'pooled', parts: pooled }, { name: 'federated', parts }]

@@ -9,15 +9,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
-import { type ArmResult, asModel, type Campaign, readSamples, runArm } from '#cli/arms.ts'
+import { type BaselineResult, exportModel, type Campaign, readSamples, runBaseline } from '#cli/arms.ts'
 import type { Samples } from '#training/index.ts'
 
-import { armsOf, openExample } from './campaign.ts'
+import { buildBaselines, openExample } from './campaign.ts'
 import { prepare as prepareCounts } from './counts/log.ts'
 import { prepare as prepareDigits } from './digits/samples.ts'
 import { alignRight, percent, plot, table } from './plot.ts'
 import type { PreparedData, PrepareRequest } from './prepared.ts'
-import { predict, scoresOf } from './scores.ts'
+import { predict, computeScores } from './scores.ts'
 import { persistence } from './traffic/persistence.ts'
 import { prepare as prepareTraffic } from './traffic/samples.ts'
 
@@ -43,7 +43,7 @@ const EXAMPLES: Readonly<Record<string, Example>> = {
   },
 }
 const NODES = ['edge-1', 'edge-2', 'edge-3', 'edge-4']
-const WITHIN = 0.01
+const TOLERANCE = 0.01
 
 interface Line {
   readonly name: string
@@ -54,27 +54,27 @@ interface Line {
 
 export interface Comparison {
   readonly seed: number
-  readonly results: readonly ArmResult[]
+  readonly results: readonly BaselineResult[]
   readonly lines: readonly Line[]
 }
 
 export async function compare(example: string, seed: number, campaign: Campaign): Promise<Comparison> {
-  const { prepare, baselines } = exampleNamed(example)
+  const { prepare, baselines } = getExample(example)
   const outDir = mkdtempSync(join(tmpdir(), `tributary-${example}-`))
   try {
     const data = prepare({ nodes: NODES, outDir, seed })
     const test = await readSamples(campaign, data.test.path)
     const lines: Line[] = Object.entries(baselines).map(([name, guess]) => ({
       name,
-      ...scoresOf(test, guess(test)),
+      ...computeScores(test, guess(test)),
     }))
-    const results: ArmResult[] = []
-    for (const arm of await armsOf(campaign, data, seed)) {
-      const result = await runArm(campaign, arm, test, seed)
+    const results: BaselineResult[] = []
+    for (const arm of await buildBaselines(campaign, data, seed)) {
+      const result = await runBaseline(campaign, arm, test, seed)
       const shape = campaign.compiled.manifest.input.shape.slice(1)
-      const predicted = await predict(await asModel(campaign, result.parameters), test, shape)
+      const predicted = await predict(await exportModel(campaign, result.parameters), test, shape)
       results.push(result)
-      lines.push({ name: nameOf(arm.name), ...scoresOf(test, predicted) })
+      lines.push({ name: formatRunName(arm.name), ...computeScores(test, predicted) })
     }
     return { seed, results, lines }
   } finally {
@@ -83,10 +83,10 @@ export async function compare(example: string, seed: number, campaign: Campaign)
 }
 
 /** Describes each way in which the federated model misses the criteria above; empty if it meets them. */
-export function shortfalls({ seed, results }: Comparison): string[] {
+export function listShortfalls({ seed, results }: Comparison): string[] {
   const last = (name: string): number => results.find((result) => result.name === name)?.metrics.at(-1) ?? NaN
   const [federated, pooled] = [last('federated'), last('pooled')]
-  const tooFar = !(federated >= pooled - WITHIN)
+  const tooFar = !(federated >= pooled - TOLERANCE)
   const notAbove = NODES.filter((node) => !(federated > last(node)))
   return [
     ...(tooFar
@@ -105,7 +105,7 @@ async function main(): Promise<void> {
   })
   const [example = ''] = positionals
   const seeds = values.seeds.split(',').map(Number)
-  exampleNamed(example)
+  getExample(example)
   const campaign = await openExample(example)
   const { rounds, training } = campaign.spec
   print(
@@ -118,14 +118,14 @@ async function main(): Promise<void> {
     showComparison(comparison)
   }
   showMeans(comparisons)
-  const short = comparisons.flatMap(shortfalls)
+  const short = comparisons.flatMap(listShortfalls)
   const claim = 'federated is within 1 point of pooled and above every node alone, for each seed'
   print(short.length === 0 ? `\nShown: ${claim}.` : `\nNot shown:\n${short.join('\n')}`)
   process.exitCode = short.length === 0 ? 0 : 1
 }
 
 export function showComparison({ seed, results, lines }: Comparison): void {
-  const series = results.map(({ name, metrics }) => ({ name: nameOf(name), values: metrics }))
+  const series = results.map(({ name, metrics }) => ({ name: formatRunName(name), values: metrics }))
   print(`\nSeed ${seed}\n\n${table(series)}\n\n${plot(series.toReversed())}\n\n${scores(lines)}`)
 }
 
@@ -153,11 +153,11 @@ function scores(lines: readonly Line[]): string {
   ])
 }
 
-function nameOf(arm: string): string {
+function formatRunName(arm: string): string {
   return NODES.includes(arm) ? `${arm} alone` : arm
 }
 
-function exampleNamed(name: string): Example {
+function getExample(name: string): Example {
   const example = EXAMPLES[name]
   if (example) return example
   throw new RangeError(`example ${JSON.stringify(name)}: expected one of ${Object.keys(EXAMPLES).join(', ')}`)

@@ -15,11 +15,11 @@ import { DAYS, readSegments } from './traffic/history.ts'
 import { prepare as prepareTraffic } from './traffic/samples.ts'
 
 /** 80 segments, sampled every 20 minutes over the 700 minutes that have both a history and a label. */
-const ROWS_A_DAY = 80 * 35
+const ROWS_PER_DAY = 80 * 35
 const NODES = ['edge-a', 'edge-b', 'edge-c', 'edge-d']
 
 /** Allows for a machine that is busy with other tests; on an idle machine this takes a second. */
-const PATIENCE_MS = 60_000
+const TIMEOUT_MS = 60_000
 
 let folder: string
 
@@ -38,7 +38,7 @@ const EXAMPLES = [
     columns: 9 * 10 + 1,
     label: 'level',
     classes: 3,
-    rows: ROWS_A_DAY * DAYS.length,
+    rows: ROWS_PER_DAY * DAYS.length,
   },
 ]
 
@@ -47,7 +47,7 @@ describe.each(EXAMPLES)('prepare ($name)', ({ name, prepare, columns, label, cla
 
   beforeAll(() => {
     data = prepare({ nodes: NODES, outDir: join(folder, name), seed: 1 })
-  }, PATIENCE_MS)
+  }, TIMEOUT_MS)
 
   it('writes only one file per node and one test set', () => {
     const files = readdirSync(join(folder, name), { recursive: true, encoding: 'utf8' }).toSorted()
@@ -56,20 +56,20 @@ describe.each(EXAMPLES)('prepare ($name)', ({ name, prepare, columns, label, cla
 
   it('puts every sample in exactly one place: on one node or in the test set', () => {
     expect([...data.nodes.keys()]).toEqual(NODES)
-    const counts = filesOf(data).map((file) => rowsOf(file).length)
-    expect(counts).toEqual(filesOf(data).map((file) => file.rows))
+    const counts = listFiles(data).map((file) => readRows(file).length)
+    expect(counts).toEqual(listFiles(data).map((file) => file.rows))
     expect(Math.min(...counts)).toBeGreaterThanOrEqual(100)
     // All samples are distinct, so a duplicate row would mean that a sample was written twice.
-    const all = filesOf(data).flatMap(rowsOf)
+    const all = listFiles(data).flatMap(readRows)
     expect(all).toHaveLength(rows)
     expect(new Set(all).size).toBe(rows)
   })
 
   it('splits the same samples differently for a different seed', () => {
     const other = prepare({ nodes: NODES, outDir: join(folder, `${name}-other`), seed: 2 })
-    expect(digestsOf(other)).not.toEqual(digestsOf(data))
-    const difference = new Set(filesOf(other).flatMap(rowsOf)).symmetricDifference(
-      new Set(filesOf(data).flatMap(rowsOf)),
+    expect(hashFiles(other)).not.toEqual(hashFiles(data))
+    const difference = new Set(listFiles(other).flatMap(readRows)).symmetricDifference(
+      new Set(listFiles(data).flatMap(readRows)),
     )
     expect(difference.size).toBe(0)
   })
@@ -78,13 +78,13 @@ describe.each(EXAMPLES)('prepare ($name)', ({ name, prepare, columns, label, cla
     const [header = ''] = readFileSync(data.test.path, 'utf8').split('\n', 1)
     expect(header.split(',')).toHaveLength(columns)
     expect(header.split(',').at(-1)).toBe(label)
-    for (const file of filesOf(data)) {
-      for (const row of rowsOf(file)) {
+    for (const file of listFiles(data)) {
+      for (const row of readRows(file)) {
         const cells = row.split(',').map(Number)
         if (cells.length !== columns || !cells.every((cell) => cell >= 0 && cell <= 20)) expect.fail(row)
       }
     }
-    const labels = new Set(rowsOf(data.test).map((row) => Number(row.slice(row.lastIndexOf(',') + 1))))
+    const labels = new Set(readRows(data.test).map((row) => Number(row.slice(row.lastIndexOf(',') + 1))))
     expect([...labels].toSorted((a, b) => a - b)).toEqual(
       Array.from({ length: classes }, (_, index) => index),
     )
@@ -92,7 +92,7 @@ describe.each(EXAMPLES)('prepare ($name)', ({ name, prepare, columns, label, cla
 
   it('writes identical bytes for the same request', () => {
     const again = prepare({ nodes: NODES, outDir: join(folder, `${name}-again`), seed: 1 })
-    expect(digestsOf(again)).toEqual(digestsOf(data))
+    expect(hashFiles(again)).toEqual(hashFiles(data))
   })
 
   it.each([
@@ -117,21 +117,21 @@ describe('traffic data', () => {
 
   it('holds out one whole day across all districts', () => {
     const data = prepareTraffic({ nodes: NODES, outDir: join(folder, 'days'), seed: 3 })
-    expect(data.test.rows).toBe(ROWS_A_DAY)
+    expect(data.test.rows).toBe(ROWS_PER_DAY)
     expect([...data.nodes.values()].map(({ rows }) => rows)).toEqual(
-      NODES.map(() => ((DAYS.length - 1) * ROWS_A_DAY) / 4),
+      NODES.map(() => ((DAYS.length - 1) * ROWS_PER_DAY) / 4),
     )
   })
 })
 
-function filesOf(data: PreparedData): PreparedFile[] {
+function listFiles(data: PreparedData): PreparedFile[] {
   return [...data.nodes.values(), data.test]
 }
 
-function rowsOf({ path }: PreparedFile): string[] {
+function readRows({ path }: PreparedFile): string[] {
   return readFileSync(path, 'utf8').trimEnd().split('\n').slice(1)
 }
 
-function digestsOf(data: PreparedData): string[] {
-  return filesOf(data).map(({ path }) => createHash('sha256').update(readFileSync(path)).digest('hex'))
+function hashFiles(data: PreparedData): string[] {
+  return listFiles(data).map(({ path }) => createHash('sha256').update(readFileSync(path)).digest('hex'))
 }

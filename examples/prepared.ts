@@ -28,7 +28,7 @@ export interface PreparedData {
 }
 
 /** An example's directory: next to this file, or under `examples` next to a bundle. */
-export function exampleFolder(name: string): string {
+export function getExampleDir(name: string): string {
   const [here, below] = [import.meta.dirname, join(import.meta.dirname, 'examples')]
   return join(existsSync(below) ? below : here, name)
 }
@@ -64,7 +64,7 @@ export function writePrepared(
 }
 
 /** Returns a shuffled copy. */
-export function shuffled<T>(items: readonly T[], random: Random): T[] {
+export function toShuffled<T>(items: readonly T[], random: Random): T[] {
   const order = Uint32Array.from(items.keys())
   random.shuffle(order)
   return Array.from(order, (place) => items[place] as T)

@@ -37,7 +37,7 @@ export async function predict(
   return predicted
 }
 
-export function scoresOf(samples: Samples, predicted: Int32Array): Scores {
+export function computeScores(samples: Samples, predicted: Int32Array): Scores {
   const classes = [...new Set(samples.y)]
   const perClass = classes.map((label) => ({ label, found: 0, predicted: 0, actual: 0 }))
   let correct = 0

@@ -4,23 +4,23 @@
 const UNUSABLE = new Set(['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'EPERM', 'EIO', 'EISDIR', 'ENOTDIR'])
 
 export function isDiskUnusable(error: unknown): boolean {
-  return UNUSABLE.has(codeOf(error))
+  return UNUSABLE.has(getErrorCode(error))
 }
 
 /** Also checks the `cause` chain. */
 export function isDiskFull(error: unknown): boolean {
-  return error instanceof Error && (codeOf(error) === 'ENOSPC' || isDiskFull(error.cause))
+  return error instanceof Error && (getErrorCode(error) === 'ENOSPC' || isDiskFull(error.cause))
 }
 
 export function isMissing(error: unknown): boolean {
-  return codeOf(error) === 'ENOENT'
+  return getErrorCode(error) === 'ENOENT'
 }
 
 /** A `catch` handler that returns undefined for a missing file and rethrows any other error. */
-export function unlessMissing(error: unknown): undefined {
+export function ignoreMissing(error: unknown): undefined {
   if (!isMissing(error)) throw error
 }
 
-function codeOf(error: unknown): string {
+function getErrorCode(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : ''
 }

@@ -3,7 +3,7 @@ import { open, rename, rm, type FileHandle } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 
 /** Fsyncs a file, or a directory after a rename or unlink. */
-export async function sync(path: string): Promise<void> {
+export async function fsyncPath(path: string): Promise<void> {
   await using handle = await open(path, 'r')
   await handle.sync()
 }
@@ -12,7 +12,7 @@ export async function sync(path: string): Promise<void> {
  * Fsyncs a resumable file, and truncates it if that fails. The kernel reports a write error only once, so a later fsync
  * would succeed although the bytes exist only in the page cache.
  */
-export async function syncOrEmpty(file: FileHandle): Promise<void> {
+export async function syncOrTruncate(file: FileHandle): Promise<void> {
   try {
     await file.datasync()
   } catch (error) {
@@ -39,5 +39,5 @@ export async function writeDurably(
     await rm(temporary, { force: true })
     throw error
   }
-  await sync(dirname(path))
+  await fsyncPath(dirname(path))
 }

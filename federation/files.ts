@@ -9,10 +9,10 @@ export class FileError extends Error {
 
 /** @param limit in bytes */
 export async function readBounded(file: string, limit: number): Promise<Uint8Array> {
-  const { size } = await attempt(file, 'read', () => stat(file))
+  const { size } = await withFileErrors(file, 'read', () => stat(file))
   if (size > limit) throw new FileError(`${file} has ${size} bytes; the limit is ${limit}`)
   // Devices and pipes report no size, so read one byte past the limit to detect oversized input.
-  const bytes = await attempt(file, 'read', () => buffer(createReadStream(file, { end: limit })))
+  const bytes = await withFileErrors(file, 'read', () => buffer(createReadStream(file, { end: limit })))
   if (bytes.length > limit) throw new FileError(`${file} exceeds the limit of ${limit} bytes`)
   return bytes
 }
@@ -26,15 +26,15 @@ const REASONS: Record<string, string> = {
   ENOSPC: 'the disk is full',
 }
 
-export async function attempt<Result>(
+export async function withFileErrors<Result>(
   file: string,
-  what: 'read' | 'write',
+  operation: 'read' | 'write',
   work: () => Promise<Result>,
 ): Promise<Result> {
   try {
     return await work()
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : String(error)
-    throw new FileError(`cannot ${what} ${file}: ${REASONS[code] ?? code}`)
+    throw new FileError(`cannot ${operation} ${file}: ${REASONS[code] ?? code}`)
   }
 }

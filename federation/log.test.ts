@@ -8,8 +8,8 @@ it('logs the level by name and the time in ISO 8601', () => {
   const log = pino({ ...LOG_FORMAT, level: 'trace' }, { write: (line) => lines.push(line) })
   for (const level of ['trace', 'debug', 'info', 'warn', 'error', 'fatal'] as const)
     log.child({})[level]('said')
-  const said = lines.map((line) => JSON.parse(line) as { level: string; severity: string; time: string })
-  expect(said.map(({ level, severity }) => `${level} ${severity}`)).toEqual([
+  const records = lines.map((line) => JSON.parse(line) as { level: string; severity: string; time: string })
+  expect(records.map(({ level, severity }) => `${level} ${severity}`)).toEqual([
     'trace DEBUG',
     'debug DEBUG',
     'info INFO',
@@ -17,5 +17,5 @@ it('logs the level by name and the time in ISO 8601', () => {
     'error ERROR',
     'fatal CRITICAL',
   ])
-  expect(said.every(({ time }) => new Date(time).toISOString() === time)).toBe(true)
+  expect(records.every(({ time }) => new Date(time).toISOString() === time)).toBe(true)
 })

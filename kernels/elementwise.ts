@@ -7,7 +7,7 @@ export const OPERATIONS = ['Add', 'Sub', 'Mul', 'Div', 'Sqrt', 'Relu', 'Sign', '
 export type Operation = (typeof OPERATIONS)[number]
 
 /** Words per instruction: opcode, result, left operand, right operand. */
-export const INSTRUCTION = 4
+export const INSTRUCTION_WORDS = 4
 /** Number of elements processed per block. */
 const BLOCK = 2048
 
@@ -36,13 +36,13 @@ export function runElementwise(
   const constants = Array.from(scalars, (scalar) => new Float32Array(BLOCK).fill(scalar))
   for (let start = 0; start < length; start += BLOCK) {
     const end = Math.min(start + BLOCK, length)
-    const places = [...vectors.map((vector) => vector.subarray(start, end)), ...scratch]
-    const place = (index: number): Float32Array =>
-      (index < 0 ? constants[-1 - index] : places[index]) as Float32Array
-    for (let at = 0; at < code.length; at += INSTRUCTION) {
+    const slots = [...vectors.map((vector) => vector.subarray(start, end)), ...scratch]
+    const slot = (index: number): Float32Array =>
+      (index < 0 ? constants[-1 - index] : slots[index]) as Float32Array
+    for (let at = 0; at < code.length; at += INSTRUCTION_WORDS) {
       const number = (index: number): number => code[at + index] as number
-      const operands = { left: place(number(2)), right: place(number(3)), count: end - start }
-      apply(OPERATIONS[number(0)] as Operation, place(number(1)), operands)
+      const operands = { left: slot(number(2)), right: slot(number(3)), count: end - start }
+      apply(OPERATIONS[number(0)] as Operation, slot(number(1)), operands)
     }
   }
 }
@@ -69,11 +69,11 @@ function apply(operation: Operation, into: Float32Array, { left, right, count }:
       for (let i = 0; i < count; i++) into[i] = left[i]! / right[i]!
       break
     default:
-      applyToOne(operation, into, { left, right, count })
+      applyUnary(operation, into, { left, right, count })
   }
 }
 
-function applyToOne(
+function applyUnary(
   operation: Exclude<Operation, 'Add' | 'Sub' | 'Mul' | 'Div'>,
   into: Float32Array,
   { left, count }: Operands,

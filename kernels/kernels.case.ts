@@ -2,7 +2,7 @@
 // that follow the specification in kernels.ts. Each implementation's test file calls testKernels.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type ElementwiseProgram, INSTRUCTION, OPERATIONS } from './elementwise.ts'
+import { type ElementwiseProgram, INSTRUCTION_WORDS, OPERATIONS } from './elementwise.ts'
 import { GRAM_BLOCK, medianRange, type Kernels } from './kernels.ts'
 
 const f32 = (...values: number[]): Float32Array => Float32Array.from(values)
@@ -26,7 +26,7 @@ interface Updates {
   readonly length: number
 }
 
-const updatesOf = (maximum: number): fc.Arbitrary<Updates> =>
+const arbitraryUpdates = (maximum: number): fc.Arbitrary<Updates> =>
   fc
     .tuple(fc.integer({ min: 1, max: maximum }), fc.integer({ min: 0, max: 70 }))
     .chain(([n, length]) =>
@@ -73,7 +73,7 @@ function testAccumulate(kernels: Kernels): void {
     it('sums the updates in order for any count, length and weights', () => {
       fc.assert(
         fc.property(
-          updatesOf(20),
+          arbitraryUpdates(20),
           fc.array(fc.double({ noNaN: true, min: -1e6, max: 1e6 }), { minLength: 20 }),
           (input, w) => {
             const weights = Float64Array.from(w.slice(0, input.updates.length))
@@ -98,19 +98,19 @@ function testAccumulate(kernels: Kernels): void {
   })
 }
 
-function wantedGram({ updates, length }: Updates, start: Float64Array): Float64Array {
+function expectedGram({ updates, length }: Updates, start: Float64Array): Float64Array {
   const gram = Float64Array.from(start)
   const n = updates.length
   for (let block = 0; block < length; block += GRAM_BLOCK) {
     const slices = updates.map((update) => update.subarray(block, Math.min(block + GRAM_BLOCK, length)))
     for (let k = 0; k < n; k++) {
-      for (let l = 0; l < n; l++) gram[k * n + l]! += wantedProduct(slices[k]!, slices[l]!)
+      for (let l = 0; l < n; l++) gram[k * n + l]! += expectedProduct(slices[k]!, slices[l]!)
     }
   }
   return gram
 }
 
-function wantedProduct(a: Float32Array, b: Float32Array): number {
+function expectedProduct(a: Float32Array, b: Float32Array): number {
   const s = [0, 0, 0, 0, 0, 0, 0, 0]
   for (const [i, one] of a.entries()) s[i % 8]! += one * b[i]!
   return s[0]! + s[4]! + (s[2]! + s[6]!) + (s[1]! + s[5]! + (s[3]! + s[7]!))
@@ -126,10 +126,10 @@ function testGram(kernels: Kernels): void {
 
     it('sums in the order specified in kernels.ts', () => {
       fc.assert(
-        fc.property(updatesOf(11), (input) => {
+        fc.property(arbitraryUpdates(11), (input) => {
           const n = input.updates.length
           const got = new Float64Array(n * n).fill(0.5)
-          const want = wantedGram(input, got)
+          const want = expectedGram(input, got)
           kernels.addGram(got, input.updates)
           expect(sameBits(got, want)).toBe(true)
         }),
@@ -143,7 +143,7 @@ function testGram(kernels: Kernels): void {
       const updates = [0, 1, 2, 3, 4, 5, 6].map(wave)
       const whole = new Float64Array(49)
       kernels.addGram(whole, updates)
-      expect(sameBits(whole, wantedGram({ updates, length }, new Float64Array(49)))).toBe(true)
+      expect(sameBits(whole, expectedGram({ updates, length }, new Float64Array(49)))).toBe(true)
       const blocks = new Float64Array(49)
       for (let at = 0; at < length; at += GRAM_BLOCK) {
         kernels.addGram(
@@ -171,7 +171,7 @@ function testSorted(kernels: Kernels): void {
 
     it('matches a naive float64 implementation for any number of updates and any range', () => {
       fc.assert(
-        fc.property(updatesOf(40), fc.nat(39), fc.nat(39), (input, a, b) => {
+        fc.property(arbitraryUpdates(40), fc.nat(39), fc.nat(39), (input, a, b) => {
           const n = input.updates.length
           const lo = Math.min(a % n, b % n)
           const hi = Math.max(a % n, b % n) + 1
@@ -216,7 +216,7 @@ function testSorted(kernels: Kernels): void {
 
     it('matches a naive implementation for any number of updates and any count', () => {
       fc.assert(
-        fc.property(updatesOf(40), fc.nat(39), (input, a) => {
+        fc.property(arbitraryUpdates(40), fc.nat(39), (input, a) => {
           const n = input.updates.length
           const count = (a % n) + 1
           const want = Float32Array.from({ length: input.length }, (_, i) => {
@@ -305,7 +305,7 @@ function testElementwise(kernels: Kernels): void {
           // Initialize the registers, because some implementations do not zero them.
           const starts = [3, 4].map((register) => [OPERATIONS.indexOf('Copy'), register, -1, -1])
           const numbers = Int32Array.from([...starts, ...code].flat())
-          const want = rows.map((row) => oneElement(numbers, [...row], scalars))
+          const want = rows.map((row) => evaluateElement(numbers, [...row], scalars))
           kernels.runElementwise({ vectors: 3, registers: 2, scalars: 2, code: numbers }, scalars, vectors, 1)
           for (const [k, vector] of vectors.entries()) expect([...vector]).toEqual(want.map((row) => row[k]))
         }),
@@ -330,10 +330,10 @@ function testElementwise(kernels: Kernels): void {
   })
 }
 
-function oneElement(code: Int32Array, vectors: number[], scalars: Float32Array): number[] {
+function evaluateElement(code: Int32Array, vectors: number[], scalars: Float32Array): number[] {
   const places = [...vectors, 0, 0]
   const at = (place: number): number => (place < 0 ? scalars[-1 - place]! : places[place]!)
-  for (let i = 0; i < code.length; i += INSTRUCTION) {
+  for (let i = 0; i < code.length; i += INSTRUCTION_WORDS) {
     const [a, b] = [at(code[i + 2]!), at(code[i + 3]!)]
     const results = [
       a + b,

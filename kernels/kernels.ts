@@ -120,7 +120,7 @@ export interface WeightedFiles {
 }
 
 /** Reduces the eight partial sums in the order that all implementations must use. */
-export function sumOfLanes(lanes: Float64Array): number {
+export function sumLanes(lanes: Float64Array): number {
   const [s0, s1, s2, s3, s4, s5, s6, s7] = lanes as unknown as EightNumbers
   return s0 + s4 + (s2 + s6) + (s1 + s5 + (s3 + s7))
 }

@@ -4,13 +4,13 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { sameBits, testKernels } from './kernels.case.ts'
 import { ensureAddon } from './native/build.ts'
-import { compiledKernels, loadKernels } from './native-kernels.ts'
+import { loadCompiledKernels, loadKernels } from './native-kernels.ts'
 import { referenceKernels } from './reference-kernels.ts'
 
 await ensureAddon()
 const loaded = loadKernels()
 const { kernels } = loaded
-const compiled = compiledKernels()
+const compiled = loadCompiledKernels()
 for (const one of compiled) testKernels(`native, ${one.variant}`, one)
 
 it('loads the native add-on', () => {
@@ -109,9 +109,9 @@ describe('native argument validation', () => {
       { name: 'an out-of-range scalar operand', code: [0, 0, 0, -2], said: 'operand index is out of range' },
       { name: 'a truncated instruction', code: [0, 0], said: 'incomplete instruction' },
       { name: 'zero threads', threads: 0, said: 'threads' },
-    ].map(({ name, said, code = [0, 0, 0, 0], vectors = [row, row], threads = 1 }) => ({
+    ].map(({ name, said: message, code = [0, 0, 0, 0], vectors = [row, row], threads = 1 }) => ({
       name: `a program with ${name}`,
-      said,
+      said: message,
       call: () => {
         const program = { vectors: 2, registers: 1, scalars: 1, code: Int32Array.from(code) }
         kernels.runElementwise(program, Float32Array.of(1), vectors, threads)
@@ -127,8 +127,8 @@ describe('native argument validation', () => {
       call: () => kernels.addSquares(new Float64Array(8), new Uint8Array(5), 0),
       said: 'complete float32',
     },
-  ])('rejects $name', ({ call, said }) => {
-    expect(call).toThrow(said)
+  ])('rejects $name', ({ call, said: message }) => {
+    expect(call).toThrow(message)
   })
 })
 
@@ -221,7 +221,7 @@ describe('native file kernels', () => {
       call: async () => kernels.readFiles?.(new Float32Array(12), descriptors(), 0),
       said: 'not a multiple',
     },
-  ])('rejects $name', async ({ call, said }) => {
-    await expect(call()).rejects.toThrow(said)
+  ])('rejects $name', async ({ call, said: message }) => {
+    await expect(call()).rejects.toThrow(message)
   })
 })

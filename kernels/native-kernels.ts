@@ -21,7 +21,7 @@ export interface CompiledKernels extends Required<Kernels> {
 const ADDON = `./native/kernels-${process.arch}.node`
 
 /** Returns the variants that this CPU supports, fastest first. Throws if the add-on is missing. */
-export function compiledKernels(path: string = ADDON): readonly CompiledKernels[] {
+export function loadCompiledKernels(path: string = ADDON): readonly CompiledKernels[] {
   const addon = createRequire(import.meta.url)(path) as { variants: readonly CompiledKernels[] }
   return addon.variants
 }
@@ -45,14 +45,14 @@ export function trimMemory(): void {
 /** Loads the fastest kernels that this machine can run. */
 export function loadKernels(path: string = ADDON): LoadedKernels {
   try {
-    const [fastest] = compiledKernels(path)
+    const [fastest] = loadCompiledKernels(path)
     if (fastest) return { kernels: fastest, description: `compiled for ${fastest.variant}`, native: true }
-    return inTypeScript('the add-on does not support this CPU')
+    return fallBackToTypeScript('the add-on does not support this CPU')
   } catch (error) {
-    return inTypeScript(error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error))
+    return fallBackToTypeScript(error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error))
   }
 }
 
-function inTypeScript(reason: string): LoadedKernels {
+function fallBackToTypeScript(reason: string): LoadedKernels {
   return { kernels: referenceKernels, description: `TypeScript fallback: ${reason}`, native: false }
 }

@@ -4,7 +4,7 @@ import {
   GRAM_BLOCK,
   GRAM_LANES,
   medianRange,
-  sumOfLanes,
+  sumLanes,
   type Kernels,
   type SortedRange,
   type WeightedMean,
@@ -51,31 +51,31 @@ function blockProduct(a: Float32Array, b: Float32Array): number {
     const lane = i % GRAM_LANES
     lanes[lane] = (lanes[lane] as number) + (a[i] as number) * (b[i] as number)
   }
-  return sumOfLanes(lanes)
+  return sumLanes(lanes)
 }
 
 function sortedMean(out: Float32Array, updates: readonly Float32Array[], { lo, hi }: SortedRange): void {
   forEachSorted(updates, out.length, (sorted, i) => {
-    out[i] = meanOf(sorted, lo, hi)
+    out[i] = computeMean(sorted, lo, hi)
   })
 }
 
 function meanAroundMedian(out: Float32Array, updates: readonly Float32Array[], count: number): void {
   const middle = medianRange(updates.length)
   forEachSorted(updates, out.length, (sorted, i) => {
-    const median = meanOf(sorted, middle.lo, middle.hi)
+    const median = computeMean(sorted, middle.lo, middle.hi)
     let lo = 0
     let hi = sorted.length
     while (hi - lo > count) {
       if (median - (sorted[lo] as number) > (sorted[hi - 1] as number) - median) lo++
       else hi--
     }
-    out[i] = meanOf(sorted, lo, hi)
+    out[i] = computeMean(sorted, lo, hi)
   })
 }
 
 /** Computes the mean in float64. */
-function meanOf(sorted: Float32Array, lo: number, hi: number): number {
+function computeMean(sorted: Float32Array, lo: number, hi: number): number {
   let sum = 0
   for (let at = lo; at < hi; at++) sum += sorted[at] as number
   return sum / (hi - lo)

@@ -2,8 +2,8 @@
 import { LABELS } from '#crds/names.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
-import { TOKEN_FOLDER } from '#operator/edge-pod.ts'
-import { onlyOn } from '#operator/federated-round/pod.ts'
+import { TOKEN_DIR } from '#operator/edge-pod.ts'
+import { pinToNode } from '#operator/federated-round/pod.ts'
 
 export interface AgentSettings {
   readonly namespace: string
@@ -14,9 +14,9 @@ export interface AgentSettings {
   readonly signingPublicKey: string
 }
 
-export const MODELS_FOLDER = '/var/lib/tributary'
+export const MODELS_DIR = '/var/lib/tributary'
 
-export function agentPod(node: string, port: number, settings: AgentSettings): Applied<Pod> {
+export function buildAgentPod(node: string, port: number, settings: AgentSettings): Applied<Pod> {
   const { namespace, serviceAccount, hubAddress, hubCertificateAuthority, signingPublicKey } = settings
   return {
     apiVersion: 'v1',
@@ -30,7 +30,7 @@ export function agentPod(node: string, port: number, settings: AgentSettings): A
       restartPolicy: 'Always',
       serviceAccountName: serviceAccount,
       terminationGracePeriodSeconds: 10,
-      affinity: onlyOn(node),
+      affinity: pinToNode(node),
       containers: [
         {
           name: 'agent',
@@ -43,14 +43,14 @@ export function agentPod(node: string, port: number, settings: AgentSettings): A
             { name: 'TRIBUTARY_POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
           ],
           volumeMounts: [
-            { name: 'token', mountPath: TOKEN_FOLDER },
-            { name: 'models', mountPath: MODELS_FOLDER },
+            { name: 'token', mountPath: TOKEN_DIR },
+            { name: 'models', mountPath: MODELS_DIR },
           ],
         },
       ],
       volumes: [
         { name: 'token', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } },
-        { name: 'models', hostPath: { path: MODELS_FOLDER, type: 'DirectoryOrCreate' } },
+        { name: 'models', hostPath: { path: MODELS_DIR, type: 'DirectoryOrCreate' } },
       ],
     },
   }

@@ -7,12 +7,12 @@ import type { Logger } from 'pino'
 import type { Registry } from 'prom-client'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { createTokenIssuer, type TokenIssuer } from '#federation/coordinator/server/token-issuer.ts'
-import { reviewByKeys } from '#federation/coordinator/server/token-keys.ts'
+import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import { createHubCertificates } from '#operator/bootstrap/certificates.ts'
 import { createControlClient } from '#operator/hub-client/hub-client.ts'
 import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
 import { runHub } from '#operator/hub/hub.ts'
-import { modelSource } from '#operator/hub/model-source.ts'
+import { createModelSource } from '#operator/hub/model-source.ts'
 import type { RunningHub } from '#operator/hub/options.ts'
 import type { Fetch } from '#operator/hub/outbound.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
@@ -21,7 +21,7 @@ import { readConfigMap } from '#operator/kube/config-map.ts'
 import { createKubeMetrics, type KubeMetrics } from '#operator/kube/metrics.ts'
 import type { Random } from '#operator/kube/types.ts'
 import { startCaches, type Caches } from '#operator/caches.ts'
-import { lead, type OperatorOptions } from '#operator/run-operator.ts'
+import { startControllers, type OperatorOptions } from '#operator/run-operator.ts'
 import type { AgentSettings } from './agent-pod.ts'
 import { createLocalKubeClient } from './kube/client.ts'
 import { ObjectStore } from './kube/store.ts'
@@ -55,7 +55,7 @@ const NAMESPACE = 'tributary-system'
 const OPERATOR = 'tributary-operator'
 const AGENT = 'tributary-agent'
 /** Path on each node; matches the chart. */
-const CAMPAIGNS_FOLDER = '/var/lib/tributary-campaigns'
+const CAMPAIGNS_DIR = '/var/lib/tributary-campaigns'
 
 export async function startControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   const { clock, random, log, registry } = options
@@ -70,7 +70,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
     {
       endpoint,
       random,
-      onTrouble: (message) => log.warn({ message }, 'hub request failed'),
+      onStreamError: (message) => log.warn({ message }, 'hub request failed'),
     },
     () => clock.now(),
   )
@@ -87,7 +87,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
     podSettings: {
       image: 'local',
       imagePullPolicy: 'Never',
-      campaignsFolder: CAMPAIGNS_FOLDER,
+      campaignsFolder: CAMPAIGNS_DIR,
       hubAddress,
       hubCertificateAuthority: authority,
     },
@@ -95,7 +95,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
   const watches = startCaches(operatorOptions)
   // There is only one operator, so leader election is skipped.
   const leadership = { signal: new AbortController().signal, assertHeld: () => undefined }
-  const operator = await lead(operatorOptions, watches.caches, leadership)
+  const operator = await startControllers(operatorOptions, watches.caches, leadership)
   return {
     client,
     caches: watches.caches,
@@ -145,13 +145,13 @@ async function startHub(
     directory,
     tls: { key, certificate },
     signingKey: signing.privateKey,
-    reviewToken: reviewByKeys(() => keys, clock),
+    reviewToken: createKeyReviewer(() => keys, clock),
     tokenKeys: () => Promise.resolve(keys),
     operatorUsername: account(OPERATOR),
     agentUsername: account(AGENT),
-    modelSource: modelSource({
+    modelSource: createModelSource({
       readConfigMap: (...names) => readConfigMap(client, ...names),
-      fetch: fromFiles(downloads, fetch),
+      fetch: withLocalFiles(downloads, fetch),
     }),
     compiler: startModelCompiler({ entry: compilerEntry, folder: directory, onWarning: onCompilerWarning }),
     kernels: loadKernels().kernels,
@@ -166,10 +166,10 @@ async function startHub(
   return { hub, authority, signingPublicKey }
 }
 
-function fromFiles(files: ReadonlyMap<string, string>, others: Fetch): Fetch {
+function withLocalFiles(files: ReadonlyMap<string, string>, fallback: Fetch): Fetch {
   return async (url, options) => {
     const file = files.get(url)
-    if (file === undefined) return await others(url, options)
+    if (file === undefined) return await fallback(url, options)
     return new Response(Readable.toWeb(createReadStream(file)) as ReadableStream, { status: 200 })
   }
 }

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { pathIn, placeData } from './device-data.ts'
+import { resolveDatasetPath, linkDatasets } from './device-data.ts'
 
 let root: string
 beforeEach(() => {
@@ -31,20 +31,22 @@ it.each([
     dataset: { hostPath: '/srv/traffic', files: 'day-*.csv' },
   },
 ])('links $name to the path that the pod reads', ({ file, dataset }) => {
-  const [own, disk] = [join(root, 'device-1'), join(root, 'disk')]
-  mkdirSync(dirname(join(own, file)), { recursive: true })
-  writeFileSync(join(own, file), file)
-  expect(placeData(disk, own, [dataset, { hostPath: '/srv/other.csv' }])).toEqual(['/srv/other.csv'])
+  const [dataDir, disk] = [join(root, 'device-1'), join(root, 'disk')]
+  mkdirSync(dirname(join(dataDir, file)), { recursive: true })
+  writeFileSync(join(dataDir, file), file)
+  expect(linkDatasets(disk, dataDir, [dataset, { hostPath: '/srv/other.csv' }])).toEqual(['/srv/other.csv'])
   const placed = dataset.files === undefined ? dataset.hostPath : join(dataset.hostPath, 'day-1.csv')
   expect(readFileSync(join(disk, placed), 'utf8')).toBe(file)
-  expect(pathIn(own, dataset)).toBe(join(own, dirname(file), dataset.files ?? basename(file)))
+  expect(resolveDatasetPath(dataDir, dataset)).toBe(
+    join(dataDir, dirname(file), dataset.files ?? basename(file)),
+  )
 })
 
 it("creates no symlink in the device's data when a file is inside another data set's directory", () => {
-  const own = join(root, 'device-1')
-  mkdirSync(own)
-  writeFileSync(join(own, 'b.csv'), '')
+  const dataDir = join(root, 'device-1')
+  mkdirSync(dataDir)
+  writeFileSync(join(dataDir, 'b.csv'), '')
   const datasets = [{ hostPath: '/srv/traffic/b.csv' }, { hostPath: '/srv/traffic', files: '*.csv' }]
-  expect(placeData(join(root, 'disk'), own, datasets)).toEqual([])
-  expect(readdirSync(own)).toEqual(['b.csv'])
+  expect(linkDatasets(join(root, 'disk'), dataDir, datasets)).toEqual([])
+  expect(readdirSync(dataDir)).toEqual(['b.csv'])
 })

@@ -5,36 +5,36 @@ import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import type { FileDataset } from '#crds/readings.ts'
 
-type Place = Pick<FileDataset, 'hostPath' | 'files'>
+type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files'>
 
 /** Finds the file or directory in the device's data directory that corresponds to the hostPath. */
-function standInFor(folder: string, { hostPath, files }: Place): string | undefined {
+function findLocalPath(folder: string, { hostPath, files }: DatasetLocation): string | undefined {
   const parts = hostPath.split('/').filter((part) => part !== '')
-  const places = parts.map((_, index) => join(folder, ...parts.slice(index)))
-  return [...places, ...(files === undefined ? [] : [folder])].find(existsSync)
+  const candidates = parts.map((_, index) => join(folder, ...parts.slice(index)))
+  return [...candidates, ...(files === undefined ? [] : [folder])].find(existsSync)
 }
 
 /** Name of the test set file next to data/. Collected sensor readings use SQLite, as they do on the devices. */
-export const testFileOf = ({ collected }: Pick<FileDataset, 'collected'>): string =>
+export const getTestFileName = ({ collected }: Pick<FileDataset, 'collected'>): string =>
   collected ? 'test.sqlite' : 'test.csv'
 
 /** Returns the path of a data set in a device's data directory, in the form that readTable accepts. */
-export function pathIn(folder: string, dataset: Place): string {
-  const found = standInFor(folder, dataset) ?? join(folder, basename(dataset.hostPath))
+export function resolveDatasetPath(folder: string, dataset: DatasetLocation): string {
+  const found = findLocalPath(folder, dataset) ?? join(folder, basename(dataset.hostPath))
   return join(found, dataset.files ?? '')
 }
 
 /** Symlinks the data sets onto the disk. Returns the host paths that have no matching file. */
-export function placeData(disk: string, folder: string, datasets: readonly Place[]): string[] {
+export function linkDatasets(disk: string, folder: string, datasets: readonly DatasetLocation[]): string[] {
   // Link directories first, because another data set's file may be inside one of them.
   const inOrder = [...datasets].sort((one, other) => one.hostPath.length - other.hostPath.length)
   const missing = inOrder.filter((dataset) => {
-    const place = join(disk, dataset.hostPath)
-    if (existsSync(place)) return false
-    const found = standInFor(folder, dataset)
+    const target = join(disk, dataset.hostPath)
+    if (existsSync(target)) return false
+    const found = findLocalPath(folder, dataset)
     if (found === undefined) return true
-    mkdirSync(dirname(place), { recursive: true })
-    symlinkSync(resolve(found), place)
+    mkdirSync(dirname(target), { recursive: true })
+    symlinkSync(resolve(found), target)
     return false
   })
   return [...new Set(missing.map(({ hostPath }) => hostPath))]

@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { judge } from '#crds/judge/judge.ts'
+import { validate } from '#crds/judge/judge.ts'
 import { pods } from '#operator/kube/resources.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
-import { makeNodes, STORIES } from '#operator/testing/reconciler-stories.ts'
-import type { World } from '#operator/testing/reconciler-stories.ts'
-import { RESTORE_STORIES } from '#operator/testing/restore-stories.ts'
+import { makeNodes, SCENARIOS } from '#operator/testing/reconciler-stories.ts'
+import type { TestCluster } from '#operator/testing/reconciler-stories.ts'
+import { RESTORE_SCENARIOS } from '#operator/testing/restore-stories.ts'
 import { createLocalKubeClient } from './kube/client.ts'
 import { ObjectStore } from './kube/store.ts'
 
@@ -17,11 +17,11 @@ const client = createLocalKubeClient(
   new ObjectStore({ clock: createHarness().clock, newUid: () => randomUUID() }),
 )
 
-const world: World = {
+const world: TestCluster = {
   client,
   makeNamespace: () => Promise.resolve(),
   apply: async (manifest) => {
-    const { object, refusals } = judge({ ...manifest })
+    const { object, errors: refusals } = validate({ ...manifest })
     expect(refusals).toEqual([])
     const type = KINDS.find(({ kind }) => kind === manifest.kind)!
     await client.apply(type, { ...manifest, ...object })
@@ -34,5 +34,5 @@ const world: World = {
 describe('reconcilers against the in-memory API server', () => {
   beforeAll(() => makeNodes(world))
 
-  it.each([...STORIES, ...RESTORE_STORIES])('$name', ({ run }) => run(world))
+  it.each([...SCENARIOS, ...RESTORE_SCENARIOS])('$name', ({ run }) => run(world))
 })

@@ -1,8 +1,8 @@
 // The operator's informer caches. Every replica keeps them warm, not only the leader.
 import { LABELS } from '#crds/names.ts'
 import type { Installation } from './deleted-campaigns.ts'
-import { OWN_PODS, tellingPod } from './installation.ts'
-import type { Keep, ReadonlyCache } from './kube/cache.ts'
+import { SYSTEM_POD_SELECTOR, trimSystemPod } from './installation.ts'
+import type { Transform, ReadonlyCache } from './kube/cache.ts'
 import { startInformer } from './kube/informer.ts'
 import type { Informer, InformerOptions } from './kube/informer.ts'
 import { daemonSets, nodes, pods } from './kube/resources.ts'
@@ -10,10 +10,10 @@ import type { DaemonSet, Node, Pod } from './kube/resources.ts'
 import type { KubeObject, ResourceType } from './kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from './resources.ts'
 import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from './resources.ts'
-import { madePod, smallDaemonSet, smallNode, smallResource } from './views.ts'
+import { trimManagedPod, trimDaemonSet, trimNode, trimResource } from './views.ts'
 
 /** Label selector for objects that the operator created. */
-const MADE_HERE = `${LABELS.managedBy}=tributary`
+const MANAGED_SELECTOR = `${LABELS.managedBy}=tributary`
 
 type CacheOptions = Pick<InformerOptions<never>, 'client' | 'clock' | 'random' | 'log' | 'metrics'> & {
   installation: Installation
@@ -37,16 +37,16 @@ export interface OperatorCaches {
   stop: () => Promise<void>
 }
 
-export function allOf(caches: Caches): ReadonlyCache<never>[] {
+export function listCaches(caches: Caches): ReadonlyCache<never>[] {
   return Object.values(caches) as ReadonlyCache<never>[]
 }
 
 /** Starts the informers. Reading does not require leadership. */
 export function startCaches(options: CacheOptions): OperatorCaches {
   const started: Informer<never>[] = []
-  const inform = <T extends KubeObject>(
+  const startCache = <T extends KubeObject>(
     type: ResourceType<T>,
-    extra: { keep?: Keep<T>; namespace?: string; labelSelector?: string } = {},
+    extra: { transform?: Transform<T>; namespace?: string; labelSelector?: string } = {},
   ): ReadonlyCache<T> => {
     const { client, clock, random, log, metrics } = options
     const informer = startInformer({ client, clock, random, log, metrics, type, ...extra })
@@ -55,16 +55,16 @@ export function startCaches(options: CacheOptions): OperatorCaches {
   }
   return {
     caches: {
-      campaigns: inform(federatedRounds, { keep: smallResource }),
-      models: inform(edgeModels, { keep: smallResource }),
-      profiles: inform(deviceProfiles, { keep: smallResource }),
-      nodes: inform(nodes, { keep: smallNode }),
-      pods: inform(pods, { keep: madePod, labelSelector: MADE_HERE }),
-      daemonSets: inform(daemonSets, { keep: smallDaemonSet, labelSelector: MADE_HERE }),
-      ownPods: inform(pods, {
-        keep: tellingPod,
+      campaigns: startCache(federatedRounds, { transform: trimResource }),
+      models: startCache(edgeModels, { transform: trimResource }),
+      profiles: startCache(deviceProfiles, { transform: trimResource }),
+      nodes: startCache(nodes, { transform: trimNode }),
+      pods: startCache(pods, { transform: trimManagedPod, labelSelector: MANAGED_SELECTOR }),
+      daemonSets: startCache(daemonSets, { transform: trimDaemonSet, labelSelector: MANAGED_SELECTOR }),
+      ownPods: startCache(pods, {
+        transform: trimSystemPod,
         namespace: options.installation.namespace,
-        labelSelector: OWN_PODS,
+        labelSelector: SYSTEM_POD_SELECTOR,
       }),
     },
     stop: async () => {

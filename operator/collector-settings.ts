@@ -1,7 +1,7 @@
 // Schema of the chart's `collector` values, which are passed to the operator unchanged.
 import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements, Toleration } from '#crds/kubernetes.ts'
-import { READINGS_FOLDER } from '#crds/readings.ts'
+import { READINGS_DIR } from '#crds/readings.ts'
 
 export const PriorityClassName = z
   .string()
@@ -15,7 +15,7 @@ export const CollectorSettings = z
     storePath: z
       .string()
       .regex(HOST_PATH)
-      .default(READINGS_FOLDER)
+      .default(READINGS_DIR)
       .describe(
         'Directory on edge nodes with one subdirectory of readings per DeviceProfile. Created if missing; kept when sensors are removed or the chart is uninstalled.',
       ),

@@ -3,7 +3,7 @@
 import type { Condition } from '#crds/kubernetes.ts'
 import type { Reason } from '#crds/reasons.ts'
 
-export interface ConditionFacts {
+export interface ConditionInput {
   type: string
   status: Condition['status']
   reason: Reason
@@ -11,38 +11,39 @@ export interface ConditionFacts {
 }
 
 /** A condition without its type. */
-export type Verdict = Omit<ConditionFacts, 'type'>
+export type ConditionState = Omit<ConditionInput, 'type'>
 
-export function hubUnreachable(message: string): Verdict {
+export function hubUnreachable(message: string): ConditionState {
   return { status: 'Unknown', reason: 'HubUnreachable', message: `the hub is unreachable: ${message}` }
 }
 
-interface Told {
+interface StatusOwner {
   generation: number
   status: { conditions?: Condition[] | undefined } | undefined
 }
 
 /** Builds the status fields that all three kinds share. */
-export function commonStatus(
-  { generation, status }: Told,
-  facts: ConditionFacts[],
+export function buildCommonStatus(
+  { generation, status }: StatusOwner,
+  facts: ConditionInput[],
   now: number,
 ): { observedGeneration: number; conditions: Condition[] } {
   return {
     observedGeneration: generation,
-    conditions: conditionsOf(facts, status?.conditions, { now, generation }),
+    conditions: buildConditions(facts, status?.conditions, { now, generation }),
   }
 }
 
 /** @param previous supplies lastTransitionTime for conditions whose status is unchanged */
-export function conditionsOf(
-  facts: ConditionFacts[],
+export function buildConditions(
+  facts: ConditionInput[],
   previous: Condition[] | undefined,
   at: { now: number; generation: number },
 ): Condition[] {
   return facts.map((fact) => {
     const before = previous?.find((condition) => condition.type === fact.type)
-    const lastTransitionTime = before?.status === fact.status ? before.lastTransitionTime : timestamp(at.now)
+    const lastTransitionTime =
+      before?.status === fact.status ? before.lastTransitionTime : formatTimestamp(at.now)
     return {
       ...fact,
       message: truncate(fact.message, 1024),
@@ -57,19 +58,19 @@ export function conditionsOf(
  * Ready. kstatus requires both to be absent unless True.
  * @param isStalled no progress is possible until the user changes something
  */
-export function waitingFacts(ready: Verdict, isStalled: boolean): ConditionFacts[] {
+export function buildKstatusConditions(ready: ConditionState, isStalled: boolean): ConditionInput[] {
   const { status, reason, message } = ready
   return status === 'True'
     ? []
     : [{ type: isStalled ? 'Stalled' : 'Reconciling', status: 'True', reason, message }]
 }
 
-export function isTrue(conditions: Condition[] | undefined, type: string): boolean {
+export function isConditionTrue(conditions: Condition[] | undefined, type: string): boolean {
   return conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false
 }
 
 /** Formats as RFC 3339 without fractional seconds, as Kubernetes does. */
-export function timestamp(unixMs: number): string {
+export function formatTimestamp(unixMs: number): string {
   return new Date(unixMs).toISOString().replace(/\.\d{3}Z$/, 'Z')
 }
 

@@ -23,7 +23,7 @@ const FIELDS: readonly Field[] = [
   WEEKDAY,
 ]
 /** crontab accepts 7 for Sunday; a CronJob accepts only 0. */
-const LATE_SUNDAY = 7
+const SUNDAY_AS_7 = 7
 
 const DESCRIPTORS = new Map([
   ['@yearly', '0 0 1 1 *'],
@@ -58,7 +58,7 @@ function expandPart(part: string, field: Field): number[] {
   if (start > end) throw new Error(`${field.title} "${part}" ends before it starts; write two ranges`)
   const values: number[] = []
   for (let value = start; value <= end; value += Number(groups['step'] ?? 1))
-    values.push(field === WEEKDAY ? value % LATE_SUNDAY : value)
+    values.push(field === WEEKDAY ? value % SUNDAY_AS_7 : value)
   return values
 }
 
@@ -68,12 +68,12 @@ function parseRange({ from, to, step }: Partial<Record<string, string>>, field: 
   if (to === undefined) return [start, step === undefined ? start : Math.max(start, field.last)]
   const end = parseValue(to, field)
   // In a range such as FRI-SUN, Sunday counts as 7.
-  return [start, field === WEEKDAY && end === 0 && start > 0 ? LATE_SUNDAY : end]
+  return [start, field === WEEKDAY && end === 0 && start > 0 ? SUNDAY_AS_7 : end]
 }
 
 function parseValue(text: string, field: Field): number {
   const { title, first, last, names = [] } = field
   const value = /^\d+$/.test(text) ? Number(text) : first + names.indexOf(text.toLowerCase())
-  if (value >= first && value <= (field === WEEKDAY ? LATE_SUNDAY : last)) return value
+  if (value >= first && value <= (field === WEEKDAY ? SUNDAY_AS_7 : last)) return value
   throw new Error(`${title} "${text}" is not between ${first} and ${last}`)
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { CronSchedule } from '#crds/cron.ts'
-import { cronProblem, timeAfter } from './cron.ts'
+import { validateCronRule, nextRunAfter } from './cron.ts'
 
 const AT_TWO = { schedule: '0 2 * * *', timeZone: 'Europe/Vienna' }
 
@@ -15,11 +15,11 @@ it.each([
   // 02:00 occurs twice on this night.
   { after: '2026-10-25T00:00:00Z', next: '2026-10-26T01:00:00Z' },
 ])('after $after, the next 02:00 in Vienna is at $next', ({ after, next }) => {
-  expect(timeAfter(AT_TWO, Date.parse(after))).toBe(Date.parse(next))
+  expect(nextRunAfter(AT_TWO, Date.parse(after))).toBe(Date.parse(next))
 })
 
 it('returns undefined for a date that never occurs', () => {
-  expect(timeAfter({ schedule: '0 0 30 2 *', timeZone: 'UTC' }, 0)).toBeUndefined()
+  expect(nextRunAfter({ schedule: '0 0 30 2 *', timeZone: 'UTC' }, 0)).toBeUndefined()
 })
 
 it.each([
@@ -31,13 +31,13 @@ it.each([
   { rule: { ...AT_TWO, timeZone: 'Europe/Vienne' }, error: /time zone "Europe\/Vienne"/ },
   { rule: { ...AT_TWO, schedule: '0 0 2 * * *' }, error: /schedule/ },
 ])('validates schedule $rule.schedule in time zone $rule.timeZone', ({ rule, error }) => {
-  const problem = cronProblem(rule)
+  const problem = validateCronRule(rule)
   if (error) expect(problem).toMatch(error)
   else expect(problem).toBeUndefined()
 })
 
 function nextTimes(schedule: string, afterMs: number, count: number): number[] {
-  const next = timeAfter({ schedule: CronSchedule.parse(schedule), timeZone: 'UTC' }, afterMs)
+  const next = nextRunAfter({ schedule: CronSchedule.parse(schedule), timeZone: 'UTC' }, afterMs)
   if (next === undefined) return []
   return count === 1 ? [next] : [next, ...nextTimes(schedule, next, count - 1)]
 }
@@ -70,7 +70,7 @@ it.each([
 })
 
 it('counts an interval from midnight in the time zone', () => {
-  const next = timeAfter({ ...AT_TWO, schedule: '@every 24h' }, Date.UTC(2026, 0))
+  const next = nextRunAfter({ ...AT_TWO, schedule: '@every 24h' }, Date.UTC(2026, 0))
   expect(next).toBe(Date.parse('2026-01-01T23:00Z'))
 })
 

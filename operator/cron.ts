@@ -16,16 +16,16 @@ export interface CronRule {
 }
 
 /** Returns the first run after `unixMs`, or undefined if the schedule never matches (February 30). */
-export function timeAfter({ schedule, timeZone }: CronRule, unixMs: number): number | undefined {
-  if (schedule.startsWith(EVERY)) return intervalAfter({ schedule, timeZone }, unixMs)
+export function nextRunAfter({ schedule, timeZone }: CronRule, unixMs: number): number | undefined {
+  if (schedule.startsWith(EVERY)) return nextIntervalAfter({ schedule, timeZone }, unixMs)
   const cron = new Cron(expandSchedule(schedule), { timezone: timeZone, mode: '5-part', paused: true })
   return cron.nextRun(new Date(unixMs))?.getTime()
 }
 
 /** Unlike a CronJob, there is no last run to count from, so count from Monday 2024-01-01 00:00 local time. */
-function intervalAfter({ schedule, timeZone }: CronRule, unixMs: number): number {
+function nextIntervalAfter({ schedule, timeZone }: CronRule, unixMs: number): number {
   const intervalMs = parseSeconds(schedule.slice(EVERY.length)) * 1000
-  const originMs = timeAfter({ schedule: '@yearly', timeZone }, Date.UTC(2023, 6)) ?? 0
+  const originMs = nextRunAfter({ schedule: '@yearly', timeZone }, Date.UTC(2023, 6)) ?? 0
   return originMs + (Math.floor((unixMs - originMs) / intervalMs) + 1) * intervalMs
 }
 
@@ -40,12 +40,12 @@ function parseSeconds(duration: string): number {
 }
 
 /** Returns an error message for the user, or undefined if the rule is valid. */
-export function cronProblem(rule: CronRule): string | undefined {
+export function validateCronRule(rule: CronRule): string | undefined {
   try {
-    timeAfter(rule, 0)
+    nextRunAfter(rule, 0)
     return undefined
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
-    return `schedule "${rule.schedule}" in time zone "${rule.timeZone}": ${why}`
+    const cause = error instanceof Error ? error.message : String(error)
+    return `schedule "${rule.schedule}" in time zone "${rule.timeZone}": ${cause}`
   }
 }

@@ -5,15 +5,15 @@ import type { ConfigMap } from './kube/resources.ts'
 import { SECOND, T0 } from './testing/builders.ts'
 
 /** Fake API server that stores one ConfigMap and can be made to fail. */
-class Server {
-  held: ConfigMap | undefined
+class FakeApiServer {
+  stored: ConfigMap | undefined
   failing = false
   readonly client = {
-    get: () => this.#answer(() => this.held),
-    apply: (_type: unknown, applied: ConfigMap) => this.#answer(() => (this.held = applied)),
+    get: () => this.#respond(() => this.stored),
+    apply: (_type: unknown, applied: ConfigMap) => this.#respond(() => (this.stored = applied)),
   } as unknown as KubeClient
 
-  async #answer<T>(work: () => T): Promise<T> {
+  async #respond<T>(work: () => T): Promise<T> {
     await Promise.resolve()
     if (this.failing) throw new Error('no answer')
     return work()
@@ -26,16 +26,16 @@ class Server {
 
 describe('DeletedCampaigns', () => {
   it('persists UIDs for the next leader', async () => {
-    const server = new Server()
+    const server = new FakeApiServer()
     const first = server.leader()
     expect(await first.uids()).toEqual([])
     await Promise.all(['a', 'b', 'c'].map((uid, index) => first.add(uid, T0 + index * SECOND)))
-    expect(server.held?.metadata).toMatchObject({ name: DELETED_CAMPAIGNS, namespace: 'tributary-system' })
+    expect(server.stored?.metadata).toMatchObject({ name: DELETED_CAMPAIGNS, namespace: 'tributary-system' })
     expect(await server.leader().uids()).toEqual(['a', 'b', 'c'])
   })
 
   it('keeps only the latest 100 UIDs', async () => {
-    const server = new Server()
+    const server = new FakeApiServer()
     const leader = server.leader()
     for (let index = 0; index < 102; index += 1) await leader.add(`uid-${index}`, T0 + index * SECOND)
     const uids = await server.leader().uids()
@@ -44,7 +44,7 @@ describe('DeletedCampaigns', () => {
   })
 
   it('returns no UIDs while the ConfigMap is unreadable, and retries the read', async () => {
-    const server = new Server()
+    const server = new FakeApiServer()
     await server.leader().add('a', T0)
     const leader = server.leader()
     server.failing = true

@@ -5,11 +5,11 @@ import { SerialQueue } from '#federation/serial-queue.ts'
 import type { KubeClient } from './kube/api.ts'
 import { configMaps } from './kube/resources.ts'
 import type { OwnerReference } from './kube/types.ts'
-import { timestamp } from './conditions.ts'
+import { formatTimestamp } from './conditions.ts'
 
 export const DELETED_CAMPAIGNS = 'tributary-deleted-campaigns'
 /** Every new pod receives the full list. Pods remove the directories of older campaigns after a long idle period. */
-const MOST = 100
+const MAX_ENTRIES = 100
 
 export interface Installation {
   namespace: string
@@ -22,7 +22,7 @@ export class DeletedCampaigns {
   readonly #client: KubeClient
   readonly #installation: Installation
   /** Deletion time by UID, oldest first. */
-  #known: Promise<Map<string, string>> | undefined
+  #deletedAt: Promise<Map<string, string>> | undefined
   readonly #writes = new SerialQueue()
 
   constructor(client: KubeClient, installation: Installation) {
@@ -32,23 +32,23 @@ export class DeletedCampaigns {
 
   /** Empty if the ConfigMap cannot be read; the pod then skips the cleanup and still trains. */
   async uids(): Promise<string[]> {
-    const known = await this.#read().catch(() => new Map<string, string>())
-    return [...known.keys()]
+    const deletedAt = await this.#read().catch(() => new Map<string, string>())
+    return [...deletedAt.keys()]
   }
 
   async add(uid: string, now: number): Promise<void> {
-    const known = await this.#read()
-    known.delete(uid)
-    known.set(uid, timestamp(now))
-    for (const oldest of [...known.keys()].slice(0, -MOST)) known.delete(oldest)
+    const deletedAt = await this.#read()
+    deletedAt.delete(uid)
+    deletedAt.set(uid, formatTimestamp(now))
+    for (const oldest of [...deletedAt.keys()].slice(0, -MAX_ENTRIES)) deletedAt.delete(oldest)
     // Serialize writes, so that an older list never overwrites a newer one.
-    await this.#writes.run(() => this.#write(known))
+    await this.#writes.run(() => this.#write(deletedAt))
   }
 
   #read(): Promise<Map<string, string>> {
-    const reading = (this.#known ??= this.#load())
+    const reading = (this.#deletedAt ??= this.#load())
     reading.catch(() => {
-      this.#known = undefined
+      this.#deletedAt = undefined
     })
     return reading
   }
@@ -62,9 +62,9 @@ export class DeletedCampaigns {
     return new Map(Object.entries(found?.data ?? {}).sort(([, a], [, b]) => (a < b ? -1 : 1)))
   }
 
-  async #write(known: Map<string, string>): Promise<void> {
+  async #write(deletedAt: Map<string, string>): Promise<void> {
     const metadata = { name: DELETED_CAMPAIGNS, ...this.#installation }
-    const data = Object.fromEntries(known)
+    const data = Object.fromEntries(deletedAt)
     await this.#client.apply(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data })
   }
 }

@@ -16,7 +16,7 @@ export interface EdgePodSettings {
 
 /** User and group that the image runs as. */
 const USER = 65532
-export const TOKEN_FOLDER = '/var/run/secrets/tributary'
+export const TOKEN_DIR = '/var/run/secrets/tributary'
 
 /** Applies to all containers except the init container. */
 export const podSecurity = {
@@ -34,16 +34,16 @@ export const containerSecurity = {
 }
 
 /** Init container that chowns the root-owned host directory to the pod's user. It does not mount the token. */
-export function preparation(
+export function buildInitContainer(
   { image, imagePullPolicy }: EdgePodSettings,
-  { args = [], ...given }: Pick<Container, 'args' | 'env' | 'resources' | 'volumeMounts'>,
+  { args = [], ...overrides }: Pick<Container, 'args' | 'env' | 'resources' | 'volumeMounts'>,
 ): Container {
   return {
     name: 'prepare-folder',
     image,
     imagePullPolicy,
     args: ['prepare-folder', `--owner=${USER}`, ...args],
-    ...given,
+    ...overrides,
     terminationMessagePolicy: 'FallbackToLogsOnError',
     // Runs as root, with only the two capabilities that it needs.
     securityContext: {
@@ -58,16 +58,13 @@ export function preparation(
 }
 
 /** Projected service account token that identifies the pod to the hub. */
-export function tokenVolume(expirationSeconds = EDGE_TOKEN_SECONDS): Volume {
+export function buildTokenVolume(expirationSeconds = EDGE_TOKEN_SECONDS): Volume {
   const token = { audience: TOKEN_AUDIENCE, expirationSeconds, path: 'token' }
   return { name: 'token', projected: { sources: [{ serviceAccountToken: token }] } }
 }
 
 /** Variables with the hub's address and the pod's identity. @param subject names the object that the pod works for */
-export function hubEnvironment(
-  subject: EnvironmentVariable,
-  settings: EdgePodSettings,
-): EnvironmentVariable[] {
+export function buildHubEnv(subject: EnvironmentVariable, settings: EdgePodSettings): EnvironmentVariable[] {
   return [
     { name: 'TRIBUTARY_HUB_ADDRESS', value: settings.hubAddress },
     { name: 'TRIBUTARY_HUB_CA', value: settings.hubCertificateAuthority },

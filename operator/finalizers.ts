@@ -5,7 +5,7 @@ import { FINALIZER } from '#crds/names.ts'
 import type { KubeClient } from './kube/api.ts'
 import { addFinalizer, removeFinalizer } from './kube/apply.ts'
 import { ApiError } from './kube/errors.ts'
-import { keyOf } from './kube/types.ts'
+import { toKey } from './kube/types.ts'
 import type { KubeObject, ObjectRef, ResourceType } from './kube/types.ts'
 
 export async function setFinalizer(
@@ -15,16 +15,16 @@ export async function setFinalizer(
   present: boolean,
 ): Promise<void> {
   const object = await client.get(type, { namespace: ref.namespace, name: ref.name })
-  if (object?.metadata.uid !== ref.uid) throw notAsObserved(type, ref, 'is missing')
+  if (object?.metadata.uid !== ref.uid) throw staleReadError(type, ref, 'is missing')
   if (present) {
     await addFinalizer(client, type, object, FINALIZER)
     return
   }
-  if (!object.metadata.finalizers?.includes(FINALIZER)) throw notAsObserved(type, ref, 'lacks the finalizer')
+  if (!object.metadata.finalizers?.includes(FINALIZER)) throw staleReadError(type, ref, 'lacks the finalizer')
   await removeFinalizer(client, type, object, FINALIZER)
 }
 
-function notAsObserved(type: ResourceType<KubeObject>, ref: ObjectRef, how: string): ApiError {
-  const message = `${type.kind} ${keyOf(ref)} ${how} in the API server's response, which disagrees with the cache`
+function staleReadError(type: ResourceType<KubeObject>, ref: ObjectRef, problem: string): ApiError {
+  const message = `${type.kind} ${toKey(ref)} ${problem} in the API server's response, which disagrees with the cache`
   return new ApiError({ status: 409, reason: 'Conflict', message })
 }

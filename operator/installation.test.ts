@@ -1,10 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { agentPodsOf, tellingPod, whyHubIsAway } from './installation.ts'
+import { indexAgentPods, trimSystemPod, diagnoseHub } from './installation.ts'
 import { Cache } from './kube/cache.ts'
 import type { Node, Pod } from './kube/resources.ts'
 import type { KubeObject } from './kube/types.ts'
 
-function cacheOf<T extends KubeObject>(objects: T[], keep = (object: T): T | undefined => object): Cache<T> {
+function createCache<T extends KubeObject>(
+  objects: T[],
+  keep = (object: T): T | undefined => object,
+): Cache<T> {
   const cache = new Cache<T>((error) => {
     throw error
   })
@@ -55,22 +58,22 @@ describe('diagnoseHub', () => {
       want: undefined,
     },
   ])('$name', ({ pod, node, want }) => {
-    expect(whyHubIsAway(cacheOf([pod], tellingPod), cacheOf([node]))).toBe(want)
+    expect(diagnoseHub(createCache([pod], trimSystemPod), createCache([node]))).toBe(want)
   })
 })
 
 describe('trimSystemPod', () => {
   it('caches only unhealthy agent pods', () => {
     const pods = [aPod('agent', 'a'), aPod('agent', 'b', 'CrashLoopBackOff'), aPod('operator', 'c', 'x')]
-    const cache = cacheOf(pods, tellingPod)
+    const cache = createCache(pods, trimSystemPod)
     expect(cache.size).toBe(1)
-    expect([...agentPodsOf(cache).serving.keys()]).toEqual(['b'])
+    expect([...indexAgentPods(cache).serving.keys()]).toEqual(['b'])
   })
 
   it('ignores the exit code of an agent pod that an upgrade is replacing', () => {
     const pod = aPod('agent', 'a', 'Error')
     const replaced = { ...pod, metadata: { ...pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }
-    expect(tellingPod(pod)).toBeDefined()
-    expect(tellingPod(replaced)).toBeUndefined()
+    expect(trimSystemPod(pod)).toBeDefined()
+    expect(trimSystemPod(replaced)).toBeUndefined()
   })
 })

@@ -4,11 +4,11 @@ import { Command } from 'commander'
 import { pino } from 'pino'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 import { runOwnRole } from '#federation/process/role.ts'
-import { outboundFetch, outboundSend } from './hub/outbound.ts'
+import { createFetch, createSend } from './hub/outbound.ts'
 import { LOG_FORMAT } from '#federation/log.ts'
 import { createClock } from './kube/clock.ts'
 import { HUB_ROLES } from './roles.ts'
-import { hubEnvironment, operatorEnvironment } from './settings.ts'
+import { parseHubEnvironment, parseOperatorEnvironment } from './settings.ts'
 import { startHub } from './start-hub.ts'
 import { startOperator } from './start-operator.ts'
 
@@ -20,12 +20,12 @@ program
   .command('operator')
   .description('reconcile FederatedRounds, EdgeModels and DeviceProfiles')
   .action(async () => {
-    const environment = operatorEnvironment(process.env)
-    const parts = processParts(environment.TRIBUTARY_LOG_LEVEL)
-    const operator = await startOperator(environment, parts)
-    onSignal(() => operator.stop())
+    const environment = parseOperatorEnvironment(process.env)
+    const dependencies = createDependencies(environment.TRIBUTARY_LOG_LEVEL)
+    const operator = await startOperator(environment, dependencies)
+    stopOnSignal(() => operator.stop())
     const reason = await operator.lost
-    parts.log.error({ reason }, 'leadership lost')
+    dependencies.log.error({ reason }, 'leadership lost')
     process.exit(1)
   })
 
@@ -33,15 +33,15 @@ program
   .command('hub')
   .description('store round data, merge updates, and publish and serve model versions')
   .action(async () => {
-    const environment = hubEnvironment(process.env)
-    const parts = processParts(environment.TRIBUTARY_LOG_LEVEL)
+    const environment = parseHubEnvironment(process.env)
+    const dependencies = createDependencies(environment.TRIBUTARY_LOG_LEVEL)
     const compilerEntry = new URL(import.meta.url)
-    const outbound = { fetch: outboundFetch(process.env), send: outboundSend(process.env) }
-    const hub = await startHub(environment, { ...parts, compilerEntry, ...outbound })
-    onSignal(() => hub.close())
+    const outbound = { fetch: createFetch(process.env), send: createSend(process.env) }
+    const hub = await startHub(environment, { ...dependencies, compilerEntry, ...outbound })
+    stopOnSignal(() => hub.close())
   })
 
-function processParts(level: string) {
+function createDependencies(level: string) {
   const registry = new Registry()
   collectDefaultMetrics({ register: registry })
   const clock = createClock({ now: () => Date.now(), monotonic: () => performance.now() })
@@ -49,7 +49,7 @@ function processParts(level: string) {
 }
 
 /** Shuts down gracefully on SIGTERM or SIGINT. Exits immediately on a second signal or after 20 s. */
-function onSignal(stop: () => Promise<void>): void {
+function stopOnSignal(stop: () => Promise<void>): void {
   let stopping = false
   const handle = (): void => {
     if (stopping) process.exit(1)

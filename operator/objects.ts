@@ -55,7 +55,7 @@ export interface PodView {
   reason: string
   message: string
   /** Training pods only: identifies the DeviceProfile settings that the pod was created with (profile-config.ts). */
-  madeOf?: string
+  configKey?: string
 }
 
 export interface EdgeControllerView extends PodView {

@@ -17,11 +17,11 @@ const SUBJECT = {
 }
 
 /** Runs one reconcile whose actions log their start and end. */
-async function pass(actions: Work[]) {
+async function runReconcile(actions: Work[]) {
   const log: string[] = []
   const notes: string[] = []
   let running = 0
-  let most = 0
+  let peak = 0
   const reconciler: Reconciler<object, object, Work> = {
     type: federatedRounds,
     observe: () => Promise.resolve({}),
@@ -31,7 +31,7 @@ async function pass(actions: Work[]) {
     isOptional: ({ kind }) => kind === 'optional',
     isIndependent: ({ kind }) => kind === 'independent',
     act: async ({ name, fails }) => {
-      most = Math.max(most, ++running)
+      peak = Math.max(peak, ++running)
       log.push(`${name}…`)
       await new Promise((resolve) => setImmediate(resolve))
       running -= 1
@@ -48,7 +48,7 @@ async function pass(actions: Work[]) {
     () => undefined,
     (reason: unknown) => String(reason),
   )
-  return { log, notes, most, error, again: error === undefined ? await result : undefined }
+  return { log, notes, most: peak, error, again: error === undefined ? await result : undefined }
 }
 
 const many = (count: number, changes: Partial<Work> = {}): Work[] =>
@@ -57,18 +57,18 @@ const many = (count: number, changes: Partial<Work> = {}): Work[] =>
 describe('reconcile', () => {
   it('runs independent actions concurrently and the others sequentially', async () => {
     const plan: Work = { name: 'plan', kind: 'alone' }
-    const { log } = await pass([...many(2), plan, { name: 'b', kind: 'independent' }])
+    const { log } = await runReconcile([...many(2), plan, { name: 'b', kind: 'independent' }])
     expect(log).toEqual(['pod-0…', 'pod-1…', 'pod-0', 'pod-1', 'plan…', 'plan', 'b…', 'b'])
   })
 
   it('runs at most 16 actions concurrently', async () => {
-    const { most, again } = await pass(many(100))
-    expect(most).toBe(16)
+    const { most: peak, again } = await runReconcile(many(100))
+    expect(peak).toBe(16)
     expect(again).toEqual({ requeueAfterMs: 15_000 })
   })
 
   it('continues after an optional action fails, records an event, and then throws', async () => {
-    const { log, notes, error } = await pass([
+    const { log, notes, error } = await runReconcile([
       ...many(1, { fails: true }),
       { name: 'b', kind: 'independent' },
       { name: 'c', kind: 'optional', fails: true },
@@ -80,20 +80,20 @@ describe('reconcile', () => {
   })
 
   it('stops when a required action fails', async () => {
-    const { log, error } = await pass([{ name: 'a', kind: 'alone', fails: true }, ...many(1)])
+    const { log, error } = await runReconcile([{ name: 'a', kind: 'alone', fails: true }, ...many(1)])
     expect(log).toEqual(['a…'])
     expect(error).toBe('Error: a was rejected')
   })
 
   it('requeues immediately when it reaches the action limit', async () => {
-    const { log, again } = await pass([...many(1000), { name: 'last', kind: 'alone' }])
+    const { log, again } = await runReconcile([...many(1000), { name: 'last', kind: 'alone' }])
     expect(log).toHaveLength(2 * (256 + 15))
     expect(log).not.toContain('last…')
     expect(again).toEqual({ requeueAfterMs: 0 })
   })
 
   it('does not count failed actions toward the action limit', async () => {
-    const { log } = await pass([...many(300, { fails: true }), { name: 'last', kind: 'independent' }])
+    const { log } = await runReconcile([...many(300, { fails: true }), { name: 'last', kind: 'independent' }])
     expect(log).toContain('last')
   })
 })

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { installKinds, kubectlOf } from '#crds/testing/cluster.ts'
+import { installCrds, createKubectl } from '#crds/testing/cluster.ts'
 import type { Kubectl } from '#crds/testing/cluster.ts'
 import { startApiServer } from '#e2e/cluster/api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
@@ -9,15 +9,15 @@ import { events, namespaces } from './kube/resources.ts'
 import { createHarness, until } from './kube/testing/harness.ts'
 import {
   getRound,
-  isTold,
+  waitForEvent,
   makeNodes,
-  podsOf,
-  roundIsOpen,
-  STORIES,
+  listPods,
+  waitForRound,
+  SCENARIOS,
   withCampaign,
 } from './testing/reconciler-stories.ts'
-import type { World } from './testing/reconciler-stories.ts'
-import { RESTORE_STORIES } from './testing/restore-stories.ts'
+import type { TestCluster } from './testing/reconciler-stories.ts'
+import { RESTORE_SCENARIOS } from './testing/restore-stories.ts'
 
 interface Policy {
   name: string
@@ -60,13 +60,13 @@ const POLICIES: Policy[] = [
 describe('reconcilers against a real API server', () => {
   let server: ApiServer
   let kubectl: Kubectl
-  let world: World
+  let world: TestCluster
 
   beforeAll(async () => {
     server = await startApiServer()
-    kubectl = kubectlOf(server)
-    await installKinds(kubectl)
-    world = worldOf(server, kubectl)
+    kubectl = createKubectl(server)
+    await installCrds(kubectl)
+    world = createWorld(server, kubectl)
     await makeNodes(world)
   }, 300_000)
 
@@ -75,7 +75,7 @@ describe('reconcilers against a real API server', () => {
     await server.stop()
   })
 
-  it.each([...STORIES, ...RESTORE_STORIES])('$name', ({ run }) => run(world))
+  it.each([...SCENARIOS, ...RESTORE_SCENARIOS])('$name', ({ run }) => run(world))
 
   it.each(POLICIES)('reports PodsRejected until $name stops rejecting pods', async (policy) => {
     const makeNamespace = async (name: string): Promise<void> => {
@@ -86,14 +86,14 @@ describe('reconcilers against a real API server', () => {
       const { namespace } = running
       const ready = async () =>
         (await getRound(running))?.status?.conditions?.find(({ type }) => type === 'Ready')
-      await roundIsOpen(running)
+      await waitForRound(running)
       await until('pods are rejected', async () => (await ready())?.reason === 'PodsRejected')
       const rejected = await ready()
       expect(rejected?.status).toBe('False')
       expect(rejected?.message).toContain(policy.quote)
-      expect(await podsOf(running)).toHaveLength(policy.admitted)
-      await isTold(running, 'PodsRejected')
-      await isTold(running, 'ActionFailed')
+      expect(await listPods(running)).toHaveLength(policy.admitted)
+      await waitForEvent(running, 'PodsRejected')
+      await waitForEvent(running, 'ActionFailed')
       const all = await running.client.listAll(events, { namespace })
       expect(all.find(({ reason }) => reason === 'ActionFailed')?.note).toContain(policy.quote)
       running.hub.endRound(namespace)
@@ -101,12 +101,12 @@ describe('reconcilers against a real API server', () => {
       expect(await ready()).toEqual(rejected)
       await kubectl([`--namespace=${namespace}`, ...policy.lift(namespace)])
       await until('the campaign is Ready', async () => (await ready())?.status === 'True')
-      expect(await podsOf(running)).toHaveLength(3)
+      expect(await listPods(running)).toHaveLength(3)
     })
   })
 })
 
-function worldOf(server: ApiServer, kubectl: Kubectl): World {
+function createWorld(server: ApiServer, kubectl: Kubectl): TestCluster {
   const client = createKubeClient(loadKubeConfig(server.kubeconfig), { metrics: createHarness().metrics })
   return {
     client,

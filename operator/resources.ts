@@ -15,10 +15,10 @@ export type FederatedRoundResource = CustomResource<FederatedRoundSpec, Federate
 export type EdgeModelResource = CustomResource<EdgeModelSpec, EdgeModelStatus>
 export type DeviceProfileResource = CustomResource<DeviceProfileSpec, DeviceProfileStatus>
 
-export const federatedRounds = kind<FederatedRoundResource>('FederatedRound', 'federatedrounds')
-export const edgeModels = kind<EdgeModelResource>('EdgeModel', 'edgemodels')
-export const deviceProfiles = kind<DeviceProfileResource>('DeviceProfile', 'deviceprofiles')
+export const federatedRounds = defineKind<FederatedRoundResource>('FederatedRound', 'federatedrounds')
+export const edgeModels = defineKind<EdgeModelResource>('EdgeModel', 'edgemodels')
+export const deviceProfiles = defineKind<DeviceProfileResource>('DeviceProfile', 'deviceprofiles')
 
-function kind<T extends KubeObject>(name: string, plural: string): ResourceType<T> {
+function defineKind<T extends KubeObject>(name: string, plural: string): ResourceType<T> {
   return resourceType<T>({ apiVersion: API_VERSION, kind: name, plural, namespaced: true })
 }

@@ -1,8 +1,8 @@
 // Runs the leader's controllers, one per kind and one for orphans, triggered by cache changes and hub notifications.
 import type { Registry } from 'prom-client'
-import { allOf } from './caches.ts'
+import { listCaches } from './caches.ts'
 import type { Caches } from './caches.ts'
-import type { CollectorPods } from './device-profile/daemon-set.ts'
+import type { CollectorPodSettings } from './device-profile/daemon-set.ts'
 import { deviceProfileReconciler } from './device-profile/reconciler.ts'
 import { edgeModelReconciler } from './edge-model/reconciler.ts'
 import { federatedRoundReconciler } from './federated-round/reconciler.ts'
@@ -24,14 +24,14 @@ import { handleOrphan } from './orphans.ts'
 import type { Key, Logger, Random } from './kube/types.ts'
 import { reconcile } from './reconcile.ts'
 import type { Reconciler } from './reconcile.ts'
-import { wakeOnChanges, wakeOnNews } from './wake.ts'
+import { wakeOnChanges, wakeOnHubChanges } from './wake.ts'
 
 export interface OperatorOptions {
   client: KubeClient
   hub: HubClient
   podSettings: PodSettings
   /** If absent, no collectors are created. Local runs read sensor data sets from files. */
-  collectors?: Omit<CollectorPods, 'pods'> | undefined
+  collectors?: Omit<CollectorPodSettings, 'pods'> | undefined
   installation: Installation
   /** Name of this replica, for events. */
   instance: string
@@ -43,24 +43,24 @@ export interface OperatorOptions {
 }
 
 /** Maximum pause between two reconciles of an object that changes constantly. */
-const LONGEST_REST_MS = 250
+const MAX_COOLDOWN_MS = 250
 
 /** No watch reports that a quota was raised, so a failed reconcile is retried at least this often. */
-const LONGEST_BACK_OFF_MS = 60_000
+const MAX_BACKOFF_MS = 60_000
 
-interface Running {
+interface RunningController {
   queue: WorkQueue
   controller: Controller
 }
 
 /** Reconciles until leadership is lost or `stop` is called. */
-export async function lead(
+export async function startControllers(
   options: OperatorOptions,
   caches: Caches,
   leadership: Leadership,
 ): Promise<{ stop: () => Promise<void> }> {
   const { signal } = leadership
-  await Promise.all(allOf(caches).map((cache) => cache.whenSynced(signal)))
+  await Promise.all(listCaches(caches).map((cache) => cache.whenSynced(signal)))
   const client = options.client.guardedBy(leadership)
   const events = createEventRecorder({ ...options, client, controller: 'tributary.dev/operator' })
   const deleted = new DeletedCampaigns(client, options.installation)
@@ -74,25 +74,28 @@ export async function lead(
   }
   const context = { client, hub: options.hub, pods: options.podSettings, deleted }
   const collectors = options.collectors && { ...options.collectors, pods: options.podSettings }
-  const work = (name: string, reconcileKey: (key: Key) => Promise<ReconcileResult>): Running => {
+  const startController = (
+    name: string,
+    reconcileKey: (key: Key) => Promise<ReconcileResult>,
+  ): RunningController => {
     const queue = createWorkQueue({
-      backOffMaxMs: LONGEST_BACK_OFF_MS,
+      backOffMaxMs: MAX_BACKOFF_MS,
       ...options,
-      longestRestMs: LONGEST_REST_MS,
+      maxCooldownMs: MAX_COOLDOWN_MS,
     })
     return {
       queue,
       controller: runController({ ...options, name, queue, reconcile: reconcileKey, concurrency: 4 }),
     }
   }
-  const run = <Seen, Status extends object, Action>(
+  const startReconciler = <Seen, Status extends object, Action>(
     name: string,
     reconciler: Reconciler<Seen, Status, Action>,
-  ): Running => work(name, (key) => reconcile(reconciler, { client, events }, key))
-  const campaigns = run('federatedround', federatedRoundReconciler(sources, context))
-  const models = run('edgemodel', edgeModelReconciler(sources, context))
-  const profiles = run('deviceprofile', deviceProfileReconciler(sources, { client, collectors }))
-  const orphans = work('orphans', (key) => handleOrphan({ ...options, client, deleted }, key))
+  ): RunningController => startController(name, (key) => reconcile(reconciler, { client, events }, key))
+  const campaigns = startReconciler('federatedround', federatedRoundReconciler(sources, context))
+  const models = startReconciler('edgemodel', edgeModelReconciler(sources, context))
+  const profiles = startReconciler('deviceprofile', deviceProfileReconciler(sources, { client, collectors }))
+  const orphans = startController('orphans', (key) => handleOrphan({ ...options, client, deleted }, key))
   const queues = {
     campaigns: campaigns.queue,
     models: models.queue,
@@ -102,7 +105,10 @@ export async function lead(
   const unsubscribe = wakeOnChanges(caches, queues)
   // Aborted before leadership ends: the lease is released only after all work has stopped.
   const stopping = new AbortController()
-  const watching = options.hub.watch(wakeOnNews(caches, queues), AbortSignal.any([signal, stopping.signal]))
+  const watching = options.hub.watch(
+    wakeOnHubChanges(caches, queues),
+    AbortSignal.any([signal, stopping.signal]),
+  )
   return {
     stop: async () => {
       unsubscribe()

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { matches } from './selector.ts'
+import { matchesSelector } from './selector.ts'
 
 const labels = { zone: 'a', tier: 'edge' }
 
@@ -44,5 +44,5 @@ it.each([
     want: false,
   },
 ])('label selector: $name', ({ selector, want }) => {
-  expect(matches(selector, labels)).toBe(want)
+  expect(matchesSelector(selector, labels)).toBe(want)
 })

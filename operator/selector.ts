@@ -4,13 +4,18 @@ import type { LabelSelector } from '#crds/kubernetes.ts'
 type Labels = Readonly<Record<string, string>>
 
 /** An empty or absent selector matches everything. */
-export function matches(selector: LabelSelector | undefined, labels: Labels): boolean {
+export function matchesSelector(selector: LabelSelector | undefined, labels: Labels): boolean {
   if (!selector) return true
   const equal = Object.entries(selector.matchLabels ?? {}).every(([key, value]) => labels[key] === value)
-  return equal && (selector.matchExpressions ?? []).every((requirement) => meets(requirement, labels))
+  return (
+    equal && (selector.matchExpressions ?? []).every((requirement) => meetsRequirement(requirement, labels))
+  )
 }
 
-function meets(requirement: NonNullable<LabelSelector['matchExpressions']>[number], labels: Labels): boolean {
+function meetsRequirement(
+  requirement: NonNullable<LabelSelector['matchExpressions']>[number],
+  labels: Labels,
+): boolean {
   const value = labels[requirement.key]
   switch (requirement.operator) {
     case 'Exists':

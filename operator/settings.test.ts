@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { operatorEnvironment } from './settings.ts'
+import { parseOperatorEnvironment } from './settings.ts'
 
 const required = {
   POD_NAMESPACE: 'tributary-system',
@@ -10,7 +10,7 @@ const required = {
 
 describe('lease settings', () => {
   it('defaults to the lease timings of K3s', () => {
-    expect(operatorEnvironment(required)).toMatchObject({
+    expect(parseOperatorEnvironment(required)).toMatchObject({
       TRIBUTARY_LEASE_DURATION_SECONDS: 45,
       TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS: 30,
       TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS: 2,
@@ -31,14 +31,14 @@ describe('lease settings', () => {
         'TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS="30": is 30, expected less than TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS, which is 30',
     },
   ])('rejects $name', ({ set, error }) => {
-    expect(() => operatorEnvironment({ ...required, ...set })).toThrow(error)
+    expect(() => parseOperatorEnvironment({ ...required, ...set })).toThrow(error)
   })
 })
 
 describe('collector settings', () => {
   const read = (text?: string) => {
     const given = text === undefined ? {} : { TRIBUTARY_COLLECTOR: text }
-    return operatorEnvironment({ ...required, ...given }).TRIBUTARY_COLLECTOR
+    return parseOperatorEnvironment({ ...required, ...given }).TRIBUTARY_COLLECTOR
   }
 
   it.each([undefined, 'null', '{}'])(

@@ -22,7 +22,7 @@ const shared = {
 }
 
 /** Values from an older chart lack this setting and yield `null`, which is treated as `{}`. */
-function jsonOf(text: string, context: z.RefinementCtx): unknown {
+function parseJson(text: string, context: z.RefinementCtx): unknown {
   try {
     return (JSON.parse(text) as unknown) ?? {}
   } catch {
@@ -56,7 +56,7 @@ const OperatorSettings = z.object({
   /** Set if the agents require tokens. Contains the token file `inference`, for collectors. */
   TRIBUTARY_AGENT_TOKENS_FOLDER: z.string().min(1).optional(),
   /** The chart's `collector` values, as JSON. */
-  TRIBUTARY_COLLECTOR: z.string().default('{}').transform(jsonOf).pipe(CollectorSettings),
+  TRIBUTARY_COLLECTOR: z.string().default('{}').transform(parseJson).pipe(CollectorSettings),
   TRIBUTARY_DEPLOYMENT_NAME: z.string().default('tributary-operator'),
   TRIBUTARY_TOKEN_FILE: z.string().default('/var/run/secrets/tributary/token'),
   TRIBUTARY_REQUEST_TIMEOUT_SECONDS: seconds.default(60),
@@ -85,7 +85,7 @@ export type OperatorEnvironment = z.output<typeof OperatorEnvironment>
 
 export const DEFAULT_ORPHAN_GRACE_SECONDS = 3600
 /** Node.js timers overflow just below 25 days. */
-export const LONGEST_ORPHAN_GRACE_SECONDS = 24 * 86_400
+export const MAX_ORPHAN_GRACE_SECONDS = 24 * 86_400
 
 const allowedSource = z
   .string()
@@ -115,18 +115,18 @@ const HubEnvironment = z.object({
     .number()
     .int()
     .min(0)
-    .max(LONGEST_ORPHAN_GRACE_SECONDS)
+    .max(MAX_ORPHAN_GRACE_SECONDS)
     .default(DEFAULT_ORPHAN_GRACE_SECONDS),
 })
 export type HubEnvironment = z.output<typeof HubEnvironment>
 
 type Environment = Record<string, string | undefined>
 
-export function operatorEnvironment(environment: Environment): OperatorEnvironment {
+export function parseOperatorEnvironment(environment: Environment): OperatorEnvironment {
   return parse(OperatorEnvironment, environment)
 }
 
-export function hubEnvironment(environment: Environment): HubEnvironment {
+export function parseHubEnvironment(environment: Environment): HubEnvironment {
   return parse(HubEnvironment, environment)
 }
 

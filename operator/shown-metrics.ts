@@ -1,6 +1,6 @@
 // Sorts metrics by name and rounds them for a status, so that equal values serialize identically.
 
-export function shownMetrics(metrics: Readonly<Record<string, number>>): Record<string, number> {
+export function toStatusMetrics(metrics: Readonly<Record<string, number>>): Record<string, number> {
   return Object.fromEntries(
     Object.entries(metrics)
       .sort(([a], [b]) => (a < b ? -1 : 1))

@@ -5,20 +5,20 @@
  * @param work must handle its own errors
  * @param shouldStop once it returns true, no more items are started
  */
-export async function sideBySide<Item>(
+export async function forEachConcurrent<Item>(
   items: readonly Item[],
   work: (item: Item) => Promise<void>,
-  { atOnce, enough }: { atOnce: number; enough: () => boolean },
+  { concurrency, shouldStop }: { concurrency: number; shouldStop: () => boolean },
 ): Promise<boolean> {
   const waiting = items.values()
-  let isWhole = true
+  let startedAll = true
   const worker = async (): Promise<void> => {
     for (const item of waiting) {
-      if (enough()) isWhole = false
-      if (!isWhole) return
+      if (shouldStop()) startedAll = false
+      if (!startedAll) return
       await work(item)
     }
   }
-  await Promise.all(Array.from({ length: Math.min(atOnce, items.length) }, worker))
-  return isWhole
+  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, worker))
+  return startedAll
 }

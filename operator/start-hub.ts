@@ -5,17 +5,17 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger as Pino } from 'pino'
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { Journal } from '#federation/process/journal.ts'
+import { CrashJournal } from '#federation/process/journal.ts'
 import { memoryKills } from '#federation/process/memory.ts'
 import { TOKEN_AUDIENCE } from '#federation/wire/names.ts'
 import { startModelCompiler } from './hub/compiler-worker.ts'
 import { runHub } from './hub/hub.ts'
 import { HubMemory } from './hub/memory.ts'
-import { modelSource, type ModelSource } from './hub/model-source.ts'
+import { createModelSource, type ModelSource } from './hub/model-source.ts'
 import type { Fetch, Send } from './hub/outbound.ts'
-import type { Publisher } from './hub/publishing/copied.ts'
+import type { Exporter } from './hub/publishing/copied.ts'
 import { mountedCredentials } from './hub/publishing/credentials.ts'
-import { publisher } from './hub/publishing/publisher.ts'
+import { createExporter } from './hub/publishing/publisher.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { RunningHub } from './hub/options.ts'
 import { createKubeClient } from './kube/client.ts'
@@ -24,7 +24,7 @@ import { loadKubeConfig } from './kube/kube-config.ts'
 import { createKubeMetrics } from './kube/metrics.ts'
 import { readConfigMap } from './kube/config-map.ts'
 import type { HubEnvironment } from './settings.ts'
-import type { Process } from './start-operator.ts'
+import type { ProcessDependencies } from './start-operator.ts'
 
 export interface HubProcess {
   log: Pino
@@ -38,20 +38,20 @@ export interface HubProcess {
 
 export async function startHub(
   environment: HubEnvironment,
-  process: Process & HubProcess,
+  process: ProcessDependencies & HubProcess,
 ): Promise<RunningHub> {
   const { registry, log, clock, random } = process
   const client = createKubeClient(loadKubeConfig(environment.KUBECONFIG), {
     metrics: createKubeMetrics(registry),
     userAgent: 'tributary-hub',
   })
-  const file = (folder: string, name: string): Promise<string> => readFile(join(folder, name), 'utf8')
+  const file = (dir: string, name: string): Promise<string> => readFile(join(dir, name), 'utf8')
   const { kernels, native, description } = loadKernels()
   if (native) log.info({ kernels: description }, 'loaded native aggregation kernels')
   else log.warn({ kernels: description }, 'failed to load native aggregation kernels; merging will be slower')
   const account = (name: string): string => `system:serviceaccount:${environment.POD_NAMESPACE}:${name}`
   const directory = environment.TRIBUTARY_DATA_FOLDER
-  const journal = await Journal.open(join(directory, 'journal'), () => clock.now(), memoryKills)
+  const journal = await CrashJournal.open(join(directory, 'journal'), () => clock.now(), memoryKills)
   const memory = new HubMemory()
   const hub = await runHub({
     instance: String(random()),
@@ -61,15 +61,15 @@ export async function startHub(
       certificate: await file(environment.TRIBUTARY_TLS_FOLDER, 'tls.crt'),
     },
     signingKey: createPrivateKey(await file(environment.TRIBUTARY_SIGNING_FOLDER, 'signing.key')),
-    reviewToken: async (token) => identityOf(await client.reviewToken(token, [TOKEN_AUDIENCE])),
+    reviewToken: async (token) => toIdentity(await client.reviewToken(token, [TOKEN_AUDIENCE])),
     tokenKeys: async () => {
-      const { issuer, keySet } = await client.tokenIssuer()
+      const { issuer, keySet } = await client.getTokenIssuer()
       return { issuer, keySet: JSON.stringify(keySet) }
     },
     operatorUsername: account(environment.TRIBUTARY_OPERATOR_SERVICE_ACCOUNT),
     agentUsername: account(environment.TRIBUTARY_AGENT_SERVICE_ACCOUNT),
-    modelSource: modelSourceOf(environment, client, process.fetch),
-    publisher: publisherOf(environment.TRIBUTARY_PUBLISHING_FOLDER, process),
+    modelSource: configureModelSource(environment, client, process.fetch),
+    exporter: configureExporter(environment.TRIBUTARY_PUBLISHING_FOLDER, process),
     compiler: startModelCompiler({
       entry: process.compilerEntry,
       folder: directory,
@@ -94,24 +94,24 @@ export async function startHub(
   }
 }
 
-function modelSourceOf(environment: HubEnvironment, client: KubeClient, fetch: Fetch): ModelSource {
-  return modelSource({
+function configureModelSource(environment: HubEnvironment, client: KubeClient, fetch: Fetch): ModelSource {
+  return createModelSource({
     readConfigMap: (...names) => readConfigMap(client, ...names),
     fetch,
     allowedSources: environment.TRIBUTARY_ALLOWED_SOURCES,
   })
 }
 
-function publisherOf(
-  folder: string | undefined,
-  { send, clock }: Process & HubProcess,
-): Publisher | undefined {
-  if (folder === undefined) return undefined
-  return publisher({ credentials: mountedCredentials(folder), send, now: () => clock.now() })
+function configureExporter(
+  dir: string | undefined,
+  { send, clock }: ProcessDependencies & HubProcess,
+): Exporter | undefined {
+  if (dir === undefined) return undefined
+  return createExporter({ credentials: mountedCredentials(dir), send, now: () => clock.now() })
 }
 
 /** Returns undefined unless the API server authenticated the token as a service account, for the hub's audience. */
-export function identityOf(review: TokenReviewStatus): ReviewedIdentity | undefined {
+export function toIdentity(review: TokenReviewStatus): ReviewedIdentity | undefined {
   const username = review.user?.username ?? ''
   const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(username)
   if (!review.authenticated || !review.audiences?.includes(TOKEN_AUDIENCE) || !account?.[1] || !account[2])

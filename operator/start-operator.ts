@@ -6,7 +6,7 @@ import { tokenFromFile } from '#federation/wire/token.ts'
 import { ensureTrust } from './bootstrap/trust.ts'
 import type { PodSettings } from './federated-round/pod.ts'
 import { createControlClient } from './hub-client/hub-client.ts'
-import { whyHubIsAway } from './installation.ts'
+import { diagnoseHub } from './installation.ts'
 import { createKubeClient } from './kube/client.ts'
 import type { Clock } from './kube/clock.ts'
 import { startHealthServer } from '#federation/coordinator/server/health.ts'
@@ -14,13 +14,13 @@ import { loadKubeConfig } from './kube/kube-config.ts'
 import { startLeaderElection } from './kube/lease.ts'
 import { createKubeMetrics } from './kube/metrics.ts'
 import type { Logger, OwnerReference, Random } from './kube/types.ts'
-import { allOf, startCaches } from './caches.ts'
+import { listCaches, startCaches } from './caches.ts'
 import type { Caches, OperatorCaches } from './caches.ts'
-import { lead } from './run-operator.ts'
+import { startControllers } from './run-operator.ts'
 import type { OperatorOptions } from './run-operator.ts'
 import type { OperatorEnvironment } from './settings.ts'
 
-export interface Process {
+export interface ProcessDependencies {
   clock: Clock
   random: Random
   log: Logger
@@ -35,7 +35,7 @@ export interface RunningOperator {
 
 export async function startOperator(
   environment: OperatorEnvironment,
-  process: Process,
+  process: ProcessDependencies,
 ): Promise<RunningOperator> {
   const { clock, log, random, registry } = process
   const metrics = createKubeMetrics(registry)
@@ -54,14 +54,14 @@ export async function startOperator(
   const known: { caches?: Caches } = {}
   const hub = createControlClient(
     {
-      whyAway: () => known.caches && whyHubIsAway(known.caches.ownPods, known.caches.nodes),
+      diagnose: () => known.caches && diagnoseHub(known.caches.ownPods, known.caches.nodes),
       endpoint: {
-        ...hubAddress(environment),
+        ...resolveHubAddress(environment),
         authority: trust.hubAuthority,
         readToken: tokenFromFile(environment.TRIBUTARY_TOKEN_FILE),
       },
       random,
-      onTrouble: (message) => {
+      onStreamError: (message) => {
         log.warn({ message }, 'hub change stream interrupted; reconnecting')
       },
     },
@@ -82,17 +82,17 @@ export async function startOperator(
   }
   const watches = startCaches(options)
   known.caches = watches.caches
-  return elect(options, watches, { environment, ownerReferences: trust.owner })
+  return runElection(options, watches, { environment, ownerReferences: trust.owner })
 }
 
-async function elect(
+async function runElection(
   options: OperatorOptions,
   watches: OperatorCaches,
   { environment, ownerReferences }: { environment: OperatorEnvironment; ownerReferences: OwnerReference[] },
 ): Promise<RunningOperator> {
   const { client, clock, random, log, metrics, registry } = options
   const synced = () =>
-    allOf(watches.caches).every((cache) => cache.synced) ? undefined : 'caches have not synced'
+    listCaches(watches.caches).every((cache) => cache.synced) ? undefined : 'caches have not synced'
   const health = await startHealthServer({
     port: environment.TRIBUTARY_HEALTH_PORT,
     registry,
@@ -115,7 +115,7 @@ async function elect(
     ownerReferences,
     identity: `${environment.POD_NAME}_${hostname()}_${clock.now()}`,
     onStarted: (leadership) => {
-      leading = lead(options, watches.caches, leadership)
+      leading = startControllers(options, watches.caches, leadership)
       leading.catch((error: unknown) => {
         lost.resolve(error instanceof Error ? error.message : String(error))
       })
@@ -158,7 +158,7 @@ function podSettings(environment: OperatorEnvironment, hubCertificateAuthority: 
 }
 
 /** In a cluster, uses the Service's IP address, which needs no DNS. Otherwise uses the address that edge nodes use. */
-function hubAddress(environment: OperatorEnvironment): { host: string; port: number } {
+function resolveHubAddress(environment: OperatorEnvironment): { host: string; port: number } {
   const { TRIBUTARY_HUB_SERVICE_HOST: host, TRIBUTARY_HUB_SERVICE_PORT: port } = environment
   return host && port ? { host, port: Number(port) } : parseHubAddress(environment.TRIBUTARY_HUB_ADDRESS)
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Toleration } from './kube/resources.ts'
-import { refusalOf } from './taints.ts'
+import { explainUnschedulable } from './taints.ts'
 import { aNode } from './testing/builders.ts'
 
 const taint = { key: 'dedicated', value: 'video', effect: 'NoSchedule' }
@@ -15,11 +15,11 @@ describe('taint toleration', () => {
     { name: 'the same effect', toleration: { operator: 'Exists', effect: 'NoSchedule' }, tolerated: true },
     { name: 'a different effect', toleration: { operator: 'Exists', effect: 'NoExecute' }, tolerated: false },
   ])('a toleration with $name tolerates the taint: $tolerated', ({ toleration, tolerated }) => {
-    const takesOne = refusalOf(aNode('a', { taints: [taint] }), [toleration]) === undefined
-    expect(takesOne).toBe(tolerated)
+    const isSchedulable = explainUnschedulable(aNode('a', { taints: [taint] }), [toleration]) === undefined
+    expect(isSchedulable).toBe(tolerated)
     const both = aNode('a', { taints: [taint, { key: 'other', effect: 'NoExecute' }] })
     const toleratesAll = toleration.key === undefined && toleration.effect === undefined
-    expect(refusalOf(both, [toleration]) === undefined).toBe(toleratesAll)
+    expect(explainUnschedulable(both, [toleration]) === undefined).toBe(toleratesAll)
   })
 })
 
@@ -37,5 +37,5 @@ it.each([
       'the node has the taint dedicated=video:NoSchedule, which spec.template.tolerations does not tolerate',
   },
 ])('explains why a node is unschedulable: $reason', ({ node, reason }) => {
-  expect(refusalOf(node, [])).toBe(reason)
+  expect(explainUnschedulable(node, [])).toBe(reason)
 })

@@ -6,7 +6,7 @@ import type { NodeView } from './objects.ts'
 const OPERATING_SYSTEM = 'kubernetes.io/os'
 
 /** Returns why the pod cannot be scheduled on the node, or undefined if it can. Does not check node readiness. */
-export function refusalOf(
+export function explainUnschedulable(
   { labels, unschedulable, taints }: NodeView,
   tolerations: readonly Toleration[],
 ): string | undefined {
@@ -14,19 +14,24 @@ export function refusalOf(
   if (system !== 'linux') return `the node runs ${system}, and training pods need linux`
   if (unschedulable) return 'the node is cordoned'
   const taint = taints.find((each) => !tolerates(tolerations, each))
-  return taint && `the node has the taint ${textOf(taint)}, which spec.template.tolerations does not tolerate`
+  return (
+    taint && `the node has the taint ${formatTaint(taint)}, which spec.template.tolerations does not tolerate`
+  )
 }
 
 /** Uses kubectl's key=value:effect notation. */
-function textOf({ key, value = '', effect }: Taint): string {
+function formatTaint({ key, value = '', effect }: Taint): string {
   return `${key}${value === '' ? '' : `=${value}`}:${effect}`
 }
 
 export function tolerates(tolerations: readonly Toleration[], taint: Taint): boolean {
-  return tolerations.some((toleration) => matches(toleration, taint))
+  return tolerations.some((toleration) => matchesTaint(toleration, taint))
 }
 
-function matches({ key = '', operator = 'Equal', value = '', effect }: Toleration, taint: Taint): boolean {
+function matchesTaint(
+  { key = '', operator = 'Equal', value = '', effect }: Toleration,
+  taint: Taint,
+): boolean {
   if (key !== '' && key !== taint.key) return false
   if (effect !== undefined && effect !== taint.effect) return false
   return operator === 'Exists' || value === (taint.value ?? '')

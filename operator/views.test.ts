@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import type { ContainerStatus, Node, Pod } from './kube/resources.ts'
-import { nodeView, podView, smallNode, smallResource } from './views.ts'
+import { toNodeView, toPodView, trimNode, trimResource } from './views.ts'
 
 const waiting = (name: string, reason: string, message?: string): ContainerStatus => ({
   name,
   state: { waiting: { reason, message } },
 })
 
-function viewOf(status: Pod['status']): { reason: string; message: string } {
-  const { reason, message } = podView({
+function getProblem(status: Pod['status']): { reason: string; message: string } {
+  const { reason, message } = toPodView({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'digits-1' },
@@ -79,7 +79,7 @@ describe('toPodView', () => {
       want: { reason: 'Unschedulable', message: 'no memory' },
     },
   ])('reports $name', ({ status, want }) => {
-    expect(viewOf(status)).toEqual(want)
+    expect(getProblem(status)).toEqual(want)
   })
 })
 
@@ -90,9 +90,9 @@ describe('cache trimming', () => {
   })
 
   it('reuses the cached node if only its heartbeat changed', () => {
-    const known = smallNode(beat('True', '1'))
-    expect(smallNode(beat('True', '2'), known)).toBe(known)
-    expect(nodeView(smallNode(beat('False', '3'), known)).ready).toBe('False')
+    const known = trimNode(beat('True', '1'))
+    expect(trimNode(beat('True', '2'), known)).toBe(known)
+    expect(toNodeView(trimNode(beat('False', '3'), known)).ready).toBe('False')
   })
 
   it('reuses the cached spec until the generation changes', () => {
@@ -100,12 +100,12 @@ describe('cache trimming', () => {
       ...{ apiVersion: 'v1', kind: 'FederatedRound', metadata: { name: 'a', generation, managedFields: [] } },
       ...{ spec: { rounds: generation }, status: { phase } },
     })
-    const known = smallResource(round(1, 'Waiting'))
+    const known = trimResource(round(1, 'Waiting'))
     expect(known.metadata).toEqual({ name: 'a', generation: 1 })
-    const later = smallResource(round(1, 'Training'), known)
+    const later = trimResource(round(1, 'Training'), known)
     expect(later.spec).toBe(known.spec)
     expect(later.status).toEqual({ phase: 'Training' })
-    expect(smallResource(round(2, 'Training'), later).spec).toEqual({ rounds: 2 })
+    expect(trimResource(round(2, 'Training'), later).spec).toEqual({ rounds: 2 })
   })
 })
 
@@ -126,12 +126,12 @@ describe('trimNode', () => {
       ['node.kubernetes.io/not-ready', 'NoExecute'],
     )
     const taints = [{ key: 'dedicated', value: 'x', effect: 'NoSchedule' }]
-    expect(smallNode(tainted).spec?.taints).toEqual(taints)
-    expect(nodeView(smallNode(tainted))).toEqual(nodeView(tainted))
-    expect(nodeView(tainted).taints).toEqual(taints)
+    expect(trimNode(tainted).spec?.taints).toEqual(taints)
+    expect(toNodeView(trimNode(tainted))).toEqual(toNodeView(tainted))
+    expect(toNodeView(tainted).taints).toEqual(taints)
   })
 
   it('omits an empty taint list', () => {
-    expect(smallNode(node(['nicer-elsewhere', 'PreferNoSchedule'])).spec?.taints).toBeUndefined()
+    expect(trimNode(node(['nicer-elsewhere', 'PreferNoSchedule'])).spec?.taints).toBeUndefined()
   })
 })

@@ -1,22 +1,22 @@
 // Trims Kubernetes objects for the caches and converts them to the views that reconcilers read. Pure.
 import { COMPONENTS, LABELS } from '#crds/names.ts'
 import { withFiles } from '#crds/readings.ts'
-import { isTrue } from './conditions.ts'
-import { madeOf, profilePartOf } from './federated-round/profile-part.ts'
+import { isConditionTrue } from './conditions.ts'
+import { actualConfigKey, pickProfileFields } from './federated-round/profile-part.ts'
 import { equalValues } from './kube/compare.ts'
 import { withoutManagedFields } from './kube/informer.ts'
 import type { ContainerStatus, DaemonSet, Node, Pod, Taint } from './kube/resources.ts'
 import type { DataProfile, EdgeControllerView, NodeView, Observed, PodView } from './objects.ts'
-import { once } from './once.ts'
+import { memoize } from './once.ts'
 import type { CustomResource, DeviceProfileResource, FederatedRoundResource } from './resources.ts'
 
 /** Trims a custom resource for the cache. Reuses the spec within a generation, so that memoization works. */
-export function smallResource<T extends CustomResource<unknown, unknown>>(resource: T, known?: T): T {
-  const isSame = known !== undefined && known.metadata.generation === resource.metadata.generation
-  return { ...withoutManagedFields(resource), ...(isSame && { spec: known.spec }) }
+export function trimResource<T extends CustomResource<unknown, unknown>>(resource: T, cached?: T): T {
+  const isSame = cached !== undefined && cached.metadata.generation === resource.metadata.generation
+  return { ...withoutManagedFields(resource), ...(isSame && { spec: cached.spec }) }
 }
 
-export function observedOf<Spec, Status>(resource: CustomResource<Spec, Status>): Observed<Spec, Status> {
+export function toObserved<Spec, Status>(resource: CustomResource<Spec, Status>): Observed<Spec, Status> {
   const { metadata, spec, status } = resource
   return {
     namespace: metadata.namespace ?? '',
@@ -34,16 +34,16 @@ export function observedOf<Spec, Status>(resource: CustomResource<Spec, Status>)
 }
 
 /** @param readingsDir the directory in which collectors store sensor readings */
-export function dataProfileOf(resource: DeviceProfileResource, readingsFolder?: string): DataProfile {
-  const profile = observedOf(resource)
-  return { ...profile, spec: withFiles(profile, readingsFolder) }
+export function toDataProfile(resource: DeviceProfileResource, readingsDir?: string): DataProfile {
+  const profile = toObserved(resource)
+  return { ...profile, spec: withFiles(profile, readingsDir) }
 }
 
 export function hasEnded({ status }: FederatedRoundResource): boolean {
-  return isTrue(status?.conditions, 'Complete') || isTrue(status?.conditions, 'Failed')
+  return isConditionTrue(status?.conditions, 'Complete') || isConditionTrue(status?.conditions, 'Failed')
 }
 
-export const nodeView = once((node: Node): NodeView => {
+export const toNodeView = memoize((node: Node): NodeView => {
   const ready = node.status?.conditions?.find((condition) => condition.type === 'Ready')
   return {
     name: node.metadata.name,
@@ -51,37 +51,37 @@ export const nodeView = once((node: Node): NodeView => {
     ready: ready?.status ?? 'Unknown',
     readySince: ready?.lastTransitionTime ?? '',
     unschedulable: node.spec?.unschedulable ?? false,
-    taints: taintsOf(node) ?? [],
+    taints: getBlockingTaints(node) ?? [],
   }
 })
 
 /** Returns the same array until a node changes. */
-export const nodeViews = once((nodes: readonly Node[]): readonly NodeView[] => nodes.map(nodeView))
+export const toNodeViews = memoize((nodes: readonly Node[]): readonly NodeView[] => nodes.map(toNodeView))
 
 /** These taints mirror the node's state, but Kubernetes removes them with a delay after the node recovers. */
-const TAINTS_OF_CONDITION = new Set(
+const CONDITION_TAINTS = new Set(
   ['not-ready', 'unreachable', 'unschedulable'].map((name) => `node.kubernetes.io/${name}`),
 )
 
 /** Returns undefined instead of an empty list, to save memory with thousands of nodes. */
-function taintsOf(node: Node): Taint[] | undefined {
+function getBlockingTaints(node: Node): Taint[] | undefined {
   const taints = node.spec?.taints?.filter(
-    ({ key, effect }) => effect !== 'PreferNoSchedule' && !TAINTS_OF_CONDITION.has(key),
+    ({ key, effect }) => effect !== 'PreferNoSchedule' && !CONDITION_TAINTS.has(key),
   )
   if (!taints?.length) return undefined
   return taints.map(({ key, value, effect }) => ({ key, value, effect }))
 }
 
 /** Trims a Node for the cache. Returns the cached object if only the heartbeat changed. */
-export function smallNode(node: Node, known?: Node): Node {
-  if (known && isSameNode(known, node)) return known
+export function trimNode(node: Node, cached?: Node): Node {
+  if (cached && isSameNode(cached, node)) return cached
   const ready = node.status?.conditions?.filter((condition) => condition.type === 'Ready')
   const { name, uid, resourceVersion, labels } = node.metadata
   return {
     apiVersion: node.apiVersion,
     kind: node.kind,
     metadata: { name, uid, resourceVersion, labels },
-    spec: { unschedulable: node.spec?.unschedulable, taints: taintsOf(node) },
+    spec: { unschedulable: node.spec?.unschedulable, taints: getBlockingTaints(node) },
     status: {
       conditions: ready?.map(({ type, status, lastTransitionTime }) => ({
         type,
@@ -93,11 +93,11 @@ export function smallNode(node: Node, known?: Node): Node {
 }
 
 function isSameNode(a: Node, b: Node): boolean {
-  return JSON.stringify(nodeView(a)) === JSON.stringify(nodeView(b))
+  return JSON.stringify(toNodeView(a)) === JSON.stringify(toNodeView(b))
 }
 
 /** Trims a Pod for the cache. */
-export function smallPod(pod: Pod): Pod {
+export function trimPod(pod: Pod): Pod {
   const { name, namespace, uid, resourceVersion, labels, ownerReferences } = pod.metadata
   const { creationTimestamp, deletionTimestamp } = pod.metadata
   return {
@@ -113,52 +113,58 @@ export function smallPod(pod: Pod): Pod {
       creationTimestamp,
       deletionTimestamp,
     },
-    spec: { ...profilePartOf(pod), nodeName: pod.spec?.nodeName, affinity: pod.spec?.affinity },
+    spec: { ...pickProfileFields(pod), nodeName: pod.spec?.nodeName, affinity: pod.spec?.affinity },
     status: pod.status,
   }
 }
 
 /** Trims an operator-created pod for the cache. Drops healthy collector pods to save memory. */
-export function madePod(pod: Pod): Pod | undefined {
+export function trimManagedPod(pod: Pod): Pod | undefined {
   const isCollector = pod.metadata.labels?.[LABELS.component] === COMPONENTS.collector
-  return isCollector && podView(pod).reason === '' ? undefined : smallPod(pod)
+  return isCollector && toPodView(pod).reason === '' ? undefined : trimPod(pod)
 }
 
 /** Drops the status, which changes with every pod, and returns the cached object if nothing else changed. */
-export function smallDaemonSet(daemonSet: DaemonSet, known?: DaemonSet): DaemonSet {
+export function trimDaemonSet(daemonSet: DaemonSet, cached?: DaemonSet): DaemonSet {
   const { apiVersion, kind, metadata, spec } = daemonSet
   const { name, namespace, uid, labels, annotations, ownerReferences } = metadata
   const kept = { name, namespace, uid, labels, annotations, ownerReferences }
   const small = { apiVersion, kind, metadata: kept, spec }
-  if (known && equalValues(small, { ...known, metadata: { ...known.metadata, resourceVersion: undefined } }))
-    return known
+  if (
+    cached &&
+    equalValues(small, { ...cached, metadata: { ...cached.metadata, resourceVersion: undefined } })
+  )
+    return cached
   return { ...small, metadata: { ...kept, resourceVersion: metadata.resourceVersion } }
 }
 
-export const podView = once((pod: Pod): PodView => {
-  const trouble = containerTrouble(pod) ?? schedulingTrouble(pod)
+export const toPodView = memoize((pod: Pod): PodView => {
+  const problem = findContainerProblem(pod) ?? findSchedulingProblem(pod)
   return {
     name: pod.metadata.name,
     uid: pod.metadata.uid ?? '',
-    node: intendedNode(pod),
+    node: getTargetNode(pod),
     isBound: (pod.spec?.nodeName ?? '') !== '',
     createdAt: Date.parse(pod.metadata.creationTimestamp ?? ''),
     phase: pod.status?.phase ?? 'Pending',
     deleting: pod.metadata.deletionTimestamp !== undefined,
-    reason: trouble?.reason ?? pod.status?.reason ?? '',
-    message: trouble?.message ?? pod.status?.message ?? '',
+    reason: problem?.reason ?? pod.status?.reason ?? '',
+    message: problem?.message ?? pod.status?.message ?? '',
   }
 })
 
-export const trainingPodView = once((pod: Pod): PodView => ({ ...podView(pod), madeOf: madeOf(pod) }))
+export const toTrainingPodView = memoize((pod: Pod): PodView => ({
+  ...toPodView(pod),
+  configKey: actualConfigKey(pod),
+}))
 
 /** Reads the zone and epoch from the pod's labels, which never change. */
-export function edgeControllerView(pod: Pod): EdgeControllerView {
+export function toEdgeControllerView(pod: Pod): EdgeControllerView {
   const labels = pod.metadata.labels ?? {}
-  return { ...podView(pod), zone: labels[LABELS.zone] ?? '', epoch: Number(labels[LABELS.epoch] ?? 0) }
+  return { ...toPodView(pod), zone: labels[LABELS.zone] ?? '', epoch: Number(labels[LABELS.epoch] ?? 0) }
 }
 
-interface Trouble {
+interface PodProblem {
   reason: string
   message: string
 }
@@ -167,13 +173,13 @@ interface Trouble {
 const STARTING = new Set(['ContainerCreating', 'PodInitializing'])
 
 /** Returns the first container problem, checking init containers first. */
-function containerTrouble({ status }: Pod): Trouble | undefined {
+function findContainerProblem({ status }: Pod): PodProblem | undefined {
   const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
-  return all.map(troubleOf).find((trouble) => trouble !== undefined)
+  return all.map(toProblem).find((problem) => problem !== undefined)
 }
 
 /** Reports a failed container as soon as it exits, without waiting for CrashLoopBackOff. */
-function troubleOf(status: ContainerStatus): Trouble | undefined {
+function toProblem(status: ContainerStatus): PodProblem | undefined {
   const { waiting, terminated } = status.state ?? {}
   if (terminated && terminated.exitCode !== 0) {
     const { reason = 'Error', message = '', exitCode } = terminated
@@ -187,14 +193,14 @@ function troubleOf(status: ContainerStatus): Trouble | undefined {
   }
 }
 
-function schedulingTrouble(pod: Pod): Trouble | undefined {
+function findSchedulingProblem(pod: Pod): PodProblem | undefined {
   const scheduled = pod.status?.conditions?.find((condition) => condition.type === 'PodScheduled')
   if (scheduled?.status !== 'False') return undefined
   return { reason: scheduled.reason ?? 'Unschedulable', message: scheduled.message ?? '' }
 }
 
 /** The pod's target node, even before the scheduler has bound it. */
-function intendedNode(pod: Pod): string {
+function getTargetNode(pod: Pod): string {
   if (pod.spec?.nodeName) return pod.spec.nodeName
   const affinity = pod.spec?.affinity as NodeNameAffinity | undefined
   return (

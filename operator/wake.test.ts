@@ -6,7 +6,7 @@ import type { Caches } from './caches.ts'
 import { Cache } from './kube/cache.ts'
 import type { WorkQueue } from './kube/queue.ts'
 import type { KubeObject } from './kube/types.ts'
-import { wakeOnChanges, wakeOnNews } from './wake.ts'
+import { wakeOnChanges, wakeOnHubChanges } from './wake.ts'
 
 type Kind = keyof Caches
 
@@ -15,7 +15,7 @@ let woken: string[]
 let queues: Parameters<typeof wakeOnChanges>[1]
 let version = 0
 
-function queueOf(kind: string): WorkQueue {
+function createQueue(kind: string): WorkQueue {
   const add = (key: string): void => {
     woken.push(`${kind} ${key}`)
   }
@@ -50,7 +50,7 @@ function wokenBy(act: () => void): string[] {
 }
 
 const label = (labels: Record<string, string>) => ({ metadata: { name: '', labels } })
-const specOf = (manifest: { spec?: unknown }) => ({ spec: manifest.spec })
+const pickSpec = (manifest: { spec?: unknown }) => ({ spec: manifest.spec })
 const ended = (type: string) => ({ status: { conditions: [{ type, status: 'True' }] } })
 
 function round(name: string, profile: string, more: object = {}, changes: object = {}): void {
@@ -74,15 +74,15 @@ describe('enqueueing on changes', () => {
     }
     woken = []
     queues = {
-      ...{ campaigns: queueOf('campaign'), models: queueOf('model') },
-      ...{ profiles: queueOf('profile'), orphans: queueOf('orphan') },
+      ...{ campaigns: createQueue('campaign'), models: createQueue('model') },
+      ...{ profiles: createQueue('profile'), orphans: createQueue('orphan') },
     }
     for (const site of ['north', 'south'])
-      put('profiles', site, specOf(minimalProfile({ nodeSelector: { matchLabels: { site } } })))
+      put('profiles', site, pickSpec(minimalProfile({ nodeSelector: { matchLabels: { site } } })))
     put(
       'models',
       'digits',
-      specOf(minimalModel({ serving: { nodeSelector: { matchLabels: { serves: 'yes' } } } })),
+      pickSpec(minimalModel({ serving: { nodeSelector: { matchLabels: { serves: 'yes' } } } })),
     )
     round('north-1', 'north')
     round('north-picky', 'north', {
@@ -149,8 +149,8 @@ describe('enqueueing on changes', () => {
     const retraining = (name: string) => ({
       retraining: { federatedRoundRef: { name }, schedule: '0 2 * * *' },
     })
-    put('models', 'digits', specOf(minimalModel(retraining('north-1'))))
-    put('models', 'misled', specOf(minimalModel(retraining('north-1'))))
+    put('models', 'digits', pickSpec(minimalModel(retraining('north-1'))))
+    put('models', 'misled', pickSpec(minimalModel(retraining('north-1'))))
     const { spec } = minimalRound()
     expect(put('campaigns', 'new', { spec })).toEqual(['campaign city/new', 'model city/digits'])
     expect(put('campaigns', 'new', { status: { phase: 'Training' } })).toEqual(['campaign city/new'])
@@ -171,11 +171,11 @@ describe('enqueueing on changes', () => {
   })
 
   it('enqueues a profile after a delay when its collectors change', () => {
-    const news = wakeOnNews(caches as unknown as Caches, queues)
+    const listener = wakeOnHubChanges(caches as unknown as Caches, queues)
     const change = { kind: ChangeKind.PROFILE, namespace: 'city', name: '', uid: 'north' }
     const soon = ['profile city/north later']
-    expect(wokenBy(() => news.changed(change))).toEqual(soon)
-    expect(wokenBy(() => news.changed({ ...change, namespace: 'village' }))).toEqual([])
+    expect(wokenBy(() => listener.onChange(change))).toEqual(soon)
+    expect(wokenBy(() => listener.onChange({ ...change, namespace: 'village' }))).toEqual([])
     const labels = { [LABELS.deviceProfile]: 'north' }
     expect(put('pods', 'collector', { metadata: { name: 'collector', labels } })).toEqual(soon)
   })
@@ -184,7 +184,7 @@ describe('enqueueing on changes', () => {
     const ownerReferences = [{ apiVersion: 'v1', kind: 'DeviceProfile', name: 'north', uid: 'north' }]
     const metadata = { name: 'north-collector', ownerReferences }
     expect(put('daemonSets', 'north-collector', { metadata })).toEqual(['profile city/north'])
-    put('profiles', 'north', specOf(minimalProfile({ actuators: [{ model: 'digits' }] })))
+    put('profiles', 'north', pickSpec(minimalProfile({ actuators: [{ model: 'digits' }] })))
     const changed = put('models', 'digits', { metadata: { name: 'digits', generation: 2 } })
     expect(changed).toContain('profile city/north')
   })
@@ -192,10 +192,12 @@ describe('enqueueing on changes', () => {
   it('enqueues an orphan check when an EdgeModel is replaced or the hub reports an unknown model', () => {
     const replaced = put('models', 'digits', { metadata: { name: 'digits', uid: 'new' } })
     expect(replaced).toContain('orphan model/city/digits/digits')
-    const news = wakeOnNews(caches as unknown as Caches, queues)
+    const listener = wakeOnHubChanges(caches as unknown as Caches, queues)
     const change = { kind: ChangeKind.MODEL, namespace: 'city', name: 'digits', uid: 'old' }
-    expect(wokenBy(() => news.changed(change))).toContain('orphan model/city/digits/old')
-    expect(wokenBy(() => news.changed({ ...change, name: 'gone' }))).toEqual(['orphan model/city/gone/old'])
+    expect(wokenBy(() => listener.onChange(change))).toContain('orphan model/city/digits/old')
+    expect(wokenBy(() => listener.onChange({ ...change, name: 'gone' }))).toEqual([
+      'orphan model/city/gone/old',
+    ])
   })
 
   it.each([
@@ -212,14 +214,14 @@ describe('enqueueing on changes', () => {
   })
 
   it('on an agent report, enqueues the model and the campaigns that await its admission or are publishing', () => {
-    const news = wakeOnNews(caches as unknown as Caches, queues)
+    const listener = wakeOnHubChanges(caches as unknown as Caches, queues)
     const change = { kind: ChangeKind.MODEL, namespace: 'city', name: 'digits', uid: 'digits' }
-    const hear = () => wokenBy(() => news.changed(change))
-    expect(hear()).toHaveLength(5)
+    const notify = () => wokenBy(() => listener.onChange(change))
+    expect(notify()).toHaveLength(5)
     for (const name of ['north-1', 'north-picky', 'south-1', 'south-zoned'])
       put('campaigns', name, ended('ModelReady'))
-    expect(hear()).toEqual(['model city/digits'])
+    expect(notify()).toEqual(['model city/digits'])
     put('campaigns', 'south-1', { status: { phase: 'Publishing', ...ended('ModelReady').status } })
-    expect(hear()).toEqual(['campaign city/south-1', 'model city/digits'])
+    expect(notify()).toEqual(['campaign city/south-1', 'model city/digits'])
   })
 })

@@ -1,21 +1,21 @@
 // Maps each change to the objects whose reconcile depends on it, and enqueues them. Finished campaigns ignore node and
 // model changes.
-import { zonesOf } from '#crds/hierarchy.ts'
+import { getZoneSettings } from '#crds/hierarchy.ts'
 import { LABELS } from '#crds/names.ts'
 import { Change_Kind as ChangeKind } from '#federation/wire/generated/tributary.ts'
 import type { Change as HubChange } from '#federation/wire/generated/tributary.ts'
 import type { Caches } from './caches.ts'
-import { isTrue } from './conditions.ts'
-import { isNamesake } from './edge-model/name-conflict.ts'
-import type { HubNews } from './hub-client/hub-client.ts'
+import { isConditionTrue } from './conditions.ts'
+import { hasNameConflict } from './edge-model/name-conflict.ts'
+import type { HubListener } from './hub-client/hub-client.ts'
 import type { Change, ReadonlyCache } from './kube/cache.ts'
 import type { WorkQueue } from './kube/queue.ts'
 import type { Node, Pod } from './kube/resources.ts'
-import { keyOf } from './kube/types.ts'
+import { toKey } from './kube/types.ts'
 import type { KubeObject, ObjectRef } from './kube/types.ts'
 import { orphanKey } from './orphans.ts'
 import type { CustomResource, FederatedRoundResource } from './resources.ts'
-import { matches } from './selector.ts'
+import { matchesSelector } from './selector.ts'
 import { hasEnded } from './views.ts'
 
 export interface Queues {
@@ -27,8 +27,8 @@ export interface Queues {
 
 type Labels = Readonly<Record<string, string>>
 
-const TOGETHER_MS = 5_000
-const STARTING_MS = 1_000
+const BATCH_DELAY_MS = 5_000
+const POD_BATCH_DELAY_MS = 1_000
 
 /** Enqueues every object, then subscribes to the caches. Returns the unsubscribe function. */
 export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
@@ -44,19 +44,19 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
     caches.models.subscribe((change) => {
       queues.models.add(change.key)
       const { namespace, name } = change.object.metadata
-      if (!isNews(change)) return
+      if (!affectsOthers(change)) return
       // The last state in the cache does not show whether our finalizer ran, so every deletion is checked.
       if (change.type === 'deleted') queues.orphans.add(orphanKey('model', change.object.metadata))
-      wakeNamesakes(caches, queues, { namespace, name })
-      wakeCampaigns(caches, queues, (each) => isOf(each, { namespace, name }))
+      wakeNameConflicts(caches, queues, { namespace, name })
+      wakeCampaigns(caches, queues, (each) => usesModel(each, { namespace, name }))
       for (const { metadata, spec } of caches.profiles.values())
         if (metadata.namespace === namespace && spec.actuators?.some(({ model }) => model === name))
-          queues.profiles.add(keyOf(metadata))
+          queues.profiles.add(toKey(metadata))
     }),
     caches.profiles.subscribe((change) => {
       queues.profiles.add(change.key)
       const { namespace, name } = change.object.metadata
-      if (isNews(change))
+      if (affectsOthers(change))
         wakeCampaigns(
           caches,
           queues,
@@ -70,12 +70,13 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
     caches.ownPods.subscribe(({ type }) => {
       // An agent pod became unhealthy or recovered. Many tend to do so at once, so the reconciles are batched.
       if (type === 'modified') return
-      for (const { metadata } of caches.models.values()) queues.models.addAfter(keyOf(metadata), TOGETHER_MS)
+      for (const { metadata } of caches.models.values())
+        queues.models.addAfter(toKey(metadata), BATCH_DELAY_MS)
     }),
     caches.daemonSets.subscribe(({ object }) => {
       const { namespace, ownerReferences = [] } = object.metadata
       for (const { kind, name } of ownerReferences)
-        if (kind === 'DeviceProfile') queues.profiles.add(keyOf({ namespace, name }))
+        if (kind === 'DeviceProfile') queues.profiles.add(toKey({ namespace, name }))
     }),
     caches.pods.subscribe((change) => {
       wakeOnPod(caches, queues, change)
@@ -94,10 +95,10 @@ function wakeOnPod(caches: Caches, queues: Queues, { type, object }: Change<Pod>
     if (type === 'added') checkOwnerless(queues, object)
     return
   }
-  const key = keyOf({ namespace: object.metadata.namespace, name: owner.name })
+  const key = toKey({ namespace: object.metadata.namespace, name: owner.name })
   // A deleted pod may free a slot for another, so reconcile at once. Pods start in large numbers, so batch those
   // changes.
-  queues.campaigns.addAfter(key, type === 'deleted' ? 0 : STARTING_MS)
+  queues.campaigns.addAfter(key, type === 'deleted' ? 0 : POD_BATCH_DELAY_MS)
 }
 
 /** The garbage collector deletes a pod whose owner is gone, but not one that was restored without an owner. */
@@ -112,22 +113,22 @@ function checkOwnerless(
 
 function wakeAll(caches: Caches, queues: Queues): void {
   const add = (cache: ReadonlyCache<KubeObject>, queue: WorkQueue): void => {
-    for (const { metadata } of cache.values()) queue.add(keyOf(metadata))
+    for (const { metadata } of cache.values()) queue.add(toKey(metadata))
   }
   add(caches.campaigns, queues.campaigns)
   add(caches.models, queues.models)
   add(caches.profiles, queues.profiles)
 }
 
-export function wakeOnNews(caches: Caches, queues: Queues): HubNews {
+export function wakeOnHubChanges(caches: Caches, queues: Queues): HubListener {
   return {
-    changed: (change) => {
+    onChange: (change) => {
       if (change.kind === ChangeKind.CAMPAIGN) wakeCampaign(caches, queues, change)
       else if (change.kind === ChangeKind.PROFILE) wakeProfile(caches, queues, change)
       else wakeModel(caches, queues, change)
     },
     // Enqueue everything, because objects created or deleted during the outage are unknown to the hub.
-    returned: () => {
+    onReconnect: () => {
       wakeAll(caches, queues)
     },
   }
@@ -136,7 +137,7 @@ export function wakeOnNews(caches: Caches, queues: Queues): HubNews {
 function wakeCampaign({ campaigns }: Caches, queues: Queues, change: HubChange): void {
   const { namespace, name, uid } = change
   const known = campaigns.get({ namespace, name })
-  if (known) queues.campaigns.add(keyOf({ namespace, name }))
+  if (known) queues.campaigns.add(toKey({ namespace, name }))
   if (known?.metadata.uid !== uid) queues.orphans.add(orphanKey('campaign', change))
 }
 
@@ -144,18 +145,20 @@ function wakeCampaign({ campaigns }: Caches, queues: Queues, change: HubChange):
 function wakeModel(caches: Caches, queues: Queues, change: HubChange): void {
   const model = { namespace: change.namespace, name: change.name }
   const known = caches.models.get(model)
-  if (known) queues.models.add(keyOf(model))
+  if (known) queues.models.add(toKey(model))
   if (known?.metadata.uid !== change.uid) queues.orphans.add(orphanKey('model', change))
   wakeCampaigns(caches, queues, (campaign) => {
     const { phase, conditions } = campaign.status ?? {}
-    return isOf(campaign, model) && (phase === 'Publishing' || !isTrue(conditions, 'ModelReady'))
+    return (
+      usesModel(campaign, model) && (phase === 'Publishing' || !isConditionTrue(conditions, 'ModelReady'))
+    )
   })
 }
 
 /** Enqueues the models that share a serving name with the changed one, so that they report the conflict. */
-function wakeNamesakes({ models }: Caches, queues: Queues, changed: ObjectRef): void {
+function wakeNameConflicts({ models }: Caches, queues: Queues, changed: ObjectRef): void {
   for (const { metadata } of models.values())
-    if (isNamesake(changed, metadata)) queues.models.add(keyOf(metadata))
+    if (hasNameConflict(changed, metadata)) queues.models.add(toKey(metadata))
 }
 
 /** Collectors report constantly, so the reconciles are batched. */
@@ -167,7 +170,7 @@ function wakeProfile(
   if (uid === undefined) return
   for (const { metadata } of profiles.values())
     if (metadata.uid === uid && metadata.namespace === namespace)
-      queues.profiles.addAfter(keyOf(metadata), TOGETHER_MS)
+      queues.profiles.addAfter(toKey(metadata), BATCH_DELAY_MS)
 }
 
 /** Enqueues the objects that select the node now or selected it before the change. */
@@ -177,28 +180,37 @@ function wakeOnNode(caches: Caches, queues: Queues, change: Change<Node>): void 
     nodes.some(({ metadata }) => by(metadata.labels ?? {}))
   for (const { metadata, spec } of caches.models.values()) {
     const { serving } = spec
-    if (serving && isSelected((labels) => matches(serving.nodeSelector, labels)))
-      queues.models.add(keyOf(metadata))
+    if (serving && isSelected((labels) => matchesSelector(serving.nodeSelector, labels)))
+      queues.models.add(toKey(metadata))
   }
   for (const { metadata, spec } of caches.profiles.values())
-    if (isSelected((labels) => matches(spec.nodeSelector, labels))) queues.profiles.add(keyOf(metadata))
-  wakeCampaigns(caches, queues, (campaign) => isSelected((labels) => looksAt(campaign, labels, caches)))
+    if (isSelected((labels) => matchesSelector(spec.nodeSelector, labels)))
+      queues.profiles.add(toKey(metadata))
+  wakeCampaigns(caches, queues, (campaign) => isSelected((labels) => dependsOnNode(campaign, labels, caches)))
 }
 
-function looksAt({ metadata, spec }: FederatedRoundResource, labels: Labels, { profiles }: Caches): boolean {
+function dependsOnNode(
+  { metadata, spec }: FederatedRoundResource,
+  labels: Labels,
+  { profiles }: Caches,
+): boolean {
   // An edge controller can run on any node of its zone.
-  const zoneLabel = zonesOf(spec.hierarchy)?.nodeLabel
+  const zoneLabel = getZoneSettings(spec.hierarchy)?.nodeLabel
   if (zoneLabel !== undefined && labels[zoneLabel] !== undefined) return true
-  if (!matches(spec.participants.nodeSelector, labels)) return false
+  if (!matchesSelector(spec.participants.nodeSelector, labels)) return false
   return spec.participants.profiles.some((name) => {
     const profile = profiles.get({ namespace: metadata.namespace, name })
-    return profile !== undefined && matches(profile.spec.nodeSelector, labels)
+    return profile !== undefined && matchesSelector(profile.spec.nodeSelector, labels)
   })
 }
 
 /** A model with automatic retraining depends on which campaigns exist and whether they have finished. */
 function wakeRetraining({ models }: Caches, queues: Queues, change: Change<FederatedRoundResource>): void {
-  if (change.type === 'modified' && !isNews(change) && hasEnded(change.object) === hasEnded(change.previous))
+  if (
+    change.type === 'modified' &&
+    !affectsOthers(change) &&
+    hasEnded(change.object) === hasEnded(change.previous)
+  )
     return
   const { metadata, spec } = change.object
   for (const {
@@ -206,25 +218,25 @@ function wakeRetraining({ models }: Caches, queues: Queues, change: Change<Feder
     spec: { retraining },
   } of models.values()) {
     const reads = retraining?.federatedRoundRef.name === metadata.name || spec.modelRef.name === model.name
-    if (retraining && reads && model.namespace === metadata.namespace) queues.models.add(keyOf(model))
+    if (retraining && reads && model.namespace === metadata.namespace) queues.models.add(toKey(model))
   }
 }
 
 function wakeCampaigns(
   { campaigns }: Caches,
   queues: Queues,
-  which: (campaign: FederatedRoundResource) => boolean,
+  predicate: (campaign: FederatedRoundResource) => boolean,
 ): void {
   for (const campaign of campaigns.values())
-    if (!hasEnded(campaign) && which(campaign)) queues.campaigns.add(keyOf(campaign.metadata))
+    if (!hasEnded(campaign) && predicate(campaign)) queues.campaigns.add(toKey(campaign.metadata))
 }
 
-function isOf({ metadata, spec }: FederatedRoundResource, model: ObjectRef): boolean {
+function usesModel({ metadata, spec }: FederatedRoundResource, model: ObjectRef): boolean {
   return metadata.namespace === model.namespace && spec.modelRef.name === model.name
 }
 
 /** Whether the change matters to other objects. A status update does not. */
-function isNews(change: Change<CustomResource<unknown, unknown>>): boolean {
+function affectsOthers(change: Change<CustomResource<unknown, unknown>>): boolean {
   if (change.type !== 'modified') return true
   const { object, previous } = change
   const wasDeleted = object.metadata.deletionTimestamp !== previous.metadata.deletionTimestamp

@@ -8,10 +8,10 @@ export interface Event {
   readonly name: string
   /** Starts the event's computation early. Its result must not depend on earlier events. */
   readonly prepare?: () => void
-  readonly happen: () => Promise<void> | void
+  readonly run: () => Promise<void> | void
 }
 
-export class Agenda implements Clock {
+export class EventQueue implements Clock {
   /** Sorted in execution order. */
   readonly #events: Event[] = []
   #nowMs: number
@@ -29,36 +29,36 @@ export class Agenda implements Clock {
   }
 
   after(delayMs: number, callback: () => void): () => void {
-    return this.add({ atMs: this.#nowMs + Math.max(0, delayMs), name: '', happen: callback })
+    return this.add({ atMs: this.#nowMs + Math.max(0, delayMs), name: '', run: callback })
   }
 
   /** Schedules an event and returns a function that cancels it. */
   add(event: Event): () => void {
-    const whole = { ...event, atMs: Math.max(this.#nowMs, Math.ceil(event.atMs)) }
-    const place = this.#placeOf(whole)
-    this.#events.splice(place, 0, whole)
+    const scheduled = { ...event, atMs: Math.max(this.#nowMs, Math.ceil(event.atMs)) }
+    const position = this.#findInsertIndex(scheduled)
+    this.#events.splice(position, 0, scheduled)
     return () => {
-      const index = this.#events.indexOf(whole)
+      const index = this.#events.indexOf(scheduled)
       if (index >= 0) this.#events.splice(index, 1)
     }
   }
 
   /** Returns the next `count` events without removing them. */
-  next(count: number): readonly Event[] {
+  peek(count: number): readonly Event[] {
     return this.#events.slice(0, count)
   }
 
   /** Runs the next event and returns it, or returns undefined if the queue is empty. */
-  async proceed(): Promise<Event | undefined> {
+  async step(): Promise<Event | undefined> {
     const event = this.#events.shift()
     if (!event) return undefined
     this.#nowMs = event.atMs
-    await event.happen()
+    await event.run()
     return event
   }
 
   /** Returns the index after all events that sort before or equal to this one. */
-  #placeOf(event: Event): number {
+  #findInsertIndex(event: Event): number {
     let [low, high] = [0, this.#events.length]
     while (low < high) {
       const middle = (low + high) >>> 1

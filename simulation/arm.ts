@@ -1,11 +1,11 @@
 // Drives one FederatedRound to completion in virtual time, coordinating the operator, the hub and the virtual devices.
-import { Attendance } from '#federation/coordinator/nodes/attendance.ts'
-import { stageOf } from '#federation/coordinator/hub/stage.ts'
+import { ParticipantHandler } from '#federation/coordinator/nodes/attendance.ts'
+import { getProgressKey } from '#federation/coordinator/hub/stage.ts'
 import type { FederatedRoundResource } from '#operator/resources.ts'
 import type { ObjectStore } from '#local/kube/store.ts'
-import type { Agenda } from './agenda.ts'
+import type { EventQueue } from './agenda.ts'
 import type { Device, Traffic } from './device.ts'
-import { NEVER, type Absence, type Absences } from './devices.ts'
+import { NO_OUTAGE, type Outage, type OutageSchedule } from './devices.ts'
 import type { SimulatedHub } from './hub.ts'
 import type { SimulatedOperator } from './operator.ts'
 
@@ -27,47 +27,47 @@ export interface FinishedRound {
   readonly parameters: string
 }
 
-export interface ArmParts {
-  readonly agenda: Agenda
+export interface SimulationRunParts {
+  readonly eventQueue: EventQueue
   readonly store: ObjectStore
   readonly hub: SimulatedHub
   readonly operator: SimulatedOperator
   readonly devices: ReadonlyMap<string, Device>
-  readonly absences: ReadonlyMap<string, Absences>
+  readonly absences: ReadonlyMap<string, OutageSchedule>
   readonly traffic: Traffic
   /** Number of upcoming events whose computation is started early. */
-  readonly ahead: number
+  readonly lookahead: number
   /** Evaluates merged parameters on the test set. */
-  readonly judge: (parameters: string) => Promise<FinishedRound['test']>
+  readonly evaluateOnTestSet: (parameters: string) => Promise<FinishedRound['test']>
   readonly onRound: (round: FinishedRound) => void
   readonly signal: AbortSignal
 }
 
-export class Arm {
-  readonly #parts: ArmParts
-  readonly #beganMs: number
+export class SimulationRun {
+  readonly #parts: SimulationRunParts
+  readonly #startedMs: number
   #stage = ''
   #round: FederatedRoundResource | undefined
-  #cancelPass = (): void => undefined
-  #isPassDue = true
+  #cancelRequeue = (): void => undefined
+  #isReconcileDue = true
   #late = 0
   #reported = 0
 
-  constructor(parts: ArmParts) {
+  constructor(parts: SimulationRunParts) {
     this.#parts = parts
-    this.#beganMs = parts.agenda.now()
+    this.#startedMs = parts.eventQueue.now()
   }
 
   /** Resolves with the FederatedRound once it has completed or failed. */
   async run(): Promise<FederatedRoundResource> {
-    const { agenda, ahead, signal, devices } = this.#parts
-    for (const device of devices.values()) this.#follow(device)
+    const { eventQueue, lookahead: ahead, signal, devices } = this.#parts
+    for (const device of devices.values()) this.#scheduleOutage(device)
     await this.settle()
     for (;;) {
       if (this.#round && ['Completed', 'Failed'].includes(this.#round.status?.phase ?? '')) return this.#round
       signal.throwIfAborted()
-      for (const event of agenda.next(ahead)) event.prepare?.()
-      const event = await agenda.proceed()
+      for (const event of eventQueue.peek(ahead)) event.prepare?.()
+      const event = await eventQueue.step()
       if (!event) throw new Error('simulation deadlocked: the event queue is empty')
       if (!devices.has(event.name)) await this.settle()
     }
@@ -78,84 +78,84 @@ export class Arm {
     const { hub, devices } = this.#parts
     await hub.settle()
     const campaign = hub.campaign()
-    const trouble = campaign?.hindrances.worst
+    const blocker = campaign?.blockers.current
     // On a cluster a blocker may clear over time. In virtual time it would be retried forever, so fail instead.
-    if (trouble) throw new Error(`simulation cannot continue: ${trouble.message}`)
-    if (this.#isPassDue || (campaign && stageOf(campaign) !== this.#stage)) {
+    if (blocker) throw new Error(`simulation cannot continue: ${blocker.message}`)
+    if (this.#isReconcileDue || (campaign && getProgressKey(campaign) !== this.#stage)) {
       await this.#reconcile()
       return
     }
     // With buffered aggregation, one device's update can change the assignments of all the others.
     const isShared = campaign?.lateRule?.bufferSize !== undefined
-    for (const device of isShared ? devices.values() : changed ? [changed] : []) await tell(device)
+    for (const device of isShared ? devices.values() : changed ? [changed] : []) await sendAssignment(device)
   }
 
   async #reconcile(): Promise<void> {
-    const { agenda, operator, hub, devices } = this.#parts
+    const { eventQueue, operator, hub, devices } = this.#parts
     let before: string
     let requeueAfterMs: number | undefined
     do {
-      before = this.#sight()
-      requeueAfterMs = await operator.pass()
+      before = this.#snapshotState()
+      requeueAfterMs = await operator.reconcileOnce()
       await hub.settle()
       for (const device of devices.values()) await this.#connect(device)
-      for (const device of devices.values()) await tell(device)
+      for (const device of devices.values()) await sendAssignment(device)
       await hub.settle()
-      await this.#report()
-    } while (before !== this.#sight())
+      await this.#reportRounds()
+    } while (before !== this.#snapshotState())
     this.#round = await operator.round()
-    this.#cancelPass()
-    this.#isPassDue = false
+    this.#cancelRequeue()
+    this.#isReconcileDue = false
     if (requeueAfterMs === undefined) return
-    this.#cancelPass = agenda.after(requeueAfterMs, () => {
-      this.#isPassDue = true
+    this.#cancelRequeue = eventQueue.after(requeueAfterMs, () => {
+      this.#isReconcileDue = true
     })
   }
 
   /** Serializes all state that another reconcile could act on, to detect when it has stopped changing. */
-  #sight(): string {
+  #snapshotState(): string {
     const { hub, store } = this.#parts
     const campaign = hub.campaign()
-    this.#stage = campaign ? stageOf(campaign) : ''
+    this.#stage = campaign ? getProgressKey(campaign) : ''
     return JSON.stringify([this.#stage, store.history.version, campaign?.presence.streams])
   }
 
   /** Connects a device to the hub if its training pod is running and it is online. */
   async #connect(device: Device): Promise<void> {
-    const { hub, agenda } = this.#parts
+    const { hub, eventQueue } = this.#parts
     const campaign = hub.campaign()
-    if (device.attendance || !campaign?.podOf(device.name)) return
-    if (this.#absenceOf(device).from <= agenda.now()) return
+    if (device.attendance || !campaign?.getPod(device.name)) return
+    if (this.#getOutage(device).from <= eventQueue.now()) return
     const hello = { campaign: campaign.uid, softwareVersion: '', round: device.round }
-    const attending = { campaign, node: device.name, clock: agenda }
-    device.attendance = new Attendance(attending, { ...hello, kept: undefined, left: undefined })
-    await device.attendance.noteLate()
+    const attending = { campaign, node: device.name, clock: eventQueue }
+    device.attendance = new ParticipantHandler(attending, { ...hello, kept: undefined, left: undefined })
+    await device.attendance.recordIfLate()
   }
 
   /** Schedules the device's next disconnect or reconnect. */
-  #follow(device: Device): void {
-    const { agenda } = this.#parts
-    const { from, until } = this.#absenceOf(device)
+  #scheduleOutage(device: Device): void {
+    const { eventQueue } = this.#parts
+    const { from, until } = this.#getOutage(device)
     if (from === Infinity) return
-    const isAway = from <= agenda.now()
-    const happen = async (): Promise<void> => {
-      if (isAway) await this.#connect(device)
+    const isOffline = from <= eventQueue.now()
+    const run = async (): Promise<void> => {
+      if (isOffline) await this.#connect(device)
       else {
         device.attendance?.end()
         device.attendance = undefined
       }
-      this.#follow(device)
+      this.#scheduleOutage(device)
       await this.settle(device)
     }
-    agenda.add({ atMs: isAway ? until : from, name: device.name, happen })
+    eventQueue.add({ atMs: isOffline ? until : from, name: device.name, run })
   }
 
-  #absenceOf({ name }: Device): Absence {
-    return this.#parts.absences.get(name)?.(this.#parts.agenda.now()) ?? NEVER
+  #getOutage({ name }: Device): Outage {
+    return this.#parts.absences.get(name)?.(this.#parts.eventQueue.now()) ?? NO_OUTAGE
   }
 
-  async #report(): Promise<void> {
-    const { hub, traffic, judge, onRound } = this.#parts
+  async #reportRounds(): Promise<void> {
+    const { hub, traffic, evaluateOnTestSet, onRound } = this.#parts
     const campaign = hub.campaign()
     if (!campaign) return
     const { history } = await hub.client.getCampaign(campaign.uid)
@@ -167,16 +167,16 @@ export class Arm {
         metrics: round.metrics,
         updates: round.received,
         late: this.#late,
-        seconds: (round.closedUnixMs - this.#beganMs) / 1000,
+        seconds: (round.closedUnixMs - this.#startedMs) / 1000,
         ...traffic,
         parameters: round.parametersDigest,
-        test: await judge(round.parametersDigest),
+        test: await evaluateOnTestSet(round.parametersDigest),
       })
     }
   }
 }
 
-async function tell(device: Device): Promise<void> {
-  const assignment = device.attendance?.news()
-  if (assignment) await device.hear(assignment)
+async function sendAssignment(device: Device): Promise<void> {
+  const assignment = device.attendance?.nextAssignment()
+  if (assignment) await device.handleAssignment(assignment)
 }

@@ -1,12 +1,18 @@
 // A pool of worker threads that train for all devices. Jobs are deterministic, so any thread may run them in any order.
-import type { EvaluateAnswer, EvaluateJob, SurveyJob, TrainAnswer, TrainJob } from '#edge-agent/train/jobs.ts'
+import type {
+  EvaluateJobResult,
+  EvaluateJob,
+  SurveyJob,
+  TrainJobResult,
+  TrainJob,
+} from '#edge-agent/train/jobs.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { TrainerThread } from '#edge-agent/train/trainer-thread.ts'
 import type { DeviceData } from './tables.ts'
 import type { DevicesThreadSettings } from './thread.ts'
 
-export interface CrewOptions {
+export interface TrainerPoolOptions {
   /** Entry module of the worker threads. It must import thread.ts. */
   readonly entry: URL
   /** Entry module of data-parallel shard threads. Needed only when the training runtime is bundled. */
@@ -17,9 +23,9 @@ export interface CrewOptions {
 /** Most allocations are short-lived, so a small young generation saves memory at almost no CPU cost. */
 const LIMITS = { maxYoungGenerationSizeMb: 12 }
 
-type Metrics = EvaluateAnswer['metrics']
+type Metrics = EvaluateJobResult['metrics']
 
-interface Member {
+interface PoolWorker {
   readonly trainer: TrainerThread
   jobs: number
 }
@@ -27,14 +33,14 @@ interface Member {
 /** Pseudo device name. It contains a space, so it cannot collide with a node name. */
 const TEST_SET = 'test set'
 
-export class Crew {
+export class TrainerPool {
   readonly threads: number
   readonly #hasTestSet: boolean
-  readonly #members: readonly Member[]
+  readonly #workers: readonly PoolWorker[]
 
   /** @param test the test set, which no device trains on */
   constructor(
-    { entry, shardEntry, threads }: CrewOptions,
+    { entry, shardEntry, threads }: TrainerPoolOptions,
     devices: ReadonlyMap<string, DeviceData>,
     test?: DeviceData,
   ) {
@@ -42,26 +48,26 @@ export class Crew {
     const settings: DevicesThreadSettings = { role: 'devices', data, shardEntry: shardEntry?.href }
     this.threads = threads
     this.#hasTestSet = test !== undefined
-    this.#members = Array.from({ length: threads }, () => ({
+    this.#workers = Array.from({ length: threads }, () => ({
       trainer: new TrainerThread(entry, settings, { limits: LIMITS }),
       jobs: 0,
     }))
   }
 
-  async train(job: TrainJob, signal: AbortSignal): Promise<TrainAnswer> {
-    return this.#give((trainer) => trainer.train(job, () => undefined, signal))
+  async train(job: TrainJob, signal: AbortSignal): Promise<TrainJobResult> {
+    return this.#dispatch((trainer) => trainer.train(job, () => undefined, signal))
   }
 
-  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateAnswer> {
-    return this.#give((trainer) => trainer.evaluate(job, signal))
+  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult> {
+    return this.#dispatch((trainer) => trainer.evaluate(job, signal))
   }
 
   async survey(job: SurveyJob, signal: AbortSignal): Promise<Summary> {
-    return this.#give((trainer) => trainer.survey(job, signal))
+    return this.#dispatch((trainer) => trainer.survey(job, signal))
   }
 
   /** Evaluates a model on the test set. Returns undefined if there is no test set. */
-  async judge(model: Pick<EvaluateJob, 'graphs' | 'parameters'>): Promise<Metrics | undefined> {
+  async evaluateOnTestSet(model: Pick<EvaluateJob, 'graphs' | 'parameters'>): Promise<Metrics | undefined> {
     if (!this.#hasTestSet) return undefined
     const all = { holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 0, state: {} }
     const job: EvaluateJob = { kind: 'evaluate', device: TEST_SET, ...model, ...all }
@@ -69,16 +75,16 @@ export class Crew {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#members.map(({ trainer }) => trainer.close()))
+    await Promise.all(this.#workers.map(({ trainer }) => trainer.close()))
   }
 
-  async #give<Answer>(work: (trainer: TrainerThread) => Promise<Answer>): Promise<Answer> {
-    const member = this.#members.reduce((idlest, other) => (other.jobs < idlest.jobs ? other : idlest))
-    member.jobs += 1
+  async #dispatch<Answer>(work: (trainer: TrainerThread) => Promise<Answer>): Promise<Answer> {
+    const worker = this.#workers.reduce((idlest, other) => (other.jobs < idlest.jobs ? other : idlest))
+    worker.jobs += 1
     try {
-      return await work(member.trainer)
+      return await work(worker.trainer)
     } finally {
-      member.jobs -= 1
+      worker.jobs -= 1
     }
   }
 }

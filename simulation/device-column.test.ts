@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { FORMATS } from '#edge-agent/train/formats/testing/files.ts'
 import { readByDevice } from './device-column.ts'
-import { tableOf } from './tables.ts'
+import { toDeviceTable } from './tables.ts'
 
 let folder: string
 beforeEach(() => {
@@ -21,7 +21,7 @@ const file = (name: string, content: string | Buffer): string => {
 async function featuresByDevice(path: string): Promise<Record<string, number[]>> {
   const { table, rows } = await readByDevice(path, { hostPath: path, labelColumns: ['label'] }, 'writer')
   return Object.fromEntries(
-    [...rows].map(([name, own]) => [name, [...tableOf({ table, rows: own }).features]]),
+    [...rows].map(([name, own]) => [name, [...toDeviceTable({ table, rows: own }).features]]),
   )
 }
 

@@ -1,17 +1,17 @@
 // Turns an assignment into the job that a training pod would create, and runs it on the trainer pool.
 import type { GraphWork, Work } from '#edge-agent/train/assignments.ts'
 import type { ClientState } from '#edge-agent/train/client-state.ts'
-import { splitSettings, trainSettings } from '#edge-agent/train/job-settings.ts'
-import type { EvaluateAnswer, GraphFiles, TrainAnswer } from '#edge-agent/train/jobs.ts'
+import { getSplitSettings, getTrainSettings } from '#edge-agent/train/job-settings.ts'
+import type { EvaluateJobResult, GraphFiles, TrainJobResult } from '#edge-agent/train/jobs.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { CompiledGraphs } from '#federation/wire/generated/tributary.ts'
-import { graphFiles as filesOf } from '#edge-agent/train/graph-files.ts'
-import type { Crew } from './crew.ts'
+import { resolveGraphFiles as filesOf } from '#edge-agent/train/graph-files.ts'
+import type { TrainerPool } from './crew.ts'
 
-export interface Workplace {
+export interface WorkContext {
   readonly device: string
-  readonly crew: Crew
+  readonly pool: TrainerPool
   readonly blobs: BlobStore
   /** Client state that persists across rounds. */
   readonly state: ClientState
@@ -19,26 +19,30 @@ export interface Workplace {
   readonly updateFolder: string
 }
 
-export type WorkAnswer = TrainAnswer | EvaluateAnswer | SurveyAnswer
+export type WorkAnswer = TrainJobResult | EvaluateJobResult | SurveyAnswer
 
 interface SurveyAnswer {
   readonly summary: Summary
 }
 
-export async function carryOut(work: Work, place: Workplace, signal: AbortSignal): Promise<WorkAnswer> {
+export async function executeWork(
+  work: Work,
+  context: WorkContext,
+  signal: AbortSignal,
+): Promise<WorkAnswer> {
   signal.throwIfAborted()
-  if (work.kind !== 'survey') return runGraphs(work, place, signal)
+  if (work.kind !== 'survey') return runGraphs(work, context, signal)
   const { training, minimumSamples, columns } = work.value
-  const settings = { minimumSamples, columns, ...splitSettings(required(training)) }
-  const job = { kind: work.kind, device: place.device, ...settings }
-  return { summary: await place.crew.survey(job, signal) }
+  const settings = { minimumSamples, columns, ...getSplitSettings(required(training)) }
+  const job = { kind: work.kind, device: context.device, ...settings }
+  return { summary: await context.pool.survey(job, signal) }
 }
 
 async function runGraphs(
   { kind, value }: GraphWork,
-  { device, crew, blobs, state, updateFolder }: Workplace,
+  { device, pool, blobs, state, updateFolder }: WorkContext,
   signal: AbortSignal,
-): Promise<TrainAnswer | EvaluateAnswer> {
+): Promise<TrainJobResult | EvaluateJobResult> {
   const training = required(value.training)
   if (kind === 'train') {
     await state.open()
@@ -46,30 +50,30 @@ async function runGraphs(
   }
   const parts = {
     device,
-    graphs: graphFiles(required(value.graphs), blobs),
+    graphs: getGraphFiles(required(value.graphs), blobs),
     parameters: blobs.path(required(value.parameters).digest),
-    ...splitSettings(training),
+    ...getSplitSettings(training),
     state: await state.vectors(),
   }
-  if (kind === 'evaluate') return crew.evaluate({ kind, ...parts }, signal)
+  if (kind === 'evaluate') return pool.evaluate({ kind, ...parts }, signal)
   const job = {
     kind,
     ...parts,
-    ...trainSettings(value, training, device),
+    ...getTrainSettings(value, training, device),
     serverControl: value.serverControl && blobs.path(value.serverControl.digest),
     stateFolder: state.folder,
     outputFolder: updateFolder,
-    outputName: updateName(device, value.round),
+    outputName: getUpdateFileName(device, value.round),
   }
-  return crew.train(job, signal)
+  return pool.train(job, signal)
 }
 
 /** File name of an update, unique across devices and rounds. */
-export function updateName(device: string, round: number): string {
+export function getUpdateFileName(device: string, round: number): string {
   return `${device}.${round}.update`
 }
 
-export function graphFiles(graphs: CompiledGraphs, blobs: BlobStore): GraphFiles {
+export function getGraphFiles(graphs: CompiledGraphs, blobs: BlobStore): GraphFiles {
   return filesOf(graphs, ({ digest }) => blobs.path(digest))
 }
 

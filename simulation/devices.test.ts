@@ -1,11 +1,17 @@
 import { describe, expect, it } from 'vitest'
-import { absencesOf, doneAt, NEVER, speedsOf, type Absences } from './devices.ts'
+import {
+  createOutageSchedule,
+  getTransferEnd,
+  NO_OUTAGE,
+  drawSpeeds,
+  type OutageSchedule,
+} from './devices.ts'
 import { readFleet } from './fleet.ts'
 
 describe('device speeds', () => {
   it('match the configured median and spread', () => {
     const fleet = readFleet('secondsPerStep: { median: 0.1, spread: 4 }')
-    const speeds = speedsOf(fleet, 4001).map(({ secondsPerStep }) => secondsPerStep)
+    const speeds = drawSpeeds(fleet, 4001).map(({ secondsPerStep }) => secondsPerStep)
     const sorted = speeds.toSorted((a, b) => a - b)
     expect(sorted[2000]).toBeCloseTo(0.1, 2)
     const near = speeds.filter((seconds) => seconds > 0.1 / 4 && seconds < 0.1 * 4)
@@ -13,9 +19,9 @@ describe('device speeds', () => {
   })
 
   it('are identical if no spread is configured', () => {
-    expect(new Set(speedsOf(readFleet(undefined), 5).map(({ bytesPerSecond }) => bytesPerSecond)).size).toBe(
-      1,
-    )
+    expect(
+      new Set(drawSpeeds(readFleet(undefined), 5).map(({ bytesPerSecond }) => bytesPerSecond)).size,
+    ).toBe(1)
   })
 })
 
@@ -23,7 +29,7 @@ describe('device outages', () => {
   const fleet = readFleet('offline: { share: 0.2, seconds: 60 }')
 
   it('match the configured offline share and duration', () => {
-    const absences = absencesOf(fleet, 3)
+    const absences = createOutageSchedule(fleet, 3)
     let away = 0
     for (let second = 0; second < 30_000; second++) {
       const { from, until } = absences(second * 1000)
@@ -34,15 +40,15 @@ describe('device outages', () => {
   })
 
   it('differ between devices', () => {
-    expect(absencesOf(fleet, 1)(0)).not.toEqual(absencesOf(fleet, 2)(0))
+    expect(createOutageSchedule(fleet, 1)(0)).not.toEqual(createOutageSchedule(fleet, 2)(0))
   })
 
   it('pause transfers', () => {
-    const all = [{ from: 10, until: 30 }, { from: 100, until: 200 }, NEVER]
-    const absences: Absences = (ms) => all.find(({ until }) => ms < until) ?? NEVER
-    expect(doneAt(0, 10, absences)).toBe(10)
-    expect(doneAt(0, 15, absences)).toBe(35)
-    expect(doneAt(20, 0, absences)).toBe(30)
-    expect(doneAt(5, 80, absences)).toBe(205)
+    const all = [{ from: 10, until: 30 }, { from: 100, until: 200 }, NO_OUTAGE]
+    const absences: OutageSchedule = (ms) => all.find(({ until }) => ms < until) ?? NO_OUTAGE
+    expect(getTransferEnd(0, 10, absences)).toBe(10)
+    expect(getTransferEnd(0, 15, absences)).toBe(35)
+    expect(getTransferEnd(20, 0, absences)).toBe(30)
+    expect(getTransferEnd(5, 80, absences)).toBe(205)
   })
 })

@@ -1,6 +1,6 @@
 // Collects a campaign's Kubernetes events, dropping duplicates.
 import { API_VERSION } from '#crds/names.ts'
-import { timestamp } from '#operator/conditions.ts'
+import { formatTimestamp } from '#operator/conditions.ts'
 import type { EventDraft } from '#operator/kube/events.ts'
 import type { Event } from '#operator/kube/resources.ts'
 
@@ -22,7 +22,7 @@ export class EventList {
       apiVersion: 'events.k8s.io/v1',
       kind: 'Event',
       metadata: { name },
-      eventTime: timestamp(this.#now()),
+      eventTime: formatTimestamp(this.#now()),
       type,
       reason,
       note,

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { candidatesOf } from './candidates.ts'
 import type { DeviceParts } from './device.ts'
-import { dataOf, devicesOf } from './fleet-data.ts'
-import { prepare } from './prepare.ts'
-import { tableOf, type DeviceData } from './tables.ts'
+import { loadDeviceData, buildDevices } from './fleet-data.ts'
+import { prepareSimulation } from './prepare.ts'
+import { toDeviceTable, type DeviceData } from './tables.ts'
 import { writeTestFolder, type TestFolder } from './testing/folder.ts'
 
 let folder: string
@@ -15,13 +15,13 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-async function fleetOf(): Promise<{ data: Map<string, DeviceData>; devices: DeviceParts[] }[]> {
-  const prepared = await prepare(folder)
+async function loadFleets(): Promise<{ data: Map<string, DeviceData>; devices: DeviceParts[] }[]> {
+  const prepared = await prepareSimulation(folder)
   return Promise.all(
     prepared.campaign.rounds.map(async (round) => {
       const candidates = candidatesOf(prepared.campaign, round)
-      const data = await dataOf(prepared, candidates)
-      return { data, devices: devicesOf(prepared, candidates, data) }
+      const data = await loadDeviceData(prepared, candidates)
+      return { data, devices: buildDevices(prepared, candidates, data) }
     }),
   )
 }
@@ -34,18 +34,18 @@ it('splits by a device column and excludes that column from the features', async
   const [header, ...rows] = readFileSync(join(folder, 'samples.csv'), 'utf8').trim().split('\n')
   const named = rows.map((row, index) => `${index % 3 === 0 ? 'x' : 'y'},${row}`)
   writeFileSync(join(folder, 'named.csv'), [`who,${header}`, ...named].join('\n'))
-  const [fleet] = await fleetOf()
+  const [fleet] = await loadFleets()
   expect(fleet?.devices.map(({ name, rows: own }) => [name, own])).toEqual([
     ['x', 2],
     ['y', 4],
   ])
-  const table = tableOf(fleet?.data.get('x') ?? { reason: 'InternalError', message: 'x has no data' })
+  const table = toDeviceTable(fleet?.data.get('x') ?? { reason: 'InternalError', message: 'x has no data' })
   expect(table.featureColumns).toEqual(['a', 'b', 'c'])
   const own = [rows[0], rows[3]].map((row) => row?.split(',').slice(0, 3).map(Number))
   expect([...table.features]).toEqual(own.flat())
   // A skipped line (the repeated header) must not create a device.
   writeFileSync(join(folder, 'named.csv'), [`who,${header}`, `who,${header}`, ...named].join('\n'))
-  const [again] = await fleetOf()
+  const [again] = await loadFleets()
   expect(again?.devices.map(({ name, rows: own }) => `${name} ${own}`)).toEqual(['x 2', 'y 4'])
 })
 
@@ -55,7 +55,7 @@ it("caps a device's bandwidth at the limits of its profile and campaign", async 
     ...{ rounds: limited, data: 9, profile: { link: { bandwidth: '100k' } } },
     fleet: 'devices: 2\ndata: { file: samples.csv, split: { type: Even } }\nbytesPerSecond: { median: 70k }',
   })
-  const rates = (await fleetOf()).map(({ devices }) => devices.map(({ bytesPerSecond }) => bytesPerSecond))
+  const rates = (await loadFleets()).map(({ devices }) => devices.map(({ bytesPerSecond }) => bytesPerSecond))
   expect(rates).toEqual([
     [70_000, 70_000],
     [50_000, 50_000],

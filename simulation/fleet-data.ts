@@ -4,51 +4,51 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { TrainingFailure } from '#edge-agent/train/failures.ts'
 import { Random } from '#training/runtime/random.ts'
-import { testFileOf } from '#local/device-data.ts'
+import { getTestFileName } from '#local/device-data.ts'
 import { readCampaignFolder, readFolderManifests } from '#local/folder/campaign-folder.ts'
 import type { Candidate } from '#operator/federated-round/participants.ts'
 import { candidatesOf } from './candidates.ts'
-import { type DividedTable, readByDevice } from './device-column.ts'
+import { type PartitionedTable, readByDevice } from './device-column.ts'
 import type { DeviceParts } from './device.ts'
-import { absencesOf, speedsOf } from './devices.ts'
+import { createOutageSchedule, drawSpeeds } from './devices.ts'
 import { FleetError, type Fleet } from './fleet.ts'
-import type { Prepared } from './prepared.ts'
-import { divide } from './split.ts'
-import { readOwn, readShared, readTogether, rowsOf, type DeviceData } from './tables.ts'
+import type { SimulationInput } from './prepared.ts'
+import { partitionRows } from './split.ts'
+import { readDeviceData, readSharedTable, readCombinedTable, countRows, type DeviceData } from './tables.ts'
 
 /** The test set is evaluated after every round, and more rows would add little precision. */
-const MOST_TEST_ROWS = 5000
+const MAX_TEST_ROWS = 5000
 const SPLIT_STREAM = 0x73_70_6c_69
 
 /** Returns the names of the devices that share one data set, or undefined if each device has its own directory. */
-export async function sharingDevices(folder: string, fleet: Fleet): Promise<string[] | undefined> {
+export async function listVirtualDevices(folder: string, fleet: Fleet): Promise<string[] | undefined> {
   const { devices = 0, data } = fleet
   const { split, file = '' } = data
   if (split.type === 'Folders') return undefined
-  if (split.type === 'Column') return await devicesInColumn(folder, resolve(folder, file), split.column)
+  if (split.type === 'Column') return await readDeviceNames(folder, resolve(folder, file), split.column)
   const digits = String(devices).length
   return Array.from({ length: devices }, (_, index) => `device-${String(index + 1).padStart(digits, '0')}`)
 }
 
 /** The manifests define how to read the file but need a device to resolve, so a placeholder device is used first. */
-async function devicesInColumn(folder: string, path: string, column: string): Promise<string[]> {
-  const standIn = await standInName(folder)
-  const campaign = await readCampaignFolder(folder, { virtual: [standIn] })
+async function readDeviceNames(folder: string, path: string, column: string): Promise<string[]> {
+  const placeholder = await choosePlaceholderName(folder)
+  const campaign = await readCampaignFolder(folder, { virtual: [placeholder] })
   const datasets = campaign.rounds.flatMap(
-    (round) => candidatesOf(campaign, round).get(standIn)?.dataset ?? [],
+    (round) => candidatesOf(campaign, round).get(placeholder)?.dataset ?? [],
   )
   // Return the placeholder; the simulation then reports that no device has the data set.
-  if (datasets.length === 0) return [standIn]
+  if (datasets.length === 0) return [placeholder]
   const names = new Set<string>()
   for (const dataset of new Map(datasets.map((one) => [JSON.stringify(one), one])).values()) {
-    const { rows } = await orFleetError(readByDevice(path, dataset, column))
+    const { rows } = await rethrowAsFleetError(readByDevice(path, dataset, column))
     for (const name of rows.keys()) names.add(name)
   }
   return [...names]
 }
 
 /** If a selector lists devices by hostname, the placeholder must use one of those names. */
-async function standInName(folder: string): Promise<string> {
+async function choosePlaceholderName(folder: string): Promise<string> {
   const { profiles, models, rounds } = (await readFolderManifests(folder)).found
   const selectors = [
     ...profiles.map(({ spec }) => spec.nodeSelector),
@@ -64,46 +64,51 @@ async function standInName(folder: string): Promise<string> {
 type Candidates = ReadonlyMap<string, Candidate>
 
 /** Loads each device's share of a campaign's data set. */
-export async function dataOf(prepared: Prepared, candidates: Candidates): Promise<Map<string, DeviceData>> {
+export async function loadDeviceData(
+  prepared: SimulationInput,
+  candidates: Candidates,
+): Promise<Map<string, DeviceData>> {
   const { folder, fleet, campaign } = prepared
   const parts = new Map<string, DeviceData>()
   if (fleet.data.split.type === 'Folders') {
     for (const [name, { dataset }] of candidates)
-      parts.set(name, await readOwn(campaign.data.get(name) ?? resolve(folder, 'data', name), dataset))
+      parts.set(name, await readDeviceData(campaign.data.get(name) ?? resolve(folder, 'data', name), dataset))
     return parts
   }
   const [first] = candidates.values()
   if (!first) return parts
-  const { table, rows } = await sharedRows(prepared, first.dataset)
-  for (const [name, own] of rows) parts.set(name, { table, rows: own })
+  const { table, rows } = await partitionSharedData(prepared, first.dataset)
+  for (const [name, deviceData] of rows) parts.set(name, { table, rows: deviceData })
   return parts
 }
 
-async function sharedRows(
-  { folder, fleet, campaign }: Prepared,
+async function partitionSharedData(
+  { folder, fleet, campaign }: SimulationInput,
   dataset: Candidate['dataset'],
-): Promise<DividedTable> {
+): Promise<PartitionedTable> {
   const { split, file } = fleet.data
   const path = resolve(folder, file ?? '')
-  if (split.type === 'Column') return await orFleetError(readByDevice(path, dataset, split.column))
+  if (split.type === 'Column') return await rethrowAsFleetError(readByDevice(path, dataset, split.column))
   if (split.type === 'Folders') throw new Error('unreachable: the Folders split has no shared rows')
   const reading =
-    file === undefined ? readTogether([...campaign.data.values()], dataset) : readShared(path, dataset)
-  const table = await orFleetError(reading)
+    file === undefined
+      ? readCombinedTable([...campaign.data.values()], dataset)
+      : readSharedTable(path, dataset)
+  const table = await rethrowAsFleetError(reading)
   const { labelColumns } = dataset
   if (split.type !== 'Even' && labelColumns.length > 1) {
     const columns = `the data set has ${labelColumns.length} label columns`
     throw FleetError.of('data.split.type', split.type, `${columns}, so it cannot be split by class; use Even`)
   }
   // Split among all devices, even those outside this campaign, so that each device has the same rows in every campaign.
-  const names = namesOf(campaign)
+  const names = getNodeNames(campaign)
   const random = new Random(fleet.seed, SPLIT_STREAM)
-  const parts = divide(split, { count: table.rows, labels: table.labels }, names.length, random)
+  const parts = partitionRows(split, { count: table.rows, labels: table.labels }, names.length, random)
   return { table, rows: new Map(names.map((name, index) => [name, parts[index] ?? new Uint32Array()])) }
 }
 
 /** An error in shared data belongs to no single device, so it is reported as a FleetError. */
-async function orFleetError<Result>(reading: Promise<Result>): Promise<Result> {
+async function rethrowAsFleetError<Result>(reading: Promise<Result>): Promise<Result> {
   try {
     return await reading
   } catch (error) {
@@ -113,38 +118,46 @@ async function orFleetError<Result>(reading: Promise<Result>): Promise<Result> {
 }
 
 /** Reads the folder's test set, if it has one. */
-export async function testSetOf(
-  { folder }: Prepared,
+export async function loadTestSet(
+  { folder }: SimulationInput,
   candidates: Candidates,
 ): Promise<DeviceData | undefined> {
   const [first] = candidates.values()
   if (!first) return undefined
-  const path = resolve(folder, testFileOf(first.dataset))
+  const path = resolve(folder, getTestFileName(first.dataset))
   if (!existsSync(path)) return undefined
-  const table = await orFleetError(readShared(path, first.dataset))
-  return { table, rows: Uint32Array.from({ length: Math.min(MOST_TEST_ROWS, table.rows) }, (_, row) => row) }
+  const table = await rethrowAsFleetError(readSharedTable(path, first.dataset))
+  return { table, rows: Uint32Array.from({ length: Math.min(MAX_TEST_ROWS, table.rows) }, (_, row) => row) }
 }
 
 /**
  * Returns the devices that have data, sorted by name. A device's speed and outages do not depend on which others
  * participate.
  */
-export function devicesOf(
-  { fleet, campaign }: Prepared,
+export function buildDevices(
+  { fleet, campaign }: SimulationInput,
   candidates: Candidates,
   data: ReadonlyMap<string, DeviceData>,
 ): DeviceParts[] {
-  const names = namesOf(campaign)
-  const speeds = speedsOf(fleet, names.length)
+  const names = getNodeNames(campaign)
+  const speeds = drawSpeeds(fleet, names.length)
   return names.flatMap((name, index) => {
-    const [own, speed] = [data.get(name), speeds[index]]
-    if (!own || !speed) return []
+    const [deviceData, speed] = [data.get(name), speeds[index]]
+    if (!deviceData || !speed) return []
     const allowed = candidates.get(name)?.bytesPerSecond ?? Infinity
     const bytesPerSecond = Math.min(speed.bytesPerSecond, allowed)
-    return [{ ...speed, bytesPerSecond, name, rows: rowsOf(own), absences: absencesOf(fleet, index) }]
+    return [
+      {
+        ...speed,
+        bytesPerSecond,
+        name,
+        rows: countRows(deviceData),
+        absences: createOutageSchedule(fleet, index),
+      },
+    ]
   })
 }
 
-function namesOf({ nodes }: Prepared['campaign']): string[] {
+function getNodeNames({ nodes }: SimulationInput['campaign']): string[] {
   return nodes.map(({ metadata }) => metadata.name).sort()
 }

@@ -4,16 +4,16 @@ import { z } from 'zod'
 import { parseQuantity } from '#crds/quantity.ts'
 import { FLEET_FILE } from '#local/folder/campaign-folder.ts'
 
-export const MOST_FLEET_BYTES = 64 * 1024
+export const MAX_FLEET_BYTES = 64 * 1024
 
-export const MOST_DEVICES = 10_000
+export const MAX_DEVICES = 10_000
 
-const wholeNumber = (minimum: number, maximum: number): z.ZodInt => {
+const integerInRange = (minimum: number, maximum: number): z.ZodInt => {
   const error = `expected an integer from ${minimum} to ${maximum}`
   return z.int({ error }).min(minimum, { error }).max(maximum, { error })
 }
 
-const above = (limit: number, maximum: number): z.ZodNumber => {
+const numberAbove = (limit: number, maximum: number): z.ZodNumber => {
   const error = `expected a number above ${limit} and at most ${maximum}`
   return z.number({ error }).gt(limit, { error }).max(maximum, { error })
 }
@@ -25,8 +25,8 @@ const Split = z.discriminatedUnion(
   [
     z.strictObject({ type: z.literal('Folders') }),
     z.strictObject({ type: z.literal('Even') }),
-    z.strictObject({ type: z.literal('Dirichlet'), alpha: above(0, 1e6) }),
-    z.strictObject({ type: z.literal('Classes'), classes: wholeNumber(1, 1000) }),
+    z.strictObject({ type: z.literal('Dirichlet'), alpha: numberAbove(0, 1e6) }),
+    z.strictObject({ type: z.literal('Classes'), classes: integerInRange(1, 1000) }),
     z.strictObject({ type: z.literal('Column'), column: text }),
   ],
   { error: 'expected Folders, Even, Dirichlet, Classes or Column' },
@@ -54,7 +54,7 @@ const speed = (minimum: number, maximum: number) =>
 
 const Fleet = z
   .strictObject({
-    devices: wholeNumber(1, MOST_DEVICES).optional(),
+    devices: integerInRange(1, MAX_DEVICES).optional(),
     data: z
       .strictObject({
         /** Defaults to the combined data of all directories under data/. */
@@ -71,10 +71,10 @@ const Fleet = z
           .number({ error: 'expected a number from 0 to 0.9' })
           .min(0, { error: 'expected a number from 0 to 0.9' })
           .max(0.9, { error: 'expected a number from 0 to 0.9' }),
-        seconds: above(0, 1e7),
+        seconds: numberAbove(0, 1e7),
       })
       .optional(),
-    seed: wholeNumber(0, 2 ** 32 - 1).default(1),
+    seed: integerInRange(0, 2 ** 32 - 1).default(1),
   })
   .transform(({ devices, data, ...fleet }) => {
     const hasFolders = devices === undefined && data.file === undefined
@@ -82,19 +82,19 @@ const Fleet = z
     return { ...fleet, devices, data: { ...data, split } }
   })
   .superRefine(({ devices, data: { file, split } }, context) => {
-    const complain = (path: string[], message: string): void => {
+    const addIssue = (path: string[], message: string): void => {
       context.addIssue({ code: 'custom', path, message })
     }
     const isCounted = split.type === 'Folders' || split.type === 'Column'
     const source = split.type === 'Folders' ? 'each directory under data/' : 'each value of the column'
     if (isCounted && devices !== undefined)
-      complain(['devices'], `remove it, because ${source} is one device`)
+      addIssue(['devices'], `remove it, because ${source} is one device`)
     if (!isCounted && devices === undefined)
-      complain(['devices'], 'set the number of devices that share the data')
+      addIssue(['devices'], 'set the number of devices that share the data')
     if (split.type === 'Folders' && file !== undefined)
-      complain(['data', 'file'], 'remove it, or set data.split to define how devices share the file')
+      addIssue(['data', 'file'], 'remove it, or set data.split to define how devices share the file')
     if (split.type === 'Column' && file === undefined)
-      complain(['data', 'file'], `set it to the file that contains the column`)
+      addIssue(['data', 'file'], `set it to the file that contains the column`)
   })
 
 export type Fleet = z.output<typeof Fleet>
@@ -107,19 +107,19 @@ export class FleetError extends Error {
 
   /** @param value the field's value, or undefined if it is missing */
   static of(field: string, value: unknown, message: string): FleetError {
-    return new FleetError(lineOf(field, value, message))
+    return new FleetError(formatFieldError(field, value, message))
   }
 }
 
 /** @param source file contents, or undefined if there is no fleet.yaml (each directory under data/ is then a device) */
 export function readFleet(source: string | undefined): Fleet {
-  const value = source === undefined ? {} : (parsed(source) ?? {})
+  const value = source === undefined ? {} : (parseYaml(source) ?? {})
   const result = Fleet.safeParse(value)
   if (result.success) return result.data
-  throw new FleetError(result.error.issues.flatMap((issue) => linesOf(issue, value)).join('\n'))
+  throw new FleetError(result.error.issues.flatMap((issue) => formatIssue(issue, value)).join('\n'))
 }
 
-function parsed(source: string): unknown {
+function parseYaml(source: string): unknown {
   try {
     return parse(source, { maxAliasCount: 10 })
   } catch (error) {
@@ -128,17 +128,17 @@ function parsed(source: string): unknown {
   }
 }
 
-function linesOf(issue: z.core.$ZodIssue, value: unknown): string[] {
+function formatIssue(issue: z.core.$ZodIssue, value: unknown): string[] {
   const path = issue.path.map(String)
   if (issue.code === 'unrecognized_keys') {
     return issue.keys.map((key) => `${FLEET_FILE}: unknown field "${[...path, key].join('.')}"`)
   }
   let found = value
   for (const name of path) found = (found as Record<string, unknown> | undefined)?.[name]
-  return [lineOf(path.join('.'), found, issue.message)]
+  return [formatFieldError(path.join('.'), found, issue.message)]
 }
 
-function lineOf(field: string, value: unknown, message: string): string {
-  const shown = value === undefined ? 'missing' : JSON.stringify(value).slice(0, 100)
-  return `${FLEET_FILE}: ${field === '' ? '' : `${field} is ${shown}; `}${message}`
+function formatFieldError(field: string, value: unknown, message: string): string {
+  const formatted = value === undefined ? 'missing' : JSON.stringify(value).slice(0, 100)
+  return `${FLEET_FILE}: ${field === '' ? '' : `${field} is ${formatted}; `}${message}`
 }

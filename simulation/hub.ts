@@ -3,14 +3,14 @@
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { Registry } from 'prom-client'
-import { Gate } from '#edge-agent/parent/gate.ts'
+import { Latch } from '#edge-agent/parent/gate.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
-import { checkCampaignPlan } from '#federation/coordinator/plan/plans.ts'
+import { validateCampaignPlan } from '#federation/coordinator/plan/plans.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { Campaigns } from '#federation/coordinator/hub/campaigns.ts'
-import { campaignState, unknownCampaign } from '#federation/coordinator/hub/report.ts'
+import { buildCampaignState, unknownCampaign } from '#federation/coordinator/hub/report.ts'
 import { HubStages } from '#federation/coordinator/hub/hub-stages.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import { hubMetrics } from '#federation/coordinator/server/metrics.ts'
@@ -52,24 +52,24 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   await spares.open()
   const version = { version: 1, ...(await blobs.put(model)), unlearnt: parts.unlearnt }
   const shared = { spares, clock, logger, metrics: hubMetrics(new Registry(), () => new Map()) }
-  const turn = new Gate()
+  const gate = new Latch()
   const versions = { baseVersion: () => version, published: () => undefined }
   const root = new HubStages({ ...shared, blobs, compiler, kernels, ...versions })
   const sweep = (): void => {
     const all = [version.digest, ...campaigns.all().flatMap((campaign) => campaign.referencedBlobs())]
     blobs.sweep(() => new Set(all))
   }
-  const stages = inTurn(root, turn)
+  const stages = gateStages(root, gate)
   const campaigns = new Campaigns(join(directory, 'hub'), { ...shared, stages, sweep }, () => undefined)
   await campaigns.load()
   return {
     blobs,
-    client: clientOf(campaigns),
+    client: createHubClient(campaigns),
     campaign: () => campaigns.get(uid),
     settle: async () => {
-      turn.open()
+      gate.open()
       await campaigns.settle(uid)
-      turn.close()
+      gate.close()
     },
     close: () => campaigns.stop(),
   }
@@ -79,10 +79,10 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
  * The hub normally processes a campaign at a machine-dependent time after each change. Gating that on `settle` makes
  * the devices' assignments deterministic.
  */
-function inTurn(stages: Stages, turn: Gate): Stages {
+function gateStages(stages: Stages, gate: Latch): Stages {
   return {
     prepare: async (campaign) => {
-      await turn.passed(campaign.signal)
+      await gate.wait(campaign.signal)
       await stages.prepare(campaign)
     },
     attemptToOpen: (campaign, nowMs) => stages.attemptToOpen(campaign, nowMs),
@@ -90,7 +90,7 @@ function inTurn(stages: Stages, turn: Gate): Stages {
   }
 }
 
-function clientOf(campaigns: Campaigns): HubClient {
+function createHubClient(campaigns: Campaigns): HubClient {
   const noModels = (): Promise<never> => Promise.reject(new Error('simulations do not publish models'))
   return {
     applyModel: noModels,
@@ -99,11 +99,11 @@ function clientOf(campaigns: Campaigns): HubClient {
     publishVersion: noModels,
     getModel: (uid) => Promise.resolve(ModelState.fromPartial({ uid, phase: Phase.READY })),
     applyCampaign: async (plan) => {
-      await campaigns.apply(checkCampaignPlan(plan))
+      await campaigns.apply(validateCampaignPlan(plan))
     },
     getCampaign: (uid) => {
       const campaign = campaigns.get(uid)
-      return Promise.resolve(campaign ? campaignState(campaign, undefined) : unknownCampaign(uid))
+      return Promise.resolve(campaign ? buildCampaignState(campaign, undefined) : unknownCampaign(uid))
     },
     getCompletion: () => Promise.resolve(undefined),
     deleteCampaign: (uid) => campaigns.delete(uid),

@@ -1,21 +1,25 @@
 // Computes the Node status that Kubernetes would report for each virtual device at a given time.
-import { timestamp } from '#operator/conditions.ts'
+import { formatTimestamp } from '#operator/conditions.ts'
 import type { Node } from '#operator/kube/resources.ts'
-import { NEVER, type Absences } from './devices.ts'
+import { NO_OUTAGE, type OutageSchedule } from './devices.ts'
 
 /** Kubernetes marks a node as unreachable after this long without a heartbeat. */
-const SILENCE_MS = 40_000
+const NODE_GRACE_PERIOD_MS = 40_000
 
-export function nodesNow(
+export function getNodesAt(
   nodes: readonly Node[],
-  absences: ReadonlyMap<string, Absences>,
+  absences: ReadonlyMap<string, OutageSchedule>,
   nowMs: number,
 ): Node[] {
   return nodes.map((node) => {
-    const { from } = absences.get(node.metadata.name)?.(nowMs) ?? NEVER
-    const isSilent = from + SILENCE_MS <= nowMs
-    const since = isSilent ? { lastTransitionTime: timestamp(from + SILENCE_MS) } : {}
-    const ready = { type: 'Ready', status: isSilent ? ('Unknown' as const) : ('True' as const), ...since }
+    const { from } = absences.get(node.metadata.name)?.(nowMs) ?? NO_OUTAGE
+    const isUnreachable = from + NODE_GRACE_PERIOD_MS <= nowMs
+    const since = isUnreachable ? { lastTransitionTime: formatTimestamp(from + NODE_GRACE_PERIOD_MS) } : {}
+    const ready = {
+      type: 'Ready',
+      status: isUnreachable ? ('Unknown' as const) : ('True' as const),
+      ...since,
+    }
     return { ...node, status: { conditions: [ready] } }
   })
 }

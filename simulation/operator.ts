@@ -1,6 +1,6 @@
 // Runs the operator's FederatedRound reconciler against in-memory objects. Pods count as running as soon as they are
 // created.
-import { podView } from '#operator/views.ts'
+import { toPodView } from '#operator/views.ts'
 import { DeletedCampaigns } from '#operator/deleted-campaigns.ts'
 import { federatedRoundReconciler } from '#operator/federated-round/reconciler.ts'
 import type { PodSettings } from '#operator/federated-round/pod.ts'
@@ -11,7 +11,7 @@ import type { Clock } from '#operator/kube/clock.ts'
 import type { EventDraft } from '#operator/kube/events.ts'
 import { pods } from '#operator/kube/resources.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'
-import { keyOf, type KubeObject, type ResourceType } from '#operator/kube/types.ts'
+import { toKey, type KubeObject, type ResourceType } from '#operator/kube/types.ts'
 import { reconcile } from '#operator/reconcile.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
 import type { FederatedRoundResource } from '#operator/resources.ts'
@@ -48,11 +48,11 @@ export class SimulatedOperator {
     const client = createLocalKubeClient(store)
     this.#client = client
     const sources = {
-      campaigns: cacheOf(() => listOf(store, federatedRounds)),
-      models: cacheOf(() => listOf(store, edgeModels)),
-      profiles: cacheOf(() => listOf(store, deviceProfiles)),
-      nodes: cacheOf(nodes),
-      pods: cacheOf(() => this.pods()),
+      campaigns: createLiveCache(() => listObjects(store, federatedRounds)),
+      models: createLiveCache(() => listObjects(store, edgeModels)),
+      profiles: createLiveCache(() => listObjects(store, deviceProfiles)),
+      nodes: createLiveCache(nodes),
+      pods: createLiveCache(() => this.pods()),
       hub,
       now: () => clock.now(),
       listPods: (selection: object) => client.listAll(pods, selection),
@@ -64,11 +64,11 @@ export class SimulatedOperator {
       flush: () => Promise.resolve(),
     }
     this.#reconcile = async () =>
-      (await reconcile(reconciler, { client, events }, keyOf(round))).requeueAfterMs
+      (await reconcile(reconciler, { client, events }, toKey(round))).requeueAfterMs
   }
 
   /** Reconciles once. Returns the requeue delay in milliseconds, if any. */
-  async pass(): Promise<number | undefined> {
+  async reconcileOnce(): Promise<number | undefined> {
     return this.#reconcile()
   }
 
@@ -80,28 +80,28 @@ export class SimulatedOperator {
 
   /** Returns the training pods, each marked as running on its node. */
   pods(): Pod[] {
-    return listOf(this.#parts.store, pods).map((pod) => ({
+    return listObjects(this.#parts.store, pods).map((pod) => ({
       ...pod,
-      spec: { ...pod.spec, containers: pod.spec?.containers ?? [], nodeName: podView(pod).node },
+      spec: { ...pod.spec, containers: pod.spec?.containers ?? [], nodeName: toPodView(pod).node },
       status: { phase: 'Running' },
     }))
   }
 }
 
-function listOf<T extends KubeObject>(store: ObjectStore, type: ResourceType<T>): T[] {
+function listObjects<T extends KubeObject>(store: ObjectStore, type: ResourceType<T>): T[] {
   return store.entriesOf(type).map(([, object]) => object as T)
 }
 
 /** A cache that reads the store directly and is therefore never stale. */
-function cacheOf<T extends KubeObject>(list: () => T[]): ReadonlyCache<T> {
+function createLiveCache<T extends KubeObject>(list: () => T[]): ReadonlyCache<T> {
   return {
     synced: true,
     get size() {
       return list().length
     },
     get: (ref) => {
-      const key = typeof ref === 'string' ? ref : keyOf(ref)
-      return list().find(({ metadata }) => keyOf(metadata) === key)
+      const key = typeof ref === 'string' ? ref : toKey(ref)
+      return list().find(({ metadata }) => toKey(metadata) === key)
     },
     values: () => list().values(),
     list: (filter) => (filter ? list().filter(filter) : list()),

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
-import { prepare } from './prepare.ts'
-import type { ArmOutcome } from './run-arm.ts'
+import { prepareSimulation } from './prepare.ts'
+import type { RunResult } from './run-arm.ts'
 import { simulate } from './simulate.ts'
 import { writeTestFolder } from './testing/folder.ts'
 
@@ -22,7 +22,7 @@ beforeEach(async () => {
     inputs: [{ columns }],
   })
   const tables = (await readdir(join(folder, 'data'))).map((device) => join('data', device, 'samples.csv'))
-  for (const table of ['test.csv', ...tables]) await rewrite(table, inUnits)
+  for (const table of ['test.csv', ...tables]) await rewrite(table, toSensorUnits)
 })
 afterEach(() => rm(folder, { recursive: true }))
 
@@ -33,7 +33,7 @@ async function rewrite(table: string, write: (rows: string[][]) => string | Buff
 }
 
 /** Converts the rows to raw sensor units: large offsets, different magnitudes and some missing values. */
-function inUnits([, ...rows]: string[][]): string {
+function toSensorUnits([, ...rows]: string[][]): string {
   const lines = rows.map(([a, b, c, label], row) => {
     const pressure = row % 11 === 3 ? '' : 101_325 + 800 * Number(b)
     return [(21 + 4 * Number(a)).toFixed(2), pressure, (0.002 * Number(c)).toFixed(5), label].join(',')
@@ -42,16 +42,16 @@ function inUnits([, ...rows]: string[][]): string {
 }
 
 /** Formats the rows as a European spreadsheet export (UTF-16, semicolons, decimal commas) with reordered columns. */
-function fromSpreadsheet(rows: string[][]): Buffer {
+function toSpreadsheetExport(rows: string[][]): Buffer {
   const lines = rows.map(([a = '', b = '', c = '', label = '']) =>
     [label, c, b, a].map((cell) => cell.replace('.', ',')).join(';'),
   )
   return Buffer.from(`\uFEFF${lines.join('\r\n')}\r\n`, 'utf16le')
 }
 
-async function simulated(): Promise<ArmOutcome | undefined> {
-  const [outcome] = await simulate(await prepare(folder), {
-    crew: { entry: new URL('./thread.ts', import.meta.url), threads: 2 },
+async function runSimulation(): Promise<RunResult | undefined> {
+  const [outcome] = await simulate(await prepareSimulation(folder), {
+    pool: { entry: new URL('./thread.ts', import.meta.url), threads: 2 },
     startCompiler: (own) => startModelCompiler({ folder: own }),
     log: pino({ level: 'silent' }),
     onRound: () => undefined,
@@ -61,7 +61,7 @@ async function simulated(): Promise<ArmOutcome | undefined> {
 }
 
 it('trains on unscaled sensor values and gives identical parameters when one file uses another CSV dialect', async () => {
-  const first = await simulated()
+  const first = await runSimulation()
   const { phase, survey } = first?.round.status ?? {}
   expect([phase, survey?.nodes, survey?.samples]).toEqual(['Completed', 4, 192])
   const [temperature, pressure] = survey?.columns ?? []
@@ -69,8 +69,8 @@ it('trains on unscaled sensor values and gives identical parameters when one fil
   expect(pressure?.missing).not.toBe('0.0 %')
   const last = first?.rounds.at(-1)
   expect(last?.test?.['accuracy']).toBeGreaterThan(0.9)
-  await rewrite(join('data', 'c', 'samples.csv'), fromSpreadsheet)
-  const second = await simulated()
+  await rewrite(join('data', 'c', 'samples.csv'), toSpreadsheetExport)
+  const second = await runSimulation()
   expect(last?.parameters).toMatch(/^sha256:/)
   expect(second?.rounds.at(-1)?.parameters).toBe(last?.parameters)
 })

@@ -6,34 +6,34 @@ import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { readBounded } from '#federation/files.ts'
 import { FLEET_FILE, readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
-import { suspensionFaults } from '#local/folder/references.ts'
-import { FolderRefused } from '#local/folder/refused.ts'
-import { sharingDevices } from './fleet-data.ts'
-import { MOST_FLEET_BYTES, readFleet } from './fleet.ts'
-import { modelBytes } from './model-bytes.ts'
-import type { Prepared } from './prepared.ts'
+import { validateNotSuspended } from '#local/folder/references.ts'
+import { InvalidFolderError } from '#local/folder/refused.ts'
+import { listVirtualDevices } from './fleet-data.ts'
+import { MAX_FLEET_BYTES, readFleet } from './fleet.ts'
+import { loadModelBytes } from './model-bytes.ts'
+import type { SimulationInput } from './prepared.ts'
 
 /** Throws InvalidFolderError, FleetError or FileError. */
-export async function prepare(folder: string): Promise<Prepared> {
+export async function prepareSimulation(folder: string): Promise<SimulationInput> {
   const file = join(folder, FLEET_FILE)
-  const source = existsSync(file) ? await readBounded(file, MOST_FLEET_BYTES) : undefined
+  const source = existsSync(file) ? await readBounded(file, MAX_FLEET_BYTES) : undefined
   const fleet = readFleet(source && Buffer.from(source).toString())
-  const campaign = await readCampaignFolder(folder, { virtual: await sharingDevices(folder, fleet) })
-  const faults = campaign.rounds.flatMap(notSimulated)
-  if (faults.length > 0) throw new FolderRefused(faults)
+  const campaign = await readCampaignFolder(folder, { virtual: await listVirtualDevices(folder, fleet) })
+  const errors = campaign.rounds.flatMap(findUnsupportedFeatures)
+  if (errors.length > 0) throw new InvalidFolderError(errors)
   const models = new Map<Manifest<EdgeModelSpec>, Uint8Array>()
-  for (const model of campaign.models) models.set(model, await modelBytes(campaign, model))
+  for (const model of campaign.models) models.set(model, await loadModelBytes(campaign, model))
   return { folder, fleet, campaign, models }
 }
 
 /** Reports features that cannot be simulated as errors instead of silently ignoring them. */
-function notSimulated(round: Manifest<FederatedRoundSpec>): string[] {
+function findUnsupportedFeatures(round: Manifest<FederatedRoundSpec>): string[] {
   const { metadata, spec } = round
-  const fault = (field: string, text: string): string =>
+  const toError = (field: string, text: string): string =>
     `FederatedRound ${JSON.stringify(metadata.name)}: ${field}: ${text}`
   const zones = 'Zones cannot be simulated; remove spec.hierarchy or run the campaign on a cluster'
   return [
-    ...(spec.hierarchy.type === 'Zones' ? [fault('spec.hierarchy.type', zones)] : []),
-    ...suspensionFaults(round),
+    ...(spec.hierarchy.type === 'Zones' ? [toError('spec.hierarchy.type', zones)] : []),
+    ...validateNotSuspended(round),
   ]
 }

@@ -3,7 +3,7 @@ import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import type { Fleet } from './fleet.ts'
 
 /** A validated campaign folder, ready to simulate. */
-export interface Prepared {
+export interface SimulationInput {
   readonly folder: string
   readonly fleet: Fleet
   readonly campaign: CampaignFolder

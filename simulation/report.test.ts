@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
-import { plotOf } from './plot.ts'
-import { csvOf, tableOf } from './report.ts'
-import { outcome } from './testing/outcomes.ts'
+import { renderPlot } from './plot.ts'
+import { formatResultsCsv, formatResultsTable } from './report.ts'
+import { createRunResult } from './testing/outcomes.ts'
 
-const arms = [outcome('average', [0.25, 0.5, 0.75]), outcome('other', [0.1])]
+const runs = [createRunResult('average', [0.25, 0.5, 0.75]), createRunResult('other', [0.1])]
 
 it('formats a table with one column per campaign and its totals', () => {
-  expect(tableOf(arms).split('\n')).toEqual([
+  expect(formatResultsTable(runs).split('\n')).toEqual([
     'accuracy after round         average         other',
     '1                              0.250         0.100',
     '2                              0.500',
@@ -21,11 +21,11 @@ it('formats a table with one column per campaign and its totals', () => {
 })
 
 it('prints a message instead of a table if no round completed', () => {
-  expect(tableOf([outcome('average', [])])).toBe('no rounds completed')
+  expect(formatResultsTable([createRunResult('average', [])])).toBe('no rounds completed')
 })
 
 it('writes one CSV row per round', () => {
-  expect(csvOf(arms).split('\n')).toEqual([
+  expect(formatResultsCsv(runs).split('\n')).toEqual([
     'campaign,round,accuracy,loss,seconds,sentBytes,fetchedBytes,updates,late,dropped,parameters',
     `average,1,0.25,0.75,60,1500,4000000,3,0,0,sha256:${'1'.repeat(64)}`,
     `average,2,0.5,0.5,120,3000,8000000,3,0,1,sha256:${'2'.repeat(64)}`,
@@ -36,7 +36,7 @@ it('writes one CSV row per round', () => {
 })
 
 it('plots one line per campaign over virtual time', () => {
-  const svg = plotOf(arms)
+  const svg = renderPlot(runs)
   const lines = [...svg.matchAll(/<polyline points="([^"]*)"/g)].map(([, points = '']) =>
     points.split(' ').map((point) => point.split(',').map(Number)),
   )

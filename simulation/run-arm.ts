@@ -6,33 +6,33 @@ import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
-import { unlearntIn } from '#training/data/learnt-scales.ts'
+import { getDataNeedingSurvey } from '#training/data/learnt-scales.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { createLocalKubeClient } from '#local/kube/client.ts'
 import { ObjectStore } from '#local/kube/store.ts'
-import { dataOf } from '#operator/edge-model/data.ts'
+import { serializeDataSpec } from '#operator/edge-model/data.ts'
 import type { Event } from '#operator/kube/resources.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
 import type { FederatedRoundResource } from '#operator/resources.ts'
-import { Agenda } from './agenda.ts'
-import { Arm, type FinishedRound } from './arm.ts'
-import type { Crew } from './crew.ts'
-import { graphFiles } from './device-work.ts'
-import { Device, type DeviceParts, type Surroundings } from './device.ts'
+import { EventQueue } from './agenda.ts'
+import { SimulationRun, type FinishedRound } from './arm.ts'
+import type { TrainerPool } from './crew.ts'
+import { getGraphFiles } from './device-work.ts'
+import { Device, type DeviceParts, type DeviceContext } from './device.ts'
 import { EventList } from './event-list.ts'
 import { openHub, type SimulatedHub } from './hub.ts'
-import { nodesNow } from './nodes.ts'
+import { getNodesAt } from './nodes.ts'
 import { SimulatedOperator } from './operator.ts'
-import { uidOf } from './uid.ts'
+import { deriveUid } from './uid.ts'
 
-export interface ArmPlan {
+export interface RunPlan {
   readonly round: Manifest<FederatedRoundSpec>
   readonly model: Manifest<EdgeModelSpec>
   readonly modelBytes: Uint8Array
   readonly campaign: CampaignFolder
   readonly seed: number
   readonly devices: readonly DeviceParts[]
-  readonly crew: Crew
+  readonly pool: TrainerPool
   readonly compiler: ModelCompiler
   readonly kernels: Kernels
   /** Must be empty. */
@@ -42,7 +42,7 @@ export interface ArmPlan {
   readonly signal: AbortSignal
 }
 
-export interface ArmOutcome {
+export interface RunResult {
   readonly name: string
   /** The FederatedRound in its final state. */
   readonly round: FederatedRoundResource
@@ -52,81 +52,86 @@ export interface ArmOutcome {
 }
 
 /** Virtual start time of every campaign. */
-const BEGINNING_MS = Date.parse('2000-01-01T00:00:00Z')
+const START_TIME_MS = Date.parse('2000-01-01T00:00:00Z')
 /** Number of upcoming events per thread whose computation is started early. */
-const AHEAD = 4
+const LOOKAHEAD_PER_THREAD = 4
 
-export async function runArm(plan: ArmPlan): Promise<ArmOutcome> {
+export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {
   const { round, seed, directory, modelBytes: model, compiler, kernels, log: logger } = plan
-  const agenda = new Agenda(BEGINNING_MS)
-  const store = new ObjectStore({ clock: agenda, newUid: (type, ref) => uidOf(seed, type, ref) })
-  await makeObjects(store, plan)
-  const uid = uidOf(seed, federatedRounds, round.metadata)
-  const unlearnt = unlearntIn(dataOf(plan.model.spec))
-  const hub = await openHub({ directory, model, unlearnt, uid, compiler, kernels, clock: agenda, logger })
+  const eventQueue = new EventQueue(START_TIME_MS)
+  const store = new ObjectStore({ clock: eventQueue, newUid: (type, ref) => deriveUid(seed, type, ref) })
+  await createObjects(store, plan)
+  const uid = deriveUid(seed, federatedRounds, round.metadata)
+  const unlearnt = getDataNeedingSurvey(serializeDataSpec(plan.model.spec))
+  const hub = await openHub({ directory, model, unlearnt, uid, compiler, kernels, clock: eventQueue, logger })
   try {
-    return await follow(plan, { agenda, store, hub, uid })
+    return await runToCompletion(plan, { eventQueue, store, hub, uid })
   } finally {
     await hub.close()
   }
 }
 
 interface World {
-  readonly agenda: Agenda
+  readonly eventQueue: EventQueue
   readonly store: ObjectStore
   readonly hub: SimulatedHub
   readonly uid: string
 }
 
-async function follow(plan: ArmPlan, { agenda, store, hub, uid }: World): Promise<ArmOutcome> {
-  const { round, campaign, crew, signal } = plan
+async function runToCompletion(plan: RunPlan, { eventQueue, store, hub, uid }: World): Promise<RunResult> {
+  const { round, campaign, pool, signal } = plan
   const { name, namespace = '' } = round.metadata
-  const events = new EventList(uid, () => agenda.now())
+  const events = new EventList(uid, () => eventQueue.now())
   const absences = new Map(plan.devices.map((device) => [device.name, device.absences]))
   const operator = new SimulatedOperator({
     store,
     hub: hub.client,
-    clock: agenda,
+    clock: eventQueue,
     round: { namespace, name },
-    nodes: () => nodesNow(campaign.nodes, absences, agenda.now()),
+    nodes: () => getNodesAt(campaign.nodes, absences, eventQueue.now()),
     onEvent: (event) => events.add(event),
   })
   const traffic = { sentBytes: 0, fetchedBytes: 0, dropped: 0 }
-  const surroundings: Surroundings = {
-    agenda,
-    crew,
+  const deviceContext: DeviceContext = {
+    eventQueue,
+    pool,
     uid,
     traffic,
     blobs: hub.blobs,
-    ...(await foldersIn(plan.directory)),
+    ...(await createDeviceDirs(plan.directory)),
     batchSize: round.spec.training.batchSize,
-    destination: () => ({ campaign: hub.campaign(), kernels: plan.kernels, clock: agenda }),
-    changed: (device) => arm.settle(device),
+    destination: () => ({ campaign: hub.campaign(), kernels: plan.kernels, clock: eventQueue }),
+    onChange: (device) => run.settle(device),
   }
-  const devices = new Map(plan.devices.map((parts) => [parts.name, new Device(parts, surroundings)]))
+  const devices = new Map(plan.devices.map((parts) => [parts.name, new Device(parts, deviceContext)]))
   const rounds: FinishedRound[] = []
   const onRound = (finished: FinishedRound): void => {
     rounds.push(finished)
     plan.onRound(finished)
   }
-  const judge = async (digest: string): Promise<FinishedRound['test']> => {
+  const evaluateOnTestSet = async (digest: string): Promise<FinishedRound['test']> => {
     const graphs = hub.campaign()?.start?.graphs
-    return graphs && crew.judge({ graphs: graphFiles(graphs, hub.blobs), parameters: hub.blobs.path(digest) })
+    return (
+      graphs &&
+      pool.evaluateOnTestSet({ graphs: getGraphFiles(graphs, hub.blobs), parameters: hub.blobs.path(digest) })
+    )
   }
-  const ahead = AHEAD * crew.threads
-  const world = { agenda, store, hub, operator, devices, absences, traffic }
-  const arm: Arm = new Arm({ ...world, ahead, judge, onRound, signal })
-  const ended = await arm.run()
-  return { name, round: ended, endedMs: agenda.now(), rounds, events: events.all() }
+  const lookahead = LOOKAHEAD_PER_THREAD * pool.threads
+  const world = { eventQueue: eventQueue, store, hub, operator, devices, absences, traffic }
+  const run: SimulationRun = new SimulationRun({ ...world, lookahead, evaluateOnTestSet, onRound, signal })
+  const ended = await run.run()
+  return { name, round: ended, endedMs: eventQueue.now(), rounds, events: events.all() }
 }
 
-async function foldersIn(directory: string): Promise<Pick<Surroundings, 'stateFolder' | 'updateFolder'>> {
+async function createDeviceDirs(
+  directory: string,
+): Promise<Pick<DeviceContext, 'stateFolder' | 'updateFolder'>> {
   const folders = { stateFolder: join(directory, 'devices'), updateFolder: join(directory, 'updates') }
   for (const folder of Object.values(folders)) await mkdir(folder, { recursive: true })
   return folders
 }
 
-async function makeObjects(store: ObjectStore, { campaign, model, round }: ArmPlan): Promise<void> {
+async function createObjects(store: ObjectStore, { campaign, model, round }: RunPlan): Promise<void> {
   const client = createLocalKubeClient(store)
   for (const profile of campaign.profiles) await client.create(deviceProfiles, profile)
   await client.create(edgeModels, model)

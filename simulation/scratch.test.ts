@@ -2,10 +2,10 @@ import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
 import { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { minimalRound } from '#crds/testing/manifests.ts'
-import { copiesOf, scratchFolder } from './scratch.ts'
+import { estimateModelCopies, chooseScratchDir } from './scratch.ts'
 
 const copies = (spec: object): number =>
-  copiesOf(FederatedRoundSpec.parse(minimalRound({ ...spec }).spec), 500)
+  estimateModelCopies(FederatedRoundSpec.parse(minimalRound({ ...spec }).spec), 500)
 
 it('estimates the peak number of model copies from participants and strategy', () => {
   expect(copies({ participants: { profiles: ['gateway'], perRound: 20 } })).toBe(80)
@@ -14,5 +14,5 @@ it('estimates the peak number of model copies from participants and strategy', (
 })
 
 it('uses the disk if the copies are too large for the RAM disk', async () => {
-  expect(await scratchFolder(1000, 1_000_000)).toBe(tmpdir())
+  expect(await chooseScratchDir(1000, 1_000_000)).toBe(tmpdir())
 })

@@ -5,26 +5,26 @@ import { statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 
-const IN_MEMORY = '/dev/shm'
+const RAM_DISK = '/dev/shm'
 /** Larger simulations use the disk. */
-const MOST_BYTES_IN_MEMORY = 128 * 1024 * 1024
+const MAX_RAM_DISK_BYTES = 128 * 1024 * 1024
 /** Number of model-sized files that the hub keeps at once: merged parameters and strategy state. */
-const KEPT_BY_HUB = 40
+const HUB_MODEL_COPIES = 40
 
 /** Returns a directory with space for `copies` files of the largest model's size. */
-export async function scratchFolder(copies: number, modelBytes: number): Promise<string> {
-  if (copies * modelBytes > MOST_BYTES_IN_MEMORY || !existsSync(IN_MEMORY)) return tmpdir()
-  const { bavail, bsize } = await statfs(IN_MEMORY)
-  return bavail * bsize > 2 * MOST_BYTES_IN_MEMORY ? IN_MEMORY : tmpdir()
+export async function chooseScratchDir(copies: number, modelBytes: number): Promise<string> {
+  if (copies * modelBytes > MAX_RAM_DISK_BYTES || !existsSync(RAM_DISK)) return tmpdir()
+  const { bavail, bsize } = await statfs(RAM_DISK)
+  return bavail * bsize > 2 * MAX_RAM_DISK_BYTES ? RAM_DISK : tmpdir()
 }
 
 /** Upper bound on the number of model-sized files: the hub's files, updates and per-device state. */
-export function copiesOf(
+export function estimateModelCopies(
   { participants, aggregation, transfer, personalization }: FederatedRoundSpec,
   devices: number,
 ): number {
   const { perRound = devices } = participants
-  const hasMemory = ['Scaffold', 'FedDyn'].includes(aggregation.strategy.type)
-  const keeps = hasMemory || transfer.upload.errorFeedback || personalization !== undefined
-  return KEPT_BY_HUB + 2 * Math.min(perRound, devices) + (keeps ? 2 * devices : 0)
+  const isStatefulStrategy = ['Scaffold', 'FedDyn'].includes(aggregation.strategy.type)
+  const hasDeviceState = isStatefulStrategy || transfer.upload.errorFeedback || personalization !== undefined
+  return HUB_MODEL_COPIES + 2 * Math.min(perRound, devices) + (hasDeviceState ? 2 * devices : 0)
 }

@@ -5,9 +5,9 @@ import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CompiledTraining, ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
-import { prepare } from './prepare.ts'
-import { csvOf, tableOf } from './report.ts'
-import type { ArmOutcome } from './run-arm.ts'
+import { prepareSimulation } from './prepare.ts'
+import { formatResultsCsv, formatResultsTable } from './report.ts'
+import type { RunResult } from './run-arm.ts'
 import { simulate } from './simulate.ts'
 import { writeTestFolder } from './testing/folder.ts'
 
@@ -28,14 +28,14 @@ function startCompiler(own: string): ModelCompiler {
     ...compiler,
     compile: async (model, settings, signal) => {
       const known =
-        compiled.get(settings.configuration) ?? inMemory(compiler.compile(model, settings, signal))
+        compiled.get(settings.configuration) ?? loadIntoMemory(compiler.compile(model, settings, signal))
       compiled.set(settings.configuration, known)
       return known
     },
   }
 }
 
-async function inMemory(compiling: Promise<CompiledTraining>): Promise<CompiledTraining> {
+async function loadIntoMemory(compiling: Promise<CompiledTraining>): Promise<CompiledTraining> {
   const { manifest, trainingStep, evaluation, parameters, ...rest } = await compiling
   const bytes = async (made: typeof manifest) => ('path' in made ? await readFile(made.path) : made)
   return {
@@ -45,9 +45,9 @@ async function inMemory(compiling: Promise<CompiledTraining>): Promise<CompiledT
   }
 }
 
-async function simulated(threads: number): Promise<ArmOutcome[]> {
-  return simulate(await prepare(folder), {
-    crew: { entry: THREAD, threads },
+async function runSimulation(threads: number): Promise<RunResult[]> {
+  return simulate(await prepareSimulation(folder), {
+    pool: { entry: THREAD, threads },
     startCompiler,
     log: pino({ level: 'silent' }),
     onRound: () => undefined,
@@ -67,37 +67,37 @@ describe('simulate', () => {
         'devices: 12\ndata: { file: samples.csv, split: { type: Dirichlet, alpha: 1 } }\n' +
         'secondsPerStep: { median: 1, spread: 8 }\noffline: { share: 0.2, seconds: 9 }',
     })
-    const first = await simulated(1)
+    const first = await runSimulation(1)
     expect(first.map(({ name, round }) => [name, round.status?.phase])).toEqual([
       ['average', 'Completed'],
       ['buffered', 'Completed'],
     ])
     expect(first.map(({ rounds }) => rounds.length)).toEqual([3, 3])
     expect(first[1]?.rounds.at(-1)?.late).toBeGreaterThan(0)
-    expect(tableOf(first)).toMatch(/^test accuracy after round/)
+    expect(formatResultsTable(first)).toMatch(/^test accuracy after round/)
     // Accuracy is a multiple of 1/30, which shows that all 30 test rows were evaluated.
     for (const { test } of first.flatMap(({ rounds }) => rounds)) {
-      const right = 30 * (test?.['accuracy'] ?? NaN)
-      expect(right).toBeCloseTo(Math.round(right), 3)
+      const correct = 30 * (test?.['accuracy'] ?? NaN)
+      expect(correct).toBeCloseTo(Math.round(correct), 3)
     }
     for (const threads of [2, 3]) {
-      const again = await simulated(threads)
-      expect(tableOf(again)).toBe(tableOf(first))
-      expect(csvOf(again)).toBe(csvOf(first))
+      const again = await runSimulation(threads)
+      expect(formatResultsTable(again)).toBe(formatResultsTable(first))
+      expect(formatResultsCsv(again)).toBe(formatResultsCsv(first))
     }
   })
 
   it("produces identical results when a device's file uses another CSV dialect", async () => {
     const inputs = [{ columns: [{ name: 'a' }, { name: 'b' }, { name: 'c' }] }]
     writeTestFolder(folder, { rounds: { average: {} }, data: { one: 40, two: 40, three: 40 }, inputs })
-    const before = tableOf(await simulated(2))
+    const before = formatResultsTable(await runSimulation(2))
     const file = join(folder, 'data/two/samples.csv')
     const rows = (await readFile(file, 'utf8')).split('\n')
     const otherwise = rows.map((row) =>
       row.replaceAll('.', '|').split(',').toReversed().join(';').replaceAll('|', ','),
     )
     await writeFile(file, Buffer.from(`\uFEFF${otherwise.join('\r\n')}`, 'utf16le'))
-    expect(tableOf(await simulated(2))).toBe(before)
+    expect(formatResultsTable(await runSimulation(2))).toBe(before)
   })
 
   it('reports why a campaign failed and continues with the next one', async () => {
@@ -105,7 +105,7 @@ describe('simulate', () => {
       rounds: { a: { completion: { minUpdates: 3, deadlineSeconds: 5, maxAttempts: 1 } }, b: {} },
       data: { one: 9, two: 9, three: 1 },
     })
-    const [failed, completed] = await simulated(1)
+    const [failed, completed] = await runSimulation(1)
     expect(failed?.round.status?.phase).toBe('Failed')
     expect(failed?.round.status?.conditions?.find(({ type }) => type === 'Failed')?.message).toMatch(
       /round 1 received 0 of 3 required updates.*three DatasetMismatch: .*holding out 1 of its 1 rows leaves none/,
@@ -116,7 +116,7 @@ describe('simulate', () => {
   it('rejects suspended campaigns and zones', async () => {
     const hierarchy = { type: 'Zones', zones: { nodeLabel: 'site' } }
     writeTestFolder(folder, { rounds: { a: { suspend: true }, b: { hierarchy } }, data: { one: 9 } })
-    await expect(prepare(folder)).rejects.toThrow(
+    await expect(prepareSimulation(folder)).rejects.toThrow(
       /FederatedRound "a": spec.suspend: true.*\n.*"b": spec.hierarchy.type: Zones cannot be simulated/,
     )
   })

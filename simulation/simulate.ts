@@ -3,24 +3,24 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { reportOf } from '#edge-agent/train/dataset.ts'
+import { toDataReport } from '#edge-agent/train/dataset.ts'
 import { describeData } from '#federation/wire/data-report.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
-import { orAborted } from '#federation/coordinator/sleep.ts'
+import { raceAbort } from '#federation/coordinator/sleep.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
-import { modelOf } from '#local/folder/model-of.ts'
+import { getCampaignModel } from '#local/folder/model-of.ts'
 import type { FinishedRound } from './arm.ts'
-import { Crew, type CrewOptions } from './crew.ts'
+import { TrainerPool, type TrainerPoolOptions } from './crew.ts'
 import { candidatesOf } from './candidates.ts'
-import { dataOf, devicesOf, testSetOf } from './fleet-data.ts'
-import type { Prepared } from './prepared.ts'
-import { runArm, type ArmOutcome, type ArmPlan } from './run-arm.ts'
-import { copiesOf, scratchFolder } from './scratch.ts'
+import { loadDeviceData, buildDevices, loadTestSet } from './fleet-data.ts'
+import type { SimulationInput } from './prepared.ts'
+import { simulateCampaign, type RunResult, type RunPlan } from './run-arm.ts'
+import { estimateModelCopies, chooseScratchDir } from './scratch.ts'
 import type { DeviceData } from './tables.ts'
 
 export interface SimulationOptions {
-  readonly crew: CrewOptions
+  readonly pool: TrainerPoolOptions
   /** @param folder directory for the compiler's output */
   readonly startCompiler: (folder: string) => ModelCompiler
   readonly log: Logger
@@ -31,22 +31,24 @@ export interface SimulationOptions {
 }
 
 /** Rejects with the signal's reason if aborted, or with a FleetError if the data does not fit the fleet. */
-export async function simulate(prepared: Prepared, options: SimulationOptions): Promise<ArmOutcome[]> {
+export async function simulate(prepared: SimulationInput, options: SimulationOptions): Promise<RunResult[]> {
   const { fleet, campaign, models } = prepared
   const { log, signal, startCompiler, onRound } = options
   const largest = Math.max(...[...models.values()].map(({ length }) => length))
-  const copies = Math.max(...campaign.rounds.map(({ spec }) => copiesOf(spec, campaign.nodes.length)))
-  const root = await mkdtemp(join(await scratchFolder(copies, largest), 'tributary-'))
+  const copies = Math.max(
+    ...campaign.rounds.map(({ spec }) => estimateModelCopies(spec, campaign.nodes.length)),
+  )
+  const root = await mkdtemp(join(await chooseScratchDir(copies, largest), 'tributary-'))
   const compiler = startCompiler(root)
-  const crews = new Crews(prepared, options)
+  const pools = new TrainerPoolCache(prepared, options)
   const shared = { seed: fleet.seed, campaign, compiler, kernels: loadKernels().kernels, log, signal }
-  const outcomes: ArmOutcome[] = []
+  const outcomes: RunResult[] = []
   try {
     for (const round of campaign.rounds) {
       const { name } = round.metadata
       const directory = join(root, name)
-      const own = { round, ...admittedOf(prepared, round), ...(await crews.for(round)) }
-      const outcome = await runArm({
+      const own = { round, ...getModelAndBytes(prepared, round), ...(await pools.acquire(round)) }
+      const outcome = await simulateCampaign({
         ...shared,
         ...own,
         directory,
@@ -57,62 +59,64 @@ export async function simulate(prepared: Prepared, options: SimulationOptions): 
     }
     return outcomes
   } finally {
-    await crews.close()
+    await pools.close()
     await compiler.close()
     await rm(root, { recursive: true, force: true })
   }
 }
 
 /** Returns each file's warnings once, even if several devices share the file. */
-function warningsIn(data: readonly DeviceData[]): string[] {
+function collectDataWarnings(data: readonly DeviceData[]): string[] {
   const tables = new Set(data.flatMap((own) => ('table' in own ? [own.table] : [])))
-  return [...tables].flatMap((table) => describeData(reportOf(table)).map((line) => `${table.path}: ${line}`))
+  return [...tables].flatMap((table) =>
+    describeData(toDataReport(table)).map((line) => `${table.path}: ${line}`),
+  )
 }
 
-interface Manned {
+interface LoadedPool {
   readonly data: ReadonlyMap<string, DeviceData>
-  readonly crew: Crew
+  readonly pool: TrainerPool
 }
 
 /** Reuses the trainer pool, whose threads hold the data, for consecutive campaigns on the same data set. */
-class Crews {
-  readonly #prepared: Prepared
+class TrainerPoolCache {
+  readonly #prepared: SimulationInput
   readonly #options: SimulationOptions
-  #last: (Manned & { readonly dataset: string }) | undefined
+  #last: (LoadedPool & { readonly dataset: string }) | undefined
 
-  constructor(prepared: Prepared, options: SimulationOptions) {
+  constructor(prepared: SimulationInput, options: SimulationOptions) {
     this.#prepared = prepared
     this.#options = options
   }
 
-  async for(round: Round): Promise<Pick<ArmPlan, 'crew' | 'devices'>> {
+  async acquire(round: Round): Promise<Pick<RunPlan, 'pool' | 'devices'>> {
     const candidates = candidatesOf(this.#prepared.campaign, round)
     const dataset = JSON.stringify([...candidates].map(([name, candidate]) => [name, candidate.dataset]))
     if (this.#last?.dataset !== dataset) {
       await this.close()
       const { signal } = this.#options
-      const data = await orAborted(dataOf(this.#prepared, candidates), signal)
-      const test = await orAborted(testSetOf(this.#prepared, candidates), signal)
-      for (const warning of warningsIn([...data.values(), ...(test ? [test] : [])]))
+      const data = await raceAbort(loadDeviceData(this.#prepared, candidates), signal)
+      const test = await raceAbort(loadTestSet(this.#prepared, candidates), signal)
+      for (const warning of collectDataWarnings([...data.values(), ...(test ? [test] : [])]))
         this.#options.onWarning?.(warning)
       for (const [name, own] of data)
         if ('reason' in own) this.#options.onWarning?.(`${name}: ${own.reason}: ${own.message}`)
-      this.#last = { dataset, data, crew: new Crew(this.#options.crew, data, test) }
+      this.#last = { dataset, data, pool: new TrainerPool(this.#options.pool, data, test) }
     }
-    const { data, crew } = this.#last
-    return { crew, devices: devicesOf(this.#prepared, candidates, data) }
+    const { data, pool: crew } = this.#last
+    return { pool: crew, devices: buildDevices(this.#prepared, candidates, data) }
   }
 
   async close(): Promise<void> {
-    await this.#last?.crew.close()
+    await this.#last?.pool.close()
     this.#last = undefined
   }
 }
 
 type Round = Manifest<FederatedRoundSpec>
 
-function admittedOf({ campaign, models }: Prepared, round: Round) {
-  const model = modelOf(campaign, round)
+function getModelAndBytes({ campaign, models }: SimulationInput, round: Round) {
+  const model = getCampaignModel(campaign, round)
   const modelBytes = models.get(model)
   if (!modelBytes) throw new Error('unreachable: the campaign references a model that was not loaded')
   return { model, modelBytes }

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { Random } from '#training/runtime/random.ts'
 import type { Split } from './fleet.ts'
-import { divide } from './split.ts'
+import { partitionRows } from './split.ts'
 
 const CLASSES = 5
 const rows = { count: 1000, labels: Float32Array.from({ length: 1000 }, (_, row) => row % CLASSES) }
-const classesOf = (part: Uint32Array): Set<number> => new Set(Array.from(part, (row) => row % CLASSES))
-const parts = (split: Parameters<typeof divide>[0], devices: number, seed = 1): Uint32Array[] =>
-  divide(split, rows, devices, new Random(seed))
+const getClasses = (part: Uint32Array): Set<number> => new Set(Array.from(part, (row) => row % CLASSES))
+const parts = (split: Parameters<typeof partitionRows>[0], devices: number, seed = 1): Uint32Array[] =>
+  partitionRows(split, rows, devices, new Random(seed))
 
 describe('partitionRows', () => {
   it.each([
@@ -32,21 +32,21 @@ describe('partitionRows', () => {
   })
 
   it('skews the classes more as the Dirichlet alpha decreases', () => {
-    const most = (alpha: number): number => {
+    const meanMajorityShare = (alpha: number): number => {
       const shares = parts({ type: 'Dirichlet', alpha }, 10).map((part) => {
-        const counts = [...classesOf(part)].map(
+        const counts = [...getClasses(part)].map(
           (label) => part.filter((row) => row % CLASSES === label).length,
         )
         return Math.max(...counts) / part.length
       })
       return shares.reduce((sum, share) => sum + share, 0) / shares.length
     }
-    expect(most(1000)).toBeLessThan(0.25)
-    expect(most(0.1)).toBeGreaterThan(0.5)
+    expect(meanMajorityShare(1000)).toBeLessThan(0.25)
+    expect(meanMajorityShare(0.1)).toBeGreaterThan(0.5)
   })
 
   it('gives each device the configured number of classes with Classes', () => {
-    for (const part of parts({ type: 'Classes', classes: 2 }, 20)) expect(classesOf(part).size).toBe(2)
+    for (const part of parts({ type: 'Classes', classes: 2 }, 20)) expect(getClasses(part).size).toBe(2)
   })
 
   it.each([
@@ -60,6 +60,6 @@ describe('partitionRows', () => {
   it('rejects a split by class if the labels are continuous', () => {
     const measured = { count: 2000, labels: Float32Array.from({ length: 2000 }, (_, row) => row / 7) }
     const split = { type: 'Dirichlet', alpha: 1 } satisfies Split
-    expect(() => divide(split, measured, 3, new Random(1))).toThrow('has 2000 distinct values')
+    expect(() => partitionRows(split, measured, 3, new Random(1))).toThrow('has 2000 distinct values')
   })
 })

@@ -3,9 +3,9 @@
 import type { Random } from '#training/runtime/random.ts'
 import type { Split } from './fleet.ts'
 import { FleetError } from './fleet.ts'
-import { dirichlet } from './random-numbers.ts'
+import { sampleDirichlet } from './random-numbers.ts'
 
-type DividingSplit = Extract<Split, { type: 'Even' | 'Dirichlet' | 'Classes' }>
+type RandomSplit = Extract<Split, { type: 'Even' | 'Dirichlet' | 'Classes' }>
 
 export interface Rows {
   readonly count: number
@@ -14,36 +14,41 @@ export interface Rows {
 }
 
 /** One row for training and one for the holdout. */
-const LEAST_ROWS = 2
-const MOST_CLASSES = 1000
+const MIN_ROWS = 2
+const MAX_CLASSES = 1000
 
 /** Returns each device's row indices in ascending order, preserving the order of the file. */
-export function divide(split: DividingSplit, rows: Rows, devices: number, random: Random): Uint32Array[] {
-  if (rows.count < devices * LEAST_ROWS) {
-    const need = `each device needs at least ${LEAST_ROWS}: one for training and one for the holdout`
+export function partitionRows(
+  split: RandomSplit,
+  rows: Rows,
+  devices: number,
+  random: Random,
+): Uint32Array[] {
+  if (rows.count < devices * MIN_ROWS) {
+    const need = `each device needs at least ${MIN_ROWS}: one for training and one for the holdout`
     throw FleetError.of('devices', devices, `the data has ${rows.count} rows, but ${need}`)
   }
-  const parts = dividers[split.type](split as never, rows, devices, random)
+  const parts = partitioners[split.type](split as never, rows, devices, random)
   return parts.map((part) => Uint32Array.from(part).sort())
 }
 
-type Divider<Type> = (
+type Partitioner<Type> = (
   split: Extract<Split, { type: Type }>,
   rows: Rows,
   devices: number,
   random: Random,
 ) => number[][]
 
-const dividers: { [Type in DividingSplit['type']]: Divider<Type> } = {
+const partitioners: { [Type in RandomSplit['type']]: Partitioner<Type> } = {
   Even: (_split, { count }, devices, random) => {
-    const everybody = Array.from({ length: devices }, (_, device) => device)
+    const allDevices = Array.from({ length: devices }, (_, device) => device)
     const parts = emptyParts(devices)
-    deal(
-      shuffled(
+    dealRoundRobin(
+      toShuffled(
         Array.from({ length: count }, (_, row) => row),
         random,
       ),
-      everybody,
+      allDevices,
       parts,
     )
     return parts
@@ -51,13 +56,16 @@ const dividers: { [Type in DividingSplit['type']]: Divider<Type> } = {
   /** Splits each class among the devices in proportions drawn from a Dirichlet distribution. */
   Dirichlet: ({ alpha }, rows, devices, random) => {
     const parts = emptyParts(devices)
-    for (const own of rowsByClass(rows, 'Dirichlet').values()) {
-      const order = shuffled(own, random)
+    for (const classRows of groupRowsByClass(rows, 'Dirichlet').values()) {
+      const order = toShuffled(classRows, random)
       let [end, share] = [0, 0]
-      for (const [device, weight] of dirichlet(alpha, devices, random).entries()) {
+      for (const [device, weight] of sampleDirichlet(alpha, devices, random).entries()) {
         share += weight
         const start = end
-        end = device === devices - 1 ? own.length : Math.min(own.length, Math.round(share * own.length))
+        end =
+          device === devices - 1
+            ? classRows.length
+            : Math.min(classRows.length, Math.round(share * classRows.length))
         parts[device]?.push(...order.slice(start, end))
       }
     }
@@ -65,25 +73,25 @@ const dividers: { [Type in DividingSplit['type']]: Divider<Type> } = {
     return parts
   },
   /** Gives each device a fixed number of classes, with each class on roughly the same number of devices. */
-  Classes: ({ classes: wanted }, rows, devices, random) => {
-    const byClass = [...rowsByClass(rows, 'Classes').values()]
+  Classes: ({ classes: classesPerDevice }, rows, devices, random) => {
+    const byClass = [...groupRowsByClass(rows, 'Classes').values()]
     const { length } = byClass
-    if (wanted > length)
-      throw FleetError.of('data.split.classes', wanted, `the data has only ${length} classes`)
-    if (wanted * devices < length) {
-      const all = `${devices} devices with ${wanted} each cannot cover all ${length} classes in the data`
-      throw FleetError.of('data.split.classes', wanted, all)
+    if (classesPerDevice > length)
+      throw FleetError.of('data.split.classes', classesPerDevice, `the data has only ${length} classes`)
+    if (classesPerDevice * devices < length) {
+      const all = `${devices} devices with ${classesPerDevice} each cannot cover all ${length} classes in the data`
+      throw FleetError.of('data.split.classes', classesPerDevice, all)
     }
     const parts = emptyParts(devices)
-    for (const [place, own] of shuffled(byClass, random).entries()) {
+    for (const [position, classRows] of toShuffled(byClass, random).entries()) {
       const isHolder = (device: number): boolean =>
-        (place - ((device * wanted) % length) + length) % length < wanted
+        (position - ((device * classesPerDevice) % length) + length) % length < classesPerDevice
       const holders = [...parts.keys()].filter(isHolder)
-      deal(shuffled(own, random), holders, parts)
+      dealRoundRobin(toShuffled(classRows, random), holders, parts)
     }
-    if (parts.some((part) => part.length < LEAST_ROWS)) {
-      const few = `some of the ${devices} devices would have fewer than ${LEAST_ROWS} samples`
-      throw FleetError.of('data.split.classes', wanted, `${few}; use fewer devices or more classes`)
+    if (parts.some((part) => part.length < MIN_ROWS)) {
+      const few = `some of the ${devices} devices would have fewer than ${MIN_ROWS} samples`
+      throw FleetError.of('data.split.classes', classesPerDevice, `${few}; use fewer devices or more classes`)
     }
     return parts
   },
@@ -91,35 +99,39 @@ const dividers: { [Type in DividingSplit['type']]: Divider<Type> } = {
 
 const emptyParts = (devices: number): number[][] => Array.from({ length: devices }, () => [])
 
-function deal(rows: readonly number[], holders: readonly number[], parts: readonly number[][]): void {
-  for (const [place, row] of rows.entries()) parts[holders[place % holders.length] ?? 0]?.push(row)
+function dealRoundRobin(
+  rows: readonly number[],
+  holders: readonly number[],
+  parts: readonly number[][],
+): void {
+  for (const [position, row] of rows.entries()) parts[holders[position % holders.length] ?? 0]?.push(row)
 }
 
 /** Moves rows from the largest parts until every device has the minimum. */
 function topUp(parts: readonly number[][]): void {
   for (const part of parts) {
-    while (part.length < LEAST_ROWS) {
-      const richest = parts.reduce((most, other) => (other.length > most.length ? other : most))
-      part.push(richest.pop() ?? 0)
+    while (part.length < MIN_ROWS) {
+      const largest = parts.reduce((most, other) => (other.length > most.length ? other : most))
+      part.push(largest.pop() ?? 0)
     }
   }
 }
 
-function rowsByClass({ count, labels }: Rows, split: string): Map<number, number[]> {
+function groupRowsByClass({ count, labels }: Rows, split: string): Map<number, number[]> {
   const found = new Map<number, number[]>()
   for (let row = 0; row < count; row++) {
     const label = labels[row] ?? 0
-    const own = found.get(label)
-    if (own) own.push(row)
+    const classRows = found.get(label)
+    if (classRows) classRows.push(row)
     else found.set(label, [row])
   }
-  if (found.size <= MOST_CLASSES) return new Map([...found].sort(([a], [b]) => a - b))
+  if (found.size <= MAX_CLASSES) return new Map([...found].sort(([a], [b]) => a - b))
   const many = `the label column has ${found.size} distinct values, too many to be classes`
   throw FleetError.of('data.split.type', split, `${many}; use Even, Column or Folders`)
 }
 
-function shuffled<T>(items: readonly T[], random: Random): T[] {
+function toShuffled<T>(items: readonly T[], random: Random): T[] {
   const order = Uint32Array.from(items.keys())
   random.shuffle(order)
-  return Array.from(order, (place) => items[place] as T)
+  return Array.from(order, (position) => items[position] as T)
 }

@@ -4,10 +4,10 @@ import { resolve } from 'node:path'
 import { readTable, type Table } from '#edge-agent/train/csv.ts'
 import { DatasetConfiguration } from '#edge-agent/train/dataset-configuration.ts'
 import { TrainingFailure, type FailureReason } from '#edge-agent/train/failures.ts'
-import { notesOf } from '#edge-agent/train/table/notes.ts'
+import { toNotesField } from '#edge-agent/train/table/notes.ts'
 import type { KeyColumn } from '#edge-agent/train/windows/key-column.ts'
 import { sumSkipped } from '#federation/wire/skipped.ts'
-import { pathIn } from '#local/device-data.ts'
+import { resolveDatasetPath } from '#local/device-data.ts'
 import type { Candidate } from '#operator/federated-round/participants.ts'
 
 export interface DeviceRows {
@@ -20,7 +20,7 @@ export interface DeviceRows {
 export type DeviceData = DeviceRows | { readonly reason: FailureReason; readonly message: string }
 
 /** @param key an extra column to collect; it is not a feature unless the model lists it */
-export async function readShared(
+export async function readSharedTable(
   path: string,
   { hostPath: _place, files: _files, ...columns }: Candidate['dataset'],
   key?: KeyColumn,
@@ -31,16 +31,17 @@ export async function readShared(
     grows: configuration.reread === 'EachRound',
     extraKeys: key && [key],
   })
-  return { ...table, features: shared(table.features), labels: shared(table.labels) }
+  return { ...table, features: toSharedArray(table.features), labels: toSharedArray(table.labels) }
 }
 
 /** Concatenates the tables of several device directories. */
-export async function readTogether(
+export async function readCombinedTable(
   folders: readonly string[],
   dataset: Candidate['dataset'],
 ): Promise<Table> {
   const tables: Table[] = []
-  for (const folder of folders) tables.push(await readShared(pathIn(folder, dataset), dataset))
+  for (const folder of folders)
+    tables.push(await readSharedTable(resolveDatasetPath(folder, dataset), dataset))
   const [first] = tables
   if (!first)
     throw new TrainingFailure('DatasetUnreadable', 'no data found; expected a directory under data/')
@@ -52,28 +53,28 @@ export async function readTogether(
     rows: tables.reduce((sum, { rows }) => sum + rows, 0),
     rowsRead: tables.reduce((sum, { rowsRead }) => sum + rowsRead, 0),
     skipped: sumSkipped(tables.map(({ skipped }) => skipped)),
-    ...notesOf(
+    ...toNotesField(
       tables.flatMap(({ path, notes = [] }) =>
         notes.map((note) => (path === first.path ? note : `${path}: ${note}`)),
       ),
     ),
-    features: shared(...tables.map(({ features }) => features)),
-    labels: shared(...tables.map(({ labels }) => labels)),
+    features: toSharedArray(...tables.map(({ features }) => features)),
+    labels: toSharedArray(...tables.map(({ labels }) => labels)),
     ...(first.spans && { spans: Float64Array.from(tables.flatMap(({ spans = [] }) => [...spans])) }),
   }
 }
 
 /** Reads one device's data. A read error fails only that device, as on a cluster. */
-export async function readOwn(folder: string, dataset: Candidate['dataset']): Promise<DeviceData> {
+export async function readDeviceData(folder: string, dataset: Candidate['dataset']): Promise<DeviceData> {
   try {
-    return { table: await readShared(pathIn(folder, dataset), dataset) }
+    return { table: await readSharedTable(resolveDatasetPath(folder, dataset), dataset) }
   } catch (error) {
     if (error instanceof TrainingFailure) return { reason: error.reason, message: error.message }
     throw error
   }
 }
 
-function shared(...parts: readonly Float32Array[]): Float32Array {
+function toSharedArray(...parts: readonly Float32Array[]): Float32Array {
   const length = parts.reduce((sum, part) => sum + part.length, 0)
   const whole = new Float32Array(new SharedArrayBuffer(length * Float32Array.BYTES_PER_ELEMENT))
   let filled = 0
@@ -84,26 +85,26 @@ function shared(...parts: readonly Float32Array[]): Float32Array {
   return whole
 }
 
-export function rowsOf(data: DeviceData): number {
+export function countRows(data: DeviceData): number {
   if ('reason' in data) return 0
   return data.rows?.length ?? data.table.rows
 }
 
 /** Returns the device's rows as a separate table. */
-export function tableOf(data: DeviceData): Table {
+export function toDeviceTable(data: DeviceData): Table {
   if ('reason' in data) throw new TrainingFailure(data.reason, data.message)
   const { table, rows } = data
   if (!rows) return table
   return {
     ...table,
     rows: rows.length,
-    features: pick(table.features, table.rows, rows),
-    labels: pick(table.labels, table.rows, rows),
-    ...(table.spans && { spans: pick(table.spans, table.rows, rows) }),
+    features: pickRows(table.features, table.rows, rows),
+    labels: pickRows(table.labels, table.rows, rows),
+    ...(table.spans && { spans: pickRows(table.spans, table.rows, rows) }),
   }
 }
 
-function pick<T extends Float32Array | Float64Array>(values: T, count: number, rows: Uint32Array): T {
+function pickRows<T extends Float32Array | Float64Array>(values: T, count: number, rows: Uint32Array): T {
   const width = values.length / count
   const picked = new (values.constructor as new (length: number) => T)(rows.length * width)
   for (const [place, row] of rows.entries())

@@ -2,8 +2,8 @@
 // no effect unless the thread has the `devices` role.
 import { parentPort, workerData } from 'node:worker_threads'
 import { serveJobs } from '#edge-agent/train/thread.ts'
-import { Workbench } from '#edge-agent/train/workbench.ts'
-import { tableOf, type DeviceData } from './tables.ts'
+import { OnnxTrainer } from '#edge-agent/train/workbench.ts'
+import { toDeviceTable, type DeviceData } from './tables.ts'
 
 export interface DevicesThreadSettings {
   readonly role: 'devices'
@@ -15,11 +15,11 @@ export interface DevicesThreadSettings {
 const settings = workerData as Partial<DevicesThreadSettings> | null
 if (parentPort && settings?.role === 'devices') {
   const { data, shardEntry } = settings as DevicesThreadSettings
-  const readData = (device = ''): Promise<ReturnType<typeof tableOf>> =>
+  const readData = (device = ''): Promise<ReturnType<typeof toDeviceTable>> =>
     new Promise((resolve) => {
-      const own = data.get(device)
-      if (!own) throw new Error(`unknown device ${device}`)
-      resolve(tableOf(own))
+      const deviceData = data.get(device)
+      if (!deviceData) throw new Error(`unknown device ${device}`)
+      resolve(toDeviceTable(deviceData))
     })
-  serveJobs(parentPort, new Workbench({ shardEntry, readData }))
+  serveJobs(parentPort, new OnnxTrainer({ shardEntry, readData }))
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { TrainAssignment } from '#federation/wire/generated/tributary.ts'
-import { fetchFor } from './transfers.ts'
+import { planDownload } from './transfers.ts'
 
 const blob = (digest: string, size: number) => ({ digest, size })
 const assignment = TrainAssignment.fromPartial({
@@ -19,13 +19,13 @@ it.each([
   [['m', 't', 'e', 'c', 'p2'], 50_000],
   [['m', 't', 'e', 'c', 'p1'], 650_000],
 ])('a device with %j cached downloads %i bytes', (held, bytes) => {
-  const fetched = fetchFor({ kind: 'train', value: assignment }, new Set(held))
+  const fetched = planDownload({ kind: 'train', value: assignment }, new Set(held))
   expect(fetched.bytes).toBe(bytes)
   expect([...fetched.held].sort()).toEqual(['c', 'e', 'm', 'p3', 't'])
 })
 
 it('a device retains the blob named in keptParameters only if it is already cached', () => {
   const value = { ...assignment, keptParameters: 'p0' }
-  expect(fetchFor({ kind: 'train', value }, new Set(['p0'])).held).toContain('p0')
-  expect(fetchFor({ kind: 'train', value }, new Set(['p1'])).held).not.toContain('p0')
+  expect(planDownload({ kind: 'train', value }, new Set(['p0'])).held).toContain('p0')
+  expect(planDownload({ kind: 'train', value }, new Set(['p1'])).held).not.toContain('p0')
 })

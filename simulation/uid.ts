@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import type { KubeObject, ObjectRef, ResourceType } from '#operator/kube/types.ts'
 
-export function uidOf(
+export function deriveUid(
   seed: number,
   { plural }: ResourceType<KubeObject>,
   { namespace, name }: ObjectRef,

@@ -15,18 +15,18 @@ const SIZES: readonly Unit[] = ['bytes', 'kB', 'MB', 'GB', 'TB'].map((name, powe
   size: 1000 ** power,
 }))
 /** A unit is used once the value reaches this many of it (for example, minutes from 5 minutes on). */
-const [MOST_TIME, MOST_SIZE] = [5, 1]
+const [MIN_TIME_UNITS, MIN_SIZE_UNITS] = [5, 1]
 
 /** @param seconds the longest duration to display */
-export function unitOfTime(seconds: number): Unit {
-  return largest(TIMES, seconds / MOST_TIME)
+export function chooseTimeUnit(seconds: number): Unit {
+  return findLargestUnit(TIMES, seconds / MIN_TIME_UNITS)
 }
 
 /** @param bytes the largest size to display */
-export function unitOfSize(bytes: number): Unit {
-  return largest(SIZES, bytes / MOST_SIZE)
+export function chooseSizeUnit(bytes: number): Unit {
+  return findLargestUnit(SIZES, bytes / MIN_SIZE_UNITS)
 }
 
-function largest(units: readonly Unit[], value: number): Unit {
+function findLargestUnit(units: readonly Unit[], value: number): Unit {
   return units.findLast(({ size }) => size <= value) ?? units[0] ?? { name: '', size: 1 }
 }

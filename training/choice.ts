@@ -23,7 +23,7 @@ export interface Row<Parameters extends Shape = Shape> {
 
 export type Table = Readonly<Record<string, Row>>
 export type TypeIn<T extends Table> = keyof T & string
-export const typesIn = <T extends Table>(table: T): TypeIn<T>[] => Object.keys(table)
+export const listTypes = <T extends Table>(table: T): TypeIn<T>[] => Object.keys(table)
 
 type Fields<T extends Table, Type extends TypeIn<T>, Common> = z.ZodObject<
   { type: z.ZodLiteral<Type> } & T[Type]['parameters'] & Common,
@@ -40,20 +40,20 @@ type Input<T extends Table, Common> = {
  * Builds the schema used in configurations and plans, where the parameters are siblings of `type`.
  * @param common parameters shared by all types
  */
-export function configurationOf<T extends Table, Common = unknown>(
+export function choiceSchema<T extends Table, Common = unknown>(
   table: T,
   common?: Common & Shape,
 ): z.ZodType<Output<T, Common>, Input<T, Common>> {
   const options = Object.entries(table).map(([type, { parameters, rule }]) => {
     const fields = z.strictObject({ type: z.literal(type), ...parameters, ...common })
-    return rule ? ruled(fields, rule) : fields
+    return rule ? withRule(fields, rule) : fields
   })
   const union: unknown = z.discriminatedUnion('type', options as [(typeof options)[0]])
   return union as z.ZodType<Output<T, Common>, Input<T, Common>>
 }
 
 /** Adds the rule to the schema, both as a zod refinement and as CEL metadata for the CRD. */
-export function ruled<S extends z.ZodType>(schema: S, { cel, holds, message, field }: Rule): S {
+export function withRule<S extends z.ZodType>(schema: S, { cel, holds, message, field }: Rule): S {
   const fieldPath = field === undefined ? {} : { fieldPath: `.${field}` }
   return schema
     .refine(holds as (value: unknown) => boolean, {

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod'
 
-import { configurationOf, type Row, type Table, typesIn } from './choice.ts'
+import { choiceSchema, type Row, type Table, listTypes } from './choice.ts'
 import { ModelError } from './errors.ts'
 
 /** Supported losses. compiler/step/losses.ts builds their graphs. */
@@ -33,16 +33,16 @@ interface LossRow extends Row {
   readonly activation?: 'Softmax' | 'Sigmoid'
 }
 
-export const Loss = configurationOf(LOSSES)
+export const Loss = choiceSchema(LOSSES)
 export type Loss = z.infer<typeof Loss>
 
 /** Returns undefined for regression losses. */
-export const activationOf = ({ type }: Pick<Loss, 'type'>): LossRow['activation'] =>
+export const getLossActivation = ({ type }: Pick<Loss, 'type'>): LossRow['activation'] =>
   (LOSSES[type] as LossRow).activation
 
 /** Lists the classification losses ('Classes') or the regression losses ('Numbers'). */
-export const lossesOf = (what: 'Classes' | 'Numbers'): Loss['type'][] =>
-  typesIn(LOSSES).filter((type) => (activationOf({ type }) !== undefined) === (what === 'Classes'))
+export const listLosses = (what: 'Classes' | 'Numbers'): Loss['type'][] =>
+  listTypes(LOSSES).filter((type) => (getLossActivation({ type }) !== undefined) === (what === 'Classes'))
 
 const decay = (value: number, what: string) => z.number().min(0).lt(1).default(value).describe(what)
 const beta1 = decay(0.9, 'Decay of the first moment.')
@@ -113,7 +113,7 @@ export const OPTIMIZERS = {
   },
 } as const satisfies Table
 
-export const Optimizer = configurationOf(OPTIMIZERS)
+export const Optimizer = choiceSchema(OPTIMIZERS)
 export type Optimizer = z.infer<typeof Optimizer>
 
 /** Per-node personalization methods, implemented in compiler/personalization.ts. */
@@ -145,7 +145,7 @@ export const PERSONALIZATIONS = {
   },
 } as const satisfies Table
 
-export const Personalization = configurationOf(PERSONALIZATIONS)
+export const Personalization = choiceSchema(PERSONALIZATIONS)
 export type Personalization = z.infer<typeof Personalization>
 
 /** The accelerator to train on. With Auto, each node benchmarks both and picks the faster. */

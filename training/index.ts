@@ -26,7 +26,7 @@ export {
   type StateTensor,
   type TrainingManifest,
 } from './manifest.ts'
-export { TrainingMemory } from './runtime/memory.ts'
+export { BufferPool } from './runtime/memory.ts'
 export { type Model, type ModelLimits, readModel } from './model/model.ts'
 export { compilePersonalized, type PersonalizedModel } from './compiler/personalization.ts'
 export { publishModel } from './model/publish.ts'

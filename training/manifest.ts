@@ -250,7 +250,7 @@ export function readManifest(value: unknown): TrainingManifest {
 }
 
 /** Rows that the training graph takes: the whole batch, or one shard of it. */
-export function rowsAShard({ batchSize, shards }: Pick<TrainingManifest, 'batchSize' | 'shards'>): number {
+export function rowsPerShard({ batchSize, shards }: Pick<TrainingManifest, 'batchSize' | 'shards'>): number {
   return Math.ceil(batchSize / shards)
 }
 

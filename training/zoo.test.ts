@@ -9,20 +9,20 @@ import { assertTrainable } from './compiler/examination.ts'
 import { readModel } from './model/model.ts'
 import { publishModel } from './model/publish.ts'
 import { LocalTrainer } from './runtime/session.ts'
-import { type Golden, predictions, requestFor, worst, ZOO, zooFile } from './testing/zoo.ts'
+import { type Golden, predictions, buildTrainRequest, maxAbsoluteError, ZOO, zooFile } from './testing/zoo.ts'
 
 describe('exported models', () => {
   it.each(ZOO)('trains $file with the same results as its framework', async ({ file, frozen, golden }) => {
     const bytes = zooFile(file)
-    const { losses, published, trainableCount } = await trained(bytes, golden, frozen)
+    const { losses, published, trainableCount } = await trainAndPublish(bytes, golden, frozen)
     await assertTrainable(readModel(bytes))
     const outputs = await predictions(published, golden)
 
     expect(trainableCount).toBe(golden.learning)
     // The reference is float64. float32 rounds a loss near 1 by 6e-8; only logits near 8 differ by more.
     expect(losses.length).toBe(golden.losses.length)
-    expect(worst(losses, golden.losses)).toBeLessThan(5e-7)
-    expect(worst(outputs, golden.outputs)).toBeLessThan(2e-5)
+    expect(maxAbsoluteError(losses, golden.losses)).toBeLessThan(5e-7)
+    expect(maxAbsoluteError(outputs, golden.outputs)).toBeLessThan(2e-5)
   })
 })
 
@@ -38,12 +38,12 @@ describe('scikit-learn linear models', () => {
   )
 })
 
-async function trained(bytes: Uint8Array, golden: Golden, frozen: string[]) {
+async function trainAndPublish(bytes: Uint8Array, golden: Golden, frozen: string[]) {
   const compiled = await compileTraining(readModel(bytes), { ...golden.configuration, frozen })
   const trainer = await LocalTrainer.load(compiled)
   const losses: number[] = []
   const { parameters } = await trainer.trainEpochs({
-    ...requestFor(compiled, golden),
+    ...buildTrainRequest(compiled, golden),
     onProgress: ({ loss }) => losses.push(loss),
   })
   await trainer.close()

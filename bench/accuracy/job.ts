@@ -36,7 +36,7 @@ export interface Job {
   readonly participants: readonly (readonly number[])[]
 }
 
-export function jobOf(setting: Setting, seed: number): Job {
+export function createJob(setting: Setting, seed: number): Job {
   const random = new Random(seed, PARTICIPANTS_STREAM)
   const participants = Array.from({ length: setting.rounds }, () => {
     const order = Uint32Array.from({ length: CLIENTS }, (_, index) => index)

@@ -9,9 +9,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
-import { peerPython, readRequirements } from '../peers.ts'
+import { getBenchmarkPython, readRequirements } from '../peers.ts'
 import { type Plot, report, row, type Row } from '../rows.ts'
-import { type Job, jobOf, runPeer, type Setting } from './job.ts'
+import { type Job, createJob, runPeer, type Setting } from './job.ts'
 import { openModel, runOurs } from './ours.ts'
 
 const SGD = { batchSize: 10, learningRate: 0.1 }
@@ -29,7 +29,7 @@ const PAPER: Readonly<Record<string, string>> = {
 /** Two-sided 95 % critical values of Student's t for 1 to 9 degrees of freedom. */
 const STUDENT = [12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26] as const
 /** Final accuracy is averaged over this many last rounds, because single FedAvg rounds are noisy. */
-const LAST = 5
+const FINAL_ROUNDS = 5
 
 interface Curves {
   readonly ours: readonly number[]
@@ -40,19 +40,19 @@ const { values } = parseArgs({
   options: { seeds: { type: 'string', default: '5' }, out: { type: 'string' } },
 })
 const seeds = Array.from({ length: Number(values.seeds) }, (_, index) => index + 1)
-const python = await peerPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
+const python = await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
 const rows: Row[] = []
 const plots: Plot[] = []
 let versions: Record<string, string> = {}
 for (const setting of SETTINGS) {
   const curves: Curves[] = []
-  for (const seed of seeds) curves.push(await bothSides(jobOf(setting, seed)))
-  rows.push(...judged(setting, curves))
-  plots.push(plotOf(setting, curves))
+  for (const seed of seeds) curves.push(await runBothSides(createJob(setting, seed)))
+  rows.push(...buildRows(setting, curves))
+  plots.push(buildPlot(setting, curves))
 }
 report({ rows, plots, versions })
 
-async function bothSides(job: Job): Promise<Curves> {
+async function runBothSides(job: Job): Promise<Curves> {
   const folder = mkdtempSync(join(tmpdir(), 'tributary-accuracy-'))
   try {
     const model = await openModel(job.setting, job.seed)
@@ -62,7 +62,7 @@ async function bothSides(job: Job): Promise<Curves> {
     versions = { ...versions, ...peer.versions }
     const { model: name, distribution } = job.setting
     process.stdout.write(
-      `${name} ${distribution} seed ${job.seed}: ${percent(atEnd(ours))} ours, ${percent(atEnd(peer.accuracies))} theirs\n`,
+      `${name} ${distribution} seed ${job.seed}: ${percent(finalAccuracy(ours))} ours, ${percent(finalAccuracy(peer.accuracies))} theirs\n`,
     )
     return { ours, peer: peer.accuracies }
   } finally {
@@ -70,19 +70,19 @@ async function bothSides(job: Job): Promise<Curves> {
   }
 }
 
-function judged(setting: Setting, curves: readonly Curves[]): Row[] {
+function buildRows(setting: Setting, curves: readonly Curves[]): Row[] {
   const name = `${setting.model} ${setting.distribution}`
-  const differences = curves.map(({ ours, peer }) => 100 * (atEnd(ours) - atEnd(peer)))
-  const noise = spread(differences)
+  const differences = curves.map(({ ours, peer }) => 100 * (finalAccuracy(ours) - finalAccuracy(peer)))
+  const noise = confidenceMargin(differences)
   const rounds = curves.map(({ ours, peer }) => ({
     ours: roundsTo(ours, setting.target),
     peer: roundsTo(peer, setting.target),
   }))
   const [ourRounds, peerRounds] = [mean(rounds.map(({ ours }) => ours)), mean(rounds.map(({ peer }) => peer))]
-  const noiseOfRounds = spread(rounds.map(({ ours, peer }) => ours - peer))
+  const noiseOfRounds = confidenceMargin(rounds.map(({ ours, peer }) => ours - peer))
   const [ourEnd, peerEnd] = [
-    mean(curves.map((one) => atEnd(one.ours))),
-    mean(curves.map((one) => atEnd(one.peer))),
+    mean(curves.map((one) => finalAccuracy(one.ours))),
+    mean(curves.map((one) => finalAccuracy(one.peer))),
   ]
   return [
     row({
@@ -102,7 +102,7 @@ function judged(setting: Setting, curves: readonly Curves[]): Row[] {
   ]
 }
 
-function plotOf({ model, distribution, rounds }: Setting, curves: readonly Curves[]): Plot {
+function buildPlot({ model, distribution, rounds }: Setting, curves: readonly Curves[]): Plot {
   const line = (name: string, side: (one: Curves) => readonly number[]) => ({
     name,
     points: Array.from({ length: rounds }, (_, round): [number, number] => [
@@ -124,14 +124,14 @@ function roundsTo(accuracies: readonly number[], target: number): number {
   return found < 0 ? accuracies.length + 1 : found + 1
 }
 
-function atEnd(accuracies: readonly number[]): number {
-  return mean(accuracies.slice(-LAST))
+function finalAccuracy(accuracies: readonly number[]): number {
+  return mean(accuracies.slice(-FINAL_ROUNDS))
 }
 
 /** Half the width of the 95 % confidence interval of the mean. */
-function spread(samples: readonly number[]): number {
-  const centre = mean(samples)
-  const variance = samples.reduce((sum, value) => sum + (value - centre) ** 2, 0) / (samples.length - 1)
+function confidenceMargin(samples: readonly number[]): number {
+  const center = mean(samples)
+  const variance = samples.reduce((sum, value) => sum + (value - center) ** 2, 0) / (samples.length - 1)
   return (STUDENT[samples.length - 2] ?? 2) * Math.sqrt(variance / samples.length)
 }
 

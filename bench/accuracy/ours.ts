@@ -2,8 +2,8 @@
 import { roundSeed } from '#edge-agent/train/seed.ts'
 import { compileTraining, LocalTrainer, readModel } from '#training/index.ts'
 
-import { rowsOf } from '../digits.ts'
-import { differenceOf, type LocalUpdate, merged } from '../merging.ts'
+import { selectRows } from '../digits.ts'
+import { subtract, type LocalUpdate, mergeInMemory } from '../merging.ts'
 import { convolutionalNetwork, twoLayerNetwork } from '../models.ts'
 import { CLIENTS, type Job, type Setting } from './job.ts'
 
@@ -30,8 +30,10 @@ export async function openModel({ model, batchSize }: Setting, seed: number): Pr
 /** Returns the test accuracy after each round. */
 export async function runOurs({ trainer, parameters: first }: OpenModel, job: Job): Promise<number[]> {
   const { setting, seed, digits, participants } = job
-  const clients = Array.from({ length: CLIENTS }, (_, client) => rowsOf(digits, digits.clients[client] ?? []))
-  const test = rowsOf(digits, digits.test)
+  const clients = Array.from({ length: CLIENTS }, (_, client) =>
+    selectRows(digits, digits.clients[client] ?? []),
+  )
+  const test = selectRows(digits, digits.test)
   let parameters = first
   const accuracies: number[] = []
   for (const [index, chosen] of participants.entries()) {
@@ -43,10 +45,10 @@ export async function runOurs({ trainer, parameters: first }: OpenModel, job: Jo
       const participant = `client-${String(client).padStart(3, '0')}`
       const own = roundSeed(seed, index + 1, participant)
       const trained = await trainer.trainEpochs({ parameters, samples, epochs, learningRate, seed: own })
-      const difference = differenceOf(trained.parameters, parameters)
+      const difference = subtract(trained.parameters, parameters)
       updates.push({ participant, samples: samples.count, difference })
     }
-    parameters = await merged({ type: 'FedAvg' }, parameters, updates)
+    parameters = await mergeInMemory({ type: 'FedAvg' }, parameters, updates)
     accuracies.push((await trainer.evaluate({ parameters, samples: test })).metrics.accuracy ?? NaN)
   }
   return accuracies

@@ -5,9 +5,9 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { API_VERSION } from '#crds/names.ts'
-import { digestOfFile } from '#federation/wire/digest.ts'
+import { computeFileDigest } from '#federation/wire/digest.ts'
 
-import { peakMegabytesOf, start } from '../processes.ts'
+import { readPeakMegabytes, startProcess } from '../processes.ts'
 import { TRAINING } from './settings.ts'
 
 const TOOL = join(import.meta.dirname, '../../cli/main.ts')
@@ -25,13 +25,13 @@ export async function runCampaign(
 ): Promise<Outcome> {
   await writeManifests(folder, { ...TRAINING, optimizer: { ...TRAINING.optimizer, learningRate }, adapters })
   const out = join(folder, name)
-  const tool = start(process.execPath, [TOOL, 'run', folder, `--out=${out}`], { env: {} })
+  const tool = startProcess(process.execPath, [TOOL, 'run', folder, `--out=${out}`], { env: {} })
   let podMegabytes = 0
-  const looks = setInterval(() => {
-    podMegabytes = Math.max(podMegabytes, peakMegabytesOf(tool.pid ?? NaN, 'train'))
+  const pollTimer = setInterval(() => {
+    podMegabytes = Math.max(podMegabytes, readPeakMegabytes(tool.pid ?? NaN, 'train'))
   }, 1000)
   await once(tool, 'exit')
-  clearInterval(looks)
+  clearInterval(pollTimer)
   const [published] = globSync(join(out, '**/*.onnx'))
   if (tool.exitCode !== 0 || published === undefined)
     throw new Error(`campaign ${name} failed: ${tool.output()}`)
@@ -41,7 +41,7 @@ export async function runCampaign(
 async function writeManifests(folder: string, training: object): Promise<void> {
   const name = 'texts'
   const nodeSelector = { matchLabels: { 'node-role.kubernetes.io/edge': '' } }
-  const digest = await digestOfFile(join(folder, 'model.onnx'))
+  const digest = await computeFileDigest(join(folder, 'model.onnx'))
   const specs = {
     DeviceProfile: {
       nodeSelector,

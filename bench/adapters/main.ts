@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { unpackedProgram } from '#e2e/broker/package.ts'
+import { ensureUnpackedPackage } from '#e2e/broker/package.ts'
 import { run } from '#e2e/cluster/run.ts'
 import {
   type CompiledModel,
@@ -16,9 +16,9 @@ import {
 } from '#training/index.ts'
 import { elementCount } from '#training/manifest.ts'
 import { Random } from '#training/runtime/random.ts'
-import { ascending } from '#training/runtime/samples.ts'
+import { sequentialIndices } from '#training/runtime/samples.ts'
 
-import { peerPython, readRequirements } from '../peers.ts'
+import { getBenchmarkPython, readRequirements } from '../peers.ts'
 import { type Plot, report, type Row, row } from '../rows.ts'
 import { ROUNDS, runCampaign } from './campaign.ts'
 import { LEARNING_RATES, LORA, TRAINING } from './settings.ts'
@@ -26,19 +26,19 @@ import { LEARNING_RATES, LORA, TRAINING } from './settings.ts'
 const STEPS = 30
 
 const requirements = await readRequirements(new URL('requirements.txt', import.meta.url))
-const python = await peerPython(requirements)
+const python = await getBenchmarkPython(requirements)
 const folder = await mkdtemp(join(tmpdir(), 'tributary-bench-adapters-'))
 
-async function peer(...words: string[]): Promise<string> {
+async function runPeer(...words: string[]): Promise<string> {
   return await run(python, [join(import.meta.dirname, 'peer.py'), ...words], { timeoutMs: 15 * 60_000 })
 }
 
-async function rowsIn(file: string): Promise<number[][]> {
+async function readRows(file: string): Promise<number[][]> {
   const lines = (await readFile(join(folder, file), 'utf8')).trim().split('\n')
   return lines.slice(1).map((line) => line.split(',').map(Number))
 }
 
-function samplesOf(rows: readonly number[][]): Samples {
+function toSamples(rows: readonly number[][]): Samples {
   const x = Float32Array.from(rows.flatMap((each) => each.slice(0, -1)))
   return { x, y: Int32Array.from(rows, (each) => each.at(-1) ?? 0), count: rows.length }
 }
@@ -46,21 +46,21 @@ function samplesOf(rows: readonly number[][]): Samples {
 /** Trains both sides from the same initial parameters on the same batches. */
 async function lossCurves(compiled: CompiledModel): Promise<Record<'Tributary' | 'PEFT', number[]>> {
   const { batchSize } = TRAINING
-  const rows = (await rowsIn('data/a/samples.csv')).slice(0, STEPS * batchSize)
+  const rows = (await readRows('data/a/samples.csv')).slice(0, STEPS * batchSize)
   const parameters = new Float32Array(compiled.initialParameters.buffer)
   const [learningRate, seed] = [LEARNING_RATES.adapters, 1]
   const ours: number[] = []
   const trainer = await LocalTrainer.load(compiled)
   await trainer.trainEpochs({
     parameters,
-    samples: samplesOf(rows),
+    samples: toSamples(rows),
     epochs: 1,
     learningRate,
     seed,
     onProgress: ({ loss }) => ours.push(loss),
   })
   await trainer.close()
-  const order = ascending(rows.length)
+  const order = sequentialIndices(rows.length)
   new Random(seed).shuffle(order)
   const adapters = compiled.manifest.parameters
     .filter(({ name }) => name.includes('.lora_'))
@@ -75,10 +75,10 @@ async function lossCurves(compiled: CompiledModel): Promise<Record<'Tributary' |
     batchSize,
   }
   await writeFile(join(folder, 'start.json'), JSON.stringify(start))
-  return { Tributary: ours, PEFT: JSON.parse(await peer('train', folder)) as number[] }
+  return { Tributary: ours, PEFT: JSON.parse(await runPeer('train', folder)) as number[] }
 }
 
-interface Judged {
+interface CampaignScore {
   readonly percent: number
   readonly podMegabytes: number
   /** Size of all model parameters. */
@@ -86,18 +86,18 @@ interface Judged {
 }
 
 /** Runs a campaign and evaluates the published model on held-out texts. */
-async function judged(campaign: Parameters<typeof runCampaign>[1]): Promise<Judged> {
+async function runAndEvaluate(campaign: Parameters<typeof runCampaign>[1]): Promise<CampaignScore> {
   const { published, podMegabytes } = await runCampaign(folder, campaign)
-  await peer('check', published)
+  await runPeer('check', published)
   const compiled = await compileTraining(readModel(await readFile(published)), { ...TRAINING, threads: 2 })
   const trainer = await LocalTrainer.load(compiled)
   const parameters = new Float32Array(compiled.initialParameters.buffer)
-  const { metrics } = await trainer.evaluate({ parameters, samples: samplesOf(await rowsIn('unseen.csv')) })
+  const { metrics } = await trainer.evaluate({ parameters, samples: toSamples(await readRows('unseen.csv')) })
   await trainer.close()
   return { percent: 100 * (metrics.accuracy ?? NaN), podMegabytes, bytes: parameters.byteLength }
 }
 
-function compared(name: string, own: Judged, whole: Judged): Row[] {
+function buildComparisonRows(name: string, own: CampaignScore, whole: CampaignScore): Row[] {
   return [
     row({
       name: `accuracy of ${name} minus that of training the whole model`,
@@ -116,14 +116,18 @@ function compared(name: string, own: Judged, whole: Judged): Row[] {
 }
 
 try {
-  await peer('prepare', folder, join(await unpackedProgram('fortunes'), 'usr/share/games/fortunes'))
+  await runPeer('prepare', folder, join(await ensureUnpackedPackage('fortunes'), 'usr/share/games/fortunes'))
   const model = readModel(await readFile(join(folder, 'model.onnx')))
   const compiled = await compileTraining(model, { ...TRAINING, adapters: LORA })
   const curves = await lossCurves(compiled)
   const learningRate = LEARNING_RATES.adapters
-  const exact = await judged({ name: 'exact', learningRate, adapters: LORA })
-  const rounded = await judged({ name: 'rounded', learningRate, adapters: { ...LORA, baseWeights: 'Int8' } })
-  const whole = await judged({ name: 'whole', learningRate: LEARNING_RATES.whole })
+  const exact = await runAndEvaluate({ name: 'exact', learningRate, adapters: LORA })
+  const rounded = await runAndEvaluate({
+    name: 'rounded',
+    learningRate,
+    adapters: { ...LORA, baseWeights: 'Int8' },
+  })
+  const whole = await runAndEvaluate({ name: 'whole', learningRate: LEARNING_RATES.whole })
   const bytes = compiled.initialParameters.length
   const rows = [
     row({
@@ -140,8 +144,8 @@ try {
       goal: 100,
       note: `${bytes} against ${whole.bytes} bytes each way, without a codec`,
     }),
-    ...compared('adapters', exact, whole),
-    ...compared('adapters on a base of 8 bits', rounded, whole),
+    ...buildComparisonRows('adapters', exact, whole),
+    ...buildComparisonRows('adapters on a base of 8 bits', rounded, whole),
   ]
   const lines: Plot['lines'] = Object.entries(curves).map(([name, losses]) => ({
     name,

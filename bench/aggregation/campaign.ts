@@ -7,21 +7,21 @@ import { RoundState_Phase, type CampaignState } from '#federation/wire/generated
 import { HubHttp } from '#federation/wire/http.ts'
 import { testCertificate, type TestCertificate } from '#federation/wire/testing/certificate.ts'
 import { uploadUpdate } from '#federation/wire/upload.ts'
-import { call, clientsOf } from '#operator/hub/testing/clients.ts'
+import { call, createClients } from '#operator/hub/testing/clients.ts'
 import { operatorToken, podToken } from '#operator/hub/testing/fakes.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { modelPlan } from '#operator/hub/testing/story.ts'
 import { Driver } from './driver.ts'
 import { updateValues } from './inputs.ts'
 
-const LIMIT_MS = 10 * 60_000
+const UPLOAD_TIMEOUT_MS = 10 * 60_000
 
 export interface Keys extends TestCertificate {
   /** Paths of the PEM files with the same contents. */
   readonly paths: { readonly key: string; readonly certificate: string; readonly authority: string }
 }
 
-export async function keysIn(folder: string): Promise<Keys> {
+export async function writeKeys(folder: string): Promise<Keys> {
   const certificate = await testCertificate()
   const path = (name: string): string => join(folder, `${name}.pem`)
   const paths = { key: path('key'), certificate: path('certificate'), authority: path('authority') }
@@ -46,7 +46,7 @@ export class BenchHub {
     this.#driver = driver
     this.#keys = keys
     this.#nodes = of.nodes
-    this.#update = { path: of.path, size: of.bytes.length, digest: digestOf(of.bytes) }
+    this.#update = { path: of.path, size: of.bytes.length, digest: computeDigest(of.bytes) }
   }
 
   /** Starts a hub in `folder` that expects an update of `values` float32 values from each of `participants` nodes. */
@@ -85,7 +85,11 @@ export class BenchHub {
     const facts = { ...key, samples: 10, steps: 10, loss: 0.5 }
     const update = { ...facts, ...this.#update, parameters: this.#parameters, neverSent: true }
     this.#sender = node
-    const options = { http: this.#client(port), signal: AbortSignal.timeout(LIMIT_MS), random: Math.random }
+    const options = {
+      http: this.#client(port),
+      signal: AbortSignal.timeout(UPLOAD_TIMEOUT_MS),
+      random: Math.random,
+    }
     const outcome = await uploadUpdate(update, options)
     if (outcome.kind !== 'accepted')
       throw new Error(`update of ${node} was not accepted: ${JSON.stringify(outcome)}`)
@@ -99,7 +103,7 @@ export class BenchHub {
     return client
   }
 
-  async merged(): Promise<void> {
+  async waitUntilMerged(): Promise<void> {
     await this.#until((state) => {
       const phase = state.current?.phase
       return phase === RoundState_Phase.EVALUATING || phase === RoundState_Phase.DONE
@@ -123,7 +127,7 @@ export class BenchHub {
   async #open(): Promise<void> {
     await this.#call('applyModel', modelPlan())
     await this.#plan()
-    this.#parameters = digestOf(new Uint8Array(this.#update.size))
+    this.#parameters = computeDigest(new Uint8Array(this.#update.size))
   }
 
   async #plan(): Promise<void> {
@@ -145,7 +149,7 @@ export class BenchHub {
   }
 
   async #call(method: 'applyModel' | 'applyCampaign' | 'getCampaign', request: unknown): Promise<unknown> {
-    const clients = clientsOf({ port: this.port, authority: this.#keys.authority })
+    const clients = createClients({ port: this.port, authority: this.#keys.authority })
     try {
       return await call(clients.control[method].bind(clients.control) as never, request, operatorToken)
     } finally {
@@ -154,6 +158,6 @@ export class BenchHub {
   }
 }
 
-function digestOf(bytes: Uint8Array): string {
+function computeDigest(bytes: Uint8Array): string {
   return `sha256:${createHash('sha256').update(bytes).digest('hex')}`
 }

@@ -5,20 +5,20 @@ import { createInterface } from 'node:readline'
 
 import { z } from 'zod'
 
-const Answer = z.looseObject({
+const Reply = z.looseObject({
   seconds: z.number().optional(),
   port: z.number().optional(),
   peakBytes: z.number().optional(),
 })
-export type Answer = z.infer<typeof Answer>
+export type Reply = z.infer<typeof Reply>
 
 export class Driver {
   readonly #child: ChildProcess
   readonly #lines: AsyncIterator<string>
   /** The first line that the process printed, which signals readiness. */
-  readonly ready: Answer
+  readonly ready: Reply
 
-  private constructor(child: ChildProcess, lines: AsyncIterator<string>, ready: Answer) {
+  private constructor(child: ChildProcess, lines: AsyncIterator<string>, ready: Reply) {
     this.#child = child
     this.#lines = lines
     this.ready = ready
@@ -27,20 +27,20 @@ export class Driver {
   static async start(program: string, args: readonly string[]): Promise<Driver> {
     const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] })
     const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
-    return new Driver(child, lines, await answerOf(lines, program))
+    return new Driver(child, lines, await readReply(lines, program))
   }
 
   get pid(): number {
     return this.#child.pid ?? 0
   }
 
-  async ask(job: string): Promise<Answer> {
+  async request(job: string): Promise<Reply> {
     this.#child.stdin?.write(`${job}\n`)
-    return answerOf(this.#lines, job)
+    return readReply(this.#lines, job)
   }
 
   async seconds(job: string): Promise<number> {
-    return (await this.ask(job)).seconds ?? Number.NaN
+    return (await this.request(job)).seconds ?? Number.NaN
   }
 
   async stop(): Promise<void> {
@@ -51,14 +51,14 @@ export class Driver {
   }
 }
 
-async function answerOf(lines: AsyncIterator<string>, asked: string): Promise<Answer> {
+async function readReply(lines: AsyncIterator<string>, asked: string): Promise<Reply> {
   const line = await lines.next()
   if (line.done) throw new Error(`${asked}: process exited without a reply`)
-  return Answer.parse(JSON.parse(line.value))
+  return Reply.parse(JSON.parse(line.value))
 }
 
 /** Runs all jobs in sequence, `rounds` times, and returns the minimum result of each. */
-export async function bestOf(
+export async function measureBest(
   rounds: number,
   jobs: Readonly<Record<string, () => Promise<number>>>,
 ): Promise<Record<string, number>> {

@@ -8,8 +8,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { HUB_SERVER_NAME } from '#federation/wire/names.ts'
 import { row, type Row } from '../rows.ts'
-import { BenchHub, keysIn, type Keys } from './campaign.ts'
-import { bestOf, Driver } from './driver.ts'
+import { BenchHub, writeKeys, type Keys } from './campaign.ts'
+import { measureBest, Driver } from './driver.ts'
 import type { MergingOptions } from './merging.ts'
 import { SendClient } from './peers/grpc-js-service.ts'
 
@@ -23,7 +23,7 @@ const PEERS = join(import.meta.dirname, 'peers')
 
 export async function latencyRows({ python, folder, rounds }: MergingOptions): Promise<Row[]> {
   const own = await mkdtemp(join(folder, 'latency-'))
-  const keys = await keysIn(own)
+  const keys = await writeKeys(own)
   const hub = await BenchHub.start(own, keys, { participants: rounds + 1, values: VALUES })
   const link = await startLink(hub.port)
   const peer = await pythonPeer(python, keys)
@@ -31,8 +31,8 @@ export async function latencyRows({ python, folder, rounds }: MergingOptions): P
     for (const node of hub.participants) await hub.send(node)
     await hub.nextRound()
     const nodes = hub.participants.values()
-    const best = await bestOf(rounds, {
-      ours: async () => timed(async () => hub.send(nodes.next().value ?? '', link.ready.port)),
+    const best = await measureBest(rounds, {
+      ours: async () => measureSeconds(async () => hub.send(nodes.next().value ?? '', link.ready.port)),
       python: async () => peer.seconds(),
     })
     const stock = await stockSeconds()
@@ -55,7 +55,7 @@ export async function latencyRows({ python, folder, rounds }: MergingOptions): P
   }
 }
 
-async function timed(work: () => Promise<unknown>): Promise<number> {
+async function measureSeconds(work: () => Promise<unknown>): Promise<number> {
   const started = performance.now()
   await work()
   return (performance.now() - started) / 1000
@@ -73,7 +73,7 @@ async function pythonPeer(
   return {
     seconds: async () => {
       const seconds = await client.seconds('send')
-      await server.ask('merge')
+      await server.request('merge')
       return seconds
     },
     stop: async () => {
@@ -86,7 +86,7 @@ async function stockSeconds(): Promise<number> {
   const server = await Driver.start(process.execPath, [join(PEERS, 'grpc-js.ts')])
   const link = await startLink(server.ready.port)
   try {
-    return await timed(async () => sendByGrpcJs(link.ready.port))
+    return await measureSeconds(async () => sendByGrpcJs(link.ready.port))
   } finally {
     await Promise.all([link.stop(), server.stop()])
   }

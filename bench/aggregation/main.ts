@@ -3,8 +3,8 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { peerPython, readRequirements } from '../peers.ts'
-import { inWords, report, type Row } from '../rows.ts'
+import { getBenchmarkPython, readRequirements } from '../peers.ts'
+import { formatRow, report, type Row } from '../rows.ts'
 import { memoryRows } from './memory.ts'
 import { fedAvgRows, robustRows, type MergingOptions } from './merging.ts'
 import { latencyRows } from './latency.ts'
@@ -26,7 +26,7 @@ const { values } = parseArgs({
   },
 })
 const requirements = await readRequirements(new URL('peers/requirements.txt', import.meta.url))
-const python = await peerPython(requirements)
+const python = await getBenchmarkPython(requirements)
 // Use a real disk rather than tmpfs, because the hub spools updates to its volume.
 const state = join(import.meta.dirname, '../../.tributary')
 await mkdir(state, { recursive: true })
@@ -38,7 +38,7 @@ try {
     if (!part) throw new Error(`--only ${name}: expected one of ${Object.keys(PARTS).join(', ')}`)
     process.stderr.write(`${name} …\n`)
     const measured = await part({ python, folder, rounds: Number(values.rounds) })
-    for (const one of measured) process.stderr.write(`  ${inWords(one)}\n`)
+    for (const one of measured) process.stderr.write(`  ${formatRow(one)}\n`)
     rows.push(...measured)
   }
   const versions = Object.fromEntries(requirements.map((line) => line.split('==') as [string, string]))

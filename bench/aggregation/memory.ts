@@ -8,7 +8,7 @@ import { row, type Row } from '../rows.ts'
 import { Driver } from './driver.ts'
 import { spoolUpdates } from './inputs.ts'
 import type { MergingOptions } from './merging.ts'
-import { ourProgram } from './program.ts'
+import { buildOurProgram } from './program.ts'
 
 const HERE = import.meta.dirname
 const FEW = 25
@@ -23,31 +23,35 @@ export async function memoryRows(options: MergingOptions): Promise<Row[]> {
   const small = join(options.folder, 'small')
   await spoolUpdates(large, { updates: MANY, values: LARGE, distinct: 10 })
   await spoolUpdates(small, { updates: MANY, values: SMALL, distinct: 10 })
-  const program = await ourProgram(options.folder)
-  return [await againstFlower(options, program, large), ...(await everyStrategy(program, small))]
+  const program = await buildOurProgram(options.folder)
+  return [await compareWithFlower(options, program, large), ...(await measureStrategies(program, small))]
 }
 
 /** Runs the jobs in a new process and returns the peak RSS reported after the last job. */
-async function peakOf(program: string, args: readonly string[], jobs: readonly string[]): Promise<number> {
+async function measurePeak(
+  program: string,
+  args: readonly string[],
+  jobs: readonly string[],
+): Promise<number> {
   const driver = await Driver.start(program, args)
   try {
-    for (const job of jobs.slice(0, -1)) await driver.ask(job)
-    const { peakBytes = Number.NaN } = await driver.ask(jobs.at(-1) ?? '')
+    for (const job of jobs.slice(0, -1)) await driver.request(job)
+    const { peakBytes = Number.NaN } = await driver.request(jobs.at(-1) ?? '')
     return peakBytes
   } finally {
     await driver.stop()
   }
 }
 
-async function againstFlower({ python }: MergingOptions, program: string, folder: string): Promise<Row> {
+async function compareWithFlower({ python }: MergingOptions, program: string, folder: string): Promise<Row> {
   const ours = [program, String(MANY), String(LARGE), folder]
-  const peakBytes = await peakOf(process.execPath, ours, ['{"type":"FedAvg"}'])
+  const peakBytes = await measurePeak(process.execPath, ours, ['{"type":"FedAvg"}'])
   const updateBytes = MANY * LARGE * 4
   const available = await availableBytes()
   const measured = available > 1.5 * updateBytes
   const script = join(HERE, 'peers/merge.py')
   const flower = measured
-    ? await peakOf(python, [script, String(MANY), String(LARGE)], ['flowerHolding'])
+    ? await measurePeak(python, [script, String(MANY), String(LARGE)], ['flowerHolding'])
     : updateBytes
   const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6)} MB`
   const how = measured
@@ -61,12 +65,12 @@ async function againstFlower({ python }: MergingOptions, program: string, folder
   })
 }
 
-async function everyStrategy(program: string, folder: string): Promise<Row[]> {
+async function measureStrategies(program: string, folder: string): Promise<Row[]> {
   const rows: Row[] = []
   const all = [...STRATEGIES, { type: 'FedBuff', bufferSize: 10 }]
   for (const [type, strategy] of new Map(all.map((one) => [one.type, one]))) {
     const job = JSON.stringify(strategy)
-    const [few, many] = await usualPeaks(program, folder, job)
+    const [few, many] = await measureMedianPeaks(program, folder, job)
     rows.push(
       row({
         ...{
@@ -83,12 +87,12 @@ async function everyStrategy(program: string, folder: string): Promise<Row[]> {
 }
 
 /** Returns the median peak with few and with many updates, measured alternately. */
-async function usualPeaks(program: string, folder: string, job: string): Promise<[number, number]> {
+async function measureMedianPeaks(program: string, folder: string, job: string): Promise<[number, number]> {
   const peaks: Record<number, number[]> = { [FEW]: [], [MANY]: [] }
   for (let turn = 0; turn < REPEATS; turn++) {
     for (const [updates, found] of Object.entries(peaks)) {
       const args = [program, updates, String(SMALL), folder]
-      found.push(await peakOf(process.execPath, args, [`warm ${job}`, job]))
+      found.push(await measurePeak(process.execPath, args, [`warm ${job}`, job]))
     }
   }
   return [median(peaks[FEW] ?? []), median(peaks[MANY] ?? [])]

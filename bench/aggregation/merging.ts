@@ -4,9 +4,9 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { row, type Row, SHARE_OF_LIMIT } from '../rows.ts'
-import { bestOf, Driver } from './driver.ts'
+import { measureBest, Driver } from './driver.ts'
 import { spoolUpdates } from './inputs.ts'
-import { ourProgram } from './program.ts'
+import { buildOurProgram } from './program.ts'
 
 export interface MergingOptions {
   readonly python: string
@@ -26,13 +26,13 @@ export async function fedAvgRows({ python, folder, rounds }: MergingOptions): Pr
   const fused = join(folder, 'fused')
   await promisify(execFile)('cc', ['-O3', '-march=native', '-ffast-math', '-o', fused, join(HERE, 'fused.c')])
   await spoolUpdates(join(folder, 'average'), { updates, values, distinct: updates })
-  const program = await ourProgram(folder)
+  const program = await buildOurProgram(folder)
   const ours = await Driver.start(process.execPath, [program, ...size])
   const files = await Driver.start(process.execPath, [program, ...size, join(folder, 'average')])
   const peers = await Driver.start(python, [join(HERE, 'peers/merge.py'), ...size])
   const limit = await Driver.start(fused, size)
   try {
-    const best = await bestOf(rounds, {
+    const best = await measureBest(rounds, {
       flowerFit: async () => peers.seconds('flowerFit'),
       ours: async () => ours.seconds(FED_AVG),
       flowerMessages: async () => peers.seconds('flowerMessages'),
@@ -71,7 +71,7 @@ function averageRows(best: Readonly<Record<string, number>>, gigabytes: number):
 
 const figure = (seconds: number): string => seconds.toPrecision(3)
 
-interface Contest {
+interface Comparison {
   readonly name: string
   readonly ours: string
   readonly peer: string
@@ -81,7 +81,7 @@ interface Contest {
 
 const BYZANTINE = ROBUST.updates / 5
 const trimmedMean = JSON.stringify({ type: 'TrimmedMean', trimmed: BYZANTINE })
-const CONTESTS: readonly Contest[] = [
+const COMPARISONS: readonly Comparison[] = [
   { name: 'median', ours: '{"type":"Median"}', peer: 'flowerMedian', peerName: 'Flower', goal: 6 },
   { name: 'median', ours: '{"type":"Median"}', peer: 'byzflMedian', peerName: 'ByzFL', goal: 6 },
   { name: 'trimmed mean', ours: trimmedMean, peer: 'flowerTrimmedMean', peerName: 'Flower', goal: 6 },
@@ -102,19 +102,19 @@ const CONTESTS: readonly Contest[] = [
 
 export async function robustRows({ python, folder, rounds }: MergingOptions): Promise<Row[]> {
   const size = [String(ROBUST.updates), String(ROBUST.values)]
-  const ours = await Driver.start(process.execPath, [await ourProgram(folder), ...size])
+  const ours = await Driver.start(process.execPath, [await buildOurProgram(folder), ...size])
   const peers = await Driver.start(python, [join(HERE, 'peers/merge.py'), ...size])
   try {
     const own: Record<string, () => Promise<number>> = {}
     const others: Record<string, () => Promise<number>> = {}
-    for (const contest of CONTESTS) {
+    for (const contest of COMPARISONS) {
       own[contest.ours] = async () => ours.seconds(contest.ours)
       others[contest.peer] = async () => peers.seconds(contest.peer)
     }
     // The Python implementations run fewer rounds, because their Krum takes many seconds.
-    const best = await bestOf(rounds, own)
-    const theirs = await bestOf(Math.max(1, Math.floor(rounds / 3)), others)
-    return CONTESTS.map(({ name, ours: job, peer, peerName, goal }) => {
+    const best = await measureBest(rounds, own)
+    const theirs = await measureBest(Math.max(1, Math.floor(rounds / 3)), others)
+    return COMPARISONS.map(({ name, ours: job, peer, peerName, goal }) => {
       const [mine, other] = [best[job] ?? Number.NaN, theirs[peer] ?? Number.NaN]
       return row({
         name: `${name} of 50 × 10 MB against ${peerName}`,

@@ -7,7 +7,7 @@ import { float32File } from '#federation/aggregation/float32-file.ts'
 import { mergeUpdates } from '#federation/aggregation/merge.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { inMemory, zeros, type OpenReader } from '#federation/aggregation/reader.ts'
-import { strategyOf } from '#federation/aggregation/strategies.ts'
+import { createStrategy } from '#federation/aggregation/strategies.ts'
 import { updatePath, updateValues } from './inputs.ts'
 
 const WARM = { merges: 100, updates: 25, values: 64 }
@@ -22,7 +22,7 @@ const open =
     : Array.from({ length: updates }, (_, k) => float32File(updatePath(folder, k)))
 
 async function merge(configuration: string, given: readonly OpenReader[], length: number): Promise<void> {
-  const strategy = strategyOf(readStrategyConfiguration(JSON.parse(configuration)))
+  const strategy = createStrategy(readStrategyConfiguration(JSON.parse(configuration)))
   const parameterCount = Math.floor(length / (1 + strategy.sections.length))
   await mergeUpdates({
     strategy,

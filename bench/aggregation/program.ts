@@ -5,7 +5,7 @@ import { bundle } from '#e2e/images/bundle.ts'
 import { addonName, buildAddon } from '#kernels/native/build.ts'
 
 /** Builds the bundle in `folder` and returns its path. */
-export async function ourProgram(folder: string): Promise<string> {
+export async function buildOurProgram(folder: string): Promise<string> {
   const program = join(folder, 'ours.mjs')
   await bundle(join(import.meta.dirname, 'ours.ts'), program)
   await mkdir(join(folder, 'native'), { recursive: true })

@@ -5,8 +5,8 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { HUB_SERVER_NAME } from '#federation/wire/names.ts'
 import { row, type Row } from '../rows.ts'
-import { BenchHub, keysIn, type Keys } from './campaign.ts'
-import { bestOf, Driver } from './driver.ts'
+import { BenchHub, writeKeys, type Keys } from './campaign.ts'
+import { measureBest, Driver } from './driver.ts'
 import type { MergingOptions } from './merging.ts'
 
 const UPDATES = 20
@@ -16,8 +16,8 @@ const PEERS = join(import.meta.dirname, 'peers')
 
 export async function wireRows({ python, folder, rounds }: MergingOptions): Promise<Row[]> {
   await mkdir(folder, { recursive: true })
-  const keys = await keysIn(folder)
-  const best = await bestOf(Math.max(1, Math.floor(rounds / 3)), {
+  const keys = await writeKeys(folder)
+  const best = await measureBest(Math.max(1, Math.floor(rounds / 3)), {
     hub: async () => hubSeconds(folder, keys),
     tls: async () => peerSeconds(python, keys),
     plain: async () => peerSeconds(python, undefined),
@@ -42,7 +42,7 @@ async function hubSeconds(folder: string, keys: Keys): Promise<number> {
   try {
     const round = async (): Promise<void> => {
       for (const node of hub.participants) await hub.send(node)
-      await hub.merged()
+      await hub.waitUntilMerged()
     }
     await round()
     await hub.nextRound()
@@ -63,9 +63,9 @@ async function peerSeconds(python: string, keys: Keys | undefined): Promise<numb
   const size = [String(UPDATES), String(VALUES)]
   const client = await Driver.start(python, [join(PEERS, 'send.py'), address, ...size, ...clientKeys])
   try {
-    await client.ask('send')
+    await client.request('send')
     const before = await server.seconds('merge')
-    await client.ask('send')
+    await client.request('send')
     return (await server.seconds('merge')) - before
   } finally {
     await Promise.all([client.stop(), server.stop()])

@@ -11,28 +11,34 @@ import { compileTraining, LocalTrainer, readModel } from '#training/index.ts'
 import { readDigits } from '../digits.ts'
 import { twoLayerNetwork } from '../models.ts'
 import { report, row } from '../rows.ts'
-import { type Course, type Fleet, asynchronous, synchronous, timesOf } from './simulation.ts'
+import {
+  type RunResult,
+  type Fleet,
+  runAsynchronous,
+  runSynchronous,
+  drawTrainingTimes,
+} from './simulation.ts'
 
 const CLIENTS = 100
-const BUSY = 20
+const CONCURRENCY = 20
 const TARGET = 0.8
 /** Simulated time limit of a run, in units of the median client training time. */
-const LONGEST = 2000
+const MAX_TIME = 2000
 
 const { values } = parseArgs({
   options: { seeds: { type: 'string', default: '5' }, out: { type: 'string' } },
 })
 const seeds = Array.from({ length: Number(values.seeds) }, (_, index) => index + 1)
-const synchronously: Course[] = []
-const buffered: Course[] = []
+const synchronously: RunResult[] = []
+const buffered: RunResult[] = []
 for (const seed of seeds) {
-  const fleet = await fleetOf(seed)
-  const rule = { target: TARGET, longest: LONGEST }
-  synchronously.push(await synchronous(fleet, { participants: BUSY, ...rule }))
-  buffered.push(await asynchronous(fleet, { busy: BUSY, bufferSize: 10, ...rule }))
+  const fleet = await createFleet(seed)
+  const rule = { target: TARGET, maxTime: MAX_TIME }
+  synchronously.push(await runSynchronous(fleet, { participants: CONCURRENCY, ...rule }))
+  buffered.push(await runAsynchronous(fleet, { busy: CONCURRENCY, bufferSize: 10, ...rule }))
   await fleet.trainer.close()
 }
-const [slow, fast] = [mean(synchronously.map(timeOf)), mean(buffered.map(timeOf))]
+const [slow, fast] = [mean(synchronously.map(timeToTarget)), mean(buffered.map(timeToTarget))]
 report({
   rows: [
     row({
@@ -48,14 +54,14 @@ report({
       x: "time in medians of a client's training",
       y: 'accuracy',
       lines: [
-        { name: 'synchronous FedAvg', points: pointsOf(synchronously) },
-        { name: 'FedBuff', points: pointsOf(buffered) },
+        { name: 'synchronous FedAvg', points: toPlotPoints(synchronously) },
+        { name: 'FedBuff', points: toPlotPoints(buffered) },
       ],
     },
   ],
 })
 
-async function fleetOf(seed: number): Promise<Fleet & { trainer: LocalTrainer }> {
+async function createFleet(seed: number): Promise<Fleet & { trainer: LocalTrainer }> {
   const compiled = await compileTraining(readModel(twoLayerNetwork(seed)), {
     loss: { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: 'SGD' },
@@ -66,16 +72,16 @@ async function fleetOf(seed: number): Promise<Fleet & { trainer: LocalTrainer }>
     trainer: await LocalTrainer.load(compiled),
     parameters: new Float32Array(Uint8Array.from(compiled.initialParameters).buffer),
     digits: readDigits('non-IID', CLIENTS, seed),
-    times: timesOf(CLIENTS, seed),
+    times: drawTrainingTimes(CLIENTS, seed),
     seed,
   }
 }
 
-function timeOf({ reachedAt }: Course): number {
-  return reachedAt ?? LONGEST
+function timeToTarget({ reachedAt }: RunResult): number {
+  return reachedAt ?? MAX_TIME
 }
 
-function pointsOf(courses: readonly Course[]): [number, number][] {
+function toPlotPoints(courses: readonly RunResult[]): [number, number][] {
   return courses[0]?.accuracies.map(({ time, accuracy }) => [time, accuracy]) ?? []
 }
 

@@ -6,8 +6,8 @@ import { Random } from '#training/runtime/random.ts'
 import type { LocalTrainer } from '#training/index.ts'
 
 import { normal } from '../../examples/digits/samples.ts'
-import { type Digits, rowsOf } from '../digits.ts'
-import { differenceOf, type LocalUpdate, merged } from '../merging.ts'
+import { type Digits, selectRows } from '../digits.ts'
+import { subtract, type LocalUpdate, mergeInMemory } from '../merging.ts'
 
 export interface Fleet {
   readonly trainer: LocalTrainer
@@ -18,15 +18,15 @@ export interface Fleet {
   readonly seed: number
 }
 
-export interface Course {
+export interface RunResult {
   readonly accuracies: readonly { readonly time: number; readonly accuracy: number }[]
   /** Time at which the target accuracy was first reached, if ever. */
   readonly reachedAt: number | undefined
 }
 
-interface Rule {
+interface StopCondition {
   readonly target: number
-  readonly longest: number
+  readonly maxTime: number
 }
 
 const TIMES_STREAM = 5
@@ -39,7 +39,7 @@ const EPOCHS = 1
 const MAX_STALENESS = 20
 
 /** Draws log-normal times with median 1; a tenth of the clients take ten times as long. */
-export function timesOf(clients: number, seed: number): number[] {
+export function drawTrainingTimes(clients: number, seed: number): number[] {
   const random = new Random(seed, TIMES_STREAM)
   const slow = Math.round(clients * SLOWEST_SHARE)
   return Array.from({ length: clients }, (_, client) => {
@@ -49,9 +49,12 @@ export function timesOf(clients: number, seed: number): number[] {
 }
 
 /** Each round waits for all its participants. */
-export async function synchronous(fleet: Fleet, rule: Rule & { participants: number }): Promise<Course> {
+export async function runSynchronous(
+  fleet: Fleet,
+  rule: StopCondition & { participants: number },
+): Promise<RunResult> {
   const random = new Random(fleet.seed, DRAW_STREAM)
-  const watch = new Watch(fleet, rule)
+  const watch = new AccuracyTracker(fleet, rule)
   let parameters = fleet.parameters
   let time = 0
   for (let round = 1; !watch.isOver(time); round++) {
@@ -59,8 +62,8 @@ export async function synchronous(fleet: Fleet, rule: Rule & { participants: num
     const updates: LocalUpdate[] = []
     for (const client of chosen) updates.push(await train(fleet, { client, parameters, version: round }))
     time += Math.max(...chosen.map((client) => fleet.times[client] ?? 0))
-    parameters = await merged({ type: 'FedAvg' }, parameters, updates)
-    await watch.look(time, parameters)
+    parameters = await mergeInMemory({ type: 'FedAvg' }, parameters, updates)
+    await watch.evaluate(time, parameters)
   }
   return watch
 }
@@ -73,12 +76,12 @@ interface Running {
 }
 
 /** When a client finishes, it submits its update and another client starts. Merges after every `bufferSize` updates. */
-export async function asynchronous(
+export async function runAsynchronous(
   fleet: Fleet,
-  rule: Rule & { busy: number; bufferSize: number },
-): Promise<Course> {
+  rule: StopCondition & { busy: number; bufferSize: number },
+): Promise<RunResult> {
   const random = new Random(fleet.seed, DRAW_STREAM)
-  const watch = new Watch(fleet, rule)
+  const watch = new AccuracyTracker(fleet, rule)
   let parameters = fleet.parameters
   let version = 0
   let buffer: LocalUpdate[] = []
@@ -100,10 +103,10 @@ export async function asynchronous(
     if (staleness <= MAX_STALENESS) buffer.push({ ...update, participant, staleness })
     if (buffer.length === rule.bufferSize) {
       const strategy = { type: 'FedBuff', bufferSize: rule.bufferSize, maxStaleness: MAX_STALENESS } as const
-      parameters = await merged(strategy, parameters, buffer)
+      parameters = await mergeInMemory(strategy, parameters, buffer)
       version += 1
       buffer = []
-      await watch.look(time, parameters)
+      await watch.evaluate(time, parameters)
     }
     const busy = new Set(running.filter((one) => one !== done).map(({ client }) => client))
     const idle = fleet.times.flatMap((_, client) => (busy.has(client) ? [] : [client]))
@@ -116,33 +119,33 @@ async function train(
   { trainer, digits, seed }: Fleet,
   { client, parameters, version }: Pick<Running, 'client' | 'parameters' | 'version'>,
 ): Promise<LocalUpdate> {
-  const samples = rowsOf(digits, digits.clients[client] ?? [])
+  const samples = selectRows(digits, digits.clients[client] ?? [])
   const own = (seed * 1000 + client) * 100_000 + version
   const request = { parameters, samples, epochs: EPOCHS, learningRate: LEARNING_RATE, seed: own }
   const trained = await trainer.trainEpochs(request)
   const participant = `client-${String(client).padStart(3, '0')}`
-  return { participant, samples: samples.count, difference: differenceOf(trained.parameters, parameters) }
+  return { participant, samples: samples.count, difference: subtract(trained.parameters, parameters) }
 }
 
 /** Evaluates the model after each merge and reports when the target or the time limit is reached. */
-class Watch implements Course {
+class AccuracyTracker implements RunResult {
   readonly accuracies: { time: number; accuracy: number }[] = []
   reachedAt: number | undefined
   readonly #fleet: Fleet
-  readonly #rule: Rule
+  readonly #rule: StopCondition
 
-  constructor(fleet: Fleet, rule: Rule) {
+  constructor(fleet: Fleet, rule: StopCondition) {
     this.#fleet = fleet
     this.#rule = rule
   }
 
   isOver(time: number): boolean {
-    return this.reachedAt !== undefined || time >= this.#rule.longest
+    return this.reachedAt !== undefined || time >= this.#rule.maxTime
   }
 
-  async look(time: number, parameters: Float32Array): Promise<void> {
+  async evaluate(time: number, parameters: Float32Array): Promise<void> {
     const { trainer, digits } = this.#fleet
-    const { metrics } = await trainer.evaluate({ parameters, samples: rowsOf(digits, digits.test) })
+    const { metrics } = await trainer.evaluate({ parameters, samples: selectRows(digits, digits.test) })
     const accuracy = metrics.accuracy ?? 0
     this.accuracies.push({ time, accuracy })
     if (accuracy >= this.#rule.target) this.reachedAt ??= time

@@ -11,11 +11,11 @@ import { mergeUpdates } from '#federation/aggregation/merge.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { zeros } from '#federation/aggregation/reader.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { strategyOf } from '#federation/aggregation/strategies.ts'
+import { createStrategy } from '#federation/aggregation/strategies.ts'
 import { encodeUpdate } from '#federation/tensors/codec.ts'
 import type { UploadCodec } from '#federation/tensors/configuration.ts'
 import { updateLayout } from '#federation/tensors/layout.ts'
-import { anUpdate } from '#federation/tensors/testing/updates.ts'
+import { randomUpdate } from '#federation/tensors/testing/updates.ts'
 import { UpdateCodec } from '#federation/coordinator/campaign/codec.ts'
 
 const UPDATES = 4
@@ -35,27 +35,27 @@ const repetitions = Number(process.argv[2] ?? 9)
 const { kernels } = loadKernels()
 const folder = await mkdtemp(join(tmpdir(), 'tributary-bench-decoding-'))
 try {
-  const values = anUpdate(1, layout)
+  const values = randomUpdate(1, layout)
   for (const codec of CODECS) {
     const path = join(folder, codec.type)
     await writeFile(path, encodeUpdate(values, layout, codec, 1))
     const at = new UpdateCodec(codec, { tensors, trainableCount: layout.length }, 0)
-    const compiled = await best(async () => arriveAndMerge(at, path, kernels))
-    const inTypeScript = await best(async () => arriveAndMerge(at, path, referenceKernels))
+    const compiled = await measureBest(async () => validateAndMerge(at, path, kernels))
+    const inTypeScript = await measureBest(async () => validateAndMerge(at, path, referenceKernels))
     console.log(JSON.stringify({ codec, compiled, inTypeScript }))
   }
 } finally {
   await rm(folder, { recursive: true, force: true })
 }
 
-async function arriveAndMerge(codec: UpdateCodec, path: string, using: Kernels): Promise<void> {
+async function validateAndMerge(codec: UpdateCodec, path: string, using: Kernels): Promise<void> {
   for (let k = 0; k < UPDATES; k++) {
-    const problem = await codec.problemWith(path, using)
+    const problem = await codec.validateFile(path, using)
     if (problem !== undefined) throw new Error(problem)
   }
   const facts = { samples: 1, steps: 1, initialLoss: 1, staleness: 0, open: codec.open(path, using) }
   await mergeUpdates({
-    strategy: strategyOf({ type: 'FedAvg' }),
+    strategy: createStrategy({ type: 'FedAvg' }),
     updates: Array.from({ length: UPDATES }, (_, k) => ({ participant: String(k), ...facts })),
     base: zeros(layout.length),
     ...{ parameterCount: layout.length, trainableCount: layout.length },
@@ -72,7 +72,7 @@ interface Cost {
 }
 
 /** Takes the minimum of several runs, because background load can only add time. */
-async function best(work: () => Promise<void>): Promise<Cost> {
+async function measureBest(work: () => Promise<void>): Promise<Cost> {
   const gigabytes = (UPDATES * 4 * layout.length) / 1e9
   const runs: Cost[] = []
   for (let turn = 0; turn < repetitions; turn++) {

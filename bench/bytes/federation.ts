@@ -3,10 +3,10 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 
-import { encodeWithFeedback, openUpdate, quantizationOf } from '#federation/tensors/codec.ts'
+import { encodeWithFeedback, openUpdate, getQuantization } from '#federation/tensors/codec.ts'
 import type { UploadCodec } from '#federation/tensors/configuration.ts'
 import { type Layout, updateLayout } from '#federation/tensors/layout.ts'
-import { type Publication, quantizeForPublication } from '#federation/tensors/publication.ts'
+import { type QuantizedDelta, encodeQuantizedDelta } from '#federation/tensors/publication.ts'
 import { decodeAll } from '#federation/tensors/reader.ts'
 import { bytesSource } from '#federation/tensors/source.ts'
 import {
@@ -33,7 +33,7 @@ export interface Federation {
   readonly initial: Float32Array
 }
 
-export interface Rounds {
+export interface TrainingSettings {
   readonly rounds: number
   readonly learningRate: number
   readonly seed: number
@@ -47,7 +47,7 @@ export interface Rounds {
   readonly download?: 'Int8' | 'Int4'
 }
 
-export interface Trained {
+export interface TrainingResult {
   /** Test accuracy after each round. */
   readonly accuracy: number[]
   /** The parameters after each round. */
@@ -77,8 +77,8 @@ export async function load(file: string): Promise<Federation> {
   }
 }
 
-export async function train(federation: Federation, settings: Rounds): Promise<Trained> {
-  const { test, nodes } = digits(settings.seed)
+export async function train(federation: Federation, settings: TrainingSettings): Promise<TrainingResult> {
+  const { test, nodes } = splitDigits(settings.seed)
   const residuals: (Float32Array | undefined)[] = nodes.map(() => undefined)
   const accuracy: number[] = []
   const merged: Float32Array[] = []
@@ -87,14 +87,14 @@ export async function train(federation: Federation, settings: Rounds): Promise<T
   let next = start
   let base = next
   let update = next
-  let rounded: Publication | undefined
+  let rounded: QuantizedDelta | undefined
   for (let round = first; round <= last; round++) {
     base = next
     const sums = new Float64Array(base.length)
     for (const [node, samples] of nodes.entries()) {
       update = await localUpdate(
         federation,
-        { base, samples, seed: seedOf(settings.seed, round, node) },
+        { base, samples, seed: deriveSeed(settings.seed, round, node) },
         settings,
       )
       const received = await transfer(federation.layout, update, { residuals, node, round, settings })
@@ -102,14 +102,14 @@ export async function train(federation: Federation, settings: Rounds): Promise<T
     }
     next = base.map((value, i) => value + (sums[i] as number) / nodes.length)
     if (settings.download) {
-      const seed = seedOf(settings.seed + 2000, round, 0)
+      const seed = deriveSeed(settings.seed + 2000, round, 0)
       const parameters = {
         base: round === last ? start : base,
         next,
         ...(rounded && { carry: rounded.carry }),
       }
-      const quantization = quantizationOf(settings.download, RANK)
-      rounded = await quantizeForPublication({ ...parameters, layout: federation.layout, seed, quantization })
+      const quantization = getQuantization(settings.download, RANK)
+      rounded = await encodeQuantizedDelta({ ...parameters, layout: federation.layout, seed, quantization })
       next = rounded.published
     }
     const { metrics } = await federation.trainer.evaluate({ parameters: next, samples: test })
@@ -122,7 +122,7 @@ export async function train(federation: Federation, settings: Rounds): Promise<T
 async function localUpdate(
   { trainer }: Federation,
   { base, samples, seed }: { base: Float32Array; samples: Samples; seed: number },
-  { learningRate }: Rounds,
+  { learningRate }: TrainingSettings,
 ): Promise<Float32Array> {
   const { parameters } = await trainer.trainEpochs({
     parameters: base,
@@ -139,7 +139,7 @@ interface Transfer {
   readonly residuals: (Float32Array | undefined)[]
   readonly node: number
   readonly round: number
-  readonly settings: Rounds
+  readonly settings: TrainingSettings
 }
 
 async function transfer(
@@ -149,22 +149,22 @@ async function transfer(
 ): Promise<Float32Array> {
   const { codec } = settings
   if (!codec) return update
-  const seed = seedOf(settings.seed + 1000, round, node)
+  const seed = deriveSeed(settings.seed + 1000, round, node)
   const { encoded, residual } = await encodeWithFeedback(update, residuals[node], { layout, codec, seed })
   residuals[node] = residual
   return decodeAll(await openUpdate(bytesSource(encoded), layout, codec))
 }
 
-function seedOf(seed: number, round: number, node: number): number {
+function deriveSeed(seed: number, round: number, node: number): number {
   return (seed * 1000 + round) * 100 + node
 }
 
 /** Shuffles the digits by seed, holds out the first 1,000 for testing, and splits the rest across the nodes. */
-function digits(seed: number): { test: Samples; nodes: Samples[] } {
+function splitDigits(seed: number): { test: Samples; nodes: Samples[] } {
   const lines = gunzipSync(readFileSync(DATA)).toString().trim().split('\n')
   const order = Uint32Array.from(lines.keys())
   new Random(seed, 5).shuffle(order)
-  const samplesOf = (indices: Uint32Array): Samples => {
+  const toSamples = (indices: Uint32Array): Samples => {
     const rows = Array.from(indices, (index) => (lines[index] as string).split(',').map(Number))
     return {
       x: Float32Array.from(rows.flatMap((row) => row.slice(0, PIXELS).map((grey) => grey / 255))),
@@ -174,9 +174,9 @@ function digits(seed: number): { test: Samples; nodes: Samples[] } {
   }
   const share = Math.floor((lines.length - TEST) / NODES)
   return {
-    test: samplesOf(order.subarray(0, TEST)),
+    test: toSamples(order.subarray(0, TEST)),
     nodes: Array.from({ length: NODES }, (_, node) =>
-      samplesOf(order.subarray(TEST + node * share, TEST + (node + 1) * share)),
+      toSamples(order.subarray(TEST + node * share, TEST + (node + 1) * share)),
     ),
   }
 }

@@ -9,17 +9,17 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { constants, zstdCompressSync } from 'node:zlib'
 
-import { encodeUpdate, openUpdate, quantizationOf } from '#federation/tensors/codec.ts'
+import { encodeUpdate, openUpdate, getQuantization } from '#federation/tensors/codec.ts'
 import type { UploadCodec } from '#federation/tensors/configuration.ts'
 import type { Layout } from '#federation/tensors/layout.ts'
 import { applyParameterDelta, encodeParameterDelta } from '#federation/tensors/parameter-delta.ts'
-import { applyQuantizedDelta, quantizeForPublication } from '#federation/tensors/publication.ts'
+import { applyQuantizedDelta, encodeQuantizedDelta } from '#federation/tensors/publication.ts'
 import { decodeAll } from '#federation/tensors/reader.ts'
 import { bytesSource } from '#federation/tensors/source.ts'
 
-import { peerPython, readRequirements } from '../peers.ts'
-import { inWords, report, type Row, row } from '../rows.ts'
-import { load, type Rounds, train, type Trained } from './federation.ts'
+import { getBenchmarkPython, readRequirements } from '../peers.ts'
+import { formatRow, report, type Row, row } from '../rows.ts'
+import { load, type TrainingSettings, train, type TrainingResult } from './federation.ts'
 
 const MODELS = [
   { name: 'CNN', file: 'cnn.onnx', rounds: 6, learningRate: 0.05 },
@@ -44,7 +44,7 @@ const AGAINST = [
 ] as const
 
 /** Lossy settings whose effect on accuracy is measured. */
-const LOSSY: readonly { name: string; changes: Pick<Rounds, 'codec' | 'download'> }[] = [
+const LOSSY: readonly { name: string; changes: Pick<TrainingSettings, 'codec' | 'download'> }[] = [
   { name: 'Int8 with error feedback', changes: { codec: { type: 'Int8', rank: RANK } } },
   { name: 'merged parameters rounded by Int4', changes: { download: 'Int4' } },
 ]
@@ -57,7 +57,7 @@ const { values: options } = parseArgs({
   },
 })
 const PEER = new URL('peer.py', import.meta.url).pathname
-const python = await peerPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
+const python = await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
 const folder = mkdtempSync(join(tmpdir(), 'tributary-bench-bytes-'))
 const rows: Row[] = []
 const versions: Record<string, string> = {}
@@ -68,23 +68,23 @@ try {
     const federation = await load(join(folder, file))
     const trained = await train(federation, { rounds, learningRate, seed: 1 })
     const where = `${name}, round ${rounds}`
-    console.table(await costs(trained.update, federation.layout))
+    console.table(await measureCodecs(trained.update, federation.layout))
     rows.push(
-      ...(await uploads(where, trained, federation)),
-      ...(await downloads(where, trained, federation.layout)),
+      ...(await measureUploads(where, trained, federation)),
+      ...(await measureDownloads(where, trained, federation.layout)),
     )
     await federation.trainer.close()
-    process.stdout.write(`${rows.map(inWords).join('\n')}\n`)
+    process.stdout.write(`${rows.map(formatRow).join('\n')}\n`)
   }
-  rows.push(...(await accuracy(join(folder, '2nn.onnx'), Number(options.seeds))))
+  rows.push(...(await measureAccuracyLoss(join(folder, '2nn.onnx'), Number(options.seeds))))
 } finally {
   rmSync(folder, { recursive: true, force: true })
 }
 report({ rows, versions })
 
-async function uploads(
+async function measureUploads(
   where: string,
-  { update }: Trained,
+  { update }: TrainingResult,
   { layout, shapes }: { layout: Layout; shapes: readonly (readonly number[])[] },
 ): Promise<Row[]> {
   const file = join(folder, 'update.f32')
@@ -94,7 +94,7 @@ async function uploads(
     const theirs = nvflare(file, shapes, peer)
     const codec: UploadCodec = { type, rank: RANK }
     const encoded = encodeUpdate(update, layout, codec, 1)
-    const error = relativeError(await decoded(encoded, layout, codec), update)
+    const error = relativeError(await decode(encoded, layout, codec), update)
     const equal = error <= theirs.error
     found.push(
       row({
@@ -126,13 +126,17 @@ function nvflare(
   return result
 }
 
-async function downloads(where: string, { base, next }: Trained, layout: Layout): Promise<Row[]> {
+async function measureDownloads(
+  where: string,
+  { base, next }: TrainingResult,
+  layout: Layout,
+): Promise<Row[]> {
   const zstd = zstdWithDictionary(base, next)
   const lossless = encodeParameterDelta(base, next, layout)
-  exactly(await applyParameterDelta(base, bytesSource(lossless), layout), next)
-  const quantization = quantizationOf('Int4', RANK)
-  const { published, delta } = await quantizeForPublication({ base, next, layout, quantization, seed: 1 })
-  exactly(await applyQuantizedDelta(base, bytesSource(delta), layout), published)
+  assertBitIdentical(await applyParameterDelta(base, bytesSource(lossless), layout), next)
+  const quantization = getQuantization('Int4', RANK)
+  const { published, delta } = await encodeQuantizedDelta({ base, next, layout, quantization, seed: 1 })
+  assertBitIdentical(await applyQuantizedDelta(base, bytesSource(delta), layout), published)
   const against = `against zstd -19 with the old version as dictionary, ${where}`
   const same = base.reduce((count, value, i) => count + (value === next[i] ? 1 : 0), 0) / base.length
   const raw = `float32 ${4 * layout.length}; ${(100 * same).toFixed(0)} % of the values did not change, which zstd finds too`
@@ -159,10 +163,10 @@ function zstdWithDictionary(base: Float32Array, next: Float32Array): number {
     [constants.ZSTD_c_windowLog]: 25,
     [constants.ZSTD_c_enableLongDistanceMatching]: 1,
   }
-  return zstdCompressSync(bytesOf(next), { params, dictionary: bytesOf(base) }).length
+  return zstdCompressSync(toBytes(next), { params, dictionary: toBytes(base) }).length
 }
 
-async function accuracy(file: string, seeds: number): Promise<Row[]> {
+async function measureAccuracyLoss(file: string, seeds: number): Promise<Row[]> {
   const federation = await load(file)
   const lost = LOSSY.map((): number[] => [])
   for (let seed = 1; seed <= seeds; seed++) {
@@ -188,16 +192,19 @@ async function accuracy(file: string, seeds: number): Promise<Row[]> {
   })
 }
 
-async function costs(update: Float32Array, layout: Layout): Promise<Record<string, string | number>[]> {
+async function measureCodecs(
+  update: Float32Array,
+  layout: Layout,
+): Promise<Record<string, string | number>[]> {
   const table: Record<string, string | number>[] = []
   const gigabytes = (4 * update.length) / 1e9
   for (const codec of CODECS) {
     let encoded = new Uint8Array(0)
     let values = update
-    const encoding = await processorSeconds(
+    const encoding = await measureCpuSeconds(
       () => void (encoded = new Uint8Array(encodeUpdate(update, layout, codec, 1))),
     )
-    const decoding = await processorSeconds(async () => void (values = await decoded(encoded, layout, codec)))
+    const decoding = await measureCpuSeconds(async () => void (values = await decode(encoded, layout, codec)))
     table.push({
       codec: JSON.stringify(codec),
       bytes: encoded.length,
@@ -211,7 +218,7 @@ async function costs(update: Float32Array, layout: Layout): Promise<Record<strin
 }
 
 /** Takes the minimum of several runs, because background load can only add time. */
-async function processorSeconds(work: () => void | Promise<void>): Promise<number> {
+async function measureCpuSeconds(work: () => void | Promise<void>): Promise<number> {
   let best = Infinity
   for (let repetition = 0; repetition < REPETITIONS; repetition++) {
     const before = process.cpuUsage()
@@ -222,7 +229,7 @@ async function processorSeconds(work: () => void | Promise<void>): Promise<numbe
   return best
 }
 
-async function decoded(
+async function decode(
   bytes: Uint8Array,
   layout: Layout,
   codec: UploadCodec,
@@ -230,8 +237,8 @@ async function decoded(
   return decodeAll(await openUpdate(bytesSource(bytes), layout, codec))
 }
 
-function exactly(got: Float32Array, want: Float32Array): void {
-  if (!Buffer.from(bytesOf(got)).equals(bytesOf(want)))
+function assertBitIdentical(got: Float32Array, want: Float32Array): void {
+  if (!Buffer.from(toBytes(got)).equals(toBytes(want)))
     throw new Error("decoded parameters are not bit-identical to the hub's")
 }
 
@@ -245,6 +252,6 @@ function relativeError(got: Float32Array, want: Float32Array): number {
   return Math.sqrt(error / norm)
 }
 
-function bytesOf(values: Float32Array): Uint8Array {
+function toBytes(values: Float32Array): Uint8Array {
   return new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
 }

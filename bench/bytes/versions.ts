@@ -44,12 +44,12 @@ async function compare(federation: Federation, { name, model, learningRate }: Fa
   const { manifest } = federation
   const settings = { rounds: ROUNDS, learningRate, seed: 1 }
   const before = await train(federation, settings)
-  const base = await publishModel(model, manifest, bytesOf(before.next))
-  say(`${name}: ${base.length} bytes, accuracy ${percent(before.accuracy.at(-1))}`)
+  const base = await publishModel(model, manifest, toBytes(before.next))
+  print(`${name}: ${base.length} bytes, accuracy ${percent(before.accuracy.at(-1))}`)
   for (const download of [undefined, 'Int8', 'Int4'] as const) {
     const after = { rounds: ROUNDS, parameters: before.next }
     const trained = await train(federation, { ...settings, after, ...(download && { download }) })
-    const next = await publishModel(model, manifest, bytesOf(trained.next))
+    const next = await publishModel(model, manifest, toBytes(trained.next))
     const rounding = trained.delta && { parameters: manifest.parameters, deltas: [trained.delta] }
     const delta = await encodeModelDelta(base, next, rounding)
     if (!delta) throw new Error(`${name}: the delta is too large to be worth sending`)
@@ -58,11 +58,11 @@ async function compare(federation: Federation, { name, model, learningRate }: Fa
       throw new Error(`${name}: the rebuilt file differs from the hub's`)
     const share = percent(delta.length / next.length)
     const accuracy = percent(trained.accuracy.at(-1))
-    say(`  ${download ?? 'exact'}: difference ${delta.length} bytes (${share}), accuracy ${accuracy}`)
+    print(`  ${download ?? 'exact'}: difference ${delta.length} bytes (${share}), accuracy ${accuracy}`)
   }
 }
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`)
 }
 
@@ -70,6 +70,6 @@ function percent(share = NaN): string {
   return `${(100 * share).toFixed(1)} %`
 }
 
-function bytesOf(values: Float32Array): Uint8Array {
+function toBytes(values: Float32Array): Uint8Array {
   return new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
 }

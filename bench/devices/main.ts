@@ -17,22 +17,22 @@ import { startCollector } from '#edge-agent/testing/collector.ts'
 import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { SIGNING } from '#edge-agent/testing/published.ts'
 import { ScriptedDistribution } from '#edge-agent/testing/scripted-distribution.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
-import { describedModel } from '#training/data/described-model.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { applyDataSettings } from '#training/data/described-model.ts'
 
-import { cpuSeconds, heldMegabytes } from '../processes.ts'
+import { cpuSeconds, readMemoryUsage } from '../processes.ts'
 import { report, row } from '../rows.ts'
 
 const MODEL = new URL('../../examples/traffic/model.onnx', import.meta.url)
 const COLUMNS = Array.from({ length: 9 }, (_, column) => `c${column}`)
 const ROWS = 10
 const DEVICES = 20
-const A_SECOND = 100
+const RATE = 100
 const SECONDS = 60
 /** Lets the first windows fill and the JIT warm up. */
 const WARM_UP_SECONDS = 10
 /** Time to wait for the last predictions. */
-const PATIENCE_MS = 2_000
+const DRAIN_MS = 2_000
 const GOAL_MS = 25
 
 const folder = mkdtempSync(join(tmpdir(), 'tributary-devices-'))
@@ -44,7 +44,7 @@ try {
   const address = `mqtt://127.0.0.1:${broker.port}`
   await startPrograms(address)
   await delay(WARM_UP_SECONDS * 1000)
-  const idle = heldMegabytes([processes.at(-1)?.pid ?? NaN]).resident
+  const idle = readMemoryUsage([processes.at(-1)?.pid ?? NaN]).resident
   const client = await connectAsync(address)
   // Send immediately, as if each device had its own connection.
   if (client.stream instanceof Socket) client.stream.setNoDelay(true)
@@ -56,12 +56,12 @@ try {
   report({
     rows: [
       row({
-        name: `sensor to actuator at ${A_SECOND} messages a second, 99th percentile`,
+        name: `sensor to actuator at ${RATE} messages a second, 99th percentile`,
         value: latencies.length === 0 ? null : at(0.99),
         unit: 'ms',
         goal: GOAL_MS,
         direction: 'atMost',
-        note: `median, 90th percentile and maximum: ${shown}; ${latencies.length} of ${A_SECOND * SECONDS} answered, each for ${processorMs.toFixed(1)} ms of a processor`,
+        note: `median, 90th percentile and maximum: ${shown}; ${latencies.length} of ${RATE * SECONDS} answered, each for ${processorMs.toFixed(1)} ms of a processor`,
       }),
       row({ name: 'memory of an idle collector', value: idle, unit: 'MB', goal: 110, direction: 'atMost' }),
     ],
@@ -79,8 +79,8 @@ async function startPrograms(address: string): Promise<void> {
   const program = bundlePath('edge-agent')
   const window = { rows: ROWS, order: 'ColumnsFirst' }
   const data = JSON.stringify({ columns: COLUMNS.map((name) => ({ name })), window })
-  distribution.want({ model: describedModel(readFileSync(MODEL), data) })
-  const agentPort = await lastingPort()
+  distribution.rollOut({ model: applyDataSettings(readFileSync(MODEL), data) })
+  const agentPort = await findStablePort()
   const flags = ['--state-folder', join(folder, 'agent'), '--host', '127.0.0.1', '--port', String(agentPort)]
   const hub = distribution.hub.endpoint
   processes.push(
@@ -103,14 +103,14 @@ async function startPrograms(address: string): Promise<void> {
   processes.push(await startCollector(folder, settings))
 }
 
-interface Exchanged {
+interface ExchangeResult {
   /** Latency of each prediction, in milliseconds. */
   readonly latencies: number[]
   /** CPU time of the child processes per message. */
   readonly processorMs: number
 }
 
-async function exchange(client: MqttClient): Promise<Exchanged> {
+async function exchange(client: MqttClient): Promise<ExchangeResult> {
   /** Send times, keyed by the device and timestamp that the prediction echoes. */
   const sentMs = new Map<string, number>()
   const latencies: number[] = []
@@ -127,17 +127,17 @@ async function exchange(client: MqttClient): Promise<Exchanged> {
   }
   const startMs = performance.now()
   let startSeconds = 0
-  for (let count = 0; count < (WARM_UP_SECONDS + SECONDS) * A_SECOND; count++) {
-    await delay(Math.max(0, startMs + (count * 1000) / A_SECOND - performance.now()))
-    if (count === WARM_UP_SECONDS * A_SECOND) {
+  for (let count = 0; count < (WARM_UP_SECONDS + SECONDS) * RATE; count++) {
+    await delay(Math.max(0, startMs + (count * 1000) / RATE - performance.now()))
+    if (count === WARM_UP_SECONDS * RATE) {
       sentMs.clear()
       latencies.length = 0
       startSeconds = programSeconds()
     }
     send(client, `d${count % DEVICES}`, sentMs)
   }
-  await delay(PATIENCE_MS)
-  return { latencies, processorMs: (1000 * (programSeconds() - startSeconds)) / (A_SECOND * SECONDS) }
+  await delay(DRAIN_MS)
+  return { latencies, processorMs: (1000 * (programSeconds() - startSeconds)) / (RATE * SECONDS) }
 }
 
 /** CPU seconds of all child processes. */

@@ -3,26 +3,26 @@
 import { createHash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import { pino } from 'pino'
-import { Follower } from '#edge-agent/agent/follower.ts'
-import type { NodeModels } from '#edge-agent/agent/follower.ts'
+import { HubFollower } from '#edge-agent/agent/follower.ts'
+import type { ModelServer } from '#edge-agent/agent/follower.ts'
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/http.ts'
 import { blobPath } from '#federation/wire/names.ts'
-import type { Said } from './said.ts'
-import { keepOpenInTurns, TURNS } from './turns.ts'
+import type { NodeEvent } from './said.ts'
+import { keepOpenThrottled, AGENT_LIMITER } from './turns.ts'
 
 const LOG = pino({ level: 'silent' })
 
 export interface AgentOptions {
   readonly node: string
   readonly hub: HubEndpoint
-  readonly say: (said: Omit<Said, 'atMs'>) => void
+  readonly emit: (said: Omit<NodeEvent, 'atMs'>) => void
 }
 
 /** Metrics that pass the model's rollout gates. */
-function goodAnswers(version: number): ServedDetails {
+function healthyDetails(version: number): ServedDetails {
   const counts = ['errorRate', 'latencyP95Seconds'].map((metric) => ({
     version,
     metric,
@@ -35,30 +35,30 @@ function goodAnswers(version: number): ServedDetails {
 export class Agent {
   readonly #options: AgentOptions
   readonly #http: HubHttp
-  readonly #over = new AbortController()
+  readonly #abort = new AbortController()
   #served: readonly ServedModel[] = []
   #failure = ''
 
   constructor(options: AgentOptions) {
     this.#options = options
-    const { node, hub, say } = options
+    const { node, hub, emit } = options
     this.#http = new HubHttp(hub)
-    const models: NodeModels = {
+    const models: ModelServer = {
       install: async (wanted, signal) => this.#install(wanted, signal),
-      report: () => Promise.resolve(this.#served.map((model) => this.#judged(model))),
+      report: () => Promise.resolve(this.#served.map((model) => this.#applyFailure(model))),
     }
-    const signal = this.#over.signal
-    const follower = new Follower({
+    const signal = this.#abort.signal
+    const follower = new HubFollower({
       ...{ hub, node: models, softwareVersion: 'fleet', log: LOG, random: Math.random, signal },
       keepOpen: (stream) =>
-        keepOpenInTurns({
+        keepOpenThrottled({
           ...stream,
           onMessage: (message) => {
-            say({ kind: 'heard', node, number: 0, detail: '' })
+            emit({ kind: 'heard', node, number: 0, detail: '' })
             stream.onMessage(message)
           },
           onRetry: (error, waitMs) => {
-            say({ kind: 'trouble', node, number: 0, detail: `agent: ${error.message}` })
+            emit({ kind: 'trouble', node, number: 0, detail: `agent: ${error.message}` })
             stream.onRetry(error, waitMs)
           },
         }),
@@ -71,16 +71,16 @@ export class Agent {
     this.#failure = `${this.#options.node} `.padEnd(characters, 'x')
   }
 
-  #judged(model: ServedModel): ServedModel {
+  #applyFailure(model: ServedModel): ServedModel {
     if (this.#failure === '') return model
     const failure = { failureReason: 'ModelUnusable', failureMessage: this.#failure }
     return { ...model, version: 0, digest: '', ...failure, failedVersion: model.version }
   }
 
   async #install(
-    wanted: Parameters<NodeModels['install']>[0],
+    wanted: Parameters<ModelServer['install']>[0],
     signal: AbortSignal,
-  ): ReturnType<NodeModels['install']> {
+  ): ReturnType<ModelServer['install']> {
     const served: ServedModel[] = []
     for (const { namespace, name, version, manifest } of wanted()) {
       const before = this.#served.find((model) => model.namespace === namespace && model.name === name)
@@ -88,10 +88,10 @@ export class Agent {
         served.push(before)
         continue
       }
-      const digest = await TURNS.run(async () => this.#load(manifest.digest, signal))
-      const well = { failureReason: '', failureMessage: '', failedVersion: 0 }
-      served.push({ namespace, name, version, digest, ...well, details: goodAnswers(version) })
-      this.#options.say({ kind: 'serves', node: this.#options.node, number: version, detail: '' })
+      const digest = await AGENT_LIMITER.run(async () => this.#load(manifest.digest, signal))
+      const noFailure = { failureReason: '', failureMessage: '', failedVersion: 0 }
+      served.push({ namespace, name, version, digest, ...noFailure, details: healthyDetails(version) })
+      this.#options.emit({ kind: 'serves', node: this.#options.node, number: version, detail: '' })
     }
     this.#served = served
     return true

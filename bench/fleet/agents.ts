@@ -8,53 +8,53 @@ import { createControlClient } from '#operator/hub-client/hub-client.ts'
 import { nodes } from '#operator/kube/resources.ts'
 import { edgeModels, federatedRounds } from '#operator/resources.ts'
 import type { EdgeModelResource } from '#operator/resources.ts'
-import { between, residentMegabytes, snapshot } from './figures.ts'
+import { diffSnapshots, residentMegabytes, takeSnapshot } from './figures.ts'
 import type { Cost } from './figures.ts'
-import type { Laboratory } from './laboratory.ts'
-import { eachOf, nodeName } from './nodes.ts'
+import type { Testbed } from './laboratory.ts'
+import { forEachIndex, nodeName } from './nodes.ts'
 import { CITY, MODEL } from './objects.ts'
-import type { Said } from './said.ts'
-import { tokenOf } from './tokens.ts'
+import type { NodeEvent } from './said.ts'
+import { requestToken } from './tokens.ts'
 
-const LONGEST_MS = 600_000
-const MOST_BEGINNING = 200
+const TIMEOUT_MS = 600_000
+const MAX_STARTING = 200
 const ACCOUNT = { namespace: NAMESPACE, name: 'tributary-agent' }
 
 export class Agents {
-  readonly #lab: Laboratory
+  readonly #lab: Testbed
   readonly #count: number
   #megabytesBefore = 0
   readonly #served = new Set<string>()
   /** Number of events already processed. */
   #read = 0
 
-  constructor(lab: Laboratory, count: number) {
+  constructor(lab: Testbed, count: number) {
     this.#lab = lab
     this.#count = count
   }
 
   /** Starts the agents gradually, like DaemonSet pods, and waits until all serve the first version. */
-  async begin(): Promise<Cost> {
+  async start(): Promise<Cost> {
     const { client, crowds, install } = this.#lab
     this.#megabytesBefore = residentMegabytes(install.pidOf('hub'))
-    return await this.#costOf(async () => {
-      await eachOf(this.#count, 16, async (index) => {
+    return await this.#measure(async () => {
+      await forEachIndex(this.#count, 16, async (index) => {
         const node = nodeName(index)
         const uid = (await client.get(nodes, { name: node }))?.metadata.uid
         const bound = { apiVersion: 'v1', kind: 'Node', name: node, uid }
-        crowds.tell(node, { kind: 'serve', node, token: await tokenOf(client, ACCOUNT, bound) })
+        crowds.send(node, { kind: 'serve', node, token: await requestToken(client, ACCOUNT, bound) })
         // Real agents have their own CPU. Here they would all time out if too many started at once.
-        while (index - this.#serving() > MOST_BEGINNING) await sleep(100)
+        while (index - this.#serving() > MAX_STARTING) await sleep(100)
       })
-      await this.#allServe(1)
+      await this.#waitForVersion(1)
     })
   }
 
   /** Counts the agents that have loaded a version. */
   #serving(): number {
-    const { said } = this.#lab.crowds
-    for (; this.#read < said.length; this.#read++) {
-      const one = said[this.#read]
+    const { events } = this.#lab.crowds
+    for (; this.#read < events.length; this.#read++) {
+      const one = events[this.#read]
       if (one?.kind === 'serves') this.#served.add(one.node)
     }
     return this.#served.size
@@ -66,8 +66,8 @@ export class Agents {
     return (grown * 1000) / this.#count
   }
 
-  async rest(seconds: number): Promise<Cost> {
-    return this.#costOf(() => sleep(seconds * 1000))
+  async idle(seconds: number): Promise<Cost> {
+    return this.#measure(() => sleep(seconds * 1000))
   }
 
   /** Publishes the given round of a campaign as the next version and waits for the rollout. */
@@ -77,14 +77,14 @@ export class Agents {
     const resource = await client.get(federatedRounds, { namespace: CITY, name: campaign })
     const readToken = tokenFromFile(join(server.folder, 'token'))
     const control = createControlClient(
-      { endpoint: { ...install.hub, readToken }, random: Math.random, onTrouble: () => undefined },
+      { endpoint: { ...install.hub, readToken }, random: Math.random, onStreamError: () => undefined },
       Date.now,
     )
     try {
-      return await this.#costOf(async () => {
+      return await this.#measure(async () => {
         const request = { modelUid: model.metadata.uid ?? '', campaign: resource?.metadata.uid ?? '', round }
         const { version } = await control.publishVersion(request)
-        await this.#allServe(version)
+        await this.#waitForVersion(version)
       })
     } finally {
       control.close()
@@ -92,60 +92,60 @@ export class Agents {
   }
 
   /** Kills and restarts the hub, then waits until all agents have reconnected. */
-  async comeBack(): Promise<Cost> {
+  async restartHub(): Promise<Cost> {
     const { crowds, install } = this.#lab
-    const before = await snapshot(install, this.#lab.recorder)
+    const before = await takeSnapshot(install, this.#lab.recorder)
     await install.restart('hub')
-    await this.#allSay((said) => said.kind === 'heard', crowds.said.length)
-    await this.#allUpdated()
-    const after = await snapshot(install, this.#lab.recorder)
+    await this.#waitForEvent((events) => events.kind === 'heard', crowds.events.length)
+    await this.#waitUntilUpdated()
+    const after = await takeSnapshot(install, this.#lab.recorder)
     // The hub is a new process, so its CPU time counts from zero.
-    return between({ ...before, cpu: { ...before.cpu, hub: 0 } }, after)
+    return diffSnapshots({ ...before, cpu: { ...before.cpu, hub: 0 } }, after)
   }
 
   /** Makes every agent report a failure with a message of the given length. */
   async fail(characters: number): Promise<Cost> {
-    return this.#costOf(async () => {
-      this.#lab.crowds.tellAll({ kind: 'fail', characters })
-      await this.#statusSays(`0/${this.#count}`)
+    return this.#measure(async () => {
+      this.#lab.crowds.broadcast({ kind: 'fail', characters })
+      await this.#waitForStatus(`0/${this.#count}`)
     })
   }
 
-  async #costOf(work: () => Promise<unknown>): Promise<Cost> {
+  async #measure(work: () => Promise<unknown>): Promise<Cost> {
     const { install, recorder } = this.#lab
-    const before = await snapshot(install, recorder)
+    const before = await takeSnapshot(install, recorder)
     await work()
-    return between(before, await snapshot(install, recorder))
+    return diffSnapshots(before, await takeSnapshot(install, recorder))
   }
 
-  async #allServe(version: number): Promise<void> {
-    await this.#allSay(({ kind, number }) => kind === 'serves' && number === version, 0)
-    await this.#allUpdated()
+  async #waitForVersion(version: number): Promise<void> {
+    await this.#waitForEvent(({ kind, number }) => kind === 'serves' && number === version, 0)
+    await this.#waitUntilUpdated()
   }
 
   /** Waits until every agent has emitted a matching event at or after index `from`. */
-  async #allSay(isIt: (said: Said) => boolean, from: number): Promise<void> {
-    const { said } = this.#lab.crowds
-    const heard = new Set<string>()
+  async #waitForEvent(matches: (events: NodeEvent) => boolean, from: number): Promise<void> {
+    const { events } = this.#lab.crowds
+    const seen = new Set<string>()
     let next = from
-    await waitFor({ what: 'an event from every agent', timeoutMs: LONGEST_MS }, () => {
-      for (const one of said.slice(next)) if (isIt(one)) heard.add(one.node)
-      next = said.length
-      if (heard.size < this.#count) {
-        const troubles = this.#lab.crowds.troubles(from).slice(0, 3)
-        throw new Error([`${heard.size} of ${this.#count}`, ...troubles].join('; '))
+    await waitFor({ what: 'an event from every agent', timeoutMs: TIMEOUT_MS }, () => {
+      for (const one of events.slice(next)) if (matches(one)) seen.add(one.node)
+      next = events.length
+      if (seen.size < this.#count) {
+        const errors = this.#lab.crowds.summarizeErrors(from).slice(0, 3)
+        throw new Error([`${seen.size} of ${this.#count}`, ...errors].join('; '))
       }
       return Promise.resolve(true)
     })
   }
 
   /** Waits until the EdgeModel status, which users see, reports all nodes as updated. */
-  async #allUpdated(): Promise<void> {
-    await this.#statusSays(`${this.#count}/${this.#count}`)
+  async #waitUntilUpdated(): Promise<void> {
+    await this.#waitForStatus(`${this.#count}/${this.#count}`)
   }
 
-  async #statusSays(updated: string): Promise<void> {
-    await waitFor({ what: `status.updated ${updated}`, timeoutMs: LONGEST_MS }, async () => {
+  async #waitForStatus(updated: string): Promise<void> {
+    await waitFor({ what: `status.updated ${updated}`, timeoutMs: TIMEOUT_MS }, async () => {
       const found = (await this.#model()).status?.updated
       if (found === updated) return true
       throw new Error(`currently ${found ?? 'absent'}`)

@@ -1,14 +1,14 @@
 // Runs one campaign on the fleet and measures the cost of each round.
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { federatedRounds } from '#operator/resources.ts'
-import { between, snapshot } from './figures.ts'
+import { diffSnapshots, takeSnapshot } from './figures.ts'
 import type { Cost } from './figures.ts'
-import type { Laboratory } from './laboratory.ts'
+import type { Testbed } from './laboratory.ts'
 import { campaignObject, CITY } from './objects.ts'
 import type { CampaignOptions } from './objects.ts'
-import type { Said } from './said.ts'
+import type { NodeEvent } from './said.ts'
 
-const LONGEST_ROUND_MS = 600_000
+const ROUND_TIMEOUT_MS = 600_000
 
 export interface RoundCost {
   readonly round: number
@@ -20,22 +20,22 @@ export interface RoundCost {
 
 /** Runs the campaign to completion and returns the cost of each round. */
 export async function runCampaign(
-  lab: Laboratory,
+  lab: Testbed,
   options: CampaignOptions,
   onRound: (round: RoundCost) => void = () => undefined,
 ): Promise<RoundCost[]> {
-  const { said } = lab.crowds
-  const saidBefore = said.length
+  const { events } = lab.crowds
+  const firstEvent = events.length
   const rounds: RoundCost[] = []
-  let before = await snapshot(lab.install, lab.recorder)
+  let before = await takeSnapshot(lab.install, lab.recorder)
   await lab.apply([campaignObject(options)])
   for (let round = 1; round <= options.rounds; round++) {
-    await isDone(lab, options.name, round)
-    const after = await snapshot(lab.install, lab.recorder)
+    await waitForRound(lab, options.name, round)
+    const after = await takeSnapshot(lab.install, lab.recorder)
     const done = {
       round,
-      cost: between(before, after),
-      ...inRound(said.slice(saidBefore), round),
+      cost: diffSnapshots(before, after),
+      ...summarizeRound(events.slice(firstEvent), round),
     }
     rounds.push(done)
     onRound(done)
@@ -45,17 +45,17 @@ export async function runCampaign(
 }
 
 /** Measures the cleanup after the last round, until all training pods are deleted. */
-export async function costOfEnd({ install, recorder, kubelets }: Laboratory): Promise<Cost> {
-  const before = await snapshot(install, recorder)
-  await waitFor({ what: 'deletion of all training pods', timeoutMs: LONGEST_ROUND_MS }, () =>
+export async function measureCleanup({ install, recorder, kubelets }: Testbed): Promise<Cost> {
+  const before = await takeSnapshot(install, recorder)
+  await waitFor({ what: 'deletion of all training pods', timeoutMs: ROUND_TIMEOUT_MS }, () =>
     Promise.resolve(kubelets.pods === 0 ? true : undefined),
   )
-  return between(before, await snapshot(install, recorder))
+  return diffSnapshots(before, await takeSnapshot(install, recorder))
 }
 
-function inRound(said: Said[], round: number): Omit<RoundCost, 'round' | 'cost'> {
-  const times = (kind: Said['kind'], of: number): number[] =>
-    said.filter((one) => one.kind === kind && one.number === of).map(({ atMs }) => atMs)
+function summarizeRound(events: NodeEvent[], round: number): Omit<RoundCost, 'round' | 'cost'> {
+  const times = (kind: NodeEvent['kind'], of: number): number[] =>
+    events.filter((one) => one.kind === kind && one.number === of).map(({ atMs }) => atMs)
   const lastUpdate = times('accepted', round - 1).reduce((a, b) => Math.max(a, b), -Infinity)
   const firstTrain = times('train', round).reduce((a, b) => Math.min(a, b), Infinity)
   const gapSeconds = (firstTrain - lastUpdate) / 1000
@@ -65,8 +65,8 @@ function inRound(said: Said[], round: number): Omit<RoundCost, 'round' | 'cost'>
   }
 }
 
-async function isDone({ client }: Laboratory, name: string, round: number): Promise<void> {
-  const options = { what: `round ${round} of ${name}`, timeoutMs: LONGEST_ROUND_MS, intervalMs: 100 }
+async function waitForRound({ client }: Testbed, name: string, round: number): Promise<void> {
+  const options = { what: `round ${round} of ${name}`, timeoutMs: ROUND_TIMEOUT_MS, intervalMs: 100 }
   const outcome = await waitFor(options, async () => {
     const status = (await client.get(federatedRounds, { namespace: CITY, name }))?.status
     if ((status?.history?.[0]?.round ?? 0) >= round) return 'done'

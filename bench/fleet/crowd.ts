@@ -3,16 +3,16 @@
 import tls from 'node:tls'
 import { Agent } from './agent.ts'
 import { Participant } from './participant.ts'
-import type { Task } from './participant.ts'
-import type { Said } from './said.ts'
+import type { ParticipantOptions } from './participant.ts'
+import type { NodeEvent } from './said.ts'
 
-export interface Place {
-  readonly hub: Omit<Task['hub'], 'readToken'>
-  readonly update: Task['update']
+export interface WorkerConfig {
+  readonly hub: Omit<ParticipantOptions['hub'], 'readToken'>
+  readonly update: ParticipantOptions['update']
 }
 
-export type Order =
-  | { readonly kind: 'place'; readonly place: Place }
+export type WorkerCommand =
+  | { readonly kind: 'place'; readonly place: WorkerConfig }
   | { readonly kind: 'participate'; readonly node: string; readonly campaign: string; readonly token: string }
   | { readonly kind: 'serve'; readonly node: string; readonly token: string }
   /** Makes all agents report a load failure with a message of this length. */
@@ -21,33 +21,33 @@ export type Order =
 
 const participants = new Map<string, Participant>()
 const agents: Agent[] = []
-let place: Place | undefined
+let place: WorkerConfig | undefined
 
-process.on('message', (order: Order) => {
-  obey(order)
+process.on('message', (command: WorkerCommand) => {
+  handleCommand(command)
 })
 process.on('disconnect', () => process.exit())
 
-function obey(order: Order): void {
-  switch (order.kind) {
+function handleCommand(command: WorkerCommand): void {
+  switch (command.kind) {
     case 'place':
-      place = order.place
+      place = command.place
       shareTlsContext(place.hub.authority)
       return
     case 'participate': {
-      const { node, campaign, token } = order
-      const task = { ...here(), hub: endpoint(token), node, campaign, say }
+      const { node, campaign, token } = command
+      const task = { ...getConfig(), hub: endpoint(token), node, campaign, emit: emit }
       participants.set(`${campaign} ${node}`, new Participant(task))
       return
     }
     case 'serve':
-      agents.push(new Agent({ node: order.node, hub: endpoint(order.token), say }))
+      agents.push(new Agent({ node: command.node, hub: endpoint(command.token), emit }))
       return
     case 'fail':
-      for (const agent of agents) agent.fail(order.characters)
+      for (const agent of agents) agent.fail(command.characters)
       return
     case 'end': {
-      const key = `${order.campaign} ${order.node}`
+      const key = `${command.campaign} ${command.node}`
       participants.get(key)?.stop()
       participants.delete(key)
       return
@@ -61,15 +61,15 @@ function shareTlsContext(ca: string): void {
   tls.createSecureContext = () => context
 }
 
-function say(said: Omit<Said, 'atMs'>): void {
-  process.send?.({ ...said, atMs: Date.now() } satisfies Said)
+function emit(event: Omit<NodeEvent, 'atMs'>): void {
+  process.send?.({ ...event, atMs: Date.now() } satisfies NodeEvent)
 }
 
-function here(): Place {
+function getConfig(): WorkerConfig {
   if (!place) throw new Error('the first command must be "place"')
   return place
 }
 
-function endpoint(token: string): Task['hub'] {
-  return { ...here().hub, readToken: () => Promise.resolve(token) }
+function endpoint(token: string): ParticipantOptions['hub'] {
+  return { ...getConfig().hub, readToken: () => Promise.resolve(token) }
 }

@@ -3,39 +3,39 @@ import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import type { Order, Place } from './crowd.ts'
-import type { Said } from './said.ts'
+import type { WorkerCommand, WorkerConfig } from './crowd.ts'
+import type { NodeEvent } from './said.ts'
 
 /** Ignores send errors, which occur after a worker has been stopped. */
 const ignored = (): void => undefined
 
-export class Crowds {
-  readonly said: Said[] = []
+export class WorkerPool {
+  readonly events: NodeEvent[] = []
   readonly #processes: ChildProcess[]
 
-  constructor(count: number, place: Place) {
+  constructor(count: number, place: WorkerConfig) {
     this.#processes = Array.from({ length: count }, () => {
       const child = fork(join(import.meta.dirname, './crowd.ts'), { execArgv: [] })
-      child.on('message', (said: Said) => this.said.push(said))
-      child.send({ kind: 'place', place } satisfies Order, ignored)
+      child.on('message', (event: NodeEvent) => this.events.push(event))
+      child.send({ kind: 'place', place } satisfies WorkerCommand, ignored)
       return child
     })
   }
 
   /** Sends a command to the worker that hosts this node. */
-  tell(node: string, order: Order): void {
+  send(node: string, command: WorkerCommand): void {
     const sum = Buffer.from(node).reduce((total, byte) => total + byte)
-    this.#processes[sum % this.#processes.length]?.send(order, ignored)
+    this.#processes[sum % this.#processes.length]?.send(command, ignored)
   }
 
-  tellAll(order: Order): void {
-    for (const child of this.#processes) child.send(order, ignored)
+  broadcast(command: WorkerCommand): void {
+    for (const child of this.#processes) child.send(command, ignored)
   }
 
   /** Summarizes the reported errors, most frequent first. @param from index of the first event to include */
-  troubles(from: number): string[] {
+  summarizeErrors(from: number): string[] {
     const counts = new Map<string, number>()
-    for (const { kind, detail } of this.said.slice(from))
+    for (const { kind, detail } of this.events.slice(from))
       if (kind === 'trouble') counts.set(detail, (counts.get(detail) ?? 0) + 1)
     return [...counts].toSorted(([, a], [, b]) => b - a).map(([what, count]) => `${count} × ${what}`)
   }

@@ -8,7 +8,7 @@ import type { Recorder } from './recorder.ts'
 export interface Snapshot {
   readonly atMs: number
   readonly cpu: Readonly<Record<Part, number>>
-  readonly passes: Passes
+  readonly passes: Reconciles
   readonly calls: number
   readonly failures: Readonly<Record<string, number>>
   readonly bytes: number
@@ -16,7 +16,7 @@ export interface Snapshot {
 }
 
 /** Number and total duration of reconciles, across all kinds. */
-interface Passes {
+interface Reconciles {
   readonly count: number
   readonly seconds: number
 }
@@ -24,21 +24,21 @@ interface Passes {
 export interface Cost {
   readonly seconds: number
   readonly cpu: Readonly<Record<Part, number>>
-  readonly passes: Passes
+  readonly passes: Reconciles
   readonly calls: number
   readonly failures: Readonly<Record<string, number>>
   readonly megabytes: number
   readonly largestMessage: { readonly method: string; readonly bytes: number }
 }
 
-export async function snapshot(install: Install, recorder: Recorder): Promise<Snapshot> {
-  const passes = await passesOf(install.healthPorts.operator)
+export async function takeSnapshot(install: Install, recorder: Recorder): Promise<Snapshot> {
+  const passes = await fetchReconciles(install.healthPorts.operator)
   const { done, failures, bytes, largestMessage } = recorder.read()
   const cpu = { operator: cpuSeconds([install.pidOf('operator')]), hub: cpuSeconds([install.pidOf('hub')]) }
   return { atMs: Date.now(), cpu, passes, calls: done, failures, bytes, largestMessage }
 }
 
-export function between(before: Snapshot, after: Snapshot): Cost {
+export function diffSnapshots(before: Snapshot, after: Snapshot): Cost {
   const failures = Object.entries(after.failures).map(
     ([what, count]) => [what, count - (before.failures[what] ?? 0)] as const,
   )
@@ -58,20 +58,20 @@ export function between(before: Snapshot, after: Snapshot): Cost {
 
 /** Peak RSS of the process, in MB. */
 export function peakMegabytes(pid: number): number {
-  return megabytesOf(pid, 'VmHWM')
+  return readMegabytes(pid, 'VmHWM')
 }
 
 export function residentMegabytes(pid: number): number {
-  return megabytesOf(pid, 'VmRSS')
+  return readMegabytes(pid, 'VmRSS')
 }
 
-function megabytesOf(pid: number, field: string): number {
+function readMegabytes(pid: number, field: string): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8')
   const kilobytes = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1]
   return (Number(kilobytes ?? 0) * 1024) / 1e6
 }
 
-export function inWords(cost: Cost): string {
+export function formatCost(cost: Cost): string {
   const { seconds, cpu, passes, calls, failures, megabytes, largestMessage } = cost
   const failed = Object.entries(failures).map(([what, count]) => `${what} × ${count}`)
   const mean = passes.count === 0 ? 0 : (1000 * passes.seconds) / passes.count
@@ -84,16 +84,16 @@ export function inWords(cost: Cost): string {
   ].join('; ')
 }
 
-async function passesOf(healthPort: number): Promise<Passes> {
+async function fetchReconciles(healthPort: number): Promise<Reconciles> {
   const name = 'tributary_reconcile_duration_seconds'
   return {
-    count: await metricOf(healthPort, `${name}_count`),
-    seconds: await metricOf(healthPort, `${name}_sum`),
+    count: await fetchMetric(healthPort, `${name}_count`),
+    seconds: await fetchMetric(healthPort, `${name}_sum`),
   }
 }
 
 /** Sums a metric over all its labels; returns 0 if it is absent. */
-export async function metricOf(healthPort: number, name: string): Promise<number> {
+export async function fetchMetric(healthPort: number, name: string): Promise<number> {
   const metrics = await (await fetch(`http://127.0.0.1:${String(healthPort)}/metrics`)).text()
   return metrics
     .split('\n')

@@ -2,17 +2,17 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { Agents } from './agents.ts'
 import { runCampaign } from './campaign.ts'
-import { startLaboratory } from './laboratory.ts'
-import type { Laboratory } from './laboratory.ts'
+import { startTestbed } from './laboratory.ts'
+import type { Testbed } from './laboratory.ts'
 
 const NODES = 200
 const ASKED = 40
 
-let lab: Laboratory
+let lab: Testbed
 let agents: Agents
 
 beforeAll(async () => {
-  lab = await startLaboratory({ nodes: NODES, selected: ASKED, crowds: 1 })
+  lab = await startTestbed({ nodes: NODES, selected: ASKED, crowds: 1 })
   agents = new Agents(lab, NODES)
 })
 
@@ -22,13 +22,13 @@ afterAll(async () => {
 
 it('accepts an update from every selected node while agents start, with no failed operator-to-hub calls', async () => {
   const campaign = { name: 'small', profile: 'selected', asked: ASKED, rounds: 2 } as const
-  const [rounds, coming] = await Promise.all([runCampaign(lab, campaign), agents.begin()])
+  const [rounds, coming] = await Promise.all([runCampaign(lab, campaign), agents.start()])
   expect(rounds.map(({ accepted }) => accepted)).toEqual([ASKED, ASKED])
   expect([...rounds.map(({ cost }) => cost.failures), coming.failures]).toEqual([{}, {}, {}])
 })
 
 it('reconnects all agents after the hub is killed', async () => {
-  await agents.comeBack()
+  await agents.restartHub()
   expect(lab.install.ended()).toEqual([])
 })
 

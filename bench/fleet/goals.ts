@@ -4,16 +4,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import type { Row } from '../rows.ts'
 import { Agents } from './agents.ts'
-import { costOfEnd, runCampaign } from './campaign.ts'
+import { measureCleanup, runCampaign } from './campaign.ts'
 import type { RoundCost } from './campaign.ts'
-import { inWords, metricOf, peakMegabytes } from './figures.ts'
+import { formatCost, fetchMetric, peakMegabytes } from './figures.ts'
 import type { Cost } from './figures.ts'
-import { startLaboratory } from './laboratory.ts'
-import type { Laboratory } from './laboratory.ts'
+import { startTestbed } from './laboratory.ts'
+import type { Testbed } from './laboratory.ts'
 import { chartLimit } from './memory-limits.ts'
 import { profileObject } from './objects.ts'
 import { Steps } from './steps.ts'
-import type { Found, Goal } from './steps.ts'
+import type { Measurements, Goal } from './steps.ts'
 
 const NODES = 10_000
 const ASKED = 1_000
@@ -28,7 +28,7 @@ const ROUND: readonly Goal[] = [
   { name: 'calls between operator and hub that failed in these rounds', goal: 0, unit: 'calls' },
   { name: 'processor time of that round, by that of 1,000 of 1,000 nodes', goal: 1.5, unit: 'x' },
 ]
-const fewOf = (nodes: string): Goal[] => [
+const sampledRoundGoals = (nodes: string): Goal[] => [
   {
     name: `hub, processor time of a round that draws 100 of ${nodes} nodes and makes their pods`,
     goal: 5,
@@ -50,53 +50,56 @@ const PODS: Goal = { name: 'hub killed with 10,000 agents and 2,000 training pod
 const FAILURE: Goal = {
   ...{ name: 'largest message between operator and hub when all 10,000 agents fail', goal: 512, unit: 'KiB' },
 }
-const LITTLE: Goal = { name: 'hub killed with a quarter of its memory', goal: 0, unit: 'times' }
+const LOW_MEMORY: Goal = { name: 'hub killed with a quarter of its memory', goal: 0, unit: 'times' }
 
 export async function measureGoals(): Promise<Row[]> {
   const small = await withFleet(ASKED, async (lab) => {
-    const rounds = await steadyRounds(lab)
+    const rounds = await runSteadyRounds(lab)
     const steps = new Steps(lab.install)
-    await steps.take(fewOf('1,000'), () => drawnRounds(lab))
+    await steps.run(sampledRoundGoals('1,000'), () => measureSampledRounds(lab))
     return { rounds, rows: steps.rows }
   })
   return withFleet(NODES, async (lab) => {
     const steps = new Steps(lab.install)
     const agents = new Agents(lab, NODES)
-    await steps.take(ROUND, async () => roundFigures(await steadyRounds(lab), small.rounds))
-    await steps.take(fewOf('10,000'), () => drawnRounds(lab))
+    await steps.run(ROUND, async () => roundFigures(await runSteadyRounds(lab), small.rounds))
+    await steps.run(sampledRoundGoals('10,000'), () => measureSampledRounds(lab))
     let restShare = 0
-    await steps.take([REST], async () => {
-      await costOfEnd(lab)
-      await agents.begin()
-      const cost = await agents.rest(REST_SECONDS)
+    await steps.run([REST], async () => {
+      await measureCleanup(lab)
+      await agents.start()
+      const cost = await agents.idle(REST_SECONDS)
       const memory = `${agents.kilobytesEach().toFixed(0)} kB of the hub's memory each`
       restShare = cost.cpu.hub / cost.seconds
-      return [{ value: 100 * restShare, note: `${memory}; ${briefly(cost)}` }]
+      return [{ value: 100 * restShare, note: `${memory}; ${formatBriefCost(cost)}` }]
     })
-    await steps.take([VERSION], async () => {
+    await steps.run([VERSION], async () => {
       const cost = await agents.publish(CAMPAIGN, ROUNDS)
       const anyway = (restShare * cost.seconds).toFixed(0)
       return [
-        { value: cost.cpu.hub, note: `${briefly(cost)}, of which the agents would take ${anyway} s at rest` },
+        {
+          value: cost.cpu.hub,
+          note: `${formatBriefCost(cost)}, of which the agents would take ${anyway} s at rest`,
+        },
       ]
     })
-    await steps.take(RETURN, async () => {
-      const cost = await agents.comeBack()
-      const note = briefly(cost)
+    await steps.run(RETURN, async () => {
+      const cost = await agents.restartHub()
+      const note = formatBriefCost(cost)
       return [cost.seconds, cost.cpu.hub].map((value) => ({ value, note }))
     })
-    await steps.take([PODS], () => manyPods(lab))
-    await steps.take([FAILURE], async () => {
+    await steps.run([PODS], () => measureManyPods(lab))
+    await steps.run([FAILURE], async () => {
       const cost = await agents.fail(512)
-      return [{ value: cost.largestMessage.bytes / 1024, note: briefly(cost) }]
+      return [{ value: cost.largestMessage.bytes / 1024, note: formatBriefCost(cost) }]
     })
-    await steps.take([LITTLE], () => littleMemory(lab))
+    await steps.run([LOW_MEMORY], () => measureLowMemory(lab))
     return [...small.rows, ...steps.rows]
   })
 }
 
-async function withFleet<T>(nodes: number, work: (lab: Laboratory) => Promise<T>): Promise<T> {
-  const lab = await startLaboratory({ nodes, selected: ASKED, crowds: 3 })
+async function withFleet<T>(nodes: number, work: (lab: Testbed) => Promise<T>): Promise<T> {
+  const lab = await startTestbed({ nodes, selected: ASKED, crowds: 3 })
   try {
     return await work(lab)
   } finally {
@@ -105,17 +108,17 @@ async function withFleet<T>(nodes: number, work: (lab: Laboratory) => Promise<T>
 }
 
 /** Omits the first round, which includes pod creation. */
-async function steadyRounds(lab: Laboratory): Promise<RoundCost[]> {
+async function runSteadyRounds(lab: Testbed): Promise<RoundCost[]> {
   const campaign = { name: CAMPAIGN, profile: 'selected', asked: ASKED, rounds: ROUNDS } as const
   const rounds = await runCampaign(lab, campaign, ({ round, cost }) => {
-    process.stdout.write(`round ${round}: ${inWords(cost)}\n`)
+    process.stdout.write(`round ${round}: ${formatCost(cost)}\n`)
   })
   return rounds.slice(1)
 }
 
 /** All nodes are eligible, so most of the sampled nodes have no training pod yet. */
-async function drawnRounds(lab: Laboratory): Promise<Found> {
-  await costOfEnd(lab)
+async function measureSampledRounds(lab: Testbed): Promise<Measurements> {
+  await measureCleanup(lab)
   await lab.apply([profileObject('everyone')])
   const rounds = await runCampaign(lab, { name: 'hundred', profile: 'everyone', asked: 100, rounds: ROUNDS })
   return (['hub', 'operator'] as const).map((part) => ({
@@ -128,7 +131,7 @@ function mean(rounds: readonly RoundCost[], part: 'operator' | 'hub'): number {
   return rounds.reduce((sum, { cost }) => sum + cost.cpu[part], 0) / rounds.length
 }
 
-function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[]): Found {
+function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[]): Measurements {
   const gaps = rounds.map(({ gapSeconds }) => gapSeconds ?? Infinity)
   const failures = rounds.flatMap(({ cost }) => Object.entries(cost.failures))
   const whole = (of: readonly RoundCost[]): number => mean(of, 'operator') + mean(of, 'hub')
@@ -148,9 +151,9 @@ function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[])
 }
 
 /** Runs 2,000 training pods while all agents are connected. */
-async function manyPods(lab: Laboratory): Promise<Found> {
+async function measureManyPods(lab: Testbed): Promise<Measurements> {
   if (!lab.limits) throw new Error('no memory limit could be set')
-  const saidBefore = lab.crowds.said.length
+  const firstEvent = lab.crowds.events.length
   const [round] = await runCampaign(lab, {
     name: 'two-thousand',
     profile: 'everyone',
@@ -158,18 +161,16 @@ async function manyPods(lab: Laboratory): Promise<Found> {
     rounds: 1,
   })
   const peak = `at most ${peakMegabytes(lab.install.pidOf('hub')).toFixed(0)} MB`
-  const troubles = lab.crowds.troubles(saidBefore).slice(0, 3)
+  const errors = lab.crowds.summarizeErrors(firstEvent).slice(0, 3)
   return [
     {
       value: 0,
-      note: [peak, `${round?.accepted} updates in ${round?.cost.seconds.toFixed(0)} s`, ...troubles].join(
-        '; ',
-      ),
+      note: [peak, `${round?.accepted} updates in ${round?.cost.seconds.toFixed(0)} s`, ...errors].join('; '),
     },
   ]
 }
 
-async function littleMemory({ install, limits }: Laboratory): Promise<Found> {
+async function measureLowMemory({ install, limits }: Testbed): Promise<Measurements> {
   if (!limits) throw new Error('no memory limit could be set')
   await limits.set('hub', chartLimit('hub') / 4)
   await install.restart('hub')
@@ -179,11 +180,11 @@ async function littleMemory({ install, limits }: Laboratory): Promise<Found> {
     return answer.ok ? true : undefined
   })
   await sleep(REST_SECONDS * 1000)
-  const refused = await metricOf(hub, 'tributary_hub_connections_refused_total')
+  const refused = await fetchMetric(hub, 'tributary_hub_connections_refused_total')
   if (refused === 0) throw new Error('the hub refused no connection')
   return [{ value: 0, note: `${refused} connections refused` }]
 }
 
-function briefly({ seconds, cpu }: Cost): string {
+function formatBriefCost({ seconds, cpu }: Cost): string {
   return `${seconds.toFixed(0)} s by the clock, ${cpu.operator.toFixed(1)} s of the operator, ${cpu.hub.toFixed(1)} s of the hub`
 }

@@ -8,16 +8,16 @@ import type { Pod } from '#operator/kube/resources.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
 import { resourceType } from '#operator/kube/types.ts'
 import type { KubeObject, ObjectRef } from '#operator/kube/types.ts'
-import { podView } from '#operator/views.ts'
-import type { Crowds } from './crowds.ts'
-import { tokenOf } from './tokens.ts'
+import { toPodView } from '#operator/views.ts'
+import type { WorkerPool } from './crowds.ts'
+import { requestToken } from './tokens.ts'
 
-const AT_A_TIME = 16
+const CONCURRENCY = 16
 
 export interface KubeletOptions {
   readonly client: KubeClient
   readonly namespace: string
-  readonly crowds: Crowds
+  readonly crowds: WorkerPool
 }
 
 export class Kubelets {
@@ -51,7 +51,7 @@ export class Kubelets {
   }
 
   #next(): void {
-    if (this.#working >= AT_A_TIME) return
+    if (this.#working >= CONCURRENCY) return
     const pod = this.#waiting.shift()
     if (!pod) return
     this.#working += 1
@@ -59,8 +59,8 @@ export class Kubelets {
     work
       .catch((error: unknown) => {
         const detail = `kubelet: ${String(error)}`
-        const node = podView(pod).node
-        this.#options.crowds.said.push({ kind: 'trouble', node, number: 0, detail, atMs: Date.now() })
+        const node = toPodView(pod).node
+        this.#options.crowds.events.push({ kind: 'trouble', node, number: 0, detail, atMs: Date.now() })
       })
       .finally(() => {
         this.#working -= 1
@@ -73,26 +73,26 @@ export class Kubelets {
     const { client, crowds } = this.#options
     const { name, namespace, uid = '' } = pod.metadata
     const ref = { namespace, name }
-    const { node } = podView(pod)
+    const { node } = toPodView(pod)
     await bind(client, ref, node)
     await client.applyStatus(pods, {
       ...{ apiVersion: 'v1', kind: 'Pod', metadata: { ...ref, uid }, status: { phase: 'Running' } },
     })
     const bound = { apiVersion: 'v1', kind: 'Pod', name, uid }
-    const token = await tokenOf(client, { namespace, name: 'default' }, bound)
-    crowds.tell(node, { kind: 'participate', node, campaign: campaignOf(pod), token })
+    const token = await requestToken(client, { namespace, name: 'default' }, bound)
+    crowds.send(node, { kind: 'participate', node, campaign: getCampaignUid(pod), token })
   }
 
   async #end(pod: Pod): Promise<void> {
     const { client, crowds } = this.#options
     const { name, namespace, uid } = pod.metadata
-    const { node } = podView(pod)
-    crowds.tell(node, { kind: 'end', node, campaign: campaignOf(pod) })
+    const { node } = toPodView(pod)
+    crowds.send(node, { kind: 'end', node, campaign: getCampaignUid(pod) })
     await client.delete(pods, { namespace, name }, { uid, gracePeriodSeconds: 0 })
   }
 }
 
-function campaignOf({ metadata }: Pod): string {
+function getCampaignUid({ metadata }: Pod): string {
   return metadata.ownerReferences?.[0]?.uid ?? ''
 }
 

@@ -3,35 +3,35 @@
 import { createHash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { kubectlOf } from '#crds/testing/cluster.ts'
+import { createKubectl } from '#crds/testing/cluster.ts'
 import { startApiServer } from '#e2e/cluster/api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { startInstall } from '#e2e/faults/idle/install.ts'
 import type { Install } from '#e2e/faults/idle/install.ts'
-import { freePorts } from '#local/free-ports.ts'
+import { findFreePorts } from '#local/free-ports.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
 import { loadKubeConfig } from '#operator/kube/kube-config.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
 import { edgeModels } from '#operator/resources.ts'
-import { Crowds } from './crowds.ts'
+import { WorkerPool } from './crowds.ts'
 import { Kubelets } from './kubelets.ts'
 import { chartLimit, MemoryLimits } from './memory-limits.ts'
-import { keepBeating, makeNodes } from './nodes.ts'
+import { runHeartbeats, makeNodes } from './nodes.ts'
 import { CITY, MODEL, modelObjects, profileObject } from './objects.ts'
-import { profiled } from './profiles.ts'
+import { withProfiler } from './profiles.ts'
 import { Recorder } from './recorder.ts'
 
 /** Parameter count of the model. */
 const PARAMETERS = 5_994
 
-export interface Laboratory {
+export interface Testbed {
   readonly server: ApiServer
   readonly client: KubeClient
   readonly install: Install
   readonly recorder: Recorder
-  readonly crowds: Crowds
+  readonly crowds: WorkerPool
   readonly kubelets: Kubelets
   /** Undefined if cgroup limits are unavailable on this machine. */
   readonly limits: MemoryLimits | undefined
@@ -39,7 +39,7 @@ export interface Laboratory {
   stop(): Promise<void>
 }
 
-export interface LaboratoryOptions {
+export interface TestbedOptions {
   readonly nodes: number
   /** Number of nodes that take part in campaigns. */
   readonly selected: number
@@ -49,11 +49,11 @@ export interface LaboratoryOptions {
   readonly profilesIn?: string | undefined
 }
 
-export async function startLaboratory(options: LaboratoryOptions): Promise<Laboratory> {
+export async function startTestbed(options: TestbedOptions): Promise<Testbed> {
   const stopping = new AbortController()
-  const ends: (() => unknown)[] = [() => stopping.abort()]
+  const cleanups: (() => unknown)[] = [() => stopping.abort()]
   const stop = async (): Promise<void> => {
-    for (const end of ends.toReversed()) await end()
+    for (const end of cleanups.toReversed()) await end()
   }
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     const interrupted = (): void => {
@@ -62,32 +62,32 @@ export async function startLaboratory(options: LaboratoryOptions): Promise<Labor
         .catch(() => undefined)
     }
     process.once(signal, interrupted)
-    ends.push(() => process.off(signal, interrupted))
+    cleanups.push(() => process.off(signal, interrupted))
   }
   try {
     const server = await startApiServer({
       extra: ['--max-requests-inflight=800', '--max-mutating-requests-inflight=400'],
     })
-    ends.push(() => server.stop())
+    cleanups.push(() => server.stop())
     const client = createKubeClient(loadKubeConfig(server.kubeconfig), {
       ...{ metrics: createHarness().metrics, timeoutMs: 60_000 },
     })
-    ends.push(() => client.close())
+    cleanups.push(() => client.close())
     await makeNodes(client, options.nodes, options.selected)
-    const [operatorsHubPort = 0] = await freePorts(1)
+    const [operatorsHubPort = 0] = await findFreePorts(1)
     const limits = await chartLimits()
-    ends.push(() => limits?.remove())
-    const kubectl = kubectlOf(server)
+    cleanups.push(() => limits?.remove())
+    const kubectl = createKubectl(server)
     const install = await startInstall(server, kubectl, {
       operatorsHubPort,
       launched: (part, command) => {
         const { profilesIn } = options
-        const whole = profilesIn === undefined ? command : profiled(profilesIn, part, command)
+        const whole = profilesIn === undefined ? command : withProfiler(profilesIn, part, command)
         return limits?.launched(part, whole) ?? whole
       },
     })
     const recorder = new Recorder(install)
-    ends.push(
+    cleanups.push(
       () => recorder.close(),
       () => install.stop(),
     )
@@ -96,12 +96,12 @@ export async function startLaboratory(options: LaboratoryOptions): Promise<Labor
       for (const object of objects) await kubectl(['apply', '--server-side', '--filename=-'], object)
     }
     await apply([...modelObjects(), profileObject('selected')])
-    await modelIsAdmitted(client)
-    const crowds = new Crowds(options.crowds, { hub: install.hub, update: updateIn(server.folder) })
-    ends.push(() => crowds.stop())
+    await waitForAdmission(client)
+    const crowds = new WorkerPool(options.crowds, { hub: install.hub, update: writeUpdate(server.folder) })
+    cleanups.push(() => crowds.stop())
     const kubelets = new Kubelets({ client, namespace: CITY, crowds })
-    ends.push(() => kubelets.stop())
-    keepBeating(client, options.nodes, stopping.signal).catch(() => undefined)
+    cleanups.push(() => kubelets.stop())
+    runHeartbeats(client, options.nodes, stopping.signal).catch(() => undefined)
     return { server, client, install, recorder, crowds, kubelets, limits, apply, stop }
   } catch (error) {
     await stop()
@@ -120,7 +120,7 @@ async function chartLimits(): Promise<MemoryLimits | undefined> {
   }
 }
 
-async function modelIsAdmitted(client: KubeClient): Promise<void> {
+async function waitForAdmission(client: KubeClient): Promise<void> {
   await waitFor({ what: `EdgeModel ${MODEL} admitted`, timeoutMs: 180_000 }, async () => {
     const model = await client.get(edgeModels, { namespace: CITY, name: MODEL })
     const admitted = model?.status?.conditions?.find(({ type }) => type === 'Admitted')
@@ -130,7 +130,7 @@ async function modelIsAdmitted(client: KubeClient): Promise<void> {
 }
 
 /** Writes the update that every participant uploads: small float32 deltas. */
-function updateIn(folder: string): { path: string; size: number; digest: string } {
+function writeUpdate(folder: string): { path: string; size: number; digest: string } {
   const values = Float32Array.from({ length: PARAMETERS }, (_, index) => Math.sin(index) * 1e-3)
   const bytes = Buffer.from(values.buffer)
   const path = join(folder, 'update.bin')

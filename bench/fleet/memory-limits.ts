@@ -13,20 +13,20 @@ const ENTER = 'echo $$ > "$0" && exec "$@"'
 
 export class MemoryLimits {
   readonly #groups: string[] = []
-  readonly #entrances = new Map<Part, string>()
+  readonly #procsFiles = new Map<Part, string>()
 
   /** Rejects if this process is not allowed to create cgroups. */
   async set(part: Part, bytes: number): Promise<void> {
     const group = `tributary-fleet-${process.pid}-${this.#groups.length}`
     this.#groups.push(group)
     await ensureNodeCgroup(group)
-    this.#entrances.set(part, await limitMemory(group, bytes))
+    this.#procsFiles.set(part, await limitMemory(group, bytes))
   }
 
   /** Wraps the command so that it runs under the most recently set limit. */
   launched(part: Part, command: readonly string[]): readonly string[] {
-    const entrance = this.#entrances.get(part)
-    return entrance === undefined ? command : ['/bin/sh', '-c', ENTER, entrance, ...command]
+    const procsFile = this.#procsFiles.get(part)
+    return procsFile === undefined ? command : ['/bin/sh', '-c', ENTER, procsFile, ...command]
   }
 
   /** Call only after all limited processes have exited. */

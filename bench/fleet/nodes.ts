@@ -19,13 +19,13 @@ export function nodeName(index: number): string {
 
 /** @param selected number of nodes that get the SELECTED label */
 export async function makeNodes(client: KubeClient, count: number, selected: number): Promise<void> {
-  await eachOf(count, 24, async (index) => {
-    await client.create(nodes, aNode(index, index < selected))
+  await forEachIndex(count, 24, async (index) => {
+    await client.create(nodes, buildNode(index, index < selected))
   })
 }
 
 /** Updates each node's status every five minutes, as kubelets do even when nothing changes. */
-export async function keepBeating(client: KubeClient, count: number, signal: AbortSignal): Promise<void> {
+export async function runHeartbeats(client: KubeClient, count: number, signal: AbortSignal): Promise<void> {
   const together = Math.ceil((count * STEP_SECONDS) / HEARTBEAT_SECONDS)
   for (let first = 0; !signal.aborted; first += together) {
     const lastHeartbeatTime = new Date().toISOString().replace(/\.\d+Z$/, 'Z')
@@ -35,7 +35,7 @@ export async function keepBeating(client: KubeClient, count: number, signal: Abo
       lastTransitionTime: READY_SINCE,
       lastHeartbeatTime,
     }
-    await eachOf(together, 4, async (index) => {
+    await forEachIndex(together, 4, async (index) => {
       const metadata = { name: nodeName((first + index) % count) }
       await client.applyStatus(nodes, {
         apiVersion: 'v1',
@@ -49,19 +49,19 @@ export async function keepBeating(client: KubeClient, count: number, signal: Abo
 }
 
 /** Calls `work` for 0 to count - 1 with bounded concurrency. */
-export async function eachOf(
+export async function forEachIndex(
   count: number,
-  atATime: number,
+  concurrency: number,
   work: (index: number) => Promise<void>,
 ): Promise<void> {
   let next = 0
   const worker = async (): Promise<void> => {
     while (next < count) await work(next++)
   }
-  await Promise.all(Array.from({ length: atATime }, worker))
+  await Promise.all(Array.from({ length: concurrency }, worker))
 }
 
-function aNode(index: number, isSelected: boolean): Node {
+function buildNode(index: number, isSelected: boolean): Node {
   const name = nodeName(index)
   const condition = (type: string, status: 'True' | 'False', reason: string) => ({
     ...{ type, status, reason, message: `kubelet has ${reason}`, lastTransitionTime: READY_SINCE },

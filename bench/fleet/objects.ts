@@ -19,7 +19,7 @@ export function modelObjects(): object[] {
       ...{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: MODEL, namespace: CITY } },
       binaryData: { 'model.onnx': model.toString('base64') },
     },
-    own('EdgeModel', MODEL, {
+    buildResource('EdgeModel', MODEL, {
       source: { storageUri: `configmap://${MODEL}/model.onnx` },
       serving: { nodeSelector: { matchLabels: EDGE } },
       rollout: {
@@ -37,7 +37,7 @@ export function modelObjects(): object[] {
 }
 
 export function profileObject(name: keyof typeof PROFILES): object {
-  return own('DeviceProfile', name, {
+  return buildResource('DeviceProfile', name, {
     nodeSelector: { matchLabels: PROFILES[name] },
     datasets: [{ name: 'digits', hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }],
   })
@@ -52,7 +52,7 @@ export interface CampaignOptions {
 }
 
 export function campaignObject({ name, profile, asked, rounds }: CampaignOptions): object {
-  return own('FederatedRound', name, {
+  return buildResource('FederatedRound', name, {
     ...{ modelRef: { name: MODEL }, dataset: 'digits', rounds, publish: 'Never' },
     participants: { profiles: [profile], perRound: asked },
     completion: { minUpdates: Math.ceil(asked * 0.9), deadlineSeconds: 240 },
@@ -60,6 +60,6 @@ export function campaignObject({ name, profile, asked, rounds }: CampaignOptions
   })
 }
 
-function own(kind: string, name: string, spec: object): object {
+function buildResource(kind: string, name: string, spec: object): object {
   return { apiVersion: API_VERSION, kind, metadata: { name, namespace: CITY }, spec }
 }

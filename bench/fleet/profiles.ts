@@ -9,15 +9,15 @@ const PARTS = ['operator', 'hub'] as const
 const SHOWN = 12
 
 /** Wraps the command so that it preloads the profiler. */
-export function profiled(folder: string, part: Part, command: readonly string[]): readonly string[] {
+export function withProfiler(folder: string, part: Part, command: readonly string[]): readonly string[] {
   const [node = '', ...rest] = command
   return [
-    ...['/usr/bin/env', `FLEET_PROFILE=${fileOf(folder, part)}`],
+    ...['/usr/bin/env', `FLEET_PROFILE=${profilePath(folder, part)}`],
     ...[node, '--import', join(import.meta.dirname, 'profiler.ts'), ...rest],
   ]
 }
 
-export class Profiles {
+export class CpuProfiler {
   readonly #install: Install
   readonly #folder: string
 
@@ -34,13 +34,13 @@ export class Profiles {
   async end(step: string): Promise<string> {
     this.#signal()
     const texts = PARTS.map(async (part) => {
-      const written = fileOf(this.#folder, part)
+      const written = profilePath(this.#folder, part)
       const profile = await waitFor({ what: written, timeoutMs: 60_000 }, () =>
         Promise.resolve(JSON.parse(readFileSync(written, 'utf8')) as Profiler.Profile),
       )
       const file = join(this.#folder, `${step}-${part}.cpuprofile`)
       renameSync(written, file)
-      return `${file}\n${mostOf(profile).join('\n')}`
+      return `${file}\n${listHotFunctions(profile).join('\n')}`
     })
     return (await Promise.all(texts)).join('\n')
   }
@@ -51,19 +51,19 @@ export class Profiles {
   }
 }
 
-function fileOf(folder: string, part: Part): string {
+function profilePath(folder: string, part: Part): string {
   return join(folder, `${part}.cpuprofile`)
 }
 
 /** Lists the top functions by self time and by total time, excluding idle time. */
-function mostOf({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile): string[] {
+function listHotFunctions({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile): string[] {
   const own = new Map<number, number>()
   for (const [index, id] of samples.entries()) own.set(id, (own.get(id) ?? 0) + (timeDeltas[index] ?? 0))
   const byId = new Map(nodes.map((node) => [node.id, node]))
   const totals = new Map<string, { self: number; total: number }>()
   /** Counts the total time of a recursive function only once. */
   const visit = (node: Profiler.ProfileNode, above: ReadonlySet<string>): number => {
-    const name = nameOf(node)
+    const name = formatFrame(node)
     const self = own.get(node.id) ?? 0
     const within = new Set(above).add(name)
     const below = (node.children ?? []).map((id) => byId.get(id))
@@ -84,7 +84,7 @@ function mostOf({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile): str
   return ['self time:', ...lines('self'), 'total time of Tributary functions:', ...lines('total')]
 }
 
-function nameOf({ callFrame: { functionName, url, lineNumber } }: Profiler.ProfileNode): string {
+function formatFrame({ callFrame: { functionName, url, lineNumber } }: Profiler.ProfileNode): string {
   const file = url.replace(/^file:\/\//, '').replace(join(import.meta.dirname, '../..'), '')
   return `${functionName || '(anonymous)'} ${file}${file === '' ? '' : `:${lineNumber + 1}`}`
 }

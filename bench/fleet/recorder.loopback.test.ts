@@ -14,8 +14,8 @@ const LARGE = ModelVersion.fromPartial({ campaign: 'x'.repeat(100_000) })
 
 let hub: MuxServer
 let recorder: Recorder
-let patient: HubClient
-let hasty: HubClient
+let client: HubClient
+let shortTimeoutClient: HubClient
 
 beforeAll(async () => {
   const { key, certificate, authority } = await testCertificate()
@@ -38,25 +38,25 @@ beforeAll(async () => {
     createControlClient(
       {
         endpoint: { ...endpoint, readToken: () => Promise.resolve('token') },
-        ...{ random: Math.random, onTrouble: () => undefined, timeoutMs },
+        ...{ random: Math.random, onStreamError: () => undefined, timeoutMs },
       },
       Date.now,
     )
-  patient = operator(60_000)
-  hasty = operator(300)
+  client = operator(60_000)
+  shortTimeoutClient = operator(300)
 })
 
 afterAll(async () => {
-  patient.close()
-  hasty.close()
+  client.close()
+  shortTimeoutClient.close()
   recorder.close()
   await hub.close()
 })
 
-const asking = (campaign: string) => ({ modelUid: '', campaign, round: 1 })
+const publishRequest = (campaign: string) => ({ modelUid: '', campaign, round: 1 })
 
 it('forwards responses unchanged and records the largest message', async () => {
-  expect(await patient.publishVersion(asking('large'))).toEqual(LARGE)
+  expect(await client.publishVersion(publishRequest('large'))).toEqual(LARGE)
   const { failures, largestMessage } = recorder.read()
   expect(failures).toEqual({})
   expect(largestMessage).toEqual({
@@ -66,13 +66,13 @@ it('forwards responses unchanged and records the largest message', async () => {
 })
 
 it('counts a call that the hub rejects as failed', async () => {
-  await expect(patient.publishVersion(asking('unknown'))).rejects.toThrow('NOT_FOUND')
+  await expect(client.publishVersion(publishRequest('unknown'))).rejects.toThrow('NOT_FOUND')
   await expect.poll(() => recorder.read().failures).toEqual({ 'PublishVersion: 5': 1 })
 })
 
 it('counts a call that times out in the operator as failed', async () => {
   const failures = async (): Promise<object> => {
-    await hasty.publishVersion(asking('silence')).catch(() => undefined)
+    await shortTimeoutClient.publishVersion(publishRequest('silence')).catch(() => undefined)
     return recorder.read().failures
   }
   await expect.poll(failures).toHaveProperty('PublishVersion: no answer')

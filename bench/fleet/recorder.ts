@@ -15,7 +15,7 @@ import type { Install } from '#e2e/faults/idle/install.ts'
 const WINDOW_BYTES = 16 * 1024 * 1024
 const PREFIX_BYTES = 5
 
-type Place = Pick<Install, 'hub' | 'hubTls'>
+type HubTarget = Pick<Install, 'hub' | 'hubTls'>
 
 export interface Calls {
   readonly done: number
@@ -28,7 +28,7 @@ export interface Calls {
 }
 
 export class Recorder {
-  readonly #install: Place
+  readonly #install: HubTarget
   readonly #server
   readonly #sessions = new Set<ServerHttp2Session>()
   readonly #failures = new Map<string, number>()
@@ -36,14 +36,14 @@ export class Recorder {
   #bytes = 0
   #largest = { method: '', bytes: 0 }
 
-  constructor(install: Place) {
+  constructor(install: HubTarget) {
     this.#install = install
     this.#server = createSecureServer({
       ...install.hubTls,
       settings: { initialWindowSize: WINDOW_BYTES },
     })
     this.#server.on('session', (session) => {
-      this.#pass(session)
+      this.#proxySession(session)
     })
   }
 
@@ -70,7 +70,7 @@ export class Recorder {
   }
 
   /** Opens one hub session per operator session. Closing either closes the other. */
-  #pass(session: ServerHttp2Session): void {
+  #proxySession(session: ServerHttp2Session): void {
     const { host, port, authority } = this.#install.hub
     const hub = connect(`https://${host}:${String(port)}`, {
       ...{ ca: authority, servername: HUB_SERVER_NAME },
@@ -84,11 +84,11 @@ export class Recorder {
     }
     for (const side of [session, hub]) side.on('close', end).on('error', end)
     session.on('stream', (stream, headers) => {
-      this.#call(hub, stream, headers)
+      this.#proxyCall(hub, stream, headers)
     })
   }
 
-  #call(hub: ClientHttp2Session, operator: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+  #proxyCall(hub: ClientHttp2Session, operator: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
     const method = String(headers[':path']).replace(/^.*\//, '')
     const request = hub.request(headers, { endStream: false })
     let status: string | undefined
@@ -106,14 +106,14 @@ export class Recorder {
     operator.on('wantTrailers', () => {
       operator.sendTrailers(trailers)
     })
-    this.#weigh(method, operator)
-    this.#weigh(method, request)
+    this.#trackSizes(method, operator)
+    this.#trackSizes(method, request)
     operator.pipe(request)
     request.pipe(operator)
     operator
       .on('error', () => undefined)
       .on('close', () => {
-        this.#ended(method, status ?? 'no answer')
+        this.#recordResult(method, status ?? 'no answer')
         request.close(constants.NGHTTP2_CANCEL)
       })
     request
@@ -123,7 +123,7 @@ export class Recorder {
       })
   }
 
-  #ended(method: string, status: string): void {
+  #recordResult(method: string, status: string): void {
     // The Watch stream ends only when the operator or hub stops, so it is not counted.
     if (method === 'Watch') return
     this.#done += 1
@@ -133,7 +133,7 @@ export class Recorder {
   }
 
   /** Tracks message sizes by parsing the gRPC length prefixes. */
-  #weigh(method: string, stream: NodeJS.ReadableStream): void {
+  #trackSizes(method: string, stream: NodeJS.ReadableStream): void {
     let prefix = Buffer.alloc(0)
     let left = 0
     stream.on('data', (chunk: Buffer) => {

@@ -1,5 +1,5 @@
 /** An event reported by a simulated participant or agent. */
-export interface Said {
+export interface NodeEvent {
   readonly kind: 'train' | 'accepted' | 'evaluated' | 'heard' | 'serves' | 'trouble'
   readonly node: string
   /** The round for training events, or the model version for `serves`. */

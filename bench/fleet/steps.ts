@@ -2,7 +2,7 @@
 // that has exited is restarted before the next step.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Install } from '#e2e/faults/idle/install.ts'
-import { inWords, row } from '../rows.ts'
+import { formatRow, row } from '../rows.ts'
 import type { Row } from '../rows.ts'
 
 /** An upper bound. */
@@ -13,7 +13,7 @@ export interface Goal {
 }
 
 /** One measurement per goal of a step. */
-export type Found = readonly { readonly value: number; readonly note: string }[]
+export type Measurements = readonly { readonly value: number; readonly note: string }[]
 
 export class Steps {
   readonly rows: Row[] = []
@@ -23,23 +23,23 @@ export class Steps {
     this.#install = install
   }
 
-  async take(goals: readonly Goal[], work: () => Promise<Found>): Promise<void> {
+  async run(goals: readonly Goal[], work: () => Promise<Measurements>): Promise<void> {
     const over = new AbortController()
-    const found = await Promise.race([work(), this.#untilEnded(over.signal)]).catch((error: unknown) =>
+    const found = await Promise.race([work(), this.#rejectOnExit(over.signal)]).catch((error: unknown) =>
       error instanceof Error ? error.message : String(error),
     )
     over.abort()
     for (const [index, goal] of goals.entries()) {
       const figure = typeof found === 'string' ? { value: null, note: found } : found[index]
       const measured = row({ ...goal, direction: 'atMost', ...(figure ?? { value: null }) })
-      process.stdout.write(`${inWords(measured)}\n`)
+      process.stdout.write(`${formatRow(measured)}\n`)
       this.rows.push(measured)
     }
     for (const part of this.#install.ended()) await this.#install.restart(part)
   }
 
   /** Rejects when the hub or operator exits, because the step could then never finish. */
-  async #untilEnded(signal: AbortSignal): Promise<never> {
+  async #rejectOnExit(signal: AbortSignal): Promise<never> {
     while (this.#install.ended().length === 0) await sleep(500, undefined, { signal })
     throw new Error(`the ${this.#install.ended().join(' and ')} was killed`)
   }

@@ -10,7 +10,7 @@ interface TokenRequest extends KubeObject {
 }
 
 /** @param bound the pod or node that the token is bound to; deleting it invalidates the token */
-export async function tokenOf(client: KubeClient, account: ObjectRef, bound: object): Promise<string> {
+export async function requestToken(client: KubeClient, account: ObjectRef, bound: object): Promise<string> {
   const type = resourceType<TokenRequest>({
     ...{ apiVersion: 'v1', kind: 'TokenRequest', plural: `serviceaccounts/${account.name}/token` },
     namespaced: true,

@@ -1,29 +1,29 @@
 // Limits how many agents in a worker connect or download at once. Real agents have their own CPU, but thousands in one
 // process would starve each other, miss the hub's pings and reconnect forever.
-import { Limiter } from '#federation/coordinator/server/limiter.ts'
+import { ConcurrencyLimiter } from '#federation/coordinator/server/limiter.ts'
 import { Backoff, sleep } from '#federation/wire/backoff.ts'
 import { keepStreamOpen, type StreamOptions } from '#federation/wire/stream.ts'
 
-export const TURNS = new Limiter({ running: 100, waiting: Infinity, waitMs: 3_600_000 })
+export const AGENT_LIMITER = new ConcurrencyLimiter({ running: 100, waiting: Infinity, waitMs: 3_600_000 })
 
 /** Like keepStreamOpen, but each attempt holds a limiter slot until the hub responds or the attempt fails. */
-export async function keepOpenInTurns<Request, Response>(
+export async function keepOpenThrottled<Request, Response>(
   stream: StreamOptions<Request, Response>,
 ): Promise<never> {
   const backoff = new Backoff(stream.random)
   for (;;) {
-    const [heard, failed] = [Promise.withResolvers<undefined>(), Promise.withResolvers<Error>()]
+    const [responded, failed] = [Promise.withResolvers<undefined>(), Promise.withResolvers<Error>()]
     const over = new AbortController()
-    await TURNS.run(async () => {
+    await AGENT_LIMITER.run(async () => {
       const onMessage = (message: Response): void => {
-        heard.resolve(undefined)
+        responded.resolve(undefined)
         backoff.reset()
         stream.onMessage(message)
       }
       keepStreamOpen({ ...stream, onMessage, onRetry: failed.resolve, signal: over.signal }).catch(
         failed.resolve,
       )
-      await Promise.race([heard.promise, failed.promise])
+      await Promise.race([responded.promise, failed.promise])
     })
     const error = await failed.promise
     over.abort()

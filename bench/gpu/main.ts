@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 import { tryRun } from '#e2e/cluster/run.ts'
-import { whyNoGpu } from '#training/gpu/provider.ts'
+import { findGpuProblem } from '#training/gpu/provider.ts'
 
-import { peerPython, readRequirements } from '../peers.ts'
+import { getBenchmarkPython, readRequirements } from '../peers.ts'
 import { report, type Row, row } from '../rows.ts'
-import { Contender } from '../training/contender.ts'
-import { race } from '../training/race.ts'
+import { TrainerProcess } from '../training/contender.ts'
+import { compareSpeed } from '../training/race.ts'
 
 const LIMIT_SECONDS = 300
 /** With more than one thread, the comparison uses wall-clock time. */
@@ -21,26 +21,26 @@ const CASES = ['cnn', 'resnet', 'transformer', 'adapters'].flatMap((model) => [
   { name: `${model}, a local epoch of 10 steps, against PyTorch on CUDA`, model, steps: 10 },
 ])
 
-async function whyNotMeasured(): Promise<string | undefined> {
+async function getSkipReason(): Promise<string | undefined> {
   if ((await tryRun('nvidia-smi', ['--list-gpus'])) === undefined) return 'this machine has no GPU with CUDA'
   // The variable might select a software Vulkan driver.
   if (process.env['VK_ICD_FILENAMES'] !== undefined) return 'VK_ICD_FILENAMES is set'
-  return await whyNoGpu()
+  return await findGpuProblem()
 }
 
-async function raceAll(): Promise<Row[]> {
-  const python = await peerPython(
+async function compareAll(): Promise<Row[]> {
+  const python = await getBenchmarkPython(
     await readRequirements(new URL('../adapters/requirements.txt', import.meta.url)),
   )
-  const side = (program: string, file: string): Contender =>
-    new Contender(program, [join(import.meta.dirname, '../training', file), String(THREADS), 'gpu'])
+  const side = (program: string, file: string): TrainerProcess =>
+    new TrainerProcess(program, [join(import.meta.dirname, '../training', file), String(THREADS), 'gpu'])
   const pair = { ours: side(process.execPath, 'worker.ts'), peer: side(python, 'peer.py') }
   const folder = await mkdtemp(join(tmpdir(), 'tributary-bench-gpu-'))
   const rows: Row[] = []
   try {
     for (const { name, model, steps } of CASES) {
       const file = join(folder, `${model}.onnx`)
-      await pair.peer.ask({ do: 'export', model, file }, LIMIT_SECONDS)
+      await pair.peer.request({ do: 'export', model, file }, LIMIT_SECONDS)
       const rules = {
         file,
         steps,
@@ -52,7 +52,7 @@ async function raceAll(): Promise<Row[]> {
         goal: 1,
       }
       rows.push({
-        ...(await race(pair, { model, optimizer: 'Adam', batch: 50, threads: THREADS }, rules)),
+        ...(await compareSpeed(pair, { model, optimizer: 'Adam', batch: 50, threads: THREADS }, rules)),
         name,
       })
     }
@@ -64,8 +64,10 @@ async function raceAll(): Promise<Row[]> {
   }
 }
 
-const note = await whyNotMeasured()
+const note = await getSkipReason()
 report({
   rows:
-    note === undefined ? await raceAll() : CASES.map(({ name }) => row({ name, value: null, goal: 1, note })),
+    note === undefined
+      ? await compareAll()
+      : CASES.map(({ name }) => row({ name, value: null, goal: 1, note })),
 })

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { Flower } from '../round/flower.ts'
 import { Tributary } from '../round/tributary.ts'
-import { end, heldMegabytes, type Memory, start } from '../processes.ts'
+import { killTree, readMemoryUsage, type Memory, startProcess } from '../processes.ts'
 import { report, row, type Row, SHARE_OF_LIMIT } from '../rows.ts'
 
 const SETTLE_MS = 10_000
@@ -45,10 +45,10 @@ try {
 async function bareMegabytes(): Promise<number> {
   const program =
     "require('tls').createSecureContext(); require('https'); require('http2'); setInterval(() => {}, 1000)"
-  const child = start(process.execPath, ['--eval', program], { env: {} })
+  const child = startProcess(process.execPath, ['--eval', program], { env: {} })
   await sleep(SETTLE_MS)
-  const { resident } = heldMegabytes([child.pid ?? NaN])
-  await end(child)
+  const { resident } = readMemoryUsage([child.pid ?? NaN])
+  await killTree(child)
   return resident
 }
 

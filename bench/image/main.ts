@@ -10,14 +10,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 import { imageArchive } from '#e2e/images/build.ts'
-import { architectureOf } from '#e2e/images/platform.ts'
+import { toImageArchitecture } from '#e2e/images/platform.ts'
 
 import { report, row } from '../rows.ts'
 
 const ONLY_FOR_GPUS = /^(nvidia|cuda|triton)/
 
 execFileSync('node', [join(import.meta.dirname, '../../e2e/images/build.ts')], { stdio: 'inherit' })
-const ours = statSync(imageArchive('edge-agent', architectureOf(process.arch))).size / 1e6
+const ours = statSync(imageArchive('edge-agent', toImageArchitecture(process.arch))).size / 1e6
 const folder = mkdtempSync(join(tmpdir(), 'tributary-image-'))
 try {
   const requirements = join(import.meta.dirname, 'requirements.txt')

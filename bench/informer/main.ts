@@ -17,7 +17,7 @@ const CONCURRENCY = 16
 const clock = createClock({ now: Date.now, monotonic: () => performance.now() })
 
 /** About 5 KB of JSON, typical for a node with a few dozen images. */
-function aNode(index: number): Node {
+function buildNode(index: number): Node {
   const condition = (type: string, status: 'True' | 'False') => ({
     type,
     status,
@@ -46,7 +46,7 @@ function aNode(index: number): Node {
   return { apiVersion: 'v1', kind: 'Node', metadata: { name: `edge-${String(index)}`, labels }, status }
 }
 
-function lean({ apiVersion, kind, metadata, spec, status }: Node): Node {
+function trimNode({ apiVersion, kind, metadata, spec, status }: Node): Node {
   const { name, uid, resourceVersion, labels } = metadata
   const ready = status?.conditions
     ?.filter(({ type }) => type === 'Ready')
@@ -77,7 +77,15 @@ async function measure(cluster: FaultyCluster, name: string, keep: (node: Node) 
   const { random, log, metrics } = createHarness(clock)
   const heapBefore = heapMegabytes()
   const startedAt = performance.now()
-  const informer = startInformer({ client: cluster.direct, type: nodes, keep, clock, random, log, metrics })
+  const informer = startInformer({
+    client: cluster.direct,
+    type: nodes,
+    transform: keep,
+    clock,
+    random,
+    log,
+    metrics,
+  })
   await informer.cache.whenSynced(AbortSignal.timeout(120_000))
   const listMs = performance.now() - startedAt
   const heapListed = heapMegabytes()
@@ -115,8 +123,8 @@ const { values } = parseArgs({
 const count = Number(values.nodes)
 const cluster = await startFaultyCluster()
 try {
-  await forEachNode(count, (index) => cluster.direct.create(nodes, aNode(index)))
-  const small = await measure(cluster, 'lean', lean)
+  await forEachNode(count, (index) => cluster.direct.create(nodes, buildNode(index)))
+  const small = await measure(cluster, 'lean', trimNode)
   const large = await measure(cluster, 'whole', (node) => node)
   report({
     rows: [

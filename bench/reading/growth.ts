@@ -10,7 +10,7 @@ import { type Reading, measureOurs, median } from './measure.ts'
 
 const FACTOR = 10
 const GOAL = 12
-const TURNS = 3
+const REPETITIONS = 3
 
 interface Size {
   readonly rows: number
@@ -31,7 +31,7 @@ export function measureGrowth(folder: string): Row[] {
       const file = join(folder, 'growth')
       const { columns, sum } = makeTable(size)
       write(file, columns)
-      const turns = Array.from({ length: TURNS }, () => measureOurs(file))
+      const turns = Array.from({ length: REPETITIONS }, () => measureOurs(file))
       if (turns.some((turn) => turn.sum !== sum))
         throw new Error(`${format}: the values read differ from those written`)
       return turns

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { type Row, row } from '../rows.ts'
 import { measureOurs, measurePeer, median } from './measure.ts'
 
-const TURNS = 5
+const REPETITIONS = 5
 const WRITE = `
 import sys, numpy
 x = numpy.random.default_rng(1).integers(0, 256, (8, 224, 224, 3))
@@ -17,7 +17,7 @@ export function measureImages(folder: string, python: string): Row[] {
   const files = { float32: join(folder, 'plain.npz'), 'compressed uint8': join(folder, 'compressed.npz') }
   execFileSync(python, ['-c', WRITE, ...Object.values(files)])
   return Object.entries(files).map(([kind, file]) => {
-    const turns = Array.from({ length: TURNS }, () => ({
+    const turns = Array.from({ length: REPETITIONS }, () => ({
       ours: measureOurs(file),
       numpy: measurePeer(python, 'numpy', file),
     }))

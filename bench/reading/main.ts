@@ -10,7 +10,7 @@ import { join } from 'node:path'
 
 import { Random } from '#training/runtime/random.ts'
 
-import { peerPython, readRequirements } from '../peers.ts'
+import { getBenchmarkPython, readRequirements } from '../peers.ts'
 import { type Row, report, row } from '../rows.ts'
 import { measureGrowth } from './growth.ts'
 import { measureImages } from './images.ts'
@@ -18,7 +18,7 @@ import { measureOurs, measurePeer, median } from './measure.ts'
 
 const COLUMNS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'label']
 const FILE_BYTES = 150e6
-const TURNS = 5
+const REPETITIONS = 5
 const PEERS = ['pandas', 'polars'] as const
 
 /** Typical number formats in real files. */
@@ -35,13 +35,13 @@ await compare()
 
 async function compare(): Promise<void> {
   const requirements = await readRequirements(new URL('requirements.txt', import.meta.url))
-  const python = await peerPython(requirements)
+  const python = await getBenchmarkPython(requirements)
   const folder = mkdtempSync(join(tmpdir(), 'tributary-reading-'))
   try {
     const rows = Object.entries(KINDS).flatMap(([kind, number]) => {
       const file = join(folder, 'rows.csv')
       const numbers = writeTable(file, number)
-      return rowsOf(kind, { file, numbers, python })
+      return measureReaders(kind, { file, numbers, python })
     })
     rows.push(...measureImages(folder, python), ...measureGrowth(folder))
     const versions = requirements.map((line) => line.split('==') as [string, string])
@@ -64,14 +64,14 @@ function writeTable(file: string, number: (random: Random) => string): number {
   return rows * COLUMNS.length
 }
 
-interface Given {
+interface ReaderInput {
   readonly file: string
   readonly numbers: number
   readonly python: string
 }
 
-function rowsOf(kind: string, { file, numbers, python }: Given): Row[] {
-  const turns = Array.from({ length: TURNS }, () => ({
+function measureReaders(kind: string, { file, numbers, python }: ReaderInput): Row[] {
+  const turns = Array.from({ length: REPETITIONS }, () => ({
     ours: measureOurs(file),
     pandas: measurePeer(python, 'pandas', file),
     polars: measurePeer(python, 'polars', file),

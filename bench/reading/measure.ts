@@ -39,7 +39,7 @@ function run(program: string, args: readonly string[]): Reading {
 /** Runs every step that a training pod takes from file to samples. */
 async function read(path: string): Promise<Reading> {
   const configuration = readDatasetConfiguration(JSON.stringify({ path, labelColumns: ['label'] }), '/')
-  const before = memoryOf('VmRSS')
+  const before = readMemory('VmRSS')
   const start = process.cpuUsage()
   const table = await readDataset(configuration)
   const model = {
@@ -50,7 +50,7 @@ async function read(path: string): Promise<Reading> {
   toSamples(table, model as unknown as TrainingManifest)
   columnsDigest(table)
   const { user, system } = process.cpuUsage(start)
-  const memory = memoryOf('VmHWM') - before
+  const memory = readMemory('VmHWM') - before
   const sum = [table.features, table.labels].reduce(
     (all, part) => part.reduce((one, value) => one + value, all),
     0,
@@ -58,7 +58,7 @@ async function read(path: string): Promise<Reading> {
   return { seconds: (user + system) / 1e6, memory, sum }
 }
 
-function memoryOf(field: string): number {
+function readMemory(field: string): number {
   const status = readFileSync('/proc/self/status', 'utf8')
   return 1024 * Number(new RegExp(`^${field}:\\s*(\\d+) kB`, 'm').exec(status)?.[1])
 }

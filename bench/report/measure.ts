@@ -12,10 +12,10 @@ import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
 
 import { Result } from '../rows.ts'
-import { fileNameOf, markdown, type Page } from './page.ts'
-import { type Measured, Recorded, withMeasured } from './record.ts'
-import { machine, ownVersions } from './surroundings.ts'
-import { bars, lines } from './svg.ts'
+import { getPageName, renderMarkdown, type Page } from './page.ts'
+import { type PartResult, ResultsFile, mergeResults } from './record.ts'
+import { describeMachine, readVersions } from './surroundings.ts'
+import { renderBarChart, lines } from './svg.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const DOCS = join(ROOT, 'docs')
@@ -26,18 +26,18 @@ export function measurePage(page: Page, packages: readonly string[]): void {
     allowPositionals: true,
     options: { collect: { type: 'string' }, page: { type: 'boolean', default: false } },
   })
-  const json = join(DOCS, `${fileNameOf(page)}.json`)
-  const known = existsSync(json) ? Recorded.parse(JSON.parse(readFileSync(json, 'utf8'))) : undefined
+  const json = join(DOCS, `${getPageName(page)}.json`)
+  const known = existsSync(json) ? ResultsFile.parse(JSON.parse(readFileSync(json, 'utf8'))) : undefined
   if (values.page && known) {
     write(page, known)
     return
   }
-  const names = chosen(page, positionals)
+  const names = selectParts(page, positionals)
   const measured = values.collect === undefined ? runAll(page, names) : readAll(names, values.collect)
   const failed = values.collect === undefined ? names.filter((name) => !has(measured, name)) : []
-  const recorded = withMeasured(known, measured, {
-    machine: machine(),
-    versions: ownVersions(packages),
+  const recorded = mergeResults(known, measured, {
+    machine: describeMachine(),
+    versions: readVersions(packages),
     command: page.command,
     date: new Date().toISOString().slice(0, 10),
   })
@@ -49,7 +49,7 @@ export function measurePage(page: Page, packages: readonly string[]): void {
 }
 
 /** Returns the parts to run in page order, followed by parts that the page does not list. */
-function chosen({ folder, parts }: Page, paths: readonly string[]): string[] {
+function selectParts({ folder, parts }: Page, paths: readonly string[]): string[] {
   const wanted = paths.map((path) => basename(path))
   const present = readdirSync(join(ROOT, folder))
     .filter((name) => existsSync(join(ROOT, folder, name, 'main.ts')))
@@ -62,7 +62,7 @@ function chosen({ folder, parts }: Page, paths: readonly string[]): string[] {
   )
 }
 
-function runAll({ folder }: Page, names: readonly string[]): Measured[] {
+function runAll({ folder }: Page, names: readonly string[]): PartResult[] {
   const results = mkdtempSync(join(tmpdir(), 'tributary-figures-'))
   try {
     for (const name of names) {
@@ -81,24 +81,24 @@ function runAll({ folder }: Page, names: readonly string[]): Measured[] {
   }
 }
 
-function readAll(names: readonly string[], folder: string): Measured[] {
+function readAll(names: readonly string[], folder: string): PartResult[] {
   return names
     .map((name) => ({ name, path: join(folder, `${name}.json`) }))
     .filter(({ path }) => existsSync(path))
     .map(({ name, path }) => ({ name, result: Result.parse(JSON.parse(readFileSync(path, 'utf8'))) }))
 }
 
-function has(measured: readonly Measured[], name: string): boolean {
+function has(measured: readonly PartResult[], name: string): boolean {
   return measured.some((one) => one.name === name)
 }
 
-function write(page: Page, recorded: Recorded): void {
-  const file = join(DOCS, fileNameOf(page))
-  writeFileSync(`${file}.md`, markdown(page, recorded))
+function write(page: Page, recorded: ResultsFile): void {
+  const file = join(DOCS, getPageName(page))
+  writeFileSync(`${file}.md`, renderMarkdown(page, recorded))
   for (const { name, rows, plots } of recorded.parts) {
     if (page.parts[name]?.headlines === undefined) continue
     mkdirSync(file, { recursive: true })
-    writeFileSync(join(file, `${name}.svg`), bars(name, rows))
+    writeFileSync(join(file, `${name}.svg`), renderBarChart(name, rows))
     for (const [index, plot] of plots.entries()) {
       writeFileSync(join(file, `${name}-${index + 1}.svg`), lines(plot))
     }

@@ -1,6 +1,6 @@
 /* Renders recorded results as a Markdown page, with one table per part and missed goals marked. */
-import { type Row, withUnit } from '../rows.ts'
-import type { Part, Recorded } from './record.ts'
+import { type Row, formatWithUnit } from '../rows.ts'
+import type { Part, ResultsFile } from './record.ts'
 
 export interface Page {
   readonly title: string
@@ -9,12 +9,12 @@ export interface Page {
   readonly folder: string
   readonly intro: string
   /** Parts by name, in page order. */
-  readonly parts: Readonly<Record<string, About>>
+  readonly parts: Readonly<Record<string, PartDescription>>
   /** Whether the command fails when a goal is missed. */
   readonly mustReach?: boolean
 }
 
-export interface About {
+export interface PartDescription {
   /** A few short sentences on what is measured, how, and why any goals are missed. */
   readonly text: string
   /** The rows to show, keyed by their recorded names. Default: all rows. */
@@ -23,7 +23,7 @@ export interface About {
 
 type Headlines = Readonly<Record<string, readonly [figure: string, peer: string]>>
 
-export function markdown(page: Page, recorded: Recorded): string {
+export function renderMarkdown(page: Page, recorded: ResultsFile): string {
   const { machine, versions, rows, parts } = recorded
   const order = Object.keys(page.parts)
   const sections = parts.toSorted((a, b) => order.indexOf(a.name) - order.indexOf(b.name))
@@ -34,7 +34,7 @@ export function markdown(page: Page, recorded: Recorded): string {
     '',
     '| | |',
     '|---|---|',
-    `| goals | ${reachedOf(rows)} reached |`,
+    `| goals | ${formatReached(rows)} reached |`,
     `| machine | ${machine} |`,
     `| versions | ${Object.entries(versions)
       .map(([name, version]) => `${name} ${version}`)
@@ -44,14 +44,14 @@ export function markdown(page: Page, recorded: Recorded): string {
 }
 
 /** Base name of the page, its JSON file and its plot directory. */
-export function fileNameOf({ title }: Page): string {
+export function getPageName({ title }: Page): string {
   return title.toLowerCase()
 }
 
 function section(page: Page, { name, date, machine, rows, plots }: Part): string[] {
   const { text, headlines } = page.parts[name] ?? { text: '' }
-  const picture = `${fileNameOf(page)}/${name}`
-  const all = headlines ? `; ${reachedOf(rows)} goals reached: [all rows](${picture}.svg)` : ''
+  const picture = `${getPageName(page)}/${name}`
+  const all = headlines ? `; ${formatReached(rows)} goals reached: [all rows](${picture}.svg)` : ''
   const pictures = plots.map(({ title }, index) => `- [${title}](${picture}-${index + 1}.svg)`)
   return [
     '',
@@ -65,26 +65,26 @@ function section(page: Page, { name, date, machine, rows, plots }: Part): string
   ]
 }
 
-function reachedOf(rows: readonly Pick<Row, 'reached'>[]): string {
+function formatReached(rows: readonly Pick<Row, 'reached'>[]): string {
   return `${rows.filter(({ reached }) => reached).length} of ${rows.length}`
 }
 
 /** Skips headlines that have no recorded row. */
 function headlineTable(headlines: Headlines, rows: readonly Row[]): string[] {
   const lines = Object.entries(headlines).flatMap(([name, shown]) =>
-    rows.filter((row) => row.name === name).map((row) => line([...shown, ...judged(row)])),
+    rows.filter((row) => row.name === name).map((row) => line([...shown, ...formatResultCells(row)])),
   )
   return ['| | beside | reached | goal |', '|---|---|---|---|', ...lines]
 }
 
 function table(rows: readonly Row[]): string[] {
-  const lines = rows.map((row) => line([row.name, ...judged(row, row.note)]))
+  const lines = rows.map((row) => line([row.name, ...formatResultCells(row, row.note)]))
   return ['| | reached | goal |', '|---|---|---|', ...lines]
 }
 
-function judged({ value, unit, goal, direction, reached }: Row, reason = ''): string[] {
-  const figure = value === null ? 'not measured' : withUnit(value, unit)
-  const bound = `${direction === 'atLeast' ? '≥' : '≤'} ${withUnit(goal, unit)}`
+function formatResultCells({ value, unit, goal, direction, reached }: Row, reason = ''): string[] {
+  const figure = value === null ? 'not measured' : formatWithUnit(value, unit)
+  const bound = `${direction === 'atLeast' ? '≥' : '≤'} ${formatWithUnit(goal, unit)}`
   return [figure, reached ? bound : `${bound}, **missed**${reason === '' ? '' : `: ${reason}`}`]
 }
 

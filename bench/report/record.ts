@@ -16,7 +16,7 @@ const Part = z.strictObject({
 })
 export type Part = z.output<typeof Part>
 
-export const Recorded = z.strictObject({
+export const ResultsFile = z.strictObject({
   machine: z.string(),
   versions: z.record(z.string(), z.string()),
   command: z.string(),
@@ -26,14 +26,14 @@ export const Recorded = z.strictObject({
   /** Sorted by name. */
   parts: z.array(Part),
 })
-export type Recorded = z.output<typeof Recorded>
+export type ResultsFile = z.output<typeof ResultsFile>
 
-export interface Measured {
+export interface PartResult {
   readonly name: string
   readonly result: Result
 }
 
-export interface Surroundings {
+export interface RunEnvironment {
   readonly machine: string
   readonly versions: Readonly<Record<string, string>>
   readonly command: string
@@ -41,26 +41,26 @@ export interface Surroundings {
   readonly date: string
 }
 
-export function withMeasured(
-  known: Recorded | undefined,
-  measured: readonly Measured[],
-  { machine, versions, command, date }: Surroundings,
-): Recorded {
+export function mergeResults(
+  known: ResultsFile | undefined,
+  measured: readonly PartResult[],
+  { machine, versions, command, date }: RunEnvironment,
+): ResultsFile {
   const kept = (known?.parts ?? []).filter(({ name }) => !measured.some((one) => one.name === name))
-  const ofMost = known && kept.length > 0 ? known.machine : machine
-  const elsewhere = machine === ofMost ? {} : { machine }
+  const mainMachine = known && kept.length > 0 ? known.machine : machine
+  const elsewhere = machine === mainMachine ? {} : { machine }
   const fresh = measured.map(({ name, result: { rows, plots } }) => ({
     ...{ name, date, rows, plots },
     ...elsewhere,
   }))
   const parts = [...kept, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1))
-  const ofPeers = Object.assign({}, ...measured.map(({ result }) => result.versions)) as Record<
+  const peerVersions = Object.assign({}, ...measured.map(({ result }) => result.versions)) as Record<
     string,
     string
   >
   return {
-    machine: ofMost,
-    versions: { ...known?.versions, ...versions, ...ofPeers },
+    machine: mainMachine,
+    versions: { ...known?.versions, ...versions, ...peerVersions },
     command,
     date,
     rows: parts.flatMap(({ rows }) =>

@@ -4,10 +4,10 @@ import { join } from 'node:path'
 
 import { afterAll, describe, expect, it } from 'vitest'
 
-import { inWords, type Plot, report, Result, row } from '../rows.ts'
-import { markdown, type Page } from './page.ts'
-import { Recorded, withMeasured } from './record.ts'
-import { bars, lines } from './svg.ts'
+import { formatRow, type Plot, report, Result, row } from '../rows.ts'
+import { renderMarkdown, type Page } from './page.ts'
+import { ResultsFile, mergeResults } from './record.ts'
+import { renderBarChart, lines } from './svg.ts'
 
 const fast = row({ name: 'a <fast> kernel', value: 6, goal: 3 })
 const heavy = row({ name: 'memory', value: 1.5, goal: 1.02, direction: 'atMost', note: 'spools | more' })
@@ -39,8 +39,8 @@ describe('result rows', () => {
   })
 
   it('formats a row with its value, goal and verdict', () => {
-    expect(inWords(fast)).toBe('a <fast> kernel: 6× (goal ≥ 3×, reached)')
-    expect(inWords(unknown)).toBe('upload: not measured (goal ≥ 2×, NOT REACHED); the peer does not start')
+    expect(formatRow(fast)).toBe('a <fast> kernel: 6× (goal ≥ 3×, reached)')
+    expect(formatRow(unknown)).toBe('upload: not measured (goal ≥ 2×, NOT REACHED); the peer does not start')
   })
 })
 
@@ -62,11 +62,11 @@ describe('benchmark results', () => {
 })
 
 describe('results file', () => {
-  const first = withMeasured(undefined, [{ name: 'one', result }], where)
-  const second = withMeasured(first, [{ name: 'two', result: { ...result, rows: [fast] } }], where)
+  const first = mergeResults(undefined, [{ name: 'one', result }], where)
+  const second = mergeResults(first, [{ name: 'two', result: { ...result, rows: [fast] } }], where)
 
   it('replaces a remeasured part and keeps the other parts', () => {
-    const third = withMeasured(second, [{ name: 'one', result: { ...result, rows: [heavy] } }], where)
+    const third = mergeResults(second, [{ name: 'one', result: { ...result, rows: [heavy] } }], where)
     expect(third.parts.map(({ name, rows }) => [name, rows.map((one) => one.name)])).toEqual([
       ['one', ['memory']],
       ['two', ['a <fast> kernel']],
@@ -79,27 +79,27 @@ describe('results file', () => {
   })
 
   it('records the machine of a part that was measured on a different machine', () => {
-    const elsewhere = withMeasured(second, [{ name: 'two', result }], { ...where, machine: 'n' })
+    const elsewhere = mergeResults(second, [{ name: 'two', result }], { ...where, machine: 'n' })
     expect(elsewhere.machine).toBe('m')
     expect(elsewhere.parts.map(({ machine }) => machine)).toEqual([undefined, 'n'])
     const all = ['one', 'two'].map((name) => ({ name, result }))
-    expect(withMeasured(elsewhere, all, { ...where, machine: 'n' }).machine).toBe('n')
+    expect(mergeResults(elsewhere, all, { ...where, machine: 'n' }).machine).toBe('n')
   })
 
   it('survives a JSON round trip', () => {
-    expect(Recorded.parse(JSON.parse(JSON.stringify(second)))).toEqual(second)
+    expect(ResultsFile.parse(JSON.parse(JSON.stringify(second)))).toEqual(second)
   })
 })
 
 describe('Markdown page', () => {
-  const recorded = withMeasured(undefined, [{ name: 'one', result }], where)
+  const recorded = mergeResults(undefined, [{ name: 'one', result }], where)
   const page: Page = {
     ...{ title: 'Speed', command: 'make speed', folder: 'speed', intro: 'Measured.' },
     parts: { one: { text: 'About one.' } },
   }
 
   it('shows all rows of a part and the reasons for missed goals', () => {
-    const text = markdown(page, recorded)
+    const text = renderMarkdown(page, recorded)
     expect(text).toContain('| goals | 1 of 3 reached |')
     expect(text).toContain('About one.\n\n`make speed T=speed/one`, 2026-01-02\n')
     expect(text).toContain('| memory | 1.5× | ≤ 1.02×, **missed**: spools \\| more |')
@@ -108,7 +108,7 @@ describe('Markdown page', () => {
 
   it('shows only the headline rows, with the compared system, when a part defines headlines', () => {
     const headlines = { memory: ['peak memory', 'Flower'], unheard: ['x', 'y'] } as const
-    const text = markdown({ ...page, parts: { one: { text: '', headlines } } }, recorded)
+    const text = renderMarkdown({ ...page, parts: { one: { text: '', headlines } } }, recorded)
     expect(text).toContain('| peak memory | Flower | 1.5× | ≤ 1.02×, **missed** |')
     expect(text).toContain('1 of 3 goals reached: [all rows](speed/one.svg)')
     expect(text).not.toContain('kernel')
@@ -118,12 +118,14 @@ describe('Markdown page', () => {
 
 describe('SVG plots', () => {
   it('escapes XML characters in labels', () => {
-    expect(bars('one', [fast])).toContain('a &lt;fast&gt; kernel')
+    expect(renderBarChart('one', [fast])).toContain('a &lt;fast&gt; kernel')
   })
 
   it('draws better results right of the goal, worse results left of it, and no bar when unmeasured', () => {
-    const starts = [fast, heavy, unknown].map((one) => /<rect x="([0-9.]+)"/.exec(bars('one', [one]))?.[1])
-    const middle = /<line x1="([0-9.]+)"/.exec(bars('one', []))?.[1]
+    const starts = [fast, heavy, unknown].map(
+      (one) => /<rect x="([0-9.]+)"/.exec(renderBarChart('one', [one]))?.[1],
+    )
+    const middle = /<line x1="([0-9.]+)"/.exec(renderBarChart('one', []))?.[1]
     expect(starts[0]).toBe(middle)
     expect(Number(starts[1])).toBeLessThan(Number(middle))
     expect(starts[2]).toBeUndefined()

@@ -2,10 +2,10 @@
  * Renders plain SVG charts: log-scale bars of each result relative to its goal, and line charts. The output has no
  * scripts and is readable on light and dark backgrounds.
  */
-import { type Plot, type Row, withUnit } from '../rows.ts'
+import { type Plot, type Row, formatWithUnit } from '../rows.ts'
 
 const INK = '#6b7280'
-const COLOURS = [
+const COLORS = [
   '#2563eb',
   '#dc2626',
   '#059669',
@@ -16,7 +16,7 @@ const COLOURS = [
   '#4d7c0f',
 ] as const
 const REACHED = '#059669'
-const SHORT = '#dc2626'
+const MISSED = '#dc2626'
 
 const WIDTH = 860
 const LINE_HEIGHT = 22
@@ -26,7 +26,7 @@ const SCALE = { left: NAMES + 10, right: WIDTH - 90 }
 const OCTAVES = 2
 
 /** Draws one bar per row. The center line is the goal, and further right is better. */
-export function bars(title: string, rows: readonly Row[]): string {
+export function renderBarChart(title: string, rows: readonly Row[]): string {
   const height = 56 + rows.length * LINE_HEIGHT
   const middle = (SCALE.left + SCALE.right) / 2
   const body = rows.map((row, index) => bar(row, 44 + index * LINE_HEIGHT))
@@ -41,14 +41,14 @@ export function bars(title: string, rows: readonly Row[]): string {
 
 function bar(row: Row, top: number): string {
   const middle = (SCALE.left + SCALE.right) / 2
-  const name = text(10, top + 13, shortened(row.name, 62), {})
+  const name = text(10, top + 13, truncate(row.name, 62), {})
   if (row.value === null) return `${name}${text(middle + 6, top + 13, 'not measured', {})}`
   const octaves = Math.max(-OCTAVES, Math.min(OCTAVES, Math.log2(advantage(row))))
   const end = middle + (octaves / OCTAVES) * ((SCALE.right - SCALE.left) / 2)
   const [left, right] = [Math.min(middle, end), Math.max(middle, end)]
-  const colour = row.reached ? REACHED : SHORT
+  const colour = row.reached ? REACHED : MISSED
   const shape = `<rect x="${round(left)}" y="${top + 3}" width="${round(Math.max(1.5, right - left))}" height="12" fill="${colour}"/>`
-  return `${name}${shape}${text(SCALE.right + 8, top + 13, withUnit(row.value, row.unit), {})}`
+  return `${name}${shape}${text(SCALE.right + 8, top + 13, formatWithUnit(row.value, row.unit), {})}`
 }
 
 /** Ratio to the goal; above 1 is better. Without a positive ratio, returns 1 if the goal is reached, else 0.25. */
@@ -67,11 +67,11 @@ export function lines({ title, x, y, lines: series }: Plot): string {
   const up = scale([Math.min(...ys), Math.max(...ys)], [area.bottom, area.top])
   const drawn = series.map(({ points: all }, index) => {
     const path = all.map(([a, b]) => `${round(across(a))},${round(up(b))}`).join(' ')
-    return `<polyline points="${path}" fill="none" stroke="${colourAt(index)}" stroke-width="2"/>`
+    return `<polyline points="${path}" fill="none" stroke="${getColor(index)}" stroke-width="2"/>`
   })
   const legend = series.map(({ name }, index) =>
-    text(area.right + 14, area.top + 14 + index * LINE_HEIGHT, shortened(name, 30), {
-      colour: colourAt(index),
+    text(area.right + 14, area.top + 14 + index * LINE_HEIGHT, truncate(name, 30), {
+      colour: getColor(index),
     }),
   )
   const ticks = [Math.min(...ys), Math.max(...ys)].map((value) =>
@@ -111,19 +111,19 @@ interface TextStyle {
 
 function text(x: number, y: number, content: string, { size, colour = INK }: TextStyle): string {
   const fontSize = size === undefined ? '' : ` font-size="${size}"`
-  return `<text x="${round(x)}" y="${round(y)}" fill="${colour}"${fontSize}>${escaped(content)}</text>`
+  return `<text x="${round(x)}" y="${round(y)}" fill="${colour}"${fontSize}>${escapeXml(content)}</text>`
 }
 
-function escaped(content: string): string {
+function escapeXml(content: string): string {
   return content.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 }
 
-function shortened(content: string, length: number): string {
+function truncate(content: string, length: number): string {
   return content.length <= length ? content : `${content.slice(0, length - 1)}…`
 }
 
-function colourAt(index: number): string {
-  return COLOURS[index % COLOURS.length] ?? INK
+function getColor(index: number): string {
+  return COLORS[index % COLORS.length] ?? INK
 }
 
 function round(value: number): number {

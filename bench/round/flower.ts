@@ -7,8 +7,8 @@ import { once } from 'node:events'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-import { NO_TELEMETRY, peerPython, readRequirements } from '../peers.ts'
-import { cpuSeconds, end, heldMegabytes, type Memory, start } from '../processes.ts'
+import { NO_TELEMETRY, getBenchmarkPython, readRequirements } from '../peers.ts'
+import { cpuSeconds, killTree, readMemoryUsage, type Memory, startProcess } from '../processes.ts'
 
 const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 const APP = new URL('flower/', import.meta.url).pathname
@@ -16,7 +16,7 @@ const CONTROL = '127.0.0.1:8000'
 /** Flower's imports are slow, especially on a busy machine. */
 const START_MS = 120_000
 
-export interface Rounds {
+export interface RoundTimes {
   /** Wall-clock seconds of each round. */
   readonly wall: readonly number[]
   /** CPU seconds per round of all processes except the command that submits the run. */
@@ -35,7 +35,7 @@ export class Flower {
 
   /** Starts a SuperLink and two SuperNodes and waits until they are ready. @param folder an empty working directory */
   static async begin(folder: string): Promise<Flower> {
-    const python = await peerPython(await readRequirements(REQUIREMENTS))
+    const python = await getBenchmarkPython(await readRequirements(REQUIREMENTS))
     const flower = new Flower(dirname(python), folder)
     mkdirSync(join(folder, 'home'))
     const connection = `[superlink]\ndefault = "bench"\n[superlink.bench]\naddress = "${CONTROL}"\ninsecure = true\n`
@@ -59,17 +59,17 @@ export class Flower {
 
   /** Memory of one SuperNode and its child processes, in MB. */
   nodeMemory(): Memory {
-    return heldMegabytes([this.#processes[1]?.pid ?? 0])
+    return readMemoryUsage([this.#processes[1]?.pid ?? 0])
   }
 
   /** Runs the rounds. The wall-clock times exclude the first round. */
-  async run(rounds: number, values: number): Promise<Rounds> {
+  async run(rounds: number, values: number): Promise<RoundTimes> {
     const out = join(this.#folder, 'rounds.json')
     const pids = this.#processes.map(({ pid }) => pid ?? 0)
     const before = cpuSeconds(pids)
     const config = `rounds=${rounds} values=${values}`
     const args = ['run', join(this.#folder, 'app'), 'bench', '--stream', '--run-config', config]
-    const submitted = start(join(this.#bin, 'flwr'), args, { env: this.#environment() })
+    const submitted = startProcess(join(this.#bin, 'flwr'), args, { env: this.#environment() })
     const [code] = (await once(submitted, 'exit')) as [number | null]
     if (code !== 0) throw new Error(`flwr run exited with code ${code}:\n${submitted.output()}`)
     const wall = JSON.parse(readFileSync(out, 'utf8')) as number[]
@@ -77,11 +77,13 @@ export class Flower {
   }
 
   async end(): Promise<void> {
-    for (const child of this.#processes.toReversed()) await end(child)
+    for (const child of this.#processes.toReversed()) await killTree(child)
   }
 
   async #start(program: string, args: readonly string[], ready: string): Promise<void> {
-    const child = start(join(this.#bin, program), ['--insecure', ...args], { env: this.#environment() })
+    const child = startProcess(join(this.#bin, program), ['--insecure', ...args], {
+      env: this.#environment(),
+    })
     this.#processes.push(child)
     const deadline = performance.now() + START_MS
     while (!child.output().includes(ready)) {

@@ -10,12 +10,12 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
 import { report, row } from '../rows.ts'
-import { Flower, type Rounds } from './flower.ts'
+import { Flower, type RoundTimes } from './flower.ts'
 import { Tributary } from './tributary.ts'
 
 const VALUES = 2_500_000
 /** Tributary's rounds are so short that a stable figure needs more of them. */
-const OURS_A_ROUND_OF_THEIRS = 5
+const ROUND_MULTIPLIER = 5
 
 const { values } = parseArgs({
   options: { rounds: { type: 'string', default: '6' }, out: { type: 'string' } },
@@ -23,9 +23,11 @@ const { values } = parseArgs({
 const rounds = Number(values.rounds)
 const folder = mkdtempSync(join(tmpdir(), 'tributary-round-'))
 try {
-  const theirs = await measured(Flower.begin(below('flower')), (flower) => flower.run(rounds, VALUES))
-  const ours = await measured(Tributary.begin(below('tributary')), (tributary) =>
-    tributary.run(rounds * OURS_A_ROUND_OF_THEIRS),
+  const theirs = await runAndStop(Flower.begin(createSubdir('flower')), (flower) =>
+    flower.run(rounds, VALUES),
+  )
+  const ours = await runAndStop(Tributary.begin(createSubdir('tributary')), (tributary) =>
+    tributary.run(rounds * ROUND_MULTIPLIER),
   )
   const wall = [median(theirs.wall), median(ours.wall)] as const
   report({
@@ -49,10 +51,10 @@ try {
   rmSync(folder, { recursive: true, force: true })
 }
 
-async function measured<Side extends { end: () => Promise<void> }>(
+async function runAndStop<Side extends { end: () => Promise<void> }>(
   beginning: Promise<Side>,
-  run: (side: Side) => Promise<Rounds>,
-): Promise<Rounds> {
+  run: (side: Side) => Promise<RoundTimes>,
+): Promise<RoundTimes> {
   const side = await beginning
   try {
     return await run(side)
@@ -61,7 +63,7 @@ async function measured<Side extends { end: () => Promise<void> }>(
   }
 }
 
-function below(name: string): string {
+function createSubdir(name: string): string {
   const path = join(folder, name)
   mkdirSync(path)
   return path

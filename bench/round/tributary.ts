@@ -17,14 +17,14 @@ import {
   RoundState_Phase,
 } from '#federation/wire/generated/tributary.ts'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
-import { bearer, call, clientsOf, type Endpoint } from '#operator/hub/testing/clients.ts'
+import { bearer, call, createClients, type Endpoint } from '#operator/hub/testing/clients.ts'
 import { agentToken, operatorToken, podToken } from '#operator/hub/testing/fakes.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { modelPlan } from '#operator/hub/testing/story.ts'
 
 import { denseModel } from '../models.ts'
-import { cpuSeconds, end, heldMegabytes, type Memory, start } from '../processes.ts'
-import type { Rounds } from './flower.ts'
+import { cpuSeconds, killTree, readMemoryUsage, type Memory, startProcess } from '../processes.ts'
+import type { RoundTimes } from './flower.ts'
 import type { HubSettings } from './hub.ts'
 
 const HUB = new URL('hub.ts', import.meta.url).pathname
@@ -36,7 +36,7 @@ const LAYERS = [8, 1100, 2250, 2]
 const ROWS = 10
 
 type Running = ChildProcess & { output: () => string }
-type Clients = ReturnType<typeof clientsOf>
+type Clients = ReturnType<typeof createClients>
 
 export class Tributary {
   readonly #folder: string
@@ -68,11 +68,11 @@ export class Tributary {
 
   /** Memory, in MB, of one waiting training pod. */
   podMemory(): Memory {
-    return heldMegabytes([this.#processes[1]?.pid ?? 0])
+    return readMemoryUsage([this.#processes[1]?.pid ?? 0])
   }
 
   /** Runs the rounds. The first round, in which the pods load the graphs, is not counted. */
-  async run(rounds: number): Promise<Rounds> {
+  async run(rounds: number): Promise<RoundTimes> {
     const pids = this.#processes.map(({ pid }) => pid ?? 0)
     const wall: number[] = []
     let before = 0
@@ -99,12 +99,12 @@ export class Tributary {
     })
     await new Promise((resolve) => setTimeout(resolve, settleMs))
     if (agent.exitCode !== null) throw new Error(`the agent exited:\n${agent.output()}`)
-    return heldMegabytes([agent.pid ?? 0])
+    return readMemoryUsage([agent.pid ?? 0])
   }
 
   async end(): Promise<void> {
     this.#clients?.close()
-    for (const child of this.#processes.toReversed()) await end(child)
+    for (const child of this.#processes.toReversed()) await killTree(child)
   }
 
   async #startHub(): Promise<void> {
@@ -115,11 +115,11 @@ export class Tributary {
       .privateKey.export({ type: 'pkcs8', format: 'pem' })
       .toString()
     const settings: HubSettings = { directory: join(this.#folder, 'hub'), certificate, signingKey, modelFile }
-    const hub = start(process.execPath, [HUB, JSON.stringify(settings)], { env: {} })
+    const hub = startProcess(process.execPath, [HUB, JSON.stringify(settings)], { env: {} })
     this.#processes.push(hub)
     const port = await waitFor(() => /listening on (\d+)/.exec(hub.output())?.[1], hub)
     this.#endpoint = { port: Number(port), authority: certificate.authority }
-    this.#clients = clientsOf(this.#endpoint)
+    this.#clients = createClients(this.#endpoint)
   }
 
   #startPod(program: string, node: string): void {
@@ -151,7 +151,7 @@ export class Tributary {
     const address = formatHubAddress({ host: '127.0.0.1', port })
     const env = { ...given.env, TRIBUTARY_HUB_ADDRESS: address, TRIBUTARY_HUB_CA: authority }
     const args = [program, command, ...given.flags, '--token-file', tokenFile]
-    const child = start(process.execPath, args, { env })
+    const child = startProcess(process.execPath, args, { env })
     this.#processes.push(child)
     return child
   }
@@ -198,10 +198,10 @@ export class Tributary {
   }
 }
 
-async function waitFor(look: () => string | undefined, child: Running): Promise<string> {
+async function waitFor(poll: () => string | undefined, child: Running): Promise<string> {
   const deadline = performance.now() + START_MS
   for (;;) {
-    const found = look()
+    const found = poll()
     if (found !== undefined) return found
     if (child.exitCode !== null || performance.now() > deadline)
       throw new Error(`process did not start:\n${child.output()}`)

@@ -6,13 +6,13 @@ import { createInterface } from 'node:readline'
 import { z } from 'zod'
 
 /** CPU and wall-clock seconds per step, and the peak memory so far in bytes. */
-export interface Measured {
+export interface Measurement {
   cpu: number
   wall: number
   memory: number
 }
 
-const Answer = z.object({
+const Reply = z.object({
   cpu: z.number().optional(),
   wall: z.number().optional(),
   memory: z.number().optional(),
@@ -29,7 +29,7 @@ interface Running {
 
 const START_SECONDS = 120
 
-export class Contender {
+export class TrainerProcess {
   private readonly program: string
   private readonly commandLine: readonly string[]
   private running: Running | undefined
@@ -41,19 +41,19 @@ export class Contender {
 
   /** Returns the PyTorch version that the process reports. */
   async version(): Promise<string> {
-    return (await this.started()).torch
+    return (await this.ensureStarted()).torch
   }
 
-  async ask(order: object, limitSeconds: number): Promise<z.infer<typeof Answer>> {
-    const running = await this.started()
-    running.child.stdin?.write(`${JSON.stringify(order)}\n`)
-    const answer = await this.answer(running, limitSeconds)
+  async request(request: object, limitSeconds: number): Promise<z.infer<typeof Reply>> {
+    const running = await this.ensureStarted()
+    running.child.stdin?.write(`${JSON.stringify(request)}\n`)
+    const answer = await this.readReply(running, limitSeconds)
     if (answer.error !== undefined) throw new Error(answer.error)
     return answer
   }
 
-  async measure(order: object, limitSeconds: number): Promise<Measured> {
-    const { cpu, wall, memory } = await this.ask({ do: 'measure', ...order }, limitSeconds)
+  async measure(request: object, limitSeconds: number): Promise<Measurement> {
+    const { cpu, wall, memory } = await this.request({ do: 'measure', ...request }, limitSeconds)
     if (cpu === undefined || wall === undefined || memory === undefined) throw new Error('no measurement')
     return { cpu, wall, memory }
   }
@@ -63,7 +63,7 @@ export class Contender {
     this.running = undefined
   }
 
-  private async started(): Promise<Running> {
+  private async ensureStarted(): Promise<Running> {
     if (this.running) return this.running
     const child = spawn(this.program, this.commandLine, { stdio: ['pipe', 'pipe', 'ignore'] })
     // An exit is detected when stdout closes, so these errors can be ignored.
@@ -71,17 +71,17 @@ export class Contender {
     child.on('error', () => undefined)
     const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
     this.running = { child, lines, torch: '' }
-    this.running.torch = (await this.answer(this.running, START_SECONDS)).torch ?? ''
+    this.running.torch = (await this.readReply(this.running, START_SECONDS)).torch ?? ''
     return this.running
   }
 
-  private async answer({ child, lines }: Running, limitSeconds: number): Promise<z.infer<typeof Answer>> {
+  private async readReply({ child, lines }: Running, limitSeconds: number): Promise<z.infer<typeof Reply>> {
     const limit = AbortSignal.timeout(limitSeconds * 1000)
     const end = (): boolean => child.kill('SIGKILL')
     limit.addEventListener('abort', end)
     const line = await lines.next()
     limit.removeEventListener('abort', end)
-    if (!line.done) return Answer.parse(JSON.parse(line.value))
+    if (!line.done) return Reply.parse(JSON.parse(line.value))
     this.running = undefined
     throw new Error(limit.aborted ? `no reply within ${limitSeconds} s` : 'the process exited')
   }

@@ -9,10 +9,10 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
 import { convolutionalNetwork, twoLayerNetwork } from '../models.ts'
-import { peerPython, readRequirements } from '../peers.ts'
-import { inWords, report, type Row } from '../rows.ts'
-import { Contender } from './contender.ts'
-import { type Case, compareMemory, type Pair, race, type Rules } from './race.ts'
+import { getBenchmarkPython, readRequirements } from '../peers.ts'
+import { formatRow, report, type Row } from '../rows.ts'
+import { TrainerProcess } from './contender.ts'
+import { type Case, compareMemory, type Pair, compareSpeed, type CompareOptions } from './race.ts'
 
 /** Steps per epoch at batch size 10 (halved at 50), chosen so that a round takes about as long for each model. */
 const STEPS: Readonly<Record<string, number>> = {
@@ -36,7 +36,7 @@ const COMPILED = ['2nn', 'cnn', 'transformer']
 const COMPILE_SECONDS = 60
 const LIMIT_SECONDS = 120
 /** Minimum time per case, for when earlier cases have used up the total budget. */
-const LEAST_SECONDS = 1
+const MIN_SECONDS = 1
 
 const { values: options } = parseArgs({
   options: {
@@ -50,16 +50,16 @@ const { values: options } = parseArgs({
   allowNegative: true,
 })
 const models = options.models.split(',').filter((name) => name in STEPS)
-const python = await peerPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
+const python = await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
 const WORKER = new URL('worker.ts', import.meta.url).pathname
 const PEER = new URL('peer.py', import.meta.url).pathname
 const folder = await mkdtemp(join(tmpdir(), 'tributary-bench-training-'))
-const fileOf = (model: string): string => join(folder, `${model}.onnx`)
+const modelPath = (model: string): string => join(folder, `${model}.onnx`)
 
 function newPair(threads: number): Pair {
   return {
-    ours: new Contender(process.execPath, [WORKER, String(threads)]),
-    peer: new Contender(python, [PEER, String(threads)]),
+    ours: new TrainerProcess(process.execPath, [WORKER, String(threads)]),
+    peer: new TrainerProcess(python, [PEER, String(threads)]),
   }
 }
 
@@ -74,64 +74,64 @@ async function withPair<T>(threads: number, use: (pair: Pair) => Promise<T>): Pr
 }
 
 /** Target speedup: at least 1 everywhere, and higher for McMahan's models with SGD. */
-function goalOf({ model, optimizer, batch, threads }: Case): number {
+function getGoal({ model, optimizer, batch, threads }: Case): number {
   if (optimizer === 'SGD' && model === '2nn' && batch === 10 && threads === 1) return 4
   if (optimizer === 'SGD' && model === 'cnn') return threads === 1 ? 1.3 : 1.5
   return 1
 }
 
-function rulesFor(each: Case, seconds: number): Rules {
+function rulesFor(each: Case, seconds: number): CompareOptions {
   const steps = STEPS[each.model] ?? 20
   return {
-    file: fileOf(each.model),
+    file: modelPath(each.model),
     steps: each.batch > 10 ? Math.ceil(steps / 2) : steps,
     ways: ['eager', 'eager fused'],
     peer: 'PyTorch eager',
     rounds: Number(options.rounds),
     seconds,
     limitSeconds: LIMIT_SECONDS,
-    goal: goalOf(each),
+    goal: getGoal(each),
   }
 }
 
-function told(row: Row): Row {
-  process.stderr.write(`${inWords(row)}\n`)
+function logRow(row: Row): Row {
+  process.stderr.write(`${formatRow(row)}\n`)
   return row
 }
 
 /** Runs the cases in sequence in the same two processes. Unused time carries over to later cases. */
-async function raceAll(cases: readonly Case[]): Promise<Row[]> {
+async function compareAll(cases: readonly Case[]): Promise<Row[]> {
   const rows: Row[] = []
   const end = performance.now() + Number(options.seconds) * 1000
   for (const threads of new Set(cases.map((each) => each.threads))) {
     await withPair(threads, async (pair) => {
       for (const each of cases.filter((one) => one.threads === threads)) {
         const left = (end - performance.now()) / 1000 / (cases.length - rows.length)
-        const seconds = Math.max(left, LEAST_SECONDS)
-        rows.push(told(await race(pair, each, rulesFor(each, seconds))))
+        const seconds = Math.max(left, MIN_SECONDS)
+        rows.push(logRow(await compareSpeed(pair, each, rulesFor(each, seconds))))
       }
     })
   }
   return rows
 }
 
-async function raceCompiled(each: Case): Promise<Row> {
-  const rules: Rules = {
+async function compareCompiled(each: Case): Promise<Row> {
+  const rules: CompareOptions = {
     ...rulesFor(each, 5),
     ways: ['compiled'],
     peer: 'torch.compile',
     limitSeconds: COMPILE_SECONDS,
     goal: 1,
   }
-  return told(await withPair(each.threads, (pair) => race(pair, each, rules)))
+  return logRow(await withPair(each.threads, (pair) => compareSpeed(pair, each, rules)))
 }
 
 async function exportModels(): Promise<string> {
   return await withPair(1, async ({ peer }) => {
     for (const model of models) {
       const own = OWN_MODELS[model]
-      if (own) await writeFile(fileOf(model), own(1))
-      else await peer.ask({ do: 'export', model, file: fileOf(model) }, LIMIT_SECONDS)
+      if (own) await writeFile(modelPath(model), own(1))
+      else await peer.request({ do: 'export', model, file: modelPath(model) }, LIMIT_SECONDS)
     }
     return await peer.version()
   })
@@ -155,10 +155,10 @@ const forMemory = oneThread.filter(({ model, batch }) => model in OWN_MODELS && 
 
 try {
   const torch = await exportModels()
-  const rows = await raceAll(cases)
-  for (const each of forCompiled) rows.push(await raceCompiled(each))
+  const rows = await compareAll(cases)
+  for (const each of forCompiled) rows.push(await compareCompiled(each))
   for (const each of forMemory) {
-    rows.push(told(await withPair(1, (pair) => compareMemory(pair, each, rulesFor(each, 0)))))
+    rows.push(logRow(await withPair(1, (pair) => compareMemory(pair, each, rulesFor(each, 0)))))
   }
   report({ rows, versions: { torch } })
 } finally {

@@ -3,7 +3,7 @@
 import { loadavg } from 'node:os'
 
 import { type Row, row } from '../rows.ts'
-import type { Contender, Measured } from './contender.ts'
+import type { TrainerProcess, Measurement } from './contender.ts'
 
 export interface Case {
   model: string
@@ -13,11 +13,11 @@ export interface Case {
 }
 
 export interface Pair {
-  ours: Contender
-  peer: Contender
+  ours: TrainerProcess
+  peer: TrainerProcess
 }
 
-export interface Rules {
+export interface CompareOptions {
   /** Path of the model file. */
   file: string
   /** Steps in the measured epoch. */
@@ -34,7 +34,7 @@ export interface Rules {
   goal: number
 }
 
-interface Best extends Measured {
+interface Best extends Measurement {
   rounds: number
 }
 
@@ -42,32 +42,36 @@ type Results = ReadonlyMap<string, Best | Error>
 
 const OURS = 'ours'
 /** A single measurement on a loaded machine is unreliable. */
-const LEAST_ROUNDS = 3
+const MIN_ROUNDS = 3
 
-export async function race(pair: Pair, each: Case, rules: Rules): Promise<Row> {
+export async function compareSpeed(pair: Pair, each: Case, rules: CompareOptions): Promise<Row> {
   const results = new Map<string, Best | Error>()
   const begin = performance.now()
-  const goesOn = (round: number): boolean => {
+  const shouldContinue = (round: number): boolean => {
     const times = (performance.now() - begin) / 1000 / rules.seconds
-    return round === 0 || (round < rules.rounds && times < (round < LEAST_ROUNDS ? 2 : 1))
+    return round === 0 || (round < rules.rounds && times < (round < MIN_ROUNDS ? 2 : 1))
   }
   const names = [OURS, ...rules.ways]
-  for (let round = 0; goesOn(round); round++) {
+  for (let round = 0; shouldContinue(round); round++) {
     for (const name of names) {
       const before = results.get(name)
       if (before instanceof Error) continue
-      results.set(name, await measured(pair, { ...rules, ...each, name }, before))
+      results.set(name, await measureOnce(pair, { ...rules, ...each, name }, before))
     }
     if (results.get(OURS) instanceof Error || rules.ways.every((way) => results.get(way) instanceof Error))
       break
   }
-  return rowOf(each, rules, results)
+  return buildRow(each, rules, results)
 }
 
-type Question = Pick<Rules, 'file' | 'steps' | 'limitSeconds'> & Case & { name: string }
+type MeasureRequest = Pick<CompareOptions, 'file' | 'steps' | 'limitSeconds'> & Case & { name: string }
 
-async function measured(pair: Pair, question: Question, before: Best | undefined): Promise<Best | Error> {
-  const { name, model, optimizer, batch, steps, file, limitSeconds } = question
+async function measureOnce(
+  pair: Pair,
+  request: MeasureRequest,
+  before: Best | undefined,
+): Promise<Best | Error> {
+  const { name, model, optimizer, batch, steps, file, limitSeconds } = request
   const common = { model, optimizer, batch, steps }
   try {
     const now =
@@ -85,7 +89,7 @@ async function measured(pair: Pair, question: Question, before: Best | undefined
   }
 }
 
-function rowOf(each: Case, rules: Rules, results: Results): Row {
+function buildRow(each: Case, rules: CompareOptions, results: Results): Row {
   const { model, optimizer, batch, threads } = each
   const subject = {
     name: `${model}, ${optimizer}, batch ${batch}, ${threads} thread${threads > 1 ? 's' : ''} against ${rules.peer}`,
@@ -118,10 +122,10 @@ function rowOf(each: Case, rules: Rules, results: Results): Row {
 const milliseconds = (seconds: number): string => (seconds * 1000).toPrecision(3)
 
 /** Peak memory of processes that train one model only, interpreter and libraries included. */
-export async function compareMemory(pair: Pair, each: Case, rules: Rules): Promise<Row> {
+export async function compareMemory(pair: Pair, each: Case, rules: CompareOptions): Promise<Row> {
   const results = new Map<string, Best | Error>()
   for (const name of [OURS, 'eager']) {
-    results.set(name, await measured(pair, { ...rules, ...each, name }, undefined))
+    results.set(name, await measureOnce(pair, { ...rules, ...each, name }, undefined))
   }
   const [ours, peer] = [results.get(OURS), results.get('eager')]
   const subject = {

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline/promises'
 
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { compileTraining, LocalTrainer, readModel, type Samples, TrainingMemory } from '#training/index.ts'
+import { compileTraining, LocalTrainer, readModel, type Samples, BufferPool } from '#training/index.ts'
 
 import { LORA } from '../adapters/settings.ts'
 
-interface Order {
+interface MeasureRequest {
   model: string
   file: string
   optimizer: 'SGD' | 'Adam'
@@ -26,7 +26,7 @@ const onGpu = process.argv[3] === 'gpu'
 const { kernels } = loadKernels()
 const prepared = new Map<string, Epoch>()
 
-async function prepare({ model, file, optimizer, batch, steps }: Order): Promise<Epoch> {
+async function prepare({ model, file, optimizer, batch, steps }: MeasureRequest): Promise<Epoch> {
   const compiled = await compileTraining(readModel(await readFile(file)), {
     loss: { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: optimizer },
@@ -40,15 +40,15 @@ async function prepare({ model, file, optimizer, batch, steps }: Order): Promise
     ? LocalTrainer.loadOnGpu(compiled, tmpdir())
     : LocalTrainer.load(compiled, { kernels }))
   const parameters = new Float32Array(compiled.initialParameters.buffer)
-  const samples = someSamples(steps * batch, manifest.input.shape.slice(1), manifest.label.classes ?? 1)
+  const samples = generateSamples(steps * batch, manifest.input.shape.slice(1), manifest.label.classes ?? 1)
   // Reuse the buffers across epochs, as a training pod does.
-  const memory = new TrainingMemory()
+  const memory = new BufferPool()
   return async () => {
     await trainer.trainEpochs({ parameters, samples, memory, epochs: 1, learningRate: 0.001, seed: 1 })
   }
 }
 
-function someSamples(count: number, shape: readonly number[], classes: number): Samples {
+function generateSamples(count: number, shape: readonly number[], classes: number): Samples {
   const size = shape.reduce((product, each) => product * each, count)
   return {
     x: Float32Array.from({ length: size }, (_, index) => Math.sin(index * 12.9898)),
@@ -57,24 +57,24 @@ function someSamples(count: number, shape: readonly number[], classes: number): 
   }
 }
 
-async function measure(order: Order): Promise<object> {
-  const key = JSON.stringify([order.file, order.optimizer, order.batch, order.steps])
-  const epoch = prepared.get(key) ?? (await prepare(order))
+async function measure(request: MeasureRequest): Promise<object> {
+  const key = JSON.stringify([request.file, request.optimizer, request.batch, request.steps])
+  const epoch = prepared.get(key) ?? (await prepare(request))
   if (!prepared.has(key)) await epoch()
   prepared.set(key, epoch)
   const [wall, cpu] = [performance.now(), process.cpuUsage()]
   await epoch()
   const { user, system } = process.cpuUsage(cpu)
   return {
-    cpu: (user + system) / 1e6 / order.steps,
-    wall: (performance.now() - wall) / 1e3 / order.steps,
+    cpu: (user + system) / 1e6 / request.steps,
+    wall: (performance.now() - wall) / 1e3 / request.steps,
     memory: process.resourceUsage().maxRSS * 1024,
   }
 }
 
 process.stdout.write('{}\n')
 for await (const line of createInterface({ input: process.stdin })) {
-  const answer = await measure(JSON.parse(line) as Order).catch((error: unknown) => ({
+  const answer = await measure(JSON.parse(line) as MeasureRequest).catch((error: unknown) => ({
     error: String(error),
   }))
   process.stdout.write(`${JSON.stringify(answer)}\n`)

@@ -42,7 +42,7 @@ export async function helm(args: string[], values?: object): Promise<string> {
   return run(toolPath('helm'), [...args, '--values=-'], { input: JSON.stringify(values) })
 }
 
-export async function rendered(values: object = { hub: { address: ADDRESS } }): Promise<Rendered[]> {
+export async function renderChart(values: object = { hub: { address: ADDRESS } }): Promise<Rendered[]> {
   const output = await helm(['template', 'tributary', CHART, `--namespace=${NAMESPACE}`], values)
   return parseAllDocuments(output).map((document) => document.toJS() as Rendered)
 }
@@ -55,7 +55,7 @@ export function find(objects: Rendered[], kind: string, name: string): Rendered 
 
 export type Workload = 'operator' | 'hub' | 'agent' | 'agent-fetcher'
 
-export function podOf(objects: Rendered[], component: Workload): PodSpec {
+export function getPodSpec(objects: Rendered[], component: Workload): PodSpec {
   const kind = { operator: 'Deployment', hub: 'StatefulSet' }[component as string] ?? 'DaemonSet'
   const { spec } = find(objects, kind, `tributary-${component}`)
   if (!spec) throw new Error(`${kind} without spec`)
@@ -63,7 +63,7 @@ export function podOf(objects: Rendered[], component: Workload): PodSpec {
 }
 
 /** The container's environment; `provided` supplies the variables that Kubernetes would resolve. */
-export function environmentOf(pod: PodSpec, provided: Record<string, string>): Record<string, string> {
+export function getEnvironment(pod: PodSpec, provided: Record<string, string>): Record<string, string> {
   const variables = pod.containers[0]?.env ?? []
   return Object.fromEntries(variables.map(({ name, value }) => [name, value ?? provided[name] ?? '']))
 }

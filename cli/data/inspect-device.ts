@@ -8,12 +8,12 @@ import {
   readDatasetConfiguration,
 } from '#edge-agent/train/dataset-configuration.ts'
 import { TrainingFailure } from '#edge-agent/train/failures.ts'
-import type { Detected } from '#edge-agent/train/table/detected.ts'
-import { withoutRowNumbers } from '#edge-agent/train/table/row-numbers.ts'
+import type { DetectedFormat } from '#edge-agent/train/table/detected.ts'
+import { dropPandasIndex } from '#edge-agent/train/table/row-numbers.ts'
 import type { Rows } from '#edge-agent/train/table/rows.ts'
 import type { Skipped } from '#federation/wire/skipped.ts'
-import { pathIn } from '#local/device-data.ts'
-import { lookUpPlaces } from './places.ts'
+import { resolveDatasetPath } from '#local/device-data.ts'
+import { resolveErrorLocations } from './places.ts'
 import type { Target } from './plan.ts'
 import {
   type ClassCount,
@@ -29,7 +29,7 @@ export interface Inspection {
   readonly name: string
   readonly dataset: string
   readonly model: string | null
-  readonly files: readonly Detected[]
+  readonly files: readonly DetectedFormat[]
   readonly timeFormat: string | null
   /** Time zone applied to timestamps without a UTC offset. */
   readonly timeZone: string | null
@@ -53,7 +53,7 @@ export interface Inspection {
   readonly examples: readonly Example[]
 }
 
-const NOTHING_READ = {
+const EMPTY_INSPECTION = {
   ...{ files: [], timeFormat: null, rows: 0, columns: [], samples: 0, heldOut: null, classes: null },
   ...{
     timeZone: null,
@@ -73,46 +73,46 @@ const NOTHING_READ = {
  */
 export async function inspectDevice(target: Target, examples: number): Promise<Inspection> {
   const { device: name, datasetName: dataset, model } = target
-  let found: Inspection = { name, dataset, model: model?.metadata.name ?? null, ...NOTHING_READ }
+  let inspection: Inspection = { name, dataset, model: model?.metadata.name ?? null, ...EMPTY_INSPECTION }
   let configuration: DatasetConfiguration | undefined
   try {
     configuration = configure(target)
-    found = { ...found, timeZone: configuration.time?.timeZone ?? null }
-    const data = await read(configuration, target, (rows) => {
-      found = {
-        ...found,
+    inspection = { ...inspection, timeZone: configuration.time?.timeZone ?? null }
+    const data = await readDeviceData(configuration, target, (rows) => {
+      inspection = {
+        ...inspection,
         ...describeReading(rows),
         rows: rows.rows,
         timeRange: findTimeRange(rows),
         columns: describeColumns(rows, target.dataset),
       }
     })
-    found = {
-      ...found,
+    inspection = {
+      ...inspection,
       ...describeReading(data),
       // The pandas index column may have been dropped.
-      columns: found.columns.slice(
-        Number(found.columns[0]?.name === '' && !data.window && data.featureColumns[0] !== ''),
+      columns: inspection.columns.slice(
+        Number(inspection.columns[0]?.name === '' && !data.window && data.featureColumns[0] !== ''),
       ),
       samples: data.rows,
       classes: countClasses(data, target),
       examples: takeExamples(data, examples, target.dataset),
     }
-    return { ...found, heldOut: countHeldOut(data, target) }
+    return { ...inspection, heldOut: countHeldOut(data, target) }
   } catch (error) {
     if (!(error instanceof TrainingFailure)) throw error
-    const errorAt = configuration ? await lookUpPlaces(error.message, configuration) : []
-    return { ...found, error: `${error.reason}: ${error.message}`, errorAt }
+    const errorAt = configuration ? await resolveErrorLocations(error.message, configuration) : []
+    return { ...inspection, error: `${error.reason}: ${error.message}`, errorAt }
   }
 }
 
 function configure({ folder, dataset }: Target): DatasetConfiguration {
   const { hostPath: _hostPath, files: _files, ...settings } = dataset
-  const path = resolve(pathIn(folder, dataset))
+  const path = resolve(resolveDatasetPath(folder, dataset))
   return readDatasetConfiguration(JSON.stringify({ path, ...settings }), '/')
 }
 
-async function read(
+async function readDeviceData(
   configuration: DatasetConfiguration,
   { training }: Target,
   onRows: (rows: Rows) => void,
@@ -120,7 +120,7 @@ async function read(
   const data = await readDataset({ ...configuration, onRows })
   if (training) return fitToModel(data, training.manifest)
   // Without a model, assume that the pandas index column is not an input.
-  return { ...data, ...withoutRowNumbers(data, data.featureColumns.length - 1) }
+  return { ...data, ...dropPandasIndex(data, data.featureColumns.length - 1) }
 }
 
 function describeReading(

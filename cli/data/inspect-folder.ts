@@ -1,8 +1,8 @@
 // `tributary data inspect`. Exit status 0: all data was read; 1: a device's data was rejected; 2: the folder is
 // invalid.
 import { FileError } from '#federation/files.ts'
-import { printable } from '#local/folder/printable.ts'
-import { FolderRefused } from '#local/folder/refused.ts'
+import { escapeControlChars } from '#local/folder/printable.ts'
+import { InvalidFolderError } from '#local/folder/refused.ts'
 import { type Inspection, inspectDevice } from './inspect-device.ts'
 import { planInspection } from './plan.ts'
 import { formatInspection } from './text.ts'
@@ -26,10 +26,10 @@ export async function inspectFolder(folder: string, flags: InspectFlags): Promis
       if (!flags.json) print(`${formatInspection(inspection)}\n`)
     }
     if (flags.json) print(JSON.stringify({ devices, notes }))
-    else for (const note of notes) print(`note: ${printable(note)}`)
+    else for (const note of notes) print(`note: ${escapeControlChars(note)}`)
     return devices.some(({ error }) => error !== null) ? 1 : 0
   } catch (error) {
-    if (!(error instanceof FolderRefused || error instanceof FileError)) throw error
+    if (!(error instanceof InvalidFolderError || error instanceof FileError)) throw error
     process.stderr.write(`${error.message}\n`)
     return 2
   }

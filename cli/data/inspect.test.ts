@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { API_VERSION } from '#crds/names.ts'
-import { startable } from '#federation/process/testing/startable.ts'
+import { resolveEntry } from '#federation/process/testing/startable.ts'
 import { writeCampaign } from '../testing/campaign-folder.ts'
 import type { Inspection } from './inspect-device.ts'
 import { type InspectFlags, inspectFolder } from './inspect-folder.ts'
@@ -143,7 +143,7 @@ describe('data inspect without a model file or FederatedRound', () => {
 describe('data inspect on a complete campaign folder', () => {
   it('runs from the command line and reports the same holdout split as training', () => {
     writeCampaign(folder)
-    const tool = fileURLToPath(startable(new URL('../main.ts', import.meta.url)))
+    const tool = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
     const output = execFileSync(process.execPath, [tool, 'data', 'inspect', folder, '--json', '--samples=0'])
     const device = { samples: 41, heldOut: 8, classes: null, error: null, examples: [] }
     expect(JSON.parse(output.toString())).toMatchObject({ devices: [device, device], notes: [] })

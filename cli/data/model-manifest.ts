@@ -2,14 +2,14 @@
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { type FolderManifests, type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
-import { modelBytes } from '#simulation/model-bytes.ts'
+import { loadModelBytes } from '#simulation/model-bytes.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
-import { compileCampaign, holdoutOf } from '../arms.ts'
+import { compileCampaign, getHoldout } from '../arms.ts'
 
 export interface Training {
   readonly spec: FederatedRoundSpec
   readonly manifest: TrainingManifest
-  readonly holdout: ReturnType<typeof holdoutOf>
+  readonly holdout: ReturnType<typeof getHoldout>
 }
 
 /**
@@ -21,9 +21,9 @@ export async function compileForInspection(
   spec: FederatedRoundSpec,
 ): Promise<Training | { readonly problem: string }> {
   try {
-    const bytes = await modelBytes(await readModelSources([model], others, [place, path]), model)
+    const bytes = await loadModelBytes(await readModelSources([model], others, [place, path]), model)
     const { manifest } = await compileCampaign(spec, bytes)
-    return { spec, manifest, holdout: holdoutOf(spec) }
+    return { spec, manifest, holdout: getHoldout(spec) }
   } catch (error) {
     return { problem: error instanceof Error ? error.message : String(error) }
   }

@@ -1,23 +1,26 @@
 // Reader errors leave the node, so they identify files, lines and columns by number. This resolves the numbers locally.
 import { readRows } from '#edge-agent/train/formats/format.ts'
 import type { DatasetConfiguration } from '#edge-agent/train/dataset-configuration.ts'
-import { contentOf } from '#edge-agent/train/table/content.ts'
+import { readTextChunks } from '#edge-agent/train/table/content.ts'
 import { listFiles } from '#edge-agent/train/table/files.ts'
 
 const FILE = /(?=file \d+ of \d+ by name)/
-const MAX_PLACES = 5
+const MAX_LOCATIONS = 5
 const MAX_LINE_LENGTH = 200
 
 /** Resolves the numbers in an error to their content, such as `line 7: 21.5,I/O Timeout`. Omits unreadable ones. */
-export async function lookUpPlaces(message: string, dataset: DatasetConfiguration): Promise<string[]> {
+export async function resolveErrorLocations(
+  message: string,
+  dataset: DatasetConfiguration,
+): Promise<string[]> {
   const listed = await listFiles(dataset.path).catch(() => undefined)
   if (!listed) return await lookUpInFile(message, dataset.path, dataset)
-  const places: string[] = []
+  const locations: string[] = []
   for (const part of message.split(FILE)) {
     const file = listed.files.find(({ title }) => part.startsWith(title))
-    if (file) places.push(`${file.title}: ${file.name}`, ...(await lookUpInFile(part, file.path, dataset)))
+    if (file) locations.push(`${file.title}: ${file.name}`, ...(await lookUpInFile(part, file.path, dataset)))
   }
-  return places
+  return locations
 }
 
 async function lookUpInFile(message: string, path: string, dataset: DatasetConfiguration): Promise<string[]> {
@@ -33,7 +36,7 @@ function findNumbers(message: string, unit: string): number[] {
   const numbers = [...message.matchAll(new RegExp(`\\b${unit} (\\d+)`, 'g'))].map(([, digits]) =>
     Number(digits),
   )
-  return [...new Set(numbers)].slice(0, MAX_PLACES)
+  return [...new Set(numbers)].slice(0, MAX_LOCATIONS)
 }
 
 /** Returns no names for CSV, where the printed lines already show the columns. */
@@ -51,7 +54,7 @@ async function readLines(path: string, numbers: number[], dataset: DatasetConfig
   const texts = new Map(numbers.map((number) => [number, '']))
   const decoder = new TextDecoder()
   let [line, endsWithReturn] = [1, false]
-  for await (const { chunk } of contentOf(path, dataset.maximumBytes, dataset.csv?.encoding)) {
+  for await (const { chunk } of readTextChunks(path, dataset.maximumBytes, dataset.csv?.encoding)) {
     const text = decoder.decode(chunk, { stream: true })
     // A CRLF may span two chunks.
     const parts = text.slice(Number(endsWithReturn && text.startsWith('\n'))).split(/\r\n?|\n/)

@@ -5,18 +5,22 @@ import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import {
   type FolderManifests,
   type Manifest,
-  NO_LABELS_SUIT,
-  dataFolders,
+  SELECTOR_CONFLICT_MESSAGE,
+  listDataDirs,
   readFolderManifests,
 } from '#local/folder/campaign-folder.ts'
-import { modelOf } from '#local/folder/model-of.ts'
-import { nodesOf } from '#local/folder/nodes.ts'
-import { roundFaults } from '#local/folder/references.ts'
-import { FolderRefused } from '#local/folder/refused.ts'
-import { type DatasetPart, datasetPart, modelPart } from '#operator/federated-round/model-part.ts'
+import { getCampaignModel } from '#local/folder/model-of.ts'
+import { buildNodes } from '#local/folder/nodes.ts'
+import { validateCampaignRefs } from '#local/folder/references.ts'
+import { InvalidFolderError } from '#local/folder/refused.ts'
+import {
+  type NodeDataset,
+  buildNodeDataset,
+  getModelDataConfig,
+} from '#operator/federated-round/model-part.ts'
 import type { Node } from '#operator/kube/resources.ts'
-import { matches } from '#operator/selector.ts'
-import { dataProfileOf } from '#operator/views.ts'
+import { matchesSelector } from '#operator/selector.ts'
+import { toDataProfile } from '#operator/views.ts'
 import { candidatesOf } from '#simulation/candidates.ts'
 import type { Training } from './model-manifest.ts'
 
@@ -25,7 +29,7 @@ export interface Target {
   /** The device's directory under data/. */
   readonly folder: string
   readonly datasetName: string
-  readonly dataset: DatasetPart
+  readonly dataset: NodeDataset
   readonly model: Manifest<EdgeModelSpec> | undefined
   /** Absent if the folder has no FederatedRound or no ONNX file. */
   readonly training?: Training
@@ -48,19 +52,19 @@ const UNCHECKED = "the samples are not checked against the model's shapes and cl
 export async function planInspection(path: string, device?: string): Promise<Plan> {
   const manifests = await readFolderManifests(path)
   const { found, duplicates } = manifests
-  const faults = [...duplicates, ...roundFaults(path, found)]
+  const errors = [...duplicates, ...validateCampaignRefs(path, found)]
   if (!found.profiles.some(({ spec }) => spec.datasets.length > 0))
-    faults.push(`${path}: no DeviceProfile has a data set; add one to spec.datasets`)
-  if (faults.length > 0) throw new FolderRefused(faults)
+    errors.push(`${path}: no DeviceProfile has a data set; add one to spec.datasets`)
+  if (errors.length > 0) throw new InvalidFolderError(errors)
   const folder = { ...manifests, path, nodes: findNodes(path, manifests, device) }
   const { targets, notes } = found.rounds.length > 0 ? await planRounds(folder) : planProfiles(folder)
   const reading = new Set(targets.map((target) => target.device))
   const idle = folder.nodes
     .filter(({ metadata }) => !reading.has(metadata.name))
     .map(({ metadata }) => `skipped device ${metadata.name}: no profile or campaign selects its Node`)
-  if (targets.length === 0) throw new FolderRefused(idle)
+  if (targets.length === 0) throw new InvalidFolderError(idle)
   if (targets.every(({ dataset }) => dataset.labelColumns.length === 0))
-    throw new FolderRefused([
+    throw new InvalidFolderError([
       `${path}: no label column is configured; name it in labelColumns of the DeviceProfile's data set or in outputs of an EdgeModel`,
     ])
   return {
@@ -70,18 +74,18 @@ export async function planInspection(path: string, device?: string): Promise<Pla
 }
 
 function findNodes(path: string, { found, others }: FolderManifests, device?: string): Node[] {
-  const own = others.filter(({ kind }) => kind === 'Node') as unknown as Node[]
+  const nodeManifests = others.filter(({ kind }) => kind === 'Node') as unknown as Node[]
   // Ignore the models: their serving selectors do not affect which devices read data.
-  const nodes = nodesOf(own, [...dataFolders(path).keys()], { ...found, models: [] })
-  if (!nodes) throw new FolderRefused([NO_LABELS_SUIT])
+  const nodes = buildNodes(nodeManifests, [...listDataDirs(path).keys()], { ...found, models: [] })
+  if (!nodes) throw new InvalidFolderError([SELECTOR_CONFLICT_MESSAGE])
   const names = nodes.map(({ metadata }) => metadata.name)
   if (names.length === 0)
-    throw new FolderRefused([
+    throw new InvalidFolderError([
       `${join(path, 'data')}: no devices found; expected one directory of data per device`,
     ])
   if (device === undefined) return nodes
   if (names.includes(device)) return nodes.filter(({ metadata }) => metadata.name === device)
-  throw new FolderRefused([`--device ${device}: unknown device; expected one of ${names.join(', ')}`])
+  throw new InvalidFolderError([`--device ${device}: unknown device; expected one of ${names.join(', ')}`])
 }
 
 async function planRounds(folder: Folder): Promise<Plan> {
@@ -90,7 +94,7 @@ async function planRounds(folder: Folder): Promise<Plan> {
   const notes = new Set<string>()
   for (const round of found.rounds) {
     const { spec } = round
-    const model = modelOf(found, round)
+    const model = getCampaignModel(found, round)
     const { compileForInspection } = await import('./model-manifest.ts')
     const compiled = await compileForInspection(folder, model, spec)
     if ('problem' in compiled) notes.add(`${UNCHECKED}: ${compiled.problem}`)
@@ -114,19 +118,19 @@ async function planRounds(folder: Folder): Promise<Plan> {
 
 function planProfiles({ found, nodes, path }: Folder): Plan {
   const targets = found.profiles.flatMap((profile) => {
-    const { datasets } = dataProfileOf(profile).spec
+    const { datasets } = toDataProfile(profile).spec
     const models = found.models.filter(({ metadata }) => metadata.namespace === profile.metadata.namespace)
     const labelSources = new Set(models.map(({ spec }) => spec.outputs?.[0]?.later?.dataset))
     const pairs = datasets
       .filter(({ name }) => !labelSources.has(name))
       .flatMap((described) =>
-        modelsFor(described.name, models).map((model) => {
-          const dataset = datasetPart(described, model ? modelPart(model.spec) : {}, datasets)
+        selectModels(described.name, models).map((model) => {
+          const dataset = buildNodeDataset(described, model ? getModelDataConfig(model.spec) : {}, datasets)
           return { datasetName: described.name, dataset, model }
         }),
       )
     return nodes
-      .filter(({ metadata }) => matches(profile.spec.nodeSelector, metadata.labels ?? {}))
+      .filter(({ metadata }) => matchesSelector(profile.spec.nodeSelector, metadata.labels ?? {}))
       .flatMap(({ metadata: { name } }) =>
         pairs.map((pair) => ({ ...pair, device: name, folder: join(path, 'data', name) })),
       )
@@ -135,7 +139,10 @@ function planProfiles({ found, nodes, path }: Folder): Plan {
 }
 
 /** Returns the model named like the data set if there is one, otherwise all models. */
-function modelsFor(dataset: string, models: readonly Manifest<EdgeModelSpec>[]): readonly Target['model'][] {
+function selectModels(
+  dataset: string,
+  models: readonly Manifest<EdgeModelSpec>[],
+): readonly Target['model'][] {
   if (models.length === 0) return [undefined]
   const named = models.filter(({ metadata }) => metadata.name === dataset)
   return named.length > 0 ? named : models

@@ -1,8 +1,8 @@
 // Summarizes a table: column ranges, class counts and example rows. Pure.
 import type { Table } from '#edge-agent/train/csv.ts'
 import type { Rows } from '#edge-agent/train/table/rows.ts'
-import type { DatasetPart } from '#operator/federated-round/model-part.ts'
-import { activationOf } from '#training/configuration.ts'
+import type { NodeDataset } from '#operator/federated-round/model-part.ts'
+import { getLossActivation } from '#training/configuration.ts'
 import type { Target } from './plan.ts'
 
 export interface Column {
@@ -32,7 +32,7 @@ const MAX_GUESSED_CLASSES = 32
 /** Largest timestamp that a Date can represent. */
 const MAX_TIME_MS = 8.64e15
 
-export function describeColumns(table: Rows, { labelColumns }: Pick<DatasetPart, 'labelColumns'>): Column[] {
+export function describeColumns(table: Rows, { labelColumns }: Pick<NodeDataset, 'labelColumns'>): Column[] {
   // Delayed labels come from another data set and are not in this table.
   const labels = table.labels.length === 0 && table.rows > 0 ? [] : labelColumns
   return [
@@ -54,7 +54,12 @@ function describeMatrix(values: Float32Array, names: readonly string[], role: Co
   }
   const rows = Math.max(1, values.length / width)
   return names.map((name, column) => ({
-    ...{ name, role, minimum: shorten(minima[column] as number), maximum: shorten(maxima[column] as number) },
+    ...{
+      name,
+      role,
+      minimum: toShortestDecimal(minima[column] as number),
+      maximum: toShortestDecimal(maxima[column] as number),
+    },
     missingShare: (missing[column] as number) / rows,
   }))
 }
@@ -63,7 +68,7 @@ export function countClasses(
   { labels, labelColumns, classes }: Table,
   { model, training }: Pick<Target, 'model' | 'training'>,
 ): ClassCount[] | null {
-  const isRegression = training !== undefined && !activationOf(training.spec.training.loss)
+  const isRegression = training !== undefined && !getLossActivation(training.spec.training.loss)
   if (labelColumns.length !== 1 || (classes === 0 && isRegression)) return null
   const counts = new Map(Array.from({ length: classes }, (_, label) => [label, 0]))
   const limit = classes > 0 || training ? Infinity : MAX_GUESSED_CLASSES
@@ -77,16 +82,16 @@ export function countClasses(
     .map(([label, samples]) => ({ name: names?.[label] ?? String(label), samples }))
 }
 
-export function takeExamples(table: Table, count: number, { time }: Pick<DatasetPart, 'time'>): Example[] {
+export function takeExamples(table: Table, count: number, { time }: Pick<NodeDataset, 'time'>): Example[] {
   const { rows, features, labels, spans } = table
-  const valuesOf = (values: Float32Array, row: number): (number | null)[] => {
+  const getRowValues = (values: Float32Array, row: number): (number | null)[] => {
     const width = values.length / rows
-    return Array.from(values.subarray(row * width, (row + 1) * width), shorten)
+    return Array.from(values.subarray(row * width, (row + 1) * width), toShortestDecimal)
   }
   return Array.from({ length: Math.min(count, rows) }, (_, row) => ({
-    inputs: valuesOf(features, row),
-    labels: valuesOf(labels, row),
-    ...(time && spans && timesOf(spans[2 * row] as number, spans[2 * row + 1] as number)),
+    inputs: getRowValues(features, row),
+    labels: getRowValues(labels, row),
+    ...(time && spans && toTimeRange(spans[2 * row] as number, spans[2 * row + 1] as number)),
   }))
 }
 
@@ -96,10 +101,10 @@ export function findTimeRange({ times }: Rows): readonly [string, string] | null
     times.reduce((one, other) => Math.min(one, other)),
     times.reduce((one, other) => Math.max(one, other)),
   ]
-  return timesOf(first, last).times ?? null
+  return toTimeRange(first, last).times ?? null
 }
 
-function timesOf(firstMs: number, lastMs: number): Pick<Example, 'times'> {
+function toTimeRange(firstMs: number, lastMs: number): Pick<Example, 'times'> {
   if (Math.max(Math.abs(firstMs), Math.abs(lastMs)) > MAX_TIME_MS) return {}
   return { times: [new Date(firstMs).toISOString(), new Date(lastMs).toISOString()] }
 }
@@ -107,7 +112,7 @@ function timesOf(firstMs: number, lastMs: number): Pick<Example, 'times'> {
 /**
  * Returns the shortest decimal that round-trips as float32 (0.1, not 0.10000000149), or null for NaN and infinities.
  */
-function shorten(value: number): number | null {
+function toShortestDecimal(value: number): number | null {
   if (!Number.isFinite(value)) return null
   if (Number.isInteger(value) && Math.abs(value) <= 2 ** 24) return value
   for (let digits = 1; digits < 9; digits++) {

@@ -1,8 +1,8 @@
 // Formats one device's inspection for the terminal. Long lists are truncated; `--json` prints them in full.
-import type { Detected } from '#edge-agent/train/table/detected.ts'
+import type { DetectedFormat } from '#edge-agent/train/table/detected.ts'
 import { describeLoss } from '#federation/wire/data-report.ts'
 import { SKIP_REASONS, type SkipReason } from '#federation/wire/skipped.ts'
-import { printable } from '#local/folder/printable.ts'
+import { escapeControlChars } from '#local/folder/printable.ts'
 import type { Inspection } from './inspect-device.ts'
 import type { Column, Example } from './summary.ts'
 
@@ -14,7 +14,7 @@ export function formatInspection(inspection: Inspection): string {
   const { name, dataset, model, columns, notes, error, errorAt, examples } = inspection
   const loss = describeLoss({ ...inspection, notes: [] })
   const sections = {
-    format: limited(formatFiles(inspection.files), MAX_LINES),
+    format: truncateList(formatFiles(inspection.files), MAX_LINES),
     time: formatTimes(inspection),
     columns: formatColumns(columns),
     samples: formatSamples(inspection),
@@ -25,7 +25,9 @@ export function formatInspection(inspection: Inspection): string {
     REJECTED: error === null ? [] : [error, ...errorAt],
   }
   const lines = Object.entries(sections).flatMap(([title, texts]) =>
-    texts.map((text, index) => `  ${(index === 0 ? title : '').padEnd(TITLE_WIDTH)}${printable(text)}`),
+    texts.map(
+      (text, index) => `  ${(index === 0 ? title : '').padEnd(TITLE_WIDTH)}${escapeControlChars(text)}`,
+    ),
   )
   return [`${name}: data set ${dataset}${model === null ? '' : ` for EdgeModel ${model}`}`, ...lines].join(
     '\n',
@@ -33,14 +35,21 @@ export function formatInspection(inspection: Inspection): string {
 }
 
 /** Groups files with the same detected format on one line. */
-function formatFiles(files: readonly Detected[]): string[] {
+function formatFiles(files: readonly DetectedFormat[]): string[] {
   return [...Map.groupBy(files, formatDetected)].map(([text, [first, ...others]]) => {
     if (first?.file === undefined) return text
     return `${text} (${first.file}${others.length > 0 ? ` and ${others.length} more` : ''})`
   })
 }
 
-function formatDetected({ format, compression, encoding, delimiter, decimal, headerLine }: Detected): string {
+function formatDetected({
+  format,
+  compression,
+  encoding,
+  delimiter,
+  decimal,
+  headerLine,
+}: DetectedFormat): string {
   return [
     format,
     compression,
@@ -68,14 +77,14 @@ function formatColumns(columns: readonly Column[]): string[] {
   const rows = [
     ['NAME', 'ROLE', 'MINIMUM', 'MAXIMUM', 'MISSING'],
     ...shown.map(({ name, role, minimum, maximum, missingShare }) => [
-      ...[printable(name) || '""', role, String(minimum ?? '-'), String(maximum ?? '-')],
+      ...[escapeControlChars(name) || '""', role, String(minimum ?? '-'), String(maximum ?? '-')],
       formatShare(missingShare),
     ]),
   ]
-  const widthOf = (column: number): number => Math.max(...rows.map((row) => row[column]?.length ?? 0))
+  const getWidth = (column: number): number => Math.max(...rows.map((row) => row[column]?.length ?? 0))
   const lines = rows.map((row) =>
     row
-      .map((cell, column) => cell.padEnd(widthOf(column)))
+      .map((cell, column) => cell.padEnd(getWidth(column)))
       .join('  ')
       .trimEnd(),
   )
@@ -88,7 +97,7 @@ function formatShare(share: number): string {
 
 function formatSamples({ rows, samples, heldOut, classes, error }: Inspection): string[] {
   if (samples === 0 && error !== null) return rows > 0 ? [`none from ${rows} rows`] : []
-  const counts = limited(classes?.map((entry) => `${entry.name}: ${entry.samples}`) ?? [], MAX_VALUES)
+  const counts = truncateList(classes?.map((entry) => `${entry.name}: ${entry.samples}`) ?? [], MAX_VALUES)
   return [
     `${samples} from ${rows} rows${heldOut === null ? '' : `, ${heldOut} of them held out`}`,
     ...(counts.length > 0 ? [`by class: ${counts.join(', ')}`] : []),
@@ -99,12 +108,14 @@ function formatSkipped({ skipped, skippedAt, error }: Inspection): string[] {
   const lines = Object.entries(skipped).map(
     ([reason, count]) => `${count} ${reason}: ${SKIP_REASONS[reason as SkipReason].meaning}`,
   )
-  return lines.length === 0 && error === null ? ['nothing'] : [...lines, ...limited(skippedAt, MAX_LINES)]
+  return lines.length === 0 && error === null
+    ? ['nothing']
+    : [...lines, ...truncateList(skippedAt, MAX_LINES)]
 }
 
 function formatExample({ inputs, labels, times }: Example): string {
   const format = (values: Example['inputs']): string =>
-    limited(
+    truncateList(
       values.map((value) => String(value ?? 'missing')),
       MAX_VALUES,
     ).join(' ')
@@ -112,6 +123,6 @@ function formatExample({ inputs, labels, times }: Example): string {
   return `${format(inputs)} -> ${format(labels)}${span}`
 }
 
-function limited(texts: readonly string[], limit: number): readonly string[] {
+function truncateList(texts: readonly string[], limit: number): readonly string[] {
   return texts.length > limit ? [...texts.slice(0, limit), `… ${texts.length - limit} more`] : texts
 }

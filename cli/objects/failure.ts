@@ -3,7 +3,7 @@ import type { Event } from '#operator/kube/resources.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
 import { describeObject } from './describe.ts'
 
-export function failureLines(
+export function formatFailure(
   failed: FederatedRoundResource | EdgeModelResource,
   events: readonly Event[],
   now: number,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { humanDuration } from './columns.ts'
+import { formatAge } from './columns.ts'
 import { describeObject } from './describe.ts'
-import { Progress, type Round } from './progress.ts'
-import { tableOf } from './table.ts'
+import { ProgressPrinter, type Round } from './progress.ts'
+import { formatTable } from './table.ts'
 
 const T0 = Date.UTC(2026, 0, 1)
 const round = (status: object, name = 'digits'): Round => ({
@@ -17,13 +17,13 @@ it('formats ages as kubectl does', () => {
   const seconds = [
     0, 119, 120, 135, 599, 600, 10_799, 10_800, 12_000, 28_800, 172_799, 172_800, 176_400, 691_200,
   ]
-  expect(seconds.map((age) => humanDuration(age * 1000))).toEqual(
+  expect(seconds.map((age) => formatAge(age * 1000))).toEqual(
     '0s 119s 2m 2m15s 9m59s 10m 179m 3h 3h20m 8h 47h 2d 2d1h 8d'.split(' '),
   )
 })
 
 it('formats a table with the printer columns of the kind, each padded to its widest cell', () => {
-  const table = tableOf([round(TRAINING), round({}, 'digits-in-zones')], T0 + 5000)
+  const table = formatTable([round(TRAINING), round({}, 'digits-in-zones')], T0 + 5000)
   expect(table.split('\n')).toEqual([
     'NAME              PHASE      ROUND   UPDATES   METRIC   MODEL   AGE',
     'digits            Training   2/20    0/4       0.61             5s',
@@ -34,7 +34,7 @@ it('formats a table with the printer columns of the kind, each padded to its wid
 describe('ProgressPrinter', () => {
   it('prints one line per change and appends the nodes that report a problem', () => {
     const lines: string[] = []
-    const progress = new Progress((line) => lines.push(line), ['digits'])
+    const progress = new ProgressPrinter((line) => lines.push(line), ['digits'])
     const participants = [{ node: 'a', reason: 'DatasetUnreadable', message: 'no such file' }]
     for (const status of [TRAINING, TRAINING, { ...TRAINING, participants }]) progress.show(round(status))
     expect(lines).toEqual([

@@ -2,15 +2,15 @@
 // nodes that report a problem.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
-import { cellsOf } from './columns.ts'
+import { getCells } from './columns.ts'
 
 export type Round = KubeObject & { status?: FederatedRoundStatus | undefined }
 
-const LEAST_WIDTH = 12
+const MIN_WIDTH = 12
 /** This column is omitted because it changes constantly. */
 const AGE = 'Age'
 
-export class Progress {
+export class ProgressPrinter {
   readonly #print: (line: string) => void
   readonly #widths: readonly number[]
   readonly #last = new Map<string, string>()
@@ -18,26 +18,27 @@ export class Progress {
   /** @param names names of the campaigns to display */
   constructor(print: (line: string) => void, names: readonly string[]) {
     this.#print = print
-    this.#widths = [Math.max(LEAST_WIDTH, ...names.map((name) => name.length + 2))]
+    this.#widths = [Math.max(MIN_WIDTH, ...names.map((name) => name.length + 2))]
     const empty = { apiVersion: '', kind: 'FederatedRound', metadata: { name: '' } }
-    if (names.length > 0) print(this.#line(columnsOf(empty).map(({ column }) => column.toUpperCase())))
+    if (names.length > 0)
+      print(this.#formatLine(getProgressCells(empty).map(({ column }) => column.toUpperCase())))
   }
 
   show(round: Round): void {
-    const trouble = (round.status?.participants ?? []).map(({ node, reason }) => `  ${node}: ${reason}`)
-    const line = this.#line(columnsOf(round).map(({ text }) => text)) + trouble.join('')
+    const problems = (round.status?.participants ?? []).map(({ node, reason }) => `  ${node}: ${reason}`)
+    const line = this.#formatLine(getProgressCells(round).map(({ text }) => text)) + problems.join('')
     const { name } = round.metadata
     if (this.#last.get(name) !== line) this.#print(line)
     this.#last.set(name, line)
   }
 
-  #line(cells: readonly string[]): string {
+  #formatLine(cells: readonly string[]): string {
     return cells
-      .map((cell, column) => cell.padEnd(this.#widths[column] ?? LEAST_WIDTH))
+      .map((cell, column) => cell.padEnd(this.#widths[column] ?? MIN_WIDTH))
       .join('')
       .trimEnd()
   }
 }
 
-const columnsOf = (round: Round): ReturnType<typeof cellsOf> =>
-  cellsOf(round, 0).filter(({ column }) => column !== AGE)
+const getProgressCells = (round: Round): ReturnType<typeof getCells> =>
+  getCells(round, 0).filter(({ column }) => column !== AGE)

@@ -1,11 +1,11 @@
 // Checks that the CLI's tables match `kubectl get` for the same object, and tests the exit status of `watch`.
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { installKinds, kubectlOf, type Kubectl } from '#crds/testing/cluster.ts'
+import { installCrds, createKubectl, type Kubectl } from '#crds/testing/cluster.ts'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { ProcessGroup } from '../testing/process-group.ts'
-import { tableOf } from './table.ts'
+import { formatTable } from './table.ts'
 
 const TOOL = fileURLToPath(new URL('../main.ts', import.meta.url))
 const NOW = '2026-01-02T03:04:05Z'
@@ -27,20 +27,23 @@ describe('CLI output against a real API server', () => {
 
   beforeAll(async () => {
     server = await startApiServer()
-    kubectl = kubectlOf(server)
-    await installKinds(kubectl)
+    kubectl = createKubectl(server)
+    await installCrds(kubectl)
     for (const manifest of manifests) await kubectl(['apply', '--filename=-'], manifest)
   }, 300_000)
   afterAll(() => server.stop())
 
-  const tell = async ({ kind, metadata }: { kind: string; metadata: { name: string } }, status: object) =>
+  const patchStatus = async (
+    { kind, metadata }: { kind: string; metadata: { name: string } },
+    status: object,
+  ) =>
     await kubectl([
       ...['patch', kind, metadata.name, '--subresource=status', '--type=merge'],
       `--patch=${JSON.stringify({ status })}`,
     ])
 
   it.each(manifests)('formats a $kind with the same cells as `kubectl get`', async (manifest) => {
-    await tell(manifest, STATUS[manifest.kind as keyof typeof STATUS])
+    await patchStatus(manifest, STATUS[manifest.kind as keyof typeof STATUS])
     const { kind, metadata } = manifest
     const object = JSON.parse(await kubectl(['get', kind, metadata.name, '--output=json'])) as never
     // Mask the age, which advances between the two calls.
@@ -49,7 +52,9 @@ describe('CLI output against a real API server', () => {
         .trimEnd()
         .replaceAll(/\b\d+s$/gm, 'AGE')
         .split(/\s+/)
-    expect(cells(tableOf([object], Date.now()))).toEqual(cells(await kubectl(['get', kind, metadata.name])))
+    expect(cells(formatTable([object], Date.now()))).toEqual(
+      cells(await kubectl(['get', kind, metadata.name])),
+    )
   })
 
   it.each([
@@ -57,11 +62,11 @@ describe('CLI output against a real API server', () => {
     { phase: 'Failed', status: 1, says: /\na: DatasetUnreadable: no file\n$/ },
   ])('`watch` exits with $status when the campaign is $phase', async ({ phase, status, says }) => {
     const round = minimalRound()
-    await tell(round, STATUS.FederatedRound)
+    await patchStatus(round, STATUS.FederatedRound)
     const flags = [`--kubeconfig=${server.kubeconfig}`, '--namespace=default']
     const watch = new ProcessGroup([TOOL, 'watch', round.metadata.name, ...flags], '/')
     await expect.poll(() => watch.output, { timeout: 60_000 }).toMatch(/Training\s+2\/3/)
-    await tell(round, {
+    await patchStatus(round, {
       phase,
       participants: [{ node: 'a', reason: 'DatasetUnreadable', message: 'no file' }],
     })

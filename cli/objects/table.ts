@@ -1,17 +1,17 @@
 // Formats objects as `kubectl get` prints them.
 import type { KubeObject } from '#operator/kube/types.ts'
-import { cellsOf } from './columns.ts'
+import { getCells } from './columns.ts'
 
 const GAP = 3
 
-export function tableOf(objects: readonly KubeObject[], now: number): string {
-  const rows = objects.map((object) => cellsOf(object, now))
+export function formatTable(objects: readonly KubeObject[], now: number): string {
+  const rows = objects.map((object) => getCells(object, now))
   const header = rows[0]?.map(({ column }) => column.toUpperCase()) ?? []
-  return aligned([header, ...rows.map((row) => row.map(({ text }) => text))])
+  return alignColumns([header, ...rows.map((row) => row.map(({ text }) => text))])
 }
 
 /** Pads each column to its widest cell. */
-export function aligned(lines: readonly (readonly string[])[]): string {
+export function alignColumns(lines: readonly (readonly string[])[]): string {
   const widths = (lines[0] ?? []).map((_, column) =>
     Math.max(...lines.map((cells) => cells[column]?.length ?? 0)),
   )

@@ -4,18 +4,18 @@ import { join } from 'node:path'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import type { Table } from '#edge-agent/train/csv.ts'
 import { toSamples } from '#edge-agent/train/dataset.ts'
-import { orAborted } from '#federation/coordinator/sleep.ts'
+import { raceAbort } from '#federation/coordinator/sleep.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
-import { datasetOf } from '#local/folder/dataset.ts'
-import { modelOf } from '#local/folder/model-of.ts'
-import { diskOf } from '#local/pods/nodes.ts'
-import { activationOf } from '#training/configuration.ts'
-import { modelBytes } from '#simulation/model-bytes.ts'
-import { openCampaign, readTables, runArm, trainingParts } from '../arms.ts'
-import { withCommonScales } from './common-scales.ts'
-import { percent } from './judged.ts'
+import { resolveDataset } from '#local/folder/dataset.ts'
+import { getCampaignModel } from '#local/folder/model-of.ts'
+import { getDiskDir } from '#local/pods/nodes.ts'
+import { getLossActivation } from '#training/configuration.ts'
+import { loadModelBytes } from '#simulation/model-bytes.ts'
+import { openCampaign, readTables, runBaseline, splitTrainingSamples } from '../arms.ts'
+import { applyGlobalScales } from './common-scales.ts'
+import { formatPercent } from './judged.ts'
 
-export interface AloneOptions {
+export interface BaselineOptions {
   readonly test: Table
   /** Directory that contains each device's simulated disk. */
   readonly devices: string
@@ -23,34 +23,46 @@ export interface AloneOptions {
   readonly print: (line: string) => void
 }
 
-export async function showAlone(
+export async function printLocalBaselines(
   folder: CampaignFolder,
   round: Manifest<FederatedRoundSpec>,
-  { test, devices, signal, print }: AloneOptions,
+  { test, devices, signal, print }: BaselineOptions,
 ): Promise<void> {
   const { spec } = round
-  const model = modelOf(folder, round)
+  const model = getCampaignModel(folder, round)
   const uri = model.spec.source.storageUri
   // Skip the baselines if the hub downloaded the model and there is no local copy.
   if (uri.startsWith('https://') && !folder.downloads.has(uri)) return
-  const dataset = datasetOf(folder, round)
+  const dataset = resolveDataset(folder, round)
   const files = [...folder.data.keys()]
-    .filter((device) => existsSync(join(diskOf(devices, device), dataset.hostPath)))
-    .map((device) => [device, join(diskOf(devices, device), dataset.hostPath, dataset.files ?? '')] as const)
-  const tables = await orAborted(readTables(new Map(files), dataset), signal)
-  const learnt = withCommonScales(await modelBytes(folder, model), model.spec, tables.values(), dataset)
-  const campaign = await openCampaign(spec, learnt, dataset)
+    .filter((device) => existsSync(join(getDiskDir(devices, device), dataset.hostPath)))
+    .map(
+      (device) => [device, join(getDiskDir(devices, device), dataset.hostPath, dataset.files ?? '')] as const,
+    )
+  const tables = await raceAbort(readTables(new Map(files), dataset), signal)
+  const scaledModel = applyGlobalScales(
+    await loadModelBytes(folder, model),
+    model.spec,
+    tables.values(),
+    dataset,
+  )
+  const campaign = await openCampaign(spec, scaledModel, dataset)
   const { seed } = spec.training
-  const parts = trainingParts(campaign, tables, seed)
+  const parts = splitTrainingSamples(campaign, tables, seed)
   const samples = toSamples(test, campaign.compiled.manifest)
   print('\nBaseline, each device training only on its own rows:')
-  for (const [name, own] of parts) {
+  for (const [name, deviceSamples] of parts) {
     signal.throwIfAborted()
-    const { metrics } = await runArm(campaign, { name, parts: new Map([[name, own]]) }, samples, seed)
-    print(`  ${name}: ${shown(metrics.at(-1) ?? Number.NaN, spec)}`)
+    const { metrics } = await runBaseline(
+      campaign,
+      { name, parts: new Map([[name, deviceSamples]]) },
+      samples,
+      seed,
+    )
+    print(`  ${name}: ${formatMetric(metrics.at(-1) ?? Number.NaN, spec)}`)
   }
 }
 
-function shown(value: number, { training: { loss } }: FederatedRoundSpec): string {
-  return activationOf(loss) ? `accuracy ${percent(value)}` : `loss ${value.toPrecision(3)}`
+function formatMetric(value: number, { training: { loss } }: FederatedRoundSpec): string {
+  return getLossActivation(loss) ? `accuracy ${formatPercent(value)}` : `loss ${value.toPrecision(3)}`
 }

@@ -1,8 +1,8 @@
 // Notes printed by `tributary run`: memory use, differences from a cluster, and the commands to deploy to one.
-import { configMapOf } from '#crds/edge-model.ts'
+import { parseConfigMapUri } from '#crds/edge-model.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 
-export const WHAT_DIFFERS = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.
+export const CLUSTER_DIFFERENCES = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.
 Not tested locally: scheduling, image pulls, memory limits, Pod Security, leader election, network links (docs/local.md).`
 
 /** Above this number of devices, the estimated memory use is printed. */
@@ -10,7 +10,7 @@ const MANY_DEVICES = 16
 /** Measured memory use of the hub and operator together, one training process and one agent. */
 const MEBIBYTES = { cloud: 290, training: 115, agent: 125 }
 
-export function memoryNote(nodes: number, withData: number): string[] {
+export function formatMemoryNote(nodes: number, withData: number): string[] {
   if (nodes <= MANY_DEVICES) return []
   const gibibytes = (MEBIBYTES.cloud + MEBIBYTES.agent * nodes + MEBIBYTES.training * withData) / 1024
   return [
@@ -18,9 +18,9 @@ export function memoryNote(nodes: number, withData: number): string[] {
   ]
 }
 
-export function commandsForCluster({ path, manifests, models }: CampaignFolder): string {
+export function formatClusterCommands({ path, manifests, models }: CampaignFolder): string {
   const files = models.flatMap(({ metadata, spec }) => {
-    const source = configMapOf(spec.source.storageUri)
+    const source = parseConfigMapUri(spec.source.storageUri)
     if (!source) return []
     const { name, key } = source
     const namespace = metadata.namespace === 'default' ? '' : ` --namespace=${metadata.namespace ?? ''}`

@@ -2,7 +2,7 @@
 import { constants, enableCompileCache, flushCompileCache } from 'node:module'
 
 /** Call before those modules are imported. Returns the cache directory, or '' if the cache is unavailable. */
-export async function shareCompiledCode(folder: string): Promise<string> {
+export async function warmCompileCache(folder: string): Promise<string> {
   const { status, directory } = enableCompileCache(folder)
   const { ENABLED, ALREADY_ENABLED } = constants.compileCacheStatus
   if (status !== ENABLED && status !== ALREADY_ENABLED) return ''

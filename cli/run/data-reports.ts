@@ -5,7 +5,7 @@ import { join, sep } from 'node:path'
 import { createInterface } from 'node:readline'
 import { DATA_READ } from '#edge-agent/train/data-log.ts'
 import { type DataReport, describeData } from '#federation/wire/data-report.ts'
-import { diskOf } from '#local/pods/nodes.ts'
+import { getDiskDir } from '#local/pods/nodes.ts'
 
 interface LogLine {
   readonly data?: DataReport
@@ -19,7 +19,7 @@ export async function readDataReports(devices: string): Promise<string[]> {
   for (const log of globSync('*/pods/*/log', { cwd: devices }).sort()) {
     const device = log.split(sep)[0] ?? ''
     for (const line of await describeLog(join(devices, log)))
-      lines.add(`warning: ${device}: ${line.replaceAll(diskOf(devices, device), '')}`)
+      lines.add(`warning: ${device}: ${line.replaceAll(getDiskDir(devices, device), '')}`)
   }
   return [...lines]
 }

@@ -20,16 +20,16 @@ export interface Prediction {
 
 const TIMEOUT_MS = 20_000
 
-async function modelMetadata(agent: string, model: string): Promise<ModelMetadata> {
-  return (await ask(`${agent}/v2/models/${model}`)) as ModelMetadata
+async function fetchModelMetadata(agent: string, model: string): Promise<ModelMetadata> {
+  return (await requestJson(`${agent}/v2/models/${model}`)) as ModelMetadata
 }
 
 /** `takesRows` is true if the model has a single input with a dynamic batch size. */
-export async function servedModel(
+export async function fetchServedModelInfo(
   agent: string,
   model: string,
 ): Promise<{ version: number; inputSize: number; takesRows: boolean }> {
-  const { versions, inputs } = await modelMetadata(agent, model)
+  const { versions, inputs } = await fetchModelMetadata(agent, model)
   const [batch, ...sample] = inputs[0]?.shape ?? []
   return {
     version: Number(versions[0]),
@@ -47,25 +47,25 @@ export async function predict(
   model: string,
   samples: readonly (readonly number[])[],
 ): Promise<Prediction> {
-  const { inputs } = await modelMetadata(agent, model)
+  const { inputs } = await fetchModelMetadata(agent, model)
   const [input] = inputs
   if (!input) throw new Error(`model ${model} on ${agent} reports no inputs`)
   const shape = [samples.length, ...input.shape.slice(1)]
-  const answer = (await ask(`${agent}/v2/models/${model}/infer`, {
+  const response = (await requestJson(`${agent}/v2/models/${model}/infer`, {
     inputs: [{ name: input.name, datatype: input.datatype, shape, data: samples.flat() }],
   })) as { model_version: string; outputs: { data: number[] }[] }
-  const [output] = answer.outputs
+  const [output] = response.outputs
   if (!output) throw new Error(`model ${model} on ${agent} returned no outputs`)
   const width = output.data.length / samples.length
   const rows = samples.map((_, index) => output.data.slice(index * width, (index + 1) * width))
-  return { modelVersion: answer.model_version, rows }
+  return { modelVersion: response.model_version, rows }
 }
 
-export function indexOfLargest(values: readonly number[]): number {
+export function argmax(values: readonly number[]): number {
   return values.reduce((best, value, index) => (value > (values[best] ?? -Infinity) ? index : best), 0)
 }
 
-async function ask(url: string, body?: object): Promise<unknown> {
+async function requestJson(url: string, body?: object): Promise<unknown> {
   const response = await fetch(url, {
     signal: AbortSignal.timeout(TIMEOUT_MS),
     ...(body && {

@@ -4,23 +4,23 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { Registry } from 'prom-client'
-import { agentPod } from '#local/agent-pod.ts'
+import { buildAgentPod } from '#local/agent-pod.ts'
 import { startControlPlane, type ControlPlane } from '#local/control-plane.ts'
-import { placeData } from '#local/device-data.ts'
+import { linkDatasets } from '#local/device-data.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 import { isServedBy } from '#local/folder/nodes.ts'
-import { freePorts } from '#local/free-ports.ts'
-import { diskOf, LocalNodes } from '#local/pods/nodes.ts'
-import { dataProfileOf } from '#operator/views.ts'
+import { findFreePorts } from '#local/free-ports.ts'
+import { getDiskDir, LocalNodes } from '#local/pods/nodes.ts'
+import { toDataProfile } from '#operator/views.ts'
 import type { Fetch } from '#operator/hub/outbound.ts'
 import type { Clock } from '#operator/kube/clock.ts'
 import { configMaps, nodes, pods } from '#operator/kube/resources.ts'
 import type { Random } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
-import { matches } from '#operator/selector.ts'
-import { timestamp } from '#operator/conditions.ts'
+import { matchesSelector } from '#operator/selector.ts'
+import { formatTimestamp } from '#operator/conditions.ts'
 
-export interface Machine {
+export interface LocalRuntime {
   readonly clock: Clock
   readonly random: Random
   readonly log: Logger
@@ -47,12 +47,12 @@ export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches'> {
 export async function startLocalCampaign(
   folder: CampaignFolder,
   root: string,
-  machine: Machine,
+  runtime: LocalRuntime,
   onWarning?: (warning: string) => void,
 ): Promise<LocalCampaign> {
   const devices = join(root, 'devices')
   const missing = await placeAllData(folder, devices)
-  const { clock, random, log, fetch, entry, program, environment } = machine
+  const { clock, random, log, fetch, entry, program, environment } = runtime
   const shared = { clock, random, log }
   const plane = await startControlPlane({
     ...shared,
@@ -72,7 +72,7 @@ export async function startLocalCampaign(
     await plane.stopHub()
   }
   try {
-    const agents = await makeObjects(folder, plane, clock.now())
+    const agents = await createObjects(folder, plane, clock.now())
     return { client, caches, agents, missing, signingPublicKey: plane.agents.signingPublicKey, stop }
   } catch (error) {
     await stop()
@@ -87,32 +87,32 @@ async function placeAllData(
   const missing = new Map<string, readonly string[]>()
   for (const { metadata } of all) {
     const { name, labels = {} } = metadata
-    await mkdir(diskOf(root, name), { recursive: true })
-    const own = data.get(name)
-    const wanted = profiles
-      .filter(({ spec }) => matches(spec.nodeSelector, labels))
-      .flatMap((profile) => dataProfileOf(profile).spec.datasets)
-    const lacks = own === undefined ? [] : placeData(diskOf(root, name), own, wanted)
-    if (lacks.length > 0) missing.set(name, lacks)
+    await mkdir(getDiskDir(root, name), { recursive: true })
+    const dataDir = data.get(name)
+    const datasets = profiles
+      .filter(({ spec }) => matchesSelector(spec.nodeSelector, labels))
+      .flatMap((profile) => toDataProfile(profile).spec.datasets)
+    const missingPaths = dataDir === undefined ? [] : linkDatasets(getDiskDir(root, name), dataDir, datasets)
+    if (missingPaths.length > 0) missing.set(name, missingPaths)
   }
   return missing
 }
 
 /** Creates the agents before the models, because an EdgeModel without agents emits a warning. */
-async function makeObjects(
+async function createObjects(
   folder: CampaignFolder,
   { client, agents: settings }: ControlPlane,
   now: number,
 ): Promise<Map<string, string>> {
-  const lastTransitionTime = timestamp(now)
+  const lastTransitionTime = formatTimestamp(now)
   const status = { conditions: [{ type: 'Ready', status: 'True' as const, lastTransitionTime }] }
   for (const node of folder.nodes) await client.create(nodes, { ...node, status })
   const serving = folder.nodes.filter((node) => folder.models.some((model) => isServedBy(model, node)))
-  const ports = await freePorts(serving.length)
+  const ports = await findFreePorts(serving.length)
   const agents = new Map<string, string>()
   for (const [index, { metadata }] of serving.entries()) {
     const port = ports[index] ?? 0
-    await client.create(pods, agentPod(metadata.name, port, settings))
+    await client.create(pods, buildAgentPod(metadata.name, port, settings))
     agents.set(metadata.name, `http://127.0.0.1:${port}`)
   }
   for (const map of folder.configMaps) await client.apply(configMaps, map)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
-import { assess } from './outcome.ts'
+import { getOutcome } from './outcome.ts'
 
 const NOW = Date.UTC(2026, 0, 1)
 const condition = (type: string) => [
@@ -31,23 +31,23 @@ describe('getOutcome', () => {
       models: [served],
     },
   ])('returns no outcome while $when', ({ rounds, models }) => {
-    expect(assess(rounds, models, NOW)).toBeUndefined()
+    expect(getOutcome(rounds, models, NOW)).toBeUndefined()
   })
 
   it('completes when every agent serves the published version', () => {
-    expect(assess([completed], [served], NOW)).toBe('completed')
+    expect(getOutcome([completed], [served], NOW)).toBe('completed')
   })
 
   it('completes when the published version was rolled back and agents serve the previous one', () => {
     const status = { latestVersion: 'v1', conditions: condition('Ready') }
-    const back = model({ ...status, rollout: { refusedVersions: [2], heldNodes: 0 } })
-    expect(assess([completed], [back], NOW)).toBe('completed')
+    const rolledBack = model({ ...status, rollout: { refusedVersions: [2], heldNodes: 0 } })
+    expect(getOutcome([completed], [rolledBack], NOW)).toBe('completed')
   })
 
   it('does not wait for a new version of a same-named model in another namespace', () => {
     const other = model({ latestVersion: 'v1', conditions: condition('Ready') })
     const elsewhere = { ...other, metadata: { ...other.metadata, namespace: 'elsewhere' } }
-    expect(assess([completed], [served, elsewhere], NOW)).toBe('completed')
+    expect(getOutcome([completed], [served, elsewhere], NOW)).toBe('completed')
   })
 
   it.each([
@@ -58,7 +58,7 @@ describe('getOutcome', () => {
       models: [served],
     },
   ])('fails when $when', ({ failed, models }) => {
-    expect(assess([completed, failed], models, NOW)).toEqual({ failed })
+    expect(getOutcome([completed, failed], models, NOW)).toEqual({ failed })
   })
 
   it('fails when an agent cannot load the model, unless a staged rollout will roll it back', () => {
@@ -66,12 +66,12 @@ describe('getOutcome', () => {
       ...model({ agents: [{ node: 'a', reason: 'ModelUnusable' }] }),
       spec: {},
     } as EdgeModelResource
-    expect(assess([], [failed], NOW)).toEqual({ failed })
-    expect(assess([], [{ ...failed, spec: { rollout: {} } as never }], NOW)).toBeUndefined()
+    expect(getOutcome([], [failed], NOW)).toEqual({ failed })
+    expect(getOutcome([], [{ ...failed, spec: { rollout: {} } as never }], NOW)).toBeUndefined()
   })
 
   it('fails when a model is stalled', () => {
     const failed = model({ conditions: condition('Stalled') })
-    expect(assess([round({ phase: 'Waiting' })], [failed], NOW)).toEqual({ failed })
+    expect(getOutcome([round({ phase: 'Waiting' })], [failed], NOW)).toEqual({ failed })
   })
 })

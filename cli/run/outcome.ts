@@ -1,64 +1,64 @@
 // Waits until every campaign has finished and every agent serves the result, or until a permanent failure occurs.
-import { isTrue } from '#operator/conditions.ts'
+import { isConditionTrue } from '#operator/conditions.ts'
 import type { Caches } from '#operator/caches.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
 
 export type Outcome = 'completed' | { readonly failed: FederatedRoundResource | EdgeModelResource }
 
 /** All local devices exist from the start, so a campaign that waits this long for nodes will never get them. */
-const PATIENCE_MS = 60_000
-const LOOK_EVERY_MS = 1000
+const NODE_WAIT_TIMEOUT_MS = 60_000
+const POLL_INTERVAL_MS = 1000
 const LOAD_FAILURES = ['ModelUnusable', 'ModelSetAside']
 
 /** Rejects with the signal's reason if aborted. @param onPoll called every second and once at the end */
-export async function outcomeOf(
+export async function waitForOutcome(
   { campaigns, models }: Pick<Caches, 'campaigns' | 'models'>,
   { signal, now, onPoll }: { signal: AbortSignal; now: () => number; onPoll: () => void },
 ): Promise<Outcome> {
   return await new Promise((resolve, reject) => {
-    const look = (): void => {
-      const outcome = assess(campaigns.list(), models.list(), now())
+    const poll = (): void => {
+      const outcome = getOutcome(campaigns.list(), models.list(), now())
       if (outcome === undefined) return
       onPoll()
-      end()
+      cleanUp()
       resolve(outcome)
     }
-    const aborted = (): void => {
-      end()
+    const onAbort = (): void => {
+      cleanUp()
       reject(signal.reason as Error)
     }
-    const subscriptions = [campaigns.subscribe(look), models.subscribe(look)]
+    const subscriptions = [campaigns.subscribe(poll), models.subscribe(poll)]
     const timer = setInterval(() => {
       onPoll()
-      look()
-    }, LOOK_EVERY_MS)
-    const end = (): void => {
+      poll()
+    }, POLL_INTERVAL_MS)
+    const cleanUp = (): void => {
       clearInterval(timer)
-      signal.removeEventListener('abort', aborted)
+      signal.removeEventListener('abort', onAbort)
       for (const unsubscribe of subscriptions) unsubscribe()
     }
-    signal.addEventListener('abort', aborted, { once: true })
-    if (signal.aborted) aborted()
-    else look()
+    signal.addEventListener('abort', onAbort, { once: true })
+    if (signal.aborted) onAbort()
+    else poll()
   })
 }
 
 /** Returns undefined while the run is still in progress. */
-export function assess(
+export function getOutcome(
   campaigns: readonly FederatedRoundResource[],
   models: readonly EdgeModelResource[],
   now: number,
 ): Outcome | undefined {
-  const stuck = [...campaigns, ...models].find(({ status }) => isTrue(status?.conditions, 'Stalled'))
+  const stuck = [...campaigns, ...models].find(({ status }) => isConditionTrue(status?.conditions, 'Stalled'))
   if (stuck) return { failed: stuck }
   const failed = campaigns.find(({ status }) => {
     const since = Date.parse(status?.waitingSince ?? '')
-    return status?.phase === 'Failed' || now - since > PATIENCE_MS
+    return status?.phase === 'Failed' || now - since > NODE_WAIT_TIMEOUT_MS
   })
   if (failed) return { failed }
-  const isOver = campaigns.every(({ status }) => status?.phase === 'Completed')
+  const allCompleted = campaigns.every(({ status }) => status?.phase === 'Completed')
   const isServed = models.every((model) => isServing(model, campaigns))
-  if (!isOver) return undefined
+  if (!allCompleted) return undefined
   if (isServed) return 'completed'
   const unusable = models.find(isUnusable)
   return unusable && { failed: unusable }
@@ -78,9 +78,12 @@ function isServing(
   const published = campaigns
     .filter((campaign) => campaign.metadata.namespace === metadata.namespace)
     .filter(({ spec }) => spec.modelRef.name === metadata.name)
-    .map(({ status: told }) => versionOf(told?.modelVersion))
+    .map(({ status: campaignStatus }) => parseVersion(campaignStatus?.modelVersion))
     .filter((version) => !status?.rollout?.refusedVersions?.includes(version))
-  return isTrue(status?.conditions, 'Ready') && versionOf(status?.latestVersion) >= Math.max(0, ...published)
+  return (
+    isConditionTrue(status?.conditions, 'Ready') &&
+    parseVersion(status?.latestVersion) >= Math.max(0, ...published)
+  )
 }
 
-const versionOf = (text = 'v0'): number => Number(text.slice(1))
+const parseVersion = (text = 'v0'): number => Number(text.slice(1))

@@ -4,11 +4,11 @@ import { fileURLToPath } from 'node:url'
 import { pino } from 'pino'
 import { FileError } from '#federation/files.ts'
 import { LOG_FORMAT } from '#federation/log.ts'
-import { FolderRefused } from '#local/folder/refused.ts'
-import { outboundFetch } from '#operator/hub/outbound.ts'
+import { InvalidFolderError } from '#local/folder/refused.ts'
+import { createFetch } from '#operator/hub/outbound.ts'
 import { createClock } from '#operator/kube/clock.ts'
-import type { Surroundings } from '../surroundings.ts'
-import type { Machine } from './local-campaign.ts'
+import type { Dependencies } from '../surroundings.ts'
+import type { LocalRuntime } from './local-campaign.ts'
 import { runFolder } from './run.ts'
 
 export interface RunFlags {
@@ -24,7 +24,7 @@ export async function runAndExit(
   folder: string,
   { serve, out }: RunFlags,
   root: string,
-  surroundings: Surroundings,
+  dependencies: Dependencies,
 ): Promise<never> {
   const exit = (status: number): never => {
     rmSync(root, { recursive: true, force: true })
@@ -39,15 +39,15 @@ export async function runAndExit(
   const { signal } = interrupted
   const print = (text: string): void => void process.stdout.write(`${text}\n`)
   try {
-    const machine = machineOf(surroundings)
-    const isCompleted = await runFolder({ folder, root, out, serve, machine, signal, print })
+    const runtime = createLocalRuntime(dependencies)
+    const isCompleted = await runFolder({ folder, root, out, serve, machine: runtime, signal, print })
     if (signal.aborted) return exit(EXIT.interrupted)
     return exit(isCompleted ? EXIT.completed : EXIT.failed)
   } catch (error) {
     if (signal.aborted) return exit(EXIT.interrupted)
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
-    const isRefused = error instanceof FolderRefused || error instanceof FileError
-    return exit(isRefused ? EXIT.refused : EXIT.failed)
+    const isInvalidInput = error instanceof InvalidFolderError || error instanceof FileError
+    return exit(isInvalidInput ? EXIT.refused : EXIT.failed)
   }
 }
 
@@ -57,7 +57,7 @@ export async function runAndExit(
  */
 const INHERITED = ['PATH', 'HOME', 'TMPDIR', 'NODE_COMPILE_CACHE', 'LD_LIBRARY_PATH', 'VK_ICD_FILENAMES']
 
-function machineOf({ entry, environment, now, random }: Surroundings): Machine {
+function createLocalRuntime({ entry, environment, now, random }: Dependencies): LocalRuntime {
   const level = environment['TRIBUTARY_LOG_LEVEL'] ?? 'fatal'
   const variables = INHERITED.map((name) => [name, environment[name] ?? ''] as const)
   return {
@@ -65,7 +65,7 @@ function machineOf({ entry, environment, now, random }: Surroundings): Machine {
     random,
     // Logging is quiet by default, because conditions report everything that users need.
     log: pino({ ...LOG_FORMAT, level }, pino.destination(STANDARD_ERROR)),
-    fetch: outboundFetch(environment),
+    fetch: createFetch(environment),
     entry,
     program: [process.execPath, ...process.execArgv, fileURLToPath(entry), 'edge'],
     environment: Object.fromEntries(variables.filter(([, value]) => value !== '')),

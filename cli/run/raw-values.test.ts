@@ -9,11 +9,11 @@ import { EdgeModelSpec } from '#crds/edge-model.ts'
 import { ServedModels } from '#edge-agent/testing/served.ts'
 import { readTable } from '#edge-agent/train/csv.ts'
 import { toSamples } from '#edge-agent/train/dataset.ts'
-import { describedModel } from '#training/data/described-model.ts'
+import { applyDataSettings } from '#training/data/described-model.ts'
 import { compileTraining, LocalTrainer, publishModel, readModel } from '#training/index.ts'
 import { modelBytes, node, weight, x } from '#training/testdata/models.ts'
-import { dataOf } from '#operator/edge-model/data.ts'
-import { modelPart } from '#operator/federated-round/model-part.ts'
+import { serializeDataSpec } from '#operator/edge-model/data.ts'
+import { getModelDataConfig } from '#operator/federated-round/model-part.ts'
 
 const fixed = (members: object) => ({ type: 'Fixed', fixed: members })
 const { inputs } = EdgeModelSpec.parse({
@@ -45,7 +45,7 @@ const plain = modelBytes({
 })
 
 /** Formats the table as pandas would write it. */
-function asCsv(): string {
+function toCsv(): string {
   const cell = (value: string | number | boolean | null | undefined): string =>
     typeof value === 'boolean' ? (value ? 'True' : 'False') : String(value ?? '')
   const rows = Array.from({ length: ROWS }, (_, row) =>
@@ -68,35 +68,35 @@ it('computes identical outputs for the same raw values in training and in servin
   const served = new ServedModels()
   try {
     const path = join(folder, 'rows.csv')
-    await writeFile(path, asCsv())
-    const model = describedModel(plain, dataOf({ inputs }))
+    await writeFile(path, toCsv())
+    const model = applyDataSettings(plain, serializeDataSpec({ inputs }))
     const settings = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' } } as const
     const compiled = await compileTraining(readModel(model), { ...settings, batchSize: ROWS })
     const { manifest, initialParameters } = compiled
     await served.add('weather', await publishModel(model, manifest, initialParameters))
     const limits = { maximumBytes: 1e6, maximumRows: 100 }
-    const table = await readTable(path, ['a', 'b'], { ...limits, ...modelPart({ inputs }) })
+    const table = await readTable(path, ['a', 'b'], { ...limits, ...getModelDataConfig({ inputs }) })
     const samples = toSamples(table, manifest)
 
     const row = { name: 'x', shape: [ROWS, 4], datatype: 'FP32', data: [...samples.x] }
-    const answers = [
-      await served.ask('weather', { inputs: [row] }),
-      await served.ask('weather', { inputs: columns }),
+    const responses = [
+      await served.post('weather', { inputs: [row] }),
+      await served.post('weather', { inputs: columns }),
     ]
-    const [plainly, named] = answers.map(
+    const [fromTensor, fromColumns] = responses.map(
       ({ body }) => (body as { outputs: { data: number[] }[] }).outputs[0]?.data,
     )
-    expect(plainly).toHaveLength(2 * ROWS)
-    expect(named).toEqual(plainly)
+    expect(fromTensor).toHaveLength(2 * ROWS)
+    expect(fromColumns).toEqual(fromTensor)
 
     const trainer = await LocalTrainer.load(compiled)
     const parameters = new Float32Array(Uint8Array.from(initialParameters).buffer)
-    const lossBeside = async (answer: readonly number[]): Promise<number | undefined> => {
-      const y = Float32Array.from(answer)
+    const computeLoss = async (targets: readonly number[]): Promise<number | undefined> => {
+      const y = Float32Array.from(targets)
       return (await trainer.evaluate({ parameters, samples: { ...samples, y } })).metrics.loss
     }
-    expect(await lossBeside(plainly ?? [])).toBe(0)
-    expect(await lossBeside((plainly ?? []).map((value) => value * (1 + 2 ** -22)))).toBeGreaterThan(0)
+    expect(await computeLoss(fromTensor ?? [])).toBe(0)
+    expect(await computeLoss((fromTensor ?? []).map((value) => value * (1 + 2 ** -22)))).toBeGreaterThan(0)
   } finally {
     await served.close()
     await rm(folder, { recursive: true })

@@ -3,9 +3,9 @@
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
-import { attempt } from '#federation/files.ts'
-import { MODELS_FOLDER } from '#local/agent-pod.ts'
-import { diskOf } from '#local/pods/nodes.ts'
+import { withFileErrors } from '#federation/files.ts'
+import { MODELS_DIR } from '#local/agent-pod.ts'
+import { getDiskDir } from '#local/pods/nodes.ts'
 import { events, nodes, pods } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
@@ -17,8 +17,8 @@ const TYPES: readonly ResourceType<KubeObject>[] = [
 ]
 
 /** @param root the campaign's state directory */
-export async function keepResults(campaign: LocalCampaign, root: string, out: string): Promise<void> {
-  await attempt(out, 'write', async () => {
+export async function saveResults(campaign: LocalCampaign, root: string, out: string): Promise<void> {
+  await withFileErrors(out, 'write', async () => {
     await mkdir(out, { recursive: true })
     const listed = await Promise.all(TYPES.map((type) => campaign.client.listAll(type)))
     await writeFile(
@@ -31,12 +31,12 @@ export async function keepResults(campaign: LocalCampaign, root: string, out: st
     await writeFile(join(out, 'signing-key.pem'), campaign.signingPublicKey)
     const [agent] = campaign.agents.keys()
     if (agent !== undefined)
-      await keepModels(join(diskOf(join(root, 'devices'), agent), MODELS_FOLDER, 'models'), out)
+      await copyModels(join(getDiskDir(join(root, 'devices'), agent), MODELS_DIR, 'models'), out)
   })
 }
 
 /** Copies the verified models from an agent's disk: <namespace>/<name>/<version>/{manifest.json,model.onnx}. */
-async function keepModels(models: string, out: string): Promise<void> {
+async function copyModels(models: string, out: string): Promise<void> {
   for (const namespace of await readdir(models)) {
     for (const name of await readdir(join(models, namespace))) {
       const folder = join(models, namespace, name)

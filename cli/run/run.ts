@@ -1,25 +1,25 @@
 // `tributary run`: trains a campaign folder locally, then queries the agents that serve the merged model.
 import { basename, join } from 'node:path'
 import type { Table } from '#edge-agent/train/csv.ts'
-import { orAborted } from '#federation/coordinator/sleep.ts'
+import { raceAbort } from '#federation/coordinator/sleep.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import { readCampaignFolder, type CampaignFolder } from '#local/folder/campaign-folder.ts'
-import { suspensionFaults } from '#local/folder/references.ts'
-import { modelOf } from '#local/folder/model-of.ts'
+import { validateNotSuspended } from '#local/folder/references.ts'
+import { getCampaignModel } from '#local/folder/model-of.ts'
 import { isServedBy } from '#local/folder/nodes.ts'
-import { FolderRefused } from '#local/folder/refused.ts'
-import { diskOf } from '#local/pods/nodes.ts'
+import { InvalidFolderError } from '#local/folder/refused.ts'
+import { getDiskDir } from '#local/pods/nodes.ts'
 import { events } from '#operator/kube/resources.ts'
-import { failureLines } from '../objects/failure.ts'
-import { Progress } from '../objects/progress.ts'
-import { tableOf } from '../objects/table.ts'
-import { showAlone } from './alone.ts'
-import { commandsForCluster, memoryNote, WHAT_DIFFERS } from './closing.ts'
+import { formatFailure } from '../objects/failure.ts'
+import { ProgressPrinter } from '../objects/progress.ts'
+import { formatTable } from '../objects/table.ts'
+import { printLocalBaselines } from './alone.ts'
+import { formatClusterCommands, formatMemoryNote, CLUSTER_DIFFERENCES } from './closing.ts'
 import { readDataReports } from './data-reports.ts'
-import { askAgent, readTestSet } from './judged.ts'
-import { startLocalCampaign, type LocalCampaign, type Machine } from './local-campaign.ts'
-import { outcomeOf } from './outcome.ts'
-import { keepResults } from './results.ts'
+import { evaluateAgent, readTestSet } from './judged.ts'
+import { startLocalCampaign, type LocalCampaign, type LocalRuntime } from './local-campaign.ts'
+import { waitForOutcome } from './outcome.ts'
+import { saveResults } from './results.ts'
 
 export interface RunOptions {
   readonly folder: string
@@ -29,7 +29,7 @@ export interface RunOptions {
   readonly out?: string | undefined
   /** Keep the agents serving until the signal aborts. */
   readonly serve?: boolean | undefined
-  readonly machine: Machine
+  readonly machine: LocalRuntime
   readonly signal: AbortSignal
   readonly print: (text: string) => void
 }
@@ -41,45 +41,45 @@ export interface RunOptions {
 export async function runFolder(options: RunOptions): Promise<boolean> {
   const { folder: path, machine, print } = options
   const folder = await readCampaignFolder(path, { serve: options.serve })
-  const suspended = folder.rounds.flatMap(suspensionFaults)
-  if (suspended.length > 0) throw new FolderRefused(suspended)
-  const tests = await orAborted(
+  const suspended = folder.rounds.flatMap(validateNotSuspended)
+  if (suspended.length > 0) throw new InvalidFolderError(suspended)
+  const tests = await raceAbort(
     Promise.all(folder.rounds.map((round) => readTestSet(path, folder, round))),
     options.signal,
   )
-  print(openingLines(folder))
-  const aboutTests = tests.flatMap((test) =>
+  print(formatIntro(folder))
+  const testWarnings = tests.flatMap((test) =>
     test ? test.report.map((line) => `warning: ${basename(test.path)}: ${line}`) : [],
   )
-  for (const line of new Set(aboutTests)) print(line)
+  for (const line of new Set(testWarnings)) print(line)
   const campaign = await startLocalCampaign(folder, options.root, machine, (warning) => {
     print(`warning: ${warning}`)
   })
   try {
-    return await follow(campaign, { ...options, folder, tests })
+    return await monitorCampaign(campaign, { ...options, folder, tests })
   } finally {
     await campaign.stop()
   }
 }
 
-interface Followed extends Omit<RunOptions, 'folder'> {
+interface RunContext extends Omit<RunOptions, 'folder'> {
   readonly folder: CampaignFolder
   /** The test set of each campaign, in the order of `folder.rounds`. */
   readonly tests: readonly (Table | undefined)[]
 }
 
-async function follow(campaign: LocalCampaign, options: Followed): Promise<boolean> {
+async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Promise<boolean> {
   const { folder, tests, root, out, signal, print, machine, serve } = options
   for (const [device, paths] of campaign.missing) {
     print(`${device} has no file for ${paths.join(', ')}`)
   }
   const { campaigns, models } = campaign.caches
   print('')
-  const progress = new Progress(
+  const progress = new ProgressPrinter(
     print,
     folder.rounds.map(({ metadata }) => metadata.name),
   )
-  const outcome = await outcomeOf(campaign.caches, {
+  const outcome = await waitForOutcome(campaign.caches, {
     signal,
     now: () => machine.clock.now(),
     onPoll: () => {
@@ -88,59 +88,65 @@ async function follow(campaign: LocalCampaign, options: Followed): Promise<boole
   })
   const devices = join(root, 'devices')
   for (const line of await readDataReports(devices)) print(line)
-  if (out !== undefined) await keepResults(campaign, root, out)
+  if (out !== undefined) await saveResults(campaign, root, out)
   if (outcome !== 'completed') {
-    const told = await campaign.client.listAll(events)
-    const lines = failureLines(outcome.failed, told, machine.clock.now())
+    const allEvents = await campaign.client.listAll(events)
+    const lines = formatFailure(outcome.failed, allEvents, machine.clock.now())
     // Strip the local disk prefix, so that paths appear as they would on a device.
     print(
-      folder.nodes.reduce((text, { metadata }) => text.replaceAll(diskOf(devices, metadata.name), ''), lines),
+      folder.nodes.reduce(
+        (text, { metadata }) => text.replaceAll(getDiskDir(devices, metadata.name), ''),
+        lines,
+      ),
     )
     return false
   }
-  print(`\n${tableOf(models.list(), machine.clock.now())}`)
-  const isAnswered = await showAnswers(campaign, options)
+  print(`\n${formatTable(models.list(), machine.clock.now())}`)
+  const allServeLatest = await printAgentResults(campaign, options)
   for (const [index, round] of folder.rounds.entries()) {
     const test = tests[index]
-    if (test) await showAlone(folder, round, { test, devices, print, signal })
+    if (test) await printLocalBaselines(folder, round, { test, devices, print, signal })
   }
-  print(`\n${WHAT_DIFFERS}\n${commandsForCluster(folder)}`)
+  print(`\n${CLUSTER_DIFFERENCES}\n${formatClusterCommands(folder)}`)
   if (serve) await serveUntilStopped(campaign, options)
-  return isAnswered
+  return allServeLatest
 }
 
-function openingLines({ data, nodes, leftOut, warnings }: CampaignFolder): string {
+function formatIntro({ data, nodes, ignored: leftOut, warnings }: CampaignFolder): string {
   const names = nodes.map(({ metadata }) => metadata.name)
   return [
     `${names.length} ${names.length === 1 ? 'device' : 'devices'} on this machine: ${names.slice(0, 8).join(', ')}${names.length > 8 ? ', …' : ''}`,
-    ...memoryNote(names.length, data.size),
+    ...formatMemoryNote(names.length, data.size),
     ...(leftOut.length > 0 ? [`ignored manifests: ${leftOut.join(', ')}`] : []),
     ...warnings,
   ].join('\n')
 }
 
 /** Prints each agent's score. Returns true if all agents serve the latest version. */
-async function showAnswers(campaign: LocalCampaign, { folder, tests, print }: Followed): Promise<boolean> {
-  let isRight = true
+async function printAgentResults(
+  campaign: LocalCampaign,
+  { folder, tests, print }: RunContext,
+): Promise<boolean> {
+  let allServeLatest = true
   for (const [index, round] of folder.rounds.entries()) {
     const test = tests[index]
-    const agents = agentsOf(campaign, folder, modelOf(folder, round))
+    const agents = getServingAgents(campaign, folder, getCampaignModel(folder, round))
     const model = campaign.caches.models.get({ ...round.metadata, name: round.spec.modelRef.name })
-    const questions = test
+    const subject = test
       ? `on ${test.rows} test rows that no device trained on`
       : `for ${round.spec.modelRef.name}`
-    if (agents.length > 0) print(`\nAgent results ${questions}:`)
+    if (agents.length > 0) print(`\nAgent results ${subject}:`)
     for (const [device, address] of agents) {
-      const { version, text } = await askAgent(address, round, test)
+      const { version, text } = await evaluateAgent(address, round, test)
       print(`  ${device}: version ${version}, ${text}`)
-      isRight &&= `v${version}` === model?.status?.latestVersion
+      allServeLatest &&= `v${version}` === model?.status?.latestVersion
     }
   }
-  return isRight
+  return allServeLatest
 }
 
 /** Returns the devices that serve the model, each with its agent's URL. */
-function agentsOf(
+function getServingAgents(
   { agents }: LocalCampaign,
   { nodes }: CampaignFolder,
   model: CampaignFolder['models'][number],
@@ -153,11 +159,11 @@ function agentsOf(
 
 async function serveUntilStopped(
   campaign: LocalCampaign,
-  { folder, signal, print }: Followed,
+  { folder, signal, print }: RunContext,
 ): Promise<void> {
   print('\nServing until Ctrl-C:')
   for (const model of folder.models) {
-    for (const [device, address] of agentsOf(campaign, folder, model))
+    for (const [device, address] of getServingAgents(campaign, folder, model))
       print(`  ${device}: ${address}/v2/models/${qualifiedName(model.metadata)}`)
   }
   await new Promise<void>((resolve) => {

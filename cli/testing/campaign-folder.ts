@@ -43,13 +43,13 @@ export function writeCampaign(folder: string, spec: object = {}): void {
   writeFileSync(join(folder, 'test.csv'), rowsAsCsv(30))
   // The last row has a missing value.
   const rows = `${rowsAsCsv(40)}\n0.1,0.2,0.3,,0.1,0.2`
-  for (const [device, text] of Object.entries({ a: rows, b: reversed(rows) })) {
+  for (const [device, text] of Object.entries({ a: rows, b: reverseColumns(rows) })) {
     mkdirSync(join(folder, 'data', device), { recursive: true })
     writeFileSync(join(folder, 'data', device, 'rows.csv'), text)
   }
 }
 
-function reversed(table: string): string {
+function reverseColumns(table: string): string {
   const [header = '', ...rows] = table.split('\n').map((line) => line.split(',').toReversed().join(','))
   return [`${header},day`, ...rows.map((row) => `${row},Monday`)].join('\n')
 }

@@ -20,7 +20,7 @@ export class ProcessGroup {
     this.#leader.stderr?.setEncoding('utf8').on('data', (text: string) => (this.errors += text))
     this.#ended = once(this.#leader, 'exit').then(([code, signal]) => (code ?? signal) as number | string)
     const timer = setInterval(() => {
-      for (const address of this.#listening()) this.#addresses.add(address)
+      for (const address of this.#listListeningAddresses()) this.#addresses.add(address)
     }, 100)
     this.#ended.finally(() => clearInterval(timer)).catch(() => undefined)
   }
@@ -41,28 +41,28 @@ export class ProcessGroup {
 
   /** Returns the command lines of the running processes. */
   alive(): string[] {
-    return this.#members().map((pid) => read(`/proc/${pid}/cmdline`).replaceAll('\0', ' '))
+    return this.#listPids().map((pid) => readProcFile(`/proc/${pid}/cmdline`).replaceAll('\0', ' '))
   }
 
   /** Kills the whole group, to clean up after a failed test. */
   killAll(): void {
-    for (const pid of this.#members()) process.kill(Number(pid), 'SIGKILL')
+    for (const pid of this.#listPids()) process.kill(Number(pid), 'SIGKILL')
   }
 
-  #members(): string[] {
+  #listPids(): string[] {
     return readdirSync('/proc').filter((pid) => {
       // The fields after the command name (which may contain any character) are state, parent PID and group ID.
-      const [state, , group] = read(`/proc/${pid}/stat`)
+      const [state, , group] = readProcFile(`/proc/${pid}/stat`)
         .replace(/^.*\) /s, '')
         .split(' ')
       return /^\d+$/.test(pid) && group === String(this.#leader.pid) && state !== 'Z'
     })
   }
 
-  #listening(): string[] {
-    const sockets = new Set(this.#members().flatMap(socketsOf))
+  #listListeningAddresses(): string[] {
+    const sockets = new Set(this.#listPids().flatMap(listSocketInodes))
     return ['tcp', 'tcp6'].flatMap((table) =>
-      read(`/proc/net/${table}`)
+      readProcFile(`/proc/net/${table}`)
         .split('\n')
         .map((line) => line.trim().split(/\s+/))
         .filter(([, , , state, , , , , , inode = '']) => state === LISTENING && sockets.has(inode))
@@ -73,7 +73,7 @@ export class ProcessGroup {
 
 const LISTENING = '0A'
 
-function socketsOf(pid: string): string[] {
+function listSocketInodes(pid: string): string[] {
   try {
     return readdirSync(`/proc/${pid}/fd`).flatMap((name) => {
       const inode = /^socket:\[(\d+)\]$/.exec(readlinkSync(`/proc/${pid}/fd/${name}`))?.[1]
@@ -85,7 +85,7 @@ function socketsOf(pid: string): string[] {
 }
 
 /** Returns '' if the process has already exited. */
-function read(path: string): string {
+function readProcFile(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch {

@@ -7,32 +7,33 @@ import { customResourceDefinition, KINDS } from '../definition.ts'
 import { DeviceProfileSpec } from '../device-profile.ts'
 import { EdgeModelSpec } from '../edge-model.ts'
 import { FederatedRoundSpec } from '../federated-round.ts'
-import { RIGHT_CHANGES, WRONG_CHANGES, type Change } from '../testing/changes.ts'
+import { VALID_CHANGES, INVALID_CHANGES, type Change } from '../testing/changes.ts'
 import {
-  listeningProfile,
+  profileWithSensor,
   minimalModel,
   minimalProfile,
   minimalRound,
-  retrained,
-  staged,
+  modelWithRetraining,
+  modelWithRollout,
   type Manifest,
 } from '../testing/manifests.ts'
 import { walk } from '../testing/walk.ts'
-import { WRONG_MANIFESTS } from '../testing/wrong-manifests.ts'
-import { isOurs, judge, type Judgement } from './judge.ts'
+import { INVALID_MANIFESTS } from '../testing/wrong-manifests.ts'
+import { isTributaryManifest, validate, type ValidationResult } from './judge.ts'
 import { readManifests } from './read.ts'
-import { ruleFaults } from './rules.ts'
+import { validateRules } from './rules.ts'
 import { isFields, type Fields, type Schema } from './schema.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const examples = globSync('examples/*/{manifests,sensors}/*.yaml', { cwd: ROOT })
 
-const judged = (manifest: Manifest, before?: Fields): Judgement => judge({ ...manifest }, before)
+const validateCopy = (manifest: Manifest, before?: Fields): ValidationResult =>
+  validate({ ...manifest }, before)
 
 describe('validate rejects', () => {
-  it.each(WRONG_MANIFESTS)('$name', ({ manifest, says }) => {
+  it.each(INVALID_MANIFESTS)('$name', ({ manifest, says }) => {
     // Round-trip through JSON, as the API server receives it.
-    const { refusals } = judge(JSON.parse(JSON.stringify(manifest)) as Fields)
+    const { errors: refusals } = validate(JSON.parse(JSON.stringify(manifest)) as Fields)
     for (const words of says) expect(refusals.join('\n')).toContain(words)
   })
 
@@ -43,12 +44,12 @@ describe('validate rejects', () => {
       says: 'spec.evaluation.holdoutFraction: Invalid value: 0: ',
     },
   ])('$spec, and shows the value once in the error', ({ spec, says }) => {
-    const [line = ''] = judged(minimalRound(spec)).refusals
+    const [line = ''] = validateCopy(minimalRound(spec)).errors
     expect(line.slice(0, says.length)).toBe(says)
   })
 
   it('an unknown field that exists on Object.prototype', () => {
-    const { refusals } = judged(minimalRound({ constructor: {} }))
+    const { errors: refusals } = validateCopy(minimalRound({ constructor: {} }))
     expect(refusals).toEqual(['unknown field "spec.constructor"'])
   })
 
@@ -56,7 +57,7 @@ describe('validate rejects', () => {
     { apiVersion: 'tributary.dev/v9', kind: 'FederatedRound' },
     { apiVersion: 'tributary.dev/v1alpha1', kind: 'FederatedRounds' },
   ])('the unknown kind $kind in $apiVersion', ({ apiVersion, kind }) => {
-    const { refusals } = judge({ ...minimalRound(), apiVersion, kind })
+    const { errors: refusals } = validate({ ...minimalRound(), apiVersion, kind })
     expect(refusals).toEqual([`no matches for kind "${kind}" in version "${apiVersion}"`])
   })
 
@@ -73,64 +74,64 @@ describe('validate rejects', () => {
     { metadata: { name: 'a', label: { a: 'b' } }, says: 'unknown field "metadata.label"' },
     { metadata: { name: 7 }, says: 'metadata.name in body must be of type string: "integer"' },
   ])('the metadata $metadata', ({ metadata, says }) => {
-    const { refusals } = judge({ ...minimalRound(), metadata })
+    const { errors: refusals } = validate({ ...minimalRound(), metadata })
     expect(refusals.join('\n')).toContain(says)
   })
 })
 
 describe('validate accepts', () => {
   it.each(examples)('the example %s', (file) => {
-    const manifests = readManifests(readFileSync(`${ROOT}${file}`)).filter(isOurs)
+    const manifests = readManifests(readFileSync(`${ROOT}${file}`)).filter(isTributaryManifest)
     expect(manifests.length).toBeGreaterThan(0)
-    expect(manifests.flatMap((manifest) => judge(manifest).refusals)).toEqual([])
+    expect(manifests.flatMap((manifest) => validate(manifest).errors)).toEqual([])
   })
 
   it.each([
     { manifest: minimalRound(), spec: FederatedRoundSpec },
     { manifest: minimalModel(), spec: EdgeModelSpec },
-    { manifest: staged(), spec: EdgeModelSpec },
-    { manifest: retrained(), spec: EdgeModelSpec },
+    { manifest: modelWithRollout(), spec: EdgeModelSpec },
+    { manifest: modelWithRetraining(), spec: EdgeModelSpec },
     { manifest: minimalProfile(), spec: DeviceProfileSpec },
-    { manifest: listeningProfile(), spec: DeviceProfileSpec },
+    { manifest: profileWithSensor(), spec: DeviceProfileSpec },
   ])(
     '$manifest.kind $manifest.metadata.name, and applies the same defaults as the zod schema',
     ({ manifest, spec }) => {
-      const { object, refusals } = judged(manifest)
+      const { object, errors: refusals } = validateCopy(manifest)
       expect(refusals).toEqual([])
       expect(object['spec']).toEqual(spec.parse(manifest.spec))
     },
   )
 
   it.each(['digits-', 'a'.repeat(99)])('the generateName %s', (generateName) => {
-    expect(judge({ ...minimalRound(), metadata: { generateName } }).refusals).toEqual([])
+    expect(validate({ ...minimalRound(), metadata: { generateName } }).errors).toEqual([])
   })
 
   it('null as an absent field, and two spellings of the same quantity', () => {
     const resources = { requests: { cpu: '700m' }, limits: { cpu: '0.7' } }
-    const { refusals } = judged(minimalRound({ until: null, template: { resources } }))
+    const { errors: refusals } = validateCopy(minimalRound({ until: null, template: { resources } }))
     expect(refusals).toEqual([])
   })
 })
 
 describe('validate on update', () => {
   /** Applies a JSON merge patch, like `kubectl patch --type=merge`. */
-  const merged = (value: unknown, change: unknown): unknown => {
+  const mergePatch = (value: unknown, change: unknown): unknown => {
     if (!isFields(change)) return change
     const fields = isFields(value) ? value : {}
-    const parts = Object.entries(change).map(([name, part]) => [name, merged(fields[name], part)])
+    const parts = Object.entries(change).map(([name, part]) => [name, mergePatch(fields[name], part)])
     return { ...fields, ...Object.fromEntries(parts) }
   }
-  const changed = ({ stored, change }: Change): readonly string[] => {
-    const before = judged(stored).object
-    return judge({ ...before, spec: merged(before['spec'], change) }, before).refusals
+  const validateUpdate = ({ stored, change }: Change): readonly string[] => {
+    const before = validateCopy(stored).object
+    return validate({ ...before, spec: mergePatch(before['spec'], change) }, before).errors
   }
 
-  it.each(WRONG_CHANGES)('rejects a change to $name', (change) => {
-    expect(changed(change).join('\n')).toContain(change.says)
+  it.each(INVALID_CHANGES)('rejects a change to $name', (change) => {
+    expect(validateUpdate(change).join('\n')).toContain(change.says)
   })
 
-  it.each(RIGHT_CHANGES)('accepts a change to $name', (change) => {
-    expect(changed(change)).toEqual([])
+  it.each(VALID_CHANGES)('accepts a change to $name', (change) => {
+    expect(validateUpdate(change)).toEqual([])
   })
 
   it('matches old and new list items by key', () => {
@@ -154,7 +155,7 @@ describe('validate on update', () => {
       { name: 'a', size: 3 },
       { name: 'c', size: 4 },
     ]
-    expect([...ruleFaults(schema, after, before)]).toEqual([
+    expect([...validateRules(schema, after, before)]).toEqual([
       { path: '[1]', text: 'Invalid value: size cannot be changed' },
     ])
   })
@@ -164,7 +165,7 @@ it.each(['self.a.missing()', 'self.b > 1', 'self.a ==='])(
   'reports a rule that cannot be evaluated: %s',
   (rule) => {
     const schema: Schema = { type: 'object', 'x-kubernetes-validations': [{ rule, message: 'never said' }] }
-    const [fault] = ruleFaults(schema, { a: 1 }, undefined, 'spec')
+    const [fault] = validateRules(schema, { a: 1 }, undefined, 'spec')
     expect(fault?.path).toBe('spec')
     expect(fault?.text).toContain(`the rule ${JSON.stringify(rule)} cannot be evaluated`)
   },

@@ -2,56 +2,56 @@
 // rules. Webhooks, quotas and RBAC are not checked.
 import { customResourceDefinition, KINDS, type Kind } from '../definition.ts'
 import { API_VERSION, GROUP } from '../names.ts'
-import { complete } from './complete.ts'
-import { METADATA, named, nameFaults } from './metadata.ts'
-import { ruleFaults } from './rules.ts'
-import { isFields, type Fault, type Fields, type Schema } from './schema.ts'
-import { structuralFaults } from './structure.ts'
+import { pruneAndDefault } from './complete.ts'
+import { METADATA, withGeneratedName, validateName } from './metadata.ts'
+import { validateRules } from './rules.ts'
+import { isFields, type FieldError, type Fields, type Schema } from './schema.ts'
+import { validateStructure } from './structure.ts'
 
-export interface Judgement {
+export interface ValidationResult {
   /** The manifest with all defaults applied. */
   readonly object: Fields
   /** One line per error; empty if an API server would accept the manifest. */
-  readonly refusals: readonly string[]
+  readonly errors: readonly string[]
 }
 
 /** True for manifests in the tributary.dev group, the only ones validated here. */
-export const isOurs = ({ apiVersion }: Fields): boolean =>
+export const isTributaryManifest = ({ apiVersion }: Fields): boolean =>
   typeof apiVersion === 'string' && apiVersion.split('/')[0] === GROUP
 
 const NOT_CHECKED =
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation'
 
 /** @param before the stored object, if the manifest is an update */
-export function judge(manifest: Fields, before?: Fields): Judgement {
+export function validate(manifest: Fields, before?: Fields): ValidationResult {
   const { apiVersion, kind, status: _ignoredByTheServer, ...content } = manifest
-  const schema = apiVersion === API_VERSION ? schemaOfKind(kind) : undefined
+  const schema = apiVersion === API_VERSION ? getKindSchema(kind) : undefined
   if (!schema) {
-    const refusal = `no matches for kind ${JSON.stringify(kind)} in version ${JSON.stringify(apiVersion)}`
-    return { object: manifest, refusals: [refusal] }
+    const error = `no matches for kind ${JSON.stringify(kind)} in version ${JSON.stringify(apiVersion)}`
+    return { object: manifest, errors: [error] }
   }
   const unknown: string[] = []
-  const completed = complete(schema, { apiVersion, kind, ...content }, '', unknown) as Fields
-  const metadata = isFields(completed['metadata']) ? named(completed['metadata']) : {}
+  const completed = pruneAndDefault(schema, { apiVersion, kind, ...content }, '', unknown) as Fields
+  const metadata = isFields(completed['metadata']) ? withGeneratedName(completed['metadata']) : {}
   const object = { ...completed, metadata }
-  const faults = [...nameFaults(metadata), ...structuralFaults(schema, object, '')]
+  const faults = [...validateName(metadata), ...validateStructure(schema, object, '')]
   const isBlocked = faults.some(({ blocksRules }) => blocksRules)
-  if (!isBlocked) faults.push(...ruleFaults(schema, object, before))
+  if (!isBlocked) faults.push(...validateRules(schema, object, before))
   return {
     object,
-    refusals: [
+    errors: [
       ...unknown.map((path) => `unknown field "${path}"`),
-      ...faults.map(lineOf),
+      ...faults.map(formatError),
       ...(isBlocked ? [NOT_CHECKED] : []),
     ],
   }
 }
 
-const lineOf = ({ path, text }: Fault): string => (path === '' ? text : `${path}: ${text}`)
+const formatError = ({ path, text }: FieldError): string => (path === '' ? text : `${path}: ${text}`)
 
 const schemas = new Map(KINDS.map((kind) => [kind.kind, schemaWithoutStatus(kind)]))
 
-const schemaOfKind = (kind: unknown): Schema | undefined =>
+const getKindSchema = (kind: unknown): Schema | undefined =>
   typeof kind === 'string' ? schemas.get(kind) : undefined
 
 interface Definition {

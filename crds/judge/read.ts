@@ -4,9 +4,9 @@ import { isScalar, parseAllDocuments, visit, type Document, type Pair, type Tags
 import { isFields, type Fields } from './schema.ts'
 
 /** An API server accepts 3 MiB per request, and a file may hold several objects. */
-export const MOST_MANIFEST_BYTES = 8 * 2 ** 20
+export const MAX_MANIFEST_BYTES = 8 * 2 ** 20
 
-const MOST_ALIASES = 100
+const MAX_ALIASES = 100
 
 /** Keeps dates and times of day as strings. */
 const withoutTimes = (tags: Tags): Tags =>
@@ -16,13 +16,13 @@ const withoutTimes = (tags: Tags): Tags =>
 
 /** Throws an error that describes the problem and its location. */
 export function readManifests(bytes: Uint8Array): Fields[] {
-  const text = textOf(bytes)
+  const text = decodeUtf8(bytes)
   // The parser's own duplicate key check takes quadratic time.
   const documents = parseAllDocuments(text, { version: '1.1', customTags: withoutTimes, uniqueKeys: false })
-  return [...documents].flatMap((document) => objectsOf(valueOf(document, text)))
+  return [...documents].flatMap((document) => extractObjects(documentToJs(document, text)))
 }
 
-function textOf(bytes: Uint8Array): string {
+function decodeUtf8(bytes: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
   } catch {
@@ -30,13 +30,13 @@ function textOf(bytes: Uint8Array): string {
   }
 }
 
-function valueOf(document: Document, text: string): unknown {
+function documentToJs(document: Document, text: string): unknown {
   const [problem] = document.errors
   if (problem?.code === 'RESOURCE_EXHAUSTION') throw new Error('its lists and objects are nested too deeply')
   // Lines after the first are an excerpt of the file.
   if (problem) throw new Error(problem.message.split('\n')[0]?.replace(/:$/, ''))
   visit(document, { Map: (_key, { items }) => assertUniqueKeys(items, text) })
-  return document.toJS({ maxAliasCount: MOST_ALIASES })
+  return document.toJS({ maxAliasCount: MAX_ALIASES })
 }
 
 function assertUniqueKeys(items: readonly Pair[], text: string): void {
@@ -52,10 +52,10 @@ function assertUniqueKeys(items: readonly Pair[], text: string): void {
 }
 
 /** Flattens List objects and skips empty documents. */
-function objectsOf(value: unknown): Fields[] {
+function extractObjects(value: unknown): Fields[] {
   if (value === null || value === undefined) return []
   if (!isFields(value)) throw new Error('a document is not an object with apiVersion and kind')
-  if (value['kind'] === 'List' && Array.isArray(value['items'])) return value['items'].flatMap(objectsOf)
+  if (value['kind'] === 'List' && Array.isArray(value['items'])) return value['items'].flatMap(extractObjects)
   for (const field of ['apiVersion', 'kind']) {
     if (typeof value[field] !== 'string') throw new Error(`an object has no ${field}`)
   }

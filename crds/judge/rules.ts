@@ -2,37 +2,42 @@
 // as an error that quotes the rule.
 import type { Rule } from '../rules.ts'
 import { evaluate } from './cel.ts'
-import { below, isFields, schemaOf, type Fault, type Fields, type Schema } from './schema.ts'
-import { keyOf } from './structure.ts'
+import { joinPath, isFields, getFieldSchema, type FieldError, type Fields, type Schema } from './schema.ts'
+import { getItemKey } from './structure.ts'
 
 /** @param before the stored value, if any; transition rules (oldSelf) apply only when it exists */
-export function* ruleFaults(schema: Schema, value: unknown, before: unknown, path = ''): Generator<Fault> {
+export function* validateRules(
+  schema: Schema,
+  value: unknown,
+  before: unknown,
+  path = '',
+): Generator<FieldError> {
   const values = {
-    self: typed(schema, value),
-    ...(before === undefined ? {} : { oldSelf: typed(schema, before) }),
+    self: toCelValue(schema, value),
+    ...(before === undefined ? {} : { oldSelf: toCelValue(schema, before) }),
   }
-  for (const rule of schema['x-kubernetes-validations'] ?? []) yield* faultOf(rule, values, path)
+  for (const rule of schema['x-kubernetes-validations'] ?? []) yield* checkRule(rule, values, path)
   if (Array.isArray(value)) {
     for (const [index, item] of value.entries()) {
-      yield* ruleFaults(schema.items ?? {}, item, sameItem(schema, before, item), `${path}[${index}]`)
+      yield* validateRules(schema.items ?? {}, item, findOldItem(schema, before, item), `${path}[${index}]`)
     }
   } else if (isFields(value)) {
     for (const [name, part] of Object.entries(value)) {
       const old = isFields(before) && Object.hasOwn(before, name) ? before[name] : undefined
-      yield* ruleFaults(schemaOf(schema, name) ?? {}, part, old, placeOf(schema, name, path))
+      yield* validateRules(getFieldSchema(schema, name) ?? {}, part, old, childPath(schema, name, path))
     }
   }
 }
 
 /** Rule errors write map keys in brackets. */
-const placeOf = ({ properties }: Schema, name: string, path: string): string =>
-  properties ? below(path, name) : `${path}[${name}]`
+const childPath = ({ properties }: Schema, name: string, path: string): string =>
+  properties ? joinPath(path, name) : `${path}[${name}]`
 
 /** Finds the old version of an item. Only items of map-type lists can be correlated across an update. */
-function sameItem(schema: Schema, before: unknown, item: unknown): unknown {
+function findOldItem(schema: Schema, before: unknown, item: unknown): unknown {
   if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(before)) return undefined
-  const key = JSON.stringify(keyOf(schema, item))
-  return before.find((old) => JSON.stringify(keyOf(schema, old)) === key)
+  const key = JSON.stringify(getItemKey(schema, item))
+  return before.find((old) => JSON.stringify(getItemKey(schema, old)) === key)
 }
 
 interface Values {
@@ -40,7 +45,7 @@ interface Values {
   oldSelf?: unknown
 }
 
-function* faultOf(rule: Rule, values: Values, path: string): Generator<Fault> {
+function* checkRule(rule: Rule, values: Values, path: string): Generator<FieldError> {
   if (/\boldSelf\b/.test(rule.rule) && !('oldSelf' in values)) return
   const { fieldPath = '' } = rule
   const place = path === '' ? fieldPath.slice(1) : `${path}${fieldPath}`
@@ -54,14 +59,14 @@ function* faultOf(rule: Rule, values: Values, path: string): Generator<Fault> {
     }
     return
   }
-  yield { path: place, text: `Invalid value: ${messageOf(rule, values)}` }
+  yield { path: place, text: `Invalid value: ${formatMessage(rule, values)}` }
 }
 
 /**
  * A messageExpression includes the value itself. If it fails, falls back to the plain message, as the API server does.
  */
-function messageOf({ message, messageExpression }: Rule, values: Values): string {
-  const plain = `${shownValue(values.self)}${message}`
+function formatMessage({ message, messageExpression }: Rule, values: Values): string {
+  const plain = `${formatValue(values.self)}${message}`
   if (messageExpression === undefined) return plain
   try {
     return String(evaluate(messageExpression, values))
@@ -71,7 +76,7 @@ function messageOf({ message, messageExpression }: Rule, values: Values): string
 }
 
 /** Objects and lists are omitted. */
-function shownValue(value: unknown): string {
+function formatValue(value: unknown): string {
   switch (typeof value) {
     case 'string':
       return `${JSON.stringify(value)}: `
@@ -85,15 +90,15 @@ function shownValue(value: unknown): string {
 }
 
 /** CEL distinguishes 1 from 1.0, so fields that the schema declares as integers become bigint. */
-function typed(schema: Schema, value: unknown): unknown {
+function toCelValue(schema: Schema, value: unknown): unknown {
   const isWhole = schema.type === 'integer' || schema['x-kubernetes-int-or-string']
   if (isWhole && typeof value === 'number') return BigInt(value)
-  if (Array.isArray(value)) return value.map((item) => typed(schema.items ?? {}, item))
-  return isFields(value) ? typedFields(schema, value) : value
+  if (Array.isArray(value)) return value.map((item) => toCelValue(schema.items ?? {}, item))
+  return isFields(value) ? toCelFields(schema, value) : value
 }
 
-function typedFields(schema: Schema, value: Fields): Fields {
+function toCelFields(schema: Schema, value: Fields): Fields {
   return Object.fromEntries(
-    Object.entries(value).map(([name, part]) => [name, typed(schemaOf(schema, name) ?? {}, part)]),
+    Object.entries(value).map(([name, part]) => [name, toCelValue(getFieldSchema(schema, name) ?? {}, part)]),
   )
 }

@@ -28,7 +28,7 @@ export interface Schema {
 export type Fields = Record<string, unknown>
 
 /** A validation error on one field. */
-export interface Fault {
+export interface FieldError {
   readonly path: string
   readonly text: string
   /** The API server skips CEL rules on an object with such an error. */
@@ -39,11 +39,11 @@ export const isFields = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Returns undefined for a field that is not in the schema. */
-export function schemaOf(
+export function getFieldSchema(
   { properties = {}, additionalProperties }: Schema,
   name: string,
 ): Schema | undefined {
   return Object.hasOwn(properties, name) ? properties[name] : additionalProperties
 }
 
-export const below = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`)
+export const joinPath = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`)

@@ -8,29 +8,29 @@ export interface Change {
   change: Record<string, unknown>
 }
 
-const ofRound = (field: string, value: unknown): Change & { says: string } => ({
+const roundChange = (field: string, value: unknown): Change & { says: string } => ({
   name: `${field} of a FederatedRound`,
   stored: minimalRound({}, 'immutable'),
   change: { [field]: value },
   says: `${field} cannot be changed: create another FederatedRound`,
 })
 
-const ofTree = (name: string, hierarchy: unknown): Change & { says: string } => ({
+const hierarchyChange = (name: string, hierarchy: unknown): Change & { says: string } => ({
   name,
   stored: minimalRound({ hierarchy: { type: 'Zones' } }, 'immutable-tree'),
   change: { hierarchy },
   says: 'hierarchy.type and hierarchy.zones.nodeLabel cannot be changed',
 })
 
-export const WRONG_CHANGES: (Change & { says: string })[] = [
-  ofRound('modelRef', { name: 'other' }),
-  ofRound('dataset', 'other'),
-  ofRound('training', { epochs: 7 }),
-  ofRound('evaluation', { split: 'Random' }),
-  ofRound('lateUpdates', 'Carry'),
-  ofRound('personalization', { type: 'Ditto', ditto: { lambda: 1 } }),
-  ofTree('the hierarchy type of a FederatedRound', { type: 'Flat', zones: null }),
-  ofTree('the zone label of a FederatedRound', { zones: { nodeLabel: 'site' } }),
+export const INVALID_CHANGES: (Change & { says: string })[] = [
+  roundChange('modelRef', { name: 'other' }),
+  roundChange('dataset', 'other'),
+  roundChange('training', { epochs: 7 }),
+  roundChange('evaluation', { split: 'Random' }),
+  roundChange('lateUpdates', 'Carry'),
+  roundChange('personalization', { type: 'Ditto', ditto: { lambda: 1 } }),
+  hierarchyChange('the hierarchy type of a FederatedRound', { type: 'Flat', zones: null }),
+  hierarchyChange('the zone label of a FederatedRound', { zones: { nodeLabel: 'site' } }),
   {
     name: 'source of an EdgeModel',
     stored: minimalModel({}, 'immutable'),
@@ -68,7 +68,7 @@ export const WRONG_CHANGES: (Change & { says: string })[] = [
 
 const zones = { minUpdates: '20%', deadlineSeconds: 7, controller: { whenLost: 'UseHub', port: 8444 } }
 
-export const RIGHT_CHANGES: Change[] = [
+export const VALID_CHANGES: Change[] = [
   {
     name: 'zone quorum, deadline and controller settings',
     stored: minimalRound({ hierarchy: { type: 'Zones' } }, 'mutable-tree'),

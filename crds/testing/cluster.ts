@@ -1,7 +1,7 @@
 // Runs kubectl against a test API server and installs the CRDs.
 import { fileURLToPath } from 'node:url'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
-import { CommandFailed, run } from '#e2e/cluster/run.ts'
+import { CommandError, run } from '#e2e/cluster/run.ts'
 import { toolPath } from '#e2e/cluster/tools.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { KINDS } from '../definition.ts'
@@ -9,7 +9,7 @@ import { GROUP } from '../names.ts'
 
 export type Kubectl = (args: string[], input?: unknown) => Promise<string>
 
-export function kubectlOf(server: ApiServer): Kubectl {
+export function createKubectl(server: ApiServer): Kubectl {
   return (args, input) =>
     run(toolPath('kubectl'), [`--kubeconfig=${server.kubeconfig}`, ...args], {
       ...(input === undefined ? {} : { input: JSON.stringify(input) }),
@@ -17,17 +17,17 @@ export function kubectlOf(server: ApiServer): Kubectl {
 }
 
 /** Returns the command's stderr if it failed, or undefined if it succeeded. */
-export async function refusalOf(attempt: Promise<string>): Promise<string | undefined> {
+export async function captureRejection(attempt: Promise<string>): Promise<string | undefined> {
   try {
     await attempt
     return undefined
   } catch (error) {
-    if (error instanceof CommandFailed && error.exitCode !== null) return error.stderr
+    if (error instanceof CommandError && error.exitCode !== null) return error.stderr
     throw error
   }
 }
 
-export async function installKinds(kubectl: Kubectl): Promise<void> {
+export async function installCrds(kubectl: Kubectl): Promise<void> {
   await kubectl([
     'apply',
     '--server-side',

@@ -29,7 +29,7 @@ export const minimalModel = (spec: Record<string, unknown> = {}, name = 'digits'
   manifest('EdgeModel', name, { source: { storageUri: 'configmap://digits-model/model.onnx' }, ...spec })
 
 /** An EdgeModel with a full `spec.rollout` and with `spec.publishTo`. */
-export const staged = (name = 'staged'): Manifest =>
+export const modelWithRollout = (name = 'staged'): Manifest =>
   minimalModel(
     {
       publishTo: ['oci://registry.example:5000/models/our_own', 's3://models/prod'].map((storageUri) => ({
@@ -61,7 +61,7 @@ export const staged = (name = 'staged'): Manifest =>
   )
 
 /** An EdgeModel with automatic retraining. */
-export const retrained = (name = 'retrained'): Manifest =>
+export const modelWithRetraining = (name = 'retrained'): Manifest =>
   minimalModel(
     {
       retraining: {
@@ -80,7 +80,7 @@ export const minimalProfile = (spec: Record<string, unknown> = {}, name = 'gatew
 const broker = { address: 'mqtts://10.0.0.5:8883', secretRef: { name: 'broker' } }
 
 /** A DeviceProfile with one sensor and one actuator. */
-export const listeningProfile = (spec: Record<string, unknown> = {}, name = 'listening'): Manifest =>
+export const profileWithSensor = (spec: Record<string, unknown> = {}, name = 'listening'): Manifest =>
   minimalProfile(
     {
       sensors: [
@@ -110,7 +110,7 @@ export const listeningProfile = (spec: Record<string, unknown> = {}, name = 'lis
   )
 
 /** A manifest with one mistake, and the error fragments expected from the API server and the offline validator. */
-export interface WrongManifest {
+export interface InvalidManifest {
   name: string
   manifest: Manifest
   says: string[]

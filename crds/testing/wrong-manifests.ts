@@ -1,10 +1,16 @@
 // Manifests with one mistake each, and the errors expected from the API server and the offline validator: the field,
 // the value where it can be shown, and the remedy.
-import { minimalModel, minimalProfile, minimalRound, type Manifest, type WrongManifest } from './manifests.ts'
-import { places } from './wrong-places.ts'
+import {
+  minimalModel,
+  minimalProfile,
+  minimalRound,
+  type Manifest,
+  type InvalidManifest,
+} from './manifests.ts'
+import { exportDestinations } from './wrong-places.ts'
 import { retrainings } from './wrong-retrainings.ts'
 import { rollouts } from './wrong-rollouts.ts'
-import { listening } from './wrong-sensors.ts'
+import { sensorsAndActuators } from './wrong-sensors.ts'
 import { lateUpdates, zones } from './wrong-tiers.ts'
 
 const regression = { loss: { type: 'MeanSquaredError' } }
@@ -16,7 +22,7 @@ const dataset = (fields: Record<string, unknown>): Manifest =>
 
 const template = (fields: Record<string, unknown>): Manifest => minimalRound({ template: fields })
 
-const rounds: WrongManifest[] = [
+const rounds: InvalidManifest[] = [
   {
     name: 'a misspelled field',
     manifest: minimalRound({ roundz: 3 }),
@@ -172,7 +178,7 @@ const strategy = (
 
 const few = { participants: { profiles: ['gateway'], perRound: 10 }, completion: { minUpdates: 4 } }
 
-const strategies: WrongManifest[] = [
+const strategies: InvalidManifest[] = [
   {
     name: 'an unknown strategy',
     manifest: strategy('FedBest', {}),
@@ -265,7 +271,7 @@ const strategies: WrongManifest[] = [
   },
 ]
 
-const pods: WrongManifest[] = [
+const pods: InvalidManifest[] = [
   {
     name: 'a linkFraction above 1',
     manifest: minimalRound({ transfer: { linkFraction: 1.5 } }),
@@ -310,7 +316,7 @@ const pods: WrongManifest[] = [
   },
 ]
 
-const modelsAndProfiles: WrongManifest[] = [
+const modelsAndProfiles: InvalidManifest[] = [
   {
     name: 'a link bandwidth below 1Ki',
     manifest: minimalProfile({ link: { bandwidth: 100 } }),
@@ -524,7 +530,7 @@ const modelsAndProfiles: WrongManifest[] = [
   },
 ]
 
-const personalizations: WrongManifest[] = [
+const personalizations: InvalidManifest[] = [
   {
     name: 'an unknown personalization type',
     manifest: minimalRound({ personalization: { type: 'FedPer' } }),
@@ -559,7 +565,7 @@ const personalizations: WrongManifest[] = [
   },
 ]
 
-export const WRONG_MANIFESTS: WrongManifest[] = [
+export const INVALID_MANIFESTS: InvalidManifest[] = [
   ...rounds,
   ...strategies,
   ...personalizations,
@@ -568,7 +574,7 @@ export const WRONG_MANIFESTS: WrongManifest[] = [
   ...pods,
   ...modelsAndProfiles,
   ...rollouts,
-  ...listening,
+  ...sensorsAndActuators,
   ...retrainings,
-  ...places,
+  ...exportDestinations,
 ]

@@ -1,5 +1,5 @@
 // EdgeModels with an invalid spec.publishTo.
-import { minimalModel, type WrongManifest } from './manifests.ts'
+import { minimalModel, type InvalidManifest } from './manifests.ts'
 
 const WRONG = [
   { what: 'without a scheme', storageUri: 'registry.example/models' },
@@ -10,7 +10,7 @@ const WRONG = [
   { what: 'with an unsupported scheme', storageUri: 'https://registry.example/models' },
 ]
 
-export const places: WrongManifest[] = [
+export const exportDestinations: InvalidManifest[] = [
   ...WRONG.map(({ what, storageUri }) => ({
     name: `an export destination ${what}`,
     manifest: minimalModel({ publishTo: [{ storageUri }] }),

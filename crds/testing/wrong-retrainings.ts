@@ -1,10 +1,10 @@
 // EdgeModels with an invalid spec.retraining.
-import { minimalModel, type Manifest, type WrongManifest } from './manifests.ts'
+import { minimalModel, type Manifest, type InvalidManifest } from './manifests.ts'
 
 const retraining = (fields: Record<string, unknown>): Manifest =>
   minimalModel({ retraining: { federatedRoundRef: { name: 'digits' }, schedule: '0 2 * * *', ...fields } })
 
-export const retrainings: WrongManifest[] = [
+export const retrainings: InvalidManifest[] = [
   {
     name: 'retraining without federatedRoundRef',
     manifest: retraining({ federatedRoundRef: undefined }),

@@ -1,11 +1,11 @@
 // EdgeModels with an invalid spec.rollout.
-import { minimalModel, type Manifest, type WrongManifest } from './manifests.ts'
+import { minimalModel, type Manifest, type InvalidManifest } from './manifests.ts'
 
 const rollout = (fields: Record<string, unknown>): Manifest => minimalModel({ rollout: fields })
 
 const night = { schedule: '0 2 * * *', durationSeconds: 3600 }
 
-export const rollouts: WrongManifest[] = [
+export const rollouts: InvalidManifest[] = [
   {
     name: 'a step with 0 nodes',
     manifest: rollout({ steps: [{ nodes: 0 }] }),

@@ -1,5 +1,5 @@
 // Manifests with invalid sensors, actuators or delayed labels.
-import { minimalModel, minimalProfile, type Manifest, type WrongManifest } from './manifests.ts'
+import { minimalModel, minimalProfile, type Manifest, type InvalidManifest } from './manifests.ts'
 
 const mqtt = { address: 'mqtts://10.0.0.5:8883', topic: 'press/{device}' }
 const opcua = { address: 'opc.tcp://10.0.0.9:4840' }
@@ -15,7 +15,7 @@ const property = (fields: Record<string, unknown>): Manifest =>
 
 const topic = (text: string): Manifest => withSensor({ mqtt: { ...mqtt, topic: text } })
 
-const sensors: WrongManifest[] = [
+const sensors: InvalidManifest[] = [
   {
     name: 'a sensor without a connection',
     manifest: withSensor({ mqtt: undefined }),
@@ -165,7 +165,7 @@ const sensors: WrongManifest[] = [
   },
 ]
 
-const acting = (fields: Record<string, unknown>): Manifest =>
+const withActuator = (fields: Record<string, unknown>): Manifest =>
   withSensor(
     {},
     {
@@ -188,87 +188,87 @@ const switches = {
   failSafe: { afterSeconds: 60, payload: 'off' },
 }
 
-const actuators: WrongManifest[] = [
+const actuators: InvalidManifest[] = [
   {
     name: 'an actuator without a connection',
-    manifest: acting({ mqtt: undefined }),
+    manifest: withActuator({ mqtt: undefined }),
     says: ['spec.actuators[0]', 'must set exactly one of mqtt and opcua'],
   },
   {
     name: 'an actuator topic with a wildcard',
-    manifest: acting({ mqtt: { ...mqtt, topic: 'valve/+' } }),
+    manifest: withActuator({ mqtt: { ...mqtt, topic: 'valve/+' } }),
     says: ['spec.actuators[0].mqtt.topic', 'must be a topic without + and #'],
   },
   {
     name: 'a malformed OPC UA node ID',
-    manifest: acting({ mqtt: undefined, opcua: { ...opcua, nodeId: 'Valve' } }),
+    manifest: withActuator({ mqtt: undefined, opcua: { ...opcua, nodeId: 'Valve' } }),
     says: ['spec.actuators[0].opcua.nodeId', '"Valve"', 'a node ID, such as ns=2;s=Speed'],
   },
   {
     name: 'switchOn without switchOff',
-    manifest: acting({ ...switches, switchOff: undefined }),
+    manifest: withActuator({ ...switches, switchOff: undefined }),
     says: ['spec.actuators[0]', 'switchOn and switchOff must be set together'],
   },
   {
     name: 'a switch without a fail-safe',
-    manifest: acting({ ...switches, failSafe: undefined }),
+    manifest: withActuator({ ...switches, failSafe: undefined }),
     says: ['spec.actuators[0]', 'switchOn and switchOff require failSafe'],
   },
   {
     name: 'a switch with overlapping thresholds',
-    manifest: acting({ ...switches, switchOff: { below: 2, payload: 'off' } }),
+    manifest: withActuator({ ...switches, switchOff: { below: 2, payload: 'off' } }),
     says: ['spec.actuators[0].switchOff', 'below must not be greater than switchOn.atLeast'],
   },
   {
     name: 'holdSeconds without a switch',
-    manifest: acting({ holdSeconds: 60 }),
+    manifest: withActuator({ holdSeconds: 60 }),
     says: ['spec.actuators[0].holdSeconds', 'requires switchOn and switchOff'],
   },
   {
     name: 'a set point that is also a switch',
-    manifest: acting({ ...switches, setPoint: {} }),
+    manifest: withActuator({ ...switches, setPoint: {} }),
     says: ['spec.actuators[0].setPoint', 'cannot be combined with switchOn'],
   },
   {
     name: 'a set point without a fail-safe',
-    manifest: acting({ setPoint: {} }),
+    manifest: withActuator({ setPoint: {} }),
     says: ['spec.actuators[0].setPoint', 'requires failSafe'],
   },
   {
     name: 'a set point with an empty range',
-    manifest: acting({ setPoint: { minimum: 2, maximum: 1 }, failSafe: switches.failSafe }),
+    manifest: withActuator({ setPoint: { minimum: 2, maximum: 1 }, failSafe: switches.failSafe }),
     says: ['spec.actuators[0].setPoint.minimum', 'must not be greater than maximum'],
   },
   {
     name: 'one set point for several devices',
-    manifest: acting({ setPoint: {}, failSafe: switches.failSafe, mqtt: { ...mqtt, topic: 'valve' } }),
+    manifest: withActuator({ setPoint: {}, failSafe: switches.failSafe, mqtt: { ...mqtt, topic: 'valve' } }),
     says: ['spec.actuators', 'several devices would switch one target'],
   },
   {
     name: 'repeatSeconds without a fail-safe',
-    manifest: acting({ repeatSeconds: 10 }),
+    manifest: withActuator({ repeatSeconds: 10 }),
     says: ['spec.actuators[0].repeatSeconds', 'requires failSafe'],
   },
   {
     name: 'one switch for several devices',
-    manifest: acting({ ...switches, mqtt: { ...mqtt, topic: 'valve' } }),
+    manifest: withActuator({ ...switches, mqtt: { ...mqtt, topic: 'valve' } }),
     says: ['spec.actuators', 'several devices would switch one target'],
   },
   {
     name: 'an actuator topic with {property}',
-    manifest: acting({ mqtt: { ...mqtt, topic: 'valve/{property}' } }),
+    manifest: withActuator({ mqtt: { ...mqtt, topic: 'valve/{property}' } }),
     says: ['spec.actuators[0].mqtt.topic', '{property} is for sensors'],
   },
   {
     name: 'an actuator whose data set has no sensor',
-    manifest: acting({ dataset: 'digits' }),
+    manifest: withActuator({ dataset: 'digits' }),
     says: ['spec.actuators', 'dataset must name an entry of datasets that has a sensor'],
   },
 ]
 
 const later = { dataset: 'inspections', withinSeconds: 3600 }
 
-const labels: WrongManifest[] = [
+const labels: InvalidManifest[] = [
   {
     name: 'a delayed label without column',
     manifest: minimalModel({ outputs: [{ later }] }),
@@ -281,4 +281,4 @@ const labels: WrongManifest[] = [
   },
 ]
 
-export const listening: WrongManifest[] = [...sensors, ...actuators, ...labels]
+export const sensorsAndActuators: InvalidManifest[] = [...sensors, ...actuators, ...labels]

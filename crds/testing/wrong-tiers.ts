@@ -1,10 +1,10 @@
 // FederatedRounds with an invalid spec.hierarchy or spec.lateUpdates.
-import { minimalRound, type Manifest, type WrongManifest } from './manifests.ts'
+import { minimalRound, type Manifest, type InvalidManifest } from './manifests.ts'
 
 const hierarchy = (fields: Record<string, unknown>, spec: Record<string, unknown> = {}): Manifest =>
   minimalRound({ hierarchy: { type: 'Zones', zones: fields }, ...spec })
 
-export const lateUpdates: WrongManifest[] = [
+export const lateUpdates: InvalidManifest[] = [
   {
     name: 'an unknown lateUpdates policy',
     manifest: minimalRound({ lateUpdates: 'Keep' }),
@@ -17,7 +17,7 @@ export const lateUpdates: WrongManifest[] = [
   })),
 ]
 
-export const zones: WrongManifest[] = [
+export const zones: InvalidManifest[] = [
   {
     name: 'an unknown hierarchy type',
     manifest: minimalRound({ hierarchy: { type: 'Ring' } }),

@@ -1,7 +1,7 @@
 // Every import boundary, shown by an import that must be refused; without this a typing error in a path pattern would
 // switch a rule off in silence. What the architecture allows is shown to pass.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { Sandbox, type Verdicts } from './sandbox.ts'
+import { Sandbox, type Violations } from './sandbox.ts'
 
 interface Import {
   readonly file: string
@@ -178,7 +178,7 @@ const ALLOWED: readonly Import[] = [
 ]
 
 const sandbox = new Sandbox()
-let verdicts: Verdicts
+let verdicts: Violations
 
 beforeAll(async () => {
   for (const target of TARGETS) sandbox.write(target, 'export const here = true\n')

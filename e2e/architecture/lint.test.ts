@@ -1,6 +1,6 @@
 // Lints sample files in a temporary checkout: mistakes that must be reported, and similar code that must pass.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { Sandbox, type Verdicts } from './sandbox.ts'
+import { Sandbox, type Violations } from './sandbox.ts'
 
 interface Case {
   readonly name: string
@@ -14,7 +14,7 @@ const lines = (count: number, line: (index: number) => string): string =>
 const longFunction = `export function long(): void {\n${lines(60, (n) => `  use(${n})`)}\n}\n`
 const branches = lines(11, (n) => `  if (x === ${n}) return ${n + 1}`)
 
-const REFUSED: readonly (Case & { rule: string })[] = [
+const REJECTED: readonly (Case & { rule: string })[] = [
   {
     name: 'a floating promise',
     file: 'operator/floating.ts',
@@ -219,22 +219,22 @@ const ALLOWED: readonly Case[] = [
 ]
 
 const sandbox = new Sandbox()
-let verdicts: Verdicts
+let violations: Violations
 
 beforeAll(async () => {
-  for (const { file, source } of [...REFUSED, ...ALLOWED]) sandbox.write(file, source)
-  verdicts = await sandbox.lint()
+  for (const { file, source } of [...REJECTED, ...ALLOWED]) sandbox.write(file, source)
+  violations = await sandbox.lint()
 }, 120_000)
 afterAll(() => sandbox.remove())
 
 describe('lint rejects', () => {
-  it.each(REFUSED)('$name', ({ file, rule }) => {
-    expect(verdicts.get(file) ?? []).toContain(rule)
+  it.each(REJECTED)('$name', ({ file, rule }) => {
+    expect(violations.get(file) ?? []).toContain(rule)
   })
 })
 
 describe('lint allows', () => {
   it.each(ALLOWED)('$name', ({ file }) => {
-    expect(verdicts.get(file) ?? []).toEqual([])
+    expect(violations.get(file) ?? []).toEqual([])
   })
 })

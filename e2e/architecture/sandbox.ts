@@ -25,7 +25,7 @@ const ImportReport = z.object({
 })
 
 /** Names of the violated rules, keyed by file path. */
-export type Verdicts = ReadonlyMap<string, readonly string[]>
+export type Violations = ReadonlyMap<string, readonly string[]>
 
 export class Sandbox {
   readonly #folder: string
@@ -44,10 +44,10 @@ export class Sandbox {
     writeFileSync(file, source)
   }
 
-  async lint(): Promise<Verdicts> {
+  async lint(): Promise<Violations> {
     const options = ['--config', join(CHECKOUT, 'eslint.config.mjs'), '--format', 'json', '.']
     const report = LintReport.parse(await this.#run('.bin/eslint', options))
-    return byFile(
+    return groupByFile(
       report.flatMap(({ filePath, messages }) =>
         messages.map(({ ruleId }) => ({
           file: filePath.slice(this.#folder.length + 1),
@@ -57,7 +57,7 @@ export class Sandbox {
     )
   }
 
-  async cruise(folders: readonly string[]): Promise<Verdicts> {
+  async cruise(folders: readonly string[]): Promise<Violations> {
     const options = [
       '--config',
       join(CHECKOUT, '.dependency-cruiser.mjs'),
@@ -66,7 +66,7 @@ export class Sandbox {
       ...folders,
     ]
     const report = ImportReport.parse(await this.#run('.bin/depcruise', options))
-    return byFile(
+    return groupByFile(
       report.summary.violations.flatMap(({ from, rule, cycle }) => {
         const files = new Set([from, ...cycle.map(({ name }) => name)])
         return [...files].map((file) => ({ file, rule: rule.name }))
@@ -93,8 +93,8 @@ export class Sandbox {
   }
 }
 
-function byFile(found: readonly { file: string; rule: string }[]): Verdicts {
-  const verdicts = new Map<string, string[]>()
-  for (const { file, rule } of found) verdicts.set(file, [...(verdicts.get(file) ?? []), rule])
-  return verdicts
+function groupByFile(found: readonly { file: string; rule: string }[]): Violations {
+  const violations = new Map<string, string[]>()
+  for (const { file, rule } of found) violations.set(file, [...(violations.get(file) ?? []), rule])
+  return violations
 }

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { run } from '#e2e/cluster/run.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
-import { unpackedProgram } from './package.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { ensureUnpackedPackage } from './package.ts'
 
 export interface BrokerOptions {
   /** If set, clients must log in with these credentials. */
@@ -35,34 +35,34 @@ export class Mosquitto {
   }
 
   static async start(options: BrokerOptions = {}): Promise<Mosquitto> {
-    const files = await unpackedProgram('mosquitto')
+    const files = await ensureUnpackedPackage('mosquitto')
     const libraries = path.join(files, 'usr/lib')
     const [architecture = ''] = (await readdir(libraries)).filter((name) => name.includes('linux'))
     const folder = await mkdtemp(path.join(tmpdir(), 'broker-'))
-    const port = await lastingPort()
+    const port = await findStablePort()
     const broker = new Mosquitto(port, folder, files, path.join(libraries, architecture))
     await broker.#configure(options, path.join(files, 'usr/bin/mosquitto_passwd'))
-    await broker.comeBack()
+    await broker.launch()
     return broker
   }
 
-  async comeBack(): Promise<void> {
+  async launch(): Promise<void> {
     const child = spawn(this.#program, ['-c', path.join(this.#folder, 'conf')], {
       env: this.#environment,
       stdio: ['ignore', 'ignore', 'pipe'],
     })
     this.#process = child
-    const said: string[] = []
+    const output: string[] = []
     for await (const line of createInterface(child.stderr)) {
-      said.push(line)
+      output.push(line)
       if (line.endsWith(' running')) break
     }
-    if (child.exitCode !== null) throw new Error(`mosquitto exited: ${said.join('; ')}`)
+    if (child.exitCode !== null) throw new Error(`mosquitto exited: ${output.join('; ')}`)
     child.stderr.resume()
   }
 
   /** Kills the broker without disconnecting its clients cleanly. */
-  async goAway(): Promise<void> {
+  async kill(): Promise<void> {
     const child = this.#process
     if (child?.exitCode !== null || child.signalCode !== null) return
     child.kill('SIGKILL')
@@ -70,7 +70,7 @@ export class Mosquitto {
   }
 
   async remove(): Promise<void> {
-    await this.goAway()
+    await this.kill()
     await rm(this.#folder, { recursive: true })
   }
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { run } from '#e2e/cluster/run.ts'
-import { unpackedProgram } from './package.ts'
+import { ensureUnpackedPackage } from './package.ts'
 
 const FOLDER = '/srv/tributary/broker'
 const PORT = 1883
@@ -16,7 +16,7 @@ export interface NodeBroker {
 }
 
 export async function startBroker(cluster: Cluster, node: string): Promise<NodeBroker> {
-  const files = await unpackedProgram('mosquitto')
+  const files = await ensureUnpackedPackage('mosquitto')
   const folder = await mkdtemp(path.join(tmpdir(), 'broker-'))
   try {
     const archive = path.join(folder, 'broker.tar')

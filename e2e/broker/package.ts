@@ -2,16 +2,16 @@
 // so no service starts.
 import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { withLockInTurn } from '#e2e/cluster/lock.ts'
+import { withLockWaiting } from '#e2e/cluster/lock.ts'
 import { stateFolder } from '#e2e/cluster/paths.ts'
 import { run, tryRun } from '#e2e/cluster/run.ts'
 
 const TIMEOUT_MS = 5 * 60_000
 
-export async function unpackedProgram(name: string): Promise<string> {
+export async function ensureUnpackedPackage(name: string): Promise<string> {
   const folder = path.join(stateFolder, 'programs', name)
   const lock = { file: `${folder}.lock`, what: `unpacking ${name}`, limitMs: TIMEOUT_MS }
-  await withLockInTurn(lock, async () => {
+  await withLockWaiting(lock, async () => {
     const stamp = path.join(folder, 'complete')
     if ((await readFile(stamp, 'utf8').catch(() => undefined)) !== undefined) return
     if ((await tryRun('apt-get', ['--version'])) === undefined)

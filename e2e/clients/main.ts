@@ -1,4 +1,4 @@
 // Installs the Python packages used by tests, unless they are already installed.
-import { clientsPython } from './python.ts'
+import { ensureClientsPython } from './python.ts'
 
-await clientsPython()
+await ensureClientsPython()

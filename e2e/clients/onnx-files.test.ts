@@ -8,10 +8,10 @@ import { z } from 'zod'
 
 import { run } from '#e2e/cluster/run.ts'
 import { compileTraining, publishModel, readModel } from '#training/index.ts'
-import { oldFile } from '#training/testdata/old-file.ts'
-import { withDescribedOutputs } from '#training/model/described-outputs.ts'
+import { buildIrVersion3Model } from '#training/testdata/old-file.ts'
+import { withOutputTypes } from '#training/model/described-outputs.ts'
 
-import { clientsPython } from './python.ts'
+import { ensureClientsPython } from './python.ts'
 
 const TOOL = new URL('../../cli/main.ts', import.meta.url).pathname
 const TRAINING = new URL('../../training/', import.meta.url)
@@ -38,7 +38,7 @@ let python: string
 let written = 0
 
 beforeAll(async () => {
-  python = await clientsPython()
+  python = await ensureClientsPython()
   folder = await mkdtemp(path.join(tmpdir(), 'onnx-files-'))
 }, 300_000)
 afterAll(async () => await rm(folder, { recursive: true }))
@@ -60,7 +60,7 @@ async function writeAll(name: string, { model, configuration }: Job): Promise<vo
 }
 
 /** Returns jobs keyed by model name; one training configuration per model is enough. */
-async function jobsOf(file: string): Promise<[string, Job][]> {
+async function readJobs(file: string): Promise<[string, Job][]> {
   const lines = (await readFile(new URL(file, TRAINING), 'utf8')).trim().split('\n')
   const jobs = lines.flatMap((line) => {
     const golden = Golden.parse(JSON.parse(line))
@@ -83,7 +83,7 @@ async function pack(name: string): Promise<void> {
 }
 
 it('writes only ONNX files that pass the ONNX checker', async () => {
-  const jobs = new Map((await Promise.all(RUNS.map(jobsOf))).flat())
+  const jobs = new Map((await Promise.all(RUNS.map(readJobs))).flat())
   for (const name of ['torch/tokens-script.onnx', 'torch/resnet-script.onnx']) {
     const { model, configuration } = jobs.get(name)!
     const adapters = { type: 'LoRA', baseWeights: 'Int8' } as const
@@ -98,7 +98,7 @@ it('writes only ONNX files that pass the ONNX checker', async () => {
     optimizer: { type: 'SGD' },
     batchSize: 4,
   } as const
-  await writeAll('old', { model: await withDescribedOutputs(oldFile()), configuration })
+  await writeAll('old', { model: await withOutputTypes(buildIrVersion3Model()), configuration })
   // These cover a sequence-of-maps output, which is converted to a tensor, and an untyped output.
   await Promise.all(['logistic-default', 'binary'].map(pack))
   const script = new URL('onnx_files.py', import.meta.url).pathname

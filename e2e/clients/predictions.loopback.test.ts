@@ -8,11 +8,11 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { KEYS, publish, scalingModel } from '#edge-agent/testing/published.ts'
 import { run } from '#e2e/cluster/run.ts'
-import { describedModel } from '#training/data/described-model.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { applyDataSettings } from '#training/data/described-model.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
 
-import { clientsPython } from './python.ts'
+import { ensureClientsPython } from './python.ts'
 
 const WEATHER = {
   columns: [
@@ -29,11 +29,15 @@ let address: string
 let python: string
 
 beforeAll(async () => {
-  python = await clientsPython()
+  python = await ensureClientsPython()
   folder = await mkdtemp(path.join(tmpdir(), 'clients-'))
   const published = [
     publish({ name: 'double', version: 2 }),
-    publish({ name: 'weather', version: 2, model: describedModel(scalingModel(2), JSON.stringify(WEATHER)) }),
+    publish({
+      name: 'weather',
+      version: 2,
+      model: applyDataSettings(scalingModel(2), JSON.stringify(WEATHER)),
+    }),
   ]
   hub = await TestHub.start({
     distribution: {
@@ -45,7 +49,7 @@ beforeAll(async () => {
     },
   })
   for (const { envelope, model } of published) for (const bytes of [envelope, model]) hub.addBlob(bytes)
-  const port = await lastingPort()
+  const port = await findStablePort()
   address = `127.0.0.1:${port}`
   const flags = ['agent', '--state-folder', path.join(folder, 'state'), '--port', String(port)]
   const key = KEYS.publicKey.export({ type: 'spki', format: 'pem' }).toString()

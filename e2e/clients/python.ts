@@ -1,6 +1,6 @@
 // Python environment for the third-party tools used in tests: inference clients, the ONNX checker and an OPC UA server.
 // `make test` installs it once, with `node e2e/clients/main.ts`, before the tests that need it.
-import { pythonWith, readRequirements } from '#bench/peers.ts'
+import { ensureVenv, readRequirements } from '#bench/peers.ts'
 import { ensurePackages } from '#e2e/cluster/packages.ts'
 import { silentProgress } from '#e2e/cluster/progress.ts'
 import { tryRun } from '#e2e/cluster/run.ts'
@@ -10,8 +10,8 @@ const PIP_OPTIONS = ['--no-deps', '--no-compile', '--only-binary=:all:']
 /** Debian ships Python's venv module as a separate package. */
 const DEBIAN = [{ file: '/var/lib/dpkg/info/python3-venv.list', package: 'python3-venv' }]
 
-export async function clientsPython(): Promise<string> {
+export async function ensureClientsPython(): Promise<string> {
   if ((await tryRun('python3', ['-c', 'import ensurepip, venv'])) === undefined)
     await ensurePackages(DEBIAN, silentProgress)
-  return await pythonWith([...PIP_OPTIONS, ...(await readRequirements(REQUIREMENTS))])
+  return await ensureVenv([...PIP_OPTIONS, ...(await readRequirements(REQUIREMENTS))])
 }

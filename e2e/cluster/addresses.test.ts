@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { addressBlock, blockCount, leadsInto, nodeAddress, podRange } from './addresses.ts'
-import { mostNodes } from './topology.ts'
+import { addressBlock, blockCount, overlapsBlock, nodeAddress, podRange } from './addresses.ts'
+import { maxNodes } from './topology.ts'
 
 const blocks = Array.from({ length: blockCount }, (_, index) => addressBlock(index))
 const first = blocks[0]!
@@ -8,21 +8,21 @@ const first = blocks[0]!
 describe('addressBlock', () => {
   it('gives every node of every cluster a unique address and pod range inside its block', () => {
     const addresses = blocks.flatMap((block) =>
-      Array.from({ length: mostNodes }, (_, node) => [nodeAddress(block, node), podRange(block, node)]),
+      Array.from({ length: maxNodes }, (_, node) => [nodeAddress(block, node), podRange(block, node)]),
     )
     const all = addresses.flat()
     expect(new Set(all).size).toBe(all.length)
     for (const [index, range] of all.entries()) {
-      const block = blocks[Math.floor(index / (2 * mostNodes))]!
-      expect([range, leadsInto(range, block)]).toEqual([range, true])
+      const block = blocks[Math.floor(index / (2 * maxNodes))]!
+      expect([range, overlapsBlock(range, block)]).toEqual([range, true])
     }
   })
 
   it('does not overlap the Service range with any pod range', () => {
-    const ranges = Array.from({ length: mostNodes }, (_, node) => podRange(first, node))
-    const overlapping = ranges.filter((range) => leadsInto(range, { ...first, range: first.services }))
+    const ranges = Array.from({ length: maxNodes }, (_, node) => podRange(first, node))
+    const overlapping = ranges.filter((range) => overlapsBlock(range, { ...first, range: first.services }))
     expect(overlapping).toEqual([])
-    expect(leadsInto(first.kubernetesService, { ...first, range: first.services })).toBe(true)
+    expect(overlapsBlock(first.kubernetesService, { ...first, range: first.services })).toBe(true)
   })
 
   it.each([-1, blockCount, 0.5])('rejects the block index %d', (index) => {
@@ -39,6 +39,6 @@ describe('overlapsBlock', () => {
     { name: 'another network', route: '192.168.0.0/16', want: false },
     { name: 'a catch-all /8 route', route: '10.0.0.0/8', want: false },
   ])('returns $want for $name', ({ route, want }) => {
-    expect(leadsInto(route, first)).toBe(want)
+    expect(overlapsBlock(route, first)).toBe(want)
   })
 })

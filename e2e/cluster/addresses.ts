@@ -46,7 +46,7 @@ export function podRange(block: AddressBlock, nodeIndex: number): string {
  * Whether a host route overlaps the block. Routes wider than /16 are ignored, because they are catch-all routes that a
  * more specific route overrides.
  */
-export function leadsInto(route: string, block: AddressBlock): boolean {
+export function overlapsBlock(route: string, block: AddressBlock): boolean {
   const [routeStart, routeLength] = parseRange(route)
   const [blockStart, blockLength] = parseRange(block.range)
   if (routeLength < 16) return false

@@ -6,10 +6,10 @@ import { request } from 'node:https'
 import path from 'node:path'
 import type { CertificateAuthority, PemPair } from './certificates.ts'
 import { apiServerCommand, etcdCommand, writeCredentials } from './control-plane.ts'
-import { freePorts } from '#local/free-ports.ts'
+import { findFreePorts } from '#local/free-ports.ts'
 import { kubeconfig } from './kubeconfig.ts'
 import { stateFolder } from './paths.ts'
-import { Program } from './program.ts'
+import { BoundProcess } from './program.ts'
 
 /** Handle to etcd or kube-apiserver, for crash tests. */
 export interface ServerProcess {
@@ -64,8 +64,8 @@ async function start(options: ApiServerOptions): Promise<ApiServer> {
   await removeAbandoned(parent)
   const folder = await mkdtemp(path.join(parent, `${String(process.pid)}-`))
   const credentials = await writeCredentials(path.join(folder, 'credentials'), ['127.0.0.1'])
-  const [port = 0, etcdPort = 0, peerPort = 0] = await freePorts(3)
-  const programs = thePrograms(folder, { port, etcdPort, peerPort }, options.extra ?? [])
+  const [port = 0, etcdPort = 0, peerPort = 0] = await findFreePorts(3)
+  const programs = createPrograms(folder, { port, etcdPort, peerPort }, options.extra ?? [])
   const { certificate } = credentials.authority
   const ready = (): Promise<void> =>
     programs.apiServer.waitUntil(() => isReady(port, certificate, credentials.admin))
@@ -93,8 +93,8 @@ async function start(options: ApiServerOptions): Promise<ApiServer> {
     admin: credentials.admin,
     readAuditLog: async () => readFile(path.join(folder, 'audit.log'), 'utf8'),
     folder,
-    apiServer: restartable(programs.apiServer, ready),
-    etcd: restartable(programs.etcd, ready),
+    apiServer: toServerProcess(programs.apiServer, ready),
+    etcd: toServerProcess(programs.etcd, ready),
     kubeconfigFor: async (user, groups = []) =>
       kubeconfigs.write(user, await credentials.authority.user(user, groups)),
     stop,
@@ -107,11 +107,11 @@ interface Ports {
   readonly peerPort: number
 }
 
-function thePrograms(
+function createPrograms(
   folder: string,
   ports: Ports,
   extra: readonly string[],
-): { readonly etcd: Program; readonly apiServer: Program } {
+): { readonly etcd: BoundProcess; readonly apiServer: BoundProcess } {
   const etcdUrl = `http://127.0.0.1:${String(ports.etcdPort)}`
   const etcd = etcdCommand({
     dataFolder: path.join(folder, 'etcd'),
@@ -128,8 +128,8 @@ function thePrograms(
     extra: ['--authorization-mode=RBAC', '--disable-admission-plugins=ServiceAccount', ...extra],
   })
   return {
-    etcd: new Program(etcd, path.join(folder, 'etcd.log')),
-    apiServer: new Program(apiServer, path.join(folder, 'kube-apiserver.log')),
+    etcd: new BoundProcess(etcd, path.join(folder, 'etcd.log')),
+    apiServer: new BoundProcess(apiServer, path.join(folder, 'kube-apiserver.log')),
   }
 }
 
@@ -169,7 +169,7 @@ class Kubeconfigs {
   }
 }
 
-function restartable(program: Program, ready: () => Promise<void>): ServerProcess {
+function toServerProcess(program: BoundProcess, ready: () => Promise<void>): ServerProcess {
   return {
     running: () => program.running,
     kill: () => program.kill(),

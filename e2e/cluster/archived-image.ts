@@ -18,7 +18,7 @@ const index = z.object({
   ]),
 })
 
-export async function archivedImage(archive: string): Promise<ArchivedImage> {
+export async function readImageArchive(archive: string): Promise<ArchivedImage> {
   const text = await run('tar', ['--extract', '--to-stdout', `--file=${archive}`, 'index.json'])
   const parsed = index.safeParse(JSON.parse(text))
   if (!parsed.success)

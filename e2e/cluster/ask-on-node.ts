@@ -1,17 +1,17 @@
 // Sends an HTTP GET from a node. Works even if the host cannot reach the URL or the node is disconnected.
 import type { Cluster } from './cluster.ts'
 
-export interface NodeAnswer {
+export interface NodeResponse {
   readonly status: number
   readonly body: string
 }
 
 /** Throws CommandError if the server does not respond. */
-export async function askOnNode(
+export async function fetchOnNode(
   cluster: Pick<Cluster, 'execOnNode'>,
   node: string,
   url: string,
-): Promise<NodeAnswer> {
+): Promise<NodeResponse> {
   const flags = [
     '--silent',
     '--show-error',
@@ -22,7 +22,7 @@ export async function askOnNode(
     '--write-out',
     '\n%{http_code}',
   ]
-  const said = await cluster.execOnNode(node, ['curl', ...flags, url])
-  const end = said.lastIndexOf('\n')
-  return { status: Number(said.slice(end + 1)), body: said.slice(0, end) }
+  const output = await cluster.execOnNode(node, ['curl', ...flags, url])
+  const end = output.lastIndexOf('\n')
+  return { status: Number(output.slice(end + 1)), body: output.slice(0, end) }
 }

@@ -28,7 +28,7 @@ export class CertificateAuthority {
   }
 
   static async create(commonName: string): Promise<CertificateAuthority> {
-    const keys = await newKeys()
+    const keys = await generateKeys()
     const certificate = await x509.X509CertificateGenerator.createSelfSigned({
       name: [{ CN: [commonName] }],
       keys,
@@ -64,7 +64,7 @@ export class CertificateAuthority {
   }
 
   async #issue(name: string, groups: readonly string[], extensions: x509.Extension[]): Promise<PemPair> {
-    const keys = await newKeys()
+    const keys = await generateKeys()
     const certificate = await x509.X509CertificateGenerator.create({
       subject: [...groups.map((group) => ({ O: [group] })), { CN: [name] }],
       issuer: new x509.X509Certificate(this.certificate).subjectName.toJSON(),
@@ -83,13 +83,13 @@ export class CertificateAuthority {
 }
 
 /** Generates the service account token signing key. Kubernetes reads the public key from the same file. */
-export function serviceAccountKey(): string {
+export function generateServiceAccountKey(): string {
   return generateKeyPairSync('ec', { namedCurve: 'P-256' })
     .privateKey.export({ type: 'sec1', format: 'pem' })
     .toString()
 }
 
-async function newKeys(): Promise<webcrypto.CryptoKeyPair> {
+async function generateKeys(): Promise<webcrypto.CryptoKeyPair> {
   return webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify'])
 }
 

@@ -28,8 +28,8 @@ export interface Cluster {
   execOnNode(node: string, command: readonly string[]): Promise<string>
 
   /** Disconnects the node from the network; its processes keep running. Idempotent. */
-  cutNode(node: string): Promise<void>
-  joinNode(node: string): Promise<void>
+  disconnectNode(node: string): Promise<void>
+  reconnectNode(node: string): Promise<void>
   stopKubelet(node: string): Promise<void>
   startKubelet(node: string): Promise<void>
 

@@ -3,7 +3,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { stringify } from 'yaml'
-import { CertificateAuthority, serviceAccountKey, type PemPair } from './certificates.ts'
+import { CertificateAuthority, generateServiceAccountKey, type PemPair } from './certificates.ts'
 import { toolPath } from './tools.ts'
 
 export interface EtcdAddresses {
@@ -81,7 +81,7 @@ export async function writeCredentials(folder: string, addresses: readonly strin
   await writePair(folder, 'ca', { certificate: authority.certificate, key: authority.keyPem })
   await writePair(folder, 'api-server', server)
   await writePair(folder, 'admin', admin)
-  await secret('service-account.key', serviceAccountKey())
+  await secret('service-account.key', generateServiceAccountKey())
   await writeFile(path.join(folder, 'audit-policy.yaml'), auditPolicy)
   return { authority, admin }
 }

@@ -3,7 +3,7 @@ import { rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { toolModulesFolder } from './paths.ts'
 import type { Step } from './progress.ts'
-import { CommandFailed, run } from './run.ts'
+import { CommandError, run } from './run.ts'
 import type { Tool } from './tool-list.ts'
 
 // Builds static binaries for the host. The go command downloads the toolchain version that go.mod requires.
@@ -15,7 +15,7 @@ export async function buildTool(tool: Tool, output: string, step: Step): Promise
   const cwd = path.join(toolModulesFolder, tool.module)
   await requireGo(cwd)
   step.update('fetching modules')
-  const stale = await stalePackages(tool, cwd)
+  const stale = await countStalePackages(tool, cwd)
   const temporary = `${output}.${String(process.pid)}.new`
   let built = 0
   const onStderr = (text: string): void => {
@@ -46,7 +46,7 @@ export async function buildTool(tool: Tool, output: string, step: Step): Promise
 }
 
 /** Counts the packages that are not yet in Go's build cache. */
-async function stalePackages(tool: Tool, cwd: string): Promise<number> {
+async function countStalePackages(tool: Tool, cwd: string): Promise<number> {
   const args = ['list', '-deps', '-f', '{{if .Stale}}{{.ImportPath}}{{end}}', tool.package]
   const listed = await run('go', args, { cwd, environment: goEnvironment, timeoutMs: buildTimeoutMs })
   return listed.split('\n').filter((line) => line !== '').length
@@ -68,10 +68,10 @@ async function requireGo(cwd: string): Promise<void> {
   try {
     await run('go', ['version'], { cwd, environment: goEnvironment, timeoutMs: 10 * 60_000 })
   } catch (error) {
-    const said = error instanceof CommandFailed ? error.message : String(error)
+    const detail = error instanceof CommandError ? error.message : String(error)
     throw new Error(
       'Go 1.21 or newer is required to build the cluster tools (it downloads the version that each go.mod requires); ' +
-        `Debian 12's 1.19 is too old. "go version" failed:\n${said}`,
+        `Debian 12's 1.19 is too old. "go version" failed:\n${detail}`,
       { cause: error },
     )
   }

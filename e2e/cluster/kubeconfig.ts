@@ -2,7 +2,7 @@
 import { stringify } from 'yaml'
 import type { PemPair } from './certificates.ts'
 
-export interface Access {
+export interface KubeconfigOptions {
   readonly cluster: string
   readonly server: string
   readonly certificateAuthority: string
@@ -10,7 +10,7 @@ export interface Access {
   readonly credentials: PemPair
 }
 
-export function kubeconfig(access: Access): string {
+export function kubeconfig(access: KubeconfigOptions): string {
   return stringify({
     apiVersion: 'v1',
     kind: 'Config',

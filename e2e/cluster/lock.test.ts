@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { withLock, withLockInTurn } from './lock.ts'
+import { withLock, withLockWaiting } from './lock.ts'
 
 describe('withLock', () => {
   let folder: string
@@ -32,13 +32,13 @@ describe('withLock', () => {
       log.push('ends')
     }
     const lock = { file, what: 'kubectl', limitMs: 60_000 }
-    await Promise.all([withLockInTurn(lock, work), withLockInTurn(lock, work)])
+    await Promise.all([withLockWaiting(lock, work), withLockWaiting(lock, work)])
     expect(log).toEqual(['begins', 'ends', 'begins', 'ends'])
   })
 
   it('rejects a waiting caller after the timeout', async () => {
     const lock = { file, what: 'kubectl', limitMs: 0 }
-    const second = withLock(file, 'kubectl', () => withLockInTurn(lock, () => Promise.resolve('in')))
+    const second = withLock(file, 'kubectl', () => withLockWaiting(lock, () => Promise.resolve('in')))
     await expect(second).rejects.toThrow('kubectl: process')
   })
 

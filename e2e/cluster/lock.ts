@@ -11,14 +11,14 @@ interface Holder {
   readonly started: string
 }
 
-const BETWEEN_TRIES_MS = 500
+const RETRY_INTERVAL_MS = 500
 
-class LockHeld extends Error {}
+class LockHeldError extends Error {}
 
 /** Runs `work` under the lock. Throws immediately if the lock is held. */
 export async function withLock<T>(file: string, what: string, work: () => Promise<T>): Promise<T> {
   await mkdir(path.dirname(file), { recursive: true })
-  await take(file, what)
+  await acquireLock(file, what)
   try {
     return await work()
   } finally {
@@ -27,7 +27,7 @@ export async function withLock<T>(file: string, what: string, work: () => Promis
 }
 
 /** Like withLock, but waits up to `limitMs` for the lock. */
-export async function withLockInTurn<T>(
+export async function withLockWaiting<T>(
   { file, what, limitMs }: { file: string; what: string; limitMs: number },
   work: () => Promise<T>,
 ): Promise<T> {
@@ -36,23 +36,23 @@ export async function withLockInTurn<T>(
     try {
       return await withLock(file, what, work)
     } catch (error) {
-      if (!(error instanceof LockHeld) || performance.now() > end) throw error
-      await sleep(BETWEEN_TRIES_MS)
+      if (!(error instanceof LockHeldError) || performance.now() > end) throw error
+      await sleep(RETRY_INTERVAL_MS)
     }
   }
 }
 
-async function take(file: string, what: string): Promise<void> {
+async function acquireLock(file: string, what: string): Promise<void> {
   const mine = `${file}.${randomUUID()}`
-  const holder: Holder = { pid: process.pid, started: (await startOf(process.pid)) ?? '' }
+  const holder: Holder = { pid: process.pid, started: (await readStartTime(process.pid)) ?? '' }
   await writeFile(mine, JSON.stringify(holder))
   try {
     for (let attempt = 0; attempt < 3; attempt++) {
       // link() is atomic and fails if the target exists.
       if (await tryLink(mine, file)) return
       const other = parseHolder(await readFile(file, 'utf8').catch(() => ''))
-      if (other !== undefined && (await startOf(other.pid)) === other.started) {
-        throw new LockHeld(
+      if (other !== undefined && (await readStartTime(other.pid)) === other.started) {
+        throw new LockHeldError(
           `${what}: process ${String(other.pid)} holds the lock ${file}; retry when it has finished`,
         )
       }
@@ -80,7 +80,7 @@ function parseHolder(text: string): Holder | undefined {
 }
 
 /** Returns undefined if the process does not exist. Uses `ps`, which every supported system has. */
-async function startOf(pid: number): Promise<string | undefined> {
+async function readStartTime(pid: number): Promise<string | undefined> {
   const text = await tryRun('ps', ['-o', 'lstart=', '-p', String(pid)], { environment: { LC_ALL: 'C' } })
   return text?.trim()
 }

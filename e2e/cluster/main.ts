@@ -4,13 +4,13 @@ import path from 'node:path'
 import { Command, Option } from 'commander'
 import { startApiServer } from './api-server.ts'
 import type { ProviderName } from './cluster.ts'
-import { progressTo } from './progress.ts'
+import { createProgress } from './progress.ts'
 import { attachCluster, chooseProvider } from './providers.ts'
 import { apiServerTools, kindTools, netnsTools } from './tool-list.ts'
 import { ensureTools } from './tools.ts'
 import { defaultTopology } from './topology.ts'
 
-const progress = progressTo({
+const progress = createProgress({
   isTTY: process.stderr.isTTY,
   write: (text) => process.stderr.write(text),
   now: () => performance.now(),

@@ -6,14 +6,14 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { stringify } from 'yaml'
-import { busyboxArchive, busyboxReference } from '#e2e/images/busybox.ts'
+import { ensureBusyboxArchive, busyboxReference } from '#e2e/images/busybox.ts'
 import type { Cluster } from './cluster.ts'
-import { remains } from './netns/cleanup.ts'
+import { listClusterResources } from './netns/cleanup.ts'
 import { netnsLayout } from './netns/layout.ts'
 import { netnsProvider } from './netns/provider.ts'
 import { killProcess } from './process-record.ts'
 import { silentProgress } from './progress.ts'
-import { CommandFailed } from './run.ts'
+import { CommandError } from './run.ts'
 import { edgeRoleLabel, type Topology } from './topology.ts'
 import { waitFor } from './wait.ts'
 
@@ -44,7 +44,7 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
   beforeAll(async () => {
     await netnsProvider.down(settings)
     cluster = await netnsProvider.up(settings)
-    await cluster.loadImage(await busyboxArchive())
+    await cluster.loadImage(await ensureBusyboxArchive())
     const pages = await mkdtemp(path.join(os.tmpdir(), 'tributary-pages-'))
     for (const node of edges) {
       const page = path.join(pages, node)
@@ -89,19 +89,19 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
 
   it('lets edge pods reach a cloud Service by NodePort, but not by cluster IP', async () => {
     const nodePort = `http://${cluster.nodeAddress('cloud-1')}:30844/`
-    expect(await fetchedInPod('edge-a1', nodePort)).toBe('cloud\n')
+    expect(await fetchInPodWithRetry('edge-a1', nodePort)).toBe('cloud\n')
     const clusterAddress = `http://${await serviceAddress()}/`
-    await expect(fetchInPod('edge-a1', clusterAddress)).rejects.toThrow(CommandFailed)
+    await expect(fetchInPod('edge-a1', clusterAddress)).rejects.toThrow(CommandError)
   })
 
   it('lets cloud pods reach Services and the API server', async () => {
-    expect(await fetchedInPod('cloud-1', `http://${await serviceAddress()}/`)).toBe('cloud\n')
+    expect(await fetchInPodWithRetry('cloud-1', `http://${await serviceAddress()}/`)).toBe('cloud\n')
     const connect = '/bin/busybox nc -w 5 "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT" < /dev/null'
-    await inPod('cloud-1', ['sh', '-c', connect])
+    await execInPod('cloud-1', ['sh', '-c', connect])
   })
 
   it('mounts hub-audience tokens whose TokenReview identifies the node and pod', async () => {
-    const token = await inPod('edge-a1', ['cat', '/var/run/secrets/tributary/token'])
+    const token = await execInPod('edge-a1', ['cat', '/var/run/secrets/tributary/token'])
     const review = {
       apiVersion: 'authentication.k8s.io/v1',
       kind: 'TokenReview',
@@ -113,38 +113,38 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
     const { status } = JSON.parse(answer) as { status: { user: { extra: Record<string, string[]> } } }
     expect(status).toMatchObject({ authenticated: true, audiences: ['tributary-hub'] })
     expect(status.user.extra['authentication.kubernetes.io/node-name']).toEqual(['edge-a1'])
-    expect(status.user.extra['authentication.kubernetes.io/pod-name']).toEqual([await podOn('edge-a1')])
+    expect(status.user.extra['authentication.kubernetes.io/pod-name']).toEqual([await getPodName('edge-a1')])
   })
 
   it('denies a workload access that RBAC does not grant', async () => {
     const asWorkload = ['auth', 'can-i', 'list', 'pods', '--as=system:serviceaccount:default:default']
-    await expect(cluster.kubectl(asWorkload)).rejects.toThrow(CommandFailed)
+    await expect(cluster.kubectl(asWorkload)).rejects.toThrow(CommandError)
   })
 
   it('shows the logs of a pod', async () => {
-    expect(await cluster.kubectl(['logs', await podOn('edge-b1')])).toContain('serving edge-b1')
+    expect(await cluster.kubectl(['logs', await getPodName('edge-b1')])).toContain('serving edge-b1')
   })
 
   it('marks a disconnected node Unknown, keeps its pods running, and recovers on reconnect', async () => {
-    const running = await tasks('edge-a1')
-    await cluster.cutNode('edge-a1')
-    await readiness('edge-a1', 'Unknown')
-    expect(await tasks('edge-a1')).toEqual(running)
+    const running = await listTasks('edge-a1')
+    await cluster.disconnectNode('edge-a1')
+    await waitForReadyStatus('edge-a1', 'Unknown')
+    expect(await listTasks('edge-a1')).toEqual(running)
     await expect(
       fetch(`http://${cluster.nodeAddress('edge-a1')}:8088/`, { signal: AbortSignal.timeout(2000) }),
     ).rejects.toThrow()
-    await cluster.joinNode('edge-a1')
-    await readiness('edge-a1', 'True')
-    expect(await tasks('edge-a1')).toEqual(running)
+    await cluster.reconnectNode('edge-a1')
+    await waitForReadyStatus('edge-a1', 'True')
+    expect(await listTasks('edge-a1')).toEqual(running)
     expect(await get(`http://${cluster.nodeAddress('edge-a1')}:8088/`)).toBe('data of edge-a1\n')
   })
 
   it('keeps pods serving while their kubelet is stopped', async () => {
     await cluster.stopKubelet('edge-b1')
-    await readiness('edge-b1', 'Unknown')
+    await waitForReadyStatus('edge-b1', 'Unknown')
     expect(await get(`http://${cluster.nodeAddress('edge-b1')}:8088/`)).toBe('data of edge-b1\n')
     await cluster.startKubelet('edge-b1')
-    await readiness('edge-b1', 'True')
+    await waitForReadyStatus('edge-b1', 'True')
   })
 
   it('restarts crashed components on the next up without recreating pods', async () => {
@@ -167,10 +167,10 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
   })
 
   it('leaves no process, link, namespace, control group, mount or file when it is taken down', async () => {
-    const standing = await remains(layout)
-    for (const [kind, found] of Object.entries(standing)) expect([kind, found]).not.toEqual([kind, []])
+    const before = await listClusterResources(layout)
+    for (const [kind, found] of Object.entries(before)) expect([kind, found]).not.toEqual([kind, []])
     await netnsProvider.down(settings)
-    expect(await remains(layout)).toEqual(nothing)
+    expect(await listClusterResources(layout)).toEqual(nothing)
   })
 
   it('cleans up completely after up was killed midway', async () => {
@@ -183,30 +183,30 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
     up.kill('SIGKILL')
     await ended
     await netnsProvider.down(settings)
-    expect(await remains(layout)).toEqual(nothing)
+    expect(await listClusterResources(layout)).toEqual(nothing)
   })
 
-  async function podOn(node: string): Promise<string> {
+  async function getPodName(node: string): Promise<string> {
     const selector = ['--selector=app', `--field-selector=spec.nodeName=${node}`]
     return cluster.kubectl(['get', 'pods', ...selector, '--output=jsonpath={.items[0].metadata.name}'])
   }
 
-  async function inPod(node: string, command: string[]): Promise<string> {
-    return cluster.kubectl(['exec', await podOn(node), '--', '/bin/busybox', ...command])
+  async function execInPod(node: string, command: string[]): Promise<string> {
+    return cluster.kubectl(['exec', await getPodName(node), '--', '/bin/busybox', ...command])
   }
 
   async function fetchInPod(node: string, url: string): Promise<string> {
     // BusyBox's `wget -T` crashes, so use `timeout` instead.
-    return inPod(node, ['timeout', '5', '/bin/busybox', 'wget', '-q', '-O-', url])
+    return execInPod(node, ['timeout', '5', '/bin/busybox', 'wget', '-q', '-O-', url])
   }
 
   /** Retries fetchInPod, because Service rules may reach the nodes after the pods are ready. */
-  async function fetchedInPod(node: string, url: string): Promise<string> {
+  async function fetchInPodWithRetry(node: string, url: string): Promise<string> {
     return waitFor({ what: `a response from ${url}`, timeoutMs: 60_000 }, () => fetchInPod(node, url))
   }
 
   /** Lists the node's running containers and their pids. */
-  async function tasks(node: string): Promise<string[]> {
+  async function listTasks(node: string): Promise<string[]> {
     const listed = await cluster.execOnNode(node, ['ctr', '--namespace', 'k8s.io', 'tasks', 'list'])
     const running = listed.split('\n').filter((line) => line.includes('RUNNING'))
     expect(running.length).toBeGreaterThan(0)
@@ -217,7 +217,7 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
     return cluster.kubectl(['get', 'service', 'cloud', '--output=jsonpath={.spec.clusterIP}'])
   }
 
-  async function readiness(node: string, wanted: string): Promise<void> {
+  async function waitForReadyStatus(node: string, wanted: string): Promise<void> {
     const query = `--output=jsonpath={.status.conditions[?(@.type=="Ready")].status}`
     await waitFor({ what: `${node} to be Ready=${wanted}`, timeoutMs: 120_000, intervalMs: 500 }, async () =>
       (await cluster.kubectl(['get', 'node', node, query])) === wanted ? true : undefined,

@@ -2,7 +2,7 @@
 // an error that lists them.
 import { access } from 'node:fs/promises'
 import path from 'node:path'
-import { withLockInTurn } from './lock.ts'
+import { withLockWaiting } from './lock.ts'
 import { stateFolder } from './paths.ts'
 import type { Progress } from './progress.ts'
 import { run, tryRun } from './run.ts'
@@ -36,7 +36,7 @@ export async function ensurePackages(
   requirements: readonly Requirement[],
   progress: Progress,
 ): Promise<void> {
-  const missing = await missingPackages(requirements)
+  const missing = await findMissingPackages(requirements)
   if (missing.length === 0) return
   const list = missing.join(' ')
   if ((await tryRun('apt-get', ['--version'])) === undefined) {
@@ -51,7 +51,7 @@ export async function ensurePackages(
   // Parallel suites may install packages at the same time, and apt fails instead of waiting for its lock.
   const lock = { file: path.join(stateFolder, 'packages.lock'), what, limitMs: INSTALL_TIMEOUT_MS }
   try {
-    await withLockInTurn(lock, async () => {
+    await withLockWaiting(lock, async () => {
       await install(missing)
     })
     step.end()
@@ -70,7 +70,7 @@ async function install(packages: readonly string[]): Promise<void> {
   })
 }
 
-export async function missingPackages(requirements: readonly Requirement[]): Promise<string[]> {
+export async function findMissingPackages(requirements: readonly Requirement[]): Promise<string[]> {
   const checks = await Promise.all(
     requirements.map(async (one) =>
       access(one.file).then(

@@ -8,8 +8,8 @@ import {
   killProcess,
   parseRecord,
   parseStat,
-  readRecord,
-  recordNames,
+  readProcessRecord,
+  listRecordNames,
   startProcess,
   stopProcess,
 } from './process-record.ts'
@@ -46,11 +46,11 @@ describe('process records', () => {
 
   it('finds a process by its record and stops it', async () => {
     const identity = await start(['sleep', '600'])
-    expect(await readRecord(folder, 'sleeper')).toEqual(identity)
+    expect(await readProcessRecord(folder, 'sleeper')).toEqual(identity)
     expect(await isRunning(folder, 'sleeper')).toBe(true)
     await stopProcess(folder, 'sleeper')
     expect(await isAlive(identity)).toBe(false)
-    expect(await recordNames(folder)).toEqual([])
+    expect(await listRecordNames(folder)).toEqual([])
   })
 
   it('kills a process that ignores SIGTERM', async () => {

@@ -22,7 +22,7 @@ export interface ProcessStart {
 }
 
 // Runs as `sh -c <script> <record> <command…>`: $0 is the record, "$@" the command.
-const recordThenBecome =
+const recordThenExec =
   '{ cat /proc/sys/kernel/random/boot_id; cat /proc/$$/stat; } > "$0.new" && mv "$0.new" "$0" && exec "$@"'
 
 /** Starts a detached process and returns once its record is on disk. */
@@ -33,7 +33,7 @@ export async function startProcess(start: ProcessStart): Promise<ProcessIdentity
   await rm(record, { force: true })
   const log = await open(start.logFile, 'a')
   try {
-    const child = spawn('sh', ['-c', recordThenBecome, record, ...start.command], {
+    const child = spawn('sh', ['-c', recordThenExec, record, ...start.command], {
       detached: true,
       stdio: ['ignore', log.fd, log.fd],
     })
@@ -43,16 +43,19 @@ export async function startProcess(start: ProcessStart): Promise<ProcessIdentity
     await log.close()
   }
   return waitFor({ what: `${start.name} to start`, timeoutMs: 60_000, intervalMs: 5 }, () =>
-    readRecord(start.recordsFolder, start.name),
+    readProcessRecord(start.recordsFolder, start.name),
   )
 }
 
-export async function readRecord(recordsFolder: string, name: string): Promise<ProcessIdentity | undefined> {
+export async function readProcessRecord(
+  recordsFolder: string,
+  name: string,
+): Promise<ProcessIdentity | undefined> {
   const text = await readFile(recordPath(recordsFolder, name), 'utf8').catch(() => undefined)
   return text === undefined ? undefined : parseRecord(text)
 }
 
-export async function recordNames(recordsFolder: string): Promise<string[]> {
+export async function listRecordNames(recordsFolder: string): Promise<string[]> {
   const files = await readdir(recordsFolder).catch(() => [])
   return files.filter((file) => file.endsWith('.process')).map((file) => file.slice(0, -'.process'.length))
 }
@@ -87,27 +90,31 @@ export async function isAlive(identity: ProcessIdentity): Promise<boolean> {
 }
 
 export async function isRunning(recordsFolder: string, name: string): Promise<boolean> {
-  const identity = await readRecord(recordsFolder, name)
+  const identity = await readProcessRecord(recordsFolder, name)
   return identity !== undefined && (await isAlive(identity))
 }
 
 /** Stops the process with SIGTERM, then SIGKILL after `graceMs`, and removes its record. */
 export async function stopProcess(recordsFolder: string, name: string, graceMs = 10_000): Promise<void> {
-  const identity = await readRecord(recordsFolder, name)
+  const identity = await readProcessRecord(recordsFolder, name)
   if (identity !== undefined) {
-    await end(identity, 'SIGTERM', graceMs).catch(() => end(identity, 'SIGKILL', 10_000))
+    await signalAndWait(identity, 'SIGTERM', graceMs).catch(() => signalAndWait(identity, 'SIGKILL', 10_000))
   }
   await rm(recordPath(recordsFolder, name), { force: true })
 }
 
 /** Kills the process with SIGKILL, to simulate a crash, and removes its record. */
 export async function killProcess(recordsFolder: string, name: string): Promise<void> {
-  const identity = await readRecord(recordsFolder, name)
-  if (identity !== undefined) await end(identity, 'SIGKILL', 10_000)
+  const identity = await readProcessRecord(recordsFolder, name)
+  if (identity !== undefined) await signalAndWait(identity, 'SIGKILL', 10_000)
   await rm(recordPath(recordsFolder, name), { force: true })
 }
 
-async function end(identity: ProcessIdentity, signal: NodeJS.Signals, timeoutMs: number): Promise<void> {
+async function signalAndWait(
+  identity: ProcessIdentity,
+  signal: NodeJS.Signals,
+  timeoutMs: number,
+): Promise<void> {
   if (!(await isAlive(identity))) return
   try {
     process.kill(identity.pid, signal)

@@ -4,7 +4,7 @@ import { closeSync, openSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { waitFor } from './wait.ts'
 
-export class Program {
+export class BoundProcess {
   readonly #command: readonly string[]
   readonly #logFile: string
   #child: ChildProcess | undefined
@@ -51,11 +51,11 @@ export class Program {
         return 'ended' as const
       },
     ).then(async (outcome) => {
-      if (outcome === 'ended') throw new Error(`kube-apiserver exited: ${await this.#lastWords()}`)
+      if (outcome === 'ended') throw new Error(`kube-apiserver exited: ${await this.#readLogTail()}`)
     })
   }
 
-  async #lastWords(): Promise<string> {
+  async #readLogTail(): Promise<string> {
     return (await readFile(this.#logFile, 'utf8').catch(() => '')).slice(-2000)
   }
 }

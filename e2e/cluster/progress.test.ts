@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { elapsed, progressTo } from './progress.ts'
+import { formatElapsed, createProgress } from './progress.ts'
 
-function recording(isTTY: boolean): {
+function createRecorder(isTTY: boolean): {
   written: string[]
   advance: (ms: number) => void
-  target: Parameters<typeof progressTo>[0]
+  target: Parameters<typeof createProgress>[0]
 } {
   const written: string[] = []
   let now = 0
@@ -19,8 +19,8 @@ function recording(isTTY: boolean): {
 
 describe('progress', () => {
   it('prints at most one update every ten seconds when the output is not a terminal', () => {
-    const { written, advance, target } = recording(false)
-    const step = progressTo(target).begin('building etcd')
+    const { written, advance, target } = createRecorder(false)
+    const step = createProgress(target).begin('building etcd')
     step.update('1 of 9 packages')
     advance(11_000)
     step.update('2 of 9 packages')
@@ -31,8 +31,8 @@ describe('progress', () => {
   })
 
   it('rewrites one line on a terminal', () => {
-    const { written, target } = recording(true)
-    const step = progressTo(target).begin('building etcd')
+    const { written, target } = createRecorder(true)
+    const step = createProgress(target).begin('building etcd')
     step.update('1 of 9 packages')
     step.fail()
     expect(written).toEqual([
@@ -47,6 +47,6 @@ describe('progress', () => {
     [60_000, '1 min 0 s'],
     [754_000, '12 min 34 s'],
   ])('formats %d ms as %s', (ms, want) => {
-    expect(elapsed(ms)).toBe(want)
+    expect(formatElapsed(ms)).toBe(want)
   })
 })

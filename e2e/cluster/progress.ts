@@ -18,9 +18,9 @@ export interface ProgressTarget {
   readonly now: () => number
 }
 
-const signOfLifeMs = 10_000
+const heartbeatMs = 10_000
 
-export function progressTo(target: ProgressTarget): Progress {
+export function createProgress(target: ProgressTarget): Progress {
   return {
     begin: (what) => beginStep(target, what),
     note: (text) => {
@@ -36,15 +36,15 @@ export const silentProgress: Progress = {
 
 function beginStep(target: ProgressTarget, what: string): Step {
   const startedAt = target.now()
-  let saidAt = startedAt
+  let printedAt = startedAt
   let latest = ''
   const line = (detail: string): string =>
-    `${what}${detail === '' ? '' : `: ${detail}`} (${elapsed(target.now() - startedAt)})`
-  const say = (): void => {
-    saidAt = target.now()
+    `${what}${detail === '' ? '' : `: ${detail}`} (${formatElapsed(target.now() - startedAt)})`
+  const print = (): void => {
+    printedAt = target.now()
     target.write(target.isTTY ? `\r\u001b[K${line(latest)}` : `${line(latest)}\n`)
   }
-  const timer = setInterval(say, target.isTTY ? 1000 : signOfLifeMs)
+  const timer = setInterval(print, target.isTTY ? 1000 : heartbeatMs)
   timer.unref()
   const close = (text: string): void => {
     clearInterval(timer)
@@ -53,7 +53,7 @@ function beginStep(target: ProgressTarget, what: string): Step {
   return {
     update: (detail) => {
       latest = detail
-      if (target.isTTY || target.now() - saidAt >= signOfLifeMs) say()
+      if (target.isTTY || target.now() - printedAt >= heartbeatMs) print()
     },
     end: (detail = 'done') => {
       close(line(detail))
@@ -64,7 +64,7 @@ function beginStep(target: ProgressTarget, what: string): Step {
   }
 }
 
-export function elapsed(ms: number): string {
+export function formatElapsed(ms: number): string {
   const seconds = Math.floor(ms / 1000)
   return seconds < 60
     ? `${String(seconds)} s`

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { ClusterProvider, ProviderName } from './cluster.ts'
-import { chooseProvider, wantedProvider } from './providers.ts'
+import { chooseProvider, getRequestedProvider } from './providers.ts'
 
 /** A stub provider that only reports its availability. */
 function provider(name: ProviderName, reason?: string): ClusterProvider {
@@ -18,7 +18,7 @@ describe('chooseProvider', () => {
   })
 
   it('chooses the provider named by CLUSTER', async () => {
-    const wanted = wantedProvider({ CLUSTER: 'kind' })
+    const wanted = getRequestedProvider({ CLUSTER: 'kind' })
     expect((await chooseProvider(wanted, [provider('netns'), provider('kind')])).name).toBe('kind')
   })
 
@@ -30,7 +30,9 @@ describe('chooseProvider', () => {
   })
 
   it('rejects an unknown provider name', () => {
-    expect(() => wantedProvider({ CLUSTER: 'minikube' })).toThrow('CLUSTER=minikube: expected netns or kind')
-    expect(wantedProvider({ CLUSTER: '' })).toBeUndefined()
+    expect(() => getRequestedProvider({ CLUSTER: 'minikube' })).toThrow(
+      'CLUSTER=minikube: expected netns or kind',
+    )
+    expect(getRequestedProvider({ CLUSTER: '' })).toBeUndefined()
   })
 })

@@ -7,22 +7,22 @@ import { netnsProvider } from './netns/provider.ts'
 export const providers: readonly ClusterProvider[] = [netnsProvider, kindProvider]
 
 /** Returns the provider named by CLUSTER, or undefined if it is unset or empty. */
-export function wantedProvider(
+export function getRequestedProvider(
   environment: Readonly<Record<string, string | undefined>>,
 ): ProviderName | undefined {
-  const wanted = environment['CLUSTER']
-  if (wanted === undefined || wanted === '') return undefined
-  const found = providers.find(({ name }) => name === wanted)
+  const requested = environment['CLUSTER']
+  if (requested === undefined || requested === '') return undefined
+  const found = providers.find(({ name }) => name === requested)
   if (found !== undefined) return found.name
-  throw new Error(`CLUSTER=${wanted}: expected ${providers.map(({ name }) => name).join(' or ')}`)
+  throw new Error(`CLUSTER=${requested}: expected ${providers.map(({ name }) => name).join(' or ')}`)
 }
 
 /** Returns the requested provider, or else the first available one. Throws with each provider's reason if none is. */
 export async function chooseProvider(
-  wanted = wantedProvider(process.env),
+  requested = getRequestedProvider(process.env),
   from = providers,
 ): Promise<ClusterProvider> {
-  const candidates = wanted === undefined ? from : from.filter((provider) => provider.name === wanted)
+  const candidates = requested === undefined ? from : from.filter((provider) => provider.name === requested)
   const reasons: string[] = []
   for (const provider of candidates) {
     const reason = await provider.unavailable()

@@ -12,14 +12,14 @@ export interface RunOptions {
   readonly onStderr?: (text: string) => void
 }
 
-export class CommandFailed extends Error {
+export class CommandError extends Error {
   readonly exitCode: number | null
   readonly stderr: string
 
   constructor(commandLine: string, outcome: { exitCode: number | null; reason: string; stderr: string }) {
-    const said = outcome.stderr.trim().slice(-4000)
-    super(`${commandLine}: ${outcome.reason}${said === '' ? '' : `\n${said}`}`)
-    this.name = 'CommandFailed'
+    const stderrTail = outcome.stderr.trim().slice(-4000)
+    super(`${commandLine}: ${outcome.reason}${stderrTail === '' ? '' : `\n${stderrTail}`}`)
+    this.name = 'CommandError'
     this.exitCode = outcome.exitCode
     this.stderr = outcome.stderr
   }
@@ -51,7 +51,7 @@ export async function run(
   const [exitCode, signal] = await new Promise<[number | null, NodeJS.Signals | null]>((resolve, reject) => {
     child.on('error', (cause) => {
       reject(
-        new CommandFailed(commandLine, {
+        new CommandError(commandLine, {
           exitCode: null,
           reason: `cannot start: ${cause.message}`,
           stderr: '',
@@ -67,7 +67,7 @@ export async function run(
       signal === null
         ? `exit code ${String(exitCode)}`
         : `killed by ${signal} (timeout ${String(timeoutMs)} ms)`
-    throw new CommandFailed(commandLine, { exitCode, reason, stderr: stderr() })
+    throw new CommandError(commandLine, { exitCode, reason, stderr: stderr() })
   }
   return stdout()
 }
@@ -81,7 +81,7 @@ export async function tryRun(
   try {
     return await run(command, args, options)
   } catch (error) {
-    if (error instanceof CommandFailed) return undefined
+    if (error instanceof CommandError) return undefined
     throw error
   }
 }

@@ -4,13 +4,13 @@ import { createHash } from 'node:crypto'
 import { copyFile, link, mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { buildTool, goEnvironment } from './go-build.ts'
-import { withLockInTurn } from './lock.ts'
+import { withLockWaiting } from './lock.ts'
 import { binFolder, toolModulesFolder } from './paths.ts'
 import type { Progress, Step } from './progress.ts'
 import { tools, type Tool, type ToolName } from './tool-list.ts'
 
 /** Long enough to build Kubernetes on a busy machine. */
-const LONGEST_BUILD_MS = 60 * 60_000
+const BUILD_LOCK_TIMEOUT_MS = 60 * 60_000
 
 export interface ToolSettings {
   /** Machine-wide, e.g. ~/.cache/tributary/bin. */
@@ -36,8 +36,8 @@ async function ensureTool(tool: Tool, settings: ToolSettings, position: string):
   if ((await exists(binary)) && (await readFile(stamp, 'utf8').catch(() => '')) === digest) return
   const cached = path.join(settings.cacheFolder, digest.slice(0, 16), tool.name)
   if (!(await exists(cached))) {
-    const lock = { file: `${cached}.lock`, what: `building ${tool.name}`, limitMs: LONGEST_BUILD_MS }
-    await withLockInTurn(lock, async () => {
+    const lock = { file: `${cached}.lock`, what: `building ${tool.name}`, limitMs: BUILD_LOCK_TIMEOUT_MS }
+    await withLockWaiting(lock, async () => {
       // The previous lock holder may have built it.
       if (await exists(cached)) return
       await build(tool, cached, settings.progress.begin(`${position} building ${tool.name}`))

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { defaultTopology, nodeLabels, nodeTaints, topologyFault, type Topology } from './topology.ts'
+import { defaultTopology, nodeLabels, nodeTaints, validateTopology, type Topology } from './topology.ts'
 
 const cloud = { name: 'cloud-1', role: 'cloud' } as const
 const edge = { name: 'edge-a1', role: 'edge', zone: 'zone-a' } as const
 
 describe('defaultTopology', () => {
   it('is valid', () => {
-    expect(topologyFault(defaultTopology)).toBeUndefined()
+    expect(validateTopology(defaultTopology)).toBeUndefined()
   })
 
   it('has one cloud node and two zones with two edge nodes each', () => {
@@ -70,6 +70,6 @@ describe('validateTopology', () => {
       want: 'at least 10',
     },
   ])('rejects $name', ({ topology, want }) => {
-    expect(topologyFault(topology)).toContain(want)
+    expect(validateTopology(topology)).toContain(want)
   })
 })

@@ -22,7 +22,7 @@ export interface Taint {
 
 const zoneLabel = 'topology.kubernetes.io/zone'
 export const edgeRoleLabel = 'node-role.kubernetes.io/edge'
-export const mostNodes = 28
+export const maxNodes = 28
 
 export const defaultTopology: Topology = {
   nodes: [
@@ -48,16 +48,16 @@ export function nodeTaints(node: NodeTopology): Taint[] {
 }
 
 /** Returns a message for the first validation error, or undefined if the topology is valid. */
-export function topologyFault(topology: Topology): string | undefined {
+export function validateTopology(topology: Topology): string | undefined {
   const names = topology.nodes.map((node) => node.name)
-  const twice = names.find((name, index) => names.indexOf(name) !== index)
+  const duplicate = names.find((name, index) => names.indexOf(name) !== index)
   const malformed = names.find((name) => !/^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/.test(name))
-  if (twice !== undefined) return `nodes: duplicate name "${twice}"; node names must be unique`
+  if (duplicate !== undefined) return `nodes: duplicate name "${duplicate}"; node names must be unique`
   if (malformed !== undefined) {
     return `nodes: invalid name "${malformed}"; use 1 to 40 lower-case letters, digits and inner hyphens`
   }
-  if (topology.nodes.length > mostNodes) {
-    return `nodes: ${String(topology.nodes.length)} are too many; an address block holds at most ${String(mostNodes)}`
+  if (topology.nodes.length > maxNodes) {
+    return `nodes: ${String(topology.nodes.length)} are too many; an address block holds at most ${String(maxNodes)}`
   }
   if (topology.nodes[0]?.role !== 'cloud')
     return 'nodes: the first node must be a cloud node, because the cloud-side pods run there'

@@ -12,18 +12,18 @@ export interface WaitOptions {
  */
 export async function waitFor<T>(options: WaitOptions, attempt: () => Promise<T | undefined>): Promise<T> {
   const deadline = AbortSignal.timeout(options.timeoutMs)
-  let lastTrouble = ''
+  let lastError = ''
   for (;;) {
     try {
       const answer = await attempt()
       if (answer !== undefined) return answer
     } catch (error) {
-      lastTrouble = error instanceof Error ? error.message : String(error)
+      lastError = error instanceof Error ? error.message : String(error)
     }
     if (deadline.aborted) {
       const seconds = String(Math.round(options.timeoutMs / 1000))
       throw new Error(
-        `timed out after ${seconds} s waiting for ${options.what}${lastTrouble === '' ? '' : `; last error: ${lastTrouble}`}`,
+        `timed out after ${seconds} s waiting for ${options.what}${lastError === '' ? '' : `; last error: ${lastError}`}`,
       )
     }
     await sleep(options.intervalMs ?? 200)

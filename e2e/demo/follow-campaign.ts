@@ -2,7 +2,7 @@
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { describe, type Ref } from '#e2e/product/campaign.ts'
+import { describeStatus, type Ref } from '#e2e/product/campaign.ts'
 import { getObject } from '#e2e/product/install.ts'
 
 const TIMEOUT_MS = 20 * 60_000
@@ -30,8 +30,8 @@ export async function followCampaign(
       if (!status) throw new Error('no status yet')
       onStatus(status)
       if (status.phase === 'Completed') return {}
-      if (status.phase === 'Failed') return { failure: `failed: ${describe(status)}` }
-      throw new Error(describe(status))
+      if (status.phase === 'Failed') return { failure: `failed: ${describeStatus(status)}` }
+      throw new Error(describeStatus(status))
     },
   )
   if (failure !== undefined) throw new Error(`${what} ${failure}`)

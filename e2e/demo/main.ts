@@ -6,11 +6,11 @@ import { Command, Option } from 'commander'
 import { qualifiedName } from '#federation/model-name.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { progressTo } from '#e2e/cluster/progress.ts'
+import { createProgress } from '#e2e/cluster/progress.ts'
 import type { Progress } from '#e2e/cluster/progress.ts'
 import { toolPath } from '#e2e/cluster/tools.ts'
 import { waitForRollout } from '#e2e/product/campaign.ts'
-import { applyManifests, applyModelFile, placeData } from '#e2e/product/example.ts'
+import { applyManifests, applyModelFile, copyDataToNodes } from '#e2e/product/example.ts'
 import type { ExampleName, LabelledSample } from '#e2e/product/example.ts'
 import { predictClasses } from '#e2e/product/inference.ts'
 import { edgeNodes, namespaceManifest } from '#e2e/product/install.ts'
@@ -21,7 +21,7 @@ import { plot, table } from '../../examples/plot.ts'
 import { followCampaign } from './follow-campaign.ts'
 
 /** Number of test samples sent to each agent. */
-const QUESTIONS = 200
+const TEST_SAMPLES = 200
 
 const program = new Command('demo')
   .addOption(
@@ -30,38 +30,40 @@ const program = new Command('demo')
   .option('--seed <number>', 'random seed for splitting the data', '1')
   .action(async (flags: { example: ExampleName; seed: string }) => {
     const started = performance.now()
-    const progress = progressTo({
+    const progress = createProgress({
       isTTY: process.stderr.isTTY,
       write: (text) => process.stderr.write(text),
       now: () => performance.now(),
     })
     const cluster = await clusterUp(progress)
     await productUp(cluster, progress)
-    const test = await bringExample(cluster, flags.example, Number(flags.seed), progress)
+    const test = await deployExample(cluster, flags.example, Number(flags.seed), progress)
     showRounds(await watchCampaign(cluster, flags.example))
     await showServing(cluster, flags.example, test)
-    await showWhatItIsWorth(flags.example, Number(flags.seed))
-    say(`\nDone in ${Math.round((performance.now() - started) / 1000)} s.`)
+    await showBaselines(flags.example, Number(flags.seed))
+    print(`\nDone in ${Math.round((performance.now() - started) / 1000)} s.`)
     showNextSteps(cluster, flags.example)
   })
 
 function showNextSteps({ kubeconfig }: Cluster, namespace: string): void {
   const tools = dirname(toolPath('kubectl'))
-  say(`The cluster's kubectl and helm are in ${tools}. Look around:
+  print(`The cluster's kubectl and helm are in ${tools}. Look around:
   export PATH="${tools}:$PATH" KUBECONFIG="${kubeconfig}"
   kubectl get tributary --namespace=${namespace}
   helm list --all-namespaces
 make down takes the cluster away.`)
 }
 
-async function bringExample(
+async function deployExample(
   cluster: Cluster,
   example: ExampleName,
   seed: number,
   progress: Progress,
 ): Promise<LabelledSample[]> {
   const namespace = example
-  const test = await step(progress, 'copying data to each node', () => placeData(cluster, example, seed))
+  const test = await step(progress, 'copying data to each node', () =>
+    copyDataToNodes(cluster, example, seed),
+  )
   await cluster.kubectl(['apply', '--filename=-'], { input: JSON.stringify(namespaceManifest(namespace)) })
   await step(progress, 'deleting resources from earlier demo runs', () =>
     cluster.kubectl(
@@ -81,28 +83,30 @@ async function bringExample(
  * while watching because the status keeps only the latest rounds.
  */
 async function watchCampaign(cluster: Cluster, example: ExampleName): Promise<number[]> {
-  say(`\n$ kubectl get federatedrounds --namespace=${example} --watch`)
-  say(columns(['NAME', 'PHASE', 'ROUND', 'UPDATES', 'METRIC', 'MODEL']))
+  print(`\n$ kubectl get federatedrounds --namespace=${example} --watch`)
+  print(formatColumns(['NAME', 'PHASE', 'ROUND', 'UPDATES', 'METRIC', 'MODEL']))
   const accuracies: number[] = []
   let last = ''
   const ref = { namespace: example, name: example }
   await followCampaign(cluster, ref, (status) => {
     for (const { round, metrics } of status.history ?? [])
       accuracies[round - 1] = metrics['accuracy'] ?? Number.NaN
-    const line = watchLine(example, status)
-    if (line !== last) say(line)
+    const line = formatWatchLine(example, status)
+    if (line !== last) print(line)
     last = line
   })
   return accuracies
 }
 
-function watchLine(name: string, status: FederatedRoundStatus): string {
+function formatWatchLine(name: string, status: FederatedRoundStatus): string {
   const { phase = '', roundProgress = '', updatesProgress = '', metric = '', modelVersion = '' } = status
-  const trouble = (status.participants ?? []).map(({ node, reason }) => `  ${node}: ${reason}`)
-  return columns([name, phase, roundProgress, updatesProgress, metric, modelVersion]) + trouble.join('')
+  const problems = (status.participants ?? []).map(({ node, reason }) => `  ${node}: ${reason}`)
+  return (
+    formatColumns([name, phase, roundProgress, updatesProgress, metric, modelVersion]) + problems.join('')
+  )
 }
 
-function columns(cells: string[]): string {
+function formatColumns(cells: string[]): string {
   return cells
     .map((cell) => cell.padEnd(12))
     .join('')
@@ -111,38 +115,40 @@ function columns(cells: string[]): string {
 
 function showRounds(values: number[]): void {
   const series = [{ name: 'accuracy', values }]
-  say("\nFederated evaluation on the nodes' held-out samples, after each round:\n")
-  say(`${table(series)}\n\n${plot(series)}`)
+  print("\nFederated evaluation on the nodes' held-out samples, after each round:\n")
+  print(`${table(series)}\n\n${plot(series)}`)
 }
 
 async function showServing(cluster: Cluster, example: ExampleName, test: LabelledSample[]): Promise<void> {
   const model = await waitForRollout(cluster, { namespace: example, name: example }, 180_000)
-  say(`\n$ kubectl get edgemodels --namespace=${example}`)
-  say((await cluster.kubectl(['get', 'edgemodels', `--namespace=${example}`])).trimEnd())
+  print(`\n$ kubectl get edgemodels --namespace=${example}`)
+  print((await cluster.kubectl(['get', 'edgemodels', `--namespace=${example}`])).trimEnd())
   const name = qualifiedName({ namespace: example, name: example })
-  const questions = test.slice(0, QUESTIONS)
-  say(`\nAccuracy of each agent on ${questions.length} samples that no node has trained on:`)
+  const samples = test.slice(0, TEST_SAMPLES)
+  print(`\nAccuracy of each agent on ${samples.length} samples that no node has trained on:`)
   for (const node of edgeNodes(cluster)) {
     const { classes, modelVersion } = await predictClasses(
       cluster,
       node,
       name,
-      questions.map((sample) => sample.features),
+      samples.map((sample) => sample.features),
     )
-    const right = classes.filter((answer, index) => answer === questions[index]?.label).length
-    say(`  ${node}: version ${modelVersion}, ${((100 * right) / questions.length).toFixed(1)} % correct`)
-    say(`    http://${await cluster.agentAddress(node)}/v2/models/${name}`)
+    const correct = classes.filter((answer, index) => answer === samples[index]?.label).length
+    print(`  ${node}: version ${modelVersion}, ${((100 * correct) / samples.length).toFixed(1)} % correct`)
+    print(`    http://${await cluster.agentAddress(node)}/v2/models/${name}`)
     if (`v${modelVersion}` !== model.status?.latestVersion)
       throw new Error(`${node} serves version ${modelVersion}, expected ${model.status?.latestVersion ?? ''}`)
   }
 }
 
-async function showWhatItIsWorth(example: ExampleName, seed: number): Promise<void> {
-  say('\nComparison, using the same training engine: each node alone, all data in one place, and federated.')
+async function showBaselines(example: ExampleName, seed: number): Promise<void> {
+  print(
+    '\nComparison, using the same training engine: each node alone, all data in one place, and federated.',
+  )
   showComparison(await compare(example, seed, await openExample(example)))
 }
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 

@@ -6,22 +6,22 @@
 import { Command } from 'commander'
 import { report, type Row } from '#bench/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { type Progress, progressTo } from '#e2e/cluster/progress.ts'
+import { type Progress, createProgress } from '#e2e/cluster/progress.ts'
 import { EXAMPLE } from '#e2e/product/campaign-namespace.ts'
-import { placeData } from '#e2e/product/example.ts'
+import { copyDataToNodes } from '#e2e/product/example.ts'
 import { clusterDown, clusterUp, productUp, type ClusterChoice } from '#e2e/product/up.ts'
 
 /** @param install installs Tributary on the cluster; defaults to the current version */
-export async function onCluster(
+export async function runOnCluster(
   choice: ClusterChoice,
-  play: (cluster: Cluster, progress: Progress) => Promise<{ rows: Row[] }>,
+  runSuite: (cluster: Cluster, progress: Progress) => Promise<{ rows: Row[] }>,
   install = productUp,
 ): Promise<void> {
   const program = new Command(choice.name)
     .option('--keep', 'leave the cluster running')
     .option('--out <file>', 'write the result rows to this file')
     .action(async ({ keep }: { keep?: true }) => {
-      const progress = progressTo({
+      const progress = createProgress({
         isTTY: process.stderr.isTTY,
         write: (text) => process.stderr.write(text),
         now: () => performance.now(),
@@ -29,8 +29,8 @@ export async function onCluster(
       try {
         const cluster = await clusterUp(progress, choice)
         await install(cluster, progress)
-        await placeData(cluster, EXAMPLE, 1)
-        report(await play(cluster, progress))
+        await copyDataToNodes(cluster, EXAMPLE, 1)
+        report(await runSuite(cluster, progress))
       } finally {
         if (!keep) await clusterDown(progress, choice.name)
       }

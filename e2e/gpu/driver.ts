@@ -2,15 +2,15 @@
 import { existsSync } from 'node:fs'
 import { copyFile, mkdir, rename } from 'node:fs/promises'
 import path from 'node:path'
-import { unpackedProgram } from '#e2e/broker/package.ts'
-import { withLockInTurn } from '#e2e/cluster/lock.ts'
+import { ensureUnpackedPackage } from '#e2e/broker/package.ts'
+import { withLockWaiting } from '#e2e/cluster/lock.ts'
 import { DRIVER_FILES, DRIVER_FOLDER } from './environment.ts'
 
 export async function ensureSoftwareGpu(): Promise<void> {
   const lock = { file: `${DRIVER_FOLDER}.lock`, what: 'unpacking SwiftShader', limitMs: 10 * 60_000 }
-  await withLockInTurn(lock, async () => {
+  await withLockWaiting(lock, async () => {
     if (existsSync(DRIVER_FOLDER)) return
-    const chromium = path.join(await unpackedProgram('chromium-common'), 'usr/lib/chromium')
+    const chromium = path.join(await ensureUnpackedPackage('chromium-common'), 'usr/lib/chromium')
     const unfinished = `${DRIVER_FOLDER}.new`
     await mkdir(unfinished, { recursive: true })
     for (const file of [...DRIVER_FILES, 'libvulkan.so.1'])

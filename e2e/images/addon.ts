@@ -5,7 +5,7 @@ import path from 'node:path'
 import { ensurePackages } from '#e2e/cluster/packages.ts'
 import type { Progress } from '#e2e/cluster/progress.ts'
 import { addonName, buildAddon } from '#kernels/native/build.ts'
-import { nodeArchitectureOf, type Architecture } from './platform.ts'
+import { toNodeArchitecture, type Architecture } from './platform.ts'
 
 const crossCompilers: Readonly<Record<Architecture, { prefix: string; packages: readonly string[] }>> = {
   amd64: { prefix: 'x86_64-linux-gnu', packages: ['gcc-x86-64-linux-gnu', 'libc6-dev-amd64-cross'] },
@@ -14,14 +14,14 @@ const crossCompilers: Readonly<Record<Architecture, { prefix: string; packages: 
 
 /** Builds the add-on into `app`/native, where the bundle loads it from. */
 export async function addKernels(app: string, architecture: Architecture, progress: Progress): Promise<void> {
-  const wanted = nodeArchitectureOf(architecture)
+  const target = toNodeArchitecture(architecture)
   const folder = path.join(app, 'native')
   await mkdir(folder, { recursive: true })
-  const compiler = process.arch === wanted ? 'cc' : await crossCompiler(architecture, progress)
-  await buildAddon(compiler, wanted, path.join(folder, addonName(wanted)))
+  const compiler = process.arch === target ? 'cc' : await ensureCrossCompiler(architecture, progress)
+  await buildAddon(compiler, target, path.join(folder, addonName(target)))
 }
 
-async function crossCompiler(architecture: Architecture, progress: Progress): Promise<string> {
+async function ensureCrossCompiler(architecture: Architecture, progress: Progress): Promise<string> {
   const { prefix, packages } = crossCompilers[architecture]
   const files = [`/usr/bin/${prefix}-gcc`, `/usr/${prefix}/include/stdio.h`]
   const requirements = packages.map((name, index) => ({ file: files[index] ?? '', package: name }))

@@ -4,22 +4,22 @@ import { chmod, copyFile, mkdir, readFile, readdir, rm, writeFile } from 'node:f
 import path from 'node:path'
 import { checkoutFolder, stateFolder } from '#e2e/cluster/paths.ts'
 import { run, tryRun } from '#e2e/cluster/run.ts'
-import { unpackedPackages, type Unpacked } from './debian.ts'
+import { unpackPackages, type UnpackedPackages } from './debian.ts'
 import { copyLibraries } from './libraries.ts'
-import { nodeArchitectureOf, type Architecture } from './platform.ts'
+import { toNodeArchitecture, type Architecture } from './platform.ts'
 
 const modulesFolder = path.join(checkoutFolder, 'node_modules')
 
 /** Unpacks the Debian packages that provide the images' libraries and certificates. */
-export async function basePackages(architecture: Architecture): Promise<Unpacked> {
-  return unpackedPackages(['libc6', 'libgcc-s1', 'libstdc++6', 'libvulkan1', 'ca-certificates'], architecture)
+export async function unpackBasePackages(architecture: Architecture): Promise<UnpackedPackages> {
+  return unpackPackages(['libc6', 'libgcc-s1', 'libstdc++6', 'libvulkan1', 'ca-certificates'], architecture)
 }
 
 export async function makeBase(root: string, architecture: Architecture): Promise<void> {
-  const { files: unpacked } = await basePackages(architecture)
+  const { files: unpacked } = await unpackBasePackages(architecture)
   const node = path.join(root, 'usr/local/bin/node')
   await mkdir(path.dirname(node), { recursive: true })
-  await stripInto(await nodeBinary(architecture), node)
+  await stripInto(await ensureNodeBinary(architecture), node)
   await chmod(node, 0o755)
   const runtime = path.join(modulesFolder, 'onnxruntime-node', onnxruntimeFolder(architecture))
   const native = (await readdir(runtime)).filter((file) => /\.(node|so)/.test(file))
@@ -34,7 +34,7 @@ export async function makeBase(root: string, architecture: Architecture): Promis
     root,
   )
   await writeAccounts(root)
-  await writeAuthorities(unpacked, root)
+  await writeCaBundle(unpacked, root)
   await mkdir(path.join(root, 'tmp'))
   await chmod(path.join(root, 'tmp'), 0o1777)
 }
@@ -51,13 +51,13 @@ export async function copyOnnxRuntime(modules: string, architecture: Architectur
 }
 
 function onnxruntimeFolder(architecture: Architecture): string {
-  return `bin/napi-v6/linux/${nodeArchitectureOf(architecture)}`
+  return `bin/napi-v6/linux/${toNodeArchitecture(architecture)}`
 }
 
 /** Returns the checkout's Node.js binary, or downloads the same release for another architecture. */
-async function nodeBinary(architecture: Architecture): Promise<string> {
+async function ensureNodeBinary(architecture: Architecture): Promise<string> {
   const own = path.join(modulesFolder, 'node', 'bin', 'node')
-  const wanted = nodeArchitectureOf(architecture)
+  const wanted = toNodeArchitecture(architecture)
   if (process.platform === 'linux' && process.arch === wanted) return own
   const description = await readFile(path.join(modulesFolder, 'node', 'package.json'), 'utf8')
   const { version } = JSON.parse(description) as { version: string }
@@ -94,7 +94,7 @@ async function writeAccounts(root: string): Promise<void> {
   await writeFile(path.join(etc, 'nsswitch.conf'), 'hosts: files dns\n')
 }
 
-async function writeAuthorities(unpacked: string, root: string): Promise<void> {
+async function writeCaBundle(unpacked: string, root: string): Promise<void> {
   const folder = path.join(unpacked, 'usr/share/ca-certificates/mozilla')
   const certificates = await Promise.all(
     (await readdir(folder)).sort().map((file) => readFile(path.join(folder, file), 'utf8')),

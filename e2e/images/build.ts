@@ -4,15 +4,15 @@ import { cp, mkdir, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { ensurePackages, imagePackages } from '#e2e/cluster/packages.ts'
 import { checkoutFolder, imagesFolder } from '#e2e/cluster/paths.ts'
-import { progressTo, type Progress } from '#e2e/cluster/progress.ts'
+import { createProgress, type Progress } from '#e2e/cluster/progress.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 import { addKernels } from './addon.ts'
 import { copyOnnxRuntime, makeBase } from './base.ts'
 import { buildImage, withImageStore } from './buildah.ts'
 import { bundleImages, bundlePath, images, type ImageName } from './bundle.ts'
-import { architectureOf, type Architecture } from './platform.ts'
+import { toImageArchitecture, type Architecture } from './platform.ts'
 
-const largestImage = 80_000_000
+const maxImageBytes = 80_000_000
 
 export function imageReference(image: ImageName): string {
   return `docker.io/tributary/${image}:${packageDescription.version}`
@@ -20,7 +20,7 @@ export function imageReference(image: ImageName): string {
 
 /** Path of the archive to pass to Cluster.loadImage. */
 export function imageArchive(image: ImageName, architecture: Architecture): string {
-  const machine = architectureOf(process.arch)
+  const machine = toImageArchitecture(process.arch)
   return path.join(imagesFolder, architecture === machine ? `${image}.tar` : `${image}-${architecture}.tar`)
 }
 
@@ -71,20 +71,20 @@ async function buildOne(
     platform: `linux/${architecture}`,
   })
   const { size } = await stat(imageArchive(image, architecture))
-  if (size > largestImage) {
+  if (size > maxImageBytes) {
     throw new Error(
-      `image ${image} is ${megabytes(size)} compressed; the limit is ${megabytes(largestImage)}`,
+      `image ${image} is ${formatMegabytes(size)} compressed; the limit is ${formatMegabytes(maxImageBytes)}`,
     )
   }
 }
 
-export function megabytes(bytes: number): string {
+export function formatMegabytes(bytes: number): string {
   return `${(bytes / 1e6).toFixed(1)} MB`
 }
 
 if (import.meta.main) {
-  const architecture = architectureNamed(process.argv[2])
-  const progress = progressTo({
+  const architecture = parseArchitecture(process.argv[2])
+  const progress = createProgress({
     isTTY: process.stderr.isTTY,
     write: (text) => process.stderr.write(text),
     now: () => performance.now(),
@@ -94,13 +94,13 @@ if (import.meta.main) {
     const archive = imageArchive(image, architecture)
     const { size } = await stat(archive)
     process.stdout.write(
-      `${imageReference(image)} linux/${architecture} ${megabytes(size)} compressed: ${archive}\n`,
+      `${imageReference(image)} linux/${architecture} ${formatMegabytes(size)} compressed: ${archive}\n`,
     )
   }
 }
 
-function architectureNamed(name: string | undefined): Architecture {
-  if (name === undefined) return architectureOf(process.arch)
+function parseArchitecture(name: string | undefined): Architecture {
+  if (name === undefined) return toImageArchitecture(process.arch)
   if (name === 'amd64' || name === 'arm64') return name
   throw new Error(`unknown architecture "${name}": expected amd64 or arm64`)
 }

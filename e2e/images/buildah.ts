@@ -15,7 +15,7 @@ import {
   writeFile,
 } from 'node:fs/promises'
 import path from 'node:path'
-import { withLockInTurn } from '#e2e/cluster/lock.ts'
+import { withLockWaiting } from '#e2e/cluster/lock.ts'
 import { stateFolder } from '#e2e/cluster/paths.ts'
 import { run } from '#e2e/cluster/run.ts'
 
@@ -32,13 +32,13 @@ export interface ImageBuild {
 
 const timeoutMs = 10 * 60_000
 /** Long enough for another process to build all images. */
-const LONGEST_WAIT_MS = 30 * 60_000
+const LOCK_TIMEOUT_MS = 30 * 60_000
 
 /** Top-level entries of an OCI image layout. */
 const LAYOUT = ['blobs', 'index.json', 'oci-layout']
 
 /** tar flags that remove owners and timestamps, for reproducible archives. */
-export const WITHOUT_TRACES = [
+export const REPRODUCIBLE_TAR_FLAGS = [
   ...['--sort=name', '--format=ustar', '--mtime=@0'],
   ...['--owner=0', '--group=0', '--numeric-owner', '--mode=u+rw,go=u-w'],
 ]
@@ -56,7 +56,7 @@ export async function buildImage(build: ImageBuild): Promise<boolean> {
   const source = ['--file', build.containerfile, '--platform', build.platform]
   const layered = ['--layers', '--format', 'oci', '--timestamp', '0']
   try {
-    await forgetTimes(build.context)
+    await resetTimestamps(build.context)
     await buildah([
       'build',
       '--isolation',
@@ -72,7 +72,7 @@ export async function buildImage(build: ImageBuild): Promise<boolean> {
       '--create',
       `--file=${temporary}`,
       `--directory=${layout}`,
-      ...WITHOUT_TRACES,
+      ...REPRODUCIBLE_TAR_FLAGS,
       ...LAYOUT,
     ])
     await rename(temporary, build.archive)
@@ -91,8 +91,8 @@ const storeFolder = path.join(stateFolder, 'buildah')
  * would accumulate every old image uncompressed.
  */
 export async function withImageStore<T>(work: () => Promise<T>): Promise<T> {
-  const lock = { file: `${storeFolder}.lock`, what: 'building images', limitMs: LONGEST_WAIT_MS }
-  return await withLockInTurn(lock, async () => {
+  const lock = { file: `${storeFolder}.lock`, what: 'building images', limitMs: LOCK_TIMEOUT_MS }
+  return await withLockWaiting(lock, async () => {
     try {
       return await work()
     } finally {
@@ -102,7 +102,7 @@ export async function withImageStore<T>(work: () => Promise<T>): Promise<T> {
 }
 
 /** Zeroes timestamps so that identical files yield an identical layer, which both images share. */
-async function forgetTimes(folder: string): Promise<void> {
+async function resetTimestamps(folder: string): Promise<void> {
   const files = await readdir(folder, { recursive: true })
   for (const file of files) await lutimes(path.join(folder, file), 0, 0)
 }

@@ -76,7 +76,7 @@ export async function bundleImages(): Promise<void> {
 }
 
 /** Bundles the CLI and copies the examples next to it, where `tributary new` looks for them. */
-export async function bundleTool(folder: string): Promise<void> {
+export async function bundleCli(folder: string): Promise<void> {
   const output = path.join(folder, 'main.mjs')
   await bundle(path.join(checkoutFolder, 'cli', 'main.ts'), output)
   await chmod(output, 0o755)
@@ -86,4 +86,4 @@ export async function bundleTool(folder: string): Promise<void> {
 }
 
 if (import.meta.main)
-  await Promise.all([bundleImages(), bundleTool(path.join(checkoutFolder, 'dist', 'tributary'))])
+  await Promise.all([bundleImages(), bundleCli(path.join(checkoutFolder, 'dist', 'tributary'))])

@@ -3,19 +3,19 @@ import { copyFile, mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { imagesFolder } from '#e2e/cluster/paths.ts'
 import { buildImage, withImageStore } from './buildah.ts'
-import { unpackedPackages } from './debian.ts'
-import { architectureOf } from './platform.ts'
+import { unpackPackages } from './debian.ts'
+import { toImageArchitecture } from './platform.ts'
 
 export const busyboxReference = 'docker.io/tributary/busybox:dev'
 
 /** Builds the archive if it is missing or outdated, and returns its path. */
-export async function busyboxArchive(): Promise<string> {
+export async function ensureBusyboxArchive(): Promise<string> {
   return await withImageStore(build)
 }
 
 async function build(): Promise<string> {
-  const architecture = architectureOf(process.arch)
-  const { files } = await unpackedPackages(['busybox-static'], architecture)
+  const architecture = toImageArchitecture(process.arch)
+  const { files } = await unpackPackages(['busybox-static'], architecture)
   const context = path.join(imagesFolder, 'busybox-context')
   const archive = path.join(imagesFolder, 'busybox.tar')
   await rm(context, { recursive: true, force: true })

@@ -8,17 +8,17 @@ import type { Architecture } from './platform.ts'
 
 const timeoutMs = 5 * 60_000
 
-export interface Unpacked {
+export interface UnpackedPackages {
   /** Directory that contains the files of all packages. */
   readonly files: string
   readonly packages: readonly { readonly name: string; readonly version: string }[]
 }
 
 /** The result is cached per package list. */
-export async function unpackedPackages(
+export async function unpackPackages(
   names: readonly string[],
   architecture: Architecture,
-): Promise<Unpacked> {
+): Promise<UnpackedPackages> {
   const folder = path.join(stateFolder, 'debian', architecture, [...names].sort().join('+'))
   const files = path.join(folder, 'files')
   const stamp = path.join(folder, 'unpacked.json')
@@ -31,10 +31,10 @@ export async function unpackedPackages(
   if (known.release === release && known.packages) return { files, packages: known.packages }
   await rm(folder, { recursive: true, force: true })
   await mkdir(files, { recursive: true })
-  const apt = await privateApt(path.join(stateFolder, 'debian', architecture, 'apt'), architecture)
+  const apt = await preparePrivateApt(path.join(stateFolder, 'debian', architecture, 'apt'), architecture)
   await run('apt-get', [...apt, 'update', '-qq'], { timeoutMs })
   await run('apt-get', [...apt, 'download', '-qq', ...names], { cwd: folder, timeoutMs })
-  const packages: Unpacked['packages'][number][] = []
+  const packages: UnpackedPackages['packages'][number][] = []
   for (const archive of (await readdir(folder)).filter((file) => file.endsWith('.deb')).sort()) {
     const file = path.join(folder, archive)
     await run('dpkg-deb', ['--extract', file, files])
@@ -47,13 +47,13 @@ export async function unpackedPackages(
   return { files, packages }
 }
 
-interface Stamp extends Pick<Unpacked, 'packages'> {
+interface Stamp extends Pick<UnpackedPackages, 'packages'> {
   /** The Debian release. */
   readonly release: string
 }
 
 /** Returns apt options for private package lists, cache and state. */
-async function privateApt(folder: string, architecture: Architecture): Promise<string[]> {
+async function preparePrivateApt(folder: string, architecture: Architecture): Promise<string[]> {
   await mkdir(path.join(folder, 'lists', 'partial'), { recursive: true })
   await mkdir(path.join(folder, 'cache', 'archives', 'partial'), { recursive: true })
   const settings = {

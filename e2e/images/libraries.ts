@@ -15,17 +15,17 @@ export interface LibrarySearch {
 
 /** Copies all direct and transitive dependencies to the dynamic loader's search paths under `root`. */
 export async function copyLibraries(search: LibrarySearch, root: string): Promise<void> {
-  const available = await sharedObjects(search.packages)
+  const available = await indexSharedObjects(search.packages)
   const done = new Set(search.provided)
   const pending = [...search.programs]
   for (let file = pending.pop(); file !== undefined; file = pending.pop()) {
-    for (const name of [...(await neededBy(file)), ...(search.opened ?? [])]) {
+    for (const name of [...(await readNeededLibraries(file)), ...(search.opened ?? [])]) {
       if (done.has(name)) continue
       done.add(name)
-      const places = available.get(name)
-      if (places === undefined)
+      const paths = available.get(name)
+      if (paths === undefined)
         throw new Error(`${path.basename(file)} needs ${name}, which is in none of the packages`)
-      for (const place of places) {
+      for (const place of paths) {
         pending.push(place)
         await copyAs(place, path.join(root, path.relative(search.packages, place)))
       }
@@ -33,18 +33,18 @@ export async function copyLibraries(search: LibrarySearch, root: string): Promis
   }
 }
 
-async function neededBy(file: string): Promise<string[]> {
+async function readNeededLibraries(file: string): Promise<string[]> {
   const dynamic = await run('readelf', ['--dynamic', '--wide', file])
   return [...dynamic.matchAll(/\(NEEDED\)\s+Shared library: \[([^\]]+)\]/g)].map((match) => match[1] ?? '')
 }
 
 /** Maps each shared object's file name to its paths. The dynamic loader can have two paths. */
-async function sharedObjects(root: string): Promise<Map<string, string[]>> {
+async function indexSharedObjects(root: string): Promise<Map<string, string[]>> {
   const found = new Map<string, string[]>()
   for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
     if (entry.isDirectory() || !/\.so(\.|$)/.test(entry.name)) continue
-    const places = found.get(entry.name) ?? []
-    found.set(entry.name, [...places, path.join(entry.parentPath, entry.name)])
+    const paths = found.get(entry.name) ?? []
+    found.set(entry.name, [...paths, path.join(entry.parentPath, entry.name)])
   }
   return found
 }

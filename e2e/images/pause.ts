@@ -6,7 +6,7 @@ import { toolPath } from '#e2e/cluster/tools.ts'
 import { buildImage, withImageStore } from './buildah.ts'
 
 /** Builds the archive if it is missing or outdated, and returns its path. */
-export async function pauseArchive(reference: string, platform: string): Promise<string> {
+export async function ensurePauseArchive(reference: string, platform: string): Promise<string> {
   return await withImageStore(() => build(reference, platform))
 }
 

@@ -4,7 +4,7 @@ export type Architecture = 'amd64' | 'arm64'
 
 const fromNode: Readonly<Record<string, Architecture>> = { x64: 'amd64', arm64: 'arm64' }
 
-export function architectureOf(nodeArchitecture: string): Architecture {
+export function toImageArchitecture(nodeArchitecture: string): Architecture {
   const architecture = fromNode[nodeArchitecture]
   if (architecture === undefined) {
     throw new Error(`processor architecture "${nodeArchitecture}": images are built for x64 and arm64 only`)
@@ -12,6 +12,6 @@ export function architectureOf(nodeArchitecture: string): Architecture {
   return architecture
 }
 
-export function nodeArchitectureOf(architecture: Architecture): 'x64' | 'arm64' {
+export function toNodeArchitecture(architecture: Architecture): 'x64' | 'arm64' {
   return architecture === 'amd64' ? 'x64' : 'arm64'
 }

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { runAgent } from '#edge-agent/agent/agent.ts'
 import { ENTRY } from '#edge-agent/testing/edge-process.ts'
 import { type CompiledModel, LocalTrainer } from '#training/index.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import type { ModelVersion, PublishRequest } from '#federation/wire/generated/tributary.ts'
 import { call } from '#operator/hub/testing/clients.ts'
 import { agentToken, operatorToken } from '#operator/hub/testing/fakes.ts'
@@ -44,7 +44,7 @@ async function publish(round: number): Promise<ModelVersion> {
 }
 
 /** Reference FedAvg round: trains each node separately and averages the deltas, weighted by sample count. */
-async function roundByHand(
+async function runReferenceRound(
   compiled: CompiledModel,
   parameters: Float32Array,
   round: number,
@@ -55,8 +55,8 @@ async function roundByHand(
   for (const node of NODES) {
     const request = localRequest(node, round)
     const result = await trainer.trainEpochs({ ...request, parameters })
-    const learned = result.parameters.map((value, index) => value - parameters[index]!)
-    for (const [index, value] of learned.entries()) sum[index]! += value * request.samples.count
+    const delta = result.parameters.map((value, index) => value - parameters[index]!)
+    for (const [index, value] of delta.entries()) sum[index]! += value * request.samples.count
     weight += request.samples.count
   }
   await trainer.close()
@@ -66,43 +66,43 @@ async function roundByHand(
 describe('a campaign on one machine', () => {
   it('matches reference FedAvg exactly in every round and serves the published model on a node', async () => {
     const pods = NODES.map(async (node) => await campaign.startPod(node))
-    const compiled = await campaign.compileByHand()
+    const compiled = await campaign.compileReference()
     let parameters: Float32Array = new Float32Array(compiled.initialParameters.slice().buffer)
     const losses: number[] = []
     for (let round = 1; round <= ROUNDS; round++) {
       const { current } = await campaign.finishRound(round)
-      parameters = await roundByHand(compiled, parameters, round)
+      parameters = await runReferenceRound(compiled, parameters, round)
       expect(current).toMatchObject({ received: NODES.length, evaluations: NODES.length })
-      expect(current?.parametersDigest).toBe(digestOf(new Uint8Array(parameters.buffer)))
+      expect(current?.parametersDigest).toBe(computeDigest(new Uint8Array(parameters.buffer)))
       losses.push(current?.metrics['loss'] ?? NaN)
     }
     expect(losses.at(-1)).toBeLessThan(losses[0]!)
 
     const version = await publish(ROUNDS)
-    const answer = await askAgent(version.digest)
+    const answer = await predictOnAgent(version.digest)
     expect(answer).toMatchObject({ model_name: 'traffic', model_version: '2' })
 
-    await campaign.apply(campaign.planOf(ROUNDS, { finished: true, finishedReason: 'Completed' }))
+    await campaign.apply(campaign.buildPlan(ROUNDS, { finished: true, finishedReason: 'Completed' }))
     expect(await Promise.all(pods)).toEqual(['Completed', 'Completed', 'Completed'])
   })
 
   it('produces bit-identical parameters when the hub and a pod restart during every round', async () => {
     const steady = NODES.slice(1).map(async (node) => await campaign.startPod(node))
-    const compiled = await campaign.compileByHand()
+    const compiled = await campaign.compileReference()
     let parameters: Float32Array = new Float32Array(compiled.initialParameters.slice().buffer)
     for (let round = 1; round <= ROUNDS; round++) {
-      const { current } = await campaign.finishDisturbedRound(round)
-      parameters = await roundByHand(compiled, parameters, round)
-      expect(current?.parametersDigest).toBe(digestOf(new Uint8Array(parameters.buffer)))
+      const { current } = await campaign.finishRoundWithRestarts(round)
+      parameters = await runReferenceRound(compiled, parameters, round)
+      expect(current?.parametersDigest).toBe(computeDigest(new Uint8Array(parameters.buffer)))
       expect(current?.received).toBe(NODES.length)
     }
-    await campaign.apply(campaign.planOf(ROUNDS, { finished: true, finishedReason: 'Completed' }))
+    await campaign.apply(campaign.buildPlan(ROUNDS, { finished: true, finishedReason: 'Completed' }))
     expect(await Promise.all(steady)).toEqual(['Completed', 'Completed'])
   })
 })
 
 /** Starts an agent, waits until the hub reports the model as loaded, and sends one inference request. */
-async function askAgent(digest: string): Promise<unknown> {
+async function predictOnAgent(digest: string): Promise<unknown> {
   const listening = Promise.withResolvers<number>()
   campaign.running.push(
     runAgent({

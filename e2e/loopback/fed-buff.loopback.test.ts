@@ -10,12 +10,12 @@ import type { TransferConfigurationInput } from '#federation/tensors/configurati
 import { LocalTrainer } from '#training/index.ts'
 import { type CampaignState, RoundState_Phase } from '#federation/wire/generated/tributary.ts'
 
-import { Channel } from './testing/channel.ts'
+import { CodecChannel } from './testing/channel.ts'
 import { CAMPAIGN, LocalCampaign, NODES, localRequest } from './testing/local-campaign.ts'
 
 const ROUNDS = 5
 const BUFFER = 2
-const [DISTURBED, ...UNDISTURBED] = NODES
+const [RESTARTED_NODE, ...STABLE_NODES] = NODES
 
 interface Committed {
   readonly participant: string
@@ -27,24 +27,24 @@ afterEach(async () => {
   await campaign.end()
 })
 
-async function planned(round: number): Promise<void> {
+async function startRound(round: number): Promise<void> {
   const attempt = { round, attempt: 1, participants: [...NODES], minimumUpdates: BUFFER }
   const rest = { deadlineSeconds: 60, rounds: 10, population: NODES.length }
-  await campaign.apply(campaign.planOf(round, { round: { ...attempt, ...rest } }))
+  await campaign.apply(campaign.buildPlan(round, { round: { ...attempt, ...rest } }))
 }
 
 /** Runs a round, restarting one pod and the hub after the first update, and returns the final state. */
-async function finishDisturbed(round: number): Promise<CampaignState> {
+async function runRoundWithRestarts(round: number): Promise<CampaignState> {
   const killed = new AbortController()
-  const first = campaign.startPod(DISTURBED, killed.signal)
-  await planned(round)
+  const first = campaign.startPod(RESTARTED_NODE, killed.signal)
+  await startRound(round)
   const received = async () => (await campaign.state()).current?.received
   await expect.poll(received).toBeGreaterThan(0)
   killed.abort(new Error('the pod is stopped'))
   await expect(first).rejects.toThrow('the pod is stopped')
   await campaign.hub.restart()
   const again = new AbortController()
-  const second = campaign.startPod(DISTURBED, again.signal)
+  const second = campaign.startPod(RESTARTED_NODE, again.signal)
   const done = async () => {
     const { current } = await campaign.state()
     return [current?.round, current?.phase]
@@ -55,21 +55,21 @@ async function finishDisturbed(round: number): Promise<CampaignState> {
   return campaign.state()
 }
 
-async function committed(round: number): Promise<Committed[]> {
+async function readCommittedUpdates(round: number): Promise<Committed[]> {
   const path = join(campaign.hub.directory, 'campaigns', CAMPAIGN, 'rounds', String(round), 'commit.json')
   return (JSON.parse(await readFile(path, 'utf8')) as { updates: Committed[] }).updates
 }
 
 /** Reference implementation of the FedBuff paper's merge. Each node trains from the parameters it started with. */
-class ByHand {
+class ReferenceFedBuff {
   readonly #trainer: LocalTrainer
-  readonly #channel: Channel
+  readonly #channel: CodecChannel
   /** The starting parameters of each round, indexed by round number. */
   readonly parameters: Float32Array[]
 
   constructor(trainer: LocalTrainer, transfer: TransferConfigurationInput, initial: Float32Array) {
     this.#trainer = trainer
-    this.#channel = new Channel(transfer, trainer)
+    this.#channel = new CodecChannel(transfer, trainer)
     this.parameters = [new Float32Array(0), initial]
   }
 
@@ -80,7 +80,7 @@ class ByHand {
       const request = { ...localRequest(participant, trainedFrom), parameters, constants: {} }
       const { parameters: after } = await this.#trainer.trainEpochs(request)
       const change = Float64Array.from(after, (value, index) => value - parameters[index]!)
-      const arrived = await this.#channel.carry(participant, trainedFrom, change)
+      const arrived = await this.#channel.transmit(participant, trainedFrom, change)
       const weight = 1 / Math.sqrt(1 + round - trainedFrom) / updates.length
       arrived.forEach((value, index) => (merged[index]! += weight * value))
     }
@@ -101,21 +101,21 @@ describe('a FedBuff campaign with restarts in every round', () => {
       strategy: { type: 'FedBuff', bufferSize: BUFFER, maxStaleness: 3 },
       transfer,
     })
-    for (const node of UNDISTURBED) campaign.startPod(node).catch(() => undefined)
-    const compiled = await campaign.compileByHand()
+    for (const node of STABLE_NODES) campaign.startPod(node).catch(() => undefined)
+    const compiled = await campaign.compileReference()
     const trainer = await LocalTrainer.load(compiled)
     const initial = new Float32Array(compiled.initialParameters.slice().buffer)
-    const byHand = new ByHand(trainer, transfer, initial)
+    const reference = new ReferenceFedBuff(trainer, transfer, initial)
     const counted: Committed[] = []
     for (let round = 1; round <= ROUNDS; round++) {
-      const { current } = await finishDisturbed(round)
+      const { current } = await runRoundWithRestarts(round)
       expect(current).toMatchObject({ received: BUFFER, wanted: BUFFER, evaluations: BUFFER })
-      const updates = await committed(round)
-      const wanted = await byHand.merge(round, updates)
+      const updates = await readCommittedUpdates(round)
+      const wanted = await reference.merge(round, updates)
       const merged = await campaign.parameters(current?.parametersDigest ?? '')
       const largest = merged.reduce((most, value, i) => Math.max(most, Math.abs(value - wanted[i]!)), 0)
       expect(largest).toBeLessThan(1e-5)
-      byHand.parameters.push(merged)
+      reference.parameters.push(merged)
       counted.push(...updates)
       for (const { trainedFrom } of updates) expect(round - trainedFrom).toBeLessThanOrEqual(3)
     }

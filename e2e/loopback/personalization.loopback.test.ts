@@ -42,12 +42,12 @@ afterEach(async () => {
 })
 
 /** Cached by variant. A campaign without restarts is deterministic, so tests can share its result. */
-const undisturbed = new Map<string, Promise<Outcome>>()
+const baselines = new Map<string, Promise<Outcome>>()
 
-async function runUndisturbed(variant: Variant): Promise<Outcome> {
+async function runBaseline(variant: Variant): Promise<Outcome> {
   const key = JSON.stringify({ ...variant, name: undefined })
-  const known = undisturbed.get(key) ?? run(variant, false)
-  undisturbed.set(key, known)
+  const known = baselines.get(key) ?? run(variant, false)
+  baselines.set(key, known)
   return await known
 }
 
@@ -63,14 +63,14 @@ async function run(variant: Variant, disturbed: boolean): Promise<Outcome> {
   const rounds: RoundState[] = []
   for (let round = 1; round <= ROUNDS; round++) {
     const { current } = disturbed
-      ? await campaign.finishDisturbedRound(round)
+      ? await campaign.finishRoundWithRestarts(round)
       : await campaign.finishRound(round)
     if (current) rounds.push(current)
   }
-  const { initialParameters } = await campaign.compileByHand()
+  const { initialParameters } = await campaign.compileReference()
   const [kept, sent]: [Outcome['kept'], Outcome['sent']] = [{}, {}]
   for (const node of NODES) {
-    kept[node] = await keptBy(campaign.workFolder(node))
+    kept[node] = await readStoredVectors(campaign.workFolder(node))
     sent[node] = await readFile(join(campaign.workFolder(node), 'outbox', `${ROUNDS}.update`))
   }
   return {
@@ -80,7 +80,7 @@ async function run(variant: Variant, disturbed: boolean): Promise<Outcome> {
   }
 }
 
-async function keptBy(workFolder: string): Promise<Record<string, Buffer>> {
+async function readStoredVectors(workFolder: string): Promise<Record<string, Buffer>> {
   const folder = join(workFolder, 'state')
   const record = JSON.parse(await readFile(join(folder, 'state.json'), 'utf8').catch(() => '{}')) as {
     vectors?: { name: string; file: string }[]
@@ -91,7 +91,7 @@ async function keptBy(workFolder: string): Promise<Record<string, Buffer>> {
   return Object.fromEntries(vectors)
 }
 
-const facts = ({ rounds, kept, sent }: Outcome) => ({
+const toComparable = ({ rounds, kept, sent }: Outcome) => ({
   rounds: rounds.map(({ parametersDigest, metrics, evaluations }) => ({
     ...{ parametersDigest, metrics, evaluations },
   })),
@@ -102,7 +102,7 @@ describe('a personalized campaign', () => {
   it('reaches a lower loss on the nodes than the global model', async () => {
     const losses: Record<string, number> = {}
     for (const [name, personalization] of Object.entries({ none: undefined, local: LOCAL, ditto: DITTO })) {
-      const { rounds } = await runUndisturbed(personalization ? { personalization } : {})
+      const { rounds } = await runBaseline(personalization ? { personalization } : {})
       expect(rounds.map(({ evaluations }) => evaluations)).toEqual(new Array(ROUNDS).fill(NODES.length))
       losses[name] = rounds.at(-1)?.metrics['loss'] ?? NaN
     }
@@ -131,10 +131,10 @@ describe('a personalized campaign', () => {
       objective: { type: 'FedDyn', alpha: 0.5 },
     },
   ])('keeps $name bit-identical when the hub and a pod restart in every round', async (variant) => {
-    const [calm, disturbed] = [await runUndisturbed(variant), await run(variant, true)]
-    expect(facts(disturbed)).toEqual(facts(calm))
+    const [baseline, disturbed] = [await runBaseline(variant), await run(variant, true)]
+    expect(toComparable(disturbed)).toEqual(toComparable(baseline))
     const name = variant.personalization === DITTO ? 'personalModel' : 'localParameters'
-    const own = NODES.map((node) => calm.kept[node]?.[name]?.toString('hex'))
+    const own = NODES.map((node) => baseline.kept[node]?.[name]?.toString('hex'))
     expect(own).not.toContain(undefined)
     expect(new Set(own).size).toBe(NODES.length)
   })
@@ -145,7 +145,7 @@ describe('a personalized campaign', () => {
     { name: 'Median', strategy: { type: 'Median' } },
     { name: 'GeometricMedian', strategy: { type: 'GeometricMedian' } },
   ])('never uploads local parameters, and $name leaves their global values unchanged', async (variant) => {
-    const { sent, initial, merged } = await runUndisturbed({ personalization: LOCAL, ...variant })
+    const { sent, initial, merged } = await runBaseline({ personalization: LOCAL, ...variant })
     for (const update of Object.values(sent)) {
       const values = new Float32Array(Uint8Array.from(update).buffer)
       expect([...values.subarray(HEAD.start, HEAD.end)]).toEqual([0, 0])

@@ -6,13 +6,13 @@ import type { StrategyConfigurationInput } from '#federation/aggregation/configu
 import type { TransferConfigurationInput } from '#federation/tensors/configuration.ts'
 import { type Constants, LocalTrainer, type Objective } from '#training/index.ts'
 
-import { Channel } from './testing/channel.ts'
+import { CodecChannel } from './testing/channel.ts'
 import { LOCAL, LocalCampaign, NODES, localRequest } from './testing/local-campaign.ts'
 
 const ROUNDS = 3
 
 /** One node's training result for a round. */
-interface Learned {
+interface NodeResult {
   readonly node: string
   readonly samples: number
   readonly steps: number
@@ -21,9 +21,9 @@ interface Learned {
 }
 
 /** An element-wise reference implementation of a strategy. It may keep state between rounds. */
-interface Definition {
+interface ReferenceStrategy {
   constants?(node: string, parameters: Float32Array): Constants
-  merge(parameters: Float32Array, learned: readonly Learned[], round: number): Float64Array
+  merge(parameters: Float32Array, learned: readonly NodeResult[], round: number): Float64Array
 }
 
 type Vector = Float64Array
@@ -33,14 +33,14 @@ const zip = (a: ArrayLike<number>, b: ArrayLike<number>, f: (x: number, y: numbe
 const plus = (a: ArrayLike<number>, b: ArrayLike<number>): Vector => zip(a, b, (x, y) => x + y)
 const times = (factor: number, a: Vector): Vector => a.map((value) => factor * value)
 const sum = (vectors: readonly Vector[]): Vector => vectors.reduce(plus)
-const mean = (learned: readonly Learned[]): Vector =>
+const mean = (learned: readonly NodeResult[]): Vector =>
   times(1 / learned.length, sum(learned.map(({ change }) => change)))
-const weighted = (learned: readonly Learned[]): Vector => {
+const weighted = (learned: readonly NodeResult[]): Vector => {
   const total = learned.reduce((all, { samples }) => all + samples, 0)
   return sum(learned.map(({ change, samples }) => times(samples / total, change)))
 }
 
-function fedAdam(): Definition {
+function fedAdam(): ReferenceStrategy {
   const { beta1, beta2, tau } = { beta1: 0.9, beta2: 0.99, tau: 0.001 }
   let [m, v]: [Vector, Vector] = [new Float64Array(0), new Float64Array(0)]
   return {
@@ -58,7 +58,7 @@ function fedAdam(): Definition {
   }
 }
 
-function scaffold(): Definition {
+function scaffold(): ReferenceStrategy {
   const controls = new Map<string, Vector>()
   let server: Vector | undefined
   const of = (node: string, like: ArrayLike<number>): Vector =>
@@ -90,7 +90,7 @@ function scaffold(): Definition {
   }
 }
 
-function fedDyn(alpha: number): Definition {
+function fedDyn(alpha: number): ReferenceStrategy {
   const gradients = new Map<string, Vector>()
   let h: Vector | undefined
   return {
@@ -109,7 +109,7 @@ function fedDyn(alpha: number): Definition {
   }
 }
 
-function qFedAvg(q: number): Definition {
+function qFedAvg(q: number): ReferenceStrategy {
   return {
     merge: (parameters, learned) => {
       const lipschitz = 1 / LOCAL.learningRate
@@ -123,7 +123,7 @@ function qFedAvg(q: number): Definition {
   }
 }
 
-function fedNova(): Definition {
+function fedNova(): ReferenceStrategy {
   return {
     merge: (parameters, learned) => {
       const total = learned.reduce((all, { samples }) => all + samples, 0)
@@ -134,14 +134,14 @@ function fedNova(): Definition {
   }
 }
 
-const fedProx: Definition = {
+const fedProx: ReferenceStrategy = {
   constants: (_node, parameters) => ({ reference: parameters }),
   merge: (parameters, learned) => plus(parameters, weighted(learned)),
 }
 
-const fedAvg: Definition = { merge: (parameters, learned) => plus(parameters, weighted(learned)) }
+const fedAvg: ReferenceStrategy = { merge: (parameters, learned) => plus(parameters, weighted(learned)) }
 
-const median: Definition = {
+const median: ReferenceStrategy = {
   merge: (parameters, learned) =>
     parameters.length === 0
       ? new Float64Array(0)
@@ -154,12 +154,12 @@ const median: Definition = {
         ),
 }
 
-const krum: Definition = {
+const krum: ReferenceStrategy = {
   merge: (parameters, learned) => {
-    const distance = (a: Learned, b: Learned): number =>
+    const distance = (a: NodeResult, b: NodeResult): number =>
       zip(a.change, b.change, (x, y) => (x - y) ** 2).reduce((all, value) => all + value, 0)
     // Krum scores an update by its n - f - 2 nearest neighbors, which is one here.
-    const score = (one: Learned): number =>
+    const score = (one: NodeResult): number =>
       Math.min(...learned.filter((other) => other !== one).map((other) => distance(one, other)))
     const chosen = learned.toSorted((a, b) => score(a) - score(b))[0]!
     return plus(parameters, chosen.change)
@@ -170,7 +170,7 @@ interface Case {
   readonly strategy: StrategyConfigurationInput
   readonly objective?: Objective
   readonly transfer?: TransferConfigurationInput
-  readonly define: () => Definition
+  readonly define: () => ReferenceStrategy
 }
 
 const cases: Case[] = [
@@ -202,7 +202,7 @@ const encoded: Case[] = [
   define,
 }))
 
-const nameOf = ({ strategy, transfer }: Case): string =>
+const describeCase = ({ strategy, transfer }: Case): string =>
   [strategy.type, transfer?.upload?.codec?.type].filter((part) => part !== undefined).join(' with ')
 
 let campaign: LocalCampaign | undefined
@@ -210,17 +210,21 @@ afterEach(async () => {
   await campaign?.end()
 })
 
-async function learnByHand(
-  { trainer, definition, channel }: { trainer: LocalTrainer; definition: Definition; channel: Channel },
+async function trainReference(
+  {
+    trainer,
+    definition,
+    channel,
+  }: { trainer: LocalTrainer; definition: ReferenceStrategy; channel: CodecChannel },
   parameters: Float32Array,
   round: number,
-): Promise<Learned[]> {
-  const learned: Learned[] = []
+): Promise<NodeResult[]> {
+  const learned: NodeResult[] = []
   for (const node of NODES) {
     const constants = definition.constants?.(node, parameters) ?? {}
     const request = { ...localRequest(node, round), parameters, constants, measureInitialLoss: true }
     const { parameters: after, samples, steps, initialLoss = NaN } = await trainer.trainEpochs(request)
-    const change = await channel.carry(
+    const change = await channel.transmit(
       node,
       round,
       zip(after, parameters, (x, y) => x - y),
@@ -231,7 +235,7 @@ async function learnByHand(
 }
 
 describe('a campaign with restarts in every round', () => {
-  it.each([...cases, ...encoded].map((one) => ({ ...one, name: nameOf(one) })))(
+  it.each([...cases, ...encoded].map((one) => ({ ...one, name: describeCase(one) })))(
     'matches the reference implementation of $name',
     async ({ strategy, objective = { type: 'Plain' }, transfer = {}, define }) => {
       campaign = await LocalCampaign.begin({
@@ -245,17 +249,17 @@ describe('a campaign with restarts in every round', () => {
         transfer,
       })
       for (const node of NODES.slice(1)) campaign.startPod(node).catch(() => undefined)
-      const compiled = await campaign.compileByHand()
+      const compiled = await campaign.compileReference()
       const trainer = await LocalTrainer.load(compiled)
-      const byHand = { trainer, definition: define(), channel: new Channel(transfer, trainer) }
+      const reference = { trainer, definition: define(), channel: new CodecChannel(transfer, trainer) }
       let parameters = new Float32Array(compiled.initialParameters.slice().buffer)
       for (let round = 1; round <= ROUNDS; round++) {
-        const learned = await learnByHand(byHand, parameters, round)
-        const wanted = byHand.definition.merge(parameters, learned, round)
-        const { current } = await campaign.finishDisturbedRound(round)
+        const learned = await trainReference(reference, parameters, round)
+        const expected = reference.definition.merge(parameters, learned, round)
+        const { current } = await campaign.finishRoundWithRestarts(round)
         expect(current?.received).toBe(NODES.length)
         const merged = await campaign.parameters(current?.parametersDigest ?? '')
-        const largest = zip(merged, wanted, (x, y) => Math.abs(x - y)).reduce((a, b) => Math.max(a, b), 0)
+        const largest = zip(merged, expected, (x, y) => Math.abs(x - y)).reduce((a, b) => Math.max(a, b), 0)
         expect(largest).toBeLessThan(1e-5)
         parameters = new Float32Array(merged)
       }

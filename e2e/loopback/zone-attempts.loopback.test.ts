@@ -22,8 +22,8 @@ beforeEach(async () => {
   zones = await Zones.begin(SETTINGS)
   east = zones.zone('east', [A, B])
   zones.planWith(east)
-  await zones.campaign.apply(zones.campaign.planOf(1, { round: undefined }))
-  await east.startProgram()
+  await zones.campaign.apply(zones.campaign.buildPlan(1, { round: undefined }))
+  await east.startProcess()
 })
 afterEach(async () => {
   await zones.end()
@@ -50,7 +50,7 @@ async function failToTrain(node: string): Promise<void> {
 }
 
 async function attempt(number: number): Promise<void> {
-  const planned = zones.campaign.planOf(1)
+  const planned = zones.campaign.buildPlan(1)
   // Use a short evaluation deadline, because pods may reconnect to a restarted controller too late to evaluate.
   const round = { ...planned.round!, attempt: number }
   await zones.campaign.apply({ ...planned, round, evaluationDeadlineSeconds: 5 })
@@ -73,16 +73,16 @@ describe('a second attempt at a round', () => {
     await expect.poll(async () => await east.hasCommitted(1)).toBe(true)
     await zones.startPods(B)
     await east.kill()
-    await east.startProgram()
+    await east.startProcess()
     await attempt(2)
-    await zones.roundDone()
+    await zones.waitForRound()
     expectClose(await zones.model(), await flatModel())
   })
 })
 
 it('closes a round without waiting for a zone that missed its quorum', async () => {
   const { campaign } = zones
-  const planned = campaign.planOf(1)
+  const planned = campaign.buildPlan(1)
   const tiers = [{ ...east.node, minimumUpdates: 2 }]
   await campaign.apply({ ...planned, tiers, round: { ...planned.round!, minimumUpdates: 1 } })
   await zones.startPods(A, C)

@@ -25,17 +25,17 @@ beforeEach(async () => {
   zones = await Zones.begin(SETTINGS)
   east = zones.zone('east', [A, B], { minimumUpdates: 2 }, disk.path)
   const { campaign } = zones
-  await campaign.apply(campaign.planOf(1, { round: undefined, tiers: [east.node] }))
+  await campaign.apply(campaign.buildPlan(1, { round: undefined, tiers: [east.node] }))
 })
 afterEach(async () => {
   await zones.end()
   await disk.unmount()
 })
 
-async function begin(minimumUpdates: number): Promise<void> {
+async function startRound(minimumUpdates: number): Promise<void> {
   const { campaign } = zones
   const tiers = [{ ...east.node, minimumUpdates }]
-  await campaign.apply(campaign.planOf(1, { tiers }))
+  await campaign.apply(campaign.buildPlan(1, { tiers }))
 }
 
 async function tier(): Promise<TierState | undefined> {
@@ -46,7 +46,7 @@ const received = async (): Promise<number | undefined> => (await tier())?.receiv
 const problem = async (): Promise<string | undefined> => (await tier())?.problemReason
 
 /** Starts an upload for the node and returns the controller's response. */
-async function answerTo(node: string): Promise<{ status: number; retryAfter: unknown; title: string }> {
+async function probeUpload(node: string): Promise<{ status: number; retryAfter: unknown; title: string }> {
   const record = await readFile(join(east.folder, 'campaigns', CAMPAIGN, 'rounds', '1', 'plan.json'), 'utf8')
   const { base } = JSON.parse(record) as { base: { digest: string; size: number } }
   const http = new HubHttp(await east.endpointFor(node))
@@ -72,7 +72,7 @@ async function answerTo(node: string): Promise<{ status: number; retryAfter: unk
 }
 
 async function expectFlatModel(): Promise<void> {
-  await zones.roundDone()
+  await zones.waitForRound()
   expectClose(await zones.model(), await flatModel())
 }
 
@@ -80,11 +80,11 @@ describe('an edge controller whose disk is full', () => {
   it('rejects uploads, reports DiskFull to pods and the hub, and resumes when space is freed', async () => {
     await east.start()
     await zones.startPods(A, C)
-    await begin(2)
+    await startRound(2)
     await expect.poll(received).toBe(1)
-    await disk.leave(4 * MIB)
+    await disk.fillLeaving(4 * MIB)
     // Probe before starting B's pod, because a newer request for the same update aborts the older one.
-    expect(await answerTo(B)).toEqual({ status: 507, retryAfter: '5', title: 'DiskFull' })
+    expect(await probeUpload(B)).toEqual({ status: 507, retryAfter: '5', title: 'DiskFull' })
     await zones.startPods(B)
     await expect.poll(problem).toBe('DiskFull')
     expect(await tier()).toMatchObject({
@@ -93,25 +93,25 @@ describe('an edge controller whose disk is full', () => {
         /^the disk has 4\.0 MiB free; an update of 0\.0 MiB must leave 8\.0 MiB for records and merging$/,
       ) as string,
     })
-    await disk.makeRoom()
+    await disk.removeBallast()
     await expectFlatModel()
     expect(await tier()).toMatchObject({ received: 2, delivered: true, problemReason: '' })
   })
 
   it('keeps accepted updates across a crash with zero bytes free, and sends them when space is freed', async () => {
-    await east.startProgram()
+    await east.startProcess()
     await zones.startPods(A, C)
-    await begin(2)
+    await startRound(2)
     await expect.poll(received).toBe(1)
-    await disk.leave(0)
+    await disk.fillLeaving(0)
     expect(await disk.freeBytes()).toBe(0)
     await east.kill()
-    await east.startProgram()
+    await east.startProcess()
     // Changing the quorum produces a new plan, which the controller cannot persist.
-    await begin(1)
+    await startRound(1)
     await expect.poll(problem).toBe('DiskFull')
     expect(await tier()).toMatchObject({ connected: true, received: 1 })
-    await disk.makeRoom()
+    await disk.removeBallast()
     await zones.startPods(B)
     await expectFlatModel()
     expect(await tier()).toMatchObject({ received: 2, delivered: true, problemReason: '' })
@@ -119,11 +119,11 @@ describe('an edge controller whose disk is full', () => {
 
   it('applies plans received while the disk was full, including its first plan', async () => {
     await east.start()
-    await disk.leave(0)
+    await disk.fillLeaving(0)
     await zones.startPods(A, B, C)
-    await begin(2)
+    await startRound(2)
     await expect.poll(problem).toBe('DiskFull')
-    await disk.makeRoom()
+    await disk.removeBallast()
     await expectFlatModel()
     expect(await tier()).toMatchObject({ received: 2, delivered: true, problemReason: '' })
   })

@@ -23,7 +23,7 @@ beforeEach(async () => {
   east = zones.zone('east', [A, B], { minimumUpdates: 2 })
   west = zones.zone('west', [C])
   await plan([east.node, west.node], false)
-  await Promise.all([east.startProgram(), west.startProgram()])
+  await Promise.all([east.startProcess(), west.startProcess()])
 })
 afterEach(async () => {
   await zones.end()
@@ -31,7 +31,7 @@ afterEach(async () => {
 
 async function plan(tiers: TierNode[], withRound = true): Promise<void> {
   const { campaign } = zones
-  await campaign.apply(campaign.planOf(1, { tiers, ...(!withRound && { round: undefined }) }))
+  await campaign.apply(campaign.buildPlan(1, { tiers, ...(!withRound && { round: undefined }) }))
 }
 
 async function received(tier: string): Promise<number | undefined> {
@@ -39,12 +39,12 @@ async function received(tier: string): Promise<number | undefined> {
 }
 
 /** Returns the inode of the node's round 1 update, which changes if the node retrains. */
-async function fileOfUpdate(node: string): Promise<number> {
+async function readUpdateInode(node: string): Promise<number> {
   return (await stat(join(zones.campaign.workFolder(node), 'outbox', '1.update'))).ino
 }
 
 async function expectFlatModel(): Promise<void> {
-  await zones.roundDone()
+  await zones.waitForRound()
   expectClose(await zones.model(), await flatModel())
 }
 
@@ -60,28 +60,28 @@ describe('training pods of a zone', () => {
     await plan([east.node, west.node])
     await zones.startPods(A, C)
     await expect.poll(async () => await received('east')).toBe(1)
-    const trained = await fileOfUpdate(A)
+    const trained = await readUpdateInode(A)
     await east.kill()
-    zones.campaign.clock.hurry()
+    zones.campaign.clock.accelerate()
     await plan([west.node])
     await zones.startPods(B)
     await expectFlatModel()
-    expect(await fileOfUpdate(A)).toBe(trained)
+    expect(await readUpdateInode(A)).toBe(trained)
   })
 
   it('resend updates to the replacement controller after their controller is lost', async () => {
     await plan([east.node, west.node])
     await zones.startPods(A, C)
     await expect.poll(async () => await received('east')).toBe(1)
-    const trained = await fileOfUpdate(A)
+    const trained = await readUpdateInode(A)
     await east.kill()
-    zones.campaign.clock.hurry()
+    zones.campaign.clock.accelerate()
     const next = zones.zone('east', [A, B], { minimumUpdates: 2, epoch: 2, pod: 'pod-of-east-2' })
     await plan([next.node, west.node])
-    await next.startProgram()
+    await next.startProcess()
     await zones.startPods(B)
     await expectFlatModel()
-    expect(await fileOfUpdate(A)).toBe(trained)
+    expect(await readUpdateInode(A)).toBe(trained)
     expect(await received('east')).toBe(2)
   })
 })

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { AttemptRecord } from '#federation/coordinator/store/records.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import { LateUpdates, type RoundPlan, type RoundState } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/http.ts'
 import { type UploadOutcome, uploadUpdate } from '#federation/wire/upload.ts'
@@ -42,27 +42,27 @@ async function plan(
   evaluationDeadlineSeconds = 5,
 ): Promise<void> {
   const { campaign } = zones
-  const planned = campaign.planOf(number, { tiers: [east.node, west.node] })
+  const planned = campaign.buildPlan(number, { tiers: [east.node, west.node] })
   const round = { ...planned.round!, minimumUpdates: 2, deadlineSeconds: DEADLINE_SECONDS, ...changes }
   // The evaluation deadline is short because the slow node has no pod to evaluate.
   await campaign.apply({ ...planned, round, evaluationDeadlineSeconds })
 }
 
-async function begin(changes: Partial<CampaignSettings> = {}): Promise<void> {
+async function startZones(changes: Partial<CampaignSettings> = {}): Promise<void> {
   zones = await Zones.begin({ ...SETTINGS, ...changes }, { clock: { now: () => Date.now() + aheadMs } })
 }
 
 /** Waits for `received` updates, then closes round 1 by advancing the hub's clock past the deadline. */
-async function closeFirst(received: number, changes: Partial<RoundPlan> = {}): Promise<void> {
+async function closeFirstRound(received: number, changes: Partial<RoundPlan> = {}): Promise<void> {
   const arrived = async (): Promise<unknown> => (await zones.campaign.state()).current?.received
   await expect.poll(arrived).toBe(received)
   aheadMs = 1000 * DEADLINE_SECONDS
   // A changed plan makes the hub check its deadlines.
   await plan(1, changes, 6)
-  expect(await ended(1)).toMatchObject({ received })
+  expect(await waitForRound(1)).toMatchObject({ received })
 }
 
-async function ended(number: number): Promise<RoundState> {
+async function waitForRound(number: number): Promise<RoundState> {
   const find = async (): Promise<RoundState | undefined> =>
     (await zones.campaign.state()).history.find(({ round }) => round === number)
   await expect.poll(find).toBeDefined()
@@ -70,7 +70,7 @@ async function ended(number: number): Promise<RoundState> {
 }
 
 /** Uploads a synthetic round 1 update to the controller on behalf of the node. */
-async function bring(node: string = SLOW): Promise<UploadOutcome> {
+async function uploadLate(node: string = SLOW): Promise<UploadOutcome> {
   const record = join(zones.campaign.hub.directory, 'campaigns', CAMPAIGN, 'rounds', '1', 'plan.json')
   const { base } = AttemptRecord.parse(JSON.parse(await readFile(record, 'utf8')))
   const bytes = Buffer.from(new Float32Array(base.size / Float32Array.BYTES_PER_ELEMENT).fill(0.5).buffer)
@@ -84,7 +84,7 @@ async function bring(node: string = SLOW): Promise<UploadOutcome> {
         campaign: CAMPAIGN,
         round: 1,
         participant: node,
-        digest: digestOf(bytes),
+        digest: computeDigest(bytes),
         size: bytes.length,
         path,
         ...facts,
@@ -97,77 +97,77 @@ async function bring(node: string = SLOW): Promise<UploadOutcome> {
 }
 
 /** Lists the update and sum files on the controller's disk. */
-async function bytesKept(): Promise<string[]> {
+async function listStoredUpdates(): Promise<string[]> {
   const names = await readdir(join(east.folder, 'campaigns', CAMPAIGN, 'rounds'), { recursive: true })
   return names.filter((name) => /\.update$|[0-9a-f]{64}$/.test(name))
 }
 
 describe('an update that arrives after its zone has closed the round', () => {
   it('counts once in the next round with carry-over enabled, even if the controller is killed', async () => {
-    await begin({ lateUpdates: LateUpdates.CARRY })
+    await startZones({ lateUpdates: LateUpdates.CARRY })
     // The deadline is long enough for the other two nodes on a busy machine. The slow node has no pod.
     east = zones.zone('east', [FAST, SLOW], { minimumUpdates: 1, deadlineSeconds: 30 })
     west = zones.zone('west', [OTHER])
     await plan(1)
-    await Promise.all([east.startProgram(), west.startProgram()])
+    await Promise.all([east.startProcess(), west.startProcess()])
     await zones.startPods(FAST, OTHER)
-    await closeFirst(2)
-    expect(await bring()).toEqual({ kind: 'accepted' })
+    await closeFirstRound(2)
+    expect(await uploadLate()).toEqual({ kind: 'accepted' })
     await east.kill()
-    await east.startProgram()
+    await east.startProcess()
     await plan(2)
-    expect(await ended(2)).toMatchObject({ received: 3, late: { counted: 1, dropped: 0 } })
+    expect(await waitForRound(2)).toMatchObject({ received: 3, late: { counted: 1, dropped: 0 } })
     // The files must be deleted well before the hub settles the rounds, or carried updates would fill the disk.
-    await expect.poll(bytesKept).toEqual([])
-    expect(await bring()).toEqual({ kind: 'accepted' })
+    await expect.poll(listStoredUpdates).toEqual([])
+    expect(await uploadLate()).toEqual({ kind: 'accepted' })
     await plan(3, { participants: [FAST, OTHER] })
-    expect(await ended(3)).toMatchObject({ received: 2, late: { counted: 0, dropped: 0 } })
+    expect(await waitForRound(3)).toMatchObject({ received: 2, late: { counted: 0, dropped: 0 } })
   })
 
   it('is reported to the hub when dropped, and so is a conflicting second upload', async () => {
-    await begin()
+    await startZones()
     east = zones.zone('east', [FAST, SLOW], { minimumUpdates: 1, deadlineSeconds: 30 })
     west = zones.zone('west', [OTHER])
     await plan(1)
-    await Promise.all([east.startProgram(), west.startProgram()])
+    await Promise.all([east.startProcess(), west.startProcess()])
     await zones.startPods(FAST, OTHER)
-    await closeFirst(2)
-    expect(await bring()).toMatchObject({ kind: 'late' })
-    expect(await bring(FAST)).toMatchObject({ kind: 'refused', reason: 'OtherBytesAccepted' })
-    const told = async (): Promise<unknown> => {
+    await closeFirstRound(2)
+    expect(await uploadLate()).toMatchObject({ kind: 'late' })
+    expect(await uploadLate(FAST)).toMatchObject({ kind: 'refused', reason: 'OtherBytesAccepted' })
+    const getReported = async (): Promise<unknown> => {
       const { history, conflicts } = await zones.campaign.state()
       return [history[0]?.late, conflicts.map(({ round, node }) => ({ round, node }))]
     }
-    const wanted = [{ counted: 0, dropped: 1 }, [{ round: 1, node: FAST }]]
-    await expect.poll(told).toEqual(wanted)
+    const expected = [{ counted: 0, dropped: 1 }, [{ round: 1, node: FAST }]]
+    await expect.poll(getReported).toEqual(expected)
     await east.kill()
-    await east.startProgram()
-    await bring()
-    expect(await told()).toEqual(wanted)
+    await east.startProcess()
+    await uploadLate()
+    expect(await getReported()).toEqual(expected)
   })
 })
 
 describe('an update held by a lost controller when the round closes', () => {
   it("is resent to the hub and counts once, in addition to the node's update for the next controller", async () => {
-    await begin({ lateUpdates: LateUpdates.CARRY })
+    await startZones({ lateUpdates: LateUpdates.CARRY })
     east = zones.zone('east', [FAST, SLOW], { minimumUpdates: 2, deadlineSeconds: DEADLINE_SECONDS })
     west = zones.zone('west', [OTHER])
     await plan(1, { minimumUpdates: 1 })
-    await Promise.all([east.startProgram(), west.startProgram()])
+    await Promise.all([east.startProcess(), west.startProcess()])
     await zones.startPods(FAST, OTHER)
     const accepted = async (): Promise<unknown> => (await zones.campaign.state()).tiers[0]?.received
     await expect.poll(accepted).toBe(1)
     // Stop the pods' clock: if the node failed over before round 2 opens, the old update would be its round 2 update.
     zones.campaign.clock.stop()
     await east.kill()
-    await closeFirst(1, { minimumUpdates: 1 })
+    await closeFirstRound(1, { minimumUpdates: 1 })
     const next = { epoch: 2, pod: 'pod-of-east-2' }
     east = zones.zone('east', [FAST, SLOW], next)
     await plan(2, { participants: [FAST, OTHER] })
-    await east.startProgram()
-    zones.campaign.clock.hurry()
-    expect(await ended(2)).toMatchObject({ received: 2, late: { counted: 0 } })
+    await east.startProcess()
+    zones.campaign.clock.accelerate()
+    expect(await waitForRound(2)).toMatchObject({ received: 2, late: { counted: 0 } })
     await plan(3, { participants: [FAST, OTHER] })
-    expect(await ended(3)).toMatchObject({ received: 2, late: { counted: 1 } })
+    expect(await waitForRound(3)).toMatchObject({ received: 2, late: { counted: 1 } })
   })
 })

@@ -34,7 +34,7 @@ async function beginRound(quorum: Quorum = { zone: 2, round: NODES.length }): Pr
   const { campaign } = zones
   east = zones.zone('east', [A, B], { minimumUpdates: quorum.zone })
   zones.planWith(east)
-  const planned = campaign.planOf(1)
+  const planned = campaign.buildPlan(1)
   await campaign.apply({ ...planned, round: undefined })
   await east.start()
   // Skip the initial grace period, during which the hub sends pods back to a controller that just connected.
@@ -45,14 +45,14 @@ async function beginRound(quorum: Quorum = { zone: 2, round: NODES.length }): Pr
 const tier = async () => (await zones.campaign.state()).tiers[0]
 
 async function expectFlatModel(): Promise<void> {
-  await zones.roundDone()
+  await zones.waitForRound()
   expectClose(await zones.model(), await flatModel())
 }
 
 it('assigns work directly from the hub and reports the controller as unreachable', async () => {
   await beginRound()
   east.clockAheadMs = YEAR_MS
-  zones.campaign.clock.hurry()
+  zones.campaign.clock.accelerate()
   await zones.startPods(A, B, C)
   await expectFlatModel()
   expect(await tier()).toMatchObject({ connected: true, problemReason: 'Unreachable' })
@@ -68,7 +68,7 @@ it('counts an update once when the controller accepted it and the node resends i
   pod.abort(new Error('the pod is stopped'))
   await first.catch(() => undefined)
   east.clockAheadMs = YEAR_MS
-  zones.campaign.clock.hurry()
+  zones.campaign.clock.accelerate()
   await zones.startPods(A, B, C)
   await expectFlatModel()
 })
@@ -77,7 +77,7 @@ it('does not wait for a node that reports a training failure directly to the hub
   await beginRound({ zone: 1, round: 2 })
   const left = { tier: 'east', epoch: 1 }
   const silent = new TestParticipant(zones.campaign.clients.participation, podToken(A), CAMPAIGN, { left })
-  const { round } = await silent.told('train')
+  const { round } = await silent.waitFor('train')
   await zones.startPods(B, C)
   await expect.poll(async () => (await tier())?.received).toBe(1)
   const failure = { round, reason: 'DatasetUnreadable', message: 'no such file' }

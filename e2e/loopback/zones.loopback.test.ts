@@ -6,39 +6,39 @@ import { afterEach, describe, expect, it } from 'vitest'
 
 import { relativeDistance } from '#e2e/faults/tiers/distance.ts'
 
-import { expectClose, flatModel, modelAfter, SETTINGS } from './testing/flat-model.ts'
+import { expectClose, flatModel, runRounds, SETTINGS } from './testing/flat-model.ts'
 import { LocalCampaign, NODES } from './testing/local-campaign.ts'
 import { type Zone, Zones } from './testing/zones.ts'
 
 const [A, B, C] = NODES
 
-const ends: (() => Promise<void>)[] = []
+const cleanups: (() => Promise<void>)[] = []
 afterEach(async () => {
-  for (const end of ends.splice(0).reverse()) await end()
+  for (const end of cleanups.splice(0).reverse()) await end()
 })
 
-interface Tiered {
+interface ZonedCampaign {
   readonly zones: Zones
   readonly east: Zone
   readonly west: Zone
 }
 
 /** Starts a campaign with two zones and waits until both controllers are connected. */
-async function tiered(
+async function startZoned(
   start: (zone: Zone) => Promise<unknown> = async (zone) => await zone.start(),
   settings = SETTINGS,
-): Promise<Tiered> {
+): Promise<ZonedCampaign> {
   const zones = await Zones.begin(settings)
-  ends.push(async () => await zones.end())
+  cleanups.push(async () => await zones.end())
   const [east, west] = [zones.zone('east', [A, B], { minimumUpdates: 2 }), zones.zone('west', [C])]
   const { campaign } = zones
   zones.planWith(east, west)
-  await campaign.apply(campaign.planOf(1, { round: undefined }))
+  await campaign.apply(campaign.buildPlan(1, { round: undefined }))
   await Promise.all([start(east), start(west)])
   return { zones, east, west }
 }
 
-async function startPods(all: Tiered): Promise<void> {
+async function startPods(all: ZonedCampaign): Promise<void> {
   await startPod(all, A, all.east)
   await startPod(all, B, all.east)
   await startPod(all, C, all.west)
@@ -50,7 +50,7 @@ interface StartedPod {
 }
 
 async function startPod(
-  { zones }: Tiered,
+  { zones }: ZonedCampaign,
   node: string,
   zone: Zone,
   signal?: AbortSignal,
@@ -60,7 +60,7 @@ async function startPod(
   return { ended: campaign.startPod(node, signal ?? campaign.stop.signal, endpoint).catch(String) }
 }
 
-async function receivedBy({ zones }: Tiered, tier: string): Promise<number | undefined> {
+async function receivedBy({ zones }: ZonedCampaign, tier: string): Promise<number | undefined> {
   const { tiers } = await zones.campaign.state()
   return tiers.find(({ name }) => name === tier)?.received
 }
@@ -68,12 +68,12 @@ async function receivedBy({ zones }: Tiered, tier: string): Promise<number | und
 // Each test either runs a campaign twice or kills and restarts processes.
 describe('a campaign in zones', () => {
   it('produces the same model as a flat campaign and sends each blob to a zone once', async () => {
-    const wanted = await flatModel(3)
-    const all = await tiered()
+    const expected = await flatModel(3)
+    const all = await startZoned()
     await startPods(all)
-    const found = await modelAfter(all.zones.campaign, 3)
+    const actual = await runRounds(all.zones.campaign, 3)
     const sent = await all.zones.sentByHub()
-    expectClose(found, wanted)
+    expectClose(actual, expected)
     expect(sent).toBe((await all.east.cachedBytes()) + (await all.west.cachedBytes()))
     expect(await all.zones.campaign.state()).toMatchObject({
       history: [{ received: 3 }, { received: 3 }, { received: 3 }],
@@ -89,25 +89,25 @@ describe('a campaign in zones', () => {
       personalization: { type: 'Ditto', lambda: 1 },
     } as const
     const flat = await LocalCampaign.begin(settings)
-    ends.push(async () => await flat.end())
+    cleanups.push(async () => await flat.end())
     for (const node of NODES) flat.startPod(node).catch(() => undefined)
-    const wanted = await modelAfter(flat, 2)
-    const all = await tiered(undefined, settings)
+    const expected = await runRounds(flat, 2)
+    const all = await startZoned(undefined, settings)
     await startPods(all)
-    const found = await modelAfter(all.zones.campaign, 2)
-    const start = new Float32Array((await flat.compileByHand()).initialParameters.buffer)
-    expect(relativeDistance(start, found)).toBeGreaterThan(0.1)
-    expect(relativeDistance(wanted, found)).toBeLessThan(2e-3)
+    const actual = await runRounds(all.zones.campaign, 2)
+    const start = new Float32Array((await flat.compileReference()).initialParameters.buffer)
+    expect(relativeDistance(start, actual)).toBeGreaterThan(0.1)
+    expect(relativeDistance(expected, actual)).toBeLessThan(2e-3)
     const sent = await all.zones.sentByHub()
     expect(sent).toBe((await all.east.cachedBytes()) + (await all.west.cachedBytes()))
   })
 
   it('leaves no state on its nodes when it is deleted mid-round', async () => {
-    const all = await tiered(async (zone) => await zone.startProgram())
+    const all = await startZoned(async (zone) => await zone.startProcess())
     const { campaign } = all.zones
     // The zone's quorum is two, so A's update stays at the controller.
     const pods = [await startPod(all, A, all.east), await startPod(all, C, all.west)]
-    await campaign.apply(campaign.planOf(1))
+    await campaign.apply(campaign.buildPlan(1))
     await expect.poll(async () => await receivedBy(all, 'east')).toBe(1)
     await campaign.delete()
     for (const pod of pods) expect(await pod.ended).toBe('CampaignDeleted')
@@ -118,31 +118,31 @@ describe('a campaign in zones', () => {
   })
 
   it('continues when a controller is killed mid-round and restarts from its state directory', async () => {
-    const wanted = await flatModel(1)
-    const all = await tiered(async (zone) => await zone.startProgram())
+    const expected = await flatModel(1)
+    const all = await startZoned(async (zone) => await zone.startProcess())
     const { zones, east, west } = all
     const { campaign } = zones
-    const introduced = await east.introduction()
+    const introduced = await east.registration()
     await startPod(all, A, east)
-    await campaign.apply(campaign.planOf(1))
+    await campaign.apply(campaign.buildPlan(1))
     await expect.poll(async () => await receivedBy(all, 'east')).toBe(1)
     await east.kill()
-    await east.startProgram()
-    expect(await east.introduction()).toEqual(introduced)
+    await east.startProcess()
+    expect(await east.registration()).toEqual(introduced)
     expect(await receivedBy(all, 'east')).toBe(1)
     await startPod(all, B, east)
     await startPod(all, C, west)
-    const found = await modelAfter(campaign, 1)
-    expectClose(found, wanted)
+    const actual = await runRounds(campaign, 1)
+    expectClose(actual, expected)
     expect(await campaign.state()).toMatchObject({ history: [{ received: 3 }] })
   })
 
   it("counts each update once when a lost controller's pods fall back to the hub", async () => {
-    const wanted = await flatModel(1)
-    const all = await tiered(async (zone) => await zone.startProgram())
+    const expected = await flatModel(1)
+    const all = await startZoned(async (zone) => await zone.startProcess())
     const { zones, east, west } = all
     const { campaign } = zones
-    await campaign.apply(campaign.planOf(1))
+    await campaign.apply(campaign.buildPlan(1))
     const pods = new AbortController()
     await startPod(all, A, east, pods.signal)
     await startPod(all, C, west)
@@ -151,7 +151,7 @@ describe('a campaign in zones', () => {
     await east.kill()
     pods.abort(new Error('the pod is stopped'))
     // Remove the zone from the plan: the controller is not replaced, so its nodes fall back to the hub.
-    await campaign.apply(campaign.planOf(1, { tiers: [west.node] }))
+    await campaign.apply(campaign.buildPlan(1, { tiers: [west.node] }))
     for (const node of [A, B]) {
       const token = await zones.podToken(node)
       campaign.startPod(node, campaign.stop.signal, campaign.endpoint(token)).catch(() => undefined)
@@ -159,25 +159,25 @@ describe('a campaign in zones', () => {
     const done = async () => (await campaign.state()).history[0]?.received
     await expect.poll(done).toBe(3)
     const state = await campaign.state()
-    expectClose(await campaign.parameters(state.history[0]?.parametersDigest ?? ''), wanted)
+    expectClose(await campaign.parameters(state.history[0]?.parametersDigest ?? ''), expected)
   })
 
   it('stops a controller permanently once it has been replaced', async () => {
-    const { zones, east, west } = await tiered()
+    const { zones, east, west } = await startZoned()
     const later = { ...east.node, epoch: 2, pod: 'pod-of-east-2' }
-    await zones.campaign.apply(zones.campaign.planOf(1, { round: undefined, tiers: [later, west.node] }))
+    await zones.campaign.apply(zones.campaign.buildPlan(1, { round: undefined, tiers: [later, west.node] }))
     expect(await east.ended).toContain('another edge controller has replaced')
   })
 
   it('keeps a controller running to notify its pods of completion, then stops it', async () => {
-    const { zones, east } = await tiered()
+    const { zones, east } = await startZoned()
     const { campaign } = zones
     const over = { round: undefined, finished: true, finishedReason: 'RoundsDone' }
     const pod = campaign.startPod(A, campaign.stop.signal, await east.endpointFor(A))
-    await campaign.apply(campaign.planOf(1, { ...over, controllersStay: true }))
+    await campaign.apply(campaign.buildPlan(1, { ...over, controllersStay: true }))
     expect(await Promise.race([pod, east.ended])).toBe('RoundsDone')
     expect((await campaign.state()).tiers[0]).toMatchObject({ name: 'east', connected: true })
-    await campaign.apply(campaign.planOf(1, over))
+    await campaign.apply(campaign.buildPlan(1, over))
     expect(await east.ended).toBe('the campaign is over')
   })
 })

@@ -12,39 +12,39 @@ interface Stored {
   readonly metadata: Record<string, unknown>
 }
 
-export interface ApiStandIn {
+export interface FakeApiServer {
   readonly port: number
   /** Returns the object seeded or written at an API path. */
   read(path: string): object | undefined
   close(): void
 }
 
-export async function startApiStandIn(given: {
+export async function startFakeApiServer(options: {
   readonly review: TokenReviewer
   readonly keys: TokenKeys
   /** Initial objects, keyed by API path. */
   readonly objects: Readonly<Record<string, object>>
-}): Promise<ApiStandIn> {
-  const { issuer, keySet } = given.keys
+}): Promise<FakeApiServer> {
+  const { issuer, keySet } = options.keys
   const fixed: Record<string, unknown> = {
     '/.well-known/openid-configuration': { issuer },
     '/openid/v1/jwks': JSON.parse(keySet) as unknown,
   }
-  const store = new Map(Object.entries(given.objects))
-  const answer = async (request: IncomingMessage): Promise<unknown> => {
+  const store = new Map(Object.entries(options.objects))
+  const handleRequest = async (request: IncomingMessage): Promise<unknown> => {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://stand-in')
     if (searchParams.has('watch')) return 'silence'
     if (request.method === 'GET') return fixed[pathname] ?? store.get(pathname) ?? listAt(pathname)
     const body = (await json(request)) as Stored & { spec?: { token?: string } }
     if (pathname.endsWith('/tokenreviews'))
-      return { status: statusOf(await given.review(body.spec?.token ?? '')) }
+      return { status: toReviewStatus(await options.review(body.spec?.token ?? '')) }
     const path = request.method === 'POST' ? `${pathname}/${String(body.metadata['name'])}` : pathname
-    const kept = { ...body, metadata: { ...body.metadata, uid: path, resourceVersion: '1' } }
-    store.set(path, kept)
-    return kept
+    const stored = { ...body, metadata: { ...body.metadata, uid: path, resourceVersion: '1' } }
+    store.set(path, stored)
+    return stored
   }
   const server = createServer((request, response) => {
-    answer(request).then(
+    handleRequest(request).then(
       (value) => reply(response, value),
       (error: unknown) => response.writeHead(500).end(String(error)),
     )
@@ -73,7 +73,7 @@ function reply(response: ServerResponse, value: unknown): void {
   else response.end(JSON.stringify(value ?? { kind: 'Status', code: 404, reason: 'NotFound' }))
 }
 
-function statusOf(identity: ReviewedIdentity | undefined): unknown {
+function toReviewStatus(identity: ReviewedIdentity | undefined): unknown {
   if (!identity) return { authenticated: false }
   const { username, podName, podUid, nodeName } = identity
   const claims = { 'pod-name': podName, 'pod-uid': podUid, 'node-name': nodeName }

@@ -9,7 +9,7 @@ import { rowsAsCsv } from '#edge-agent/testing/campaign.ts'
 import { checkoutFolder, stateFolder } from '#e2e/cluster/paths.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { bundle } from '#e2e/images/bundle.ts'
-import { reviewByKeys } from '#federation/coordinator/server/token-keys.ts'
+import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import { testIssuer } from '#federation/coordinator/testing/issuer.ts'
 import { CAMPAIGN, campaignPlan, MODEL, tierNode } from '#federation/coordinator/testing/plans.ts'
 import {
@@ -22,9 +22,9 @@ import {
   type PublishRequest,
   RoundState_Phase,
 } from '#federation/wire/generated/tributary.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
-import { call, clientsOf } from '#operator/hub/testing/clients.ts'
-import { startApiStandIn } from './api-stand-in.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { call, createClients } from '#operator/hub/testing/clients.ts'
+import { startFakeApiServer } from './api-stand-in.ts'
 import { TracedProgram, type Traces } from './traced.ts'
 
 const MODEL_FILE = 'training/testdata/regression.onnx'
@@ -36,8 +36,8 @@ const TIER = 'north'
 await mkdir(stateFolder, { recursive: true })
 const folder = await mkdtemp(join(stateFolder, 'outbound-'))
 const issuer = await testIssuer()
-const api = await startApiStandIn({
-  review: reviewByKeys(() => issuer.keys, { now: () => Date.now() }),
+const api = await startFakeApiServer({
+  review: createKeyReviewer(() => issuer.keys, { now: () => Date.now() }),
   keys: issuer.keys,
   objects: {
     [`/apis/apps/v1/namespaces/${SYSTEM}/deployments/tributary-operator`]: {
@@ -52,7 +52,11 @@ const api = await startApiStandIn({
 const registry = createServer((_request, response) => response.writeHead(404).end()).listen(0, '127.0.0.1')
 await once(registry, 'listening')
 const registryAddress = `127.0.0.1:${(registry.address() as AddressInfo).port}`
-const ports = { hub: await lastingPort(), controller: await lastingPort(), agent: await lastingPort() }
+const ports = {
+  hub: await findStablePort(),
+  controller: await findStablePort(),
+  agent: await findStablePort(),
+}
 const servers = new Map([
   [`127.0.0.1:${api.port}`, 'API server'],
   [registryAddress, 'registry'],
@@ -70,24 +74,28 @@ async function write(name: string, content: string): Promise<string> {
 }
 
 /** Bundles a program as the image build does. */
-async function bundled(entry: string): Promise<string> {
+async function bundleProgram(entry: string): Promise<string> {
   const output = join(folder, 'bundles', entry, 'main.mjs')
   await bundle(join(checkoutFolder, entry, 'main.ts'), output)
   return output
 }
-const [cloud, edge, tool] = await Promise.all([bundled('operator'), bundled('edge-agent'), bundled('cli')])
+const [cloud, edge, tool] = await Promise.all([
+  bundleProgram('operator'),
+  bundleProgram('edge-agent'),
+  bundleProgram('cli'),
+])
 
 async function start(name: string, args: readonly string[], environment = {}): Promise<TracedProgram> {
   const program = await TracedProgram.start(join(folder, name), args, environment)
   programs.set(name, program)
   program.exited.then((code) => {
-    if (code && !program.told) crash.reject(new Error(`${name} exited with code ${code}`))
+    if (code && !program.signaled) crash.reject(new Error(`${name} exited with code ${code}`))
   }, crash.reject)
   return program
 }
 
 /** Waits for the operator to create a Secret and returns one of its entries. */
-async function secret(name: string, entry: string): Promise<string> {
+async function waitForSecret(name: string, entry: string): Promise<string> {
   const path = `/api/v1/namespaces/${SYSTEM}/secrets/${name}`
   return await waitFor({ what: `Secret ${name}`, timeoutMs: 90_000 }, async () => {
     const { data } = api.read(path) as { data?: Record<string, string> }
@@ -123,9 +131,9 @@ async function startCloud(): Promise<string> {
     TRIBUTARY_EDGE_AGENT_IMAGE: 'edge-agent',
     TRIBUTARY_TOKEN_FILE: await write('operator-token', await operatorToken()),
   })
-  await write('tls.key', await secret('tributary-hub-tls', 'tls.key'))
-  await write('tls.crt', await secret('tributary-hub-tls', 'tls.crt'))
-  await write('signing.key', await secret('tributary-signing-key', 'signing.key'))
+  await write('tls.key', await waitForSecret('tributary-hub-tls', 'tls.key'))
+  await write('tls.crt', await waitForSecret('tributary-hub-tls', 'tls.crt'))
+  await write('signing.key', await waitForSecret('tributary-signing-key', 'signing.key'))
   await mkdir(join(folder, 'registries'))
   const auths = { [`http://${registryAddress}`]: {} }
   await write('registries/.dockerconfigjson', JSON.stringify({ auths }))
@@ -137,14 +145,14 @@ async function startCloud(): Promise<string> {
     TRIBUTARY_PUBLISHING_FOLDER: folder,
     TRIBUTARY_LISTEN_PORT: String(ports.hub),
   })
-  const spoke = async (): Promise<true | undefined> =>
+  const hasContactedHub = async (): Promise<true | undefined> =>
     (await operator.traces()).peers.includes(`127.0.0.1:${ports.hub}`) || undefined
-  await waitFor({ what: 'the operator to contact the hub', timeoutMs: 90_000 }, spoke)
+  await waitFor({ what: 'the operator to contact the hub', timeoutMs: 90_000 }, hasContactedHub)
   await operator.end('SIGTERM')
-  return await secret('tributary-hub-tls', 'ca.crt')
+  return await waitForSecret('tributary-hub-tls', 'ca.crt')
 }
 
-type Control = ReturnType<typeof clientsOf>['control']
+type Control = ReturnType<typeof createClients>['control']
 
 async function startEdge(
   name: string,
@@ -155,7 +163,7 @@ async function startEdge(
   const token = await write(`${name}-token`, await issuer.token({ node: NODE, ...pod }))
   return await start(name, [edge, ...args, '--token-file', token], {
     TRIBUTARY_HUB_ADDRESS: `127.0.0.1:${ports.hub}`,
-    TRIBUTARY_HUB_CA: await secret('tributary-hub-tls', 'ca.crt'),
+    TRIBUTARY_HUB_CA: await waitForSecret('tributary-hub-tls', 'ca.crt'),
     ...environment,
   })
 }
@@ -190,7 +198,7 @@ async function startPods(): Promise<void> {
 /** Starts the agent's two processes: the server and the fetcher. */
 async function startAgent(): Promise<void> {
   const state = ['--state-folder', join(folder, 'models')]
-  const key = await secret('tributary-signing-key', 'signing.pub')
+  const key = await waitForSecret('tributary-signing-key', 'signing.pub')
   const serve = [edge, 'serve', ...state, '--port', String(ports.agent)]
   await start('agent', serve, { TRIBUTARY_SIGNING_PUBLIC_KEY: key })
   const pod = { pod: 'agent', namespace: SYSTEM, serviceAccount: 'tributary-agent' }
@@ -248,7 +256,7 @@ async function runCampaign(control: Control, token: string): Promise<void> {
 }
 
 /** Stops all programs and returns their traces, with known server addresses replaced by names. */
-async function reports(): Promise<Record<string, Traces>> {
+async function collectTraces(): Promise<Record<string, Traces>> {
   const ended = [...programs].map(async ([name, program]) => {
     const { peers, made, loadedOnnxRuntime } = await program.end('SIGTERM')
     // Paths under /proc are not real files.
@@ -263,9 +271,9 @@ async function reports(): Promise<Record<string, Traces>> {
   return Object.fromEntries(await Promise.all(ended)) as Record<string, Traces>
 }
 
-async function story(): Promise<Record<string, Traces>> {
+async function runScenario(): Promise<Record<string, Traces>> {
   const authority = await startCloud()
-  const clients = clientsOf({ port: ports.hub, authority })
+  const clients = createClients({ port: ports.hub, authority })
   await runCampaign(clients.control, await operatorToken())
   clients.close()
   const out = [
@@ -280,11 +288,11 @@ async function story(): Promise<Record<string, Traces>> {
   ]
   const compiling = await start('tool', [tool, 'model', 'compile', MODEL_FILE, ...out])
   await compiling.end()
-  return await reports()
+  return await collectTraces()
 }
 
 try {
-  process.stdout.write(JSON.stringify(await Promise.race([story(), crash.promise])))
+  process.stdout.write(JSON.stringify(await Promise.race([runScenario(), crash.promise])))
 } catch (error) {
   for (const [name, program] of programs)
     process.stderr.write(`${name}: ${(await program.log()).slice(-2000)}\n`)

@@ -3,7 +3,7 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import { ensurePackages } from '#e2e/cluster/packages.ts'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
-import { progressTo } from '#e2e/cluster/progress.ts'
+import { createProgress } from '#e2e/cluster/progress.ts'
 import { run } from '#e2e/cluster/run.ts'
 import type { Traces } from './traced.ts'
 
@@ -27,11 +27,11 @@ describe('a campaign in an isolated network namespace', () => {
   let reports: Record<string, Traces>
   beforeAll(async () => {
     const write = (text: string): boolean => process.stderr.write(text)
-    await ensurePackages(packages, progressTo({ isTTY: false, write, now: () => performance.now() }))
-    const story = `${checkoutFolder}/e2e/outbound/main.ts`
+    await ensurePackages(packages, createProgress({ isTTY: false, write, now: () => performance.now() }))
+    const script = `${checkoutFolder}/e2e/outbound/main.ts`
     const inside = `ip link set lo up && exec env --ignore-environment "PATH=$PATH" "$0" "$1"`
-    const apart = ['--user', '--map-root-user', '--net', 'sh', '-c', inside, process.execPath, story]
-    reports = JSON.parse(await run('unshare', apart, { timeoutMs: 280_000 })) as typeof reports
+    const unshareArgs = ['--user', '--map-root-user', '--net', 'sh', '-c', inside, process.execPath, script]
+    reports = JSON.parse(await run('unshare', unshareArgs, { timeoutMs: 280_000 })) as typeof reports
   })
 
   it.each(PROGRAMS)(

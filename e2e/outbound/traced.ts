@@ -21,7 +21,7 @@ const CALLS = 'connect,sendto,sendmsg,sendmmsg,open,openat,creat'
 export class TracedProgram {
   readonly #child: ChildProcess
   /** Whether the program was sent a signal. */
-  told = false
+  signaled = false
   /** Resolves to the exit code, or null if a signal killed the program. */
   readonly exited: Promise<number | null>
   readonly #file: string
@@ -56,7 +56,7 @@ export class TracedProgram {
   }
 
   kill(): void {
-    this.told = this.#child.kill('SIGKILL')
+    this.signaled = this.#child.kill('SIGKILL')
   }
 
   async log(): Promise<string> {
@@ -65,29 +65,29 @@ export class TracedProgram {
 
   /** Returns the traces recorded so far. */
   async traces(): Promise<Traces> {
-    return readTraces(await readFile(this.#file, 'utf8').catch(() => ''))
+    return parseTraces(await readFile(this.#file, 'utf8').catch(() => ''))
   }
 
   /** Sends `signal` if given, waits for the program to exit, and returns the complete traces. */
   async end(signal?: NodeJS.Signals): Promise<Traces> {
-    if (signal) this.told = this.#child.kill(signal)
+    if (signal) this.signaled = this.#child.kill(signal)
     await this.exited
-    await this.#traceIsWhole()
+    await this.#waitForTraceEnd()
     return await this.traces()
   }
 
   /** strace writes its last line shortly after the program exits. */
-  async #traceIsWhole(): Promise<void> {
+  async #waitForTraceEnd(): Promise<void> {
     const last = new RegExp(`^${this.#child.pid} +\\+\\+\\+ `, 'm')
-    const whole = async (): Promise<true | undefined> =>
+    const isComplete = async (): Promise<true | undefined> =>
       last.test(await readFile(this.#file, 'utf8')) || undefined
-    await waitFor({ what: 'strace to finish writing', timeoutMs: 60_000, intervalMs: 20 }, whole)
+    await waitFor({ what: 'strace to finish writing', timeoutMs: 60_000, intervalMs: 20 }, isComplete)
   }
 }
 
 const IP = /sin6?_port=htons\((\d+)\).*?(?:inet_addr\(|inet_pton\(AF_INET6, )"([^"]+)"/
 
-export function readTraces(text: string): Traces {
+export function parseTraces(text: string): Traces {
   const lines = text.split('\n')
   const peers = lines.flatMap((line) => {
     const [, port, address] = IP.exec(line) ?? []

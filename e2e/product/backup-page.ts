@@ -5,7 +5,7 @@ import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { binFolder, checkoutFolder } from '#e2e/cluster/paths.ts'
 import { run } from '#e2e/cluster/run.ts'
-import { busyboxArchive, busyboxReference } from '#e2e/images/busybox.ts'
+import { ensureBusyboxArchive, busyboxReference } from '#e2e/images/busybox.ts'
 import { cloudNode } from './install.ts'
 
 /** The headings of the sections that contain commands. */
@@ -57,7 +57,7 @@ export async function runSection(
 
 /** Preloads the BusyBox image that the page uses, because test clusters have no registry. */
 export async function loadBusybox(cluster: Cluster): Promise<void> {
-  await cluster.loadImage(await busyboxArchive(), [cloudNode(cluster)])
+  await cluster.loadImage(await ensureBusyboxArchive(), [cloudNode(cluster)])
 }
 
 /** Takes a backup as the page describes, and removes its directory after `use`. */

@@ -13,12 +13,12 @@ export async function startCampaign(
   namespace: string,
   spec: Record<string, unknown> = {},
 ): Promise<void> {
-  await placeModel(cluster, namespace)
+  await deployModel(cluster, namespace)
   await startRound(cluster, namespace, spec)
 }
 
 /** Creates the namespace, the DeviceProfile and the EdgeModel, which agents then start to serve. */
-export async function placeModel(cluster: Cluster, namespace: string): Promise<void> {
+export async function deployModel(cluster: Cluster, namespace: string): Promise<void> {
   await cluster.kubectl(['apply', '--filename=-'], { input: JSON.stringify(namespaceManifest(namespace)) })
   await applyModelFile(cluster, EXAMPLE, namespace)
   await applyManifests(cluster, EXAMPLE, namespace, { files: ['device-profile', 'edge-model'] })

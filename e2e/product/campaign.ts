@@ -21,11 +21,11 @@ export interface ModelObject {
   status?: EdgeModelStatus
 }
 
-export function roundOf(cluster: Cluster, ref: Ref): Promise<RoundObject | undefined> {
+export function getRound(cluster: Cluster, ref: Ref): Promise<RoundObject | undefined> {
   return getObject<RoundObject>(cluster, 'federatedrounds.tributary.dev', ref)
 }
 
-export function modelOf(cluster: Cluster, ref: Ref): Promise<ModelObject | undefined> {
+export function getModel(cluster: Cluster, ref: Ref): Promise<ModelObject | undefined> {
   return getObject<ModelObject>(cluster, 'edgemodels.tributary.dev', ref)
 }
 
@@ -44,16 +44,16 @@ export async function waitForRound(
   const found = await waitFor(
     { what: `FederatedRound ${ref.name}: ${wait.what}`, timeoutMs: wait.timeoutMs, intervalMs: 500 },
     async () => {
-      const round = await roundOf(cluster, ref)
+      const round = await getRound(cluster, ref)
       const status = round?.status
       if (!status) throw new Error('no status yet')
       wait.onLook?.(status)
       if (wait.when(status)) return round
       if (status.phase === 'Failed') {
-        failure = new Error(`FederatedRound ${ref.name} failed: ${describe(status)}`)
+        failure = new Error(`FederatedRound ${ref.name} failed: ${describeStatus(status)}`)
         return round
       }
-      throw new Error(describe(status))
+      throw new Error(describeStatus(status))
     },
   )
   if (failure) throw failure
@@ -84,10 +84,10 @@ export async function waitForRollout(
   return waitFor(
     { what: `EdgeModel ${ref.name}: rolled out${version ? ` ${version}` : ''}`, timeoutMs, intervalMs: 500 },
     async () => {
-      const model = await modelOf(cluster, ref)
+      const model = await getModel(cluster, ref)
       const ready = model?.status?.conditions?.find((condition) => condition.type === 'Ready')
-      const right = version === undefined || model?.status?.latestVersion === version
-      if (model && right && ready?.status === 'True') return model
+      const isExpectedVersion = version === undefined || model?.status?.latestVersion === version
+      if (model && isExpectedVersion && ready?.status === 'True') return model
       throw new Error(
         `${model?.status?.latestVersion ?? 'no version'}, ${model?.status?.updated ?? ''}: ${ready?.message ?? 'no status'} ${JSON.stringify(model?.status?.agents ?? [])}`,
       )
@@ -95,8 +95,8 @@ export async function waitForRollout(
   )
 }
 
-export function describe(status: FederatedRoundStatus): string {
-  const trouble = (status.participants ?? []).map(
+export function describeStatus(status: FederatedRoundStatus): string {
+  const problems = (status.participants ?? []).map(
     (entry) => `${entry.node} ${entry.reason}: ${entry.message}`,
   )
   const conditions = (status.conditions ?? []).map(
@@ -104,7 +104,7 @@ export function describe(status: FederatedRoundStatus): string {
   )
   return [
     `phase ${status.phase ?? ''} round ${status.roundProgress ?? ''} updates ${status.updatesProgress ?? ''}`,
-    ...trouble,
+    ...problems,
     ...conditions,
   ].join('; ')
 }

@@ -7,10 +7,10 @@ import type { DeviceProfileStatus } from '#crds/device-profile.ts'
 import { startBroker } from '#e2e/broker/on-node.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { DISTRICTS, MINUTES_A_DAY } from '../../examples/traffic/history.ts'
-import { type Report, reportsOf } from '../../examples/traffic/reports.ts'
+import { DISTRICTS, MINUTES_PER_DAY } from '../../examples/traffic/history.ts'
+import { type Report, generateReports } from '../../examples/traffic/reports.ts'
 import { type Ref, type RoundObject, waitForCompletion, waitForRollout } from './campaign.ts'
-import { applyModelFile, exampleFolder, manifestOf, type Manifest } from './example.ts'
+import { applyModelFile, exampleFolder, readManifest, type Manifest } from './example.ts'
 import { edgeNodes, getObject, namespaceManifest } from './install.ts'
 
 const MINUTE_MS = 60_000
@@ -19,46 +19,50 @@ const WINDOW_MS = 20 * MINUTE_MS
 const DAY = 1
 const ROADS = 80
 
-const around = (speed: number, density: number) => ({
+const roadReadings = (speed: number, density: number) => ({
   ...{ speed, density, upstream_speed: speed, upstream_density: density },
   ...{ downstream_speed: speed, downstream_density: density, limit: 1, service: speed },
 })
-const JAMMED = { ...around(0.05, 2), entered: 0.1, left: 0.1 }
-const FREE = { ...around(1, 0.1), entered: 0.5, left: 0.5 }
+const JAMMED = { ...roadReadings(0.05, 2), entered: 0.1, left: 0.1 }
+const FREE = { ...roadReadings(1, 0.1), entered: 0.5, left: 0.5 }
 
-export interface DeviceStory {
+export interface DeviceResult {
   readonly profile: DeviceProfileStatus | undefined
   readonly round: RoundObject
   /** The commands that one road's signal received for a jammed road and then for a free road. */
   readonly signals: readonly string[]
 }
 
-export async function learnFromDevices(cluster: Cluster, ref: Ref): Promise<DeviceStory> {
+export async function trainOnSensorData(cluster: Cluster, ref: Ref): Promise<DeviceResult> {
   const broker = await startBroker(cluster, edgeNodes(cluster)[0] ?? '')
   const client = await connectAsync(broker.address)
   try {
     await apply(cluster, ref, namespaceManifest(ref.namespace))
     await applyModelFile(cluster, 'traffic', ref.namespace)
-    const profile = withBroker(await ofSensors('device-profile'), broker.address)
-    await apply(cluster, ref, await ofSensors('edge-model'))
+    const profile = withBroker(await readSensorManifest('device-profile'), broker.address)
+    await apply(cluster, ref, await readSensorManifest('edge-model'))
     await apply(cluster, ref, profile)
-    await profileSays(cluster, ref, 'NoReadings')
+    await waitForProfile(cluster, ref, 'NoReadings')
     const end = Math.floor(Date.now() / WINDOW_MS) * WINDOW_MS
-    await tellDay(cluster, client, end - MINUTES_A_DAY * MINUTE_MS)
-    const heard = await profileSays(cluster, ref, 'Collecting', ROADS)
-    const round = await manifestOf('traffic', 'federated-round')
+    await publishDay(cluster, client, end - MINUTES_PER_DAY * MINUTE_MS)
+    const collecting = await waitForProfile(cluster, ref, 'Collecting', ROADS)
+    const round = await readManifest('traffic', 'federated-round')
     await apply(cluster, ref, round)
     const completed = await waitForCompletion(cluster, ref, 5 * MINUTE_MS)
     await waitForRollout(cluster, ref, 2 * MINUTE_MS, 'v2')
     await apply(cluster, ref, withSignals(profile, broker.address))
-    return { profile: heard, round: completed, signals: await signalsOf(cluster, client, ref) }
+    return {
+      profile: collecting,
+      round: completed,
+      signals: await collectSignalCommands(cluster, client, ref),
+    }
   } finally {
     await client.endAsync()
     await broker.stop()
   }
 }
 
-const ofSensors = async (kind: string): Promise<Manifest> =>
+const readSensorManifest = async (kind: string): Promise<Manifest> =>
   parse(await readFile(path.join(exampleFolder('traffic'), 'sensors', `${kind}.yaml`), 'utf8')) as Manifest
 
 async function apply(cluster: Cluster, { namespace }: Ref, manifest: object): Promise<void> {
@@ -84,24 +88,24 @@ function withSignals(profile: Manifest, address: string): Manifest {
 }
 
 /** Publishes readings for a jammed road and then a free one, and returns the commands sent to its signal. */
-async function signalsOf(cluster: Cluster, client: MqttClient, ref: Ref): Promise<string[]> {
+async function collectSignalCommands(cluster: Cluster, client: MqttClient, ref: Ref): Promise<string[]> {
   const [node = ''] = edgeNodes(cluster)
   const daemonSets = ['rollout', 'status', 'daemonset', `--namespace=${ref.namespace}`, '--timeout=120s']
   await cluster.kubectl(daemonSets, { timeoutMs: 130_000 })
-  const told: string[] = []
+  const commands: string[] = []
   client.on('message', (_topic, payload) => {
     // The actuator resends its state, so ignore consecutive duplicates.
-    if (payload.toString() !== told.at(-1)) told.push(payload.toString())
+    if (payload.toString() !== commands.at(-1)) commands.push(payload.toString())
   })
   await client.subscribeAsync(`signals/${node}/ring-road/plan`, { qos: 1 })
   let timeMs = Math.floor(Date.now() / MINUTE_MS) * MINUTE_MS - 12 * 3_600_000
   for (const road of [JAMMED, FREE]) {
-    const before = told.length
+    const before = commands.length
     // Keep publishing one reading per simulated minute, because a new collector may not have subscribed yet.
     await waitFor(
-      { what: `a new signal command after [${String(told)}]`, timeoutMs: MINUTE_MS, intervalMs: 100 },
+      { what: `a new signal command after [${String(commands)}]`, timeoutMs: MINUTE_MS, intervalMs: 100 },
       async () => {
-        if (told.length > before) return true
+        if (commands.length > before) return true
         timeMs += MINUTE_MS
         const message = JSON.stringify({ time: new Date(timeMs).toISOString(), ...road })
         await client.publishAsync(`traffic/${node}/ring-road/minute`, message, { qos: 1 })
@@ -109,16 +113,16 @@ async function signalsOf(cluster: Cluster, client: MqttClient, ref: Ref): Promis
       },
     )
   }
-  return told
+  return commands
 }
 
 /** Publishes one day of readings. Each node receives the roads of one district. */
-async function tellDay(cluster: Cluster, client: MqttClient, beginMs: number): Promise<void> {
+async function publishDay(cluster: Cluster, client: MqttClient, beginMs: number): Promise<void> {
   const nodes = edgeNodes(cluster)
   const nodeOf = (district: string): string => nodes[DISTRICTS.findIndex((name) => name === district)] ?? ''
   let sent: Promise<unknown>[] = []
-  for (const report of reportsOf(DAY, beginMs)) {
-    sent.push(tell(client, nodeOf(report.district), report))
+  for (const report of generateReports(DAY, beginMs)) {
+    sent.push(publishReport(client, nodeOf(report.district), report))
     if (sent.length === 1_000) {
       await Promise.all(sent)
       sent = []
@@ -127,12 +131,12 @@ async function tellDay(cluster: Cluster, client: MqttClient, beginMs: number): P
   await Promise.all(sent)
 }
 
-async function tell(client: MqttClient, node: string, { segment, message }: Report): Promise<void> {
+async function publishReport(client: MqttClient, node: string, { segment, message }: Report): Promise<void> {
   const topic = `traffic/${node}/${segment}/minute`
   await client.publishAsync(topic, JSON.stringify(message), { qos: 1 })
 }
 
-async function profileSays(
+async function waitForProfile(
   cluster: Cluster,
   ref: Ref,
   reason: string,

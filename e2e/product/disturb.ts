@@ -3,12 +3,12 @@
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { listObjects, NAMESPACE } from './install.ts'
 
-export type Part = 'operator' | 'hub' | 'agent' | 'agent-fetcher' | 'training pod'
+export type Component = 'operator' | 'hub' | 'agent' | 'agent-fetcher' | 'training pod'
 
-export const PARTS: Part[] = ['operator', 'hub', 'agent', 'agent-fetcher', 'training pod']
+export const COMPONENTS: Component[] = ['operator', 'hub', 'agent', 'agent-fetcher', 'training pod']
 
 /** Kills every process whose cgroup path contains the container id in $1. */
-const KILL_ALL_OF =
+const KILL_SCRIPT =
   'for p in /proc/[0-9]*; do if grep -qs "$1" "$p/cgroup"; then kill -9 "${p#/proc/}"; fi; done; true'
 
 interface Pod {
@@ -18,13 +18,13 @@ interface Pod {
 }
 
 /** Kills one running container of the component, selected by `pick` in [0, 1). Returns its name, if there was one. */
-export async function kill(
+export async function killContainer(
   cluster: Cluster,
-  part: Part,
+  part: Component,
   campaignNamespace: string,
   pick: number,
 ): Promise<string | undefined> {
-  const running = (await podsOf(cluster, part, campaignNamespace)).filter((pod) => {
+  const running = (await listRunningPods(cluster, part, campaignNamespace)).filter((pod) => {
     const [container] = pod.status?.containerStatuses ?? []
     // Kill a training pod at most once: a job is quarantined after two crashes, whatever their cause.
     return container?.containerID && (part !== 'training pod' || container.restartCount === 0)
@@ -32,11 +32,11 @@ export async function kill(
   const pod = running[Math.floor(pick * running.length)]
   const id = pod?.status?.containerStatuses?.[0]?.containerID?.replace(/^containerd:\/\//, '')
   if (!pod?.spec.nodeName || !id || !/^[0-9a-f]{64}$/.test(id)) return undefined
-  await cluster.execOnNode(pod.spec.nodeName, ['sh', '-c', KILL_ALL_OF, 'kill', id])
+  await cluster.execOnNode(pod.spec.nodeName, ['sh', '-c', KILL_SCRIPT, 'kill', id])
   return `${part} ${pod.metadata.name}`
 }
 
-function podsOf(cluster: Cluster, part: Part, campaignNamespace: string): Promise<Pod[]> {
+function listRunningPods(cluster: Cluster, part: Component, campaignNamespace: string): Promise<Pod[]> {
   const component = part === 'training pod' ? 'training' : part
   const namespace = part === 'training pod' ? campaignNamespace : NAMESPACE
   return listObjects<Pod>(

@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { Random } from '#training/runtime/random.ts'
 import { deleteNamespace, EXAMPLE, startCampaign } from './campaign-namespace.ts'
-import { modelOf, roundOf, waitForCompletion, waitForRollout } from './campaign.ts'
-import { kill, PARTS } from './disturb.ts'
+import { getModel, getRound, waitForCompletion, waitForRollout } from './campaign.ts'
+import { killContainer, COMPONENTS } from './disturb.ts'
 import { edgeNodes, listObjects } from './install.ts'
 
 const MINUTE = 60_000
@@ -16,48 +16,48 @@ export interface Outcome {
   killed: string[]
 }
 
-export async function undisturbed(cluster: Cluster, namespace: string): Promise<Outcome> {
-  await begin(cluster, namespace)
-  return finish(cluster, namespace, [])
+export async function runBaseline(cluster: Cluster, namespace: string): Promise<Outcome> {
+  await startFresh(cluster, namespace)
+  return finishCampaign(cluster, namespace, [])
 }
 
 /** @param chaos the number of kills, and the seed that selects their targets and timing */
-export async function disturbed(
+export async function runWithKills(
   cluster: Cluster,
   namespace: string,
-  storm: { seed: number; kills: number },
+  chaos: { seed: number; kills: number },
 ): Promise<Outcome> {
-  const random = new Random(storm.seed, KILL_STREAM)
-  await begin(cluster, namespace)
+  const random = new Random(chaos.seed, KILL_STREAM)
+  await startFresh(cluster, namespace)
   const killed: string[] = []
-  for (let index = 0; index < storm.kills; index++) {
+  for (let index = 0; index < chaos.kills; index++) {
     await sleep(500 + uniform(random) * 7_500)
-    const part = PARTS[Math.floor(uniform(random) * PARTS.length)]
-    const name = part && (await kill(cluster, part, namespace, uniform(random)))
+    const part = COMPONENTS[Math.floor(uniform(random) * COMPONENTS.length)]
+    const name = part && (await killContainer(cluster, part, namespace, uniform(random)))
     if (name) killed.push(name)
-    if ((await roundOf(cluster, { namespace, name: EXAMPLE }))?.status?.phase === 'Completed') break
+    if ((await getRound(cluster, { namespace, name: EXAMPLE }))?.status?.phase === 'Completed') break
   }
-  return finish(cluster, namespace, killed)
+  return finishCampaign(cluster, namespace, killed)
 }
 
 const KILL_STREAM = 4711
 
 /** Returns FederatedRound fields that make a campaign deterministic by waiting for every update. */
-export function everyUpdateCounts(cluster: Cluster): Record<string, unknown> {
+export function deterministicSpec(cluster: Cluster): Record<string, unknown> {
   const all = edgeNodes(cluster).length
   return { rounds: 4, completion: { minUpdates: all, deadlineSeconds: 240, maxAttempts: 10 } }
 }
 
-async function begin(cluster: Cluster, namespace: string): Promise<void> {
+async function startFresh(cluster: Cluster, namespace: string): Promise<void> {
   await deleteNamespace(cluster, namespace)
-  await startCampaign(cluster, namespace, everyUpdateCounts(cluster))
+  await startCampaign(cluster, namespace, deterministicSpec(cluster))
 }
 
-async function finish(cluster: Cluster, namespace: string, killed: string[]): Promise<Outcome> {
+async function finishCampaign(cluster: Cluster, namespace: string, killed: string[]): Promise<Outcome> {
   const ref = { namespace, name: EXAMPLE }
   await waitForCompletion(cluster, ref, 15 * MINUTE)
   await waitForRollout(cluster, ref, 5 * MINUTE, 'v2')
-  const digest = (await modelOf(cluster, ref))?.status?.versions?.[0]?.digest
+  const digest = (await getModel(cluster, ref))?.status?.versions?.[0]?.digest
   if (digest === undefined) throw new Error(`${namespace}: no version was published`)
   await cluster.kubectl(['delete', 'federatedround', EXAMPLE, `--namespace=${namespace}`, '--timeout=60s'])
   const orphans = await listObjects<{ metadata: { name: string; deletionTimestamp?: string } }>(

@@ -24,7 +24,7 @@ export function exampleFolder(name: ExampleName): string {
 }
 
 /** Copies each node's data file to that node. Returns the shared test set, which is on no node. */
-export async function placeData(
+export async function copyDataToNodes(
   cluster: Cluster,
   name: ExampleName,
   seed: number,
@@ -70,7 +70,7 @@ export interface Manifest {
 }
 
 /** Reads one of the example's manifests from the repository. */
-export async function manifestOf(name: ExampleName, file: string): Promise<Manifest> {
+export async function readManifest(name: ExampleName, file: string): Promise<Manifest> {
   return parse(
     await readFile(path.join(exampleFolder(name), 'manifests', `${file}.yaml`), 'utf8'),
   ) as Manifest
@@ -84,7 +84,7 @@ export async function applyManifests(
   { files = MANIFESTS, change = (round) => round }: ManifestChoice = {},
 ): Promise<void> {
   for (const file of files) {
-    const manifest = await manifestOf(name, file)
+    const manifest = await readManifest(name, file)
     const object = file === 'federated-round' ? change(manifest) : manifest
     await cluster.kubectl(['apply', `--namespace=${namespace}`, '--filename=-'], {
       input: JSON.stringify(object),

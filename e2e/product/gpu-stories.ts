@@ -5,16 +5,16 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { gpuRuntime } from '#e2e/cluster/netns/node-config.ts'
 import { ensureSoftwareGpu } from '#e2e/gpu/driver.ts'
 import { DRIVER_FILES, DRIVER_FOLDER } from '#e2e/gpu/environment.ts'
-import { EXAMPLE, placeModel, startRound } from './campaign-namespace.ts'
+import { EXAMPLE, deployModel, startRound } from './campaign-namespace.ts'
 import { type Ref, waitForCompletion } from './campaign.ts'
-import { everyUpdateCounts } from './disturbed-campaigns.ts'
+import { deterministicSpec } from './disturbed-campaigns.ts'
 import { edgeNodes } from './install.ts'
 
 /** Keep the data set small, because the software driver takes seconds per step. */
 const ROWS = 60
 const DATA = `/srv/tributary/${EXAMPLE}`
 
-export async function onCpuAndGpu(
+export async function trainOnCpuAndGpu(
   cluster: Cluster,
   ref: Ref,
 ): Promise<Record<'cpu' | 'gpu', FederatedRoundStatus>> {
@@ -30,11 +30,11 @@ export async function onCpuAndGpu(
     handler,
   }
   await cluster.kubectl(['apply', '--filename=-'], { input: JSON.stringify(runtimeClass) })
-  await placeModel(cluster, ref.namespace)
+  await deployModel(cluster, ref.namespace)
   await useFewRows(cluster, ref)
   const run = async (device: string, template: object): Promise<FederatedRoundStatus> => {
     const spec = { rounds: 2, publish: 'Never', training: { device, epochs: 1, batchSize: 16 }, template }
-    await startRound(cluster, ref.namespace, { ...everyUpdateCounts(cluster), ...spec })
+    await startRound(cluster, ref.namespace, { ...deterministicSpec(cluster), ...spec })
     const { status = {} } = await waitForCompletion(cluster, ref, 10 * 60_000)
     await cluster.kubectl([
       'delete',

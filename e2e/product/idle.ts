@@ -17,7 +17,7 @@ const WRITES = ['create', 'update', 'patch', 'delete', 'deletecollection']
 const NOT_COUNTED = ['leases', 'tokenreviews']
 
 /** Lists the writes by Tributary's service accounts since the cluster started. */
-export async function operatorWrites(api: Pick<Cluster, 'readAuditLog'>): Promise<string[]> {
+export async function listOperatorWrites(api: Pick<Cluster, 'readAuditLog'>): Promise<string[]> {
   const lines = (await api.readAuditLog()).trimEnd().split('\n')
   return lines
     .map((line) => JSON.parse(line) as AuditEvent)

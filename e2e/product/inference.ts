@@ -1,5 +1,5 @@
 // Sends an inference request to the agent on a node.
-import { indexOfLargest, predict } from '#cli/run/inference.ts'
+import { argmax, predict } from '#cli/run/inference.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 
 export interface Prediction {
@@ -17,5 +17,5 @@ export async function predictClasses(
 ): Promise<Prediction> {
   const agent = `http://${await cluster.agentAddress(node)}`
   const { modelVersion, rows } = await predict(agent, model, samples)
-  return { modelVersion, classes: rows.map(indexOfLargest) }
+  return { modelVersion, classes: rows.map(argmax) }
 }

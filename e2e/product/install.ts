@@ -11,7 +11,7 @@ export const NAMESPACE = 'tributary-system'
 const HUB_NODE_PORT = 30843
 
 /** Directory on the cloud node that backs the hub's volume if the cluster has no provisioner. */
-const HUB_FOLDER = '/var/lib/tributary-hub'
+const HUB_DIRECTORY = '/var/lib/tributary-hub'
 
 /** The user that the images run as. */
 const IMAGE_USER = 65532
@@ -22,7 +22,7 @@ export interface Release {
   /** Image tag. Defaults to the chart's. */
   readonly tag?: string
   /** If true, running agents are not upgraded. */
-  readonly agentsStay?: boolean
+  readonly keepAgents?: boolean
   /** Additional chart values. */
   readonly values?: Readonly<Record<string, unknown>>
   /** Additional values under `hub`, merged with its address and volume. */
@@ -40,13 +40,13 @@ export async function installRelease(cluster: Cluster, release: Release): Promis
     hub: {
       address: hubAddress(cluster),
       nodeSelector: { 'kubernetes.io/hostname': cloud },
-      ...(!cluster.provisionsVolumes && { persistence: await hubFolder(cluster, cloud) }),
+      ...(!cluster.provisionsVolumes && { persistence: await createHubDirectory(cluster, cloud) }),
       ...release.hubValues,
     },
     ...(release.tag !== undefined && {
       image: { operator: { tag: release.tag }, edgeAgent: { tag: release.tag } },
     }),
-    ...(release.agentsStay && { agent: { updateStrategy: 'OnDelete' } }),
+    ...(release.keepAgents && { agent: { updateStrategy: 'OnDelete' } }),
     ...release.values,
   }
   await clearInterruptedInstall(cluster)
@@ -80,15 +80,21 @@ async function clearInterruptedInstall(cluster: Cluster): Promise<void> {
 }
 
 /** Creates the hub's hostPath directory, as an administrator would on a cluster without a storage provisioner. */
-async function hubFolder(cluster: Cluster, node: string): Promise<object> {
+async function createHubDirectory(cluster: Cluster, node: string): Promise<object> {
   const user = String(IMAGE_USER)
-  await cluster.execOnNode(node, ['install', '--directory', `--owner=${user}`, `--group=${user}`, HUB_FOLDER])
-  return { type: 'HostPath', hostPath: HUB_FOLDER }
+  await cluster.execOnNode(node, [
+    'install',
+    '--directory',
+    `--owner=${user}`,
+    `--group=${user}`,
+    HUB_DIRECTORY,
+  ])
+  return { type: 'HostPath', hostPath: HUB_DIRECTORY }
 }
 
 /** Returns the path of the hub's volume on the cloud node. */
 export async function hubVolume(cluster: Cluster): Promise<string> {
-  if (!cluster.provisionsVolumes) return HUB_FOLDER
+  if (!cluster.provisionsVolumes) return HUB_DIRECTORY
   const volumes = await listObjects<{
     spec: { claimRef?: { namespace: string }; hostPath?: { path: string } }
   }>(cluster, 'persistentvolumes')

@@ -8,19 +8,19 @@ import { waitFor } from '#e2e/cluster/wait.ts'
 import { LACKS_GPU_PROVIDER } from '#training/testing/gpu.ts'
 import { deleteNamespace, EXAMPLE, startCampaign } from './campaign-namespace.ts'
 import { waitForCompletion, waitForRollout, waitForRound } from './campaign.ts'
-import { placeData } from './example.ts'
+import { copyDataToNodes } from './example.ts'
 import type { LabelledSample } from './example.ts'
 import { predictClasses } from './inference.ts'
-import { learnFromDevices } from './device-stories.ts'
-import { onCpuAndGpu } from './gpu-stories.ts'
+import { trainOnSensorData } from './device-stories.ts'
+import { trainOnCpuAndGpu } from './gpu-stories.ts'
 import { edgeNodes, listObjects } from './install.ts'
-import { disturbed, everyUpdateCounts, undisturbed } from './disturbed-campaigns.ts'
-import { operatorWrites, restartEverything } from './idle.ts'
+import { runWithKills, deterministicSpec, runBaseline } from './disturbed-campaigns.ts'
+import { listOperatorWrites, restartEverything } from './idle.ts'
 import { CLUSTER, clusterDown, clusterUp, productUp } from './up.ts'
 import { loseVolumeThenObjects } from './restore-stories.ts'
-import { publishedOnOneMachine } from './same-on-one-machine.ts'
-import { joinZone } from './zone-link.ts'
-import { controllerNodeLost, zoneCutOff } from './zone-stories.ts'
+import { runLocally } from './same-on-one-machine.ts'
+import { reconnectZone } from './zone-link.ts'
+import { loseControllerNode, partitionZone } from './zone-stories.ts'
 
 const MINUTE = 60_000
 
@@ -28,25 +28,25 @@ let cluster: Cluster
 let test: LabelledSample[]
 let wasUp: boolean
 /** The digest published by the first test's campaign, which runs without faults. */
-let inPeace: string | undefined
+let baselineDigest: string | undefined
 
 beforeAll(async () => {
-  const left = await attachCluster(CLUSTER)
-  wasUp = left !== undefined
+  const existing = await attachCluster(CLUSTER)
+  wasUp = existing !== undefined
   // A killed test run may have left a zone partitioned, which would block cluster startup.
-  if (left) await joinZone(left, 'zone-b').catch(() => undefined)
+  if (existing) await reconnectZone(existing, 'zone-b').catch(() => undefined)
   cluster = await clusterUp(silentProgress)
   await productUp(cluster, silentProgress)
-  test = await placeData(cluster, EXAMPLE, 1)
+  test = await copyDataToNodes(cluster, EXAMPLE, 1)
 }, 60 * MINUTE)
 
 /** Runs a test in a fresh namespace, first deleting any leftovers from an interrupted run. */
-async function story(
+async function withNamespace(
   namespace: string,
-  tell: (ref: { namespace: string; name: string }) => Promise<void>,
+  run: (ref: { namespace: string; name: string }) => Promise<void>,
 ): Promise<void> {
   await deleteNamespace(cluster, namespace)
-  await tell({ namespace, name: EXAMPLE }).catch(async (error: unknown) => {
+  await run({ namespace, name: EXAMPLE }).catch(async (error: unknown) => {
     // Clean up on failure too, or the running campaign would take CPU from the next test.
     await deleteNamespace(cluster, namespace).catch(() => undefined)
     throw error
@@ -56,8 +56,8 @@ async function story(
 
 describe('a campaign', () => {
   it('trains from manifests, serves predictions on every edge node and deletes cleanly', () =>
-    story('story-main', async (ref) => {
-      await startCampaign(cluster, ref.namespace, everyUpdateCounts(cluster))
+    withNamespace('story-main', async (ref) => {
+      await startCampaign(cluster, ref.namespace, deterministicSpec(cluster))
       const round = await waitForCompletion(cluster, ref, 10 * MINUTE)
       expect(round.status).toMatchObject({ roundProgress: '4/4', modelVersion: 'v2', baseVersion: 1 })
       expect(round.status?.history?.map((entry) => entry.round)).toEqual([4, 3, 2, 1])
@@ -65,27 +65,27 @@ describe('a campaign', () => {
       expect(accuracies[0]).toBeGreaterThan(0.85)
       const model = await waitForRollout(cluster, ref, 3 * MINUTE, 'v2')
       expect(model.status?.updated).toBe('4/4')
-      inPeace = model.status?.versions?.[0]?.digest
-      const questions = test.slice(0, 200)
+      baselineDigest = model.status?.versions?.[0]?.digest
+      const samples = test.slice(0, 200)
       for (const node of edgeNodes(cluster)) {
-        const answer = await predictClasses(
+        const prediction = await predictClasses(
           cluster,
           node,
           `${ref.namespace}.${ref.name}`,
-          questions.map((sample) => sample.features),
+          samples.map((sample) => sample.features),
         )
-        expect(answer.modelVersion).toBe('2')
-        const right = answer.classes.filter((label, index) => label === questions[index]?.label).length
-        expect(right / questions.length).toBeGreaterThan(0.85)
+        expect(prediction.modelVersion).toBe('2')
+        const correct = prediction.classes.filter((label, index) => label === samples[index]?.label).length
+        expect(correct / samples.length).toBeGreaterThan(0.85)
       }
-      const shown = await cluster.kubectl([
+      const description = await cluster.kubectl([
         'describe',
         'federatedround',
         ref.name,
         `--namespace=${ref.namespace}`,
       ])
       for (const event of ['RoundStarted', 'RoundDone', 'VersionPublished', 'RoundsDone'])
-        expect(shown).toContain(event)
+        expect(description).toContain(event)
       await waitFor({ what: 'the training pods to be deleted', timeoutMs: MINUTE }, async () =>
         (await listObjects(cluster, 'pods', `--namespace=${ref.namespace}`)).length === 0 ? true : undefined,
       )
@@ -99,7 +99,7 @@ describe('a campaign', () => {
     }))
 
   it('resumes after being suspended and stops when it reaches its target', () =>
-    story('story-until', async (ref) => {
+    withNamespace('story-until', async (ref) => {
       await startCampaign(cluster, ref.namespace, {
         rounds: 30,
         suspend: true,
@@ -131,9 +131,9 @@ describe('a campaign', () => {
 
 describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
   it('produce the same metrics as on the CPU and report the GPU in the status', ({ skip }) =>
-    story('story-gpu', async (ref) => {
+    withNamespace('story-gpu', async (ref) => {
       skip(cluster.provider !== 'netns', 'kind nodes have no container runtime that provides the GPU driver')
-      const { cpu, gpu } = await onCpuAndGpu(cluster, ref)
+      const { cpu, gpu } = await trainOnCpuAndGpu(cluster, ref)
       expect(cpu.trainedOn).toBeUndefined()
       expect(gpu.trainedOn).toMatchObject([
         { device: 'GPU', reason: 'Requested', count: 4, nodes: edgeNodes(cluster).toSorted() },
@@ -146,44 +146,44 @@ describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
 
 describe('nodes with sensors and actuators', () => {
   it('train on sensor readings and drive actuators from predictions', () =>
-    story('story-devices', async ({ namespace }) => {
-      const seen = await learnFromDevices(cluster, { namespace, name: 'traffic' })
-      expect(seen.profile).toMatchObject({ devices: 80 })
-      expect(seen.round.status).toMatchObject({ roundProgress: '10/10', updatesProgress: '4/4' })
+    withNamespace('story-devices', async ({ namespace }) => {
+      const result = await trainOnSensorData(cluster, { namespace, name: 'traffic' })
+      expect(result.profile).toMatchObject({ devices: 80 })
+      expect(result.round.status).toMatchObject({ roundProgress: '10/10', updatesProgress: '4/4' })
       // Training on the same data from files reaches 0.747.
-      expect(Number(seen.round.status?.metric)).toBeGreaterThan(0.72)
-      expect(seen.signals).toEqual(['relief', 'normal'])
+      expect(Number(result.round.status?.metric)).toBeGreaterThan(0.72)
+      expect(result.signals).toEqual(['relief', 'normal'])
     }))
 })
 
 describe('a campaign in zones', () => {
   it("replaces a controller whose node is lost, keeps that node's agent serving and counts no update twice", () =>
-    story('story-controller', async (ref) => {
-      const seen = await controllerNodeLost(cluster, ref, 'zone-a')
-      expect(seen.without).toMatchObject({ updates: 3 })
-      expect(seen.serving).toBe(true)
-      expect(seen.after.epoch).toBeGreaterThan(seen.before.epoch)
-      expect(seen.after.node).not.toBe(seen.before.node)
-      expect(seen.again).toMatchObject({ updates: 4, wanted: 4 })
-      expect(seen.surplus).toBe(0)
-      expect(seen.described).toContain('ControllerReplaced')
+    withNamespace('story-controller', async (ref) => {
+      const result = await loseControllerNode(cluster, ref, 'zone-a')
+      expect(result.without).toMatchObject({ updates: 3 })
+      expect(result.serving).toBe(true)
+      expect(result.after.epoch).toBeGreaterThan(result.before.epoch)
+      expect(result.after.node).not.toBe(result.before.node)
+      expect(result.again).toMatchObject({ updates: 4, wanted: 4 })
+      expect(result.surplus).toBe(0)
+      expect(result.described).toContain('ControllerReplaced')
     }))
 
   it('continues without a partitioned zone, keeps its agents serving and counts its updates later', () =>
-    story('story-zone', async (ref) => {
-      const seen = await zoneCutOff(cluster, ref, 'zone-b')
+    withNamespace('story-zone', async (ref) => {
+      const result = await partitionZone(cluster, ref, 'zone-b')
       // Do not check `wanted`: if the other zone misses the deadline, the second attempt uses only Ready nodes.
-      expect(seen.missed.updates).toBe(2)
-      expect(seen.late).toEqual({ counted: 2, dropped: 0 })
-      expect(seen.served.failures).toEqual([])
-      expect(seen.served.asked).toBeGreaterThan(0)
+      expect(result.missed.updates).toBe(2)
+      expect(result.late).toEqual({ counted: 2, dropped: 0 })
+      expect(result.served.failures).toEqual([])
+      expect(result.served.asked).toBeGreaterThan(0)
     }))
 })
 
 describe('a campaign with random kills', () => {
   it('publishes the same model when the operator, hub, agents or training pods are killed', async () => {
-    const want = inPeace ?? (await undisturbed(cluster, 'story-calm')).digest
-    const got = await disturbed(cluster, 'story-storm', { seed: 7, kills: 5 })
+    const want = baselineDigest ?? (await runBaseline(cluster, 'story-calm')).digest
+    const got = await runWithKills(cluster, 'story-storm', { seed: 7, kills: 5 })
     expect(got.killed.length).toBeGreaterThan(0)
     expect(got.digest).toBe(want)
   })
@@ -191,46 +191,46 @@ describe('a campaign with random kills', () => {
 
 describe('the commands of docs/backup.md', () => {
   it('restore the volume and objects while every request is served by the trained version', () =>
-    story('story-restore', async (ref) => {
-      const seen = await loseVolumeThenObjects(cluster, ref)
-      expect(seen.requests).toMatchObject({ older: 0, different: 0, failed: 0, examples: [] })
-      expect(seen.requests.answered).toBeGreaterThan(0)
-      const digests = [seen.trained, seen.recovered, seen.restored].map(
+    withNamespace('story-restore', async (ref) => {
+      const result = await loseVolumeThenObjects(cluster, ref)
+      expect(result.requests).toMatchObject({ older: 0, different: 0, failed: 0, examples: [] })
+      expect(result.requests.answered).toBeGreaterThan(0)
+      const digests = [result.trained, result.recovered, result.restored].map(
         ({ status }) => status?.versions?.[0]?.digest,
       )
       expect(digests[0]).toMatch(/^sha256:/)
       expect(new Set(digests).size).toBe(1)
-      expect(seen.restored.metadata.uid).not.toBe(seen.trained.metadata.uid)
-      expect(seen.restored.status?.history?.uid).toBe(seen.trained.metadata.uid)
-      expect(seen.campaignReason).toBe('Restored')
+      expect(result.restored.metadata.uid).not.toBe(result.trained.metadata.uid)
+      expect(result.restored.status?.history?.uid).toBe(result.trained.metadata.uid)
+      expect(result.campaignReason).toBe('Restored')
     }))
 })
 
 // These tests can run concurrently: the first does not use the cluster, and the second needs it idle.
 describe.concurrent('after the campaigns', () => {
   beforeAll(async () => {
-    inPeace ??= (await undisturbed(cluster, 'story-calm')).digest
+    baselineDigest ??= (await runBaseline(cluster, 'story-calm')).digest
   })
 
   it('`tributary run` publishes a bit-identical model from the same data without a cluster', async () => {
-    expect(await publishedOnOneMachine(cluster, everyUpdateCounts(cluster))).toBe(inPeace)
+    expect(await runLocally(cluster, deterministicSpec(cluster))).toBe(baselineDigest)
   })
 
   it('the operator makes no writes on an idle cluster after all pods restart', async () => {
     await restartEverything(cluster)
     await sleep(20_000)
-    const before = await operatorWrites(cluster)
+    const before = await listOperatorWrites(cluster)
     // Sanity check: the audit log must contain the writes of the earlier campaigns.
     expect(before.length).toBeGreaterThan(0)
     await sleep(60_000)
-    expect((await operatorWrites(cluster)).slice(before.length)).toEqual([])
+    expect((await listOperatorWrites(cluster)).slice(before.length)).toEqual([])
   })
 })
 
 afterAll(async () => {
   // Reconnect all nodes, so that a failed run does not break the next one.
-  for (const node of edgeNodes(cluster)) await cluster.joinNode(node)
-  await joinZone(cluster, 'zone-b')
+  for (const node of edgeNodes(cluster)) await cluster.reconnectNode(node)
+  await reconnectZone(cluster, 'zone-b')
   // Delete the cluster only if the tests created it.
   if (!wasUp) await clusterDown(silentProgress)
 }, 10 * MINUTE)

@@ -30,8 +30,8 @@ export async function servedVersions(cluster: Cluster, ref: Ref): Promise<number
 }
 
 /** @param expected one version for all edge nodes, or one per node; 0 means not served */
-export async function waitForServed(cluster: Cluster, ref: Ref, wanted: number | number[]): Promise<void> {
-  const versions = (Array.isArray(wanted) ? wanted : edgeNodes(cluster).map(() => wanted)).join()
+export async function waitForServed(cluster: Cluster, ref: Ref, expected: number | number[]): Promise<void> {
+  const versions = (Array.isArray(expected) ? expected : edgeNodes(cluster).map(() => expected)).join()
   const what = `nodes to serve versions ${versions} of ${qualifiedName(ref)}`
   await waitFor({ what, timeoutMs: 240_000, intervalMs: 500 }, async () => {
     const served = (await servedVersions(cluster, ref)).join()
@@ -41,7 +41,7 @@ export async function waitForServed(cluster: Cluster, ref: Ref, wanted: number |
 }
 
 /** Runs `work` while continuously sending requests for each model to each agent. */
-export async function underRequests<T>(
+export async function withRequestLoad<T>(
   cluster: Cluster,
   models: readonly Ref[],
   work: () => Promise<T>,

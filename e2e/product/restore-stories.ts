@@ -2,7 +2,7 @@
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { runSection, withBackup } from './backup-page.ts'
-import { EXAMPLE, placeModel, withSpec } from './campaign-namespace.ts'
+import { EXAMPLE, deployModel, withSpec } from './campaign-namespace.ts'
 import {
   waitForCompletion,
   waitForRollout,
@@ -13,13 +13,13 @@ import {
 import { applyManifests } from './example.ts'
 import { listObjects } from './install.ts'
 import { emptyHubVolume, loseObjects } from './losses.ts'
-import { underRequests, waitForServed } from './requests.ts'
+import { withRequestLoad, waitForServed } from './requests.ts'
 import type { ResponseCounts } from './response-log.ts'
 
 export const TIMEOUT_MS = 5 * 60_000
 export const FIRST_CAMPAIGN = 'first'
 
-interface Restored {
+interface RestoreResult {
   trained: ModelObject
   /** The model after recovery from an emptied volume. */
   recovered: ModelObject
@@ -29,9 +29,9 @@ interface Restored {
   requests: ResponseCounts
 }
 
-export async function loseVolumeThenObjects(cluster: Cluster, ref: Ref): Promise<Restored> {
-  const trained = await placeTrainedModel(cluster, ref)
-  const { result, requests } = await underRequests(cluster, [ref], () =>
+export async function loseVolumeThenObjects(cluster: Cluster, ref: Ref): Promise<RestoreResult> {
+  const trained = await deployTrainedModel(cluster, ref)
+  const { result, requests } = await withRequestLoad(cluster, [ref], () =>
     withBackup(cluster, async (backup) => {
       await emptyHubVolume(cluster)
       const recovered = await waitForRecovery(cluster, ref, 'v2')
@@ -39,15 +39,15 @@ export async function loseVolumeThenObjects(cluster: Cluster, ref: Ref): Promise
       await runSection(cluster, backup, 'Restore the volume')
       await runSection(cluster, backup, 'Restore the objects')
       const restored = await waitForRollout(cluster, ref, TIMEOUT_MS, 'v2')
-      return { recovered, restored, campaignReason: await completionReason(cluster, ref) }
+      return { recovered, restored, campaignReason: await waitForCompletionReason(cluster, ref) }
     }),
   )
   return { trained, ...result, requests }
 }
 
 /** Deploys and trains the digits model, and waits until every node serves version 2. */
-export async function placeTrainedModel(cluster: Cluster, ref: Ref): Promise<ModelObject> {
-  await placeModel(cluster, ref.namespace)
+export async function deployTrainedModel(cluster: Cluster, ref: Ref): Promise<ModelObject> {
+  await deployModel(cluster, ref.namespace)
   await train(cluster, ref, FIRST_CAMPAIGN)
   await waitForServed(cluster, ref, 2)
   return waitForRollout(cluster, ref, TIMEOUT_MS, 'v2')
@@ -75,7 +75,10 @@ export async function train(
 }
 
 /** Waits for the first campaign to complete and returns the reason of its Complete condition. */
-export async function completionReason(cluster: Cluster, { namespace }: Ref): Promise<string | undefined> {
+export async function waitForCompletionReason(
+  cluster: Cluster,
+  { namespace }: Ref,
+): Promise<string | undefined> {
   const { status } = await waitForCompletion(cluster, { namespace, name: FIRST_CAMPAIGN }, TIMEOUT_MS)
   return status?.conditions?.find(({ type }) => type === 'Complete')?.reason
 }

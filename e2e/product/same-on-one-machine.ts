@@ -8,24 +8,21 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
 import { run } from '#e2e/cluster/run.ts'
 import { EXAMPLE, withSpec } from './campaign-namespace.ts'
-import { manifestOf } from './example.ts'
+import { readManifest } from './example.ts'
 import { edgeNodes } from './install.ts'
 
 /** Returns the digest of the published model. @param spec see startCampaign */
-export async function publishedOnOneMachine(
-  cluster: Cluster,
-  spec: Record<string, unknown>,
-): Promise<string> {
+export async function runLocally(cluster: Cluster, spec: Record<string, unknown>): Promise<string> {
   const folder = await mkdtemp(path.join(tmpdir(), 'tributary-same-'))
   try {
     const campaign = path.join(folder, 'campaign')
     writeExample({ example: EXAMPLE, folder: campaign, devices: edgeNodes(cluster), seed: 1 })
-    const round = withSpec(await manifestOf(EXAMPLE, 'federated-round'), spec)
+    const round = withSpec(await readManifest(EXAMPLE, 'federated-round'), spec)
     await writeFile(path.join(campaign, 'manifests/federated-round.yaml'), JSON.stringify(round))
     const tool = path.join(checkoutFolder, 'cli/main.ts')
     const out = path.join(folder, 'out')
     await run(process.execPath, [tool, 'run', campaign, `--out=${out}`], { timeoutMs: 10 * 60_000 })
-    return digestIn(await readFile(path.join(out, 'objects.yaml'), 'utf8'))
+    return findPublishedDigest(await readFile(path.join(out, 'objects.yaml'), 'utf8'))
   } finally {
     await rm(folder, { recursive: true })
   }
@@ -36,7 +33,7 @@ interface Published {
   status?: { versions?: { digest: string }[] }
 }
 
-function digestIn(objects: string): string {
+function findPublishedDigest(objects: string): string {
   const model = parseAllDocuments(objects)
     .map((document) => document.toJS() as Published)
     .find(({ kind }) => kind === 'EdgeModel')

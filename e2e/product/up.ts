@@ -8,7 +8,7 @@ import { defaultTopology } from '#e2e/cluster/topology.ts'
 import type { Topology } from '#e2e/cluster/topology.ts'
 import { buildImages, imageArchive } from '#e2e/images/build.ts'
 import { images } from '#e2e/images/bundle.ts'
-import { architectureOf } from '#e2e/images/platform.ts'
+import { toImageArchitecture } from '#e2e/images/platform.ts'
 import { CHART, installRelease } from './install.ts'
 
 /** Name of the cluster shared by `make up`, `make demo-cluster` and the e2e tests. */
@@ -48,7 +48,7 @@ export async function productUp(cluster: Cluster, progress: Progress): Promise<v
 
 /** Builds both images and loads them onto every node. */
 export async function imagesUp(cluster: Cluster, progress: Progress): Promise<void> {
-  const architecture = architectureOf(process.arch)
+  const architecture = toImageArchitecture(process.arch)
   await buildImages(architecture, progress)
   await step(progress, 'load images onto the nodes', async () => {
     for (const image of images) await cluster.loadImage(imageArchive(image, architecture))

@@ -5,25 +5,33 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 const CHAINS = ['INPUT', 'FORWARD'] as const
 
 /** Partitions the zone while `work` runs, and reconnects it even if `work` throws. */
-export async function withZoneCutOff<T>(cluster: Cluster, zone: string, work: () => Promise<T>): Promise<T> {
+export async function withZonePartition<T>(
+  cluster: Cluster,
+  zone: string,
+  work: () => Promise<T>,
+): Promise<T> {
   try {
-    await change(cluster, zone, '--insert')
+    await updateFirewall(cluster, zone, '--insert')
     return await work()
   } finally {
-    await joinZone(cluster, zone)
+    await reconnectZone(cluster, zone)
   }
 }
 
 /** Reconnects the zone. Does nothing if it is not partitioned. */
-export async function joinZone(cluster: Cluster, zone: string): Promise<void> {
-  await change(cluster, zone, '--delete')
+export async function reconnectZone(cluster: Cluster, zone: string): Promise<void> {
+  await updateFirewall(cluster, zone, '--delete')
 }
 
-export function nodesOf(cluster: Cluster, zone: string): string[] {
+export function getZoneNodes(cluster: Cluster, zone: string): string[] {
   return cluster.nodes.filter((node) => node.zone === zone).map(({ name }) => name)
 }
 
-async function change(cluster: Cluster, zone: string, command: '--insert' | '--delete'): Promise<void> {
+async function updateFirewall(
+  cluster: Cluster,
+  zone: string,
+  command: '--insert' | '--delete',
+): Promise<void> {
   const outside = await addressesOutside(cluster, zone)
   const rules = CHAINS.flatMap((chain) =>
     outside.map((address) => `${chain} --source ${address} --jump DROP`),
@@ -35,7 +43,7 @@ async function change(cluster: Cluster, zone: string, command: '--insert' | '--d
       `if ${missing} iptables --wait --check ${rule} 2> /dev/null; then iptables --wait ${command} ${rule}; fi`,
   )
   await Promise.all(
-    nodesOf(cluster, zone).map((node) => cluster.execOnNode(node, ['sh', '-ec', script.join('\n')])),
+    getZoneNodes(cluster, zone).map((node) => cluster.execOnNode(node, ['sh', '-ec', script.join('\n')])),
   )
 }
 

@@ -10,7 +10,7 @@ import { buildNpmPackage } from './npm-package.ts'
 
 const NOBODY = 65534
 const LIMIT_MS = 5 * 60_000
-const MACHINE = '/usr/local/bin:/usr/bin:/bin'
+const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin'
 
 let home: string
 beforeAll(async () => {
@@ -19,7 +19,14 @@ beforeAll(async () => {
   await mkdir(path.join(home, 'bin'))
   await copyFile(process.execPath, path.join(home, 'bin', 'node'))
   await chown(home, NOBODY, NOBODY)
-  await asUser(MACHINE, ['npm', 'install', '--global', '--offline', `--prefix=${home}/installed`, tarball])
+  await runAsUser(SYSTEM_PATH, [
+    'npm',
+    'install',
+    '--global',
+    '--offline',
+    `--prefix=${home}/installed`,
+    tarball,
+  ])
 })
 afterAll(async () => rm(home, { recursive: true, force: true }))
 
@@ -35,12 +42,12 @@ it('runs a campaign in child processes', async () => {
 })
 
 it('simulates a campaign in worker threads', async () => {
-  const folder = await simulated()
+  const folder = await createSimulationDir()
   expect(await tributary('simulate', folder)).toContain('8 virtual devices')
 })
 
 it('simulates a campaign from sources under node_modules, as installed from git', async () => {
-  const folder = await simulated()
+  const folder = await createSimulationDir()
   const place = path.join(home, 'node_modules', 'tributary')
   await mkdir(place, { recursive: true })
   const name = await run('npm', ['pack', '--silent', checkoutFolder, `--pack-destination=${home}`])
@@ -53,7 +60,7 @@ it('simulates a campaign from sources under node_modules, as installed from git'
 })
 
 /** Creates a campaign directory for `tributary simulate` and returns its path. */
-async function simulated(): Promise<string> {
+async function createSimulationDir(): Promise<string> {
   const folder = await mkdtemp(path.join(home, 'simulated-'))
   await chown(folder, NOBODY, NOBODY)
   await tributary('new', 'traffic', folder)
@@ -63,10 +70,10 @@ async function simulated(): Promise<string> {
 }
 
 async function tributary(...args: string[]): Promise<string> {
-  return asUser(`${home}/installed/bin:${home}/bin:${MACHINE}`, ['tributary', ...args])
+  return runAsUser(`${home}/installed/bin:${home}/bin:${SYSTEM_PATH}`, ['tributary', ...args])
 }
 
-async function asUser(programs: string, command: string[]): Promise<string> {
+async function runAsUser(programs: string, command: string[]): Promise<string> {
   const user = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups']
   const bare = ['--ignore-environment', `HOME=${home}`, `PATH=${programs}`]
   return run('env', [...bare, ...user, ...command], { cwd: home, timeoutMs: LIMIT_MS })

@@ -1,12 +1,12 @@
 // Entry point of `make package` (npm package in dist/) and `make release` (all release artifacts in dist/release).
 import path from 'node:path'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
-import { progressTo } from '#e2e/cluster/progress.ts'
+import { createProgress } from '#e2e/cluster/progress.ts'
 import { buildNpmPackage } from './npm-package.ts'
 import { buildRelease } from './release.ts'
 
 const dist = path.join(checkoutFolder, 'dist')
-const progress = progressTo({
+const progress = createProgress({
   isTTY: process.stderr.isTTY,
   write: (text) => process.stderr.write(text),
   now: () => performance.now(),

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
 import { run } from '#e2e/cluster/run.ts'
-import { basePackages } from '#e2e/images/base.ts'
+import { unpackBasePackages } from '#e2e/images/base.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 
 export interface Commit {
@@ -21,18 +21,18 @@ interface Component {
   readonly cpe?: string
 }
 
-interface Bill {
+interface Sbom {
   readonly metadata: { readonly component: object }
   readonly components: readonly object[]
 }
 
-export async function billOfMaterials(commit: Commit): Promise<string> {
+export async function generateSbom(commit: Commit): Promise<string> {
   const flags = ['--sbom-format=cyclonedx', '--package-lock-only', '--omit=dev']
-  const bill = JSON.parse(await run('npm', ['sbom', ...flags], { cwd: checkoutFolder })) as Bill
-  const { metadata, components } = bill
+  const sbom = JSON.parse(await run('npm', ['sbom', ...flags], { cwd: checkoutFolder })) as Sbom
+  const { metadata, components } = sbom
   const whole = {
-    ...bill,
-    serialNumber: `urn:uuid:${uuidOf(commit.id)}`,
+    ...sbom,
+    serialNumber: `urn:uuid:${deriveUuid(commit.id)}`,
     metadata: {
       ...metadata,
       timestamp: commit.time,
@@ -45,7 +45,7 @@ export async function billOfMaterials(commit: Commit): Promise<string> {
 }
 
 /** Derives a version 8 UUID, whose bits RFC 9562 leaves to the application. */
-function uuidOf(text: string): string {
+function deriveUuid(text: string): string {
   const hex = createHash('sha256').update(text).digest('hex')
   return [
     ...[hex.slice(0, 8), hex.slice(8, 12)],
@@ -69,7 +69,7 @@ function nodeJs(): Component {
 async function debianPackages(): Promise<Component[]> {
   const found: Component[] = []
   for (const architecture of ['amd64', 'arm64'] as const) {
-    for (const { name, version } of (await basePackages(architecture)).packages) {
+    for (const { name, version } of (await unpackBasePackages(architecture)).packages) {
       const purl = `pkg:deb/debian/${encodeURIComponent(name)}@${encodeURIComponent(version)}?arch=${architecture}`
       found.push({ 'bom-ref': purl, type: 'library', name, version, purl })
     }

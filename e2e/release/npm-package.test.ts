@@ -26,7 +26,7 @@ it('includes every file that the CLI imports when installed from git', async () 
     platform: 'node',
     format: 'esm',
   })
-  const packed = filesOfPackage()
+  const packed = listPackedFiles()
   const imported = Object.keys(metafile.inputs).filter((file) => existsSync(path.join(checkoutFolder, file)))
   expect(imported.length).toBeGreaterThan(100)
   expect(imported.filter((file) => !packed.includes(file))).toEqual([])
@@ -38,7 +38,7 @@ it('defines no npm scripts, which would break installation from git', () => {
   expect(packageDescription).not.toHaveProperty('scripts')
 })
 
-function filesOfPackage(): string[] {
+function listPackedFiles(): string[] {
   const { stdout } = spawnSync('npm', ['pack', '--dry-run', '--json'], { cwd: checkoutFolder })
   const [pack] = JSON.parse(stdout.toString()) as [{ files: { path: string }[] }]
   return pack.files.map((file) => file.path)

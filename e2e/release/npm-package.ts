@@ -7,11 +7,11 @@ import type { Progress } from '#e2e/cluster/progress.ts'
 import { run } from '#e2e/cluster/run.ts'
 import { addKernels } from '#e2e/images/addon.ts'
 import { copyOnnxRuntime } from '#e2e/images/base.ts'
-import { megabytes } from '#e2e/images/build.ts'
-import { bundleTool } from '#e2e/images/bundle.ts'
+import { formatMegabytes } from '#e2e/images/build.ts'
+import { bundleCli } from '#e2e/images/bundle.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
 
-const LARGEST = 35_000_000
+const MAX_PACKAGE_BYTES = 35_000_000
 
 /** @returns the tarball's path in `folder` */
 export async function buildNpmPackage(folder: string, progress: Progress): Promise<string> {
@@ -19,12 +19,14 @@ export async function buildNpmPackage(folder: string, progress: Progress): Promi
   const staged = path.join(folder, 'package')
   try {
     await rm(staged, { recursive: true, force: true })
-    await layOut(staged, progress)
+    await stagePackage(staged, progress)
     const name = await run('npm', ['pack', '--silent', staged, `--pack-destination=${folder}`])
     const tarball = path.join(folder, name.trim())
     const { size } = await stat(tarball)
-    if (size > LARGEST) {
-      throw new Error(`${tarball} is ${megabytes(size)}; the limit is ${megabytes(LARGEST)}`)
+    if (size > MAX_PACKAGE_BYTES) {
+      throw new Error(
+        `${tarball} is ${formatMegabytes(size)}; the limit is ${formatMegabytes(MAX_PACKAGE_BYTES)}`,
+      )
     }
     step.end()
     return tarball
@@ -36,10 +38,10 @@ export async function buildNpmPackage(folder: string, progress: Progress): Promi
   }
 }
 
-async function layOut(staged: string, progress: Progress): Promise<void> {
+async function stagePackage(staged: string, progress: Progress): Promise<void> {
   // bin/tributary.mjs loads the bundle from this directory.
   const program = path.join(staged, 'program')
-  await bundleTool(program)
+  await bundleCli(program)
   for (const architecture of ['amd64', 'arm64'] as const) {
     await copyOnnxRuntime(path.join(program, 'node_modules'), architecture)
     await addKernels(program, architecture, progress)

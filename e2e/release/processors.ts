@@ -11,10 +11,10 @@ const ELF = 0x7f454c46
 const GZIP = 0x1f8b
 
 /** Architecture by path; `undefined` for an unsupported architecture. */
-export type Programs = ReadonlyMap<string, Architecture | undefined>
+export type BinaryArchitectures = ReadonlyMap<string, Architecture | undefined>
 
 /** Scans all layers of an OCI archive. */
-export async function programsOfImage(archive: string): Promise<Programs> {
+export async function scanImageBinaries(archive: string): Promise<BinaryArchitectures> {
   const folder = await mkdtemp(path.join(tmpdir(), 'tributary-image-'))
   try {
     await run('tar', ['--extract', `--file=${archive}`, `--directory=${folder}`])
@@ -23,21 +23,21 @@ export async function programsOfImage(archive: string): Promise<Programs> {
     const blobs = path.join(folder, 'blobs', 'sha256')
     for (const name of await readdir(blobs)) {
       const blob = path.join(blobs, name)
-      if ((await header(blob)).readUInt16BE(0) === GZIP)
+      if ((await readHeader(blob)).readUInt16BE(0) === GZIP)
         await run('tar', ['--extract', '--gzip', `--file=${blob}`, `--directory=${root}`])
     }
-    return await programsIn(root)
+    return await scanBinaries(root)
   } finally {
     await rm(folder, { recursive: true, force: true })
   }
 }
 
-export async function programsIn(folder: string): Promise<Programs> {
+export async function scanBinaries(folder: string): Promise<BinaryArchitectures> {
   const found = new Map<string, Architecture | undefined>()
   for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue
     const file = path.join(entry.parentPath, entry.name)
-    const bytes = await header(file)
+    const bytes = await readHeader(file)
     if (bytes.readUInt32BE(0) === ELF)
       found.set(path.relative(folder, file), MACHINES[bytes.readUInt16LE(18)])
   }
@@ -45,7 +45,7 @@ export async function programsIn(folder: string): Promise<Programs> {
 }
 
 /** Reads the first 20 bytes, zero-padded if the file is shorter. */
-async function header(file: string): Promise<Buffer> {
+async function readHeader(file: string): Promise<Buffer> {
   const opened = await open(file)
   try {
     const bytes = Buffer.alloc(20)

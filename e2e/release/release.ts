@@ -9,18 +9,18 @@ import { checkoutFolder } from '#e2e/cluster/paths.ts'
 import type { Progress } from '#e2e/cluster/progress.ts'
 import { run } from '#e2e/cluster/run.ts'
 import { buildImages, imageArchive, imageReference } from '#e2e/images/build.ts'
-import { WITHOUT_TRACES } from '#e2e/images/buildah.ts'
+import { REPRODUCIBLE_TAR_FLAGS } from '#e2e/images/buildah.ts'
 import { images, type ImageName } from '#e2e/images/bundle.ts'
 import type { Architecture } from '#e2e/images/platform.ts'
 import packageDescription from '../../package.json' with { type: 'json' }
-import { billOfMaterials, type Commit } from './materials.ts'
+import { generateSbom, type Commit } from './materials.ts'
 import { buildNpmPackage } from './npm-package.ts'
 
 const { version } = packageDescription
 const architectures = ['amd64', 'arm64'] as const
 
 /** File names of the release artifacts. */
-export const released = {
+export const releaseFiles = {
   chart: `tributary-chart-${version}.tgz`,
   definitions: 'crds.yaml',
   image: (image: ImageName, architecture: Architecture) => `${image}-${version}-${architecture}.tar`,
@@ -32,25 +32,25 @@ export const released = {
 
 /** Replaces the contents of `folder`. */
 export async function buildRelease(folder: string, progress: Progress): Promise<void> {
-  const commit = await ownCommit()
+  const commit = await readCleanCommit()
   await rm(folder, { recursive: true, force: true })
   await mkdir(folder, { recursive: true })
   const into = (name: string): string => path.join(folder, name)
   for (const architecture of architectures) {
     await buildImages(architecture, progress)
     for (const image of images) {
-      await copyFile(imageArchive(image, architecture), into(released.image(image, architecture)))
+      await copyFile(imageArchive(image, architecture), into(releaseFiles.image(image, architecture)))
     }
   }
-  await writeFile(into(released.images), images.map((image) => `${imageReference(image)}\n`).join(''))
-  await rename(await buildNpmPackage(folder, progress), into(released.tool))
-  await packChart(into(released.chart))
-  await writeFile(into(released.definitions), await definitions())
-  await writeFile(into(released.materials), await billOfMaterials(commit))
-  await writeFile(into(released.sums), await sums(folder))
+  await writeFile(into(releaseFiles.images), images.map((image) => `${imageReference(image)}\n`).join(''))
+  await rename(await buildNpmPackage(folder, progress), into(releaseFiles.tool))
+  await packChart(into(releaseFiles.chart))
+  await writeFile(into(releaseFiles.definitions), await concatenateCrds())
+  await writeFile(into(releaseFiles.materials), await generateSbom(commit))
+  await writeFile(into(releaseFiles.sums), await computeChecksums(folder))
 }
 
-async function ownCommit(): Promise<Commit> {
+async function readCleanCommit(): Promise<Commit> {
   const git = async (...args: string[]): Promise<string> => run('git', args, { cwd: checkoutFolder })
   const changed = await git('status', '--porcelain', '--untracked-files=no')
   if (changed !== '')
@@ -65,17 +65,17 @@ async function ownCommit(): Promise<Commit> {
 export async function packChart(file: string): Promise<void> {
   const source = [`--directory=${path.join(checkoutFolder, 'charts')}`, 'tributary']
   const compressed = ['--use-compress-program=gzip --no-name', `--file=${file}`]
-  await run('tar', ['--create', ...compressed, ...WITHOUT_TRACES, ...source])
+  await run('tar', ['--create', ...compressed, ...REPRODUCIBLE_TAR_FLAGS, ...source])
 }
 
-async function definitions(): Promise<string> {
+async function concatenateCrds(): Promise<string> {
   const folder = path.join(checkoutFolder, 'crds', 'yaml')
   const texts = (await readdir(folder)).sort().map((name) => readFile(path.join(folder, name), 'utf8'))
   return (await Promise.all(texts)).join('---\n')
 }
 
 /** Returns checksums in the format of `sha256sum --check`. */
-async function sums(folder: string): Promise<string> {
+async function computeChecksums(folder: string): Promise<string> {
   const lines: string[] = []
   for (const name of (await readdir(folder)).sort()) {
     const hash = createHash('sha256')

@@ -2,12 +2,12 @@
 // and clean up. Then restarts everything and checks that nothing is written for five minutes.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command } from 'commander'
-import { progressTo } from '#e2e/cluster/progress.ts'
+import { createProgress } from '#e2e/cluster/progress.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { EXAMPLE } from '#e2e/product/campaign-namespace.ts'
-import { disturbed, undisturbed } from '#e2e/product/disturbed-campaigns.ts'
-import { placeData } from '#e2e/product/example.ts'
-import { operatorWrites, restartEverything } from '#e2e/product/idle.ts'
+import { runWithKills, runBaseline } from '#e2e/product/disturbed-campaigns.ts'
+import { copyDataToNodes } from '#e2e/product/example.ts'
+import { listOperatorWrites, restartEverything } from '#e2e/product/idle.ts'
 import { clusterUp, productUp } from '#e2e/product/up.ts'
 
 const IDLE_MINUTES = 5
@@ -20,20 +20,20 @@ const program = new Command('storm')
   .option('--kills <number>', 'maximum number of kills per campaign', '5')
   .option('--seed <number>', 'seed of the first campaign; incremented for each further one', '1')
   .action(async (flags: { campaigns: string; kills: string; seed: string }) => {
-    const progress = progressTo({
+    const progress = createProgress({
       isTTY: false,
       write: (text) => process.stderr.write(text),
       now: () => performance.now(),
     })
     const cluster = await clusterUp(progress)
     await productUp(cluster, progress)
-    await placeData(cluster, EXAMPLE, 1)
-    const wrong = await storm(cluster, Number(flags.campaigns), {
+    await copyDataToNodes(cluster, EXAMPLE, 1)
+    const failures = await storm(cluster, Number(flags.campaigns), {
       seed: Number(flags.seed),
       kills: Number(flags.kills),
     })
-    const writes = await idle(cluster)
-    if (wrong > 0 || writes > 0) process.exitCode = 1
+    const writes = await countIdleWrites(cluster)
+    if (failures > 0 || writes > 0) process.exitCode = 1
   })
 
 async function storm(
@@ -41,20 +41,22 @@ async function storm(
   campaigns: number,
   first: { seed: number; kills: number },
 ): Promise<number> {
-  const want = await undisturbed(cluster, 'storm-calm')
-  say(`baseline digest: ${want.digest}`)
-  let wrong = 0
+  const want = await runBaseline(cluster, 'storm-calm')
+  print(`baseline digest: ${want.digest}`)
+  let failures = 0
   for (let index = 0; index < campaigns; index++) {
     const seed = first.seed + index
-    const verdict = await oneStorm(cluster, { seed, kills: first.kills }, want.digest)
-    if (!verdict.right) wrong++
-    say(`campaign ${index + 1} of ${campaigns}, seed ${seed}: ${verdict.text}`)
+    const verdict = await runCampaignWithKills(cluster, { seed, kills: first.kills }, want.digest)
+    if (!verdict.right) failures++
+    print(`campaign ${index + 1} of ${campaigns}, seed ${seed}: ${verdict.text}`)
   }
-  say(`${campaigns - wrong} of ${campaigns} campaigns with kills matched the baseline digest and cleaned up`)
-  return wrong
+  print(
+    `${campaigns - failures} of ${campaigns} campaigns with kills matched the baseline digest and cleaned up`,
+  )
+  return failures
 }
 
-async function oneStorm(
+async function runCampaignWithKills(
   cluster: Cluster,
   storm: { seed: number; kills: number },
   want: string,
@@ -62,7 +64,7 @@ async function oneStorm(
   try {
     // Recreate the pods, so that CrashLoopBackOff from earlier kills does not slow down this campaign.
     await restartEverything(cluster)
-    const { digest, killed } = await disturbed(cluster, `storm-${storm.seed}`, storm)
+    const { digest, killed } = await runWithKills(cluster, `storm-${storm.seed}`, storm)
     const right = digest === want
     return {
       right,
@@ -73,18 +75,18 @@ async function oneStorm(
   }
 }
 
-async function idle(cluster: Cluster): Promise<number> {
+async function countIdleWrites(cluster: Cluster): Promise<number> {
   await restartEverything(cluster)
   await sleep(SETTLE_MS)
-  const before = (await operatorWrites(cluster)).length
+  const before = (await listOperatorWrites(cluster)).length
   await sleep(IDLE_MINUTES * 60_000)
-  const writes = (await operatorWrites(cluster)).slice(before)
-  say(`${writes.length} writes in ${IDLE_MINUTES} idle minutes after restarting all components`)
-  for (const write of writes) say(`  ${write}`)
+  const writes = (await listOperatorWrites(cluster)).slice(before)
+  print(`${writes.length} writes in ${IDLE_MINUTES} idle minutes after restarting all components`)
+  for (const write of writes) print(`  ${write}`)
   return writes.length
 }
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 

@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { checkoutFolder } from '#e2e/cluster/paths.ts'
 import { bundleTogether } from '#e2e/images/bundle.ts'
 import { ensureAddon } from '#kernels/native/build.ts'
-import { BUNDLES, bundleName, COMPILED_ONCE } from '#federation/process/testing/startable.ts'
+import { BUNDLES, bundleName, COMPILE_CACHE_ENV } from '#federation/process/testing/startable.ts'
 
 const PROGRAMS = ['edge-agent/main.ts', 'cli/main.ts', 'operator/main.ts']
 const FOR_TESTS = ['operator/hub/testing/hub-process.ts', 'edge-agent/testing/controller-process.ts']
@@ -17,22 +17,22 @@ export default async function setup(): Promise<void> {
   await ensureAddon()
   await linkAddon(folder)
   // Build elsewhere and move entry files in last, so that a concurrent run never sees an incomplete bundle.
-  const making = `${folder}.${process.pid}`
+  const staging = `${folder}.${process.pid}`
   const entries = [...PROGRAMS, ...FOR_TESTS].map((entry) => [bundleName(entry).replace('.mjs', ''), entry])
-  await bundleTogether(Object.fromEntries(entries) as Record<string, string>, making)
+  await bundleTogether(Object.fromEntries(entries) as Record<string, string>, staging)
   const isEntry = (name: string) => entries.some(([entry]) => name === `${entry}.mjs`)
-  const names = await readdir(making)
+  const names = await readdir(staging)
   for (const name of names.toSorted((one, other) => Number(isEntry(one)) - Number(isEntry(other)))) {
-    await rename(join(making, name), join(folder, name))
+    await rename(join(staging, name), join(folder, name))
   }
-  await rm(making, { recursive: true })
-  for (const entry of PROGRAMS) await compileOnce(join(folder, bundleName(entry)))
+  await rm(staging, { recursive: true })
+  for (const entry of PROGRAMS) await warmCompileCache(join(folder, bundleName(entry)))
   process.env[BUNDLES] = folder
 }
 
 /** Warms the compile cache. Node.js writes it only on a normal exit, and tests kill their processes. */
-async function compileOnce(program: string): Promise<void> {
-  const env = { ...process.env, ...COMPILED_ONCE }
+async function warmCompileCache(program: string): Promise<void> {
+  const env = { ...process.env, ...COMPILE_CACHE_ENV }
   await promisify(execFile)(process.execPath, [program, '--help'], { env, timeout: 120_000 })
 }
 

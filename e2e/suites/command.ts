@@ -4,24 +4,24 @@ import { spawn } from 'node:child_process'
 export interface CommandOptions {
   readonly limitMinutes: number
   /** Whether to run at a lower CPU priority. */
-  readonly givesWay: boolean
+  readonly lowPriority: boolean
   /** Receives stdout and stderr. If unset, the command inherits them. */
   readonly onOutput?: ((text: Buffer) => void) | undefined
 }
 
 /** Nice 5 still gets a third of a normal CPU share, which tests need to meet their timeouts. */
-const GIVING_WAY = ['nice', '-n', '5']
+const LOW_PRIORITY = ['nice', '-n', '5']
 
 /** Returns the exit code, or 1 if the command failed to start or was killed. */
-export function runCommand(words: readonly string[], options: CommandOptions): Promise<number> {
-  const { limitMinutes, givesWay, onOutput } = options
-  const [command = '', ...commandLine] = givesWay ? [...GIVING_WAY, ...words] : words
+export function runCommand(argv: readonly string[], options: CommandOptions): Promise<number> {
+  const { limitMinutes, lowPriority: givesWay, onOutput } = options
+  const [command = '', ...commandLine] = givesWay ? [...LOW_PRIORITY, ...argv] : argv
   return new Promise((resolve) => {
     const output = onOutput ? 'pipe' : 'inherit'
     const child = spawn(command, commandLine, { stdio: ['ignore', output, output] })
     for (const stream of [child.stdout, child.stderr]) stream?.on('data', (text: Buffer) => onOutput?.(text))
     const limit = setTimeout(() => {
-      process.stderr.write(`${words.join(' ')}: timed out after ${limitMinutes} minutes; stopping it\n`)
+      process.stderr.write(`${argv.join(' ')}: timed out after ${limitMinutes} minutes; stopping it\n`)
       child.kill('SIGTERM')
     }, limitMinutes * 60_000)
     const end = (code: number): void => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { describeFailures, failuresOfReport } from './failures.ts'
+import { formatFailures, extractFailures } from './failures.ts'
 
 const test = (status: string, fullName: string, ...failureMessages: string[]): object => ({
   status,
@@ -25,7 +25,7 @@ describe('failure summary', () => {
         },
       ],
     }
-    expect(failuresOfReport(report, '/home/ann/tributary')).toEqual([
+    expect(extractFailures(report, '/home/ann/tributary')).toEqual([
       {
         test: 'operator/hub/rounds.test.ts: rounds begin',
         reason: 'Error: no hub\n    at open (hub.ts:1:2)\n1\n2',
@@ -35,20 +35,20 @@ describe('failure summary', () => {
 
   it('reports a file that failed to load or whose hook failed', () => {
     const file = { name: '/a/b.test.ts', status: 'failed', message: 'no such module', assertionResults: [] }
-    expect(failuresOfReport({ testResults: [file] }, '/a')).toEqual([
+    expect(extractFailures({ testResults: [file] }, '/a')).toEqual([
       { test: 'b.test.ts', reason: 'no such module' },
     ])
   })
 
   it('is empty if the report is missing or all tests passed', () => {
     const file = { name: '/a/b.test.ts', status: 'passed', assertionResults: [test('passed', 'adds')] }
-    expect(failuresOfReport(undefined, '/a')).toEqual([])
-    expect(failuresOfReport({ testResults: [file] }, '/a')).toEqual([])
+    expect(extractFailures(undefined, '/a')).toEqual([])
+    expect(extractFailures({ testResults: [file] }, '/a')).toEqual([])
   })
 
   it('shows at most ten failures', () => {
     const failures = Array.from({ length: 12 }, (_, i) => ({ test: `test ${i}`, reason: 'no cluster' }))
-    const text = describeFailures(failures)
+    const text = formatFailures(failures)
     expect(text.split('\n').slice(0, 2)).toEqual(['test 0', '    no cluster'])
     expect(text).toContain('test 9')
     expect(text).not.toContain('test 10')

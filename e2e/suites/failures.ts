@@ -11,7 +11,7 @@ export interface Failure {
 const REASON_LINES = 4
 const LINE_LENGTH = 200
 /** Further failures usually share a cause, and would push the totals off the screen. */
-const SHOWN = 10
+const MAX_SHOWN = 10
 
 /** The fields of vitest's JSON report that describe failures. */
 const Report = z.object({
@@ -32,24 +32,24 @@ const Report = z.object({
 })
 
 /** Returns the failed tests, and files that failed outside any test. Empty if the report is missing. */
-export function failuresOfReport(report: unknown, folder: string): Failure[] {
+export function extractFailures(report: unknown, folder: string): Failure[] {
   const files = Report.safeParse(report)
-  return files.success ? files.data.testResults.flatMap((file) => failuresOfFile(file, folder)) : []
+  return files.success ? files.data.testResults.flatMap((file) => extractFileFailures(file, folder)) : []
 }
 
-function failuresOfFile(file: z.infer<typeof Report>['testResults'][number], folder: string): Failure[] {
+function extractFileFailures(file: z.infer<typeof Report>['testResults'][number], folder: string): Failure[] {
   const name = file.name.replace(`${folder}/`, '')
   const tests = file.assertionResults
     .filter(({ status }) => status === 'failed')
     .map(({ fullName, failureMessages }) => ({
       test: `${name}: ${fullName}`,
-      reason: brief((failureMessages ?? []).join('\n')),
+      reason: truncateMessage((failureMessages ?? []).join('\n')),
     }))
   if (tests.length > 0 || file.status !== 'failed') return tests
-  return [{ test: name, reason: brief(file.message) }]
+  return [{ test: name, reason: truncateMessage(file.message) }]
 }
 
-function brief(message: string): string {
+function truncateMessage(message: string): string {
   return stripVTControlCharacters(message)
     .split('\n')
     .filter((line) => line.trim() !== '')
@@ -59,10 +59,10 @@ function brief(message: string): string {
 }
 
 /** Formats each failure with its error indented below it. */
-export function describeFailures(failures: readonly Failure[]): string {
+export function formatFailures(failures: readonly Failure[]): string {
   const lines = failures
-    .slice(0, SHOWN)
+    .slice(0, MAX_SHOWN)
     .flatMap(({ test, reason }) => [test, ...reason.split('\n').map((line) => `    ${line}`)])
-  const left = failures.length - SHOWN
+  const left = failures.length - MAX_SHOWN
   return [...lines, ...(left > 0 ? [`and ${left} more`] : [])].map((line) => `${line}\n`).join('')
 }

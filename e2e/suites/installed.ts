@@ -22,9 +22,9 @@ const withoutDevelopment = process.argv.includes('--omit=dev')
 
 // Optional packages, such as those for other platforms, may be missing.
 const stale = Object.entries(wanted).filter(([path, { version, optional, dev }]) => {
-  const there = found[path]
+  const installed = found[path]
   if (path === '') return false
-  return there ? there.version !== version : !optional && !(dev && withoutDevelopment)
+  return installed ? installed.version !== version : !optional && !(dev && withoutDevelopment)
 })
 
 if (stale.length > 0) {

@@ -13,9 +13,9 @@ import {
   SUITES,
   type VitestSuite,
 } from './suites.ts'
-import { describeFailures, failuresOfReport, type Failure } from './failures.ts'
-import { describeSlowest, timesOfReport, type TimedTest } from './slowest.ts'
-import { add, exitCode, NOTHING, ONE_FAILURE, summary, tallyOfReport, type Tally } from './tally.ts'
+import { formatFailures, extractFailures, type Failure } from './failures.ts'
+import { formatSlowest, extractDurations, type TimedTest } from './slowest.ts'
+import { add, exitCode, EMPTY_TALLY, ONE_FAILURE, formatTally, tallyReport, type Tally } from './tally.ts'
 
 const RESULTS = '.tributary/test-results'
 
@@ -27,11 +27,11 @@ interface Outcome {
   readonly seconds: number
 }
 
-type Findings = Omit<Outcome, 'suite' | 'seconds'>
+type SuiteResult = Omit<Outcome, 'suite' | 'seconds'>
 
 /** A suite's output destination and CPU priority. */
-interface Place {
-  readonly givesWay: boolean
+interface RunMode {
+  readonly lowPriority: boolean
   readonly onOutput: ((text: Buffer) => void) | undefined
 }
 
@@ -47,14 +47,17 @@ if (unknown.length > 0)
 mkdirSync(RESULTS, { recursive: true })
 const outcomes: Outcome[] = []
 for (const stage of STAGES) {
-  const [suites, beside] = [stage.suites.filter(isChosen), stage.beside.filter(isChosen)]
+  const [suites, beside] = [stage.suites.filter(isChosen), stage.background.filter(isChosen)]
   // A suite that runs alone inherits the terminal. Background suites buffer their output until they finish.
   const show = (text: Buffer): void => void process.stdout.write(text)
   const isAlone = suites.length === 0 || beside.length === 0
-  const inFront: Place = { givesWay: false, onOutput: isAlone ? undefined : show }
-  await Promise.all([runInTurn(suites, inFront), isAlone ? runInTurn(beside, inFront) : runBeside(beside)])
+  const foreground: RunMode = { lowPriority: false, onOutput: isAlone ? undefined : show }
+  await Promise.all([
+    runSequentially(suites, foreground),
+    isAlone ? runSequentially(beside, foreground) : runInBackground(beside),
+  ])
 }
-report(outcomes)
+printReport(outcomes)
 
 function isChosen(name: SuiteName): boolean {
   if (positionals.length > 0 && !positionals.includes(name)) return false
@@ -71,37 +74,37 @@ function hasFiles({ files }: VitestSuite): boolean {
   )
 }
 
-async function runInTurn(names: readonly SuiteName[], place: Place): Promise<void> {
+async function runSequentially(names: readonly SuiteName[], mode: RunMode): Promise<void> {
   for (const name of names) {
     const startMs = performance.now()
     const suite = SUITES.find((each) => each.name === name)
-    const findings = suite ? await runVitest(suite, place) : await runChecks(place)
-    outcomes.push({ suite: name, ...findings, seconds: Math.round((performance.now() - startMs) / 1000) })
+    const result = suite ? await runVitest(suite, mode) : await runChecks(mode)
+    outcomes.push({ suite: name, ...result, seconds: Math.round((performance.now() - startMs) / 1000) })
   }
 }
 
-async function runBeside(names: readonly SuiteName[]): Promise<void> {
+async function runInBackground(names: readonly SuiteName[]): Promise<void> {
   for (const name of names) {
-    const said: Buffer[] = []
-    await runInTurn([name], { givesWay: true, onOutput: (text) => void said.push(text) })
-    process.stdout.write(Buffer.concat(said))
+    const chunks: Buffer[] = []
+    await runSequentially([name], { lowPriority: true, onOutput: (text) => void chunks.push(text) })
+    process.stdout.write(Buffer.concat(chunks))
   }
 }
 
 /** Runs one check per CPU at a time, because each is single-threaded. */
-async function runChecks({ givesWay, onOutput }: Place): Promise<Findings> {
-  let tally = NOTHING
+async function runChecks({ lowPriority: lowPriority, onOutput }: RunMode): Promise<SuiteResult> {
+  let tally = EMPTY_TALLY
   const failures: Failure[] = []
   const waiting = [...values.check]
   const work = async (): Promise<void> => {
     for (let check = waiting.shift(); check !== undefined; check = waiting.shift()) {
-      const said: Buffer[] = []
-      const keep = (text: Buffer): void => void said.push(text)
-      const options = { limitMinutes: CHECK_LIMIT_MINUTES, givesWay, onOutput: keep }
+      const chunks: Buffer[] = []
+      const keep = (text: Buffer): void => void chunks.push(text)
+      const options = { limitMinutes: CHECK_LIMIT_MINUTES, lowPriority, onOutput: keep }
       const code = await runCommand(['make', check], options)
       const verdict = `${check}: ${code === 0 ? 'passed' : 'FAILED'}\n`
-      say(onOutput, Buffer.concat([Buffer.from(title(`make ${check}`)), ...said, Buffer.from(verdict)]))
-      tally = add(tally, code === 0 ? { ...NOTHING, passed: 1 } : ONE_FAILURE)
+      print(onOutput, Buffer.concat([Buffer.from(title(`make ${check}`)), ...chunks, Buffer.from(verdict)]))
+      tally = add(tally, code === 0 ? { ...EMPTY_TALLY, passed: 1 } : ONE_FAILURE)
       if (code !== 0) failures.push({ test: `make ${check}`, reason: 'see the output above' })
     }
   }
@@ -109,29 +112,29 @@ async function runChecks({ givesWay, onOutput }: Place): Promise<Findings> {
   return { tally, failures, times: [] }
 }
 
-async function runVitest({ name, prepare, limitMinutes }: VitestSuite, place: Place): Promise<Findings> {
+async function runVitest({ name, prepare, limitMinutes }: VitestSuite, mode: RunMode): Promise<SuiteResult> {
   for (const script of prepare) {
     const command = `node ${script.join(' ')}`
-    say(place.onOutput, title(`preparing ${name} tests: ${command}`))
-    const options = { ...place, limitMinutes: PREPARE_LIMIT_MINUTES }
+    print(mode.onOutput, title(`preparing ${name} tests: ${command}`))
+    const options = { ...mode, limitMinutes: PREPARE_LIMIT_MINUTES }
     if ((await runCommand([process.execPath, ...script], options)) !== 0) {
       const failure = { test: command, reason: 'see the output above' }
       return { tally: ONE_FAILURE, failures: [failure], times: [] }
     }
   }
-  say(place.onOutput, title(`${name} tests`))
+  print(mode.onOutput, title(`${name} tests`))
   const file = `${RESULTS}/${name}.json`
   rmSync(file, { force: true })
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${file}`]
   const chosen = values.path === undefined ? [] : ['--passWithNoTests', values.path]
-  const words = ['vitest', 'run', `--project=${name}`, ...reporters, ...chosen]
-  const code = await runCommand(words, { ...place, limitMinutes })
+  const argv = ['vitest', 'run', `--project=${name}`, ...reporters, ...chosen]
+  const code = await runCommand(argv, { ...mode, limitMinutes })
   const result = readReport(file)
   const folder = process.cwd()
   return {
-    tally: tallyOfReport(result, code),
-    failures: failuresOfReport(result, folder),
-    times: timesOfReport(result, folder),
+    tally: tallyReport(result, code),
+    failures: extractFailures(result, folder),
+    times: extractDurations(result, folder),
   }
 }
 
@@ -143,7 +146,7 @@ function readReport(file: string): unknown {
   }
 }
 
-function say(onOutput: Place['onOutput'], text: string | Buffer): void {
+function print(onOutput: RunMode['onOutput'], text: string | Buffer): void {
   if (onOutput) onOutput(Buffer.from(text))
   else process.stdout.write(text)
 }
@@ -152,18 +155,18 @@ function title(text: string): string {
   return `\n=== ${text}\n`
 }
 
-function report(all: readonly Outcome[]): void {
+function printReport(all: readonly Outcome[]): void {
   const failures = all.flatMap((outcome) => outcome.failures)
   const times = all.flatMap((outcome) => outcome.times)
-  if (times.length > 0) process.stdout.write(title('slowest tests') + describeSlowest(times))
-  if (failures.length > 0) process.stdout.write(title('failed') + describeFailures(failures))
+  if (times.length > 0) process.stdout.write(title('slowest tests') + formatSlowest(times))
+  if (failures.length > 0) process.stdout.write(title('failed') + formatFailures(failures))
   process.stdout.write(title('results'))
   for (const { suite, tally, seconds } of all) {
-    process.stdout.write(`${suite.padEnd(9)} ${summary(tally)} in ${seconds} s\n`)
+    process.stdout.write(`${suite.padEnd(9)} ${formatTally(tally)} in ${seconds} s\n`)
   }
   if (all.length === 0)
     process.stdout.write(`no test file in the selected suites matches ${values.path ?? ''}\n`)
-  const total = all.map(({ tally }) => tally).reduce(add, NOTHING)
+  const total = all.map(({ tally }) => tally).reduce(add, EMPTY_TALLY)
   process.exitCode = exitCode(total)
-  process.stdout.write(`${summary(total)}\n`)
+  process.stdout.write(`${formatTally(total)}\n`)
 }

@@ -6,7 +6,7 @@ import { request } from 'node:http'
 import { connect, createServer } from 'node:net'
 import { describe, expect, it } from 'vitest'
 
-function swallowing(attempt: () => unknown): void {
+function ignoreErrors(attempt: () => unknown): void {
   try {
     attempt()
   } catch {
@@ -16,12 +16,12 @@ function swallowing(attempt: () => unknown): void {
 
 describe('a unit test fails when it', () => {
   it.fails('connects a socket', () => {
-    swallowing(() => connect(45_001, '127.0.0.1').on('error', () => undefined))
+    ignoreErrors(() => connect(45_001, '127.0.0.1').on('error', () => undefined))
   })
 
   it.fails('listens on a socket', () => {
     const server = createServer()
-    swallowing(() => server.listen(0).unref())
+    ignoreErrors(() => server.listen(0).unref())
   })
 
   it.fails('calls fetch', async () => {
@@ -29,12 +29,12 @@ describe('a unit test fails when it', () => {
   })
 
   it.fails('sends an HTTP request', () => {
-    swallowing(() => request('http://127.0.0.1:45001').on('error', () => undefined))
+    ignoreErrors(() => request('http://127.0.0.1:45001').on('error', () => undefined))
   })
 
   it.fails('binds a datagram socket', () => {
     const socket = createSocket('udp4')
-    swallowing(() => socket.bind(0).unref())
+    ignoreErrors(() => socket.bind(0).unref())
   })
 })
 

@@ -5,20 +5,20 @@ import { afterEach } from 'vitest'
 
 const attempts: string[] = []
 
-function refuse(what: string): () => never {
+function forbid(what: string): () => never {
   return () => {
-    const refusal = new Error(
+    const error = new Error(
       `a unit test must not ${what}: name the file *.loopback.test.ts if it tests a protocol`,
     )
-    attempts.push(refusal.stack ?? refusal.message)
-    throw refusal
+    attempts.push(error.stack ?? error.message)
+    throw error
   }
 }
 
-Socket.prototype.connect = refuse('connect a socket')
-Server.prototype.listen = refuse('listen on a socket')
-Datagram.prototype.bind = refuse('bind a datagram socket')
-Datagram.prototype.send = refuse('send a datagram')
+Socket.prototype.connect = forbid('connect a socket')
+Server.prototype.listen = forbid('listen on a socket')
+Datagram.prototype.bind = forbid('bind a datagram socket')
+Datagram.prototype.send = forbid('send a datagram')
 
 afterEach(() => {
   const [first] = attempts.splice(0)

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { describeSlowest, timesOfReport } from './slowest.ts'
+import { formatSlowest, extractDurations } from './slowest.ts'
 
 const report = {
   testResults: [
@@ -15,18 +15,18 @@ const report = {
 }
 
 it('lists tests with their files, slowest first', () => {
-  expect(describeSlowest(timesOfReport(report, '/checkout'))).toBe(
+  expect(formatSlowest(extractDurations(report, '/checkout'))).toBe(
     '  61.0 s  b.test.ts: a pod trains\n   1.2 s  operator/a.test.ts: a hub starts\n',
   )
 })
 
 it('shows at most ten tests', () => {
   const tests = Array.from({ length: 12 }, (_, index) => ({ test: `test ${index}`, seconds: index }))
-  const lines = describeSlowest(tests).trimEnd().split('\n')
+  const lines = formatSlowest(tests).trimEnd().split('\n')
   expect(lines).toHaveLength(10)
   expect(lines.at(-1)).toBe('   2.0 s  test 2')
 })
 
 it('returns no durations if the report is missing', () => {
-  expect(timesOfReport(undefined, '/checkout')).toEqual([])
+  expect(extractDurations(undefined, '/checkout')).toEqual([])
 })

@@ -6,7 +6,7 @@ export interface TimedTest {
   readonly seconds: number
 }
 
-const SHOWN = 10
+const MAX_SHOWN = 10
 
 /** The fields of vitest's JSON report that hold durations. */
 const Report = z.object({
@@ -19,7 +19,7 @@ const Report = z.object({
 })
 
 /** Returns the duration of every test that ran. Empty if the report is missing. */
-export function timesOfReport(report: unknown, folder: string): TimedTest[] {
+export function extractDurations(report: unknown, folder: string): TimedTest[] {
   const files = Report.safeParse(report)
   if (!files.success) return []
   return files.data.testResults.flatMap(({ name, assertionResults }) =>
@@ -32,10 +32,10 @@ export function timesOfReport(report: unknown, folder: string): TimedTest[] {
 }
 
 /** Formats the slowest tests, slowest first. */
-export function describeSlowest(tests: readonly TimedTest[]): string {
+export function formatSlowest(tests: readonly TimedTest[]): string {
   return tests
     .toSorted((a, b) => b.seconds - a.seconds)
-    .slice(0, SHOWN)
+    .slice(0, MAX_SHOWN)
     .map(({ test, seconds }) => `${seconds.toFixed(1).padStart(6)} s  ${test}\n`)
     .join('')
 }

@@ -39,7 +39,7 @@ export const SUITES: readonly VitestSuite[] = [
 interface Stage {
   readonly suites: readonly SuiteName[]
   /** Suites that run concurrently at a lower CPU priority. */
-  readonly beside: readonly SuiteName[]
+  readonly background: readonly SuiteName[]
 }
 
 /**
@@ -47,6 +47,6 @@ interface Stage {
  * tests need CPU and are timing-sensitive, so they run alone.
  */
 export const STAGES: readonly Stage[] = [
-  { suites: ['cluster', 'story'], beside: [CHECKS, 'unit'] },
-  { suites: ['loopback'], beside: [] },
+  { suites: ['cluster', 'story'], background: [CHECKS, 'unit'] },
+  { suites: ['loopback'], background: [] },
 ]

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { add, exitCode, NOTHING, summary, tallyOfReport } from './tally.ts'
+import { add, exitCode, EMPTY_TALLY, formatTally, tallyReport } from './tally.ts'
 
 const file = (status: string, ...tests: string[]): object => ({
   status,
@@ -31,11 +31,11 @@ describe('tallyReport', () => {
     { name: 'counts an error outside any file', files: [file('passed', 'passed')], code: 1, want: [1, 1, 0] },
     { name: 'is empty when nothing ran', files: [], code: 0, want: [0, 0, 0] },
   ])('$name', ({ files, code, want: [passed, failed, skipped] }) => {
-    expect(tallyOfReport({ testResults: files }, code)).toEqual({ passed, failed, skipped })
+    expect(tallyReport({ testResults: files }, code)).toEqual({ passed, failed, skipped })
   })
 
   it('counts a missing report as a failure', () => {
-    expect(tallyOfReport(undefined, 0)).toEqual({ passed: 0, failed: 1, skipped: 0 })
+    expect(tallyReport(undefined, 0)).toEqual({ passed: 0, failed: 1, skipped: 0 })
   })
 })
 
@@ -44,9 +44,9 @@ describe('summary line', () => {
     { tally: { passed: 12, failed: 0, skipped: 0 }, line: '12 passed, 0 failed', code: 0 },
     { tally: { passed: 12, failed: 1, skipped: 0 }, line: '12 passed, 1 failed', code: 1 },
     { tally: { passed: 12, failed: 0, skipped: 3 }, line: '12 passed, 0 failed, 3 skipped', code: 0 },
-    { tally: NOTHING, line: '0 passed, 0 failed', code: 1 },
+    { tally: EMPTY_TALLY, line: '0 passed, 0 failed', code: 1 },
   ])('$line: exit code $code', ({ tally, line, code }) => {
-    expect(summary(tally)).toBe(line)
+    expect(formatTally(tally)).toBe(line)
     expect(exitCode(tally)).toBe(code)
   })
 

@@ -8,8 +8,8 @@ export interface Tally {
   readonly skipped: number
 }
 
-export const NOTHING: Tally = { passed: 0, failed: 0, skipped: 0 }
-export const ONE_FAILURE: Tally = { ...NOTHING, failed: 1 }
+export const EMPTY_TALLY: Tally = { passed: 0, failed: 0, skipped: 0 }
+export const ONE_FAILURE: Tally = { ...EMPTY_TALLY, failed: 1 }
 
 /** The fields of vitest's JSON report that hold statuses. */
 const Report = z.object({
@@ -22,14 +22,14 @@ export function add(a: Tally, b: Tally): Tally {
   return { passed: a.passed + b.passed, failed: a.failed + b.failed, skipped: a.skipped + b.skipped }
 }
 
-export function tallyOfReport(report: unknown, exitCode: number): Tally {
+export function tallyReport(report: unknown, exitCode: number): Tally {
   const files = Report.safeParse(report)
   if (!files.success) return ONE_FAILURE
-  const counted = files.data.testResults.map(tallyOfFile).reduce(add, NOTHING)
+  const counted = files.data.testResults.map(tallyFile).reduce(add, EMPTY_TALLY)
   return exitCode !== 0 && counted.failed === 0 ? add(counted, ONE_FAILURE) : counted
 }
 
-function tallyOfFile(file: z.infer<typeof Report>['testResults'][number]): Tally {
+function tallyFile(file: z.infer<typeof Report>['testResults'][number]): Tally {
   const count = (...statuses: string[]): number =>
     file.assertionResults.filter(({ status }) => statuses.includes(status)).length
   const passed = count('passed')
@@ -39,7 +39,7 @@ function tallyOfFile(file: z.infer<typeof Report>['testResults'][number]): Tally
   return { passed, failed: brokenOutsideTests ? 1 : failed, skipped }
 }
 
-export function summary({ passed, failed, skipped }: Tally): string {
+export function formatTally({ passed, failed, skipped }: Tally): string {
   return `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`
 }
 

@@ -5,9 +5,9 @@ import { cpSync, mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-const LONGEST_RUN_MS = 5 * 60_000
+const TIMEOUT_MS = 5 * 60_000
 
-export function changedByGenerating(name: string, checkout: string): string {
+export function diffGeneratedFiles(name: string, checkout: string): string {
   const copy = mkdtempSync(join(tmpdir(), 'tributary-verify-'))
   try {
     copyCheckout(checkout, copy)
@@ -15,7 +15,7 @@ export function changedByGenerating(name: string, checkout: string): string {
     git(copy, 'add', '--all')
     execFileSync('make', ['-C', copy, '--assume-old=deps', `generate-${name}`], {
       stdio: ['ignore', 2, 2],
-      timeout: LONGEST_RUN_MS,
+      timeout: TIMEOUT_MS,
     })
     git(copy, 'add', '--all', '--intent-to-add')
     return git(copy, 'diff', '--no-color', '--stat', '--patch')
@@ -38,7 +38,7 @@ function git(folder: string, ...commandLine: string[]): string {
     cwd: folder,
     encoding: 'utf8',
     maxBuffer: 64 * 1024 * 1024,
-    timeout: LONGEST_RUN_MS,
+    timeout: TIMEOUT_MS,
   } as const
   return execFileSync('git', commandLine, options)
 }
@@ -46,7 +46,7 @@ function git(folder: string, ...commandLine: string[]): string {
 if (import.meta.main) {
   const [name] = process.argv.slice(2)
   if (name === undefined) throw new Error('usage: verify.ts <name>, where generate-<name> is a make target')
-  const changed = changedByGenerating(name, process.cwd())
+  const changed = diffGeneratedFiles(name, process.cwd())
   if (changed !== '') {
     process.stderr.write(`${changed}\nGenerated files are out of date: run make generate-${name}\n`)
     process.exitCode = 1

@@ -2,17 +2,17 @@
 // hub connection does not affect inference.
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
-import { type BlobSource, blobSource } from './blob-source.ts'
+import { type BlobSource, createBlobSource } from './blob-source.ts'
 import { installWhileFetching } from './fetching.ts'
-import { Follower, type NodeModels } from './follower.ts'
-import { passOver } from './hand-over.ts'
+import { HubFollower, type ModelServer } from './follower.ts'
+import { syncOnce } from './hand-over.ts'
 import type { InstallerContext } from './installation.ts'
-import { type Wish, downloadFolderOf } from './messages.ts'
-import { type ServingOptions, whileServing } from './serving.ts'
+import { type DesiredState, getDownloadDir } from './messages.ts'
+import { type ServerOptions, withServer } from './serving.ts'
 import { VersionUploads } from './version-uploads.ts'
-import type { ServingContext } from './companions.ts'
+import type { ServerContext } from './companions.ts'
 
-export interface AgentOptions extends ServingOptions {
+export interface AgentOptions extends ServerOptions {
   readonly hub: HubEndpoint
   /** Uniform in [0, 1). */
   readonly random: () => number
@@ -20,12 +20,12 @@ export interface AgentOptions extends ServingOptions {
 
 /** Rejects with the signal's reason, or if the port or the state directory is unusable. */
 export async function runAgent(options: AgentOptions): Promise<never> {
-  const source = blobSource(options, downloadFolderOf(options.stateFolder))
+  const source = createBlobSource(options, getDownloadDir(options.stateFolder))
   try {
-    return await whileServing(options, async (loading) => {
-      return await new Follower({
+    return await withServer(options, async (loading) => {
+      return await new HubFollower({
         ...options,
-        node: ownModels(loading, source),
+        node: createLocalServer(loading, source),
         uploads: new VersionUploads(options),
       }).run()
     })
@@ -34,17 +34,17 @@ export async function runAgent(options: AgentOptions): Promise<never> {
   }
 }
 
-function ownModels(context: ServingContext, source: BlobSource): NodeModels {
+function createLocalServer(context: ServerContext, source: BlobSource): ModelServer {
   const download: InstallerContext['download'] = async (...blob) => await source.fetch(...blob)
   return {
-    install: async (wanted, signal) => {
-      const pass = async (failures: Wish['failures']) =>
-        await passOver(context, { models: [...wanted()], failures }, signal)
+    install: async (getDesired, signal) => {
+      const pass = async (failures: DesiredState['failures']) =>
+        await syncOnce(context, { models: [...getDesired()], failures }, signal)
       return await installWhileFetching(pass, download, signal)
     },
-    report: async (heardSecondsAgo) => {
-      if (heardSecondsAgo !== undefined) context.silence.heard(heardSecondsAgo)
-      return await Promise.resolve(context.catalogue.report())
+    report: async (hubSeenSecondsAgo) => {
+      if (hubSeenSecondsAgo !== undefined) context.silence.recordContact(hubSeenSecondsAgo)
+      return await Promise.resolve(context.catalog.report())
     },
   }
 }

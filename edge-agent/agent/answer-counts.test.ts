@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { AnswerCounts, type CountingRules } from './answer-counts.ts'
+import { InferenceStats, type CountingRules } from './answer-counts.ts'
 
 const RULES: CountingRules = { slowerThanSeconds: 0.05, comparedPercent: 0, shadowPercent: 0 }
 const MODEL = { namespace: 'city', name: 'traffic' }
@@ -11,16 +11,16 @@ const version = (number: number, digest = `sha256:${number}`) => ({
 })
 const one = { bad: 1, total: 1 }
 
-function counting(now?: () => number): AnswerCounts {
-  const counts = new AnswerCounts(now)
-  counts.follow(MODEL, RULES)
+function createStats(now?: () => number): InferenceStats {
+  const counts = new InferenceStats(now)
+  counts.setRules(MODEL, RULES)
   counts.begin(version(1))
   return counts
 }
 
 describe('InferenceStats', () => {
   it('sums counts by version and metric, most recently loaded version first', () => {
-    const counts = counting()
+    const counts = createStats()
     counts.add(version(1), 'errorRate', { bad: 0, total: 1 })
     counts.begin(version(2))
     counts.add(version(1), 'errorRate', one)
@@ -32,7 +32,7 @@ describe('InferenceStats', () => {
   })
 
   it('keeps the counts when a version is reloaded and resets them when its digest changes', () => {
-    const counts = counting()
+    const counts = createStats()
     counts.add(version(1), 'errorRate', one)
     counts.begin(version(1))
     expect(counts.report(MODEL)).toEqual([{ version: 1, metric: 'errorRate', ...one }])
@@ -42,7 +42,7 @@ describe('InferenceStats', () => {
   })
 
   it('reports at most eight version and metric pairs', () => {
-    const counts = counting()
+    const counts = createStats()
     for (const number of [1, 2, 3]) {
       counts.begin(version(number))
       for (const metric of ['errorRate', 'latencyP95Seconds', 'agreement', 'accuracy'] as const)
@@ -52,11 +52,11 @@ describe('InferenceStats', () => {
   })
 
   it('reports nothing for a model that has no rules or was removed', () => {
-    const counts = counting()
+    const counts = createStats()
     counts.add(version(1), 'errorRate', one)
-    counts.follow(MODEL, undefined)
+    counts.setRules(MODEL, undefined)
     expect(counts.report(MODEL)).toEqual([])
-    counts.follow(MODEL, RULES)
+    counts.setRules(MODEL, RULES)
     expect(counts.report(MODEL)).toHaveLength(1)
     counts.forget(MODEL)
     counts.add(version(1), 'errorRate', one)
@@ -80,20 +80,20 @@ describe('latency counts', () => {
     { name: 'does not count a quick failure', infer: failed, ms: 1, want: [] },
   ])('$name', async ({ infer, ms, want }) => {
     const times = [0, ms]
-    const counts = counting(() => times.shift() ?? NaN)
-    await counts.timed(version(1), infer).catch(() => {})
+    const counts = createStats(() => times.shift() ?? NaN)
+    await counts.measureLatency(version(1), infer).catch(() => {})
     expect(counts.report(MODEL)).toEqual(
       want.map((share) => ({ version: 1, metric: 'latencyP95Seconds', ...share })),
     )
   })
 
   it('resets when the threshold changes and counts nothing without a threshold', async () => {
-    const counts = counting()
+    const counts = createStats()
     counts.add(version(1), 'latencyP95Seconds', one)
-    counts.follow(MODEL, RULES)
+    counts.setRules(MODEL, RULES)
     expect(counts.report(MODEL)).toHaveLength(1)
-    counts.follow(MODEL, { ...RULES, slowerThanSeconds: 0 })
-    await counts.timed(version(1), answered)
+    counts.setRules(MODEL, { ...RULES, slowerThanSeconds: 0 })
+    await counts.measureLatency(version(1), answered)
     expect(counts.report(MODEL)).toEqual([])
   })
 })

@@ -4,8 +4,8 @@ import type { AnswerCount, SwitchRules } from '#federation/wire/generated/tribut
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
-import type { Share } from './predictions.ts'
-import { type ModelName, keyOf } from './verify.ts'
+import type { BadRatio } from './predictions.ts'
+import { type ModelName, modelKey } from './verify.ts'
 
 export type Metric = 'errorRate' | 'latencyP95Seconds' | 'agreement' | 'accuracy'
 
@@ -18,9 +18,9 @@ export type CountingRules = Pick<SwitchRules, 'slowerThanSeconds' | 'comparedPer
 interface VersionCounts {
   readonly version: number
   readonly digest: string
-  readonly metrics: Map<Metric, Share>
+  readonly metrics: Map<Metric, BadRatio>
   /** errorRate counts since the last healthy window. */
-  recent: Share
+  recent: BadRatio
 }
 
 interface ModelCounts {
@@ -34,9 +34,9 @@ const KEPT_VERSIONS = 4
 const MAXIMUM_REPORTED = 8
 /** Minimum sample size for evaluating the recent error rate. */
 const RECENT_REQUESTS = 20
-const NONE: Share = { bad: 0, total: 0 }
+const NONE: BadRatio = { bad: 0, total: 0 }
 
-export class AnswerCounts {
+export class InferenceStats {
   readonly #models = new Map<string, ModelCounts>()
   readonly #now: () => number
 
@@ -46,33 +46,33 @@ export class AnswerCounts {
   }
 
   /** Sets the hub's rules for a model. A changed latency threshold resets the latency counts. */
-  follow(model: ModelName, rules: CountingRules | undefined): void {
-    const counts = this.#of(model)
+  setRules(model: ModelName, rules: CountingRules | undefined): void {
+    const counts = this.#getOrCreate(model)
     if (rules?.slowerThanSeconds !== counts.rules?.slowerThanSeconds)
       for (const { metrics } of counts.versions) metrics.delete('latencyP95Seconds')
     counts.rules = rules
   }
 
   rules(model: ModelName): CountingRules | undefined {
-    return this.#models.get(keyOf(model))?.rules
+    return this.#models.get(modelKey(model))?.rules
   }
 
   /** Starts or resumes counting for a version. */
   begin(version: Version): void {
-    const counts = this.#of(version)
+    const counts = this.#getOrCreate(version)
     const same = counts.versions.find((known) => isSame(known, version))
-    const begun = same ?? {
+    const entry = same ?? {
       version: version.version,
       digest: version.model.digest,
       metrics: new Map(),
       recent: NONE,
     }
     const others = counts.versions.filter((known) => known.version !== version.version)
-    counts.versions = [begun, ...others].slice(0, KEPT_VERSIONS)
+    counts.versions = [entry, ...others].slice(0, KEPT_VERSIONS)
   }
 
   /** Ignores a version that is no longer tracked. */
-  add(version: Version, metric: Metric, { bad, total }: Share): void {
+  add(version: Version, metric: Metric, { bad, total }: BadRatio): void {
     const counts = this.#find(version)
     if (!counts) return
     const before = counts.metrics.get(metric) ?? NONE
@@ -82,49 +82,49 @@ export class AnswerCounts {
     counts.recent = recent.total >= RECENT_REQUESTS && recent.bad <= recent.total / 2 ? NONE : recent
   }
 
-  of(version: Version, metric: Metric): Share {
+  get(version: Version, metric: Metric): BadRatio {
     return this.#find(version)?.metrics.get(metric) ?? NONE
   }
 
   /** Returns the recent counts if most recent requests failed, even after a long healthy history. */
-  recentFailures(version: Version): Share | undefined {
+  recentFailures(version: Version): BadRatio | undefined {
     const recent = this.#find(version)?.recent
     return recent && recent.total >= RECENT_REQUESTS ? recent : undefined
   }
 
-  restartRecent(version: Version): void {
+  resetRecent(version: Version): void {
     const counts = this.#find(version)
     if (counts) counts.recent = NONE
   }
 
   reset(version: Version): void {
     this.#find(version)?.metrics.clear()
-    this.restartRecent(version)
+    this.resetRecent(version)
   }
 
   /** Runs an inference and counts whether it was slow, including queue time. A quick failure is not counted. */
-  async timed<Outcome>(version: Version, infer: () => Promise<Outcome>): Promise<Outcome> {
+  async measureLatency<Outcome>(version: Version, infer: () => Promise<Outcome>): Promise<Outcome> {
     const limit = this.rules(version)?.slowerThanSeconds ?? 0
     if (limit === 0) return await infer()
     const start = this.#now()
-    let isAnswered = false
+    let didSucceed = false
     try {
       const outcome = await infer()
-      isAnswered = true
+      didSucceed = true
       return outcome
     } finally {
       const isSlow = this.#now() - start > limit * 1000
-      if (isAnswered || isSlow) this.add(version, 'latencyP95Seconds', { bad: Number(isSlow), total: 1 })
+      if (didSucceed || isSlow) this.add(version, 'latencyP95Seconds', { bad: Number(isSlow), total: 1 })
     }
   }
 
   forget(model: ModelName): void {
-    this.#models.delete(keyOf(model))
+    this.#models.delete(modelKey(model))
   }
 
   /** Returns the counts to report to the hub; empty unless the hub set rules for the model. */
   report(model: ModelName): AnswerCount[] {
-    const { rules, versions = [] } = this.#models.get(keyOf(model)) ?? {}
+    const { rules, versions = [] } = this.#models.get(modelKey(model)) ?? {}
     if (!rules) return []
     const counts = versions.flatMap(({ version, metrics }) =>
       [...metrics].map(([metric, share]) => ({ version, metric, ...share })),
@@ -133,12 +133,12 @@ export class AnswerCounts {
   }
 
   #find(version: Version): VersionCounts | undefined {
-    return this.#models.get(keyOf(version))?.versions.find((known) => isSame(known, version))
+    return this.#models.get(modelKey(version))?.versions.find((known) => isSame(known, version))
   }
 
-  #of(model: ModelName): ModelCounts {
-    const counts = this.#models.get(keyOf(model)) ?? { versions: [] }
-    this.#models.set(keyOf(model), counts)
+  #getOrCreate(model: ModelName): ModelCounts {
+    const counts = this.#models.get(modelKey(model)) ?? { versions: [] }
+    this.#models.set(modelKey(model), counts)
     return counts
   }
 }

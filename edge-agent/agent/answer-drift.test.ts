@@ -6,8 +6,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
-import { AnswerDrift } from './answer-drift.ts'
-import { Catalogue } from './catalogue.ts'
+import { PredictionDrift } from './answer-drift.ts'
+import { Catalog } from './catalogue.ts'
 import { Report } from './messages.ts'
 import type { ModelThread } from './model-thread.ts'
 import type { Prediction } from './predictions.ts'
@@ -16,9 +16,13 @@ const DAY = 86_400_000
 
 let folder: string
 let nowMs: number
-let drift: AnswerDrift
-const open = async (): Promise<AnswerDrift> => {
-  const opened = new AnswerDrift({ file: join(folder, 'drift.json'), now: () => nowMs, random: () => 0.5 })
+let drift: PredictionDrift
+const open = async (): Promise<PredictionDrift> => {
+  const opened = new PredictionDrift({
+    file: join(folder, 'drift.json'),
+    now: () => nowMs,
+    random: () => 0.5,
+  })
   await opened.load()
   return opened
 }
@@ -48,36 +52,40 @@ function classes(count: number, zeros: number): Prediction {
 }
 
 /** Adds the predictions, advances the clock by a day, and adds one more to close that day. */
-function answerForADay(said: Prediction, manifest = V1): void {
-  drift.add({ manifest, predictions: [said], classOutput: undefined })
+function predictForADay(predicted: Prediction, manifest = V1): void {
+  drift.add({ manifest, predictions: [predicted], classOutput: undefined })
   nowMs += DAY
-  drift.add({ manifest, predictions: [{ ...said, values: said.values.slice(0, 1) }], classOutput: undefined })
+  drift.add({
+    manifest,
+    predictions: [{ ...predicted, values: predicted.values.slice(0, 1) }],
+    classOutput: undefined,
+  })
 }
 
 it("measures how far a day's class distribution differs from the first day's", () => {
-  answerForADay(classes(1000, 5))
-  expect(drift.of(V1)).toBeUndefined()
-  answerForADay(classes(1000, 7))
-  expect(drift.of(V1)).toBeCloseTo(0.17, 2)
-  answerForADay(classes(1000, 5))
-  expect(drift.of(V1)).toBeCloseTo(0, 2)
+  predictForADay(classes(1000, 5))
+  expect(drift.getIndex(V1)).toBeUndefined()
+  predictForADay(classes(1000, 7))
+  expect(drift.getIndex(V1)).toBeCloseTo(0.17, 2)
+  predictForADay(classes(1000, 5))
+  expect(drift.getIndex(V1)).toBeCloseTo(0, 2)
 })
 
 it("bins numeric predictions by the first day's deciles", () => {
   const numbers = Array.from({ length: 1000 }, (_, index) => index / 10)
-  answerForADay(output('number', numbers))
-  answerForADay(output('number', numbers))
-  expect(drift.of(V1)).toBeCloseTo(0, 2)
-  answerForADay(output('number', [NaN, ...numbers.map((number) => number + 50)]))
-  expect(drift.of(V1)).toBeGreaterThan(1)
+  predictForADay(output('number', numbers))
+  predictForADay(output('number', numbers))
+  expect(drift.getIndex(V1)).toBeCloseTo(0, 2)
+  predictForADay(output('number', [NaN, ...numbers.map((number) => number + 50)]))
+  expect(drift.getIndex(V1)).toBeGreaterThan(1)
 })
 
 it('extends a day until it has 1,000 predictions', () => {
-  for (let day = 0; day < 3; day += 1) answerForADay(classes(400, 5))
-  for (let day = 0; day < 2; day += 1) answerForADay(classes(400, 0))
-  expect(drift.of(V1)).toBeUndefined()
-  answerForADay(classes(400, 0))
-  expect(drift.of(V1)).toBeGreaterThan(0.2)
+  for (let day = 0; day < 3; day += 1) predictForADay(classes(400, 5))
+  for (let day = 0; day < 2; day += 1) predictForADay(classes(400, 0))
+  expect(drift.getIndex(V1)).toBeUndefined()
+  predictForADay(classes(400, 0))
+  expect(drift.getIndex(V1)).toBeGreaterThan(0.2)
 })
 
 it('computes no index before a day has passed, regardless of the number of predictions', () => {
@@ -85,48 +93,48 @@ it('computes no index before a day has passed, regardless of the number of predi
     drift.add({ manifest: V1, predictions: [classes(2000, hour % 10)], classOutput: undefined })
     nowMs += DAY / 24
   }
-  expect(drift.of(V1)).toBeUndefined()
+  expect(drift.getIndex(V1)).toBeUndefined()
 })
 
 it('resumes after a restart and starts over for a new version', async () => {
-  answerForADay(classes(1000, 5))
+  predictForADay(classes(1000, 5))
   await drift.save([V1])
   drift = await open()
-  answerForADay(classes(1000, 0))
-  expect(drift.of(V1)).toBeGreaterThan(0.2)
-  answerForADay(classes(1000, 0), version(2))
-  expect(drift.of(version(2))).toBeUndefined()
-  expect(drift.of(V1)).toBeUndefined()
+  predictForADay(classes(1000, 0))
+  expect(drift.getIndex(V1)).toBeGreaterThan(0.2)
+  predictForADay(classes(1000, 0), version(2))
+  expect(drift.getIndex(version(2))).toBeUndefined()
+  expect(drift.getIndex(V1)).toBeUndefined()
 })
 
 it('drops the counts of removed models and tolerates a corrupt file', async () => {
-  answerForADay(classes(1000, 5))
+  predictForADay(classes(1000, 5))
   await drift.save([])
   expect(await readFile(join(folder, 'drift.json'), 'utf8')).toBe('{}\n')
   await writeFile(join(folder, 'drift.json'), '{"city/traffic":')
   drift = await open()
-  answerForADay(classes(1000, 5))
-  expect(drift.of(V1)).toBeUndefined()
+  predictForADay(classes(1000, 5))
+  expect(drift.getIndex(V1)).toBeUndefined()
 })
 
 it('monitors only the class output when the model has one', () => {
-  const said = (zeros: number) => [output('number', [1, 2]), { ...classes(1000, zeros), name: 'label' }]
+  const predicted = (zeros: number) => [output('number', [1, 2]), { ...classes(1000, zeros), name: 'label' }]
   for (const zeros of [5, 5, 0, 0]) {
-    drift.add({ manifest: V1, predictions: said(zeros), classOutput: 'label' })
+    drift.add({ manifest: V1, predictions: predicted(zeros), classOutput: 'label' })
     // A client may request only the other output.
-    drift.add({ manifest: V1, predictions: said(zeros).slice(0, 1), classOutput: undefined })
+    drift.add({ manifest: V1, predictions: predicted(zeros).slice(0, 1), classOutput: undefined })
     nowMs += DAY
   }
-  expect(drift.of(V1)).toBeGreaterThan(0.2)
+  expect(drift.getIndex(V1)).toBeGreaterThan(0.2)
 })
 
 it('includes the drift index in the hub report once it is known', () => {
   const indexes: number[] = []
-  const catalogue = new Catalogue({ of: () => indexes[0] })
+  const catalogue = new Catalog({ getIndex: () => indexes[0] })
   const thread = { alive: true } as Partial<ModelThread> as ModelThread
-  catalogue.serve({ manifest: V1, manifestDigest: 'sha256:m', thread })
-  const told = () => Report.parse({ models: catalogue.report() }).models[0]?.details
-  expect(told()).not.toHaveProperty('drift')
+  catalogue.activate({ manifest: V1, manifestDigest: 'sha256:m', thread })
+  const getDetails = () => Report.parse({ models: catalogue.report() }).models[0]?.details
+  expect(getDetails()).not.toHaveProperty('drift')
   indexes.push(0.25)
-  expect(told()).toHaveProperty('drift', 0.25)
+  expect(getDetails()).toHaveProperty('drift', 0.25)
 })

@@ -4,7 +4,7 @@ import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 import type { SwitchRules } from '#federation/wire/generated/tributary.ts'
 
 import type { LoadingContext } from './loading.ts'
-import { ModelRefused } from './refusals.ts'
+import { ModelRejectedError } from './refusals.ts'
 import { readRolloutState, writeRolloutState } from './rollout-record.ts'
 
 /** @throws ModelRejectedError while a local rollback of the version is in effect */
@@ -13,26 +13,26 @@ export async function applyRolloutRules(
   manifest: ModelVersionManifest,
   rules: SwitchRules | undefined,
 ): Promise<void> {
-  const { store, catalogue } = context
+  const { store, catalog: catalogue } = context
   const before = await readRolloutState(store, manifest)
   const candidate = rules?.candidate === true
   const attempt = rules ? (rules.attempt ?? 0) : before.attempt
   const isRetry = attempt > before.attempt
   const failure = candidate && !isRetry ? before.failure : undefined
-  if (isRetry) await forgetFailures(context, manifest)
+  if (isRetry) await clearFailures(context, manifest)
   else if (failure !== before.failure) catalogue.counts.reset(manifest)
   if (candidate !== before.candidate || attempt !== before.attempt || failure !== before.failure)
     await writeRolloutState(store, manifest, { candidate, attempt, failure })
-  if (failure !== undefined) throw new ModelRefused('ModelFailing', failure)
+  if (failure !== undefined) throw new ModelRejectedError('ModelFailing', failure)
 }
 
-async function forgetFailures(context: LoadingContext, manifest: ModelVersionManifest): Promise<void> {
-  const { catalogue, loader, firstMinutes, trials, log } = context
+async function clearFailures(context: LoadingContext, manifest: ModelVersionManifest): Promise<void> {
+  const { catalog: catalogue, loader, crashGuard, trials, log } = context
   const { namespace, name, version, model } = manifest
-  catalogue.settle(manifest)
+  catalogue.clearFailure(manifest)
   catalogue.counts.reset(manifest)
   await loader.forget?.(model.digest)
-  await firstMinutes.forget(manifest, model.digest)
+  await crashGuard.forget(manifest, model.digest)
   await trials.forget(manifest)
   log.info({ namespace, name, version }, 'retrying model version; earlier failures are cleared')
 }

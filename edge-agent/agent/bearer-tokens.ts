@@ -17,7 +17,7 @@ const MAXIMUM_FILE_BYTES = 1024 * 1024
 const TOKEN = /^[!-~]+$/
 
 export class BearerTokens {
-  readonly #folder: string
+  readonly #dir: string
   readonly #log: Logger
   /** SHA-256 of each token, so that equal-length values can be compared in constant time. */
   readonly #digests = new Map<Scope, readonly Buffer[]>()
@@ -25,7 +25,7 @@ export class BearerTokens {
   readonly #states = new Map<Scope, string>()
 
   private constructor(folder: string, log: Logger) {
-    this.#folder = folder
+    this.#dir = folder
     this.#log = log
   }
 
@@ -42,13 +42,13 @@ export class BearerTokens {
   allows(scope: Scope, authorization = ''): boolean {
     const accepted = this.#digests.get(scope) ?? this.#digests.get('inference')
     if (!accepted) return true
-    const given = digestOf(/^Bearer +(\S+)$/i.exec(authorization)?.[1] ?? '')
+    const given = sha256(/^Bearer +(\S+)$/i.exec(authorization)?.[1] ?? '')
     return accepted.filter((digest) => timingSafeEqual(digest, given)).length > 0
   }
 
   /** Rejects, and keeps the current tokens, if the directory cannot be listed. */
   async reload(): Promise<void> {
-    const names = await readdir(this.#folder)
+    const names = await readdir(this.#dir)
     for (const scope of SCOPES) {
       if (names.includes(scope)) await this.#read(scope)
       else if (this.#digests.has(scope)) this.#remove(scope)
@@ -58,7 +58,7 @@ export class BearerTokens {
   async #read(scope: Scope): Promise<void> {
     let text: string
     try {
-      text = Buffer.from(await readBounded(join(this.#folder, scope), MAXIMUM_FILE_BYTES)).toString()
+      text = Buffer.from(await readBounded(join(this.#dir, scope), MAXIMUM_FILE_BYTES)).toString()
     } catch (error) {
       // This also happens briefly while the kubelet swaps the files.
       this.#digests.set(scope, this.#digests.get(scope) ?? [])
@@ -69,10 +69,10 @@ export class BearerTokens {
         )
       return
     }
-    if (!this.#hasChanged(scope, digestOf(text).toString('hex'))) return
+    if (!this.#hasChanged(scope, sha256(text).toString('hex'))) return
     const lines = text.split('\n').flatMap((line) => line.trim() || [])
     const tokens = lines.filter((line) => TOKEN.test(line))
-    this.#digests.set(scope, tokens.map(digestOf))
+    this.#digests.set(scope, tokens.map(sha256))
     const details = { scope, tokens: tokens.length, invalidLines: lines.length - tokens.length }
     if (tokens.length === 0)
       this.#log.error(details, 'no valid bearer token; rejecting all requests of this scope')
@@ -93,6 +93,6 @@ export class BearerTokens {
   }
 }
 
-function digestOf(text: string): Buffer {
+function sha256(text: string): Buffer {
   return createHash('sha256').update(text).digest()
 }

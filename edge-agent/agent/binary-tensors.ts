@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer'
 
 import { ELEMENT_ARRAYS, type TensorData, type TensorDescription, type TensorValue } from './model-jobs.ts'
-import { assertFits, BadTensor, DATATYPES, type JsonTensor } from './tensors.ts'
+import { assertTypeAndShape, InvalidTensorError, DATATYPES, type JsonTensor } from './tensors.ts'
 
 export interface BinaryTensor extends Omit<JsonTensor, 'data'> {
   readonly data: Uint8Array
@@ -11,7 +11,7 @@ export interface BinaryTensor extends Omit<JsonTensor, 'data'> {
 
 /** Validates a request tensor against the model's input and converts it for the session. */
 export function fromBinary(given: BinaryTensor, expected: TensorDescription): TensorValue {
-  assertFits(given, expected)
+  assertTypeAndShape(given, expected)
   const { name, type } = expected
   const { shape, data: bytes } = given
   const count = shape.reduce((product, size) => product * size, 1)
@@ -20,10 +20,10 @@ export function fromBinary(given: BinaryTensor, expected: TensorDescription): Te
   const size = count * Elements.BYTES_PER_ELEMENT
   if (bytes.byteLength !== size) {
     const wanted = `${size} expected for ${DATATYPES[type]} of shape [${shape.join(', ')}]`
-    throw new BadTensor(`input ${name}: ${bytes.byteLength} bytes given, ${wanted}`)
+    throw new InvalidTensorError(`input ${name}: ${bytes.byteLength} bytes given, ${wanted}`)
   }
   if (type === 'bool' && bytes.some((byte) => byte > 1))
-    throw new BadTensor(`input ${name}: a byte is neither 0 nor 1; expected booleans`)
+    throw new InvalidTensorError(`input ${name}: a byte is neither 0 nor 1; expected booleans`)
   // Copy, so that the buffer is aligned for any element size.
   return { name, type, shape, data: new Elements(new Uint8Array(bytes).buffer) }
 }
@@ -52,12 +52,12 @@ function readStrings(bytes: Uint8Array, count: number, name: string): string[] {
     const end = start <= view.byteLength ? start + view.readUInt32LE(offset) : Infinity
     const text = view.subarray(start, end)
     if (end > view.byteLength || !isUtf8(text))
-      throw new BadTensor(
+      throw new InvalidTensorError(
         `input ${name}: element ${strings.length} is not a 4-byte length followed by that many bytes of UTF-8`,
       )
     strings.push(text.toString('utf8'))
     offset = end
   }
   if (strings.length === count) return strings
-  throw new BadTensor(`input ${name}: ${strings.length} strings given, ${count} expected`)
+  throw new InvalidTensorError(`input ${name}: ${strings.length} strings given, ${count} expected`)
 }

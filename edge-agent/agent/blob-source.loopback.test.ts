@@ -47,8 +47,8 @@ function startSource(baseMs = 60_000, hubMs = 60_000): BlobSource {
     log: pino({ level: process.env['EDGE_TEST_LOG'] ?? 'silent' }),
     random: () => 0,
     now: () => nowMs,
-    patience: { baseMs, bytesPerSecond: 1e9, pauseMs: 60_000 },
-    hubPatience: { baseMs: hubMs, bytesPerSecond: 1e9 },
+    mirrorTimeouts: { baseMs, bytesPerSecond: 1e9, pauseMs: 60_000 },
+    hubTimeouts: { baseMs: hubMs, bytesPerSecond: 1e9 },
   })
 }
 
@@ -60,7 +60,7 @@ afterEach(async () => {
 })
 
 /** Fetches the blob. Returns whether it is intact, and the request counts of controller and hub. */
-async function fetched(
+async function fetchBlob(
   from: Parent | undefined = mirror,
 ): Promise<{ whole: boolean; asked: [number, number] }> {
   const path = await source.fetch(blob, from, never)
@@ -76,7 +76,7 @@ async function bytesOnDisk(): Promise<number> {
 
 describe('BlobSource', () => {
   it("downloads from the edge controller only, using the agent's token", async () => {
-    expect(await fetched()).toEqual({ whole: true, asked: [1, 0] })
+    expect(await fetchBlob()).toEqual({ whole: true, asked: [1, 0] })
     expect(controller.requests[0]?.token).toBe('a-token')
   })
 
@@ -86,16 +86,16 @@ describe('BlobSource', () => {
     expect(controller.requests).toEqual([])
   })
 
-  const lying = (fault: Fault) => async () => {
+  const injectFault = (fault: Fault) => async () => {
     controller.faults = new Array<Fault>(50).fill(fault)
     return Promise.resolve()
   }
   it.each([
-    { name: 'sends corrupt bytes', spoil: lying({ flipByte: 70_000 }) },
-    { name: 'sends more bytes than expected', spoil: lying({ extraBytes: 5 }) },
+    { name: 'sends corrupt bytes', spoil: injectFault({ flipByte: 70_000 }) },
+    { name: 'sends more bytes than expected', spoil: injectFault({ extraBytes: 5 }) },
     {
       name: 'sends more bytes than expected without a Content-Length',
-      spoil: lying({ extraBytes: 5, hideLength: true }),
+      spoil: injectFault({ extraBytes: 5, hideLength: true }),
     },
     {
       name: 'does not have the blob',
@@ -104,9 +104,9 @@ describe('BlobSource', () => {
         return Promise.resolve()
       },
     },
-    { name: 'never responds', spoil: lying({ silent: true }) },
-    { name: 'is overloaded', spoil: lying({ status: 503 }) },
-    { name: 'drops every connection', spoil: lying({ cutResponseAfter: 0 }) },
+    { name: 'never responds', spoil: injectFault({ silent: true }) },
+    { name: 'is overloaded', spoil: injectFault({ status: 503 }) },
+    { name: 'drops every connection', spoil: injectFault({ cutResponseAfter: 0 }) },
     {
       name: 'is down',
       spoil: async () => {
@@ -131,14 +131,14 @@ describe('BlobSource', () => {
     source.destroy()
     source = startSource(3_000)
     await spoil()
-    const { whole, asked } = await fetched()
+    const { whole, asked } = await fetchBlob()
     expect(whole).toBe(true)
     expect(asked[1]).toBeGreaterThan(0)
   })
 
   it("resumes the edge controller's partial download from the hub", async () => {
     controller.faults = [{ silentAfter: 60_000 }]
-    const fetching = fetched()
+    const fetching = fetchBlob()
     await expect.poll(bytesOnDisk).toBe(60_000)
     controller.blobs.clear()
     controller.cutConnections()
@@ -148,19 +148,19 @@ describe('BlobSource', () => {
 
   it('retries while the edge controller is still downloading the blob', async () => {
     controller.faults = [{ status: 503 }, { status: 503 }]
-    expect(await fetched()).toEqual({ whole: true, asked: [3, 0] })
+    expect(await fetchBlob()).toEqual({ whole: true, asked: [3, 0] })
   })
 
   it('skips a failed edge controller until its cooldown has passed', async () => {
-    await lying({ status: 404 })()
-    await fetched()
+    await injectFault({ status: 404 })()
+    await fetchBlob()
     await rm(folder, { recursive: true })
     controller.faults = []
     controller.requests.length = 0
-    expect((await fetched()).asked[0]).toBe(0)
+    expect((await fetchBlob()).asked[0]).toBe(0)
     await rm(folder, { recursive: true })
     nowMs = 60_000
-    expect((await fetched()).asked[0]).toBe(1)
+    expect((await fetchBlob()).asked[0]).toBe(1)
   })
 
   it('times out on a stalled hub and resumes on the next attempt', async () => {
@@ -176,7 +176,7 @@ describe('BlobSource', () => {
   })
 
   it('stops on abort without falling back to the hub', async () => {
-    await lying({ silent: true })()
+    await injectFault({ silent: true })()
     const stop = new AbortController()
     const fetching = source.fetch(blob, mirror, stop.signal)
     await expect.poll(() => controller.requests.length).toBe(1)

@@ -3,19 +3,19 @@
 // both sources, and partial downloads resume.
 import type { Logger } from 'pino'
 
-import { type BlobReference, DownloadRefused, downloadBlob } from '#federation/wire/download.ts'
+import { type BlobReference, DownloadError, downloadBlob } from '#federation/wire/download.ts'
 import { type HubEndpoint, controllerEndpoint } from '#federation/wire/endpoint.ts'
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/http.ts'
-import { LEAST_BYTES_PER_SECOND } from '#federation/wire/pacer.ts'
+import { MIN_BYTES_PER_SECOND } from '#federation/wire/pacer.ts'
 
 /** Few retries per download, because the whole sync is retried later. */
-const FRUITLESS_ATTEMPTS = 3
+const HUB_ATTEMPTS = 3
 /**
  * Generous, because a mirror may first have to download the blob itself over a rate-limited link. A shorter timeout
  * would send the blob over the zone's uplink a second time.
  */
-export const MIRROR_PATIENCE: MirrorPatience = {
+export const MIRROR_TIMEOUTS: MirrorTimeouts = {
   baseMs: 60_000,
   bytesPerSecond: 16 * 1024,
   pauseMs: 120_000,
@@ -24,13 +24,13 @@ export const MIRROR_PATIENCE: MirrorPatience = {
  * Without a deadline, a server that trickles bytes could stall a transfer forever. The next sync resumes the partial
  * download.
  */
-const HUB_PATIENCE = { baseMs: 600_000, bytesPerSecond: LEAST_BYTES_PER_SECOND }
+const HUB_TIMEOUTS = { baseMs: 600_000, bytesPerSecond: MIN_BYTES_PER_SECOND }
 /** Maximum cached mirror connections. Edge controllers of several campaigns may have models for this node. */
 const MAXIMUM_MIRRORS = 8
 /** Consecutive attempts without progress. Their backoff delays add up to less than `baseMs`. */
 const MIRROR_ATTEMPTS = 6
 
-export interface MirrorPatience {
+export interface MirrorTimeouts {
   readonly baseMs: number
   /** Minimum transfer rate: the timeout is `baseMs` plus the blob's transfer time at this rate. */
   readonly bytesPerSecond: number
@@ -47,12 +47,12 @@ export interface BlobSourceOptions {
   readonly random: () => number
   /** Monotonic clock, in milliseconds. */
   readonly now: () => number
-  readonly patience?: MirrorPatience
-  readonly hubPatience?: Omit<MirrorPatience, 'pauseMs'>
+  readonly mirrorTimeouts?: MirrorTimeouts
+  readonly hubTimeouts?: Omit<MirrorTimeouts, 'pauseMs'>
 }
 
 /** Creates a source with real HTTP clients. The caller must destroy it. */
-export function blobSource(
+export function createBlobSource(
   agent: Pick<BlobSourceOptions, 'hub' | 'log' | 'random'>,
   folder: string,
 ): BlobSource {
@@ -80,9 +80,9 @@ export class BlobSource {
 
   /** Must not be called concurrently for the same blob. @returns the path of the verified file */
   async fetch(blob: BlobReference, mirror: Parent | undefined, signal: AbortSignal): Promise<string> {
-    const near = mirror && this.#connectTo(mirror)
-    if (near && near.notBeforeMs <= this.#options.now()) {
-      const path = await this.#fetchNear(blob, near, signal)
+    const connection = mirror && this.#connectTo(mirror)
+    if (connection && connection.notBeforeMs <= this.#options.now()) {
+      const path = await this.#fetchFromMirror(blob, connection, signal)
       if (path !== undefined) return path
     }
     return await this.#fetchFromHub(blob, signal)
@@ -94,21 +94,21 @@ export class BlobSource {
   }
 
   async #fetchFromHub(blob: BlobReference, signal: AbortSignal): Promise<string> {
-    const { folder, random, log, hubPatience = HUB_PATIENCE } = this.#options
-    const patient = patienceFor(blob, hubPatience)
+    const { folder, random, log, hubTimeouts = HUB_TIMEOUTS } = this.#options
+    const deadline = createDeadline(blob, hubTimeouts)
     try {
       return await downloadBlob(blob, folder, {
         http: this.#hub,
-        signal: AbortSignal.any([signal, patient]),
+        signal: AbortSignal.any([signal, deadline]),
         random,
-        maximumFruitlessAttempts: FRUITLESS_ATTEMPTS,
+        maxStalledAttempts: HUB_ATTEMPTS,
         onRetry: (error, waitMs) =>
           log.warn({ error: error.message, waitMs }, 'blob download failed; retrying'),
       })
     } catch (error) {
       signal.throwIfAborted()
-      if (!patient.aborted) throw error
-      const slow = `slower than ${hubPatience.bytesPerSecond} bytes per second`
+      if (!deadline.aborted) throw error
+      const slow = `slower than ${hubTimeouts.bytesPerSecond} bytes per second`
       throw new Error(`download of blob ${blob.digest} is ${slow}; the next attempt resumes it`, {
         cause: error,
       })
@@ -116,23 +116,27 @@ export class BlobSource {
   }
 
   /** Returns undefined if the caller should fall back to the hub. */
-  async #fetchNear(blob: BlobReference, near: Mirror, signal: AbortSignal): Promise<string | undefined> {
-    const { folder, random, log, now, patience = MIRROR_PATIENCE } = this.#options
-    const patient = patienceFor(blob, patience)
+  async #fetchFromMirror(
+    blob: BlobReference,
+    connection: Mirror,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const { folder, random, log, now, mirrorTimeouts = MIRROR_TIMEOUTS } = this.#options
+    const deadline = createDeadline(blob, mirrorTimeouts)
     try {
       return await downloadBlob(blob, folder, {
-        http: near.http,
-        signal: AbortSignal.any([signal, patient]),
+        http: connection.http,
+        signal: AbortSignal.any([signal, deadline]),
         random,
-        maximumFruitlessAttempts: MIRROR_ATTEMPTS,
+        maxStalledAttempts: MIRROR_ATTEMPTS,
       })
     } catch (error) {
       signal.throwIfAborted()
-      if (error instanceof DownloadRefused && error.reason === 'DiskUnusable') throw error
-      near.notBeforeMs = now() + patience.pauseMs
-      const why = error instanceof Error ? error.message : String(error)
+      if (error instanceof DownloadError && error.reason === 'DiskUnusable') throw error
+      connection.notBeforeMs = now() + mirrorTimeouts.pauseMs
+      const message = error instanceof Error ? error.message : String(error)
       log.warn(
-        { digest: blob.digest, error: why },
+        { digest: blob.digest, error: message },
         'download from edge controller failed; falling back to the hub',
       )
       return undefined
@@ -151,7 +155,7 @@ export class BlobSource {
         notBeforeMs: 0,
       }
       this.#mirrors.set(name, mirror)
-      this.#forgetOldest()
+      this.#evictOldest()
       return mirror
     } catch (error) {
       log.error({ tier: parent.tier, error: String(error) }, 'ignoring invalid edge controller endpoint')
@@ -159,7 +163,7 @@ export class BlobSource {
     }
   }
 
-  #forgetOldest(): void {
+  #evictOldest(): void {
     const [oldest] = this.#mirrors
     if (this.#mirrors.size <= MAXIMUM_MIRRORS || !oldest) return
     const [name, { http }] = oldest
@@ -168,9 +172,9 @@ export class BlobSource {
   }
 }
 
-function patienceFor(
+function createDeadline(
   { size }: BlobReference,
-  { baseMs, bytesPerSecond }: Omit<MirrorPatience, 'pauseMs'>,
+  { baseMs, bytesPerSecond }: Omit<MirrorTimeouts, 'pauseMs'>,
 ): AbortSignal {
   return AbortSignal.timeout(Math.ceil(baseMs + (size / bytesPerSecond) * 1000))
 }

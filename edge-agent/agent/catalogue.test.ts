@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 
 import { publish } from '../testing/published.ts'
-import { Catalogue } from './catalogue.ts'
+import { Catalog } from './catalogue.ts'
 import type { ModelThread } from './model-thread.ts'
 
-function modelOf(path: string) {
+function parseModelName(path: string) {
   const [namespace = '', name = ''] = path.split('/')
   return { namespace, name }
 }
@@ -26,15 +26,15 @@ it.each([
 ])(
   'resolves $path to "$want" with $loaded loaded and $expected pending',
   ({ loaded, expected = [], path, want }) => {
-    const catalogue = new Catalogue()
-    catalogue.expect([...loaded, ...expected].map(modelOf))
+    const catalog = new Catalog()
+    catalog.expect([...loaded, ...expected].map(parseModelName))
     for (const model of loaded)
-      catalogue.serve({
-        manifest: publish(modelOf(model)).manifest,
+      catalog.activate({
+        manifest: publish(parseModelName(model)).manifest,
         manifestDigest: '',
         thread: {} as unknown as ModelThread,
       })
-    const lookup = catalogue.find(path)
+    const lookup = catalog.find(path)
     const found =
       lookup.kind === 'found' && `${lookup.serving.manifest.namespace}/${lookup.serving.manifest.name}`
     expect(lookup.kind === 'found' ? found : `${lookup.kind}: ${lookup.message}`).toContain(want)

@@ -5,13 +5,13 @@ import type { ServedDetails, ServedModel } from '#federation/wire/generated/trib
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
-import { AnswerCounts } from './answer-counts.ts'
-import type { AnswerDrift } from './answer-drift.ts'
+import { InferenceStats } from './answer-counts.ts'
+import type { PredictionDrift } from './answer-drift.ts'
 import type { ModelThread } from './model-thread.ts'
-import type { ModelRefused, RefusalReason } from './refusals.ts'
-import { type ModelIdentity, type ModelName, keyOf } from './verify.ts'
+import type { ModelRejectedError, RejectionReason } from './refusals.ts'
+import { type ModelIdentity, type ModelName, modelKey } from './verify.ts'
 
-export interface Serving {
+export interface ActiveModel {
   readonly manifest: ModelVersionManifest
   /** Digest of the signed envelope. */
   readonly manifestDigest: string
@@ -20,29 +20,29 @@ export interface Serving {
 
 const MAXIMUM_MESSAGE_LENGTH = 1024
 /** The agent retries these soon. */
-const TRANSIENT: readonly RefusalReason[] = ['DownloadFailed', 'LoadInterrupted']
+const TRANSIENT: readonly RejectionReason[] = ['DownloadFailed', 'LoadInterrupted']
 
 interface Entry {
   readonly model: ModelName
-  serving?: Serving
-  failure?: { readonly version: number; readonly refusal: ModelRefused }
+  serving?: ActiveModel
+  failure?: { readonly version: number; readonly rejection: ModelRejectedError }
 }
 
 export type Lookup =
-  | { readonly kind: 'found'; readonly serving: Serving }
+  | { readonly kind: 'found'; readonly serving: ActiveModel }
   | { readonly kind: 'missing' | 'loading'; readonly message: string }
 
-type Notes = Pick<ServedDetails, 'heldSinceUnixMs' | 'preparedVersion' | 'floorUnixMs'>
-const NOTHING: Notes = { heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0 }
+type ReportDetails = Pick<ServedDetails, 'heldSinceUnixMs' | 'preparedVersion' | 'floorUnixMs'>
+const NO_DETAILS: ReportDetails = { heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0 }
 
-export class Catalogue {
-  readonly counts = new AnswerCounts()
-  readonly #drift: Pick<AnswerDrift, 'of'> | undefined
+export class Catalog {
+  readonly counts = new InferenceStats()
+  readonly #drift: Pick<PredictionDrift, 'getIndex'> | undefined
   readonly #entries = new Map<string, Entry>()
-  readonly #notes = new Map<string, Notes>()
+  readonly #details = new Map<string, ReportDetails>()
   #expected: readonly ModelName[] = []
 
-  constructor(drift?: Pick<AnswerDrift, 'of'>) {
+  constructor(drift?: Pick<PredictionDrift, 'getIndex'>) {
     this.#drift = drift
   }
 
@@ -50,16 +50,16 @@ export class Catalogue {
     return this.#sorted().map(({ model }) => model)
   }
 
-  serving(model: ModelName): Serving | undefined {
-    return this.#entries.get(keyOf(model))?.serving
+  serving(model: ModelName): ActiveModel | undefined {
+    return this.#entries.get(modelKey(model))?.serving
   }
 
-  all(): Serving[] {
+  all(): ActiveModel[] {
     return this.#sorted().flatMap(({ serving }) => serving ?? [])
   }
 
   /** True if every known model has a live version. */
-  get complete(): boolean {
+  get isReady(): boolean {
     return this.#sorted().every(({ serving }) => serving?.thread.alive === true)
   }
 
@@ -69,38 +69,41 @@ export class Catalogue {
   }
 
   /** Makes this version active. Returns the previous one, which the caller must retire. */
-  serve(serving: Serving): Serving | undefined {
+  activate(serving: ActiveModel): ActiveModel | undefined {
     const entry = this.#entry(serving.manifest)
     const before = entry.serving
     entry.serving = serving
     delete entry.failure
     this.counts.begin(serving.manifest)
-    this.note(serving.manifest, { preparedVersion: 0, floorUnixMs: Date.parse(serving.manifest.created) })
+    this.updateDetails(serving.manifest, {
+      preparedVersion: 0,
+      floorUnixMs: Date.parse(serving.manifest.created),
+    })
     return before
   }
 
   /** Records that the desired version was rejected. The loaded version keeps serving. */
-  refuse({ version, ...model }: ModelIdentity, refusal: ModelRefused): void {
-    this.#entry(model).failure = { version, refusal }
+  recordRejection({ version, ...model }: ModelIdentity, rejection: ModelRejectedError): void {
+    this.#entry(model).failure = { version, rejection }
   }
 
   /** Clears the model's failure. @param preparedVersion a version that is staged and awaiting activation */
-  settle(model: ModelName, preparedVersion = 0): void {
+  clearFailure(model: ModelName, preparedVersion = 0): void {
     delete this.#entry(model).failure
-    this.note(model, { preparedVersion })
+    this.updateDetails(model, { preparedVersion })
   }
 
   /** Updates the details that are reported to the hub with the model. */
-  note(model: ModelName, news: Partial<Notes>): void {
-    const key = keyOf(model)
-    this.#notes.set(key, { ...(this.#notes.get(key) ?? NOTHING), ...news })
+  updateDetails(model: ModelName, changes: Partial<ReportDetails>): void {
+    const key = modelKey(model)
+    this.#details.set(key, { ...(this.#details.get(key) ?? NO_DETAILS), ...changes })
   }
 
-  remove(model: ModelName): Serving | undefined {
-    const entry = this.#entries.get(keyOf(model))
-    this.#entries.delete(keyOf(model))
+  remove(model: ModelName): ActiveModel | undefined {
+    const entry = this.#entries.get(modelKey(model))
+    this.#entries.delete(modelKey(model))
     this.counts.forget(model)
-    this.#notes.delete(keyOf(model))
+    this.#details.delete(modelKey(model))
     return entry?.serving
   }
 
@@ -108,7 +111,7 @@ export class Catalogue {
   find(path: string): Lookup {
     const matches = this.#matching(path)
     const [model] = matches
-    if (!model) return { kind: 'missing', message: `no model ${path} on this node${hintFor(path)}` }
+    if (!model) return { kind: 'missing', message: `no model ${path} on this node${formatNameHint(path)}` }
     if (matches.length > 1) {
       const choices = matches.map(qualifiedName).sort().join(', ')
       return {
@@ -116,17 +119,17 @@ export class Catalogue {
         message: `several namespaces have a model ${path}; use one of ${choices}`,
       }
     }
-    const { serving, failure } = this.#entries.get(keyOf(model)) ?? {}
+    const { serving, failure } = this.#entries.get(modelKey(model)) ?? {}
     if (serving) return { kind: 'found', serving }
     if (!failure) return { kind: 'loading', message: `model ${path} is still loading` }
-    const { reason, message } = failure.refusal
+    const { reason, message } = failure.rejection
     const kind = TRANSIENT.includes(reason) ? 'loading' : 'missing'
     return { kind, message: `model ${path} has no version loaded: ${reason}: ${message}` }
   }
 
   /** Namespaces contain no dots, so a path with a dot starts with a namespace and only matches within it. */
   #matching(path: string): ModelName[] {
-    const unloaded = this.#expected.filter((model) => !this.#entries.has(keyOf(model)))
+    const unloaded = this.#expected.filter((model) => !this.#entries.has(modelKey(model)))
     const known = [...this.names(), ...unloaded]
     const exact = known.filter((model) => qualifiedName(model) === path)
     if (exact.length > 0) return exact
@@ -137,19 +140,19 @@ export class Catalogue {
   /** Builds the report for the hub. */
   report(): ServedModel[] {
     return this.#sorted().map((entry) => {
-      const notes = this.#notes.get(keyOf(entry.model)) ?? NOTHING
-      const drift = entry.serving && this.#drift?.of(entry.serving.manifest)
+      const notes = this.#details.get(modelKey(entry.model)) ?? NO_DETAILS
+      const drift = entry.serving && this.#drift?.getIndex(entry.serving.manifest)
       const details = {
         counts: this.counts.report(entry.model),
         ...notes,
         ...(drift !== undefined && { drift }),
       }
-      return { ...reportOf(entry), details }
+      return { ...toServedModel(entry), details }
     })
   }
 
   #entry({ namespace, name }: ModelName): Entry {
-    const key = keyOf({ namespace, name })
+    const key = modelKey({ namespace, name })
     const entry = this.#entries.get(key) ?? { model: { namespace, name } }
     this.#entries.set(key, entry)
     return entry
@@ -160,28 +163,28 @@ export class Catalogue {
   }
 }
 
-function hintFor(path: string): string {
+function formatNameHint(path: string): string {
   return path.includes('.') ? '; a name with a dot is read as <namespace>.<name>' : ''
 }
 
-function reportOf({ model, serving, failure }: Entry): ServedModel {
+function toServedModel({ model, serving, failure }: Entry): ServedModel {
   const loaded = serving?.thread.alive ? serving.manifest : undefined
   return {
     ...model,
     version: loaded?.version ?? 0,
     digest: loaded?.model.digest ?? '',
-    ...reportOfFailure(failure),
+    ...toFailureFields(failure),
   }
 }
 
-function reportOfFailure(
+function toFailureFields(
   failure: Entry['failure'],
 ): Pick<ServedModel, 'failureReason' | 'failureMessage' | 'failedVersion'> {
   if (!failure) return { failureReason: '', failureMessage: '', failedVersion: 0 }
-  const { version, refusal } = failure
+  const { version, rejection } = failure
   return {
-    failureReason: refusal.reason,
-    failureMessage: refusal.message.slice(0, MAXIMUM_MESSAGE_LENGTH),
+    failureReason: rejection.reason,
+    failureMessage: rejection.message.slice(0, MAXIMUM_MESSAGE_LENGTH),
     failedVersion: version,
   }
 }

@@ -2,7 +2,7 @@
 import type { DataDescription } from '#training/data/data-description.ts'
 
 import type { ModelDescription, TensorValue } from './model-jobs.ts'
-import { BadOutput, BadTensor } from './tensors.ts'
+import { InvalidOutputError, InvalidTensorError } from './tensors.ts'
 
 export const PREDICT = 'predict'
 
@@ -20,12 +20,12 @@ export function withClassNames(
   names: readonly string[],
   { data = {} }: ModelDescription,
 ): TensorValue[] {
-  const all = [...outputs, classNames(outputs, data)]
+  const all = [...outputs, predictClassNames(outputs, data)]
   return names.flatMap((name) => all.filter((output) => output.name === name))
 }
 
 /** Finds the first output with one score per class, or with the positive-class probability of a binary classifier. */
-export function outputOfClasses(
+export function findClassOutput(
   outputs: readonly TensorValue[],
   { classes = [], threshold }: DataDescription,
 ): TensorValue | undefined {
@@ -36,12 +36,12 @@ export function outputOfClasses(
   })
 }
 
-function classNames(outputs: readonly TensorValue[], data: DataDescription): TensorValue {
+function predictClassNames(outputs: readonly TensorValue[], data: DataDescription): TensorValue {
   const { classes = [], threshold } = data
-  const found = outputOfClasses(outputs, data)
+  const found = findClassOutput(outputs, data)
   if (!found) {
     const one = 'or one that ends in Sigmoid for two classes'
-    throw new BadTensor(
+    throw new InvalidTensorError(
       `${PREDICT} needs an output with a score for each of the ${classes.length} classes, ${one}`,
     )
   }
@@ -49,7 +49,8 @@ function classNames(outputs: readonly TensorValue[], data: DataDescription): Ten
   const [samples = 0, width = 1] = found.shape
   const names = Array.from({ length: samples }, (_, sample) => {
     const row = numbers.subarray(sample * width, (sample + 1) * width)
-    if (row.some(Number.isNaN)) throw new BadOutput(`output ${found.name} is NaN for sample ${sample}`)
+    if (row.some(Number.isNaN))
+      throw new InvalidOutputError(`output ${found.name} is NaN for sample ${sample}`)
     const best = width === 1 ? Number((row[0] ?? 0) > (threshold ?? 0)) : row.indexOf(Math.max(...row))
     return classes[best] ?? ''
   })

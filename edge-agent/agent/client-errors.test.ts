@@ -10,17 +10,17 @@ import { int64Tensor } from '#training/model/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 import { publish } from '../testing/published.ts'
-import { Catalogue } from './catalogue.ts'
+import { Catalog } from './catalogue.ts'
 import { AgentMetrics } from './metrics.ts'
 import { DEFAULT_LIMITS, ModelThread } from './model-thread.ts'
-import { openInference } from './open-inference.ts'
+import { createInferenceApi } from './open-inference.ts'
 import { RequestBudget } from './request-budget.ts'
 
-const catalogue = new Catalogue()
+const catalog = new Catalog()
 const heap = () => ({ limitBytes: Infinity, usedBytes: 0 })
 const budget = new RequestBudget(16 * 2 ** 20, { usedBytes: () => 0, heap, collect: () => {} })
-const options = { catalogue, budget, metrics: new AgentMetrics(catalogue), softwareVersion: '' }
-const app = openInference({ ...options, started: () => true, maximumBodyBytes: 2 ** 24 })
+const options = { catalog: catalog, budget, metrics: new AgentMetrics(catalog), softwareVersion: '' }
+const app = createInferenceApi({ ...options, started: () => true, maximumBodyBytes: 2 ** 24 })
 
 beforeAll(async () => {
   const profileFolder = await mkdtemp(join(tmpdir(), 'profiles-'))
@@ -41,12 +41,12 @@ beforeAll(async () => {
       ...DEFAULT_LIMITS,
       profileFolder,
     })
-    catalogue.serve({ manifest, manifestDigest: '', thread })
+    catalog.activate({ manifest, manifestDigest: '', thread })
   }
   await rm(profileFolder, { recursive: true })
 })
 afterAll(async () => {
-  for (const { thread } of catalogue.all()) await thread.terminate()
+  for (const { thread } of catalog.all()) await thread.terminate()
 })
 
 function binary(values: number[], parameters = {}): RequestInit {
@@ -125,7 +125,7 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
   async ({ model = 'traffic', init, status, text }) => {
     const response = await app.request(`/v2/models/city.${model}/infer`, { method: 'POST', ...init })
     expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(text)])
-    expect(catalogue.all().map(({ manifest }) => catalogue.counts.of(manifest, 'errorRate').total)).toEqual([
+    expect(catalog.all().map(({ manifest }) => catalog.counts.get(manifest, 'errorRate').total)).toEqual([
       0, 0, 0, 0,
     ])
     expect(budget.reservedBytes).toBe(0)
@@ -133,13 +133,20 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
 )
 
 it('responds with 503 while models are still loading', async () => {
-  const statusOf = async (started: boolean, name: string) => {
-    const loading = new Catalogue()
+  const requestStatus = async (started: boolean, name: string) => {
+    const loading = new Catalog()
     loading.expect([{ namespace: 'city', name: 'wanted' }])
-    const api = openInference({ ...options, catalogue: loading, started: () => started, maximumBodyBytes: 1 })
+    const api = createInferenceApi({
+      ...options,
+      catalog: loading,
+      started: () => started,
+      maximumBodyBytes: 1,
+    })
     return (await api.request(`/v2/models/${name}/infer`, { method: 'POST' })).status
   }
-  expect([await statusOf(false, 'any'), await statusOf(true, 'wanted'), await statusOf(true, 'any')]).toEqual(
-    [503, 503, 404],
-  )
+  expect([
+    await requestStatus(false, 'any'),
+    await requestStatus(true, 'wanted'),
+    await requestStatus(true, 'any'),
+  ]).toEqual([503, 503, 404])
 })

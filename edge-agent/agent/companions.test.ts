@@ -9,20 +9,20 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { SerialQueue } from '#federation/serial-queue.ts'
 
 import { KEYS, publish, scalingModel } from '../testing/published.ts'
-import { Catalogue } from './catalogue.ts'
-import { FirstMinutes } from './first-minutes.ts'
+import { Catalog } from './catalogue.ts'
+import { CrashLoopGuard } from './first-minutes.ts'
 import { HubSilence } from './hub-silence.ts'
 import type { InstallerContext } from './installation.ts'
 import { rollBackFailingCanaries } from './local-rollback.ts'
 import { AgentMetrics } from './metrics.ts'
 import { ModelStore } from './model-store.ts'
 import { ModelThread } from './model-thread.ts'
-import { openInference } from './open-inference.ts'
-import { giveOwnersWord } from './owners-word.ts'
+import { createInferenceApi } from './open-inference.ts'
+import { applyOverride } from './owners-word.ts'
 import { restoreModels } from './restoring.ts'
-import { Shadow } from './shadow.ts'
-import { UnseenTrials } from './unseen-trials.ts'
-import { type ServingContext, installAndCompare } from './companions.ts'
+import { ShadowRunner } from './shadow.ts'
+import { ShadowTrials } from './unseen-trials.ts'
+import { type ServerContext, installAndCompare } from './companions.ts'
 
 const MODEL = { namespace: 'city', name: 'traffic' }
 const versions = [1, 2, 3].map((version) =>
@@ -43,18 +43,18 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-function start(memoryLeft = 1e9): ServingContext & InstallerContext {
-  const catalogue = new Catalogue()
+function start(memoryLeft = 1e9): ServerContext & InstallerContext {
+  const catalog = new Catalog()
   const log = pino({}, { write: (line) => void (logged += line) })
   const store = new ModelStore(join(folder, 'models'))
   return {
     store,
-    firstMinutes: new FirstMinutes({ store, circumstances: 'test' }),
-    trials: new UnseenTrials({ store, circumstances: 'test', counts: catalogue.counts }),
-    catalogue,
+    crashGuard: new CrashLoopGuard({ store, circumstances: 'test' }),
+    trials: new ShadowTrials({ store, circumstances: 'test', counts: catalog.counts }),
+    catalog,
     silence: new HubSilence(),
     passes: new SerialQueue(),
-    shadow: new Shadow({ counts: catalogue.counts, log, memoryLeft: () => memoryLeft }),
+    shadow: new ShadowRunner({ counts: catalog.counts, log, memoryLeft: () => memoryLeft }),
     keys: [KEYS.publicKey],
     downloadFolder: join(folder, 'downloads'),
     download: async ({ digest }) => {
@@ -68,8 +68,8 @@ function start(memoryLeft = 1e9): ServingContext & InstallerContext {
       return path
     },
     loader: {
-      guarded: async (_digest, work) => await work(),
-      tryOut: async () => await Promise.resolve(),
+      runGuarded: async (_digest, work) => await work(),
+      smokeTest: async () => await Promise.resolve(),
       rebuild: async () => Promise.resolve(),
       load: async (bytes) => {
         const thread = await ModelThread.load(new URL('./thread.ts', import.meta.url), bytes)
@@ -81,7 +81,7 @@ function start(memoryLeft = 1e9): ServingContext & InstallerContext {
   }
 }
 
-async function want(context: ServingContext & InstallerContext, version: number, percents: object = {}) {
+async function want(context: ServerContext & InstallerContext, version: number, percents: object = {}) {
   const counting = { slowerThanSeconds: 0, comparedPercent: 100, shadowPercent: 0, ...percents }
   const wanted = versions.filter((published) => published.manifest.version === version)
   const models = wanted.map((published) => ({
@@ -91,38 +91,38 @@ async function want(context: ServingContext & InstallerContext, version: number,
   return await installAndCompare(context, models, new AbortController().signal)
 }
 
-async function ask({ catalogue, shadow }: ServingContext): Promise<void> {
-  const app = openInference({
-    catalogue,
-    metrics: new AgentMetrics(catalogue),
+async function infer({ catalog, shadow }: ServerContext): Promise<void> {
+  const app = createInferenceApi({
+    catalog,
+    metrics: new AgentMetrics(catalog),
     softwareVersion: '',
     started: () => true,
     maximumBodyBytes: 1e6,
-    onAnswer: (answered) => shadow.offer(answered),
+    onInference: (answered) => shadow.mirror(answered),
   })
   const inputs = [{ name: 'x', shape: [2, 3], datatype: 'FP32', data: [1, 2, 3, 1, 1, 1] }]
   const body = JSON.stringify({ inputs })
   expect((await app.request('/v2/models/traffic/infer', { method: 'POST', body })).status).toBe(200)
 }
 
-const agreement = ({ catalogue }: ServingContext) =>
-  catalogue.counts.report(MODEL).filter(({ metric }) => metric === 'agreement')
+const agreement = ({ catalog }: ServerContext) =>
+  catalog.counts.report(MODEL).filter(({ metric }) => metric === 'agreement')
 const alive = () => threads.map((thread) => thread.alive)
 
 it('mirrors requests to the previous version, also after a restart', async () => {
   const context = start()
   await want(context, 1)
-  await ask(context)
+  await infer(context)
   expect(alive()).toEqual([true])
   await want(context, 2)
-  await ask(context)
+  await infer(context)
   const share = { version: 2, metric: 'agreement', bad: 1, total: 2 }
   await expect.poll(() => agreement(context)).toEqual([share])
 
   const restarted = start()
   await restoreModels(restarted)
   await want(restarted, 2)
-  await ask(restarted)
+  await infer(restarted)
   await expect.poll(() => agreement(restarted)).toEqual([share])
 })
 
@@ -151,21 +151,21 @@ it('skips the comparison and logs the reason when memory is insufficient', async
   ).toHaveLength(1)
 })
 
-const answering = ({ catalogue }: ServingContext) => catalogue.serving(MODEL)?.manifest.version
+const activeVersion = ({ catalog }: ServerContext) => catalog.serving(MODEL)?.manifest.version
 
 it('activates the next version after it has handled 100 shadow requests', async () => {
   const context = start()
   await want(context, 1)
   const shadow = { shadowPercent: 100 }
   expect(await want(context, 2, shadow)).toBe(true)
-  await ask(context)
+  await infer(context)
   await expect.poll(() => agreement(context)).toEqual([{ version: 2, metric: 'agreement', bad: 1, total: 2 }])
   await want(context, 2, shadow)
-  expect([answering(context), alive()]).toEqual([1, [true, true]])
+  expect([activeVersion(context), alive()]).toEqual([1, [true, true]])
   const { manifest } = versions[1] as (typeof versions)[number]
-  context.catalogue.counts.add(manifest, 'errorRate', { bad: 0, total: 99 })
+  context.catalog.counts.add(manifest, 'errorRate', { bad: 0, total: 99 })
   await want(context, 2, shadow)
-  expect(answering(context)).toBe(2)
+  expect(activeVersion(context)).toBe(2)
 })
 
 it('rejects the next version when it fails most shadow requests', async () => {
@@ -173,9 +173,9 @@ it('rejects the next version when it fails most shadow requests', async () => {
   await want(context, 1)
   await want(context, 2, { shadowPercent: 100 })
   const { manifest } = versions[1] as (typeof versions)[number]
-  context.catalogue.counts.add(manifest, 'errorRate', { bad: 51, total: 100 })
+  context.catalog.counts.add(manifest, 'errorRate', { bad: 51, total: 100 })
   expect(await want(context, 2, { shadowPercent: 100 })).toBe(false)
-  expect(context.catalogue.report()).toMatchObject([
+  expect(context.catalog.report()).toMatchObject([
     {
       version: 1,
       failedVersion: 2,
@@ -189,9 +189,9 @@ it('skips the shadow trial when both versions do not fit in memory', async () =>
   const context = start(0)
   await want(context, 1)
   await want(context, 2, { shadowPercent: 100 })
-  expect(answering(context)).toBe(1)
+  expect(activeVersion(context)).toBe(1)
   await want(context, 2, { shadowPercent: 100 })
-  expect(answering(context)).toBe(2)
+  expect(activeVersion(context)).toBe(2)
 })
 
 const { manifest: second } = versions[1] as (typeof versions)[number]
@@ -202,16 +202,14 @@ it('repeats a failed shadow trial when the attempt number increases', async () =
   const shadow = { shadowPercent: 100, ...CANARY }
   await want(context, 1)
   await want(context, 2, shadow)
-  context.catalogue.counts.add(second, 'errorRate', { bad: 100, total: 100 })
+  context.catalog.counts.add(second, 'errorRate', { bad: 100, total: 100 })
   expect(await want(context, 2, shadow)).toBe(false)
   expect(await want(context, 2, { ...shadow, attempt: 1 })).toBe(true)
-  expect(context.catalogue.report()).toMatchObject([
-    { version: 1, failureReason: '', details: { counts: [] } },
-  ])
+  expect(context.catalog.report()).toMatchObject([{ version: 1, failureReason: '', details: { counts: [] } }])
   expect(alive()).toEqual([true, false, true])
-  context.catalogue.counts.add(second, 'errorRate', { bad: 0, total: 100 })
+  context.catalog.counts.add(second, 'errorRate', { bad: 0, total: 100 })
   await want(context, 2, { ...shadow, attempt: 1 })
-  expect(answering(context)).toBe(2)
+  expect(activeVersion(context)).toBe(2)
 })
 
 describe('local canary rollback', () => {
@@ -221,27 +219,33 @@ describe('local canary rollback', () => {
   }
 
   /** Sets up a canary with a long healthy history that starts failing after a restart without the hub. */
-  async function failing({ rules = CANARY, bad = 11, total = 20, silentSeconds = 30, isHeld = false } = {}) {
+  async function runFailingCanary({
+    rules = CANARY,
+    bad = 11,
+    total = 20,
+    silentSeconds = 30,
+    isHeld = false,
+  } = {}) {
     const before = start()
     await want(before, 1)
     await want(before, 2, { ...rules, comparedPercent: 0 })
     const context = start()
     await restoreModels(context)
-    if (isHeld) await giveOwnersWord(context.store, { command: 'hold', path: 'city/traffic', nowMs: 1 })
-    context.catalogue.counts.add(second, 'errorRate', { bad: 0, total: 1000 })
-    context.catalogue.counts.add(second, 'errorRate', { bad, total })
-    context.silence.heard(silentSeconds)
+    if (isHeld) await applyOverride(context.store, { command: 'hold', path: 'city/traffic', nowMs: 1 })
+    context.catalog.counts.add(second, 'errorRate', { bad: 0, total: 1000 })
+    context.catalog.counts.add(second, 'errorRate', { bad, total })
+    context.silence.recordContact(silentSeconds)
     await rollBackFailingCanaries(context)
     return context
   }
 
   it('rolls back a canary that fails most requests while offline, and persists the rollback', async () => {
-    expect((await failing()).catalogue.report()).toMatchObject([ROLLED_BACK])
+    expect((await runFailingCanary()).catalog.report()).toMatchObject([ROLLED_BACK])
     const restarted = start()
     await restoreModels(restarted)
-    expect(restarted.catalogue.report()).toMatchObject([ROLLED_BACK])
+    expect(restarted.catalog.report()).toMatchObject([ROLLED_BACK])
     expect(await want(restarted, 2, CANARY)).toBe(false)
-    expect(restarted.catalogue.report()).toMatchObject([ROLLED_BACK])
+    expect(restarted.catalog.report()).toMatchObject([ROLLED_BACK])
   })
 
   it.each([
@@ -250,8 +254,8 @@ describe('local canary rollback', () => {
     { name: 'there were too few requests', total: 19 },
     { name: 'the rollout is already complete', rules: { candidate: false } },
     { name: 'the model is on hold', isHeld: true },
-  ])('does not roll back when $name', async (circumstances) => {
-    expect((await failing(circumstances)).catalogue.report()).toMatchObject([
+  ])('does not roll back when $name', async (scenario) => {
+    expect((await runFailingCanary(scenario)).catalog.report()).toMatchObject([
       { version: 2, failureReason: '' },
     ])
   })
@@ -260,20 +264,20 @@ describe('local canary rollback', () => {
     { name: 'a retry', rules: { candidate: true, attempt: 1 } },
     { name: 'a pin', rules: { candidate: false } },
   ])('restores the canary with fresh counts after $name', async ({ rules }) => {
-    const context = await failing()
+    const context = await runFailingCanary()
     expect(await want(context, 2, rules)).toBe(true)
     await rollBackFailingCanaries(context)
-    expect(context.catalogue.report()).toMatchObject([
+    expect(context.catalog.report()).toMatchObject([
       { version: 2, failureReason: '', details: { counts: [] } },
     ])
   })
 
   it('repeats the shadow trial when the canary is retried', async () => {
-    const context = await failing()
+    const context = await runFailingCanary()
     const retry = { ...CANARY, attempt: 1, shadowPercent: 100 }
     await want(context, 2, retry)
-    await ask(context)
+    await infer(context)
     await expect.poll(() => agreement(context)).toMatchObject([{ version: 2, total: 2 }])
-    expect(answering(context)).toBe(1)
+    expect(activeVersion(context)).toBe(1)
   })
 })

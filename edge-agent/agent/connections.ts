@@ -41,14 +41,14 @@ export function limitConnections(server: Server, maximum: number, onEvicted: () 
     }
   }
   server.on('connection', (tcp: Socket) => {
-    const key = keyOf(tcp)
+    const key = socketKey(tcp)
     connections.set(key, { tcp, http: server instanceof TlsServer ? undefined : tcp })
     tcp.once('close', () => connections.get(key)?.tcp === tcp && connections.delete(key))
     if (connections.size > maximum) evict()
   })
-  server.on('secureConnection', (http: Socket) => touch(keyOf(http), { http }))
+  server.on('secureConnection', (http: Socket) => touch(socketKey(http), { http }))
   server.on('request', (request, response) => {
-    const key = keyOf(request.socket)
+    const key = socketKey(request.socket)
     touch(key, { request })
     response.once(
       'finish',
@@ -58,6 +58,6 @@ export function limitConnections(server: Server, maximum: number, onEvicted: () 
 }
 
 /** The key is the same for a TCP socket and the TLS socket that wraps it. */
-function keyOf({ localAddress, remoteAddress, remotePort }: Socket): string {
+function socketKey({ localAddress, remoteAddress, remotePort }: Socket): string {
   return `${localAddress} ${remoteAddress} ${remotePort}`
 }

@@ -1,7 +1,7 @@
 // Tests requests and responses for models that carry column and class metadata.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
-import { describedModel, type PlannedData } from '#training/data/described-model.ts'
+import { applyDataSettings, type PlannedData } from '#training/data/described-model.ts'
 
 import { type ModelParts, modelBytes, node, x } from '#training/testdata/models.ts'
 
@@ -9,10 +9,10 @@ import { scalingModel } from '../testing/published.ts'
 import { ServedModels } from '../testing/served.ts'
 
 const models = new ServedModels()
-const ask = models.ask.bind(models)
+const ask = models.post.bind(models)
 
 async function serve(name: string, data: PlannedData, plain = scalingModel(2)): Promise<void> {
-  await models.add(name, describedModel(plain, JSON.stringify(data)))
+  await models.add(name, applyDataSettings(plain, JSON.stringify(data)))
 }
 
 beforeAll(async () => {

@@ -6,7 +6,7 @@ import { readRecord } from '#federation/coordinator/store/files.ts'
 
 export type WarningLog = Pick<Logger, 'warn'>
 
-export async function readExpendableRecord<T>(
+export async function readOptionalRecord<T>(
   file: string,
   schema: z.ZodType<T>,
   log: WarningLog | undefined,

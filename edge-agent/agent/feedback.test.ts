@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 
-import { describedModel } from '#training/data/described-model.ts'
+import { applyDataSettings } from '#training/data/described-model.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 import { scalingModel } from '../testing/published.ts'
@@ -10,9 +10,9 @@ const models = new ServedModels()
 
 beforeAll(async () => {
   const classes = ['free', 'slow', 'jammed']
-  await models.add('traffic', describedModel(scalingModel(2), JSON.stringify({ classes })))
+  await models.add('traffic', applyDataSettings(scalingModel(2), JSON.stringify({ classes })))
   const sigmoid = modelBytes({ nodes: [node('Sigmoid', ['x'], 'y')], inputs: [x('batch', 1)] })
-  await models.add('alarm', describedModel(sigmoid, JSON.stringify({ classes: ['quiet', 'loud'] })))
+  await models.add('alarm', applyDataSettings(sigmoid, JSON.stringify({ classes: ['quiet', 'loud'] })))
   await models.add('level', modelBytes({ nodes: [node('Neg', ['x'], 'y')], inputs: [x('batch', 1)] }))
 })
 afterAll(async () => await models.close())
@@ -27,9 +27,9 @@ const label = (datatype: string, shape: number[], data: unknown[], name = 'y') =
   data,
 })
 
-async function answered(model: string, outputs?: string[]): Promise<string> {
+async function inferAndGetId(model: string, outputs?: string[]): Promise<string> {
   const inputs = [model === 'traffic' ? TRAFFIC : ONE]
-  const { body } = await models.ask(model, { inputs, outputs: outputs?.map((name) => ({ name })) })
+  const { body } = await models.post(model, { inputs, outputs: outputs?.map((name) => ({ name })) })
   return (body as { id: string }).id
 }
 
@@ -59,19 +59,19 @@ it.each([
   { truth: 'a number within tolerance', model: 'level', given: label('FP64', [1, 1], [-10.4]), bad: 0 },
   { truth: 'a number outside tolerance', model: 'level', given: label('FP64', [1, 1], [10]), bad: 1 },
 ])('scores feedback given as $truth for model $model: $bad wrong', async ({ model, given, bad }) => {
-  const id = await answered(model)
+  const id = await inferAndGetId(model)
   const total = given.shape[0]
-  expect(await models.ask(model, { id, outputs: [given] }, 'feedback')).toEqual({
+  expect(await models.post(model, { id, outputs: [given] }, 'feedback')).toEqual({
     status: 200,
     body: { model_name: model, model_version: '1', id, bad, total },
   })
 })
 
 it('accepts feedback only once, and only for the model that served the request', async () => {
-  const id = await answered('traffic', ['predict'])
+  const id = await inferAndGetId('traffic', ['predict'])
   const outputs = [label('BYTES', [2], ['jammed', 'free'], 'predict')]
   const statuses = ['alarm', 'traffic', 'traffic'].map(
-    async (model) => (await models.ask(model, { id, outputs }, 'feedback')).status,
+    async (model) => (await models.post(model, { id, outputs }, 'feedback')).status,
   )
   expect(await Promise.all(statuses)).toEqual([404, 200, 404])
 })
@@ -110,18 +110,18 @@ it.each([
   },
   { name: 'an unknown datatype', outputs: [label('FLOAT', [2], [1, 2])], want: 'outputs.0.datatype: ' },
 ])('rejects $name and keeps the cached prediction', async ({ outputs, want }) => {
-  const id = await answered('traffic')
-  expect(await models.ask('traffic', { id, outputs }, 'feedback')).toEqual({
+  const id = await inferAndGetId('traffic')
+  expect(await models.post('traffic', { id, outputs }, 'feedback')).toEqual({
     status: 400,
     body: { error: expect.stringContaining(want) as string },
   })
   const right = [label('INT64', [2], [2, 0])]
-  expect((await models.ask('traffic', { id, outputs: right }, 'feedback')).status).toBe(200)
+  expect((await models.post('traffic', { id, outputs: right }, 'feedback')).status).toBe(200)
 })
 
 it('responds with 404 to an unknown request ID', async () => {
   const outputs = [label('INT64', [2], [2, 0])]
-  const { status, body } = await models.ask('traffic', { id: 'x-1', outputs }, 'feedback')
+  const { status, body } = await models.post('traffic', { id: 'x-1', outputs }, 'feedback')
   expect(status).toBe(404)
   expect(body).toEqual({
     error: expect.stringContaining('no prediction is cached for request "x-1"') as string,

@@ -4,13 +4,13 @@ import type { Logger } from 'pino'
 
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
-import { blobSource } from './blob-source.ts'
-import { Follower } from './follower.ts'
-import { downloadFolderOf } from './messages.ts'
-import { ServingLink } from './serving-link.ts'
+import { createBlobSource } from './blob-source.ts'
+import { HubFollower } from './follower.ts'
+import { getDownloadDir } from './messages.ts'
+import { ServerClient } from './serving-link.ts'
 import { VersionUploads } from './version-uploads.ts'
 
-export interface FetchingOptions {
+export interface FetcherOptions {
   readonly hub: HubEndpoint
   /** The server's state directory. */
   readonly stateFolder: string
@@ -22,10 +22,10 @@ export interface FetchingOptions {
 }
 
 /** Rejects with the signal's reason. */
-export async function runFetching(options: FetchingOptions): Promise<never> {
+export async function runFetcher(options: FetcherOptions): Promise<never> {
   const { stateFolder, log, signal } = options
-  const source = blobSource(options, downloadFolderOf(stateFolder))
-  const node = new ServingLink({
+  const source = createBlobSource(options, getDownloadDir(stateFolder))
+  const node = new ServerClient({
     stateFolder,
     download: async (...blob) => await source.fetch(...blob),
     log,
@@ -33,7 +33,7 @@ export async function runFetching(options: FetchingOptions): Promise<never> {
   try {
     // Connect only once the server is up: until then, an agent of another release may be reporting for this node.
     await node.ready(signal)
-    return await new Follower({ ...options, node, uploads: new VersionUploads(options) }).run()
+    return await new HubFollower({ ...options, node, uploads: new VersionUploads(options) }).run()
   } finally {
     source.destroy()
   }

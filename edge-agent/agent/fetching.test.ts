@@ -1,28 +1,28 @@
 import { expect, it } from 'vitest'
 
-import { DownloadRefused } from '#federation/wire/download.ts'
+import { DownloadError } from '#federation/wire/download.ts'
 
 import { installWhileFetching } from './fetching.ts'
-import type { PassOutcome } from './messages.ts'
+import type { SyncResult } from './messages.ts'
 
 const never = new AbortController().signal
 
 /** A fake node whose transfers complete only when the test resolves them. */
-class Node {
-  readonly there = new Set<string>()
+class FakeNode {
+  readonly present = new Set<string>()
   readonly transfers = new Map<string, PromiseWithResolvers<string>>()
   readonly refused: string[] = []
   /** If true, completed downloads are not visible to the install pass. */
-  isBlind = false
+  losesDownloads = false
 
   install(wanted: readonly string[], signal = never): Promise<boolean> {
-    const pass = async (failures: readonly { digest: string; message: string }[]): Promise<PassOutcome> => {
+    const pass = async (failures: readonly { digest: string; message: string }[]): Promise<SyncResult> => {
       this.refused.splice(0, Infinity, ...failures.map(({ digest, message }) => `${digest}: ${message}`))
-      const known = [...this.there, ...failures.map(({ digest }) => digest)]
+      const known = [...this.present, ...failures.map(({ digest }) => digest)]
       const missing = wanted
         .filter((digest) => !known.includes(digest))
         .map((digest) => ({ digest, size: 1 }))
-      return await Promise.resolve({ complete: this.there.size === wanted.length, missing })
+      return await Promise.resolve({ complete: this.present.size === wanted.length, missing })
     }
     const download = async ({ digest }: { digest: string }, _: unknown, ending: AbortSignal) => {
       const transfer = Promise.withResolvers<string>()
@@ -33,50 +33,50 @@ class Node {
     return installWhileFetching(pass, download, signal)
   }
 
-  bring(digest: string): void {
-    if (!this.isBlind) this.there.add(digest)
+  complete(digest: string): void {
+    if (!this.losesDownloads) this.present.add(digest)
     this.transfers.get(digest)?.resolve(digest)
   }
 
-  underWay = () => [...this.transfers.keys()]
+  inFlight = () => [...this.transfers.keys()]
 }
 
 it('keeps downloading other blobs while one transfer hangs', async () => {
-  const node = new Node()
+  const node = new FakeNode()
   const stop = new AbortController()
   const installing = node.install(['slow', 'a', 'b', 'c', 'd'], stop.signal)
-  await expect.poll(node.underWay).toEqual(['slow', 'a', 'b'])
-  node.bring('a')
-  await expect.poll(node.underWay).toEqual(['slow', 'b', 'c'])
-  for (const digest of ['b', 'c']) node.bring(digest)
-  await expect.poll(node.underWay).toEqual(['slow', 'd'])
-  node.bring('d')
-  await expect.poll(node.underWay).toEqual(['slow'])
+  await expect.poll(node.inFlight).toEqual(['slow', 'a', 'b'])
+  node.complete('a')
+  await expect.poll(node.inFlight).toEqual(['slow', 'b', 'c'])
+  for (const digest of ['b', 'c']) node.complete(digest)
+  await expect.poll(node.inFlight).toEqual(['slow', 'd'])
+  node.complete('d')
+  await expect.poll(node.inFlight).toEqual(['slow'])
   stop.abort(new Error('desired state changed'))
   await expect(installing).rejects.toThrow('desired state changed')
-  expect(node.underWay()).toEqual([])
+  expect(node.inFlight()).toEqual([])
 })
 
 it('installs the available blobs and reports why the others failed', async () => {
-  const node = new Node()
+  const node = new FakeNode()
   const installing = node.install(['a', 'b'])
-  await expect.poll(node.underWay).toEqual(['a', 'b'])
-  node.transfers.get('a')?.reject(new DownloadRefused('BlobUnknown', 'the hub has no a'))
-  node.bring('b')
+  await expect.poll(node.inFlight).toEqual(['a', 'b'])
+  node.transfers.get('a')?.reject(new DownloadError('BlobUnknown', 'the hub has no a'))
+  node.complete('b')
   expect(await installing).toBe(false)
   expect(node.refused).toEqual(['a: the hub has no a'])
   const again = node.install(['a', 'b'])
-  await expect.poll(node.underWay).toEqual(['a'])
-  node.bring('a')
+  await expect.poll(node.inFlight).toEqual(['a'])
+  node.complete('a')
   expect(await again).toBe(true)
 })
 
 it('fails instead of looping when a downloaded blob is still missing', async () => {
-  const node = new Node()
-  node.isBlind = true
+  const node = new FakeNode()
+  node.losesDownloads = true
   const installing = node.install(['a'])
-  await expect.poll(node.underWay).toEqual(['a'])
-  node.bring('a')
+  await expect.poll(node.inFlight).toEqual(['a'])
+  node.complete('a')
   expect(await installing).toBe(false)
   expect(node.refused).toEqual([expect.stringContaining('check that both use the same state directory')])
 })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
-import { FirstMinutes } from './first-minutes.ts'
+import { CrashLoopGuard } from './first-minutes.ts'
 import { ModelStore } from './model-store.ts'
 import type { InferenceObserver } from './model-thread.ts'
 
@@ -20,49 +20,57 @@ afterEach(async () => {
 })
 
 /** Simulates a newly started process. */
-const start = (circumstances = 'a pod') => new FirstMinutes({ store: new ModelStore(folder), circumstances })
+const start = (circumstances = 'a pod') =>
+  new CrashLoopGuard({ store: new ModelStore(folder), circumstances })
 
-type Life = (infer: InferenceObserver, process: FirstMinutes) => unknown
-const crashInInference: Life = (infer) => infer()
+type ProcessRun = (infer: InferenceObserver, process: CrashLoopGuard) => unknown
+const crashInInference: ProcessRun = (infer) => infer()
 
 /** Simulates consecutive processes that each serve the version and then exit. */
-async function live(times: number, life = crashInInference): Promise<void> {
+async function simulateProcesses(times: number, life = crashInInference): Promise<void> {
   for (let count = 0; count < times; count++) {
     const process = start()
-    await process.admit(TRAFFIC, NEW)
+    await process.assertAllowed(TRAFFIC, NEW)
     await life(await process.begin(TRAFFIC, NEW, { isNew: count === 0 }), process)
   }
 }
 
 it('quarantines a new version after three crashes during inference, across restarts', async () => {
-  await live(3)
-  const refusal = {
+  await simulateProcesses(3)
+  const rejection = {
     reason: 'ModelSetAside',
     message: expect.stringContaining('crashed the server 3 times during its first inferences') as string,
   }
-  await expect(start().admit(TRAFFIC, NEW)).rejects.toMatchObject(refusal)
+  await expect(start().assertAllowed(TRAFFIC, NEW)).rejects.toMatchObject(rejection)
   const later = start()
   await later.begin(TRAFFIC, OLD, { isNew: false })
-  await expect(later.admit(TRAFFIC, NEW)).rejects.toMatchObject(refusal)
-  await later.admit(TRAFFIC, OLD)
+  await expect(later.assertAllowed(TRAFFIC, NEW)).rejects.toMatchObject(rejection)
+  await later.assertAllowed(TRAFFIC, OLD)
 })
 
 it.each([
-  { name: 'a different pod loads it', then: async () => await start('another pod').admit(TRAFFIC, NEW) },
-  { name: 'it has crashed only twice', deaths: 2, then: async () => await start().admit(TRAFFIC, NEW) },
+  {
+    name: 'a different pod loads it',
+    then: async () => await start('another pod').assertAllowed(TRAFFIC, NEW),
+  },
+  {
+    name: 'it has crashed only twice',
+    deaths: 2,
+    then: async () => await start().assertAllowed(TRAFFIC, NEW),
+  },
   {
     name: 'a user retries it',
     then: async () => {
       await start().forget(TRAFFIC, NEW)
-      await start().admit(TRAFFIC, NEW)
+      await start().assertAllowed(TRAFFIC, NEW)
     },
   },
 ])('allows the version when $name', async ({ deaths = 3, then }) => {
-  await live(deaths)
+  await simulateProcesses(deaths)
   await expect(then()).resolves.toBeUndefined()
 })
 
-it.each<{ name: string; life: Life }>([
+it.each<{ name: string; life: ProcessRun }>([
   { name: 'is killed before any request', life: () => undefined },
   { name: 'is killed between two inferences', life: (infer) => infer()?.() },
   {
@@ -80,14 +88,14 @@ it.each<{ name: string; life: Life }>([
     },
   },
 ])('does not blame the version when the process $name', async ({ life }) => {
-  await live(5, life)
-  await expect(start().admit(TRAFFIC, NEW)).resolves.toBeUndefined()
+  await simulateProcesses(5, life)
+  await expect(start().assertAllowed(TRAFFIC, NEW)).resolves.toBeUndefined()
 })
 
 it('does not watch a version that has completed ten inferences or was already installed', async () => {
-  await live(10, (infer) => infer()?.())
-  const notes = async () => await readdir(join(folder, 'city/traffic'))
-  expect(await notes()).toEqual([])
+  await simulateProcesses(10, (infer) => infer()?.())
+  const listRecords = async () => await readdir(join(folder, 'city/traffic'))
+  expect(await listRecords()).toEqual([])
   await start().begin(TRAFFIC, NEW, { isNew: false })
-  expect(await notes()).toEqual([])
+  expect(await listRecords()).toEqual([])
 })

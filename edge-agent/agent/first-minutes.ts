@@ -9,18 +9,18 @@ import { z } from 'zod'
 
 import { writeRecord } from '#federation/coordinator/store/files.ts'
 import { formatVersion } from '#federation/format-version.ts'
-import { bootOfMachine } from '#federation/process/journal.ts'
+import { readBootId } from '#federation/process/journal.ts'
 
-import { readExpendableRecord } from './expendable-record.ts'
+import { readOptionalRecord } from './expendable-record.ts'
 import type { ModelStore } from './model-store.ts'
 import type { InferenceObserver } from './model-thread.ts'
-import { ModelRefused } from './refusals.ts'
+import { ModelRejectedError } from './refusals.ts'
 import type { ModelName } from './verify.ts'
 
-const DEATHS_ALLOWED = 3
+const MAX_CRASHES = 3
 const INFERENCES_WATCHED = 10
 
-const Note = z.object({
+const CrashRecord = z.object({
   formatVersion,
   /** Digest of the model file. */
   digest: z.string(),
@@ -34,9 +34,9 @@ const Note = z.object({
   /** The machine's boot ID, so that a power loss is not blamed on the version. */
   boot: z.string(),
 })
-type Note = z.infer<typeof Note>
+type CrashRecord = z.infer<typeof CrashRecord>
 
-export interface FirstMinutesOptions {
+export interface CrashLoopGuardOptions {
   readonly store: Pick<ModelStore, 'folder' | 'log'>
   readonly circumstances: string
   /** Name of the per-model record file. */
@@ -45,27 +45,27 @@ export interface FirstMinutesOptions {
   readonly period?: string
 }
 
-export class FirstMinutes {
-  readonly #options: FirstMinutesOptions
+export class CrashLoopGuard {
+  readonly #options: CrashLoopGuardOptions
   /** Keyed by record file path. */
-  readonly #watched = new Map<string, Note>()
+  readonly #watched = new Map<string, CrashRecord>()
 
-  constructor(options: FirstMinutesOptions) {
+  constructor(options: CrashLoopGuardOptions) {
     this.#options = options
   }
 
   /** Call before loading a version. Rejects if the version is quarantined. */
-  async admit(model: ModelName, digest: string): Promise<void> {
-    const note = await this.#read(model)
+  async assertAllowed(model: ModelName, digest: string): Promise<void> {
+    const record = await this.#read(model)
     // If this process is already watching the version, its record does not indicate a crash.
-    if (note?.digest !== digest || this.#watched.get(this.#file(model))?.digest === digest) return
-    const hasDied = note.isAnswering && note.boot === (await bootOfMachine())
-    const deaths = note.deaths + Number(hasDied)
-    if (note.isAnswering) await this.#persist(model, { ...note, deaths, isAnswering: false })
-    if (deaths < DEATHS_ALLOWED) return
+    if (record?.digest !== digest || this.#watched.get(this.#file(model))?.digest === digest) return
+    const hasCrashed = record.isAnswering && record.boot === (await readBootId())
+    const deaths = record.deaths + Number(hasCrashed)
+    if (record.isAnswering) await this.#persist(model, { ...record, deaths, isAnswering: false })
+    if (deaths < MAX_CRASHES) return
     const { period = 'during its first inferences' } = this.#options
     const times = `the version crashed the server ${deaths} times ${period}`
-    throw new ModelRefused('ModelSetAside', `${times}; this pod will not retry it`)
+    throw new ModelRejectedError('ModelSetAside', `${times}; this pod will not retry it`)
   }
 
   /**
@@ -81,52 +81,52 @@ export class FirstMinutes {
     const known =
       isNew && before?.digest !== digest ? { digest, circumstances, deaths: 0, survived: 0 } : before
     if (known?.digest !== digest) return () => undefined
-    const note = { ...known, isAnswering: false, boot: await bootOfMachine() }
-    await this.#persist(model, note)
-    this.#watched.set(file, note)
-    return () => this.#noteInference(file, note)
+    const record = { ...known, isAnswering: false, boot: await readBootId() }
+    await this.#persist(model, record)
+    this.#watched.set(file, record)
+    return () => this.#recordInference(file, record)
   }
 
   /** Stops watching the model and deletes its crash record. */
   end(model: ModelName): void {
-    if (this.#watched.delete(this.#file(model))) update(this.#file(model), undefined)
+    if (this.#watched.delete(this.#file(model))) writeRecordSync(this.#file(model), undefined)
   }
 
   /** Resets the version's crash count, which also lifts a quarantine. */
   async forget(model: ModelName, digest: string): Promise<void> {
     const file = this.#file(model)
     const watched = this.#watched.get(file)
-    if (watched?.digest === digest) update(file, Object.assign(watched, { deaths: 0 }))
-    else if ((await this.#read(model))?.digest === digest) update(file, undefined)
+    if (watched?.digest === digest) writeRecordSync(file, Object.assign(watched, { deaths: 0 }))
+    else if ((await this.#read(model))?.digest === digest) writeRecordSync(file, undefined)
   }
 
   /** Call before a graceful shutdown, which must not count as a crash. */
   close(): void {
-    for (const [file, note] of this.#watched)
-      if (note.isAnswering) update(file, { ...note, isAnswering: false })
+    for (const [file, record] of this.#watched)
+      if (record.isAnswering) writeRecordSync(file, { ...record, isAnswering: false })
     this.#watched.clear()
   }
 
-  #noteInference(file: string, note: Note): ReturnType<InferenceObserver> {
-    if (this.#watched.get(file) !== note) return undefined
-    update(file, Object.assign(note, { isAnswering: true }))
+  #recordInference(file: string, record: CrashRecord): ReturnType<InferenceObserver> {
+    if (this.#watched.get(file) !== record) return undefined
+    writeRecordSync(file, Object.assign(record, { isAnswering: true }))
     return () => {
-      if (this.#watched.get(file) !== note) return
-      Object.assign(note, { isAnswering: false, survived: note.survived + 1 })
-      if (note.survived >= INFERENCES_WATCHED) this.#watched.delete(file)
-      update(file, this.#watched.get(file))
+      if (this.#watched.get(file) !== record) return
+      Object.assign(record, { isAnswering: false, survived: record.survived + 1 })
+      if (record.survived >= INFERENCES_WATCHED) this.#watched.delete(file)
+      writeRecordSync(file, this.#watched.get(file))
     }
   }
 
   /** Ignores a record with a different fingerprint. */
-  async #read(model: ModelName): Promise<Note | undefined> {
-    const note = await readExpendableRecord(this.#file(model), Note, this.#options.store.log)
-    return note?.circumstances === this.#options.circumstances ? note : undefined
+  async #read(model: ModelName): Promise<CrashRecord | undefined> {
+    const record = await readOptionalRecord(this.#file(model), CrashRecord, this.#options.store.log)
+    return record?.circumstances === this.#options.circumstances ? record : undefined
   }
 
   /** Ignores write errors: an unwritable disk must not prevent serving. */
-  async #persist(model: ModelName, note: Note): Promise<void> {
-    await writeRecord(this.#file(model), note).catch(() => undefined)
+  async #persist(model: ModelName, record: CrashRecord): Promise<void> {
+    await writeRecord(this.#file(model), record).catch(() => undefined)
   }
 
   #file(model: ModelName): string {
@@ -135,9 +135,9 @@ export class FirstMinutes {
 }
 
 /** Synchronous, because it must precede the inference. No fsync: the record need only survive a process crash. */
-function update(file: string, note: Note | undefined): void {
+function writeRecordSync(file: string, record: CrashRecord | undefined): void {
   try {
-    if (note) writeFileSync(file, JSON.stringify(note))
+    if (record) writeFileSync(file, JSON.stringify(record))
     else rmSync(file, { force: true })
   } catch {
     // Without the record, a crash is not counted.

@@ -7,7 +7,7 @@ import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import type { AgentReport, DesiredModels, ServedModel } from '#federation/wire/generated/tributary.ts'
 import type { keepStreamOpen, StreamOptions } from '#federation/wire/stream.ts'
 
-import { Follower, type NodeModels } from './follower.ts'
+import { HubFollower, type ModelServer } from './follower.ts'
 
 type Stream = StreamOptions<AgentReport, DesiredModels>
 
@@ -15,14 +15,14 @@ const MODEL = { namespace: 'city', name: 'traffic', version: 1 }
 const told = new Error('stopped by test')
 
 let sent: AgentReport[]
-let say: Stream['onMessage']
-let lose: Stream['onRetry']
-let ending: AbortController
+let deliver: Stream['onMessage']
+let disconnect: Stream['onRetry']
+let stop: AbortController
 
 /** A fake stream that stays open until aborted. */
 async function keepOpen({ onOpen, onMessage, onRetry, signal }: Stream): Promise<never> {
-  say = onMessage
-  lose = onRetry
+  deliver = onMessage
+  disconnect = onRetry
   onOpen((report) => sent.push(report))
   await once(signal, 'abort')
   throw signal.reason
@@ -30,21 +30,21 @@ async function keepOpen({ onOpen, onMessage, onRetry, signal }: Stream): Promise
 
 beforeEach(() => {
   sent = []
-  ending = new AbortController()
+  stop = new AbortController()
   vi.useFakeTimers()
 })
 afterEach(() => {
   vi.useRealTimers()
 })
 
-async function follow(node: Partial<NodeModels>): Promise<never> {
-  const follower = new Follower({
+async function follow(node: Partial<ModelServer>): Promise<never> {
+  const follower = new HubFollower({
     hub: {} as HubEndpoint,
     node: { report: async () => Promise.resolve([]), install: async () => Promise.resolve(true), ...node },
     softwareVersion: 'test',
     log: pino({ level: 'silent' }),
     random: Math.random,
-    signal: ending.signal,
+    signal: stop.signal,
     keepOpen: keepOpen as typeof keepStreamOpen,
   })
   return await follower.run()
@@ -58,35 +58,37 @@ it('still reports when each poll takes longer than the poll interval', async () 
   const running = follow({ report })
   await vi.advanceTimersByTimeAsync(15_000)
   expect(sent).toEqual([{ softwareVersion: 'test', models: [MODEL] }])
-  ending.abort(told)
+  stop.abort(told)
   await expect(running).rejects.toBe(told)
 })
 
 it('continues an install when the hub repeats the desired state, and aborts it when the state changes', async () => {
-  const begun: AbortSignal[] = []
-  const install: NodeModels['install'] = async (_wanted, signal) => {
-    begun.push(signal)
+  const started: AbortSignal[] = []
+  const install: ModelServer['install'] = async (_wanted, signal) => {
+    started.push(signal)
     await once(signal, 'abort')
     throw signal.reason
   }
   const running = follow({ install })
   const want = async (version: number) => {
-    say({ models: [{ ...MODEL, version, manifest: { digest: `sha256:${version}`, size: 1 }, deltas: [] }] })
+    deliver({
+      models: [{ ...MODEL, version, manifest: { digest: `sha256:${version}`, size: 1 }, deltas: [] }],
+    })
     await vi.advanceTimersByTimeAsync(1)
-    return begun.map(({ aborted }) => aborted)
+    return started.map(({ aborted }) => aborted)
   }
   expect(await want(1)).toEqual([false])
   expect(await want(1)).toEqual([false])
   expect(await want(2)).toEqual([true, false])
-  ending.abort(told)
+  stop.abort(told)
   await expect(running).rejects.toBe(told)
 })
 
 it('counts down the activation window and does not abort an install when only the window changes', async () => {
-  const begun: { window: unknown; signal: AbortSignal }[] = []
+  const started: { window: unknown; signal: AbortSignal }[] = []
   let finish = (): void => undefined
-  const install: NodeModels['install'] = async (wanted, signal) => {
-    begun.push({ window: wanted()[0]?.rules?.window, signal })
+  const install: ModelServer['install'] = async (wanted, signal) => {
+    started.push({ window: wanted()[0]?.rules?.window, signal })
     await new Promise<void>((resolve) => (finish = resolve))
     return true
   }
@@ -94,35 +96,35 @@ it('counts down the activation window and does not abort an install when only th
   const want = async (version: number, opensInSeconds: number, waitMs: number) => {
     const counting = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0 }
     const rules = { ...counting, window: { opensInSeconds, lastsSeconds: 60 }, confirm: false }
-    say({ models: [{ ...MODEL, version, manifest: { digest: 'sha256:1', size: 1 }, rules, deltas: [] }] })
+    deliver({ models: [{ ...MODEL, version, manifest: { digest: 'sha256:1', size: 1 }, rules, deltas: [] }] })
     await vi.advanceTimersByTimeAsync(waitMs)
   }
   await want(1, 100, 1_000)
   await want(1, 99, 1_000)
-  expect(begun).toMatchObject([{ window: { opensInSeconds: 100 }, signal: { aborted: false } }])
+  expect(started).toMatchObject([{ window: { opensInSeconds: 100 }, signal: { aborted: false } }])
   await want(2, 40, 31_000)
   finish()
   await vi.advanceTimersByTimeAsync(1)
-  expect(begun[1]?.window).toEqual({ opensInSeconds: expect.closeTo(9, 0) as number, lastsSeconds: 60 })
-  ending.abort(told)
+  expect(started[1]?.window).toEqual({ opensInSeconds: expect.closeTo(9, 0) as number, lastsSeconds: 60 })
+  stop.abort(told)
   finish()
   await expect(running).rejects.toBe(told)
 })
 
 it('passes the time since the last hub contact to the server after the first contact', async () => {
   const told: (number | undefined)[] = []
-  const report: NodeModels['report'] = async (heardSecondsAgo) => {
-    told.push(heardSecondsAgo)
+  const report: ModelServer['report'] = async (hubSeenSecondsAgo) => {
+    told.push(hubSeenSecondsAgo)
     return Promise.resolve([])
   }
   const running = follow({ report })
   await vi.advanceTimersByTimeAsync(5_000)
-  say({ models: [] })
+  deliver({ models: [] })
   await vi.advanceTimersByTimeAsync(5_000)
-  lose(new Error('connection lost'), 1)
+  disconnect(new Error('connection lost'), 1)
   await vi.advanceTimersByTimeAsync(10_000)
   expect(told.slice(0, 2)).toEqual([undefined, undefined])
   expect(told.slice(-3)).toEqual([0, 5, 10])
-  ending.abort(new Error('over'))
+  stop.abort(new Error('over'))
   await expect(running).rejects.toThrow('over')
 })

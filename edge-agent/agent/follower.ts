@@ -15,34 +15,34 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { keepStreamOpen } from '#federation/wire/stream.ts'
 
-import type { WantedModel } from './installation.ts'
+import type { InstallTarget } from './installation.ts'
 import { isObjectName } from './model-store.ts'
-import { SteadyCounts } from './steady-counts.ts'
-import { windowAfter } from './switch-rules.ts'
-import { keyOf } from './verify.ts'
+import { CountThrottle } from './steady-counts.ts'
+import { advanceWindow } from './switch-rules.ts'
+import { modelKey } from './verify.ts'
 import type { VersionUploads } from './version-uploads.ts'
 
 /** Can be long, because the hub keeps the last report for as long as the stream is open. */
 const REPORT_INTERVAL_MS = 120_000
-const LOOK_INTERVAL_MS = 5_000
+const POLL_INTERVAL_MS = 5_000
 /** Resync interval after a complete install: a restarted server may have fallen back to an older version. */
-const STEADY_INTERVAL_MS = 30_000
+const RESYNC_INTERVAL_MS = 30_000
 const RETRY_BACKOFF = { initialMs: 2_000, maximumMs: 300_000 }
 
 /** The fetcher's interface to the server, in the same process or another. */
-export interface NodeModels {
+export interface ModelServer {
   /**
    * Resolves to true if every desired version is active or staged. Rejects with the signal's reason.
    * @param desired returns the desired models as of the time of the call
    */
-  readonly install: (wanted: () => readonly WantedModel[], signal: AbortSignal) => Promise<boolean>
+  readonly install: (desired: () => readonly InstallTarget[], signal: AbortSignal) => Promise<boolean>
   /** Returns the loaded models. @param hubSeenSecondsAgo time since the last hub contact; undefined before the first */
-  readonly report: (heardSecondsAgo: number | undefined) => Promise<readonly ServedModel[]>
+  readonly report: (hubSeenSecondsAgo: number | undefined) => Promise<readonly ServedModel[]>
 }
 
-export interface FollowerOptions {
+export interface HubFollowerOptions {
   readonly hub: HubEndpoint
-  readonly node: NodeModels
+  readonly node: ModelServer
   /** If absent, this node cannot upload versions for hub recovery. */
   readonly uploads?: Pick<VersionUploads, 'listEnvelopes' | 'onStreamOpened' | 'handle'>
   readonly softwareVersion: string
@@ -54,44 +54,44 @@ export interface FollowerOptions {
   readonly keepOpen?: typeof keepStreamOpen
 }
 
-interface Wish {
+interface SyncTarget {
   /** The serialized desired state without activation windows, whose relative times differ in every message. */
   readonly text: string
-  wanted: readonly WantedModel[]
+  desired: readonly InstallTarget[]
   /** Monotonic time at which the state was received. */
-  heardMs: number
-  readonly ending: AbortController
+  receivedMs: number
+  readonly cancel: AbortController
   readonly backoff: Backoff
   isBeingInstalled: boolean
 }
 
-export class Follower {
-  readonly #options: FollowerOptions
+export class HubFollower {
+  readonly #options: HubFollowerOptions
   #send: (report: AgentReport) => void = () => {}
   /** The last report sent on this stream. Cleared periodically to force a resend. */
   #reported = ''
   /** The versions that were loaded when the list of stored versions was last sent on this stream. */
   #listedFor: string | undefined
-  #looks = 0
+  #pollsStarted = 0
   /** Sequence number of the newest completed poll. */
-  #seen = 0
-  #current: Wish | undefined
+  #lastCompletedPoll = 0
+  #current: SyncTarget | undefined
   readonly #passes = new SerialQueue()
-  readonly #counts: SteadyCounts
+  readonly #counts: CountThrottle
   /** True once the hub has sent a message on the open stream. */
-  #isHeard = false
-  #heardMs: number | undefined
+  #isConnected = false
+  #lastContactMs: number | undefined
 
-  constructor(options: FollowerOptions) {
+  constructor(options: HubFollowerOptions) {
     this.#options = options
-    this.#counts = new SteadyCounts(options.random)
+    this.#counts = new CountThrottle(options.random)
   }
 
   /** Rejects with the signal's reason, and never otherwise. */
   async run(): Promise<never> {
     const { hub, log, random, signal, keepOpen = keepStreamOpen } = this.#options
-    const looking = setInterval(() => this.#report(), LOOK_INTERVAL_MS)
-    const reporting = setInterval(() => (this.#reported = ''), REPORT_INTERVAL_MS)
+    const pollTimer = setInterval(() => this.#report(), POLL_INTERVAL_MS)
+    const resendTimer = setInterval(() => (this.#reported = ''), REPORT_INTERVAL_MS)
     try {
       return await keepOpen<AgentReport, DesiredModels>({
         open: () => {
@@ -106,46 +106,46 @@ export class Follower {
           this.#report()
         },
         onMessage: ({ models, upload }) => {
-          this.#isHeard = true
+          this.#isConnected = true
           this.#options.uploads?.handle(upload)
-          this.#want(models)
+          this.#setDesiredState(models)
         },
         onRetry: (error, waitMs) => {
-          this.#isHeard = false
+          this.#isConnected = false
           log.warn({ error: error.message, waitMs }, 'hub stream failed; retrying')
         },
         random,
         signal,
       })
     } finally {
-      clearInterval(looking)
-      clearInterval(reporting)
-      this.#current?.ending.abort(signal.reason)
+      clearInterval(pollTimer)
+      clearInterval(resendTimer)
+      this.#current?.cancel.abort(signal.reason)
       await this.#passes.idle()
     }
   }
 
   #report(): void {
-    this.#look().catch((error: unknown) => {
+    this.#poll().catch((error: unknown) => {
       this.#options.log.error({ error: String(error) }, 'failed to poll loaded models')
     })
   }
 
   /** Polls may complete out of order; stale results are dropped. */
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { softwareVersion, node } = this.#options
-    const look = ++this.#looks
+    const poll = ++this.#pollsStarted
     // An open stream counts as contact with the hub.
-    if (this.#isHeard) this.#heardMs = performance.now()
+    if (this.#isConnected) this.#lastContactMs = performance.now()
     const served = await node.report(
-      this.#heardMs === undefined ? undefined : (performance.now() - this.#heardMs) / 1000,
+      this.#lastContactMs === undefined ? undefined : (performance.now() - this.#lastContactMs) / 1000,
     )
-    const loaded = served.map((model) => `${keyOf(model)} ${model.version} ${model.digest}`).join()
+    const loaded = served.map((model) => `${modelKey(model)} ${model.version} ${model.digest}`).join()
     const envelopes = loaded === this.#listedFor ? undefined : await this.#listEnvelopes()
-    if (look < this.#seen) return
-    this.#seen = look
-    const isMeasuring = this.#current?.wanted.some(({ rules }) => rules?.candidate) ?? false
-    const models = this.#counts.in(served, isMeasuring)
+    if (poll < this.#lastCompletedPoll) return
+    this.#lastCompletedPoll = poll
+    const isMeasuring = this.#current?.desired.some(({ rules }) => rules?.candidate) ?? false
+    const models = this.#counts.apply(served, isMeasuring)
     const report = JSON.stringify(models)
     // A stream that opened during this poll needs the stored versions in its first report; its own poll sends them.
     if (!envelopes && this.#options.uploads && loaded !== this.#listedFor) return
@@ -167,59 +167,61 @@ export class Follower {
    * A new desired state aborts the running install. The hub repeats the same state on each reconnect, and that must not
    * abort it: on a link that drops more often than a model takes to load, the install would never finish.
    */
-  #want(models: readonly DesiredModel[]): void {
+  #setDesiredState(models: readonly DesiredModel[]): void {
     const { log, random, signal } = this.#options
     const text = JSON.stringify(models, (key, value: unknown) => (key === 'window' ? undefined : value))
-    const wanted = models.flatMap((model) => asWanted(model, log))
-    const heardMs = performance.now()
+    const desired = models.flatMap((model) => toInstallTargets(model, log))
+    const receivedMs = performance.now()
     if (this.#current?.isBeingInstalled && this.#current.text === text) {
       this.#current.backoff.reset()
-      Object.assign(this.#current, { wanted, heardMs })
+      Object.assign(this.#current, { desired, receivedMs })
       return
     }
-    this.#current?.ending.abort(new Error('the desired state changed'))
+    this.#current?.cancel.abort(new Error('the desired state changed'))
     const backoff = new Backoff(random, RETRY_BACKOFF)
-    const ending = new AbortController()
-    const wish: Wish = { text, wanted, heardMs, ending, backoff, isBeingInstalled: false }
-    this.#current = wish
+    const cancel = new AbortController()
+    const target: SyncTarget = { text, desired, receivedMs, cancel, backoff, isBeingInstalled: false }
+    this.#current = target
     log.info(
-      { models: wanted.map(({ namespace, name, version }) => `${namespace}/${name} ${version}`) },
-      'wanted',
+      { models: desired.map(({ namespace, name, version }) => `${namespace}/${name} ${version}`) },
+      'received desired state',
     )
-    this.#passes.add(async () => await this.#follow(wish, AbortSignal.any([wish.ending.signal, signal])))
+    this.#passes.add(
+      async () => await this.#syncLoop(target, AbortSignal.any([target.cancel.signal, signal])),
+    )
   }
 
   /** Resolves when the signal is aborted. */
-  async #follow(wish: Wish, signal: AbortSignal): Promise<void> {
+  async #syncLoop(target: SyncTarget, signal: AbortSignal): Promise<void> {
     const { node, log } = this.#options
-    const { backoff } = wish
+    const { backoff } = target
     while (!signal.aborted) {
-      wish.isBeingInstalled = true
+      target.isBeingInstalled = true
       const complete = await node
-        .install(() => atThisMoment(wish), signal)
+        .install(() => withCurrentWindows(target), signal)
         .catch((error: unknown) => {
           if (!signal.aborted) log.error({ error: String(error) }, 'failed to install models')
           return false
         })
-      wish.isBeingInstalled = false
+      target.isBeingInstalled = false
       this.#report()
       if (complete) backoff.reset()
-      await sleep(complete ? STEADY_INTERVAL_MS : backoff.next(), signal).catch(() => {})
+      await sleep(complete ? RESYNC_INTERVAL_MS : backoff.next(), signal).catch(() => {})
     }
   }
 }
 
-function atThisMoment({ wanted, heardMs }: Wish): WantedModel[] {
-  const seconds = (performance.now() - heardMs) / 1000
-  return wanted.map((model) => {
+function withCurrentWindows({ desired, receivedMs }: SyncTarget): InstallTarget[] {
+  const seconds = (performance.now() - receivedMs) / 1000
+  return desired.map((model) => {
     const { rules } = model
     if (!rules?.window) return model
-    return { ...model, rules: { ...rules, window: windowAfter(rules.window, seconds) } }
+    return { ...model, rules: { ...rules, window: advanceWindow(rules.window, seconds) } }
   })
 }
 
 /** Skips a model whose name is unsafe as a directory name. A model without a manifest is rejected at download. */
-function asWanted(model: DesiredModel, log: Logger): WantedModel[] {
+function toInstallTargets(model: DesiredModel, log: Logger): InstallTarget[] {
   const { namespace, name, manifest = { digest: '', size: 0 } } = model
   if (isObjectName(namespace) && isObjectName(name)) return [{ ...model, manifest }]
   log.error({ namespace, name }, 'ignoring desired model: its name is not a valid Kubernetes object name')

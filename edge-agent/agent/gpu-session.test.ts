@@ -9,7 +9,7 @@ import { DEFAULT_LIMITS, ModelThread } from './model-thread.ts'
 const load = async (model: Uint8Array) =>
   ModelThread.load(new URL('./thread.ts', import.meta.url), model, DEFAULT_LIMITS, true)
 
-async function answer(thread: ModelThread, row: readonly number[]): Promise<unknown> {
+async function infer(thread: ModelThread, row: readonly number[]): Promise<unknown> {
   const [output] = await thread.run(
     [{ name: 'x', type: 'float32', shape: [1, row.length], data: Float32Array.from(row) }],
     [],
@@ -25,7 +25,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('GPU inference', () => {
       )
       expect(thread.description.whyNoGpu).toBeUndefined()
       for (let value = 0; value < 60 * factor; value++)
-        expect(await answer(thread, [value, 1, 2])).toEqual(Float32Array.of(factor * (value + 3)))
+        expect(await infer(thread, [value, 1, 2])).toEqual(Float32Array.of(factor * (value + 3)))
       await thread.retire()
     }
     await Promise.all([serve(4), serve(1).then(async () => serve(2))])
@@ -41,7 +41,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('GPU inference', () => {
     const nodes = [node('Slice', ['x', ...Object.keys(initializers)], 'y')]
     const thread = await load(modelBytes({ nodes, initializers, inputs: [x('batch', 7)] }))
     expect(thread.description.whyNoGpu).toBe('output y differs between GPU and CPU')
-    expect(await answer(thread, [0, 1, 2, 3, 4, 5, 6])).toEqual(Float32Array.of(5, 3, 1))
+    expect(await infer(thread, [0, 1, 2, 3, 4, 5, 6])).toEqual(Float32Array.of(5, 3, 1))
     await thread.retire()
   })
 })

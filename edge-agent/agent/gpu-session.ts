@@ -1,5 +1,5 @@
 // Moves a model to the GPU only if its output for a synthetic request matches the CPU's.
-import { gpuOptions, whyNoGpu } from '#training/gpu/provider.ts'
+import { gpuOptions, findGpuProblem } from '#training/gpu/provider.ts'
 import { InferenceSession } from '#training/runtime/onnx-runtime.ts'
 
 /** Relative to the output's largest absolute value. */
@@ -11,12 +11,12 @@ export async function preferGpu(
   onCpu: InferenceSession,
   probe: InferenceSession.FeedsType,
 ): Promise<{ session: InferenceSession; whyNoGpu?: string }> {
-  const missing = await whyNoGpu()
+  const missing = await findGpuProblem()
   if (missing !== undefined) return { session: onCpu, whyNoGpu: missing }
   let onGpu: InferenceSession | undefined
   try {
     onGpu = await InferenceSession.create(bytes, gpuOptions(1))
-    assertAlike(await onCpu.run(probe), await onGpu.run(probe))
+    assertOutputsMatch(await onCpu.run(probe), await onGpu.run(probe))
   } catch (error) {
     await onGpu?.release()
     return { session: onCpu, whyNoGpu: error instanceof Error ? error.message : String(error) }
@@ -25,7 +25,7 @@ export async function preferGpu(
   return { session: onGpu }
 }
 
-function assertAlike(expected: InferenceSession.ReturnType, found: InferenceSession.ReturnType): void {
+function assertOutputsMatch(expected: InferenceSession.ReturnType, found: InferenceSession.ReturnType): void {
   for (const [name, { data }] of Object.entries(expected)) {
     if (Array.isArray(data)) continue
     const values = Array.from<number | bigint, number>(data, Number)

@@ -2,7 +2,7 @@
 import { locks } from 'node:worker_threads'
 
 /** The lock is released if its thread exits. Rejects if the signal aborts before the lock is acquired. */
-export async function inGpuTurn<Outcome>(
+export async function withGpuLock<Outcome>(
   work: () => Promise<Outcome>,
   signal?: AbortSignal,
 ): Promise<Outcome> {

@@ -8,11 +8,18 @@ import { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 
 import { sleep } from '#federation/wire/backoff.ts'
-import { DownloadRefused, blobFile, isWhole } from '#federation/wire/download.ts'
+import { DownloadError, blobFile, isBlobComplete } from '#federation/wire/download.ts'
 
-import { type InstallerContext, NotFetched } from './installation.ts'
-import { HEARD, MAXIMUM_MESSAGE_BYTES, PATHS, type PassOutcome, Wish, socketOf } from './messages.ts'
-import { type ServingContext, installAndCompare } from './companions.ts'
+import { type InstallerContext, BlobPendingError } from './installation.ts'
+import {
+  HUB_SEEN_PARAM,
+  MAXIMUM_MESSAGE_BYTES,
+  PATHS,
+  type SyncResult,
+  DesiredState,
+  getSocketPath,
+} from './messages.ts'
+import { type ServerContext, installAndCompare } from './companions.ts'
 
 const RETRY_MS = 10_000
 
@@ -20,13 +27,13 @@ const RETRY_MS = 10_000
  * Listens until the returned function is called. If the socket cannot be created (full or read-only disk), retries
  * while the installed models keep serving. Rejects with the signal's reason.
  */
-export async function takeWishes(
-  context: ServingContext,
+export async function startSyncServer(
+  context: ServerContext,
   { stateFolder, signal }: { stateFolder: string; signal: AbortSignal },
 ): Promise<() => void> {
   for (;;) {
     try {
-      return await listen(context, socketOf(stateFolder))
+      return await listen(context, getSocketPath(stateFolder))
     } catch (error) {
       context.log.error({ error: String(error) }, 'cannot create agent.sock; model updates are paused')
       await sleep(RETRY_MS, signal)
@@ -34,8 +41,8 @@ export async function takeWishes(
   }
 }
 
-async function listen(context: ServingContext, socket: string): Promise<() => void> {
-  const server = createAdaptorServer({ fetch: handOverApp(context).fetch })
+async function listen(context: ServerContext, socket: string): Promise<() => void> {
+  const server = createAdaptorServer({ fetch: createSyncApp(context).fetch })
   // A killed process leaves a stale socket file behind.
   await rm(socket, { force: true })
   await new Promise<void>((resolve, reject) => {
@@ -45,39 +52,39 @@ async function listen(context: ServingContext, socket: string): Promise<() => vo
   return () => server.close()
 }
 
-function handOverApp(context: ServingContext): Hono {
+function createSyncApp(context: ServerContext): Hono {
   const app = new Hono()
   app.get(PATHS.report, (c) => {
-    const heard = c.req.query(HEARD)
-    if (heard !== undefined) context.silence.heard(Number(heard))
-    return c.json({ models: context.catalogue.report() })
+    const hubSeen = c.req.query(HUB_SEEN_PARAM)
+    if (hubSeen !== undefined) context.silence.recordContact(Number(hubSeen))
+    return c.json({ models: context.catalog.report() })
   })
   app.post(PATHS.wish, bodyLimit({ maxSize: MAXIMUM_MESSAGE_BYTES }), async (c) => {
-    const wish = Wish.parse(await c.req.json())
+    const desired = DesiredState.parse(await c.req.json())
     // The fetcher cancels a pass by disconnecting. The next pass waits until this one has stopped.
-    return c.json(await passOver(context, wish, c.req.raw.signal))
+    return c.json(await syncOnce(context, desired, c.req.raw.signal))
   })
   app.onError((error, c) => c.text(error.message, 500))
   return app
 }
 
 /** Installs from the blobs in the download directory and returns the ones that are missing. */
-export async function passOver(
-  context: ServingContext,
-  wish: Wish,
+export async function syncOnce(
+  context: ServerContext,
+  desired: DesiredState,
   signal: AbortSignal,
-): Promise<PassOutcome> {
-  const missing: PassOutcome['missing'] = []
+): Promise<SyncResult> {
+  const missing: SyncResult['missing'] = []
   const download: InstallerContext['download'] = async (blob, mirror) => {
-    const failure = wish.failures.find(({ digest }) => digest === blob.digest)
-    if (failure) throw new DownloadRefused(failure.reason, failure.message)
+    const failure = desired.failures.find(({ digest }) => digest === blob.digest)
+    if (failure) throw new DownloadError(failure.reason, failure.message)
     const path = blobFile(context.downloadFolder, blob)
-    if (await isWhole(path, blob)) return path
+    if (await isBlobComplete(path, blob)) return path
     missing.push({ digest: blob.digest, size: blob.size, mirror })
-    throw new NotFetched()
+    throw new BlobPendingError()
   }
   const complete = await context.passes.run(
-    async () => await installAndCompare({ ...context, download }, wish.models, signal),
+    async () => await installAndCompare({ ...context, download }, desired.models, signal),
   )
   return { complete, missing }
 }

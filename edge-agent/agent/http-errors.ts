@@ -2,11 +2,11 @@
 import type { Context } from 'hono'
 
 /** A rejected request and its HTTP status. It never counts against a model version. */
-export class Refusal extends Error {
+export class HttpError extends Error {
   readonly status: 400 | 401 | 404 | 405 | 413 | 415 | 503
   readonly headers: Record<string, string>
 
-  constructor(status: Refusal['status'], message: string, headers: Record<string, string> = {}) {
+  constructor(status: HttpError['status'], message: string, headers: Record<string, string> = {}) {
     super(message)
     this.status = status
     this.headers = headers

@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest'
 
-import { Catalogue } from './catalogue.ts'
+import { Catalog } from './catalogue.ts'
 import { HubSilence } from './hub-silence.ts'
 import { AgentMetrics } from './metrics.ts'
 
 it('measures hub silence from startup, then from the last contact', async () => {
   let now = 5_000
   const silence = new HubSilence(() => now)
-  const metrics = new AgentMetrics(new Catalogue(), silence)
+  const metrics = new AgentMetrics(new Catalog(), silence)
   now = 65_000
   expect(await metrics.text()).toContain('\ntributary_agent_hub_silence_seconds 60\n')
-  silence.heard(2)
+  silence.recordContact(2)
   now = 68_000
   expect(await metrics.text()).toContain('\ntributary_agent_hub_silence_seconds 5\n')
 })

@@ -5,10 +5,10 @@ import { randomUUID } from 'node:crypto'
 import type { Context } from 'hono'
 import { z } from 'zod'
 
-import { Refusal, warn } from './http-errors.ts'
+import { HttpError, warn } from './http-errors.ts'
 import { hasLongInteger, quoteLongIntegers } from './long-integers.ts'
 import { ELEMENT_ARRAYS, type TensorDescription } from './model-jobs.ts'
-import { AnyArray, boundedArray, endOfPlainRequest, parseJson, reserveForJson } from './request-body.ts'
+import { AnyArray, boundedArray, findPlainJsonEnd, parseJson, reserveForJson } from './request-body.ts'
 import type { Reservation } from './request-budget.ts'
 import { DATATYPES } from './tensors.ts'
 
@@ -38,7 +38,7 @@ const InferRequest = z.object({
   outputs: boundedArray(z.object({ name: z.string(), parameters }), 64).nullish(),
 })
 
-export interface GivenTensor {
+export interface RequestTensor {
   readonly name: string
   readonly shape: readonly number[]
   readonly datatype: string
@@ -49,7 +49,7 @@ export interface GivenTensor {
 export interface InferenceRequest {
   /** The client's request ID, or a generated one. */
   readonly id: string
-  readonly inputs: readonly GivenTensor[]
+  readonly inputs: readonly RequestTensor[]
   /** Maps each requested output to whether it should be binary; empty means all outputs. */
   readonly outputs: ReadonlyMap<string, boolean>
   /** Default encoding for outputs that are not listed: true for binary. */
@@ -66,17 +66,17 @@ export function parseInferenceRequest(
   model: readonly TensorDescription[],
   memory: Reservation,
 ): InferenceRequest {
-  const length = jsonLength(c, body)
+  const length = readJsonLength(c, body)
   memory.add(body.byteLength - length)
-  if (length === 0 && body.byteLength > 0) return rawRequest(body, model)
+  if (length === 0 && body.byteLength > 0) return parseRawRequest(body, model)
   const json = body.subarray(0, length)
   reserveForJson(json, memory)
   const request = parseJson(c, json, InferRequest)
-  const binary = flagOf(c, request.parameters, 'binary_data_output') ?? false
+  const binary = readFlag(c, request.parameters, 'binary_data_output') ?? false
   const outputs = (request.outputs ?? []).map(({ name, parameters }) => {
     for (const unsupported of ['classification', 'shared_memory_region'])
       if (parameters?.[unsupported]) warn(c, `parameter ${unsupported} is not supported and was ignored`)
-    return [name, flagOf(c, parameters, 'binary_data') ?? binary] as const
+    return [name, readFlag(c, parameters, 'binary_data') ?? binary] as const
   })
   const inputs = withBinaryData(c, withLongIntegers(request.inputs, json, memory), body.subarray(length))
   for (const { datatype, data } of inputs)
@@ -86,11 +86,14 @@ export function parseInferenceRequest(
 }
 
 /** Parses a body that holds only the raw bytes of the model's single input. The shape is inferred from the length. */
-function rawRequest(data: Uint8Array, [input, ...others]: readonly TensorDescription[]): InferenceRequest {
+function parseRawRequest(
+  data: Uint8Array,
+  [input, ...others]: readonly TensorDescription[],
+): InferenceRequest {
   const varying = input?.shape.filter((size) => size === -1).length ?? 0
   if (!input || others.length > 0 || input.type === 'string' || varying > 1) {
     const allowed = 'a single numeric input and at most one dynamic dimension'
-    throw new Refusal(400, `${JSON_LENGTH} is 0: a body without JSON requires a model with ${allowed}`)
+    throw new HttpError(400, `${JSON_LENGTH} is 0: a body without JSON requires a model with ${allowed}`)
   }
   const { name, type, shape } = input
   const bytes = shape.reduce(
@@ -102,18 +105,18 @@ function rawRequest(data: Uint8Array, [input, ...others]: readonly TensorDescrip
   return { id: randomUUID(), inputs, outputs: new Map(), binary: true }
 }
 
-function jsonLength(c: Context, body: Buffer): number {
+function readJsonLength(c: Context, body: Buffer): number {
   const bodyBytes = body.byteLength
   const given = c.req.header(JSON_LENGTH)
   if (given === undefined) return bodyBytes
   const length = /^\d{1,15}$/.test(given) ? Number(given) : Infinity
-  const end = length === bodyBytes ? undefined : endOfPlainRequest(body)
+  const end = length === bodyBytes ? undefined : findPlainJsonEnd(body)
   if (end !== undefined && (length < end || length > bodyBytes)) {
     warn(c, `${JSON_LENGTH} was ignored: the body is plain JSON`)
     return bodyBytes
   }
   if (length <= bodyBytes) return length
-  throw new Refusal(
+  throw new HttpError(
     400,
     `${JSON_LENGTH} is ${given}; expected the JSON's length within the ${bodyBytes} bytes`,
   )
@@ -131,23 +134,23 @@ function withLongIntegers(inputs: Input[], json: Uint8Array, memory: Reservation
 }
 
 /** Binary tensors are concatenated in input order. */
-function withBinaryData(c: Context, inputs: readonly Input[], bytes: Uint8Array): GivenTensor[] {
+function withBinaryData(c: Context, inputs: readonly Input[], bytes: Uint8Array): RequestTensor[] {
   let offset = 0
   const given = inputs.map(({ name, shape, datatype, parameters, data }, index) => {
     const size = parameters?.['binary_data_size'] ?? undefined
     const field = `inputs.${index}.parameters.binary_data_size`
     if (size === undefined && data) return { name, shape, datatype, data }
-    if (size === undefined) throw new Refusal(400, `inputs.${index}.data: expected a list, or ${field}`)
+    if (size === undefined) throw new HttpError(400, `inputs.${index}.data: expected a list, or ${field}`)
     if (data && bytes.byteLength === 0) {
       warn(c, 'parameter binary_data_size was ignored: the input has data')
       return { name, shape, datatype, data }
     }
-    if (data) throw new Refusal(400, `inputs.${index} has both data and binary data; expected one of them`)
+    if (data) throw new HttpError(400, `inputs.${index} has both data and binary data; expected one of them`)
     if (!Number.isSafeInteger(size) || Number(size) < 0)
-      throw new Refusal(400, `${field} is ${JSON.stringify(size)}; expected a number of bytes`)
+      throw new HttpError(400, `${field} is ${JSON.stringify(size)}; expected a number of bytes`)
     const end = offset + Number(size)
     if (end > bytes.byteLength)
-      throw new Refusal(
+      throw new HttpError(
         400,
         `${field} is ${end - offset}, but ${bytes.byteLength - offset} bytes follow the JSON; ${JSON_LENGTH} must give the JSON's length`,
       )
@@ -156,13 +159,13 @@ function withBinaryData(c: Context, inputs: readonly Input[], bytes: Uint8Array)
     return tensor
   })
   if (offset === bytes.byteLength) return given
-  throw new Refusal(400, `${bytes.byteLength - offset} bytes after the JSON belong to no input`)
+  throw new HttpError(400, `${bytes.byteLength - offset} bytes after the JSON belong to no input`)
 }
 
-function flagOf(c: Context, parameters: Parameters, name: string): boolean | undefined {
+function readFlag(c: Context, parameters: Parameters, name: string): boolean | undefined {
   const value = parameters?.[name] ?? undefined
   if (value === undefined || typeof value === 'boolean') return value
-  if (typeof value === 'object') throw new Refusal(400, `parameter ${name}: expected true or false`)
+  if (typeof value === 'object') throw new HttpError(400, `parameter ${name}: expected true or false`)
   warn(c, `parameter ${name} was ignored: expected true or false`)
   return undefined
 }

@@ -3,7 +3,7 @@
 import type { Context } from 'hono'
 
 import { toBinary } from './binary-tensors.ts'
-import type { Serving } from './catalogue.ts'
+import type { ActiveModel } from './catalogue.ts'
 import { type InferenceRequest, JSON_LENGTH } from './inference-request.ts'
 import type { TensorValue } from './model-jobs.ts'
 import type { Reservation } from './request-budget.ts'
@@ -13,7 +13,7 @@ const SLICE_ELEMENTS = 16_384
 /** Overhead of the two small buffers per string. */
 const BYTES_PER_BINARY_STRING = 256
 
-interface Result extends Pick<Serving, 'manifest'> {
+interface Result extends Pick<ActiveModel, 'manifest'> {
   readonly outputs: readonly TensorValue[]
   readonly memory: Reservation
 }
@@ -31,10 +31,10 @@ export function respond(
     json.push(Buffer.from(text))
   }
   const head = { model_name: manifest.name, model_version: String(manifest.version), id: request.id }
-  write(`${withoutClosing(head)},"outputs":[`)
+  write(`${toOpenJsonObject(head)},"outputs":[`)
   for (const [index, output] of outputs.entries()) {
     const { name, type, shape, data } = output
-    write(`${index > 0 ? ',' : ''}${withoutClosing({ name, datatype: DATATYPES[type], shape })}`)
+    write(`${index > 0 ? ',' : ''}${toOpenJsonObject({ name, datatype: DATATYPES[type], shape })}`)
     if (request.outputs.get(name) ?? request.binary) {
       if (type === 'string')
         memory.add(data.length * BYTES_PER_BINARY_STRING, data.length * BYTES_PER_BINARY_STRING)
@@ -44,8 +44,8 @@ export function respond(
     } else writeData(output, write)
   }
   write(']}')
-  const jsonBytes = lengthOf(json)
-  const bodyBytes = jsonBytes + lengthOf(binary)
+  const jsonBytes = sumLengths(json)
+  const bodyBytes = jsonBytes + sumLengths(binary)
   memory.add(bodyBytes)
   const body = Buffer.concat([...json, ...binary])
   memory.shrinkTo(before + bodyBytes)
@@ -62,10 +62,10 @@ function writeData(output: TensorValue, write: (text: string) => void): void {
   write(']}')
 }
 
-function withoutClosing(fields: object): string {
+function toOpenJsonObject(fields: object): string {
   return JSON.stringify(fields).slice(0, -1)
 }
 
-function lengthOf(parts: readonly Uint8Array[]): number {
+function sumLengths(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, part) => sum + part.byteLength, 0)
 }

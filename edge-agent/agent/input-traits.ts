@@ -1,20 +1,20 @@
 // Inspects a request's tensors to estimate its memory and to decide whether a failure can be blamed on the model.
-import { columnOf, type ModelDescription, type TensorDescription, type TensorValue } from './model-jobs.ts'
+import { findColumn, type ModelDescription, type TensorDescription, type TensorValue } from './model-jobs.ts'
 
 /** Up to these sizes, a timeout or crash is blamed on the model; above them, on the request. */
 const ORDINARY_SAMPLES = 64
 const ORDINARY_BYTES = 1024 * 1024
 /** Squaring a larger value overflows float32, so any model may fail. Unix time in nanoseconds is below the limit. */
-const LARGEST_ORDINARY_VALUE = 1e19
+const MAX_ORDINARY_VALUE = 1e19
 /** Per-string overhead (slot and header) in JavaScript or ONNX Runtime. */
 const BYTES_PER_STRING = 32
 
-export function bytesOf(tensors: readonly TensorValue[]): number {
-  const sizeOf = ({ data }: TensorValue) =>
+export function estimateTensorBytes(tensors: readonly TensorValue[]): number {
+  const tensorBytes = ({ data }: TensorValue) =>
     ArrayBuffer.isView(data)
       ? data.byteLength
       : data.reduce((sum, text) => sum + BYTES_PER_STRING + text.length, 0)
-  return tensors.reduce((sum, tensor) => sum + sizeOf(tensor), 0)
+  return tensors.reduce((sum, tensor) => sum + tensorBytes(tensor), 0)
 }
 
 /** Returns each input's first dimension, if dynamic. In this file, `inputs` and `expected` share one order. */
@@ -23,14 +23,14 @@ function batchSizes(inputs: readonly TensorValue[], expected: readonly TensorDes
 }
 
 /** Estimates the thread's input copy plus working memory. The first sample is free: loading already ran one. */
-export function workingBytesOf(
+export function estimateWorkingBytes(
   inputs: readonly TensorValue[],
   { inputs: expected, bytesPerSample = 0 }: ModelDescription,
 ): number {
   const sizes = batchSizes(inputs, expected)
   // Use the smallest, because not every first dimension is a batch dimension.
   const samples = sizes.length > 0 ? Math.min(...sizes) : 1
-  return bytesOf(inputs) + bytesPerSample * (samples - 1)
+  return estimateTensorBytes(inputs) + bytesPerSample * (samples - 1)
 }
 
 export function isOrdinarySize(
@@ -43,7 +43,7 @@ export function isOrdinarySize(
   if (isSmallestPossible) return true
   return (
     batchSizes(inputs, expected).every((size) => size <= ORDINARY_SAMPLES) &&
-    bytesOf(inputs) <= ORDINARY_BYTES
+    estimateTensorBytes(inputs) <= ORDINARY_BYTES
   )
 }
 
@@ -75,9 +75,9 @@ function findExtremeValue(
 ): number {
   if (!(data instanceof Float32Array || data instanceof Float64Array)) return -1
   for (let at = 0; at < data.length; at++) {
-    if (Math.abs(data[at] ?? 0) <= LARGEST_ORDINARY_VALUE) continue
+    if (Math.abs(data[at] ?? 0) <= MAX_ORDINARY_VALUE) continue
     // NaN marks a missing value in an optional column.
-    if (!Number.isNaN(data[at]) || !input.columns || !columnOf(at, input)?.optional) return at
+    if (!Number.isNaN(data[at]) || !input.columns || !findColumn(at, input)?.optional) return at
   }
   return -1
 }

@@ -3,20 +3,20 @@
 // or smoke-tested again, and a loaded version is not reloaded.
 import { MAXIMUM_ENVELOPE_BYTES } from '#federation/artefact/dsse.ts'
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
-import { digestOf } from '#federation/wire/digest.ts'
-import { type BlobReference, DownloadRefused } from '#federation/wire/download.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
+import { type BlobReference, DownloadError } from '#federation/wire/download.ts'
 import type { Parent, SwitchRules } from '#federation/wire/generated/tributary.ts'
 import { MAXIMUM_BLOB_BYTES } from '#federation/wire/names.ts'
 
 import { applyRolloutRules } from './attempts.ts'
-import type { Serving } from './catalogue.ts'
-import { type LoadingContext, loaded, tryOutIfInterrupted, usable } from './loading.ts'
+import type { ActiveModel } from './catalogue.ts'
+import { type LoadingContext, loadModel, smokeTestIfInterrupted, mapLoadErrors } from './loading.ts'
 import { type ModelStore, readBounded, versionName } from './model-store.ts'
-import type { OwnersWord } from './owners-word.ts'
-import { type OfferedDelta, rebuild } from './rebuilding.ts'
-import { ModelRefused } from './refusals.ts'
-import { isGoingBack, isSignedLater, refuseStepBack } from './succession.ts'
-import { mayTakeOver } from './switch-rules.ts'
+import type { LocalOverride } from './owners-word.ts'
+import { type OfferedDelta, buildFromDelta } from './rebuilding.ts'
+import { ModelRejectedError } from './refusals.ts'
+import { isEarlierVersion, isSignedLater, assertNoDowngrade } from './succession.ts'
+import { canActivate } from './switch-rules.ts'
 import {
   type ModelIdentity,
   type ModelName,
@@ -25,7 +25,7 @@ import {
   checkModel,
 } from './verify.ts'
 
-export interface WantedModel extends ModelIdentity {
+export interface InstallTarget extends ModelIdentity {
   readonly manifest: BlobReference
   /** An edge controller that also has the blobs. */
   readonly mirror?: Parent | undefined
@@ -38,8 +38,8 @@ export interface WantedModel extends ModelIdentity {
 }
 
 /** The blob has not been downloaded yet. The fetcher downloads it and then requests another pass. */
-export class NotFetched extends Error {
-  override readonly name = 'NotFetched'
+export class BlobPendingError extends Error {
+  override readonly name = 'BlobPendingError'
 }
 
 export interface InstallerContext extends LoadingContext {
@@ -52,43 +52,46 @@ interface Candidate {
   readonly manifest: ModelVersionManifest
   readonly envelope: Uint8Array
   /** Path of the downloaded model file; undefined if the version was already stored. */
-  readonly arrived?: string | undefined
+  readonly downloadedPath?: string | undefined
 }
 
 /** Resolves once the version is active, or staged and awaiting activation. */
-export async function install(
+export async function installVersion(
   context: InstallerContext,
-  { model, word }: { model: WantedModel; word: OwnersWord },
+  { model, localOverride }: { model: InstallTarget; localOverride: LocalOverride },
   signal: AbortSignal,
 ): Promise<void> {
-  const { catalogue, store, firstMinutes, trials } = context
-  const { manifest, envelope } = await signed(context, model, signal)
-  const last = (await installedManifest(context, model)) ?? (await store.removed.lastOf(model))
-  catalogue.note(model, { floorUnixMs: last ? Date.parse(last.created) : 0 })
-  refuseStepBack(last, manifest)
+  const { catalog, store, crashGuard, trials } = context
+  const { manifest, envelope } = await fetchVerifiedManifest(context, model, signal)
+  const last = (await findInstalledManifest(context, model)) ?? (await store.removed.findLast(model))
+  catalog.updateDetails(model, { floorUnixMs: last ? Date.parse(last.created) : 0 })
+  assertNoDowngrade(last, manifest)
   await applyRolloutRules(context, manifest, model.rules)
-  const serving = catalogue.serving(model)
-  if (await renewed(context, serving, { manifest, envelope })) return
-  await firstMinutes.admit(model, manifest.model.digest)
-  const arrived = await tried(context, manifest, { ...model, signal })
-  const isBack = serving !== undefined && isGoingBack(serving.manifest, manifest)
+  const serving = catalog.serving(model)
+  if (await refreshManifestIfLoaded(context, serving, { manifest, envelope })) return
+  await crashGuard.assertAllowed(model, manifest.model.digest)
+  const downloadedPath = await fetchAndSmokeTest(context, manifest, { ...model, signal })
+  const isRollback = serving !== undefined && isEarlierVersion(serving.manifest, manifest)
   const name = versionName(manifest)
-  const isTried = isBack || (model.rules?.shadowPercent ?? 0) === 0 || trials.isOver(manifest)
-  if (serving && !mayTakeOver({ name, isGoingBack: isBack, isTried, rules: model.rules, word })) {
-    if (arrived !== undefined) await store.prepare(manifest, envelope, arrived)
-    else if (!isBack) await store.prepareAgain(manifest, envelope)
-    catalogue.settle(model, manifest.version)
+  const isTried = isRollback || (model.rules?.shadowPercent ?? 0) === 0 || trials.isOver(manifest)
+  if (
+    serving &&
+    !canActivate({ name, isGoingBack: isRollback, isTried, rules: model.rules, localOverride })
+  ) {
+    if (downloadedPath !== undefined) await store.stage(manifest, envelope, downloadedPath)
+    else if (!isRollback) await store.restage(manifest, envelope)
+    catalog.clearFailure(model, manifest.version)
     return
   }
-  await takeOver(context, { manifest, envelope, arrived }, signal)
+  await activate(context, { manifest, envelope, downloadedPath }, signal)
 }
 
 /** Returns the active version's manifest, or else the first stored manifest that verifies. */
-export async function installedManifest(
-  { catalogue, store, keys }: LoadingContext,
+export async function findInstalledManifest(
+  { catalog, store, keys }: LoadingContext,
   model: ModelName,
 ): Promise<ModelVersionManifest | undefined> {
-  const serving = catalogue.serving(model)
+  const serving = catalog.serving(model)
   if (serving) return serving.manifest
   const { namespace, name } = model
   for (const candidate of await store.candidates(model)) {
@@ -102,16 +105,16 @@ export async function installedManifest(
   return undefined
 }
 
-async function signed(
+async function fetchVerifiedManifest(
   context: InstallerContext,
-  model: WantedModel,
+  model: InstallTarget,
   signal: AbortSignal,
 ): Promise<Candidate> {
   const { store, keys } = context
   let envelope = await store.findManifest(model, model.manifest.digest)
   if (!envelope) {
     const { mirror } = model
-    const file = await fetch(context, model.manifest, {
+    const file = await fetchBlob(context, model.manifest, {
       maximumBytes: MAXIMUM_ENVELOPE_BYTES,
       mirror,
       signal,
@@ -122,69 +125,76 @@ async function signed(
 }
 
 /** Returns true if the manifest describes the active version. The more recently signed manifest is then kept. */
-async function renewed(
-  { store, catalogue }: LoadingContext,
-  serving: Serving | undefined,
+async function refreshManifestIfLoaded(
+  { store, catalog }: LoadingContext,
+  serving: ActiveModel | undefined,
   { manifest, envelope }: Candidate,
 ): Promise<boolean> {
   const { version, model } = manifest
   if (!serving?.thread.alive || serving.manifest.version !== version) return false
   if (serving.manifest.model.digest !== model.digest || !(await store.find(manifest))) return false
-  const manifestDigest = digestOf(envelope)
-  if (isSignedLater(serving.manifest, manifest)) catalogue.serve({ ...serving, manifestDigest })
+  const manifestDigest = computeDigest(envelope)
+  if (isSignedLater(serving.manifest, manifest)) catalog.activate({ ...serving, manifestDigest })
   else {
-    await store.takeOver(manifest, envelope)
-    catalogue.serve({ ...serving, manifest, manifestDigest })
+    await store.activate(manifest, envelope)
+    catalog.activate({ ...serving, manifest, manifestDigest })
   }
   return true
 }
 
 /** Downloads the model or builds it from a delta, and smoke-tests it. Returns undefined if it is already stored. */
-async function tried(
+async function fetchAndSmokeTest(
   context: InstallerContext,
   manifest: ModelVersionManifest,
-  { mirror, deltas = [], signal }: Pick<WantedModel, 'mirror' | 'deltas'> & { signal: AbortSignal },
+  { mirror, deltas = [], signal }: Pick<InstallTarget, 'mirror' | 'deltas'> & { signal: AbortSignal },
 ): Promise<string | undefined> {
   const { store, loader } = context
   const { model } = manifest
   const stored = await store.find(manifest)
   if (stored) {
-    await tryOutIfInterrupted(context, store.modelFile(stored), model, signal)
+    await smokeTestIfInterrupted(context, store.modelFile(stored), model, signal)
     return undefined
   }
   const fetchModel = async (blob: BlobReference): Promise<string> =>
-    await fetch(context, blob, { maximumBytes: MAXIMUM_BLOB_BYTES, mirror, signal })
-  const rebuilt = await rebuild(context, manifest, { deltas, fetch: fetchModel, signal })
+    await fetchBlob(context, blob, { maximumBytes: MAXIMUM_BLOB_BYTES, mirror, signal })
+  const rebuilt = await buildFromDelta(context, manifest, { deltas, fetch: fetchModel, signal })
   const file = rebuilt ?? (await fetchModel(model))
-  await loader.guarded(model.digest, async () => await usable(loader.tryOut(file, model, signal)))
+  await loader.runGuarded(
+    model.digest,
+    async () => await mapLoadErrors(loader.smokeTest(file, model, signal)),
+  )
   return file
 }
 
-async function takeOver(context: InstallerContext, candidate: Candidate, signal: AbortSignal): Promise<void> {
-  const { catalogue, store, loader, firstMinutes, log } = context
-  const { manifest, envelope, arrived } = candidate
-  const serving = await loader.guarded(manifest.model.digest, async () => {
-    return await loaded(context, await verifiedModel(store, candidate), envelope)
+async function activate(context: InstallerContext, candidate: Candidate, signal: AbortSignal): Promise<void> {
+  const { catalog, store, loader, crashGuard, log } = context
+  const { manifest, envelope, downloadedPath } = candidate
+  const serving = await loader.runGuarded(manifest.model.digest, async () => {
+    return await loadModel(context, await readVerifiedModel(store, candidate), envelope)
   })
-  const before = catalogue.serving(manifest)
+  const before = catalog.serving(manifest)
   try {
     signal.throwIfAborted()
-    if (arrived !== undefined) await store.prepare(manifest, envelope, arrived)
-    await store.takeOver(manifest, envelope)
-    const isNew = before !== undefined && !isGoingBack(before.manifest, manifest)
-    serving.thread.observe(await firstMinutes.begin(manifest, manifest.model.digest, { isNew }))
+    if (downloadedPath !== undefined) await store.stage(manifest, envelope, downloadedPath)
+    await store.activate(manifest, envelope)
+    const isNew = before !== undefined && !isEarlierVersion(before.manifest, manifest)
+    serving.thread.observe(await crashGuard.begin(manifest, manifest.model.digest, { isNew }))
   } catch (error) {
     await serving.thread.terminate()
     throw error
   }
-  catalogue.serve(serving)
+  catalog.activate(serving)
   const { namespace, name, version } = manifest
   log.info({ namespace, name, version, before: before?.manifest.version }, 'model version activated')
   await before?.thread.retire()
 }
 
-async function verifiedModel(store: ModelStore, { manifest, arrived }: Candidate): Promise<VerifiedModel> {
-  if (arrived !== undefined) return checkModel(manifest, await readBounded(arrived, manifest.model.size))
+async function readVerifiedModel(
+  store: ModelStore,
+  { manifest, downloadedPath }: Candidate,
+): Promise<VerifiedModel> {
+  if (downloadedPath !== undefined)
+    return checkModel(manifest, await readBounded(downloadedPath, manifest.model.size))
   const found = await store.find(manifest)
   if (!found) throw new Error(`the model file of version ${manifest.version} is missing from disk`)
   try {
@@ -196,22 +206,22 @@ async function verifiedModel(store: ModelStore, { manifest, arrived }: Candidate
   }
 }
 
-async function fetch(
+async function fetchBlob(
   context: InstallerContext,
   blob: BlobReference,
   { maximumBytes, mirror, signal }: { maximumBytes: number; mirror: Parent | undefined; signal: AbortSignal },
 ): Promise<string> {
   if (blob.size > maximumBytes) {
     const sizes = `blob ${blob.digest} has a declared size of ${blob.size} bytes, expected at most ${maximumBytes}`
-    throw new ModelRefused('DownloadFailed', sizes)
+    throw new ModelRejectedError('DownloadFailed', sizes)
   }
   try {
     return await context.download(blob, mirror, signal)
   } catch (error) {
     signal.throwIfAborted()
-    if (error instanceof NotFetched) throw error
+    if (error instanceof BlobPendingError) throw error
     const message = error instanceof Error ? error.message : String(error)
-    const disk = error instanceof DownloadRefused && error.reason === 'DiskUnusable'
-    throw new ModelRefused(disk ? 'DiskUnusable' : 'DownloadFailed', message)
+    const disk = error instanceof DownloadError && error.reason === 'DiskUnusable'
+    throw new ModelRejectedError(disk ? 'DiskUnusable' : 'DownloadFailed', message)
   }
 }

@@ -8,7 +8,7 @@ import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { encodeModelDelta } from '#federation/artefact/model-delta.ts'
-import { digestHex, digestOf } from '#federation/wire/digest.ts'
+import { digestHex, computeDigest } from '#federation/wire/digest.ts'
 
 import {
   KEYS,
@@ -18,15 +18,15 @@ import {
   publish,
   scalingModel,
 } from '../testing/published.ts'
-import { Catalogue } from './catalogue.ts'
-import { FirstMinutes } from './first-minutes.ts'
+import { Catalog } from './catalogue.ts'
+import { CrashLoopGuard } from './first-minutes.ts'
 import type { InstallerContext } from './installation.ts'
 import { installModels } from './installer.ts'
 import { ModelStore } from './model-store.ts'
 import { ModelThread } from './model-thread.ts'
-import { applyDifference } from './rebuilding-process.ts'
-import { restoreModels, reviveModels } from './restoring.ts'
-import { UnseenTrials } from './unseen-trials.ts'
+import { applyDelta } from './rebuilding-process.ts'
+import { restoreModels, reloadDeadModels } from './restoring.ts'
+import { ShadowTrials } from './unseen-trials.ts'
 
 const ENTRY = new URL('./thread.ts', import.meta.url)
 const TRAFFIC = { namespace: 'city', name: 'traffic' }
@@ -48,24 +48,24 @@ beforeEach(async () => {
 })
 
 afterEach(async () => {
-  for (const { catalogue } of contexts) await stopThreads(catalogue)
+  for (const { catalog } of contexts) await stopThreads(catalog)
   await rm(folder, { recursive: true })
 })
 
-async function stopThreads(catalogue: Catalogue): Promise<void> {
-  for (const { thread } of catalogue.all()) await thread.terminate()
+async function stopThreads(catalog: Catalog): Promise<void> {
+  for (const { thread } of catalog.all()) await thread.terminate()
 }
 
 /** Simulates an agent start: restores the models on disk. */
 async function start(keys = [KEYS.publicKey]): Promise<InstallerContext> {
   const downloadFolder = join(folder, 'downloads')
   const store = new ModelStore(join(folder, 'models'))
-  const catalogue = new Catalogue()
+  const catalog = new Catalog()
   const started: InstallerContext = {
     store,
-    firstMinutes: new FirstMinutes({ store, circumstances: 'test' }),
-    catalogue,
-    trials: new UnseenTrials({ store, circumstances: 'test', counts: catalogue.counts }),
+    crashGuard: new CrashLoopGuard({ store, circumstances: 'test' }),
+    catalog,
+    trials: new ShadowTrials({ store, circumstances: 'test', counts: catalog.counts }),
     keys,
     downloadFolder,
     download: async ({ digest }) => {
@@ -78,12 +78,12 @@ async function start(keys = [KEYS.publicKey]): Promise<InstallerContext> {
       return path
     },
     loader: {
-      guarded: async (_digest, work) => await work(),
-      tryOut: async () => {
+      runGuarded: async (_digest, work) => await work(),
+      smokeTest: async () => {
         work.tried += 1
         await Promise.resolve()
       },
-      rebuild: applyDifference,
+      rebuild: applyDelta,
       load: async (bytes) => {
         work.loaded += 1
         return await ModelThread.load(ENTRY, bytes)
@@ -112,22 +112,22 @@ async function install(...published: Published[]): Promise<boolean> {
 }
 
 /** Runs an inference and returns the active version's scaling factor. */
-async function answer(from: InstallerContext = context, model = TRAFFIC): Promise<number | undefined> {
-  const thread = from.catalogue.serving(model)?.thread
+async function servedFactor(from: InstallerContext = context, model = TRAFFIC): Promise<number | undefined> {
+  const thread = from.catalog.serving(model)?.thread
   const input = { name: 'x', type: 'float32', shape: [1, 3], data: Float32Array.of(1, 1, 1) } as const
   const outputs = await thread?.run([input], [])
   return (outputs?.[0]?.data as Float32Array | undefined)?.[0]
 }
 
-const versionFolders = async () =>
+const listVersionDirs = async () =>
   (await readdir(join(folder, 'models/city/traffic'))).filter((name) => /^\d/.test(name)).sort()
 
 describe('installModels', () => {
   it('serves a desired model and reports its digest', async () => {
     const published = offer({ version: 3 })
     expect(await install(published)).toBe(true)
-    expect(await answer()).toBe(3)
-    expect(context.catalogue.report()).toEqual([
+    expect(await servedFactor()).toBe(3)
+    expect(context.catalog.report()).toEqual([
       {
         ...TRAFFIC,
         version: 3,
@@ -149,7 +149,7 @@ describe('installModels', () => {
   it('serves the model after a restart without the hub', async () => {
     await install(offer({ version: 2 }))
     blobs.clear()
-    expect(await answer(await start())).toBe(2)
+    expect(await servedFactor(await start())).toBe(2)
   })
 
   it('switches versions atomically while requests continue', async () => {
@@ -158,10 +158,10 @@ describe('installModels', () => {
     const installing = install(next).then(() => 'done' as const)
     const answers: (number | undefined)[] = []
     for (;;) {
-      answers.push(await answer())
+      answers.push(await servedFactor())
       if ((await Promise.race([installing, Promise.resolve()])) === 'done') break
     }
-    answers.push(await answer())
+    answers.push(await servedFactor())
     expect(new Set(answers)).toEqual(new Set([1, 2]))
     expect(answers).toEqual([...answers].sort())
   })
@@ -171,7 +171,7 @@ describe('installModels', () => {
     let isOver = false
     const answers: (number | undefined)[] = []
     const ask = async (): Promise<void> => {
-      while (!isOver || answers.length < 400) answers.push(await answer())
+      while (!isOver || answers.length < 400) answers.push(await servedFactor())
     }
     const switching = async (): Promise<void> => {
       for (const [hour, version] of [2, 1, 2, 1].entries())
@@ -183,15 +183,15 @@ describe('installModels', () => {
 
   it('keeps only the current and previous versions on disk', async () => {
     for (const version of [1, 2, 3]) await install(offer({ version }))
-    expect((await versionFolders()).map((name) => name.split('-')[0])).toEqual(['2', '3'])
+    expect((await listVersionDirs()).map((name) => name.split('-')[0])).toEqual(['2', '3'])
   })
 
   it('unloads and deletes a model that is no longer desired', async () => {
     await install(offer(), offer({ name: 'other' }))
     await install(offer({ name: 'other' }))
-    expect(await answer()).toBeUndefined()
+    expect(await servedFactor()).toBeUndefined()
     expect(await readdir(join(folder, 'models/city'))).toEqual(['other'])
-    expect(context.catalogue.names()).toEqual([{ namespace: 'city', name: 'other' }])
+    expect(context.catalog.names()).toEqual([{ namespace: 'city', name: 'other' }])
   })
 
   it('accepts a signature from any trusted key', async () => {
@@ -203,10 +203,10 @@ describe('installModels', () => {
   it('reloads a model without the hub after its thread dies', async () => {
     await install(offer())
     blobs.clear()
-    await stopThreads(context.catalogue)
-    expect(context.catalogue.report()).toMatchObject([{ version: 0, digest: '' }])
-    await reviveModels(context)
-    expect(await answer()).toBe(1)
+    await stopThreads(context.catalog)
+    expect(context.catalog.report()).toMatchObject([{ version: 0, digest: '' }])
+    await reloadDeadModels(context)
+    expect(await servedFactor()).toBe(1)
   })
 
   const later = { created: '2026-01-02T00:00:00.000Z' }
@@ -217,13 +217,16 @@ describe('installModels', () => {
   ])('accepts $name after the EdgeModel was recreated', async ({ version }) => {
     await install(offer({ version: 5 }))
     expect(await install(offer({ version, model: scalingModel(7), signed: later }))).toBe(true)
-    expect(await answer()).toBe(7)
-    expect(await answer(await start())).toBe(7)
+    expect(await servedFactor()).toBe(7)
+    expect(await servedFactor(await start())).toBe(7)
   })
 
   it('serves models with the same name in different namespaces', async () => {
     await install(offer(), offer({ namespace: 'harbour', version: 5 }))
-    expect([await answer(), await answer(context, { namespace: 'harbour', name: 'traffic' })]).toEqual([1, 5])
+    expect([
+      await servedFactor(),
+      await servedFactor(context, { namespace: 'harbour', name: 'traffic' }),
+    ]).toEqual([1, 5])
   })
 })
 
@@ -234,13 +237,13 @@ function flip(bytes: Uint8Array, at: number): Uint8Array {
 }
 
 /** Replaces the offer's blobs, as a compromised or impersonated hub could. */
-function changed(published: Published, change: { envelope?: Uint8Array; model?: Uint8Array }): Published {
+function tamper(published: Published, change: { envelope?: Uint8Array; model?: Uint8Array }): Published {
   if (change.envelope) blobs.set(published.wanted.manifest.digest, change.envelope)
   if (change.model) blobs.set(published.manifest.model.digest, change.model)
   return published
 }
 
-const swapped = (envelope: Uint8Array, from: string, to: string): Uint8Array => {
+const replaceInPayload = (envelope: Uint8Array, from: string, to: string): Uint8Array => {
   const { payload, ...rest } = JSON.parse(Buffer.from(envelope).toString()) as { payload: string }
   const changedPayload = Buffer.from(payload, 'base64').toString().replace(from, to)
   return Buffer.from(JSON.stringify({ ...rest, payload: Buffer.from(changedPayload).toString('base64') }))
@@ -248,23 +251,23 @@ const swapped = (envelope: Uint8Array, from: string, to: string): Uint8Array => 
 
 describe('delta updates', async () => {
   const [base, next] = [largeModel(1), largeModel(2)]
-  const [from, delta] = [digestOf(base), (await encodeModelDelta(base, next))!]
+  const [from, delta] = [computeDigest(base), (await encodeModelDelta(base, next))!]
   const damaged = delta.with(-9, delta.at(-9)! ^ 1)
 
   it.each([
     ['builds the new version from the previous one', { from, delta, wants: 'delta' }],
     ['downloads the full model if the delta is corrupt', { from, delta: damaged, wants: 'delta model' }],
     ['downloads the full model if the hub lacks the delta', { from, delta: undefined, wants: 'model' }],
-    ['downloads the full model if the base differs', { from: digestOf(next), delta, wants: 'model' }],
+    ['downloads the full model if the base differs', { from: computeDigest(next), delta, wants: 'model' }],
   ])('%s', async (_, offered) => {
     await install(offer({ model: base }))
     const { wanted, manifest, ...published } = offer({ version: 2, model: next })
-    const blob = { digest: digestOf(offered.delta ?? Buffer.from('gone')), size: delta.length }
+    const blob = { digest: computeDigest(offered.delta ?? Buffer.from('gone')), size: delta.length }
     if (offered.delta) blobs.set(blob.digest, offered.delta)
     work.fetched = []
     const deltas = [{ baseDigest: offered.from, blob }]
     expect(await install({ ...published, manifest, wanted: { ...wanted, deltas } })).toBe(true)
-    expect(await answer()).toBe(2)
+    expect(await servedFactor()).toBe(2)
     const names = { [blob.digest]: 'delta', [manifest.model.digest]: 'model' }
     expect(work.fetched.flatMap((digest) => names[digest] ?? []).join(' ')).toBe(offered.wants)
   })
@@ -276,7 +279,7 @@ describe('rejected versions', () => {
       name: 'a model with one flipped bit',
       give: () => {
         const offered = offer({ version: 2 })
-        return changed(offered, { model: flip(offered.model, 40) })
+        return tamper(offered, { model: flip(offered.model, 40) })
       },
       reason: 'DigestMismatch',
       message: /the model has the digest sha256:.*, but its manifest declares sha256:/,
@@ -285,7 +288,7 @@ describe('rejected versions', () => {
       name: 'a truncated model',
       give: () => {
         const offered = offer({ version: 2 })
-        return changed(offered, { model: offered.model.subarray(0, 50) })
+        return tamper(offered, { model: offered.model.subarray(0, 50) })
       },
       reason: 'DigestMismatch',
       message: /the model has 50 bytes/,
@@ -294,7 +297,9 @@ describe('rejected versions', () => {
       name: 'a manifest modified after signing',
       give: () => {
         const offered = offer({ version: 2 })
-        return changed(offered, { envelope: swapped(offered.envelope, '"samples":100', '"samples":999') })
+        return tamper(offered, {
+          envelope: replaceInPayload(offered.envelope, '"samples":100', '"samples":999'),
+        })
       },
       reason: 'ManifestUntrusted',
       message: /no signature/,
@@ -307,7 +312,7 @@ describe('rejected versions', () => {
     },
     {
       name: 'a manifest that is not a signed envelope',
-      give: () => changed(offer({ version: 2 }), { envelope: Buffer.from('{}') }),
+      give: () => tamper(offer({ version: 2 }), { envelope: Buffer.from('{}') }),
       reason: 'ManifestUntrusted',
       message: /malformed/,
     },
@@ -360,10 +365,10 @@ describe('rejected versions', () => {
   it.each(cases)('rejects $name and keeps serving the old version', async ({ give, reason, message }) => {
     const first = offer()
     await install(first)
-    const before = await versionFolders()
+    const before = await listVersionDirs()
     const offered = give()
     expect(await install(offered)).toBe(false)
-    expect(context.catalogue.report()).toMatchObject([
+    expect(context.catalog.report()).toMatchObject([
       {
         version: 1,
         digest: first.manifest.model.digest,
@@ -371,33 +376,33 @@ describe('rejected versions', () => {
         failedVersion: offered.wanted.version,
       },
     ])
-    expect(context.catalogue.report()[0]?.failureMessage).toMatch(message)
-    expect(await answer()).toBe(1)
-    expect(await versionFolders()).toEqual(before)
-    expect(await answer(await start())).toBe(1)
+    expect(context.catalog.report()[0]?.failureMessage).toMatch(message)
+    expect(await servedFactor()).toBe(1)
+    expect(await listVersionDirs()).toEqual(before)
+    expect(await servedFactor(await start())).toBe(1)
   })
 
   it('rejects a version lower than the loaded one, also after a restart', async () => {
     await install(offer({ version: 2 }))
     context = await start()
     expect(await install(offer({ version: 1 }))).toBe(false)
-    expect(context.catalogue.report()).toMatchObject([
+    expect(context.catalog.report()).toMatchObject([
       { version: 2, failureReason: 'VersionRollback', failedVersion: 1 },
     ])
-    expect(await answer()).toBe(2)
+    expect(await servedFactor()).toBe(2)
   })
 
   it('still installs other models when one is rejected', async () => {
     expect(
       await install(offer({ model: Buffer.from('not a model') }), offer({ name: 'other', version: 4 })),
     ).toBe(false)
-    expect(await answer(context, { namespace: 'city', name: 'other' })).toBe(4)
+    expect(await servedFactor(context, { namespace: 'city', name: 'other' })).toBe(4)
   })
 
   it('clears the failure once a valid version is loaded', async () => {
     await install(offer({ version: 2, model: Buffer.from('not a model') }))
     await install(offer({ version: 3 }))
-    expect(context.catalogue.report()).toMatchObject([{ version: 3, failureReason: '', failedVersion: 0 }])
+    expect(context.catalog.report()).toMatchObject([{ version: 3, failureReason: '', failedVersion: 0 }])
   })
 })
 
@@ -409,21 +414,21 @@ describe('rollback', () => {
     work = { fetched: [], tried: 0, loaded: 0 }
     const back = offer({ version: 1, signed: { created: LATER } })
     expect(await install(back)).toBe(true)
-    expect(await answer()).toBe(1)
+    expect(await servedFactor()).toBe(1)
     expect(work).toEqual({ fetched: [back.wanted.manifest.digest], tried: 0, loaded: 1 })
     // Rolling forward again reuses the stored manifest.
     expect(await install(offer({ version: 2 }))).toBe(true)
-    expect(await answer()).toBe(2)
+    expect(await servedFactor()).toBe(2)
     expect(work).toEqual({ fetched: [back.wanted.manifest.digest], tried: 0, loaded: 2 })
   })
 
   it('adopts a newer manifest for the active version without reloading it', async () => {
     await install(offer({ version: 2 }))
-    const { thread } = context.catalogue.serving(TRAFFIC) ?? {}
+    const { thread } = context.catalog.serving(TRAFFIC) ?? {}
     const renewed = offer({ version: 2, signed: { created: LATER } })
     expect(await install(renewed)).toBe(true)
-    expect(context.catalogue.serving(TRAFFIC)?.thread).toBe(thread)
-    expect(context.catalogue.report()).toMatchObject([
+    expect(context.catalog.serving(TRAFFIC)?.thread).toBe(thread)
+    expect(context.catalog.report()).toMatchObject([
       { version: 2, details: { floorUnixMs: Date.parse(LATER) } },
     ])
     context = await start()
@@ -434,14 +439,14 @@ describe('rollback', () => {
 
   it('downloads the previous version again if its stored file is corrupt', async () => {
     for (const version of [1, 2]) await install(offer({ version }))
-    const name = (await versionFolders()).find((folderName) => folderName.startsWith('1-')) ?? ''
+    const name = (await listVersionDirs()).find((folderName) => folderName.startsWith('1-')) ?? ''
     const same = Buffer.alloc(scalingModel(1).byteLength)
     await writeFile(join(folder, 'models/city/traffic', name, 'model.onnx'), same)
     const back = offer({ version: 1, signed: { created: LATER } })
     expect(await install(back)).toBe(false)
-    expect(await answer()).toBe(2)
+    expect(await servedFactor()).toBe(2)
     expect(await install(back)).toBe(true)
-    expect(await answer()).toBe(1)
+    expect(await servedFactor()).toBe(1)
   })
 })
 
@@ -454,17 +459,17 @@ describe('staged versions', () => {
     await install(offer())
     const next = offer({ version: 2 })
     expect(await withRules(next, wait)).toBe(true)
-    expect(context.catalogue.report()).toMatchObject([
+    expect(context.catalog.report()).toMatchObject([
       { version: 1, failureReason: '', details: { preparedVersion: 2 } },
     ])
     blobs.clear()
     context = await start()
-    expect(await answer()).toBe(1)
+    expect(await servedFactor()).toBe(1)
     expect(work.tried).toBe(2)
     expect(await withRules(next, { ...wait, confirm: false })).toBe(true)
-    expect(await answer()).toBe(2)
+    expect(await servedFactor()).toBe(2)
     expect(work.tried).toBe(2)
-    expect(context.catalogue.report()).toMatchObject([{ version: 2, details: { preparedVersion: 0 } }])
+    expect(context.catalog.report()).toMatchObject([{ version: 2, details: { preparedVersion: 0 } }])
   })
 
   it('deletes a staged version that is no longer desired', async () => {
@@ -472,13 +477,13 @@ describe('staged versions', () => {
     await install(first)
     await withRules(offer({ version: 2 }), wait)
     await install(first)
-    expect(context.catalogue.report()).toMatchObject([{ version: 1, details: { preparedVersion: 0 } }])
-    expect(await context.store.prepared(TRAFFIC)).toBeUndefined()
+    expect(context.catalog.report()).toMatchObject([{ version: 1, details: { preparedVersion: 0 } }])
+    expect(await context.store.findStaged(TRAFFIC)).toBeUndefined()
   })
 
   it('activates a version immediately if none is serving', async () => {
     expect(await withRules(offer({ version: 2 }), wait)).toBe(true)
-    expect(await answer()).toBe(2)
+    expect(await servedFactor()).toBe(2)
   })
 })
 
@@ -488,7 +493,7 @@ describe('downgrade protection', () => {
     expect(await install()).toBe(true)
     context = await start()
     expect(await install(offer({ version: 1 }))).toBe(false)
-    expect(context.catalogue.report()).toMatchObject([
+    expect(context.catalog.report()).toMatchObject([
       {
         version: 0,
         failureReason: 'VersionRollback',
@@ -501,44 +506,44 @@ describe('downgrade protection', () => {
   it('rejects a higher version of a deleted EdgeModel once it has been recreated', async () => {
     const gone = { uid: 'gone' }
     await install(offer({ version: 5, signed: gone }))
-    const anew = { uid: 'anew', created: LATER }
-    expect(await install(offer({ version: 1, signed: anew }))).toBe(true)
+    const recreated = { uid: 'anew', created: LATER }
+    expect(await install(offer({ version: 1, signed: recreated }))).toBe(true)
     expect(await install(offer({ version: 6, signed: gone }))).toBe(false)
-    expect(context.catalogue.report()).toMatchObject([{ version: 1, failureReason: 'VersionRollback' }])
+    expect(context.catalog.report()).toMatchObject([{ version: 1, failureReason: 'VersionRollback' }])
     // Manifests from release 0.1.0 have no UID.
     expect(await install(offer({ version: 7 }))).toBe(false)
-    expect(await answer()).toBe(1)
+    expect(await servedFactor()).toBe(1)
   })
 })
 
 describe('restoreModels', () => {
-  const folderOf = async (version: number) => {
-    const name = (await versionFolders()).find((candidate) => candidate.startsWith(`${version}-`))
+  const findVersionDir = async (version: number) => {
+    const name = (await listVersionDirs()).find((candidate) => candidate.startsWith(`${version}-`))
     return join(folder, 'models/city/traffic', name ?? '')
   }
   const cases: { name: string; spoil: () => Promise<void>; want: number | undefined }[] = [
     {
       name: "the newest version's model was modified",
-      spoil: async () => await writeFile(join(await folderOf(2), 'model.onnx'), scalingModel(66)),
+      spoil: async () => await writeFile(join(await findVersionDir(2), 'model.onnx'), scalingModel(66)),
       want: 1,
     },
     {
       name: "the newest version's model is truncated",
-      spoil: async () => await truncate(join(await folderOf(2), 'model.onnx'), 20),
+      spoil: async () => await truncate(join(await findVersionDir(2), 'model.onnx'), 20),
       want: 1,
     },
     {
       name: "the newest version's manifest is signed with an untrusted key",
       spoil: async () => {
         const { envelope } = publish({ version: 2, key: generateKeyPairSync('ed25519').privateKey })
-        await writeFile(join(await folderOf(2), 'manifest.json'), envelope)
+        await writeFile(join(await findVersionDir(2), 'manifest.json'), envelope)
       },
       want: 1,
     },
     {
       name: "the newest version's directory holds another version's manifest",
       spoil: async () =>
-        await writeFile(join(await folderOf(2), 'manifest.json'), publish({ version: 1 }).envelope),
+        await writeFile(join(await findVersionDir(2), 'manifest.json'), publish({ version: 1 }).envelope),
       want: 1,
     },
     {
@@ -554,7 +559,7 @@ describe('restoreModels', () => {
     {
       name: 'the "current" file names the older version',
       spoil: async () => {
-        const older = (await folderOf(1)).split('/').at(-1) ?? ''
+        const older = (await findVersionDir(1)).split('/').at(-1) ?? ''
         await writeFile(join(folder, 'models/city/traffic/current'), older)
       },
       want: 1,
@@ -563,7 +568,7 @@ describe('restoreModels', () => {
       name: 'every version was modified',
       spoil: async () => {
         for (const version of [1, 2])
-          await writeFile(join(await folderOf(version), 'model.onnx'), scalingModel(66))
+          await writeFile(join(await findVersionDir(version), 'model.onnx'), scalingModel(66))
       },
       want: undefined,
     },
@@ -579,7 +584,7 @@ describe('restoreModels', () => {
   it.each(cases)('serves only a verified version when $name', async ({ spoil, want }) => {
     for (const version of [1, 2]) await install(offer({ version }))
     await spoil()
-    expect(await answer(await start())).toBe(want)
+    expect(await servedFactor(await start())).toBe(want)
   })
 
   it('retries a model that failed to load and leaves a serving model untouched', async () => {
@@ -587,14 +592,14 @@ describe('restoreModels', () => {
     const agent = await start([generateKeyPairSync('ed25519').publicKey])
     const later = { ...agent, keys: [KEYS.publicKey] }
     await restoreModels(later)
-    expect(await answer(agent)).toBe(2)
-    const before = agent.catalogue.serving(TRAFFIC)
+    expect(await servedFactor(agent)).toBe(2)
+    const before = agent.catalog.serving(TRAFFIC)
     await restoreModels(later)
-    expect(agent.catalogue.serving(TRAFFIC)).toBe(before)
+    expect(agent.catalog.serving(TRAFFIC)).toBe(before)
   })
 
   it('serves nothing that was signed with an untrusted key', async () => {
     await install(offer())
-    expect(await answer(await start([generateKeyPairSync('ed25519').publicKey]))).toBeUndefined()
+    expect(await servedFactor(await start([generateKeyPairSync('ed25519').publicKey]))).toBeUndefined()
   })
 })

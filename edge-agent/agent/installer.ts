@@ -2,15 +2,15 @@
 import { applyRolloutRules } from './attempts.ts'
 import {
   type InstallerContext,
-  NotFetched,
-  type WantedModel,
-  install,
-  installedManifest,
+  BlobPendingError,
+  type InstallTarget,
+  installVersion,
+  findInstalledManifest,
 } from './installation.ts'
-import { readOwnersWord } from './owners-word.ts'
-import { asModelRefused } from './refusals.ts'
-import { keepUpcoming } from './upcoming.ts'
-import type { Serving } from './catalogue.ts'
+import { readOverride } from './owners-word.ts'
+import { toRejection } from './refusals.ts'
+import { prefetchUpcoming } from './upcoming.ts'
+import type { ActiveModel } from './catalogue.ts'
 import type { ModelName } from './verify.ts'
 
 /**
@@ -19,57 +19,61 @@ import type { ModelName } from './verify.ts'
  */
 export async function installModels(
   context: InstallerContext,
-  wanted: readonly WantedModel[],
+  desired: readonly InstallTarget[],
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { catalogue, store } = context
-  catalogue.expect(wanted)
-  for (const model of [...catalogue.names(), ...(await store.models())]) {
-    if (wanted.some(({ namespace, name }) => namespace === model.namespace && name === model.name)) continue
+  const { catalog, store } = context
+  catalog.expect(desired)
+  for (const model of [...catalog.names(), ...(await store.models())]) {
+    if (desired.some(({ namespace, name }) => namespace === model.namespace && name === model.name)) continue
     await remove(context, model)
   }
-  for (const model of wanted) catalogue.counts.follow(model, model.rules)
+  for (const model of desired) catalog.counts.setRules(model, model.rules)
   let complete = true
-  for (const model of wanted) complete = (await ensure(context, model, signal)) && complete
-  return complete && (await keepUpcoming(context, wanted, signal))
+  for (const model of desired) complete = (await ensureInstalled(context, model, signal)) && complete
+  return complete && (await prefetchUpcoming(context, desired, signal))
 }
 
 async function remove(context: InstallerContext, model: ModelName): Promise<void> {
-  const { catalogue, store, log } = context
-  const last = await installedManifest(context, model)
-  if (last) await store.removed.remember(last)
-  await catalogue.remove(model)?.thread.retire()
+  const { catalog, store, log } = context
+  const last = await findInstalledManifest(context, model)
+  if (last) await store.removed.add(last)
+  await catalog.remove(model)?.thread.retire()
   await store.remove(model)
   log.info(model, 'removed model that is no longer desired')
 }
 
-async function ensure(context: InstallerContext, model: WantedModel, signal: AbortSignal): Promise<boolean> {
-  const { catalogue, store, log } = context
+async function ensureInstalled(
+  context: InstallerContext,
+  model: InstallTarget,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { catalog, store, log } = context
   const { namespace, name, version } = model
   try {
     signal.throwIfAborted()
-    const word = await readOwnersWord(store, model)
-    catalogue.note(model, { heldSinceUnixMs: word.heldSinceUnixMs ?? 0 })
-    const serving = catalogue.serving(model)
+    const localOverride = await readOverride(store, model)
+    catalog.updateDetails(model, { heldSinceUnixMs: localOverride.heldSinceUnixMs ?? 0 })
+    const serving = catalog.serving(model)
     if (serving?.thread.alive && isSame(serving, model)) {
       await applyRolloutRules(context, serving.manifest, model.rules)
-      await store.discardPrepared(model)
-      catalogue.settle(model)
-    } else await install(context, { model, word }, signal)
+      await store.discardStaged(model)
+      catalog.clearFailure(model)
+    } else await installVersion(context, { model, localOverride }, signal)
     return true
   } catch (error) {
     signal.throwIfAborted()
-    if (error instanceof NotFetched) return false
-    const refusal = asModelRefused(error)
-    catalogue.refuse({ namespace, name, version }, refusal)
+    if (error instanceof BlobPendingError) return false
+    const rejection = toRejection(error)
+    catalog.recordRejection({ namespace, name, version }, rejection)
     log.error(
-      { namespace, name, version, reason: refusal.reason, detail: refusal.message },
+      { namespace, name, version, reason: rejection.reason, detail: rejection.message },
       'model version rejected',
     )
     return false
   }
 }
 
-function isSame(serving: Serving, model: WantedModel): boolean {
+function isSame(serving: ActiveModel, model: InstallTarget): boolean {
   return serving.manifest.version === model.version && serving.manifestDigest === model.manifest.digest
 }

@@ -11,18 +11,18 @@ export interface JsonSize {
   readonly heapBytes: number
 }
 
-const codeOf = (character: string): number => character.charCodeAt(0)
-const [QUOTE, BACKSLASH] = [codeOf('"'), codeOf('\\')]
+const toCharCode = (character: string): number => character.charCodeAt(0)
+const [QUOTE, BACKSLASH] = [toCharCode('"'), toCharCode('\\')]
 
 /** Heap bytes, on 64-bit V8, of the item each character starts: slot, boxed number, string, container, property. */
-const HEAP_COST = costsOf({ ',': 8, '.': 16, e: 16, E: 16, '"': 32, '[': 56, '{': 72, ':': 160 })
+const HEAP_COST = buildCostTable({ ',': 8, '.': 16, e: 16, E: 16, '"': 32, '[': 56, '{': 72, ':': 160 })
 /** The parser keeps a handle for each element until its array is closed. */
-const PARSER_COST = costsOf({ ',': 24, ':': 48 })
-const NESTING = costsOf({ '[': 1, '{': 1, ']': -1, '}': -1 })
+const PARSER_COST = buildCostTable({ ',': 24, ':': 48 })
+const NESTING = buildCostTable({ '[': 1, '{': 1, ']': -1, '}': -1 })
 
-function costsOf(costs: Record<string, number>): Int16Array {
+function buildCostTable(costs: Record<string, number>): Int16Array {
   const table = new Int16Array(256)
-  for (const [character, cost] of Object.entries(costs)) table[codeOf(character)] = cost
+  for (const [character, cost] of Object.entries(costs)) table[toCharCode(character)] = cost
   return table
 }
 
@@ -35,7 +35,7 @@ export function measureJson(bytes: Uint8Array): JsonSize {
     parser += PARSER_COST[byte] as number
     level += NESTING[byte] as number
     if (level > depth) depth = level
-    const next = byte === QUOTE ? endOfString(bytes, end + 1) : end + 1
+    const next = byte === QUOTE ? findStringEnd(bytes, end + 1) : end + 1
     // Strings are copied out of the source, at up to two bytes per character.
     heap += 2 * (next - end - 1)
     end = next
@@ -44,7 +44,7 @@ export function measureJson(bytes: Uint8Array): JsonSize {
   return { end, isClosed: depth > 0 && level === 0, depth, heapBytes, memoryBytes: heapBytes + parser }
 }
 
-function endOfString(bytes: Uint8Array, start: number): number {
+function findStringEnd(bytes: Uint8Array, start: number): number {
   let at = start
   while (at < bytes.length && bytes[at] !== QUOTE) at += bytes[at] === BACKSLASH ? 2 : 1
   return Math.min(at + 1, bytes.length)

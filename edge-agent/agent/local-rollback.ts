@@ -1,57 +1,57 @@
 // Rolls back a canary locally if it fails most requests while the hub, which normally decides, is unreachable.
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
-import type { ServingContext } from './companions.ts'
+import type { ServerContext } from './companions.ts'
 import type { StoredVersion } from './model-store.ts'
-import { readOwnersWord } from './owners-word.ts'
-import { ModelRefused } from './refusals.ts'
+import { readOverride } from './owners-word.ts'
+import { ModelRejectedError } from './refusals.ts'
 import { restoreVersion } from './restoring.ts'
 import { readRolloutState, writeRolloutState } from './rollout-record.ts'
 import { checkManifest } from './verify.ts'
 
 /** Longer than a reconnect takes. */
-const CUT_OFF_SECONDS = 30
+const OFFLINE_SECONDS = 30
 
 /** Call every few seconds. */
-export async function rollBackFailingCanaries(context: ServingContext): Promise<void> {
-  const { catalogue, silence, passes } = context
-  for (const serving of catalogue.all()) {
-    const recent = catalogue.counts.recentFailures(serving.manifest)
-    if (!recent || silence.seconds < CUT_OFF_SECONDS) continue
+export async function rollBackFailingCanaries(context: ServerContext): Promise<void> {
+  const { catalog, silence, passes } = context
+  for (const serving of catalog.all()) {
+    const recent = catalog.counts.recentFailures(serving.manifest)
+    if (!recent || silence.seconds < OFFLINE_SECONDS) continue
     const counts = `${recent.bad} of its last ${recent.total} requests`
     const message = `the version failed ${counts} while the hub was unreachable, and was rolled back locally`
     await passes.run(async () => {
-      if (catalogue.serving(serving.manifest) === serving) await rollBack(context, serving.manifest, message)
+      if (catalog.serving(serving.manifest) === serving) await rollBack(context, serving.manifest, message)
     })
   }
 }
 
 async function rollBack(
-  context: ServingContext,
+  context: ServerContext,
   canary: ModelVersionManifest,
   failure: string,
 ): Promise<void> {
-  const { store, catalogue, shadow, log } = context
+  const { store, catalog, shadow, log } = context
   const state = await readRolloutState(store, canary)
-  if (!state.candidate || (await readOwnersWord(store, canary)).heldSinceUnixMs !== undefined) return
+  if (!state.candidate || (await readOverride(store, canary)).heldSinceUnixMs !== undefined) return
   const { namespace, name, version } = canary
   const previous = await findPrevious(context, canary)
   // Whatever the outcome, the next rollback attempt requires new failures.
-  catalogue.counts.restartRecent(canary)
+  catalog.counts.resetRecent(canary)
   // Unload the shadow model to free its memory.
   if (previous) await shadow.drop(canary)
   if (!previous || (await restoreVersion(context, { namespace, name }, previous)) !== undefined) {
     log.error({ namespace, name, version }, 'canary is failing, but no earlier version can be loaded')
     return
   }
-  catalogue.refuse({ namespace, name, version }, new ModelRefused('ModelFailing', failure))
+  catalog.recordRejection({ namespace, name, version }, new ModelRejectedError('ModelFailing', failure))
   log.error({ namespace, name, version, to: previous.version, detail: failure }, 'rolled back failing canary')
   await writeRolloutState(store, canary, { ...state, failure })
-  await store.prefer(canary, previous)
+  await store.setCurrent(canary, previous)
 }
 
 async function findPrevious(
-  { store, keys }: ServingContext,
+  { store, keys }: ServerContext,
   canary: ModelVersionManifest,
 ): Promise<StoredVersion | undefined> {
   const { namespace, name } = canary

@@ -4,17 +4,17 @@ import { join } from 'node:path'
 
 import { z } from 'zod'
 
-export function socketOf(stateFolder: string): string {
+export function getSocketPath(stateFolder: string): string {
   return join(stateFolder, 'agent.sock')
 }
 
-export function downloadFolderOf(stateFolder: string): string {
+export function getDownloadDir(stateFolder: string): string {
   return join(stateFolder, 'downloads')
 }
 
 export const PATHS = { report: '/report', wish: '/wish' } as const
 /** Query parameter of a report request: seconds since the last hub contact. */
-export const HEARD = 'hubHeardSecondsAgo'
+export const HUB_SEEN_PARAM = 'hubHeardSecondsAgo'
 export const MAXIMUM_MESSAGE_BYTES = 4 * 1024 * 1024
 
 const Blob = z.object({ digest: z.string(), size: z.int().min(0) })
@@ -37,7 +37,7 @@ const Rules = z.object({
 })
 
 /** The models that the hub wants on this node, and the downloads that failed. */
-export const Wish = z.object({
+export const DesiredState = z.object({
   models: z.array(
     z.object({
       namespace: z.string(),
@@ -53,15 +53,15 @@ export const Wish = z.object({
   ),
   failures: z.array(z.object({ digest: z.string(), reason: z.string(), message: z.string() })),
 })
-export type Wish = z.infer<typeof Wish>
+export type DesiredState = z.infer<typeof DesiredState>
 
-export const PassOutcome = z.object({
+export const SyncResult = z.object({
   /** Whether every desired version is active or staged. */
   complete: z.boolean(),
   /** Blobs that the fetcher must download before the next pass. */
   missing: z.array(Blob.extend({ mirror: Mirror.optional() })),
 })
-export type PassOutcome = z.infer<typeof PassOutcome>
+export type SyncResult = z.infer<typeof SyncResult>
 
 /** Mirrors the proto message ServedDetails. */
 const Details = z.object({

@@ -1,7 +1,7 @@
 // The server's Prometheus metrics.
 import { Counter, Gauge, Histogram, Registry, collectDefaultMetrics } from 'prom-client'
 
-import type { Catalogue } from './catalogue.ts'
+import type { Catalog } from './catalogue.ts'
 import { HubSilence } from './hub-silence.ts'
 import type { ModelName } from './verify.ts'
 
@@ -11,7 +11,7 @@ export class AgentMetrics {
   readonly #rejections: Counter<'reason'>
   readonly #seconds: Histogram<'namespace' | 'name'>
 
-  constructor(catalogue: Catalogue, silence = new HubSilence()) {
+  constructor(catalog: Catalog, silence = new HubSilence()) {
     const registers = [this.#registry]
     collectDefaultMetrics({ register: this.#registry })
     this.#requests = new Counter({
@@ -48,7 +48,7 @@ export class AgentMetrics {
       registers,
       collect: () => {
         version.reset()
-        for (const { namespace, name, version: loaded } of catalogue.report())
+        for (const { namespace, name, version: loaded } of catalog.report())
           version.set({ namespace, name }, loaded)
       },
     })

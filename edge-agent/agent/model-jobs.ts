@@ -1,7 +1,7 @@
 // Tensor types, and the messages exchanged with model threads and child processes.
 import type { ServedType } from '#training/model/served-types.ts'
 import type { DataDescription, DescribedColumn } from '#training/data/data-description.ts'
-import { columnOfValue, type WindowShape } from '#training/data/windows.ts'
+import { getColumnIndex, type WindowShape } from '#training/data/windows.ts'
 
 export type ElementType = ServedType
 
@@ -52,12 +52,12 @@ export interface TensorDescription {
 }
 
 /** Returns the column for a flat element index of a batch. */
-export function columnOf(
+export function findColumn(
   element: number,
   { columns = [], window }: Pick<TensorDescription, 'columns' | 'window'>,
 ): DescribedColumn | undefined {
-  const place = element % (columns.length * (window?.rows ?? 1))
-  return columns[columnOfValue(place, columns.length, window)]
+  const offset = element % (columns.length * (window?.rows ?? 1))
+  return columns[getColumnIndex(offset, columns.length, window)]
 }
 
 export interface ModelDescription {
@@ -86,7 +86,7 @@ export type ModelReply =
   | { readonly id: number; readonly kind: 'failed'; readonly message: string }
 
 /** Job for the smoke-test process: verify, load and run this file. */
-export interface Trial {
+export interface SmokeTestJob {
   readonly path: string
   readonly digest: string
   readonly size: number
@@ -94,10 +94,10 @@ export interface Trial {
 }
 
 /** Job for the delta process: apply `delta` to `base` to build the next version's file. */
-export interface Rebuilding {
+export interface DeltaJob {
   readonly base: string
   readonly delta: string
-  readonly next: Trial
+  readonly next: SmokeTestJob
 }
 
 /** The thread's workerData. */

@@ -1,22 +1,22 @@
 // Loads models so that an oversized one cannot take down the others. A new version is first smoke-tested in a child
 // process limited to the free memory. A version that has crashed the server twice is not loaded again.
-import { ChildEnded, type ChildOptions, inChild } from '#federation/process/child.ts'
-import { type Journal, SetAside } from '#federation/process/journal.ts'
+import { ChildProcessError, type ChildOptions, runInChild } from '#federation/process/child.ts'
+import { type CrashJournal, QuarantinedError } from '#federation/process/journal.ts'
 import { memoryKills } from '#federation/process/memory.ts'
 import type { BlobReference } from '#federation/wire/download.ts'
 
-import type { Rebuilding, Trial } from './model-jobs.ts'
+import type { DeltaJob, SmokeTestJob } from './model-jobs.ts'
 import { DEFAULT_LIMITS, ModelThread } from './model-thread.ts'
-import { ModelRefused } from './refusals.ts'
+import { ModelRejectedError } from './refusals.ts'
 import type { RequestBudget } from './request-budget.ts'
 
 export interface ModelLoader {
   /** Runs work that may crash this process. Rejects with ModelRejectedError if it has already crashed it twice. */
-  readonly guarded: <Outcome>(digest: string, work: () => Promise<Outcome>) => Promise<Outcome>
+  readonly runGuarded: <Outcome>(digest: string, work: () => Promise<Outcome>) => Promise<Outcome>
   /** Loads the file and runs it on zeros, in a child process. */
-  readonly tryOut: (path: string, model: BlobReference, signal: AbortSignal) => Promise<void>
+  readonly smokeTest: (path: string, model: BlobReference, signal: AbortSignal) => Promise<void>
   /** Builds a version's file from an older one and a delta, in a child process. */
-  readonly rebuild: (work: Rebuilding, signal: AbortSignal) => Promise<void>
+  readonly rebuild: (work: DeltaJob, signal: AbortSignal) => Promise<void>
   /** Loads the bytes into a new thread, which takes ownership of them. */
   readonly load: (bytes: Uint8Array) => Promise<ModelThread>
   /** Whether the previous server process exited while loading this model. */
@@ -26,14 +26,14 @@ export interface ModelLoader {
 }
 
 /** Journal key for loading a model as a shadow. It is separate because the model may still fit on its own. */
-export function companionKey(digest: string): string {
+export function shadowJournalKey(digest: string): string {
   return `beside another: ${digest}`
 }
 
-export interface CarefulLoaderOptions {
+export interface IsolatedLoaderOptions {
   /** Module that imports worker.ts. */
   readonly entry: URL
-  readonly journal: Journal
+  readonly journal: CrashJournal
   readonly softwareVersion: string
   readonly pod?: string | undefined
   /** If set, models use a working GPU. `onLoaded` is called after each load. */
@@ -47,89 +47,93 @@ export interface CarefulLoaderOptions {
   /** See ModelThreadLimits. */
   readonly profileFolder?: string
   /** Timeout for a smoke test. */
-  readonly trialMs?: number
+  readonly smokeTestMs?: number
 }
 
-const TRIES = 2
+const MAX_ATTEMPTS = 2
 /** Loading takes about three times the file size. A smoke test also needs a Node.js process. */
-export const MEMORY_OF_FILE = 3
+export const LOAD_MEMORY_FACTOR = 3
 const PROCESS_BYTES = 128 * 1024 * 1024
 /** Failures expire, because a smoke test can also be OOM-killed or time out due to other load on the node. */
-const COUNTED_MS = 3_600_000
+const FAILURE_TTL_MS = 3_600_000
 /** A failed smoke test is retried once free memory has grown by this factor. */
-const MORE_MEMORY = 1.1
-const REMEDY = 'give agents more memory (agent.resources.limits.memory), or publish another version'
-const FASTER = 'give agents more CPU (agent.resources.requests.cpu), or publish another version'
-const REMEDIES = { memory: `; ${REMEDY}`, time: `; ${FASTER}`, crash: '' }
+const RETRY_MEMORY_FACTOR = 1.1
+const MEMORY_REMEDY = 'give agents more memory (agent.resources.limits.memory), or publish another version'
+const CPU_REMEDY = 'give agents more CPU (agent.resources.requests.cpu), or publish another version'
+const REMEDIES = { memory: `; ${MEMORY_REMEDY}`, time: `; ${CPU_REMEDY}`, crash: '' }
 
 interface Failure {
   readonly times: number
   readonly failedMs: number
   readonly memoryBytes: number
-  readonly refusal: ModelRefused
+  readonly rejection: ModelRejectedError
 }
 
-export class CarefulLoader implements ModelLoader {
-  readonly #options: CarefulLoaderOptions
+export class IsolatedLoader implements ModelLoader {
+  readonly #options: IsolatedLoaderOptions
   readonly #failures = new Map<string, Failure>()
 
-  constructor(options: CarefulLoaderOptions) {
+  constructor(options: IsolatedLoaderOptions) {
     this.#options = options
   }
 
-  async guarded<Outcome>(digest: string, work: () => Promise<Outcome>): Promise<Outcome> {
+  async runGuarded<Outcome>(digest: string, work: () => Promise<Outcome>): Promise<Outcome> {
     try {
-      return await this.#options.journal.run(this.#keyOf(digest), work)
+      return await this.#options.journal.run(this.#journalKey(digest), work)
     } catch (error) {
-      if (!(error instanceof SetAside)) throw error
+      if (!(error instanceof QuarantinedError)) throw error
       const times = `loading the model crashed the server ${error.deaths} times`
-      throw new ModelRefused('ModelSetAside', `${times}; this pod will not retry it; ${REMEDY}`)
+      throw new ModelRejectedError('ModelSetAside', `${times}; this pod will not retry it; ${MEMORY_REMEDY}`)
     }
   }
 
   wasInterrupted(digest: string): boolean {
-    return this.#options.journal.wasInterrupted(this.#keyOf(digest))
+    return this.#options.journal.wasInterrupted(this.#journalKey(digest))
   }
 
   async forget(digest: string): Promise<void> {
     this.#failures.delete(digest)
-    for (const key of [digest, companionKey(digest)]) await this.#options.journal.forget(this.#keyOf(key))
+    for (const key of [digest, shadowJournalKey(digest)])
+      await this.#options.journal.forget(this.#journalKey(key))
   }
 
-  async tryOut(path: string, model: BlobReference, signal: AbortSignal): Promise<void> {
-    await this.#withMemory(model.size, PROCESS_BYTES, async () => await this.#tryOut(path, model, signal))
+  async smokeTest(path: string, model: BlobReference, signal: AbortSignal): Promise<void> {
+    await this.#withMemory(model.size, PROCESS_BYTES, async () => await this.#smokeTest(path, model, signal))
   }
 
-  async #tryOut(path: string, { digest, size }: BlobReference, signal: AbortSignal): Promise<void> {
+  async #smokeTest(path: string, { digest, size }: BlobReference, signal: AbortSignal): Promise<void> {
     const limits = this.#childLimits()
     const { memoryBytes } = limits
     const { now = () => performance.now() } = this.#options
     const last = this.#failures.get(digest)
-    const before = last && now() - last.failedMs < COUNTED_MS ? last : undefined
-    if (before && before.times >= TRIES && memoryBytes < before.memoryBytes * MORE_MEMORY)
-      throw before.refusal
+    const before = last && now() - last.failedMs < FAILURE_TTL_MS ? last : undefined
+    if (before && before.times >= MAX_ATTEMPTS && memoryBytes < before.memoryBytes * RETRY_MEMORY_FACTOR)
+      throw before.rejection
     const killsBefore = await memoryKills()
     try {
-      const trial: Trial = { path, digest, size, gpu: this.#options.gpu !== undefined }
-      await inChild(trial, { ...limits, role: 'trial', signal })
+      const trial: SmokeTestJob = { path, digest, size, gpu: this.#options.gpu !== undefined }
+      await runInChild(trial, { ...limits, role: 'trial', signal })
       this.#failures.delete(digest)
     } catch (error) {
-      if (!(error instanceof ChildEnded)) throw error
-      const message = `loading the model failed: ${error.message}${REMEDIES[error.why]}`
-      if (await isFromOutside(error, killsBefore))
-        throw new ModelRefused(
+      if (!(error instanceof ChildProcessError)) throw error
+      const message = `loading the model failed: ${error.message}${REMEDIES[error.failure]}`
+      if (await isExternalKill(error, killsBefore))
+        throw new ModelRejectedError(
           'LoadInterrupted',
           'the smoke-test process was terminated by an external signal',
         )
       const times = (before?.times ?? 0) + 1
-      const refusal = new ModelRefused(isInDoubt(error, times) ? 'LoadInterrupted' : 'ModelUnusable', message)
-      this.#failures.set(digest, { times, failedMs: now(), memoryBytes, refusal })
-      throw refusal
+      const rejection = new ModelRejectedError(
+        isInconclusive(error, times) ? 'LoadInterrupted' : 'ModelUnusable',
+        message,
+      )
+      this.#failures.set(digest, { times, failedMs: now(), memoryBytes, rejection })
+      throw rejection
     }
   }
 
-  async rebuild(work: Rebuilding, signal: AbortSignal): Promise<void> {
-    const rebuild = async () => await inChild(work, { ...this.#childLimits(), role: 'rebuilding', signal })
+  async rebuild(work: DeltaJob, signal: AbortSignal): Promise<void> {
+    const rebuild = async () => await runInChild(work, { ...this.#childLimits(), role: 'rebuilding', signal })
     await this.#withMemory(work.next.size, PROCESS_BYTES, rebuild)
   }
 
@@ -142,7 +146,7 @@ export class CarefulLoader implements ModelLoader {
     return thread
   }
 
-  #keyOf(digest: string): string {
+  #journalKey(digest: string): string {
     const { softwareVersion, memoryBytes, pod = '' } = this.#options
     return `${digest} ${memoryBytes} ${softwareVersion} ${pod}`
   }
@@ -153,24 +157,24 @@ export class CarefulLoader implements ModelLoader {
     work: () => Promise<Outcome>,
   ): Promise<Outcome> {
     const { budget } = this.#options
-    return await (budget ? budget.whileLoading(fileBytes * MEMORY_OF_FILE + moreBytes, work) : work())
+    return await (budget ? budget.whileLoading(fileBytes * LOAD_MEMORY_FACTOR + moreBytes, work) : work())
   }
 
   /** A child process may use the memory that this process leaves free. */
   #childLimits(): Pick<ChildOptions, 'entry' | 'memoryBytes' | 'timeoutMs'> {
-    const { entry, memoryBytes, trialMs: timeoutMs = DEFAULT_LIMITS.loadMs } = this.#options
+    const { entry, memoryBytes, smokeTestMs: timeoutMs = DEFAULT_LIMITS.loadMs } = this.#options
     return { entry, memoryBytes: Math.max(0, memoryBytes - process.memoryUsage.rss()), timeoutMs }
   }
 }
 
 /** A first kill or timeout may be caused by a busy node or another pod's memory use. */
-function isInDoubt({ wasKilled, why }: ChildEnded, times: number): boolean {
-  return times < TRIES && (wasKilled || why === 'time')
+function isInconclusive({ wasKilled, failure: why }: ChildProcessError, times: number): boolean {
+  return times < MAX_ATTEMPTS && (wasKilled || why === 'time')
 }
 
 /** A SIGKILL is attributed to the OOM killer only if the kernel's OOM kill count has increased. */
-async function isFromOutside(
-  { wasStopped, wasKilled }: ChildEnded,
+async function isExternalKill(
+  { wasStopped, wasKilled }: ChildProcessError,
   killsBefore: number | undefined,
 ): Promise<boolean> {
   return wasStopped || (wasKilled && killsBefore !== undefined && killsBefore === (await memoryKills()))

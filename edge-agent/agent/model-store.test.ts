@@ -12,7 +12,7 @@ import { checkManifest, checkModel } from './verify.ts'
 
 const PROGRAM = fileURLToPath(new URL('../testing/install-and-die.ts', import.meta.url))
 const TRAFFIC = { namespace: 'city', name: 'traffic' }
-const MORE_STEPS_THAN_THERE_ARE = 100
+const MAX_STEPS = 100
 
 let folder: string
 beforeEach(async () => {
@@ -22,12 +22,12 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-async function installed(root: string, { manifest, envelope, model }: Published): Promise<void> {
+async function installVersion(root: string, { manifest, envelope, model }: Published): Promise<void> {
   const file = join(folder, 'downloaded')
   await writeFile(file, model)
   const store = new ModelStore(root)
-  await store.prepare(manifest, envelope, file)
-  await store.takeOver(manifest, envelope)
+  await store.stage(manifest, envelope, file)
+  await store.activate(manifest, envelope)
 }
 
 /** Returns the version that would serve after a restart: the first that verifies. */
@@ -63,10 +63,10 @@ async function installAndDie(
 describe('crash safety', () => {
   it('leaves the old or the new version intact when an install is killed at any step', async () => {
     const before = join(folder, 'before')
-    for (const version of [1, 2]) await installed(before, publish({ version }))
+    for (const version of [1, 2]) await installVersion(before, publish({ version }))
     const third = publish({ version: 3 })
     const served: (number | undefined)[] = []
-    for (let step = 1; step < MORE_STEPS_THAN_THERE_ARE; step++) {
+    for (let step = 1; step < MAX_STEPS; step++) {
       const root = join(folder, `killed-${step}`)
       await cp(before, root, { recursive: true })
       const end = await installAndDie(root, third, step)
@@ -75,7 +75,7 @@ describe('crash safety', () => {
         expect(end).toBe(`installed in ${step - 1} steps`)
         break
       }
-      expect(await installAndDie(root, third, MORE_STEPS_THAN_THERE_ARE)).toContain('installed')
+      expect(await installAndDie(root, third, MAX_STEPS)).toContain('installed')
       expect(await servingVersion(root), `after a restart and a retry, step ${step}`).toBe(3)
     }
     expect(served.length).toBeGreaterThan(10)
@@ -99,7 +99,7 @@ describe('model names', () => {
   it('never touches the disk for an invalid Kubernetes name', async () => {
     const root = join(folder, 'models')
     const { manifest, envelope } = publish({ namespace: '..' })
-    await expect(new ModelStore(root).prepare(manifest, envelope, 'model')).rejects.toThrow(
+    await expect(new ModelStore(root).stage(manifest, envelope, 'model')).rejects.toThrow(
       'not a Kubernetes object name',
     )
     await expect(new ModelStore(root).remove({ namespace: '..', name: 'x' })).rejects.toThrow(

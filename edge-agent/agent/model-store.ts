@@ -9,10 +9,10 @@ import { basename, dirname, join } from 'node:path'
 
 import { MAXIMUM_ENVELOPE_BYTES } from '#federation/artefact/dsse.ts'
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
-import { sizeOf } from '#federation/coordinator/store/files.ts'
-import { digestHex, digestOf } from '#federation/wire/digest.ts'
+import { getFileSize } from '#federation/coordinator/store/files.ts'
+import { digestHex, computeDigest } from '#federation/wire/digest.ts'
 import { isMissing } from '#federation/disk-errors.ts'
-import { sync, writeDurably } from '#federation/durable.ts'
+import { fsyncPath, writeDurably } from '#federation/durable.ts'
 import { MAXIMUM_BLOB_BYTES } from '#federation/wire/names.ts'
 
 import type { WarningLog } from './expendable-record.ts'
@@ -21,7 +21,7 @@ import type { ModelName } from './verify.ts'
 
 /** Valid Kubernetes namespace and object names. They cannot escape the store's directory. */
 const OBJECT_NAME = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/
-const VERSION_FOLDER = /^(\d{1,10})-[0-9a-f]{16}$/
+const VERSION_DIR = /^(\d{1,10})-[0-9a-f]{16}$/
 const MANIFEST = 'manifest.json'
 const MODEL = 'model.onnx'
 const CURRENT = 'current'
@@ -31,11 +31,11 @@ export function isObjectName(text: string): boolean {
   return OBJECT_NAME.test(text)
 }
 
-export interface StoredFolder {
+export interface StoredDir {
   readonly folder: string
 }
 
-export interface StoredVersion extends StoredFolder {
+export interface StoredVersion extends StoredDir {
   readonly version: number
   /** Version number and digest prefix; see versionName(). */
   readonly name: string
@@ -56,8 +56,8 @@ export class ModelStore {
   /** Lists every model that has a directory. */
   async models(): Promise<ModelName[]> {
     const models: ModelName[] = []
-    for (const namespace of await namesIn(this.#root)) {
-      for (const name of await namesIn(join(this.#root, namespace))) models.push({ namespace, name })
+    for (const namespace of await listSubdirs(this.#root)) {
+      for (const name of await listSubdirs(join(this.#root, namespace))) models.push({ namespace, name })
     }
     return models
   }
@@ -66,81 +66,82 @@ export class ModelStore {
   async candidates(model: ModelName): Promise<StoredVersion[]> {
     const folder = this.folder(model)
     const current = await this.#current(model)
-    const versions = await versionsIn(folder)
+    const versions = await listVersions(folder)
     return versions.sort((a, b) => rank(b, current) - rank(a, current) || b.version - a.version)
   }
 
-  async readManifest({ folder }: StoredFolder): Promise<Uint8Array> {
+  async readManifest({ folder }: StoredDir): Promise<Uint8Array> {
     return await readBounded(join(folder, MANIFEST), MAXIMUM_ENVELOPE_BYTES)
   }
 
-  async readModel({ folder }: StoredFolder, manifest: ModelVersionManifest): Promise<Uint8Array> {
+  async readModel({ folder }: StoredDir, manifest: ModelVersionManifest): Promise<Uint8Array> {
     return await readBounded(join(folder, MODEL), Math.min(manifest.model.size, MAXIMUM_BLOB_BYTES))
   }
 
-  modelFile({ folder }: StoredFolder): string {
+  modelFile({ folder }: StoredDir): string {
     return join(folder, MODEL)
   }
 
   /** Stages a smoke-tested version next to the installed ones. @param modelFile is moved into the store */
-  async prepare(manifest: ModelVersionManifest, envelope: Uint8Array, modelFile: string): Promise<void> {
-    await this.discardPrepared(manifest)
+  async stage(manifest: ModelVersionManifest, envelope: Uint8Array, modelFile: string): Promise<void> {
+    await this.discardStaged(manifest)
     const folder = join(this.folder(manifest), NEXT + versionName(manifest))
     await mkdir(folder, { recursive: true })
     await writeDurably(join(folder, MANIFEST), envelope)
     await rename(modelFile, join(folder, MODEL))
-    await sync(folder)
+    await fsyncPath(folder)
   }
 
   /** Stages an already stored version with this manifest, as shadow trials and confirmations require. */
-  async prepareAgain(manifest: ModelVersionManifest, envelope: Uint8Array): Promise<void> {
+  async restage(manifest: ModelVersionManifest, envelope: Uint8Array): Promise<void> {
     const found = await this.find(manifest)
     if (!found || basename(found.folder) === (await this.#current(manifest))) return
     const folder = join(this.folder(manifest), NEXT + versionName(manifest))
     if (found.folder !== folder) {
-      await this.discardPrepared(manifest)
+      await this.discardStaged(manifest)
       await rename(found.folder, folder)
     }
     const stored = await this.readManifest({ folder }).catch(() => new Uint8Array())
-    if (digestOf(stored) !== digestOf(envelope)) await writeDurably(join(folder, MANIFEST), envelope)
+    if (computeDigest(stored) !== computeDigest(envelope))
+      await writeDurably(join(folder, MANIFEST), envelope)
   }
 
   /** Returns the stored signed manifest with this digest, if any. */
   async findManifest(model: ModelName, digest: string): Promise<Uint8Array | undefined> {
-    const prepared = await this.prepared(model)
-    for (const stored of [...(prepared ? [prepared] : []), ...(await versionsIn(this.folder(model)))]) {
+    const prepared = await this.findStaged(model)
+    for (const stored of [...(prepared ? [prepared] : []), ...(await listVersions(this.folder(model)))]) {
       const envelope = await this.readManifest(stored).catch(() => undefined)
-      if (envelope && digestOf(envelope) === digest) return envelope
+      if (envelope && computeDigest(envelope) === digest) return envelope
     }
     return undefined
   }
 
-  async prepared(model: ModelName): Promise<StoredVersion | undefined> {
-    return (await versionsIn(this.folder(model), NEXT))[0]
+  async findStaged(model: ModelName): Promise<StoredVersion | undefined> {
+    return (await listVersions(this.folder(model), NEXT))[0]
   }
 
-  async discardPrepared(model: ModelName): Promise<void> {
-    const stored = await this.prepared(model)
+  async discardStaged(model: ModelName): Promise<void> {
+    const stored = await this.findStaged(model)
     if (stored) await this.discard(stored)
   }
 
   /** Deletes a stored version, for example a corrupt one that must be downloaded again. */
-  async discard({ folder }: StoredFolder): Promise<void> {
+  async discard({ folder }: StoredDir): Promise<void> {
     await rm(folder, { recursive: true, force: true })
   }
 
   /** Returns the version's directory, or undefined if it must be downloaded. The caller verifies the contents. */
-  async find(manifest: ModelVersionManifest): Promise<StoredFolder | undefined> {
+  async find(manifest: ModelVersionManifest): Promise<StoredDir | undefined> {
     const [folder, name] = [this.folder(manifest), versionName(manifest)]
     for (const candidate of [join(folder, name), join(folder, NEXT + name)]) {
-      const size = await sizeOf(join(candidate, MODEL))
+      const size = await getFileSize(join(candidate, MODEL))
       if (size === manifest.model.size) return { folder: candidate }
     }
     return undefined
   }
 
   /** Makes a stored or staged version current. Keeps the previous version and deletes older ones. */
-  async takeOver(manifest: ModelVersionManifest, envelope: Uint8Array): Promise<void> {
+  async activate(manifest: ModelVersionManifest, envelope: Uint8Array): Promise<void> {
     const [folder, name] = [this.folder(manifest), versionName(manifest)]
     const versionFolder = join(folder, name)
     const found = await this.find(manifest)
@@ -149,7 +150,7 @@ export class ModelStore {
       await rename(found.folder, versionFolder)
     }
     await writeDurably(join(versionFolder, MANIFEST), envelope)
-    for (const made of [folder, dirname(folder), this.#root]) await sync(made)
+    for (const made of [folder, dirname(folder), this.#root]) await fsyncPath(made)
     const before = await this.#current(manifest)
     if (before === name) return
     await writeDurably(join(folder, CURRENT), name)
@@ -157,7 +158,7 @@ export class ModelStore {
   }
 
   /** Points `current` at this version, so that it is tried first at startup. */
-  async prefer(model: ModelName, { folder }: StoredFolder): Promise<void> {
+  async setCurrent(model: ModelName, { folder }: StoredDir): Promise<void> {
     await writeDurably(join(this.folder(model), CURRENT), basename(folder))
   }
 
@@ -183,7 +184,7 @@ export class ModelStore {
 
   async #prune(folder: string, kept: readonly (string | undefined)[]): Promise<void> {
     for (const name of await readdir(folder)) {
-      if (VERSION_FOLDER.test(name) && !kept.includes(name))
+      if (VERSION_DIR.test(name) && !kept.includes(name))
         await rm(join(folder, name), { recursive: true, force: true })
     }
   }
@@ -198,17 +199,17 @@ function rank({ folder }: StoredVersion, current: string | undefined): number {
   return current !== undefined && folder.endsWith(`/${current}`) ? 1 : 0
 }
 
-async function versionsIn(folder: string, prefix = ''): Promise<StoredVersion[]> {
-  return (await namesIn(folder)).flatMap((entry) => {
+async function listVersions(folder: string, prefix = ''): Promise<StoredVersion[]> {
+  return (await listSubdirs(folder)).flatMap((entry) => {
     const name = entry.slice(prefix.length)
-    const version = VERSION_FOLDER.exec(name)?.[1]
+    const version = VERSION_DIR.exec(name)?.[1]
     if (version === undefined || !entry.startsWith(prefix)) return []
     return [{ version: Number(version), name, folder: join(folder, entry) }]
   })
 }
 
 /** Lists the subdirectories whose names are valid object names. */
-async function namesIn(folder: string): Promise<string[]> {
+async function listSubdirs(folder: string): Promise<string[]> {
   try {
     const entries = await readdir(folder, { withFileTypes: true })
     return entries.filter((entry) => entry.isDirectory() && isObjectName(entry.name)).map(({ name }) => name)

@@ -9,20 +9,20 @@ import { DEFAULT_LIMITS, type InferenceError, ModelThread } from './model-thread
 it('completes a request that was still uploading when the thread was retired', async () => {
   const thread = await ModelThread.load(new URL('./thread.ts', import.meta.url), scalingModel(2))
   const arrival = Promise.withResolvers<undefined>()
-  const answering = thread.inUse(async () => {
+  const inference = thread.inUse(async () => {
     await arrival.promise
     const input = { name: 'x', type: 'float32', shape: [1, 3], data: Float32Array.of(1, 1, 1) } as const
     return await thread.run([input], [])
   })
   const retiring = thread.retire()
   arrival.resolve(undefined)
-  expect((await answering)[0]?.data).toEqual(Float32Array.of(2, 2, 2))
+  expect((await inference)[0]?.data).toEqual(Float32Array.of(2, 2, 2))
   await retiring
   expect(thread.alive).toBe(false)
 })
 
 const ONE = [{ name: 'x', type: 'float32', shape: [1, 1], data: Float32Array.of(1) }] as const
-const kindOf = async (running: Promise<unknown>) =>
+const getOutcome = async (running: Promise<unknown>) =>
   await running.then(
     () => 'answered',
     (error: unknown) => (error as InferenceError).kind,
@@ -39,7 +39,7 @@ it('skips queued requests that timed out or were aborted, and retires without ab
   })
   const client = new AbortController()
   const requests = [{}, {}, { signal: client.signal }].map(
-    async (options) => await kindOf(thread.run(ONE, [], options)),
+    async (options) => await getOutcome(thread.run(ONE, [], options)),
   )
   client.abort()
   expect(await Promise.all(requests)).toEqual(['timeout', 'timeout', 'aborted'])

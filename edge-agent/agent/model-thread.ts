@@ -4,7 +4,7 @@
 import { Worker } from 'node:worker_threads'
 
 import '#training/runtime/no-telemetry.ts'
-import { inGpuTurn } from './gpu-turns.ts'
+import { withGpuLock } from './gpu-turns.ts'
 import { isOrdinarySize } from './input-traits.ts'
 import type {
   ModelDescription,
@@ -82,7 +82,7 @@ export class ModelThread {
   #observer: InferenceObserver | undefined
   #description: ModelDescription = { inputs: [], outputs: [] }
   #lastId = 0
-  #ended: Error | undefined
+  #closedError: Error | undefined
 
   private constructor(entry: URL, limits: ModelThreadLimits, gpu: boolean) {
     this.#gpu = gpu
@@ -90,8 +90,10 @@ export class ModelThread {
     const workerData: ModelThreadSettings = { role: 'model', gpu, profileFolder: limits.profileFolder }
     this.#worker = new Worker(entry, { workerData })
     this.#worker.on('message', (reply: ModelReply) => this.#receive(reply))
-    this.#worker.on('error', (error) => this.#died(error instanceof Error ? error.message : String(error)))
-    this.#worker.on('exit', () => this.#died('the model thread exited'))
+    this.#worker.on('error', (error) =>
+      this.#onWorkerExit(error instanceof Error ? error.message : String(error)),
+    )
+    this.#worker.on('exit', () => this.#onWorkerExit('the model thread exited'))
   }
 
   /**
@@ -106,9 +108,9 @@ export class ModelThread {
   ): Promise<ModelThread> {
     const thread = new ModelThread(entry, limits, gpu)
     try {
-      const body = { kind: 'load', bytes: ownBuffer(bytes) } as const
+      const body = { kind: 'load', bytes: toExclusiveBuffer(bytes) } as const
       const reply = await thread.#enqueue({ body, timeoutMs: limits.loadMs, isOrdinary: true })
-      if (reply.kind !== 'loaded') throw new InferenceError('failed', messageOf(reply), true)
+      if (reply.kind !== 'loaded') throw new InferenceError('failed', describeFailure(reply), true)
       thread.#description = reply.description
       return thread
     } catch (error) {
@@ -122,7 +124,7 @@ export class ModelThread {
   }
 
   get alive(): boolean {
-    return this.#ended === undefined
+    return this.#closedError === undefined
   }
 
   /** Whether the worker is computing a request. */
@@ -146,7 +148,7 @@ export class ModelThread {
     const body = { kind: 'run', inputs, outputs } as const
     const reply = await this.#enqueue({ ...options, body, timeoutMs: this.#limits.inferenceMs, isOrdinary })
     if (reply.kind === 'ran') return reply.outputs
-    const message = messageOf(reply)
+    const message = describeFailure(reply)
     throw new InferenceError('failed', message, isOrdinary || !OUT_OF_MEMORY.test(message))
   }
 
@@ -179,11 +181,11 @@ export class ModelThread {
   async #stopWorker(): Promise<void> {
     const stop = async (): Promise<number> => await this.#worker.terminate()
     // Stopping frees GPU resources, so it takes the GPU lock, with a timeout in case another thread hangs.
-    await (this.#gpu ? inGpuTurn(stop, AbortSignal.timeout(this.#limits.loadMs)).catch(stop) : stop())
+    await (this.#gpu ? withGpuLock(stop, AbortSignal.timeout(this.#limits.loadMs)).catch(stop) : stop())
   }
 
   async #enqueue(request: Omit<Job, keyof PromiseWithResolvers<ModelReply>>): Promise<ModelReply> {
-    if (this.#ended) throw this.#ended
+    if (this.#closedError) throw this.#closedError
     const job: Job = { ...request, ...Promise.withResolvers<ModelReply>() }
     const abort = () => this.#drop(job, new InferenceError('aborted', 'the client closed the connection'))
     this.#waiting.add(job)
@@ -245,29 +247,29 @@ export class ModelThread {
     this.#running = undefined
     onSurvived?.()
     job?.resolve(reply)
-    if (this.#ended && !job) this.#stopWorker().catch(() => undefined)
+    if (this.#closedError && !job) this.#stopWorker().catch(() => undefined)
     this.#startNext()
   }
 
-  #died(message: string): void {
+  #onWorkerExit(message: string): void {
     this.#close(message)
     this.#running?.job?.reject(new InferenceError('gone', message, this.#running.isOrdinary))
     this.#running = undefined
   }
 
   #close(message: string): void {
-    this.#ended ??= new InferenceError('gone', message)
-    for (const job of this.#waiting) this.#drop(job, this.#ended)
+    this.#closedError ??= new InferenceError('gone', message)
+    for (const job of this.#waiting) this.#drop(job, this.#closedError)
   }
 }
 
 /** Copies the bytes if their buffer is shared, as it is for small files that Node.js reads into its pool. */
-function ownBuffer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+function toExclusiveBuffer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   const { buffer } = bytes
   if (buffer instanceof ArrayBuffer && buffer.byteLength === bytes.byteLength) return new Uint8Array(buffer)
   return Uint8Array.from(bytes)
 }
 
-function messageOf(reply: ModelReply): string {
+function describeFailure(reply: ModelReply): string {
   return reply.kind === 'failed' ? reply.message : `unexpected reply "${reply.kind}" from the model thread`
 }

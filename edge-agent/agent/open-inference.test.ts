@@ -7,15 +7,15 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { modelBytes, node } from '#training/testdata/models.ts'
 
 import { publish } from '../testing/published.ts'
-import { Catalogue } from './catalogue.ts'
+import { Catalog } from './catalogue.ts'
 import { AgentMetrics } from './metrics.ts'
 import { InferenceError, ModelThread } from './model-thread.ts'
-import { openInference } from './open-inference.ts'
-import { ModelRefused } from './refusals.ts'
+import { createInferenceApi } from './open-inference.ts'
+import { ModelRejectedError } from './refusals.ts'
 
 const LIMIT = 100_000
 
-let catalogue: Catalogue
+let catalog: Catalog
 let metrics: AgentMetrics
 let app: Hono
 let started: boolean
@@ -27,7 +27,7 @@ async function serve(
 ): Promise<void> {
   const { manifest, model } = publish({ namespace, name, version, ...(given && { model: given }) })
   const thread = await ModelThread.load(new URL('./thread.ts', import.meta.url), model)
-  catalogue.serve({ manifest, manifestDigest: '', thread })
+  catalog.activate({ manifest, manifestDigest: '', thread })
 }
 
 /** y = x + 2⁵³, in int64. */
@@ -49,17 +49,17 @@ function overflowingModel(): Uint8Array {
 }
 
 beforeAll(async () => {
-  catalogue = new Catalogue()
-  metrics = new AgentMetrics(catalogue)
+  catalog = new Catalog()
+  metrics = new AgentMetrics(catalog)
   started = true
   const options = {
-    catalogue,
+    catalog: catalog,
     metrics,
     softwareVersion: '1.2.3',
     started: () => started,
     maximumBodyBytes: LIMIT,
   }
-  app = openInference(options)
+  app = createInferenceApi(options)
   await serve('city', 'traffic', { version: 2 })
   await serve('city', 'shared', { version: 3 })
   await serve('harbour', 'shared', { version: 4 })
@@ -68,7 +68,7 @@ beforeAll(async () => {
 })
 
 afterAll(async () => {
-  for (const { thread } of catalogue.all()) await thread.terminate()
+  for (const { thread } of catalog.all()) await thread.terminate()
 })
 
 async function get(path: string): Promise<{ status: number; body: unknown }> {
@@ -151,13 +151,16 @@ describe('health and metadata', () => {
 
   it('is not ready while a desired model has no active version, and reports the reason', async () => {
     const model = { namespace: 'city', name: 'parking' }
-    catalogue.refuse({ ...model, version: 1 }, new ModelRefused('ManifestUntrusted', 'no signature verifies'))
+    catalog.recordRejection(
+      { ...model, version: 1 },
+      new ModelRejectedError('ManifestUntrusted', 'no signature verifies'),
+    )
     expect((await get('/v2/health/ready')).status).toBe(503)
     expect(await get('/v2/models/parking')).toEqual({
       status: 404,
       body: { error: 'model parking has no version loaded: ManifestUntrusted: no signature verifies' },
     })
-    catalogue.remove(model)
+    catalog.remove(model)
     expect((await get('/v2/health/ready')).status).toBe(200)
   })
 })
@@ -276,9 +279,9 @@ describe('inference', () => {
 
 it("counts successes and model failures in the hub's error rate, but not client errors", async () => {
   const model = { namespace: 'city', name: 'overflows' }
-  catalogue.counts.follow(model, { slowerThanSeconds: 60, comparedPercent: 0, shadowPercent: 0 })
+  catalog.counts.setRules(model, { slowerThanSeconds: 60, comparedPercent: 0, shadowPercent: 0 })
   const counted = () =>
-    new Map(catalogue.counts.report(model).map(({ metric, bad, total }) => [metric, [bad, total]]))
+    new Map(catalog.counts.report(model).map(({ metric, bad, total }) => [metric, [bad, total]]))
   const [bad = 0, total = 0] = counted().get('errorRate') ?? []
   const statuses = [[1], [10], []].map(async ([element]) => {
     const inputs = [tensor({ data: [element, 1, 1] })]

@@ -6,26 +6,26 @@ import { type Context, type Handler, Hono } from 'hono'
 import { memoryLimit } from '#federation/process/memory.ts'
 
 import type { BearerTokens } from './bearer-tokens.ts'
-import type { Catalogue, Serving } from './catalogue.ts'
-import { Feedback, judge } from './feedback.ts'
-import { Refusal } from './http-errors.ts'
+import type { Catalog, ActiveModel } from './catalogue.ts'
+import { Feedback, scoreFeedback } from './feedback.ts'
+import { HttpError } from './http-errors.ts'
 import { infer } from './inference.ts'
 import type { AgentMetrics } from './metrics.ts'
 import type { TensorDescription } from './model-jobs.ts'
 import { InferenceError } from './model-thread.ts'
-import { RememberedAnswers } from './remembered-answers.ts'
+import { PredictionCache } from './remembered-answers.ts'
 import { parseJson, readBody, reserveForJson } from './request-body.ts'
 import { RequestBudget, type Reservation } from './request-budget.ts'
 import { discardBody, withReservation } from './request-memory.ts'
-import type { Answered } from './shadow.ts'
-import { BadTensor, DATATYPES } from './tensors.ts'
+import type { CompletedInference } from './shadow.ts'
+import { InvalidTensorError, DATATYPES } from './tensors.ts'
 
 /** Error messages quote names from the request, which can be arbitrarily long. */
 const MAXIMUM_ERROR_LENGTH = 4096
 const FEEDBACK_PATH = /^\/v2\/models\/[^/]+\/feedback$/
 
 export interface OpenInferenceOptions {
-  readonly catalogue: Catalogue
+  readonly catalog: Catalog
   readonly metrics: AgentMetrics
   readonly softwareVersion: string
   /** True once every model on disk has been loaded or rejected. */
@@ -36,20 +36,21 @@ export interface OpenInferenceOptions {
   /** If unset, authentication is disabled. */
   readonly tokens?: BearerTokens | undefined
   /** Called for each successful inference, before the response is sent. */
-  readonly onAnswer?: (answered: Answered) => void
+  readonly onInference?: (completed: CompletedInference) => void
 }
 
 interface ApiContext extends OpenInferenceOptions {
   readonly budget: RequestBudget
-  readonly remembered: RememberedAnswers
+  readonly cache: PredictionCache
 }
 
-export function openInference(options: OpenInferenceOptions): Hono {
-  const { catalogue, softwareVersion, started, budget = new RequestBudget(memoryLimit()) } = options
-  const context = { ...options, budget, remembered: new RememberedAnswers() }
+export function createInferenceApi(options: OpenInferenceOptions): Hono {
+  const { catalog, softwareVersion, started, budget = new RequestBudget(memoryLimit()) } = options
+  const context = { ...options, budget, cache: new PredictionCache() }
   const app = new Hono()
-  const ready = () => started() && catalogue.complete
-  const get = (path: string, handler: Handler) => app.get(path, handler).all(path, onlyBy('GET, HEAD'))
+  const ready = () => started() && catalog.isReady
+  const get = (path: string, handler: Handler) =>
+    app.get(path, handler).all(path, methodNotAllowed('GET, HEAD'))
   const extensions = ['binary_tensor_data']
   get('/v2/health/live', (c) => c.json({ live: true }))
   get('/v2/health/ready', (c) => c.json({ ready: ready() }, ready() ? 200 : 503))
@@ -60,30 +61,30 @@ export function openInference(options: OpenInferenceOptions): Hono {
   })
   get('/v2', (c) => c.json({ name: 'tributary', version: softwareVersion, extensions }))
   for (const path of ['/v2/models/:name', '/v2/models/:name/versions/:version']) {
-    get(path, (c) => c.json(metadata(found(c, options))))
+    get(path, (c) => c.json(metadata(resolveModel(c, options))))
     get(`${path}/ready`, (c) => {
-      const { manifest, thread } = found(c, options)
+      const { manifest, thread } = resolveModel(c, options)
       return c.json({ name: manifest.name, ready: thread.alive }, thread.alive ? 200 : 503)
     })
     app.post(`${path}/infer`, async (c) => await handleInference(c, context))
-    app.all(`${path}/infer`, onlyBy('POST'))
+    app.all(`${path}/infer`, methodNotAllowed('POST'))
   }
   // No version in the path: feedback applies to whichever version served the request.
   const feedback = '/v2/models/:name/feedback'
   app.post(
     feedback,
-    async (c) => await withReservation(c, budget, async (memory) => await takeFeedback(c, context, memory)),
+    async (c) => await withReservation(c, budget, async (memory) => await handleFeedback(c, context, memory)),
   )
-  app.all(feedback, onlyBy('POST'))
+  app.all(feedback, methodNotAllowed('POST'))
   // A catch-all route, because the parent application would otherwise handle unknown paths.
   app.all('*', (c) => {
-    throw new Refusal(404, `${c.req.method} ${c.req.path} is not part of this API`)
+    throw new HttpError(404, `${c.req.method} ${c.req.path} is not part of this API`)
   })
   app.onError(async (error, c) => {
     await discardBody(c, budget)
-    const status = statusOf(error)
+    const status = toHttpStatus(error)
     const headers = {
-      ...(error instanceof Refusal && error.headers),
+      ...(error instanceof HttpError && error.headers),
       ...(status === 503 && { 'Retry-After': '1' }),
     }
     return c.json({ error: error.message.slice(0, MAXIMUM_ERROR_LENGTH) }, status, headers)
@@ -91,9 +92,9 @@ export function openInference(options: OpenInferenceOptions): Hono {
   return app
 }
 
-function onlyBy(allowed: string): Handler {
+function methodNotAllowed(allowed: string): Handler {
   return (c) => {
-    throw new Refusal(405, `${c.req.path} does not support ${c.req.method}; use ${allowed}`, {
+    throw new HttpError(405, `${c.req.path} does not support ${c.req.method}; use ${allowed}`, {
       Allow: allowed,
     })
   }
@@ -106,23 +107,27 @@ function authenticate(c: Context, { tokens, metrics }: OpenInferenceOptions): vo
   const message = `a valid token for ${scope} is required; send it as "Authorization: Bearer <token>"`
   // RFC 6750, section 3: include the error code only if the request had a token.
   const error = c.req.header('Authorization') === undefined ? '' : ', error="invalid_token"'
-  throw new Refusal(401, message, { 'WWW-Authenticate': `Bearer realm="${scope}"${error}` })
+  throw new HttpError(401, message, { 'WWW-Authenticate': `Bearer realm="${scope}"${error}` })
 }
 
-function found(c: Context, { catalogue, started }: OpenInferenceOptions): Serving {
-  const lookup = catalogue.find(c.req.param('name') ?? '')
-  if (lookup.kind === 'missing' && !started()) throw new Refusal(503, 'the agent is still loading its models')
-  if (lookup.kind !== 'found') throw new Refusal(lookup.kind === 'loading' ? 503 : 404, lookup.message)
+function resolveModel(c: Context, { catalog, started }: OpenInferenceOptions): ActiveModel {
+  const lookup = catalog.find(c.req.param('name') ?? '')
+  if (lookup.kind === 'missing' && !started())
+    throw new HttpError(503, 'the agent is still loading its models')
+  if (lookup.kind !== 'found') throw new HttpError(lookup.kind === 'loading' ? 503 : 404, lookup.message)
   const version = c.req.param('version')
   const loaded = String(lookup.serving.manifest.version)
   if (version !== undefined && version !== loaded) {
     const { name } = lookup.serving.manifest
-    throw new Refusal(404, `model ${name}: version ${version} was requested, but version ${loaded} is loaded`)
+    throw new HttpError(
+      404,
+      `model ${name}: version ${version} was requested, but version ${loaded} is loaded`,
+    )
   }
   return lookup.serving
 }
 
-function metadata({ manifest, thread }: Serving) {
+function metadata({ manifest, thread }: ActiveModel) {
   const { inputs, outputs, data } = thread.description
   return {
     name: manifest.name,
@@ -140,43 +145,46 @@ function tensorMetadata({ name, type, shape, columns, window }: TensorDescriptio
 }
 
 async function handleInference(c: Context, context: ApiContext): Promise<Response> {
-  const { catalogue, metrics, budget, remembered, onAnswer, maximumBodyBytes: maximumBytes } = context
-  const serving = found(c, context)
+  const { catalog, metrics, budget, cache, onInference, maximumBodyBytes: maximumBytes } = context
+  const serving = resolveModel(c, context)
   const finish = metrics.startInference(serving.manifest)
   const handle = async (memory: Reservation) =>
-    await infer(c, { serving, counts: catalogue.counts, remembered, onAnswer, maximumBytes, memory })
+    await infer(c, { serving, counts: catalog.counts, cache, onInference, maximumBytes, memory })
   try {
     const response = await serving.thread.inUse(async () => await withReservation(c, budget, handle))
     finish(200)
     return response
   } catch (error) {
-    finish(statusOf(error))
+    finish(toHttpStatus(error))
     throw error
   }
 }
 
-async function takeFeedback(c: Context, context: ApiContext, memory: Reservation): Promise<Response> {
-  const { catalogue, remembered, maximumBodyBytes: maximumBytes } = context
-  const model = found(c, context).manifest
+async function handleFeedback(c: Context, context: ApiContext, memory: Reservation): Promise<Response> {
+  const { catalog, cache, maximumBodyBytes: maximumBytes } = context
+  const model = resolveModel(c, context).manifest
   const body = await readBody(c, { maximumBytes, memory })
   // Scoring copies the labels.
   reserveForJson(body, memory, 3)
   const feedback = parseJson(c, body, Feedback)
-  const answer = remembered.find(model, feedback.id)
-  if (!answer) {
+  const cached = cache.find(model, feedback.id)
+  if (!cached) {
     const kept = 'predictions are cached for a day, or until their feedback arrives or the agent restarts'
-    throw new Refusal(404, `id: no prediction is cached for request ${JSON.stringify(feedback.id)}; ${kept}`)
+    throw new HttpError(
+      404,
+      `id: no prediction is cached for request ${JSON.stringify(feedback.id)}; ${kept}`,
+    )
   }
-  const share = judge(answer, feedback)
-  remembered.forget(model, feedback.id)
-  catalogue.counts.add(answer.manifest, 'accuracy', share)
-  const { name, version } = answer.manifest
+  const share = scoreFeedback(cached, feedback)
+  cache.forget(model, feedback.id)
+  catalog.counts.add(cached.manifest, 'accuracy', share)
+  const { name, version } = cached.manifest
   return c.json({ model_name: name, model_version: String(version), id: feedback.id, ...share })
 }
 
-function statusOf(error: unknown): Refusal['status'] | 500 | 503 | 504 {
-  if (error instanceof Refusal) return error.status
-  if (error instanceof BadTensor) return 400
+function toHttpStatus(error: unknown): HttpError['status'] | 500 | 503 | 504 {
+  if (error instanceof HttpError) return error.status
+  if (error instanceof InvalidTensorError) return 400
   if (!(error instanceof InferenceError)) return 500
   return ({ failed: 500, timeout: 504, aborted: 400, busy: 503, gone: 503 } as const)[error.kind]
 }

@@ -17,7 +17,7 @@ import { selfSignedCertificate, type TestCertificate } from '#federation/wire/te
 
 import { BearerTokens } from './bearer-tokens.ts'
 import { openPort } from './port.ts'
-import { whileServing } from './serving.ts'
+import { withServer } from './serving.ts'
 
 const log = pino({ level: 'silent' })
 const host = '127.0.0.1'
@@ -43,9 +43,9 @@ async function write(files: Files): Promise<void> {
   }
 }
 
-const filesOf = ({ certificate, key }: TestCertificate) => ({ 'tls.crt': certificate, 'tls.key': key })
+const toTlsFiles = ({ certificate, key }: TestCertificate) => ({ 'tls.crt': certificate, 'tls.key': key })
 
-async function statusOf(
+async function requestStatus(
   port: number,
   path: string,
   { token = '', trusted = first } = {},
@@ -67,7 +67,7 @@ async function readChallenge(port: number, headers: Record<string, string>): Pro
 }
 
 it('requires tokens on the model routes and reloads the Secrets without a restart', async () => {
-  await write({ ...filesOf(first), inference: 'ask\n', feedback: 'label\n' })
+  await write({ ...toTlsFiles(first), inference: 'ask\n', feedback: 'label\n' })
   let port = 0
   const options = {
     ...{
@@ -86,9 +86,9 @@ it('requires tokens on the model routes and reloads the Secrets without a restar
     },
     onListening: (number: number) => (port = number),
   }
-  await whileServing(options, async () => {
+  await withServer(options, async () => {
     const statuses = async (path: string) =>
-      await Promise.all(['', 'ask', 'label'].map(async (token) => await statusOf(port, path, { token })))
+      await Promise.all(['', 'ask', 'label'].map(async (token) => await requestStatus(port, path, { token })))
     for (const path of ['/healthz', '/metrics', '/v2/health/live', '/v2/health/ready'])
       expect(await statuses(path)).toEqual([200, 200, 200])
     expect(await statuses('/v2')).toEqual([401, 200, 401])
@@ -99,9 +99,11 @@ it('requires tokens on the model routes and reloads the Secrets without a restar
     for (const path of ['/v2/models/a/feedback', '/v2/models/a/%66eedback'])
       expect(await statuses(path)).toEqual([401, 401, 405])
 
-    await write({ ...filesOf(second), inference: 'new' })
-    await expect.poll(async () => await statusOf(port, '/v2', { token: 'new', trusted: second })).toBe(200)
-    expect(await statusOf(port, '/v2', { token: 'ask', trusted: second })).toBe(401)
+    await write({ ...toTlsFiles(second), inference: 'new' })
+    await expect
+      .poll(async () => await requestStatus(port, '/v2', { token: 'new', trusted: second }))
+      .toBe(200)
+    expect(await requestStatus(port, '/v2', { token: 'ask', trusted: second })).toBe(401)
   })
 })
 
@@ -185,11 +187,11 @@ it('fails to start with an empty tokens or TLS directory', async () => {
 it.each<Files>([{ 'tls.crt': '', 'tls.key': '' }, { 'tls.key': null }, { 'tls.crt': second.certificate }])(
   'keeps the current certificate when the new one is invalid: %#',
   async (files) => {
-    await write(filesOf(first))
+    await write(toTlsFiles(first))
     const port = await openPort(app, { ...portOptions, tlsFolder: folder })
     await write(files)
     await port.reloadCertificate()
-    expect(await statusOf(port.number, '/')).toBe(200)
+    expect(await requestStatus(port.number, '/')).toBe(200)
     port.close()
   },
 )
@@ -197,18 +199,18 @@ it.each<Files>([{ 'tls.crt': '', 'tls.key': '' }, { 'tls.key': null }, { 'tls.cr
 it.each([false, true])(
   'closes the oldest idle connection with a 503 at the limit; TLS: %s',
   async (isTls) => {
-    await write(filesOf(first))
+    await write(toTlsFiles(first))
     const { number: port, close } = await openPort(app, {
       ...portOptions,
       tlsFolder: isTls ? folder : undefined,
     })
-    const ask = async () => {
+    const sendRequest = async () => {
       const socket = isTls ? connectTls({ host, port, servername, ca: first.authority }) : connect(port, host)
       socket.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n')
       await once(socket, 'readable')
       return socket
     }
-    const [oldest, ...others] = [await ask(), await ask(), await ask()]
+    const [oldest, ...others] = [await sendRequest(), await sendRequest(), await sendRequest()]
     expect(await text(oldest)).toMatch(/200 OK.*503 Service Unavailable.*too many connections/s)
     for (const socket of others) expect(await text(socket.end())).toMatch(/^HTTP\/1.1 200 OK.*ok$/s)
     close()

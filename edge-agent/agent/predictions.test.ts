@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 
 import type { TensorValue } from './model-jobs.ts'
-import { differences, predictionsOf } from './predictions.ts'
+import { countDifferences, toPredictions } from './predictions.ts'
 
 const floats = (shape: number[], ...data: number[]): TensorValue => ({
   name: 'y',
@@ -54,19 +54,19 @@ it.each([
   { name: 'different sample counts', a: floats([2], 1, 2), b: floats([1], 1), bad: 1, total: 2 },
   { name: 'no samples', a: floats([0, 2]), b: floats([0, 2]), bad: 0, total: 0 },
 ])('compares $name: $bad of $total samples differ', ({ a, b, bad, total }) => {
-  expect(differences(predictionsOf([a]), predictionsOf([b]))).toEqual({ bad, total })
+  expect(countDifferences(toPredictions([a]), toPredictions([b]))).toEqual({ bad, total })
 })
 
 it.each([
   { a: 0.51, b: 0.99, bad: 0 },
   { a: 0.49, b: 0.51, bad: 1 },
 ])('compares probabilities $a and $b as classes, using the threshold', ({ a, b, bad }) => {
-  const predictions = [a, b].map((value) => predictionsOf([floats([1, 1], value)], { threshold: 0.5 }))
-  expect(differences(predictions[0] ?? [], predictions[1] ?? [])).toEqual({ bad, total: 1 })
+  const predictions = [a, b].map((value) => toPredictions([floats([1, 1], value)], { threshold: 0.5 }))
+  expect(countDifferences(predictions[0] ?? [], predictions[1] ?? [])).toEqual({ bad, total: 1 })
 })
 
 it('counts a sample as different if any output differs', () => {
   const both = (second: number) =>
-    predictionsOf([floats([2], 1, 2), { ...floats([2], 1, second), name: 'z' }])
-  expect(differences(both(2), both(3))).toEqual({ bad: 1, total: 2 })
+    toPredictions([floats([2], 1, 2), { ...floats([2], 1, second), name: 'z' }])
+  expect(countDifferences(both(2), both(3))).toEqual({ bad: 1, total: 2 })
 })

@@ -14,7 +14,7 @@ export interface Prediction {
   readonly values: Float64Array | readonly string[]
 }
 
-export interface Share {
+export interface BadRatio {
   readonly bad: number
   readonly total: number
 }
@@ -22,15 +22,15 @@ export interface Share {
 /** Two numbers match if they differ by at most this fraction of the larger one. */
 const TOLERANCE = 0.05
 
-export function predictionOf({ name, type, shape, data }: TensorValue, threshold?: number): Prediction {
+export function toPrediction({ name, type, shape, data }: TensorValue, threshold?: number): Prediction {
   const samples = shape[0] ?? 1
   const width = samples === 0 ? 1 : data.length / samples
-  if (type === 'string') return { name, kind: 'text', width, values: rows(data as string[], width) }
+  if (type === 'string') return { name, kind: 'text', width, values: joinRows(data as string[], width) }
   const isFloat = type.startsWith('float')
   const numbers = data as Float64Array
   if (width > 1) {
     const best = (_: unknown, sample: number) =>
-      bestOf(numbers.subarray(sample * width, (sample + 1) * width))
+      argmax(numbers.subarray(sample * width, (sample + 1) * width))
     return { name, kind: 'class', width, values: Float64Array.from({ length: samples }, best) }
   }
   // from() would first copy the elements into an array on the heap.
@@ -44,26 +44,29 @@ export function predictionOf({ name, type, shape, data }: TensorValue, threshold
 }
 
 /** Counts the samples for which any output differs. NaN never matches. */
-export function differences(predictions: readonly Prediction[], others: readonly Prediction[]): Share {
+export function countDifferences(
+  predictions: readonly Prediction[],
+  others: readonly Prediction[],
+): BadRatio {
   const pairs = predictions.map((prediction) => ({
     ...prediction,
     other: others.find(({ name }) => name === prediction.name)?.values ?? [],
   }))
   const total = Math.max(0, ...pairs.flatMap(({ values, other }) => [values.length, other.length]))
-  const isAlike = (sample: number) =>
-    pairs.every(({ kind, values, other }) => alike(kind, values[sample], other[sample]))
-  const bad = Array.from({ length: total }, (_, sample) => isAlike(sample)).filter((same) => !same).length
+  const isMatch = (sample: number) =>
+    pairs.every(({ kind, values, other }) => valuesMatch(kind, values[sample], other[sample]))
+  const bad = Array.from({ length: total }, (_, sample) => isMatch(sample)).filter((same) => !same).length
   return { bad, total }
 }
 
-function alike(kind: Prediction['kind'], a?: number | string, b?: number | string): boolean {
+function valuesMatch(kind: Prediction['kind'], a?: number | string, b?: number | string): boolean {
   if (kind !== 'number') return a !== undefined && a === b
   const [one, other] = [Number(a), Number(b)]
   return one === other || Math.abs(one - other) <= TOLERANCE * Math.max(Math.abs(one), Math.abs(other))
 }
 
 /** Returns NaN if any element is NaN. */
-function bestOf(numbers: ArrayLike<number | bigint>): number {
+function argmax(numbers: ArrayLike<number | bigint>): number {
   let best = 0
   for (let index = 0; index < numbers.length; index++) {
     if (Number.isNaN(numbers[index])) return NaN
@@ -72,12 +75,12 @@ function bestOf(numbers: ArrayLike<number | bigint>): number {
   return best
 }
 
-function rows(texts: readonly string[], width: number): readonly string[] {
+function joinRows(texts: readonly string[], width: number): readonly string[] {
   if (width === 1) return texts
   const samples = Array.from({ length: texts.length / width }, (_, sample) => sample * width)
   return samples.map((start) => JSON.stringify(texts.slice(start, start + width)))
 }
 
-export function predictionsOf(outputs: readonly TensorValue[], data?: DataDescription): Prediction[] {
-  return outputs.map((output) => predictionOf(output, data?.threshold))
+export function toPredictions(outputs: readonly TensorValue[], data?: DataDescription): Prediction[] {
+  return outputs.map((output) => toPrediction(output, data?.threshold))
 }

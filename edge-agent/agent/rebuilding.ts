@@ -3,11 +3,11 @@
 import { rm } from 'node:fs/promises'
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
-import { sizeOf } from '#federation/coordinator/store/files.ts'
+import { getFileSize } from '#federation/coordinator/store/files.ts'
 import { type BlobReference, blobFile, partialFile } from '#federation/wire/download.ts'
 
-import { type LoadingContext, usable } from './loading.ts'
-import { ModelRefused } from './refusals.ts'
+import { type LoadingContext, mapLoadErrors } from './loading.ts'
+import { ModelRejectedError } from './refusals.ts'
 
 /** Mirrors the proto message ModelDelta. */
 export interface OfferedDelta {
@@ -15,7 +15,7 @@ export interface OfferedDelta {
   readonly blob?: BlobReference | undefined
 }
 
-export interface Offers {
+export interface DeltaOptions {
   readonly deltas: readonly OfferedDelta[]
   /** Rejects with ModelRejectedError if the blob cannot be downloaded. */
   readonly fetch: (blob: BlobReference) => Promise<string>
@@ -23,18 +23,18 @@ export interface Offers {
 }
 
 /** @returns the file's path, or undefined if the caller must download the full model */
-export async function rebuild(
-  { catalogue, store, downloadFolder, loader, log }: LoadingContext,
+export async function buildFromDelta(
+  { catalog, store, downloadFolder, loader, log }: LoadingContext,
   manifest: ModelVersionManifest,
-  { deltas, fetch, signal }: Offers,
+  { deltas, fetch, signal }: DeltaOptions,
 ): Promise<string | undefined> {
-  const base = catalogue.serving(manifest)?.manifest
+  const base = catalog.serving(manifest)?.manifest
   const delta = deltas.find(({ baseDigest }) => baseDigest === base?.model.digest)?.blob
   const found = base && (await store.find(base))
   if (!delta || !found) return undefined
   const path = blobFile(downloadFolder, manifest.model)
-  const arrived = (await sizeOf(path)) ?? (await sizeOf(partialFile(path))) ?? 0
-  if (arrived + delta.size >= manifest.model.size) return undefined
+  const downloadedBytes = (await getFileSize(path)) ?? (await getFileSize(partialFile(path))) ?? 0
+  if (downloadedBytes + delta.size >= manifest.model.size) return undefined
   const { namespace, name, version } = manifest
   try {
     const work = {
@@ -42,12 +42,12 @@ export async function rebuild(
       delta: await fetch(delta),
       next: { path, ...manifest.model },
     }
-    await loader.guarded(delta.digest, async () => await usable(loader.rebuild(work, signal)))
+    await loader.runGuarded(delta.digest, async () => await mapLoadErrors(loader.rebuild(work, signal)))
     log.info({ namespace, name, version, bytes: delta.size }, 'built model version from delta')
     return path
   } catch (error) {
     signal.throwIfAborted()
-    if (!(error instanceof ModelRefused)) throw error
+    if (!(error instanceof ModelRejectedError)) throw error
     // Otherwise the next pass would retry the same delta.
     await rm(blobFile(downloadFolder, delta), { force: true })
     log.warn(

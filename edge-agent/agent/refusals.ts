@@ -1,7 +1,7 @@
 // All reasons the agent can report for a desired version that is not loaded. docs/api.md shows the same list.
 import { isDiskUnusable } from '#federation/disk-errors.ts'
 
-export const REFUSAL_REASONS = {
+export const REJECTION_REASONS = {
   DownloadFailed: 'The manifest or the model could not be downloaded from the hub. The agent retries.',
   ManifestUntrusted: 'The manifest is malformed or no trusted key signed it.',
   ManifestMismatch: 'The manifest is signed, but for another namespace, name or version.',
@@ -20,20 +20,20 @@ export const REFUSAL_REASONS = {
   InternalError: 'An unexpected error; see the message for details.',
 } as const
 
-export type RefusalReason = keyof typeof REFUSAL_REASONS
+export type RejectionReason = keyof typeof REJECTION_REASONS
 
-export class ModelRefused extends Error {
+export class ModelRejectedError extends Error {
   override readonly name = 'ModelRefused'
-  readonly reason: RefusalReason
+  readonly reason: RejectionReason
 
-  constructor(reason: RefusalReason, message: string) {
+  constructor(reason: RejectionReason, message: string) {
     super(message)
     this.reason = reason
   }
 }
 
-export function asModelRefused(error: unknown): ModelRefused {
-  if (error instanceof ModelRefused) return error
+export function toRejection(error: unknown): ModelRejectedError {
+  if (error instanceof ModelRejectedError) return error
   const message = error instanceof Error ? error.message : String(error)
-  return new ModelRefused(isDiskUnusable(error) ? 'DiskUnusable' : 'InternalError', message)
+  return new ModelRejectedError(isDiskUnusable(error) ? 'DiskUnusable' : 'InternalError', message)
 }

@@ -2,12 +2,12 @@
 // Stores one predicted value per sample and output, and no request data.
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
-import { outputOfClasses } from './class-names.ts'
+import { findClassOutput } from './class-names.ts'
 import type { ModelDescription, TensorValue } from './model-jobs.ts'
-import { type Prediction, predictionsOf } from './predictions.ts'
-import { type ModelName, keyOf } from './verify.ts'
+import { type Prediction, toPredictions } from './predictions.ts'
+import { type ModelName, modelKey } from './verify.ts'
 
-export interface RememberedAnswer {
+export interface CachedPrediction {
   readonly manifest: ModelVersionManifest
   /** Class names of the model that served the request. */
   readonly classes: readonly string[] | undefined
@@ -17,29 +17,29 @@ export interface RememberedAnswer {
 }
 
 /** @param outputs all outputs that the model computed */
-export function rememberedAnswer(
+export function toCachedPrediction(
   manifest: ModelVersionManifest,
   outputs: readonly TensorValue[],
   { data = {} }: ModelDescription,
-): RememberedAnswer {
+): CachedPrediction {
   const { classes } = data
-  const classOutput = classes && outputOfClasses(outputs, data)?.name
-  return { manifest, classes, classOutput, predictions: predictionsOf(outputs, data) }
+  const classOutput = classes && findClassOutput(outputs, data)?.name
+  return { manifest, classes, classOutput, predictions: toPredictions(outputs, data) }
 }
 
-interface Entry extends RememberedAnswer {
+interface Entry extends CachedPrediction {
   readonly size: number
   readonly since: number
 }
 
-const MAXIMUM_ANSWERS = 10_000
-const KEPT_MS = 86_400_000
+const MAX_ENTRIES = 10_000
+const TTL_MS = 86_400_000
 /** Each value takes about 8 bytes. */
 const MAXIMUM_VALUES = 1_000_000
 
-export class RememberedAnswers {
+export class PredictionCache {
   /** Oldest first. */
-  readonly #answers = new Map<string, Entry>()
+  readonly #entries = new Map<string, Entry>()
   readonly #now: () => number
   #size = 0
 
@@ -49,40 +49,43 @@ export class RememberedAnswers {
   }
 
   /** A reused request ID replaces the earlier entry. */
-  add(id: string, answer: RememberedAnswer): void {
-    const key = `${keyOf(answer.manifest)} ${id}`
+  add(id: string, cached: CachedPrediction): void {
+    const key = `${modelKey(cached.manifest)} ${id}`
     this.#drop(key)
-    const size = answer.predictions.reduce((sum, prediction) => sum + sizeOf(prediction), key.length / 8)
-    this.#answers.set(key, { ...answer, size, since: this.#now() })
+    const size = cached.predictions.reduce(
+      (sum, prediction) => sum + estimateSize(prediction),
+      key.length / 8,
+    )
+    this.#entries.set(key, { ...cached, size, since: this.#now() })
     this.#size += size
-    for (const [oldest, entry] of this.#answers) {
-      const fits = this.#answers.size <= MAXIMUM_ANSWERS && this.#size <= MAXIMUM_VALUES
-      if (fits && this.#isKept(entry)) break
+    for (const [oldest, entry] of this.#entries) {
+      const fits = this.#entries.size <= MAX_ENTRIES && this.#size <= MAXIMUM_VALUES
+      if (fits && this.#isFresh(entry)) break
       this.#drop(oldest)
     }
   }
 
-  find(model: ModelName, id: string): RememberedAnswer | undefined {
-    const answer = this.#answers.get(`${keyOf(model)} ${id}`)
-    return answer && this.#isKept(answer) ? answer : undefined
+  find(model: ModelName, id: string): CachedPrediction | undefined {
+    const cached = this.#entries.get(`${modelKey(model)} ${id}`)
+    return cached && this.#isFresh(cached) ? cached : undefined
   }
 
   /** Call once the feedback has been scored. */
   forget(model: ModelName, id: string): void {
-    this.#drop(`${keyOf(model)} ${id}`)
+    this.#drop(`${modelKey(model)} ${id}`)
   }
 
-  #isKept({ since }: Entry): boolean {
-    return this.#now() - since < KEPT_MS
+  #isFresh({ since }: Entry): boolean {
+    return this.#now() - since < TTL_MS
   }
 
   #drop(key: string): void {
-    this.#size -= this.#answers.get(key)?.size ?? 0
-    this.#answers.delete(key)
+    this.#size -= this.#entries.get(key)?.size ?? 0
+    this.#entries.delete(key)
   }
 }
 
-function sizeOf({ kind, values }: Prediction): number {
+function estimateSize({ kind, values }: Prediction): number {
   if (kind !== 'text') return values.length
   return (values as readonly string[]).reduce((sum, text) => sum + 1 + text.length / 4, 0)
 }

@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { writeRecord } from '#federation/coordinator/store/files.ts'
 import { formatVersion } from '#federation/format-version.ts'
 
-import { type WarningLog, readExpendableRecord } from './expendable-record.ts'
+import { type WarningLog, readOptionalRecord } from './expendable-record.ts'
 import type { SignedVersion } from './succession.ts'
 import type { ModelName } from './verify.ts'
 
@@ -33,11 +33,11 @@ export class RemovedModels {
     this.#log = log
   }
 
-  async lastOf(model: ModelName): Promise<SignedVersion | undefined> {
+  async findLast(model: ModelName): Promise<SignedVersion | undefined> {
     return (await this.#read()).find((removed) => isSame(removed, model))
   }
 
-  async remember({ namespace, name, uid, version, created, model }: Removed): Promise<void> {
+  async add({ namespace, name, uid, version, created, model }: Removed): Promise<void> {
     const others = (await this.#read()).filter((removed) => !isSame(removed, { namespace, name }))
     const last = { namespace, name, uid, version, created, model }
     await writeRecord(this.#file, [...others, last].slice(-MAXIMUM_MODELS))
@@ -45,7 +45,7 @@ export class RemovedModels {
 
   /** A corrupt file must not block all future installs. */
   async #read(): Promise<Removed[]> {
-    return (await readExpendableRecord(this.#file, z.array(Removed), this.#log)) ?? []
+    return (await readOptionalRecord(this.#file, z.array(Removed), this.#log)) ?? []
   }
 }
 

@@ -6,7 +6,7 @@ import type { HttpBindings } from '@hono/node-server'
 import type { Context } from 'hono'
 import { z } from 'zod'
 
-import { Refusal, warn } from './http-errors.ts'
+import { HttpError, warn } from './http-errors.ts'
 import { measureJson } from './json-size.ts'
 import type { Reservation } from './request-budget.ts'
 
@@ -23,7 +23,7 @@ export interface BodyLimits {
 }
 
 /** Returns the Node.js request and response, or undefined if the app is called without a socket. */
-export function bindingsOf(c: Context): HttpBindings | undefined {
+export function getBindings(c: Context): HttpBindings | undefined {
   return c.env as HttpBindings | undefined
 }
 
@@ -31,39 +31,39 @@ export async function readBody(c: Context, limits: BodyLimits): Promise<Buffer> 
   const body = await receive(c, limits)
   const encoding = c.req.header('Content-Encoding')?.trim().toLowerCase() ?? ''
   if (encoding === 'identity' || encoding === '') return body
-  if (endOfPlainRequest(body) !== undefined) {
+  if (findPlainJsonEnd(body) !== undefined) {
     warn(c, 'Content-Encoding was ignored: the body is plain JSON')
     return body
   }
   if (encoding !== 'gzip' && encoding !== 'deflate') {
     const message = `Content-Encoding ${encoding} is not supported; send gzip, deflate or none`
-    throw new Refusal(415, message, { 'Accept-Encoding': 'gzip, deflate' })
+    throw new HttpError(415, message, { 'Accept-Encoding': 'gzip, deflate' })
   }
   try {
-    return await gather(DECOMPRESSORS[encoding]().end(body), limits, 'decompressed request body')
+    return await readChunks(DECOMPRESSORS[encoding]().end(body), limits, 'decompressed request body')
   } catch (error) {
-    if (error instanceof Refusal) throw error
-    throw new Refusal(400, `the request body is not ${encoding}, although its Content-Encoding declares it`)
+    if (error instanceof HttpError) throw error
+    throw new HttpError(400, `the request body is not ${encoding}, although its Content-Encoding declares it`)
   }
 }
 
 async function receive(c: Context, { maximumBytes, memory }: BodyLimits): Promise<Buffer> {
-  const announced = Number(c.req.header('Content-Length') ?? NaN)
-  if (announced > maximumBytes) throw tooLarge('request body', maximumBytes)
-  const incoming: IncomingMessage | undefined = bindingsOf(c)?.incoming
+  const declaredLength = Number(c.req.header('Content-Length') ?? NaN)
+  if (declaredLength > maximumBytes) throw tooLarge('request body', maximumBytes)
+  const incoming: IncomingMessage | undefined = getBindings(c)?.incoming
   // Destroying the stream would close the connection before the client receives the error.
   const chunks = incoming?.iterator({ destroyOnReturn: false }) ?? c.req.raw.body
   if (!chunks) return Buffer.alloc(0)
   try {
-    return await gather(chunks, { maximumBytes: announced || maximumBytes, memory }, 'request body')
+    return await readChunks(chunks, { maximumBytes: declaredLength || maximumBytes, memory }, 'request body')
   } catch (error) {
-    if (error instanceof Refusal) throw error
-    throw new Refusal(400, 'the upload was aborted before the request body was complete')
+    if (error instanceof HttpError) throw error
+    throw new HttpError(400, 'the upload was aborted before the request body was complete')
   }
 }
 
 /** Reserves memory as bytes arrive, not by declared size. Copying into one buffer bounds the cost of tiny chunks. */
-async function gather(
+async function readChunks(
   chunks: AsyncIterable<Uint8Array>,
   { maximumBytes, memory }: BodyLimits,
   what: string,
@@ -88,12 +88,12 @@ async function gather(
   return buffer.subarray(0, length)
 }
 
-function tooLarge(what: string, maximumBytes: number): Refusal {
-  return new Refusal(413, `the ${what} is larger than ${maximumBytes} bytes`)
+function tooLarge(what: string, maximumBytes: number): HttpError {
+  return new HttpError(413, `the ${what} is larger than ${maximumBytes} bytes`)
 }
 
 /** Returns the end offset of the JSON if the body is only a plain JSON inference request. */
-export function endOfPlainRequest(body: Buffer): number | undefined {
+export function findPlainJsonEnd(body: Buffer): number | undefined {
   if (!/^\s*(\{|$)/.test(body.toString('utf8', 0, 64))) return undefined
   const { end, isClosed } = measureJson(body)
   const isPlain = isClosed && body.subarray(end).every((byte) => byte <= 0x20) && body.includes('"inputs"')
@@ -104,7 +104,7 @@ export function endOfPlainRequest(body: Buffer): number | undefined {
 export function reserveForJson(json: Uint8Array, memory: Reservation, copies = 1): void {
   const { depth, memoryBytes, heapBytes } = measureJson(json)
   if (depth > MAXIMUM_DEPTH)
-    throw new Refusal(
+    throw new HttpError(
       400,
       `the request body is nested ${depth} levels deep; expected at most ${MAXIMUM_DEPTH}`,
     )
@@ -120,7 +120,7 @@ export function parseJson<Schema extends z.ZodType>(
   const result = schema.safeParse(decodeJson(c, json))
   if (result.success) return result.data
   const issue = result.error.issues[0]
-  throw new Refusal(400, `${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'malformed'}`)
+  throw new HttpError(400, `${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'malformed'}`)
 }
 
 function decodeJson(c: Context, json: Uint8Array): unknown {
@@ -128,8 +128,8 @@ function decodeJson(c: Context, json: Uint8Array): unknown {
     return JSON.parse(new TextDecoder().decode(json))
   } catch {
     const type = c.req.header('Content-Type')?.toLowerCase()
-    if (type === undefined || MAY_BE_JSON.test(type)) throw new Refusal(400, 'the request body is not JSON')
-    throw new Refusal(415, `Content-Type ${type} is not supported; send application/json`)
+    if (type === undefined || MAY_BE_JSON.test(type)) throw new HttpError(400, 'the request body is not JSON')
+    throw new HttpError(415, `Content-Type ${type} is not supported; send application/json`)
   }
 }
 

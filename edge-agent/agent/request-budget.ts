@@ -6,7 +6,7 @@ import { getHeapStatistics } from 'node:v8'
 
 import { collectGarbage, privateMemory } from '#federation/process/memory.ts'
 
-import { Refusal } from './http-errors.ts'
+import { HttpError } from './http-errors.ts'
 
 const KIB = 1024
 const MIB = 1024 * KIB
@@ -19,7 +19,7 @@ const SMALL_SHARE = 1 / 32
 const LIMIT_PER_CONNECTION = 512 * KIB
 const MAXIMUM_CONNECTIONS = 16_384
 /** Garbage collection blocks for tens of milliseconds, so it is only forced when it can free this much. */
-const WORTH_COLLECTING_BYTES = 8 * MIB
+const GC_THRESHOLD_BYTES = 8 * MIB
 const COLLECT_INTERVAL_MS = 1_000
 const DRAIN_STEP_MS = 100
 const DRAIN_STEPS = 300
@@ -102,7 +102,7 @@ export class RequestBudget {
   /** Counts received and discarded bytes as garbage. */
   noteDiscarded(bytes: number): void {
     this.#garbageBytes += bytes
-    if (this.#garbageBytes >= WORTH_COLLECTING_BYTES && this.#probe.usedBytes() > this.#usableBytes)
+    if (this.#garbageBytes >= GC_THRESHOLD_BYTES && this.#probe.usedBytes() > this.#usableBytes)
       this.#collect()
   }
 
@@ -113,7 +113,7 @@ export class RequestBudget {
       const mustWait = () => this.#reserved > this.#reservedBySmall && !this.#fits(0, 0)
       for (let step = 0; step < DRAIN_STEPS && mustWait(); step++) await delay(DRAIN_STEP_MS)
       // A smoke test gets the memory that this process leaves free, so collect past requests' garbage first.
-      if (this.#garbageBytes >= WORTH_COLLECTING_BYTES || !this.#fits(0, 0)) this.#collect()
+      if (this.#garbageBytes >= GC_THRESHOLD_BYTES || !this.#fits(0, 0)) this.#collect()
       return await load()
     } finally {
       this.#loadingBytes -= bytes
@@ -127,25 +127,25 @@ export class RequestBudget {
     // The bytes this request holds are already allocated, so the measured usage includes them.
     if (this.#fits(bytes - held, heapBytes)) return
     const isDue = performance.now() - this.#collectedMs >= COLLECT_INTERVAL_MS
-    if (isDue || this.#garbageBytes >= WORTH_COLLECTING_BYTES) this.#collect()
+    if (isDue || this.#garbageBytes >= GC_THRESHOLD_BYTES) this.#collect()
     if (this.#fits(bytes - held, heapBytes)) return
     this.#assertPossible(total, heapBytes)
-    const message = `not enough free memory for this request (about ${mebibytes(total)}); retry, or send a smaller batch`
-    throw new Refusal(503, message)
+    const message = `not enough free memory for this request (about ${formatMiB(total)}); retry, or send a smaller batch`
+    throw new HttpError(503, message)
   }
 
   #assertPossible(bytes: number, heapBytes: number): void {
     if (bytes <= SMALL_BYTES) return
     // The last measurement may include a version that has since been unloaded.
     this.#measure()
-    const most = Math.max(SMALL_BYTES, this.#usableBytes - this.#idleBytes)
+    const maxBytes = Math.max(SMALL_BYTES, this.#usableBytes - this.#idleBytes)
     const { limitBytes } = this.#probe.heap()
-    if (bytes <= most && heapBytes <= limitBytes) return
-    const [needed, limit] = bytes > most ? [bytes, most] : [heapBytes, limitBytes]
+    if (bytes <= maxBytes && heapBytes <= limitBytes) return
+    const [needed, limit] = bytes > maxBytes ? [bytes, maxBytes] : [heapBytes, limitBytes]
     const remedy = 'send a smaller batch, or raise agent.resources.limits.memory'
-    throw new Refusal(
+    throw new HttpError(
       413,
-      `the request needs about ${mebibytes(needed)} of memory, the limit is ${mebibytes(limit)}; ${remedy}`,
+      `the request needs about ${formatMiB(needed)} of memory, the limit is ${formatMiB(limit)}; ${remedy}`,
     )
   }
 
@@ -173,6 +173,6 @@ function smallPart(bytes: number): number {
   return bytes <= SMALL_BYTES ? bytes : 0
 }
 
-function mebibytes(bytes: number): string {
+function formatMiB(bytes: number): string {
   return `${Math.ceil(bytes / MIB)} MiB`
 }

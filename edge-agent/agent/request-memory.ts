@@ -4,7 +4,7 @@ import { finished } from 'node:stream/promises'
 import type { HttpBindings } from '@hono/node-server'
 import type { Context } from 'hono'
 
-import { bindingsOf } from './request-body.ts'
+import { getBindings } from './request-body.ts'
 import type { RequestBudget, Reservation } from './request-budget.ts'
 
 /** Fixed cost of a request's objects and headers. */
@@ -21,7 +21,7 @@ export async function withReservation(
   try {
     memory.add(OVERHEAD_BYTES)
     const response = await handle(memory)
-    afterResponse(bindingsOf(c), release)
+    afterResponse(getBindings(c), release)
     return response
   } catch (error) {
     release()
@@ -46,7 +46,7 @@ function afterResponse(bindings: HttpBindings | undefined, callback: () => void)
 
 /** Drains a rejected request's body, because many clients read the response only after sending everything. */
 export async function discardBody(c: Context, budget: RequestBudget): Promise<void> {
-  const { incoming, outgoing } = bindingsOf(c) ?? {}
+  const { incoming, outgoing } = getBindings(c) ?? {}
   if (!incoming || incoming.readableEnded || incoming.destroyed) return
   incoming.on('data', (chunk: Buffer) => budget.noteDiscarded(chunk.byteLength)).resume()
   // Without keep-alive the response closes the connection, and a client that is still sending would see only a reset.

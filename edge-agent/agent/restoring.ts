@@ -1,9 +1,9 @@
 // Loads installed models from disk without the hub. Stored files are verified just like new downloads.
 import { mkdir } from 'node:fs/promises'
 
-import { type LoadingContext, loaded, tryOutIfInterrupted } from './loading.ts'
+import { type LoadingContext, loadModel, smokeTestIfInterrupted } from './loading.ts'
 import type { StoredVersion } from './model-store.ts'
-import { ModelRefused, type RefusalReason, asModelRefused } from './refusals.ts'
+import { ModelRejectedError, type RejectionReason, toRejection } from './refusals.ts'
 import { readRolloutState } from './rollout-record.ts'
 import { type ModelName, checkManifest, checkModel } from './verify.ts'
 
@@ -11,37 +11,38 @@ import { type ModelName, checkManifest, checkModel } from './verify.ts'
 export async function restoreModels(context: LoadingContext): Promise<void> {
   await mkdir(context.downloadFolder, { recursive: true })
   for (const model of await context.store.models()) {
-    if (context.catalogue.serving(model)) continue
+    if (context.catalog.serving(model)) continue
     if (!(await restoreModel(context, model))) context.log.error(model, 'no installed version can be served')
   }
 }
 
 /** Reloads models whose thread has died. */
-export async function reviveModels(context: LoadingContext): Promise<void> {
-  for (const { manifest, thread } of context.catalogue.all()) {
+export async function reloadDeadModels(context: LoadingContext): Promise<void> {
+  for (const { manifest, thread } of context.catalog.all()) {
     if (!thread.alive) await restoreModel(context, manifest)
   }
 }
 
 async function restoreModel(context: LoadingContext, { namespace, name }: ModelName): Promise<boolean> {
   const model = { namespace, name }
-  const { store, catalogue } = context
+  const { store, catalog } = context
   const candidates = await store.candidates(model)
   const rolledBack = await findRolledBack(context, model, candidates)
   // Try a rolled-back version last: it is better than serving nothing.
   const ordered = candidates.toSorted(
     (a, b) => Number(a === rolledBack?.stored) - Number(b === rolledBack?.stored),
   )
-  let isSetAside = ordered[0] !== candidates[0]
+  let skippedCurrent = ordered[0] !== candidates[0]
   for (const candidate of ordered) {
-    const refusal = await restoreVersion(context, model, candidate)
-    if (refusal === undefined) {
+    const rejection = await restoreVersion(context, model, candidate)
+    if (rejection === undefined) {
       // The next install keeps only the `current` version as its fallback, so that must be one that works.
-      if (isSetAside) await store.prefer(model, candidate)
-      if (rolledBack) catalogue.refuse({ ...model, version: rolledBack.stored.version }, rolledBack.refusal)
+      if (skippedCurrent) await store.setCurrent(model, candidate)
+      if (rolledBack)
+        catalog.recordRejection({ ...model, version: rolledBack.stored.version }, rolledBack.rejection)
       return true
     }
-    isSetAside ||= refusal === 'ModelSetAside'
+    skippedCurrent ||= rejection === 'ModelSetAside'
   }
   return false
 }
@@ -50,7 +51,7 @@ async function findRolledBack(
   { store, keys }: LoadingContext,
   model: ModelName,
   candidates: readonly StoredVersion[],
-): Promise<{ stored: StoredVersion; refusal: ModelRefused } | undefined> {
+): Promise<{ stored: StoredVersion; rejection: ModelRejectedError } | undefined> {
   for (const stored of candidates) {
     try {
       const manifest = checkManifest(
@@ -59,7 +60,7 @@ async function findRolledBack(
         keys,
       )
       const { failure } = await readRolloutState(store, manifest)
-      if (failure !== undefined) return { stored, refusal: new ModelRefused('ModelFailing', failure) }
+      if (failure !== undefined) return { stored, rejection: new ModelRejectedError('ModelFailing', failure) }
     } catch {
       // The error is logged when the version is loaded.
     }
@@ -72,29 +73,29 @@ export async function restoreVersion(
   context: LoadingContext,
   model: ModelName,
   candidate: StoredVersion,
-): Promise<RefusalReason | undefined> {
-  const { store, keys, catalogue, loader, firstMinutes, log } = context
+): Promise<RejectionReason | undefined> {
+  const { store, keys, catalog, loader, crashGuard, log } = context
   const identity = { ...model, version: candidate.version }
   try {
     const envelope = await store.readManifest(candidate)
     const manifest = checkManifest(envelope, identity, keys)
     const { digest } = manifest.model
-    await firstMinutes.admit(model, digest)
-    await tryOutIfInterrupted(context, store.modelFile(candidate), manifest.model)
-    const serving = await loader.guarded(digest, async () => {
+    await crashGuard.assertAllowed(model, digest)
+    await smokeTestIfInterrupted(context, store.modelFile(candidate), manifest.model)
+    const serving = await loader.runGuarded(digest, async () => {
       const verified = checkModel(manifest, await store.readModel(candidate, manifest))
-      return await loaded(context, verified, envelope)
+      return await loadModel(context, verified, envelope)
     })
-    serving.thread.observe(await firstMinutes.begin(model, digest, { isNew: false }))
+    serving.thread.observe(await crashGuard.begin(model, digest, { isNew: false }))
     // Not awaited: a stalled upload to the replaced version must not block the caller.
-    catalogue
-      .serve(serving)
+    catalog
+      .activate(serving)
       ?.thread.retire()
       .catch(() => undefined)
     log.info(identity, 'restored installed model')
     return undefined
   } catch (error) {
-    const { reason, message } = asModelRefused(error)
+    const { reason, message } = toRejection(error)
     log.error({ ...identity, reason, detail: message }, 'failed to restore installed model')
     return reason
   }

@@ -8,7 +8,7 @@ import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 import { writeRecord } from '#federation/coordinator/store/files.ts'
 import { formatVersion } from '#federation/format-version.ts'
 
-import { readExpendableRecord } from './expendable-record.ts'
+import { readOptionalRecord } from './expendable-record.ts'
 import { type ModelStore, versionName } from './model-store.ts'
 
 const KEPT_VERSIONS = 8
@@ -30,7 +30,7 @@ export async function readRolloutState(
   store: ModelStore,
   manifest: ModelVersionManifest,
 ): Promise<RolloutState> {
-  const known = (await readVersions(store, manifest)).find(({ key }) => key === keyOf(manifest))
+  const known = (await readVersions(store, manifest)).find(({ key }) => key === versionKey(manifest))
   return known?.state ?? { candidate: false, attempt: 0 }
 }
 
@@ -39,21 +39,21 @@ export async function writeRolloutState(
   manifest: ModelVersionManifest,
   state: RolloutState,
 ): Promise<void> {
-  const others = (await readVersions(store, manifest)).filter(({ key }) => key !== keyOf(manifest))
-  const versions = [...others, { key: keyOf(manifest), state }].slice(-KEPT_VERSIONS)
-  await writeRecord(fileOf(store, manifest), { versions })
+  const others = (await readVersions(store, manifest)).filter(({ key }) => key !== versionKey(manifest))
+  const versions = [...others, { key: versionKey(manifest), state }].slice(-KEPT_VERSIONS)
+  await writeRecord(getRecordPath(store, manifest), { versions })
 }
 
 /** A corrupt file must not prevent serving. The hub resends the rollout rules. */
 async function readVersions(store: ModelStore, manifest: ModelVersionManifest) {
-  return (await readExpendableRecord(fileOf(store, manifest), RolloutRecord, store.log))?.versions ?? []
+  return (await readOptionalRecord(getRecordPath(store, manifest), RolloutRecord, store.log))?.versions ?? []
 }
 
 /** Includes the UID, because a recreated EdgeModel can have the same version number and digest. */
-function keyOf(manifest: ModelVersionManifest): string {
+function versionKey(manifest: ModelVersionManifest): string {
   return `${versionName(manifest)} ${manifest.uid ?? ''}`
 }
 
-function fileOf(store: ModelStore, manifest: ModelVersionManifest): string {
+function getRecordPath(store: ModelStore, manifest: ModelVersionManifest): string {
   return join(store.folder(manifest), 'rollout.json')
 }

@@ -2,14 +2,14 @@
 // new versions.
 import { once } from 'node:events'
 
-import { takeWishes } from './hand-over.ts'
-import { type ServingOptions, whileServing } from './serving.ts'
+import { startSyncServer } from './hand-over.ts'
+import { type ServerOptions, withServer } from './serving.ts'
 
 /** Rejects with the signal's reason, or if the port or the state directory is unusable. */
-export async function runServing(options: ServingOptions): Promise<never> {
+export async function runServer(options: ServerOptions): Promise<never> {
   const { signal } = options
-  return await whileServing(options, async (context) => {
-    const stop = await takeWishes(context, options)
+  return await withServer(options, async (context) => {
+    const stop = await startSyncServer(context, options)
     try {
       if (!signal.aborted) await once(signal, 'abort')
       throw signal.reason

@@ -10,69 +10,77 @@ import { sleep } from '#federation/wire/backoff.ts'
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
 
 import { installWhileFetching } from './fetching.ts'
-import type { NodeModels } from './follower.ts'
-import type { InstallerContext, WantedModel } from './installation.ts'
-import { HEARD, MAXIMUM_MESSAGE_BYTES, PATHS, PassOutcome, Report, type Wish, socketOf } from './messages.ts'
-import type { RefusalReason } from './refusals.ts'
-import { keyOf } from './verify.ts'
+import type { ModelServer } from './follower.ts'
+import type { InstallerContext, InstallTarget } from './installation.ts'
+import {
+  HUB_SEEN_PARAM,
+  MAXIMUM_MESSAGE_BYTES,
+  PATHS,
+  SyncResult,
+  Report,
+  type DesiredState,
+  getSocketPath,
+} from './messages.ts'
+import type { RejectionReason } from './refusals.ts'
+import { modelKey } from './verify.ts'
 
-const ANSWER_MS = 5_000
-const LOOK_MS = 1_000
+const REPORT_TIMEOUT_MS = 5_000
+const POLL_INTERVAL_MS = 1_000
 
-export interface ServingLinkOptions {
+export interface ServerClientOptions {
   /** The state directory shared with the server. */
   readonly stateFolder: string
   readonly download: InstallerContext['download']
   readonly log: Logger
 }
 
-export class ServingLink implements NodeModels {
-  readonly #options: ServingLinkOptions
+export class ServerClient implements ModelServer {
+  readonly #options: ServerClientOptions
   #known: readonly ServedModel[] = []
-  #wanted: readonly WantedModel[] = []
+  #desired: readonly InstallTarget[] = []
 
-  constructor(options: ServingLinkOptions) {
+  constructor(options: ServerClientOptions) {
     this.#options = options
   }
 
   /** Resolves once the server responds. */
   async ready(signal: AbortSignal): Promise<void> {
-    for (let looks = 0; ; looks++) {
+    for (let attempts = 0; ; attempts++) {
       try {
-        await this.#ask(PATHS.report, Report)
+        await this.#request(PATHS.report, Report)
         return
       } catch (error) {
-        if (looks === 0) this.#options.log.info({ error: String(error) }, 'waiting for the server process')
-        await sleep(LOOK_MS, signal)
+        if (attempts === 0) this.#options.log.info({ error: String(error) }, 'waiting for the server process')
+        await sleep(POLL_INTERVAL_MS, signal)
       }
     }
   }
 
-  async report(heardSecondsAgo?: number): Promise<readonly ServedModel[]> {
+  async report(hubSeenSecondsAgo?: number): Promise<readonly ServedModel[]> {
     try {
-      const heard = heardSecondsAgo === undefined ? '' : `?${HEARD}=${heardSecondsAgo}`
-      this.#known = (await this.#ask(PATHS.report + heard, Report)).models
+      const query = hubSeenSecondsAgo === undefined ? '' : `?${HUB_SEEN_PARAM}=${hubSeenSecondsAgo}`
+      this.#known = (await this.#request(PATHS.report + query, Report)).models
       return this.#known
     } catch (error) {
-      return this.#silent(String(error))
+      return this.#reportUnresponsive(String(error))
     }
   }
 
-  async install(wanted: () => readonly WantedModel[], signal: AbortSignal): Promise<boolean> {
-    this.#wanted = wanted()
+  async install(getDesired: () => readonly InstallTarget[], signal: AbortSignal): Promise<boolean> {
+    this.#desired = getDesired()
     await this.ready(signal)
-    const pass = async (failures: Wish['failures']) => {
-      const wish: Wish = { models: [...wanted()], failures }
-      return await this.#ask(PATHS.wish, PassOutcome, { wish, signal })
+    const pass = async (failures: DesiredState['failures']) => {
+      const desired: DesiredState = { models: [...getDesired()], failures }
+      return await this.#request(PATHS.wish, SyncResult, { desired, signal })
     }
     return await installWhileFetching(pass, this.#options.download, signal)
   }
 
   /** Reports every known model as failed, so that the hub does not assume the node has no models. */
-  #silent(message: string): ServedModel[] {
-    const failureReason: RefusalReason = 'AgentSilent'
+  #reportUnresponsive(message: string): ServedModel[] {
+    const failureReason: RejectionReason = 'AgentSilent'
     const failureMessage = `the server process on this node is not responding: ${message}`
-    const versions = new Map([...this.#known, ...this.#wanted].map((model) => [keyOf(model), model]))
+    const versions = new Map([...this.#known, ...this.#desired].map((model) => [modelKey(model), model]))
     return [...versions.values()].map(({ namespace, name, version }) => {
       return {
         namespace,
@@ -87,30 +95,30 @@ export class ServingLink implements NodeModels {
   }
 
   /** Report requests have a timeout. Sync requests do not, because they may load large models. */
-  async #ask<Schema extends z.ZodType>(
+  async #request<Schema extends z.ZodType>(
     path: string,
     schema: Schema,
-    pass?: { wish: Wish; signal: AbortSignal },
+    pass?: { desired: DesiredState; signal: AbortSignal },
   ): Promise<z.output<Schema>> {
     const outgoing = request({
-      socketPath: socketOf(this.#options.stateFolder),
+      socketPath: getSocketPath(this.#options.stateFolder),
       path,
       method: pass ? 'POST' : 'GET',
       // No keep-alive: a pooled connection may close just as it is reused.
       agent: false,
-      signal: pass?.signal ?? AbortSignal.timeout(ANSWER_MS),
+      signal: pass?.signal ?? AbortSignal.timeout(REPORT_TIMEOUT_MS),
     })
     // Errors after the response has started surface when its body is read.
     outgoing.on('error', () => {})
-    outgoing.end(pass && JSON.stringify(pass.wish))
+    outgoing.end(pass && JSON.stringify(pass.desired))
     const [response] = (await once(outgoing, 'response')) as [IncomingMessage]
-    const text = await textOf(response)
+    const text = await readText(response)
     if (response.statusCode !== 200) throw new Error(`${path}: ${response.statusCode} ${text}`)
     return schema.parse(JSON.parse(text))
   }
 }
 
-async function textOf(response: IncomingMessage): Promise<string> {
+async function readText(response: IncomingMessage): Promise<string> {
   const parts: Buffer[] = []
   let size = 0
   for await (const part of response as AsyncIterable<Buffer>) {

@@ -7,20 +7,20 @@ import { expect, it } from 'vitest'
 
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
-import { AnswerDrift } from './answer-drift.ts'
-import { whileServing } from './serving.ts'
+import { PredictionDrift } from './answer-drift.ts'
+import { withServer } from './serving.ts'
 
 it('keeps the drift counts of an installed model that fails to load', async () => {
   const stateFolder = await mkdtemp(join(tmpdir(), 'tributary-serving-'))
   await mkdir(join(stateFolder, 'models', 'city', 'traffic'), { recursive: true })
   const file = join(stateFolder, 'answer-drift.json')
-  const drift = new AnswerDrift({ file })
+  const drift = new PredictionDrift({ file })
   const manifest: ModelVersionManifest = {
     ...{ namespace: 'city', name: 'traffic', uid: 'uid', version: 1, created: '2026-01-01T00:00:00Z' },
     ...{ model: { digest: 'sha256:1', size: 1 }, metrics: {}, participants: 0, samples: 0 },
   }
-  const said = { name: 'y', kind: 'class' as const, width: 1, values: Float64Array.of(1) }
-  drift.add({ manifest, predictions: [said], classOutput: undefined })
+  const prediction = { name: 'y', kind: 'class' as const, width: 1, values: Float64Array.of(1) }
+  drift.add({ manifest, predictions: [prediction], classOutput: undefined })
   await drift.save([manifest])
   const counted = await readFile(file, 'utf8')
   const options = {
@@ -33,7 +33,7 @@ it('keeps the drift counts of an installed model that fails to load', async () =
     },
     ...{ softwareVersion: 'test', log: pino({ level: 'silent' }), signal: new AbortController().signal },
   }
-  await whileServing(options, async () => Promise.resolve())
+  await withServer(options, async () => Promise.resolve())
   expect(await readFile(file, 'utf8')).toBe(counted)
   await rm(stateFolder, { recursive: true })
 })

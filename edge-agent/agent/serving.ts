@@ -7,29 +7,29 @@ import { join } from 'node:path'
 import { Hono } from 'hono'
 import type { Logger } from 'pino'
 
-import { Journal } from '#federation/process/journal.ts'
+import { CrashJournal } from '#federation/process/journal.ts'
 import { memoryKills, memoryLimit } from '#federation/process/memory.ts'
 import { SerialQueue } from '#federation/serial-queue.ts'
 
-import { AnswerDrift } from './answer-drift.ts'
+import { PredictionDrift } from './answer-drift.ts'
 import { BearerTokens } from './bearer-tokens.ts'
-import { Catalogue } from './catalogue.ts'
-import { FirstMinutes } from './first-minutes.ts'
+import { Catalog } from './catalogue.ts'
+import { CrashLoopGuard } from './first-minutes.ts'
 import { HubSilence } from './hub-silence.ts'
 import { rollBackFailingCanaries } from './local-rollback.ts'
-import { downloadFolderOf } from './messages.ts'
-import { CarefulLoader } from './model-loader.ts'
+import { getDownloadDir } from './messages.ts'
+import { IsolatedLoader } from './model-loader.ts'
 import { AgentMetrics } from './metrics.ts'
 import { ModelStore } from './model-store.ts'
-import { openInference } from './open-inference.ts'
+import { createInferenceApi } from './open-inference.ts'
 import { openPort, type Port } from './port.ts'
 import { RequestBudget } from './request-budget.ts'
-import { restoreModels, reviveModels } from './restoring.ts'
-import { type Answered, Shadow } from './shadow.ts'
-import type { ServingContext } from './companions.ts'
-import { UnseenTrials } from './unseen-trials.ts'
+import { restoreModels, reloadDeadModels } from './restoring.ts'
+import { type CompletedInference, ShadowRunner } from './shadow.ts'
+import type { ServerContext } from './companions.ts'
+import { ShadowTrials } from './unseen-trials.ts'
 
-export interface ServingOptions {
+export interface ServerOptions {
   readonly keys: readonly KeyObject[]
   /** UID of this pod. */
   readonly pod?: string | undefined
@@ -54,7 +54,7 @@ export interface ServingOptions {
 }
 
 const MAXIMUM_BODY_BYTES = 16 * 1024 * 1024
-const REVIVE_INTERVAL_MS = 10_000
+const RELOAD_INTERVAL_MS = 10_000
 const CANARY_INTERVAL_MS = 2_000
 /** Polled, because the kubelet updates a mounted Secret by swapping symlinks. */
 const SECRETS_INTERVAL_MS = 2_000
@@ -63,8 +63,8 @@ const RESTORE_INTERVAL_MS = 3_600_000
 /** A crash loses the drift counts since the last save. */
 const SAVE_DRIFT_INTERVAL_MS = 3_600_000
 
-interface ProcessContext extends ServingContext {
-  readonly drift: AnswerDrift
+interface ProcessContext extends ServerContext {
+  readonly drift: PredictionDrift
   readonly budget: RequestBudget
 }
 
@@ -72,21 +72,21 @@ interface ProcessContext extends ServingContext {
  * Restores the installed models, then serves until `work` settles. Rejects if the port or the state directory is
  * unusable.
  */
-export async function whileServing<Outcome>(
-  options: ServingOptions,
-  work: (context: ServingContext) => Promise<Outcome>,
+export async function withServer<Outcome>(
+  options: ServerOptions,
+  work: (context: ServerContext) => Promise<Outcome>,
 ): Promise<Outcome> {
   const { stateFolder, log, signal } = options
   // Only an out-of-memory kill counts against the model being loaded; an ordinary restart does not.
-  const journal = await Journal.open(join(stateFolder, 'journal'), Date.now, memoryKills)
-  const drift = new AnswerDrift({ file: join(stateFolder, 'answer-drift.json') })
+  const journal = await CrashJournal.open(join(stateFolder, 'journal'), Date.now, memoryKills)
+  const drift = new PredictionDrift({ file: join(stateFolder, 'answer-drift.json') })
   await drift.load(log)
-  await emptyProfileFolder(options)
-  const context = loadingContext(options, journal, drift)
-  const { catalogue, store, passes } = context
+  await resetProfileDir(options)
+  const context = createContext(options, journal, drift)
+  const { catalog, store, passes } = context
   // A graceful shutdown must not count as a crash of the models that are loaded or loading.
   const close = async () => {
-    context.firstMinutes.close()
+    context.crashGuard.close()
     context.trials.close()
     await journal.close()
   }
@@ -96,15 +96,16 @@ export async function whileServing<Outcome>(
   signal.addEventListener('abort', onAbort, { once: true })
   // Keep the counts of installed models that failed to load, because they may load later.
   const saveDrift = async () => await drift.save(await store.models())
-  const inTurn = (task: typeof reviveModels) => async () => await passes.run(async () => await task(context))
+  const serialized = (task: typeof reloadDeadModels) => async () =>
+    await passes.run(async () => await task(context))
   const tasks = [
-    repeatedly(inTurn(reviveModels), REVIVE_INTERVAL_MS, options),
-    repeatedly(inTurn(restoreModels), RESTORE_INTERVAL_MS, options),
-    repeatedly(async () => await rollBackFailingCanaries(context), CANARY_INTERVAL_MS, options),
-    repeatedly(saveDrift, SAVE_DRIFT_INTERVAL_MS, options),
+    createPeriodicTask(serialized(reloadDeadModels), RELOAD_INTERVAL_MS, options),
+    createPeriodicTask(serialized(restoreModels), RESTORE_INTERVAL_MS, options),
+    createPeriodicTask(async () => await rollBackFailingCanaries(context), CANARY_INTERVAL_MS, options),
+    createPeriodicTask(saveDrift, SAVE_DRIFT_INTERVAL_MS, options),
   ]
   let started = false
-  catalogue.expect(await store.models())
+  catalog.expect(await store.models())
   const port = await listen(options, context, () => started)
   try {
     await restoreModels(context)
@@ -120,19 +121,19 @@ export async function whileServing<Outcome>(
       log.warn({ error: String(error) }, 'failed to persist drift counts'),
     )
     await context.shadow.close()
-    await Promise.all(catalogue.all().map(async ({ thread }) => await thread.terminate()))
+    await Promise.all(catalog.all().map(async ({ thread }) => await thread.terminate()))
   }
 }
 
-function profileFolderOf({ stateFolder }: ServingOptions): string {
+function getProfileDir({ stateFolder }: ServerOptions): string {
   return join(stateFolder, 'profiles')
 }
 
 /** A crash during loading leaves a profile behind. */
-async function emptyProfileFolder(options: ServingOptions): Promise<void> {
+async function resetProfileDir(options: ServerOptions): Promise<void> {
   try {
-    await rm(profileFolderOf(options), { recursive: true, force: true })
-    await mkdir(profileFolderOf(options), { recursive: true })
+    await rm(getProfileDir(options), { recursive: true, force: true })
+    await mkdir(getProfileDir(options), { recursive: true })
   } catch (error) {
     options.log.warn(
       { error: String(error) },
@@ -141,11 +142,15 @@ async function emptyProfileFolder(options: ServingOptions): Promise<void> {
   }
 }
 
-function loadingContext(options: ServingOptions, journal: Journal, drift: AnswerDrift): ProcessContext {
+function createContext(
+  options: ServerOptions,
+  journal: CrashJournal,
+  drift: PredictionDrift,
+): ProcessContext {
   const { stateFolder, keys, threadEntry: entry, softwareVersion, pod, log } = options
   const memoryBytes = memoryLimit()
   const store = new ModelStore(join(stateFolder, 'models'), log)
-  const catalogue = new Catalogue(drift)
+  const catalog = new Catalog(drift)
   const circumstances = `${memoryBytes} ${softwareVersion} ${pod}`
   const onLoaded = (reason: string | undefined): void =>
     reason === undefined
@@ -153,18 +158,18 @@ function loadingContext(options: ServingOptions, journal: Journal, drift: Answer
       : log.warn({ reason }, 'model is running on the CPU')
   const gpu = options.gpu ? { onLoaded } : undefined
   const budget = new RequestBudget(memoryBytes)
-  const profileFolder = profileFolderOf(options)
+  const profileFolder = getProfileDir(options)
   return {
     drift,
     budget,
     passes: new SerialQueue(),
     store,
-    catalogue,
+    catalog,
     silence: new HubSilence(),
-    shadow: new Shadow({ counts: catalogue.counts, budget, log }),
+    shadow: new ShadowRunner({ counts: catalog.counts, budget, log }),
     keys,
-    downloadFolder: downloadFolderOf(stateFolder),
-    loader: new CarefulLoader({
+    downloadFolder: getDownloadDir(stateFolder),
+    loader: new IsolatedLoader({
       entry,
       journal,
       softwareVersion,
@@ -174,37 +179,45 @@ function loadingContext(options: ServingOptions, journal: Journal, drift: Answer
       budget,
       profileFolder,
     }),
-    firstMinutes: new FirstMinutes({ store, circumstances }),
-    trials: new UnseenTrials({ store, circumstances, counts: catalogue.counts }),
+    crashGuard: new CrashLoopGuard({ store, circumstances }),
+    trials: new ShadowTrials({ store, circumstances, counts: catalog.counts }),
     log,
   }
 }
 
 async function listen(
-  options: ServingOptions,
+  options: ServerOptions,
   context: ProcessContext,
   started: () => boolean,
 ): Promise<Pick<Port, 'close'>> {
   const { softwareVersion, tokensFolder, log } = options
-  const { catalogue, shadow, silence, drift, budget } = context
+  const { catalog, shadow, silence, drift, budget } = context
   const tokens = tokensFolder === undefined ? undefined : await BearerTokens.open(tokensFolder, log)
-  const metrics = new AgentMetrics(catalogue, silence)
+  const metrics = new AgentMetrics(catalog, silence)
   const app = new Hono()
   app.get('/healthz', (c) => c.text('ok'))
   app.get('/metrics', async (c) => c.body(await metrics.text(), 200, { 'content-type': metrics.contentType }))
-  const onAnswer = (answered: Answered) => {
-    shadow.offer(answered)
-    drift.add(answered)
+  const onInference = (completed: CompletedInference) => {
+    shadow.mirror(completed)
+    drift.add(completed)
   }
-  const inference = { catalogue, metrics, onAnswer, softwareVersion, started, budget, tokens }
-  app.route('/', openInference({ ...inference, maximumBodyBytes: MAXIMUM_BODY_BYTES }))
+  const inference = {
+    catalog: catalog,
+    metrics,
+    onInference: onInference,
+    softwareVersion,
+    started,
+    budget,
+    tokens,
+  }
+  app.route('/', createInferenceApi({ ...inference, maximumBodyBytes: MAXIMUM_BODY_BYTES }))
   const onEvicted = () => metrics.countRejection('TooManyConnections')
   const port = await openPort(app, { ...options, maximumConnections: budget.maximumConnections, onEvicted })
   const reloadSecrets = async () => {
     await port.reloadCertificate()
     await tokens?.reload()
   }
-  const reloading = repeatedly(reloadSecrets, SECRETS_INTERVAL_MS, options)
+  const reloading = createPeriodicTask(reloadSecrets, SECRETS_INTERVAL_MS, options)
   reloading.start()
   options.onListening?.(port.number)
   const close = () => {
@@ -215,15 +228,15 @@ async function listen(
 }
 
 /** Runs a task at an interval, skipping a tick while the previous run is in progress. */
-function repeatedly(task: () => Promise<void>, intervalMs: number, { log }: ServingOptions) {
+function createPeriodicTask(task: () => Promise<void>, intervalMs: number, { log }: ServerOptions) {
   let timer: NodeJS.Timeout | undefined
-  let under = false
+  let isRunning = false
   const tick = () => {
-    if (under) return
-    under = true
+    if (isRunning) return
+    isRunning = true
     task()
       .catch((error: unknown) => log.error({ error: String(error) }, 'periodic maintenance failed'))
-      .finally(() => (under = false))
+      .finally(() => (isRunning = false))
   }
   return {
     start: () => (timer = setInterval(tick, intervalMs)),

@@ -63,7 +63,7 @@ export class Session {
       // Errors are thrown anyway, and ONNX Runtime's log would quote request data.
       logSeverityLevel: 4,
     })
-    const probe = () => feedsOf(onCpu.inputMetadata.map(describe).map(someNumbers))
+    const probe = () => toFeeds(onCpu.inputMetadata.map(describe).map(createProbeInput))
     // Imported lazily, so that agents without a GPU do not load it.
     const chosen = gpu
       ? await (await import('./gpu-session.ts')).preferGpu(bytes, onCpu, probe())
@@ -102,7 +102,7 @@ export class Session {
 
   /** @param outputs names of the requested outputs; empty means all */
   async run(inputs: readonly TensorValue[], outputs: readonly string[]): Promise<TensorValue[]> {
-    const feeds = feedsOf(inputs)
+    const feeds = toFeeds(inputs)
     const fetches = outputs.length > 0 ? outputs : this.#session.outputNames
     const results = await this.#session.run(feeds, [...fetches])
     return fetches.map((name) => fromTensor(name, results[name]))
@@ -150,13 +150,13 @@ function zeros({ name, type, shape }: TensorDescription, batchSize = 1): TensorV
 }
 
 /** Builds a nonzero input, because zeros would hide a wrong product. Integers stay 0, as they may be indices. */
-function someNumbers(input: TensorDescription): TensorValue {
+function createProbeInput(input: TensorDescription): TensorValue {
   const value = zeros(input)
   const { data } = value
   return data instanceof Float32Array ? { ...value, data: data.map((_, at) => Math.sin(at + 1) ** 2) } : value
 }
 
-function feedsOf(inputs: readonly TensorValue[]): Record<string, ort.Tensor> {
+function toFeeds(inputs: readonly TensorValue[]): Record<string, ort.Tensor> {
   return Object.fromEntries(
     inputs.map(({ name, type, data, shape }) => [name, new ort.Tensor(type, data, shape)]),
   )

@@ -5,46 +5,46 @@ import type { Logger } from 'pino'
 
 import { memoryLimit } from '#federation/process/memory.ts'
 
-import type { AnswerCounts } from './answer-counts.ts'
-import type { Serving } from './catalogue.ts'
-import { workingBytesOf } from './input-traits.ts'
+import type { InferenceStats } from './answer-counts.ts'
+import type { ActiveModel } from './catalogue.ts'
+import { estimateWorkingBytes } from './input-traits.ts'
 import type { TensorValue } from './model-jobs.ts'
-import { MEMORY_OF_FILE } from './model-loader.ts'
+import { LOAD_MEMORY_FACTOR } from './model-loader.ts'
 import { InferenceError } from './model-thread.ts'
-import { differences, predictionsOf } from './predictions.ts'
-import type { RememberedAnswer } from './remembered-answers.ts'
+import { countDifferences, toPredictions } from './predictions.ts'
+import type { CachedPrediction } from './remembered-answers.ts'
 import type { RequestBudget } from './request-budget.ts'
-import { type ModelName, keyOf } from './verify.ts'
+import { type ModelName, modelKey } from './verify.ts'
 
 /** A completed inference, with its inputs. */
-export interface Answered extends RememberedAnswer {
-  readonly thread: Serving['thread']
+export interface CompletedInference extends CachedPrediction {
+  readonly thread: ActiveModel['thread']
   readonly inputs: readonly TensorValue[]
   /** Requested output names; empty means all. */
   readonly names: readonly string[]
 }
 
 /** A stored version that should receive mirrored requests. */
-export interface Companion {
-  readonly manifest: Serving['manifest']
+export interface ShadowModel {
+  readonly manifest: ActiveModel['manifest']
   /** Percentage of requests to mirror. */
   readonly percent: number
   /** True for the next version, false for the previous one. */
   readonly isNext: boolean
-  readonly load: () => Promise<Serving['thread']>
+  readonly load: () => Promise<ActiveModel['thread']>
 }
 
-interface Loaded extends Companion {
+interface LoadedShadow extends ShadowModel {
   /** Undefined if loading failed; the load is not retried. */
-  readonly thread: Serving['thread'] | undefined
+  readonly thread: ActiveModel['thread'] | undefined
 }
 
-interface Answering extends Companion {
-  readonly thread: Serving['thread']
+interface RunningShadow extends ShadowModel {
+  readonly thread: ActiveModel['thread']
 }
 
 export interface ShadowOptions {
-  readonly counts: AnswerCounts
+  readonly counts: InferenceStats
   readonly log: Logger
   /** A comparison needs as much memory as the original request. */
   readonly budget?: RequestBudget | undefined
@@ -54,9 +54,9 @@ export interface ShadowOptions {
   readonly memoryLeft?: () => number
 }
 
-export class Shadow {
+export class ShadowRunner {
   readonly #options: ShadowOptions & Required<Pick<ShadowOptions, 'random' | 'memoryLeft'>>
-  readonly #loaded = new Map<string, Loaded>()
+  readonly #loaded = new Map<string, LoadedShadow>()
 
   constructor(options: ShadowOptions) {
     const memoryLeft = () => memoryLimit() - process.memoryUsage.rss()
@@ -67,19 +67,19 @@ export class Shadow {
    * Starts mirroring requests to this version. If it cannot be loaded, the reason is logged.
    * @returns whether the shadow model is running
    */
-  async accompany(companion: Companion): Promise<boolean> {
-    const key = keyOf(companion.manifest)
+  async start(shadowModel: ShadowModel): Promise<boolean> {
+    const key = modelKey(shadowModel.manifest)
     const loaded = this.#loaded.get(key)
-    const isKept = loaded && isSame(loaded, companion) && loaded.thread?.alive !== false
-    const thread = isKept ? loaded.thread : await this.#load(companion)
-    this.#loaded.set(key, { ...companion, thread })
+    const isKept = loaded && isSame(loaded, shadowModel) && loaded.thread?.alive !== false
+    const thread = isKept ? loaded.thread : await this.#load(shadowModel)
+    this.#loaded.set(key, { ...shadowModel, thread })
     return thread !== undefined
   }
 
   /** Unloads all shadow models except these. */
-  async keep(companions: readonly Companion[]): Promise<void> {
+  async retainOnly(models: readonly ShadowModel[]): Promise<void> {
     for (const [key, loaded] of this.#loaded) {
-      if (companions.some((companion) => isSame(companion, loaded))) continue
+      if (models.some((shadowModel) => isSame(shadowModel, loaded))) continue
       this.#loaded.delete(key)
       await loaded.thread?.retire()
     }
@@ -87,19 +87,21 @@ export class Shadow {
 
   /** Unloads this model's shadow. */
   async drop(model: ModelName): Promise<void> {
-    await this.keep([...this.#loaded].flatMap(([key, loaded]) => (key === keyOf(model) ? [] : loaded)))
+    await this.retainOnly(
+      [...this.#loaded].flatMap(([key, loaded]) => (key === modelKey(model) ? [] : loaded)),
+    )
   }
 
   /** Call after every successful inference. */
-  offer(answered: Answered): void {
+  mirror(completed: CompletedInference): void {
     const { random, log } = this.#options
-    const loaded = this.#loaded.get(keyOf(answered.manifest))
+    const loaded = this.#loaded.get(modelKey(completed.manifest))
     const thread = loaded?.thread
     if (!thread || random() * 100 >= loaded.percent) return
     setImmediate(() => {
-      const isGone = this.#loaded.get(keyOf(answered.manifest))?.thread !== thread
-      if (isGone || answered.thread.isBusy || thread.isBusy) return
-      this.#compare({ ...loaded, thread }, answered).catch((error: unknown) => {
+      const isGone = this.#loaded.get(modelKey(completed.manifest))?.thread !== thread
+      if (isGone || completed.thread.isBusy || thread.isBusy) return
+      this.#compare({ ...loaded, thread }, completed).catch((error: unknown) => {
         log.debug({ error: String(error) }, 'shadow comparison failed')
       })
     })
@@ -109,14 +111,14 @@ export class Shadow {
     for (const { thread } of this.#loaded.values()) await thread?.terminate()
   }
 
-  async #load({ manifest, load }: Companion): Promise<Serving['thread'] | undefined> {
+  async #load({ manifest, load }: ShadowModel): Promise<ActiveModel['thread'] | undefined> {
     const { log, memoryLeft } = this.#options
     const { namespace, name, version } = manifest
-    const needed = manifest.model.size * MEMORY_OF_FILE
+    const needed = manifest.model.size * LOAD_MEMORY_FACTOR
     const left = memoryLeft()
     try {
       if (needed <= left) return await load()
-      const sizes = `the shadow model needs ${mebibytes(needed)} of memory, but only ${mebibytes(left)} are free`
+      const sizes = `the shadow model needs ${formatMiB(needed)} of memory, but only ${formatMiB(left)} are free`
       throw new Error(`${sizes}; raise agent.resources.limits.memory`)
     } catch (error) {
       const detail = error instanceof Error ? error.message : String(error)
@@ -125,24 +127,27 @@ export class Shadow {
     }
   }
 
-  async #compare({ manifest, isNext, thread }: Answering, answered: Answered): Promise<void> {
-    const { inputs, names, predictions } = answered
+  async #compare({ manifest, isNext, thread }: RunningShadow, completed: CompletedInference): Promise<void> {
+    const { inputs, names, predictions } = completed
     const memory = this.#options.budget?.open()
-    memory?.add(workingBytesOf(inputs, thread.description))
+    memory?.add(estimateWorkingBytes(inputs, thread.description))
     const infer = async () => await thread.run(inputs, names)
-    const outputs = await (isNext ? this.#counted(manifest, infer) : infer()).finally(() =>
+    const outputs = await (isNext ? this.#runAndCount(manifest, infer) : infer()).finally(() =>
       memory?.shrinkTo(0),
     )
-    const others = predictionsOf(outputs, thread.description.data)
-    const judged = isNext ? manifest : answered.manifest
-    this.#options.counts.add(judged, 'agreement', differences(predictions, others))
+    const others = toPredictions(outputs, thread.description.data)
+    const evaluated = isNext ? manifest : completed.manifest
+    this.#options.counts.add(evaluated, 'agreement', countDifferences(predictions, others))
   }
 
   /** Shadow inferences of the next version count toward its error rate and latency like real ones. */
-  async #counted<Outcome>(next: Serving['manifest'], infer: () => Promise<Outcome>): Promise<Outcome> {
+  async #runAndCount<Outcome>(
+    next: ActiveModel['manifest'],
+    infer: () => Promise<Outcome>,
+  ): Promise<Outcome> {
     const { counts } = this.#options
     try {
-      const outcome = await counts.timed(next, infer)
+      const outcome = await counts.measureLatency(next, infer)
       counts.add(next, 'errorRate', { bad: 0, total: 1 })
       return outcome
     } catch (error) {
@@ -153,10 +158,10 @@ export class Shadow {
   }
 }
 
-function isSame(one: Companion, other: Companion): boolean {
+function isSame(one: ShadowModel, other: ShadowModel): boolean {
   return one.isNext === other.isNext && one.manifest.model.digest === other.manifest.model.digest
 }
 
-function mebibytes(bytes: number): string {
+function formatMiB(bytes: number): string {
   return `${Math.ceil(bytes / 2 ** 20)} MiB`
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { countedIn, groupsOf, stabilityIndex } from './stability.ts'
+import { countPerBin, computeBins, stabilityIndex } from './stability.ts'
 
 const TENS = new Array<number>(10).fill(100)
 
@@ -16,16 +16,16 @@ it.each([
 describe('computeBins', () => {
   it('splits numbers into deciles', () => {
     const numbers = Array.from({ length: 1000 }, (_, index) => (index * 7) % 1000)
-    const groups = groupsOf(numbers, true)
+    const groups = computeBins(numbers, true)
     expect(groups).toEqual([99, 199, 299, 399, 499, 599, 699, 799, 899])
-    expect(countedIn(groups, numbers, true)).toEqual(TENS)
-    expect(countedIn(groups, [-5, 99, 99.5, 1e9], true)).toEqual([2, 1, 0, 0, 0, 0, 0, 0, 0, 1])
+    expect(countPerBin(groups, numbers, true)).toEqual(TENS)
+    expect(countPerBin(groups, [-5, 99, 99.5, 1e9], true)).toEqual([2, 1, 0, 0, 0, 0, 0, 0, 0, 1])
   })
 
   it('gives the 15 most frequent classes their own bins and pools the rest', () => {
     const classes = Array.from({ length: 20 }, (_, index) => new Array<string>(index + 1).fill(`${index}`))
-    const groups = groupsOf(classes.flat(), false)
+    const groups = computeBins(classes.flat(), false)
     expect(groups).toEqual(Array.from({ length: 15 }, (_, index) => `${19 - index}`))
-    expect(countedIn(groups, ['19', '0', 'new', '19'], false).join('')).toBe(`2${'0'.repeat(14)}2`)
+    expect(countPerBin(groups, ['19', '0', 'new', '19'], false).join('')).toBe(`2${'0'.repeat(14)}2`)
   })
 })

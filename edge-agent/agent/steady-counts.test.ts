@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
 
-import { SteadyCounts } from './steady-counts.ts'
+import { CountThrottle } from './steady-counts.ts'
 
 const served = (version: number, total: number): ServedModel => ({
   namespace: 'city',
@@ -22,24 +22,24 @@ const served = (version: number, total: number): ServedModel => ({
 
 it('refreshes counts once a minute or on a version change, and passes other fields through', () => {
   let now = 0
-  const counts = new SteadyCounts(
+  const counts = new CountThrottle(
     () => 0.5,
     () => now,
   )
-  const told = (model: ServedModel) => counts.in([model]).map(({ details }) => details)
+  const report = (model: ServedModel) => counts.apply([model]).map(({ details }) => details)
   const details = (total: number, at: number, version = 1) => [
     { ...served(version, total).details, floorUnixMs: at },
   ]
-  expect(told(served(1, 10))).toEqual(details(10, 10))
+  expect(report(served(1, 10))).toEqual(details(10, 10))
   now = 59_999
-  expect(told(served(1, 20))).toEqual(details(10, 20))
+  expect(report(served(1, 20))).toEqual(details(10, 20))
   now = 60_000
-  expect(told(served(1, 30))).toEqual(details(30, 30))
-  expect(told(served(2, 1))).toEqual(details(1, 1, 2))
-  expect(told(served(2, 2))).toEqual(details(1, 2, 2))
+  expect(report(served(1, 30))).toEqual(details(30, 30))
+  expect(report(served(2, 1))).toEqual(details(1, 1, 2))
+  expect(report(served(2, 2))).toEqual(details(1, 2, 2))
 })
 
 it('passes through a model without details, as an older server reports it', () => {
   const { details: _, ...older } = served(1, 0)
-  expect(new SteadyCounts(() => 0).in([older])).toEqual([older])
+  expect(new CountThrottle(() => 0).apply([older])).toEqual([older])
 })

@@ -2,16 +2,16 @@
 // are refreshed once a minute, when the loaded version changes, and on every report during a rollout step.
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
 
-import { keyOf } from './verify.ts'
+import { modelKey } from './verify.ts'
 
 const INTERVAL_MS = 60_000
 
-export class SteadyCounts {
+export class CountThrottle {
   readonly #random: () => number
   readonly #now: () => number
   #due = 0
   #loaded = ''
-  #told: readonly ServedModel[] = []
+  #lastReported: readonly ServedModel[] = []
 
   /**
    * @param random uniform in [0, 1)
@@ -23,16 +23,16 @@ export class SteadyCounts {
   }
 
   /** Returns the models with the counts to report now. */
-  in(models: readonly ServedModel[], isMeasuring = false): ServedModel[] {
-    const loaded = JSON.stringify(models.map((model) => [keyOf(model), model.version, model.digest]))
+  apply(models: readonly ServedModel[], isMeasuring = false): ServedModel[] {
+    const loaded = JSON.stringify(models.map((model) => [modelKey(model), model.version, model.digest]))
     if (isMeasuring || loaded !== this.#loaded || this.#now() >= this.#due) {
       this.#loaded = loaded
-      this.#told = models
+      this.#lastReported = models
       // Jitter, so that agents that received a version together do not report in lockstep.
       this.#due = this.#now() + INTERVAL_MS * (0.75 + this.#random() / 2)
     }
     return models.map(({ details, ...model }, index) => {
-      const counts = this.#told[index]?.details?.counts ?? []
+      const counts = this.#lastReported[index]?.details?.counts ?? []
       return details ? { ...model, details: { ...details, counts } } : model
     })
   }

@@ -6,10 +6,10 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 
 import { publish } from '../testing/published.ts'
-import { AnswerDrift } from './answer-drift.ts'
-import { FirstMinutes } from './first-minutes.ts'
+import { PredictionDrift } from './answer-drift.ts'
+import { CrashLoopGuard } from './first-minutes.ts'
 import { ModelStore } from './model-store.ts'
-import { giveOwnersWord, readOwnersWord } from './owners-word.ts'
+import { applyOverride, readOverride } from './owners-word.ts'
 import { readRolloutState } from './rollout-record.ts'
 
 const { manifest } = publish()
@@ -33,9 +33,9 @@ it.each([
     const counts = { sinceMs: 0, total: 0, sample: [], reference: [], counts: [], index: 0.5 }
     const watch = { digest: manifest.model.digest, output: 'y', isOrdered: true, ...counts }
     await writeFile(file, JSON.stringify({ formatVersion, 'city/traffic': watch }))
-    const drift = new AnswerDrift({ file })
+    const drift = new PredictionDrift({ file })
     await drift.load()
-    expect(drift.of(manifest)).toBe(want)
+    expect(drift.getIndex(manifest)).toBe(want)
     await drift.save([manifest])
     expect(await readFile(file, 'utf8')).not.toContain('formatVersion')
   },
@@ -46,26 +46,26 @@ it('accepts owner.json with formatVersion 1 and rejects a higher one', async () 
   const file = join(store.folder(manifest), 'owner.json')
   await mkdir(store.folder(manifest), { recursive: true })
   await writeFile(file, '{"formatVersion":1,"confirmed":"a"}')
-  await giveOwnersWord(store, { command: 'hold', path: 'city/traffic', nowMs: 5 })
+  await applyOverride(store, { command: 'hold', path: 'city/traffic', nowMs: 5 })
   expect(JSON.parse(await readFile(file, 'utf8'))).toEqual({ heldSinceUnixMs: 5, confirmed: 'a' })
   await writeFile(file, '{"formatVersion":2}')
-  await expect(readOwnersWord(store, manifest)).rejects.toThrow('newer release')
+  await expect(readOverride(store, manifest)).rejects.toThrow('newer release')
 })
 
 const NEWER = '{"formatVersion":2}'
 
 it.each<{ file: string; content: string; read: (store: ModelStore) => Promise<unknown> }>([
-  { file: '.removed.json', content: `[${NEWER}]`, read: (store) => store.removed.lastOf(manifest) },
+  { file: '.removed.json', content: `[${NEWER}]`, read: (store) => store.removed.findLast(manifest) },
   {
     file: 'answer-drift.json',
     content: NEWER,
-    read: ({ log }) => new AnswerDrift({ file: join(folder, 'answer-drift.json') }).load(log),
+    read: ({ log }) => new PredictionDrift({ file: join(folder, 'answer-drift.json') }).load(log),
   },
   { file: 'city/traffic/rollout.json', content: NEWER, read: (store) => readRolloutState(store, manifest) },
   {
     file: 'city/traffic/first-minutes.json',
     content: NEWER,
-    read: (store) => new FirstMinutes({ store, circumstances: '' }).admit(manifest, ''),
+    read: (store) => new CrashLoopGuard({ store, circumstances: '' }).assertAllowed(manifest, ''),
   },
 ])(
   'ignores $file with a warning if it is from a newer release or corrupt',

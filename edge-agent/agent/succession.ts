@@ -2,45 +2,51 @@
 // recently. A deleted and recreated EdgeModel starts again at version 1 with a new UID.
 import type { ModelVersionManifest } from '#federation/artefact/manifest.ts'
 
-import { ModelRefused } from './refusals.ts'
+import { ModelRejectedError } from './refusals.ts'
 
 /** The manifest fields used to order versions. */
 export type SignedVersion = Pick<ModelVersionManifest, 'uid' | 'version' | 'created' | 'model'>
 
 /** @param last the node's installed version, or the last one before the model was removed */
-export function refuseStepBack(last: SignedVersion | undefined, wanted: SignedVersion): void {
-  if (!last || isSignedLater(wanted, last) || isHigher(wanted, last)) return
-  if (!isOfSameModel(wanted, last)) {
-    const models = `version ${wanted.version} belongs to a recreated or deleted EdgeModel (UID ${wanted.uid ?? 'unknown'})`
-    throw new ModelRefused('VersionRollback', `${models}, and was not signed later than ${described(last)}`)
+export function assertNoDowngrade(last: SignedVersion | undefined, desired: SignedVersion): void {
+  if (!last || isSignedLater(desired, last) || isHigher(desired, last)) return
+  if (!isSameModel(desired, last)) {
+    const models = `version ${desired.version} belongs to a recreated or deleted EdgeModel (UID ${desired.uid ?? 'unknown'})`
+    throw new ModelRejectedError(
+      'VersionRollback',
+      `${models}, and was not signed later than ${formatSignedVersion(last)}`,
+    )
   }
-  if (wanted.version < last.version) {
-    const wish = `the desired version is ${wanted.version}, signed ${wanted.created}`
-    throw new ModelRefused('VersionRollback', `${wish}, but this node has ${described(last)}`)
+  if (desired.version < last.version) {
+    const requested = `the desired version is ${desired.version}, signed ${desired.created}`
+    throw new ModelRejectedError(
+      'VersionRollback',
+      `${requested}, but this node has ${formatSignedVersion(last)}`,
+    )
   }
-  if (wanted.model.digest === last.model.digest) return
-  const digests = `digest ${last.model.digest}, but the manifest declares ${wanted.model.digest}`
-  throw new ModelRefused('VersionConflict', `version ${wanted.version} is loaded with ${digests}`)
+  if (desired.model.digest === last.model.digest) return
+  const digests = `digest ${last.model.digest}, but the manifest declares ${desired.model.digest}`
+  throw new ModelRejectedError('VersionConflict', `version ${desired.version} is loaded with ${digests}`)
 }
 
 /** Whether the desired version is an earlier version of the same model. */
-export function isGoingBack(last: SignedVersion, wanted: SignedVersion): boolean {
-  return isOfSameModel(wanted, last) && wanted.version < last.version
+export function isEarlierVersion(last: SignedVersion, desired: SignedVersion): boolean {
+  return isSameModel(desired, last) && desired.version < last.version
 }
 
 export function isSignedLater(one: SignedVersion, other: SignedVersion): boolean {
   return Date.parse(one.created) > Date.parse(other.created)
 }
 
-function isHigher(wanted: SignedVersion, last: SignedVersion): boolean {
-  return isOfSameModel(wanted, last) && wanted.version > last.version
+function isHigher(desired: SignedVersion, last: SignedVersion): boolean {
+  return isSameModel(desired, last) && desired.version > last.version
 }
 
 /** Hubs up to release 9a42cf6 did not sign a UID, so any successor of such a version may be the same model. */
-function isOfSameModel(wanted: SignedVersion, last: SignedVersion): boolean {
-  return last.uid === undefined || wanted.uid === last.uid
+function isSameModel(desired: SignedVersion, last: SignedVersion): boolean {
+  return last.uid === undefined || desired.uid === last.uid
 }
 
-function described({ version, created }: SignedVersion): string {
+function formatSignedVersion({ version, created }: SignedVersion): string {
   return `version ${version}, signed ${created}`
 }

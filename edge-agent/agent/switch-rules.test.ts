@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { type Candidate, mayTakeOver, windowAfter } from './switch-rules.ts'
+import { type Candidate, canActivate, advanceWindow } from './switch-rules.ts'
 
 const RULES = { window: undefined, confirm: false }
 const CLOSED = { opensInSeconds: 60, lastsSeconds: 600 }
@@ -21,17 +21,17 @@ describe('canActivate', () => {
     { name: 'before confirmation', given: { rules: { ...RULES, confirm: true } }, want: false },
     {
       name: 'when a different version is confirmed',
-      given: { rules: { ...RULES, confirm: true }, word: { confirmed: '2-1' } },
+      given: { rules: { ...RULES, confirm: true }, localOverride: { confirmed: '2-1' } },
       want: false,
     },
     {
       name: 'after confirmation',
-      given: { rules: { ...RULES, confirm: true }, word: { confirmed: '3-1' } },
+      given: { rules: { ...RULES, confirm: true }, localOverride: { confirmed: '3-1' } },
       want: true,
     },
     {
       name: 'after confirmation but before the window',
-      given: { rules: { ...RULES, confirm: true, window: CLOSED }, word: { confirmed: '3-1' } },
+      given: { rules: { ...RULES, confirm: true, window: CLOSED }, localOverride: { confirmed: '3-1' } },
       want: false,
     },
     {
@@ -39,10 +39,10 @@ describe('canActivate', () => {
       given: { isGoingBack: true, rules: { ...RULES, confirm: true, window: CLOSED } },
       want: true,
     },
-    { name: 'while the model is on hold', given: { word: { heldSinceUnixMs: 1 } }, want: false },
+    { name: 'while the model is on hold', given: { localOverride: { heldSinceUnixMs: 1 } }, want: false },
     {
       name: 'for a rollback while the model is on hold',
-      given: { isGoingBack: true, word: { heldSinceUnixMs: 1 } },
+      given: { isGoingBack: true, localOverride: { heldSinceUnixMs: 1 } },
       want: false,
     },
   ]
@@ -52,10 +52,10 @@ describe('canActivate', () => {
       isGoingBack: false,
       isTried: true,
       rules: undefined,
-      word: {},
+      localOverride: {},
       ...given,
     }
-    expect(mayTakeOver(candidate)).toBe(want)
+    expect(canActivate(candidate)).toBe(want)
   })
 })
 
@@ -66,5 +66,5 @@ it.each([
   { seconds: 659, want: { opensInSeconds: 0, lastsSeconds: 1 } },
   { seconds: 9_999, want: { opensInSeconds: 0, lastsSeconds: 0 } },
 ])('advances a window that opens in a minute by $seconds s', ({ seconds, want }) => {
-  expect(windowAfter(CLOSED, seconds)).toEqual(want)
+  expect(advanceWindow(CLOSED, seconds)).toEqual(want)
 })

@@ -1,7 +1,7 @@
 // Decides when a staged version may replace the active one.
 import type { SwitchRules, SwitchWindow } from '#federation/wire/generated/tributary.ts'
 
-import type { OwnersWord } from './owners-word.ts'
+import type { LocalOverride } from './owners-word.ts'
 
 export interface Candidate {
   /** The version's name in the store. */
@@ -10,14 +10,14 @@ export interface Candidate {
   /** True if the shadow trial is complete or not required. */
   readonly isTried: boolean
   readonly rules: Pick<SwitchRules, 'window' | 'confirm'> | undefined
-  readonly word: OwnersWord
+  readonly localOverride: LocalOverride
 }
 
 /** A rollback skips the trial, the window and the confirmation. A local hold blocks everything, even a rollback. */
-export function mayTakeOver({ name, isGoingBack, isTried, rules, word }: Candidate): boolean {
-  if (word.heldSinceUnixMs !== undefined) return false
+export function canActivate({ name, isGoingBack, isTried, rules, localOverride }: Candidate): boolean {
+  if (localOverride.heldSinceUnixMs !== undefined) return false
   if (isGoingBack || !rules) return true
-  return isTried && isOpen(rules.window) && (!rules.confirm || word.confirmed === name)
+  return isTried && isOpen(rules.window) && (!rules.confirm || localOverride.confirmed === name)
 }
 
 function isOpen(window: SwitchWindow | undefined): boolean {
@@ -25,7 +25,7 @@ function isOpen(window: SwitchWindow | undefined): boolean {
 }
 
 /** Returns the window as seen `seconds` later. */
-export function windowAfter({ opensInSeconds, lastsSeconds }: SwitchWindow, seconds: number): SwitchWindow {
+export function advanceWindow({ opensInSeconds, lastsSeconds }: SwitchWindow, seconds: number): SwitchWindow {
   const open = Math.max(0, seconds - opensInSeconds)
   return {
     opensInSeconds: Math.max(0, opensInSeconds - seconds),

@@ -50,7 +50,7 @@ describe('fromJson', () => {
     )
   })
 
-  const refusals: {
+  const invalidCases: {
     name: string
     change: Partial<JsonTensor>
     expected?: TensorDescription
@@ -132,7 +132,7 @@ describe('fromJson', () => {
       want: 'element 0 is 1, expected true or false',
     },
   ]
-  it.each(refusals)(
+  it.each(invalidCases)(
     'rejects $name and states the given and expected values',
     ({ change, expected, want }) => {
       expect(() => fromJson(given(change), expected ?? input())).toThrow(want)

@@ -2,7 +2,7 @@
 // and the expected one.
 import { writeInteger } from './long-integers.ts'
 import {
-  columnOf,
+  findColumn,
   ELEMENT_ARRAYS,
   type ElementType,
   type TensorData,
@@ -11,13 +11,13 @@ import {
 } from './model-jobs.ts'
 
 /** An invalid request tensor. The message is returned to the client. */
-export class BadTensor extends Error {
-  override readonly name = 'BadTensor'
+export class InvalidTensorError extends Error {
+  override readonly name = 'InvalidTensorError'
 }
 
 /** An output that the response cannot represent, such as NaN in JSON. */
-export class BadOutput extends Error {
-  override readonly name = 'BadOutput'
+export class InvalidOutputError extends Error {
+  override readonly name = 'InvalidOutputError'
 }
 
 export const DATATYPES: Record<ElementType, string> = {
@@ -60,20 +60,20 @@ const INTEGERS: Partial<Record<ElementType, IntegerRange>> = {
 
 /** Validates a request tensor against the model's input and converts it for the session. */
 export function fromJson(given: JsonTensor, expected: TensorDescription): TensorValue {
-  assertFits(given, expected)
+  assertTypeAndShape(given, expected)
   const { name, type } = expected
   return { name, type, shape: given.shape, data: toArray(flatten(given, name), expected) }
 }
 
 /** Validates datatype and shape, for JSON and binary tensors alike. */
-export function assertFits(given: Omit<JsonTensor, 'data'>, expected: TensorDescription): void {
+export function assertTypeAndShape(given: Omit<JsonTensor, 'data'>, expected: TensorDescription): void {
   const { name, type } = expected
   const datatype = DATATYPES[type]
   if (given.datatype !== datatype) {
-    throw new BadTensor(`input ${name}: datatype ${given.datatype} given, ${datatype} expected`)
+    throw new InvalidTensorError(`input ${name}: datatype ${given.datatype} given, ${datatype} expected`)
   }
-  if (!fits(given.shape, expected.shape)) {
-    throw new BadTensor(
+  if (!matchesShape(given.shape, expected.shape)) {
+    throw new InvalidTensorError(
       `input ${name}: shape [${given.shape.join(', ')}] given, [${expected.shape.join(', ')}] expected`,
     )
   }
@@ -85,11 +85,13 @@ export function toJsonElements({ name, type, data }: TensorValue, start = 0, end
   const broken = values.findIndex((value) => typeof value === 'number' && !Number.isFinite(value))
   if (broken < 0) return values
   const element = `element ${start + broken} is ${String(values[broken])}`
-  throw new BadOutput(`output ${name}: ${element}, which JSON cannot represent; request binary output`)
+  throw new InvalidOutputError(
+    `output ${name}: ${element}, which JSON cannot represent; request binary output`,
+  )
 }
 
 /** -1 in the model's shape matches any size of at least 1. */
-function fits(given: readonly number[], expected: readonly number[]): boolean {
+function matchesShape(given: readonly number[], expected: readonly number[]): boolean {
   if (given.length !== expected.length) return false
   return given.every((size, axis) => (expected[axis] === -1 ? size >= 1 : size === expected[axis]))
 }
@@ -99,7 +101,7 @@ export function flatten({ data, shape }: JsonTensor, name: string): readonly unk
   const count = shape.reduce((product, size) => product * size, 1)
   if (!data.some((item) => Array.isArray(item))) {
     if (data.length === count) return data
-    throw new BadTensor(
+    throw new InvalidTensorError(
       `input ${name}: ${data.length} elements given, ${count} expected for shape [${shape.join(', ')}]`,
     )
   }
@@ -116,7 +118,9 @@ function collect(item: unknown, shape: readonly number[], name: string, into: un
   }
   if (!Array.isArray(item) || item.length !== size) {
     const given = Array.isArray(item) ? `a list of ${item.length}` : 'a single value'
-    throw new BadTensor(`input ${name}: its nested data have ${given} where a list of ${size} is expected`)
+    throw new InvalidTensorError(
+      `input ${name}: its nested data have ${given} where a list of ${size} is expected`,
+    )
   }
   for (const inner of item) collect(inner, rest, name, into)
 }
@@ -126,8 +130,8 @@ function toArray(given: readonly unknown[], expected: TensorDescription): Tensor
   const values = withMissing(given, expected)
   for (const [index, value] of values.entries()) {
     if (isElement(value, type) || Number.isNaN(value)) continue
-    throw new BadTensor(
-      `input ${expected.name}: element ${index} is ${shown(value)}, expected ${expectation(type)}`,
+    throw new InvalidTensorError(
+      `input ${expected.name}: element ${index} is ${formatValue(value)}, expected ${describeType(type)}`,
     )
   }
   switch (type) {
@@ -152,10 +156,10 @@ function withMissing(
   if (!columns || !(type === 'float32' || type === 'float64') || !values.includes(null)) return values
   return values.map((value, index) => {
     if (value !== null) return value
-    const column = columnOf(index, { columns, window })
+    const column = findColumn(index, { columns, window })
     if (column?.optional) return NaN
     const where = `element ${index}, of column ${JSON.stringify(column?.name)}, is null`
-    throw new BadTensor(`input ${name}: ${where}; the column is not optional, so send a number`)
+    throw new InvalidTensorError(`input ${name}: ${where}; the column is not optional, so send a number`)
   })
 }
 
@@ -177,11 +181,11 @@ function isLong(value: unknown, type: 'int64' | 'uint64'): boolean {
   return exact === (type === 'int64' ? BigInt.asIntN(64, exact) : BigInt.asUintN(64, exact))
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   return Array.isArray(value) ? 'a list' : JSON.stringify(value).slice(0, 40)
 }
 
-function expectation(type: ElementType): string {
+function describeType(type: ElementType): string {
   if (type === 'string') return 'a string'
   if (type === 'bool') return 'true or false'
   const range = INTEGERS[type]

@@ -5,8 +5,8 @@ import { type MessagePort, isMainThread, parentPort, workerData } from 'node:wor
 import { collectGarbage } from '#federation/process/memory.ts'
 import { SerialQueue } from '#federation/serial-queue.ts'
 
-import { inGpuTurn } from './gpu-turns.ts'
-import { bytesOf } from './input-traits.ts'
+import { withGpuLock } from './gpu-turns.ts'
+import { estimateTensorBytes } from './input-traits.ts'
 import type { ModelReply, ModelRequest, ModelThreadSettings } from './model-jobs.ts'
 import { Session } from './session.ts'
 
@@ -19,17 +19,17 @@ function serveModel(port: MessagePort, { gpu = false, profileFolder }: Partial<M
   const queue = new SerialQueue()
   port.on('message', (request: ModelRequest) => {
     const reply = async (): Promise<void> => {
-      port.postMessage(await answer(request))
+      port.postMessage(await handleRequest(request))
       if (garbageBytes < COLLECT_AFTER_BYTES) return
       garbageBytes = 0
       setImmediate(collectGarbage)
     }
     queue.add(
-      async () => await (gpu && session?.description.whyNoGpu === undefined ? inGpuTurn(reply) : reply()),
+      async () => await (gpu && session?.description.whyNoGpu === undefined ? withGpuLock(reply) : reply()),
     )
   })
 
-  async function answer(request: ModelRequest): Promise<ModelReply> {
+  async function handleRequest(request: ModelRequest): Promise<ModelReply> {
     const { id } = request
     try {
       if (request.kind === 'load') {
@@ -37,9 +37,9 @@ function serveModel(port: MessagePort, { gpu = false, profileFolder }: Partial<M
         return { id, kind: 'loaded', description: session.description }
       }
       if (!session) throw new Error('no model is loaded')
-      garbageBytes += bytesOf(request.inputs)
+      garbageBytes += estimateTensorBytes(request.inputs)
       const outputs = await session.run(request.inputs, request.outputs)
-      garbageBytes += bytesOf(outputs)
+      garbageBytes += estimateTensorBytes(outputs)
       return { id, kind: 'ran', outputs }
     } catch (error) {
       return { id, kind: 'failed', message: error instanceof Error ? error.message : String(error) }

@@ -3,15 +3,15 @@
 import { ownRole } from '#federation/process/role.ts'
 import { serveParent } from '#federation/process/serve-parent.ts'
 
-import type { Trial } from './model-jobs.ts'
+import type { SmokeTestJob } from './model-jobs.ts'
 import { readBounded } from './model-store.ts'
 import { Session } from './session.ts'
 import { checkModel } from './verify.ts'
 
-async function tryModel(work: unknown): Promise<void> {
-  const { path, gpu, ...model } = work as Trial
+async function smokeTestModel(work: unknown): Promise<void> {
+  const { path, gpu, ...model } = work as SmokeTestJob
   const { bytes } = checkModel({ model }, await readBounded(path, model.size))
   await Session.load(bytes, gpu)
 }
 
-if (ownRole() === 'trial') await serveParent(tryModel)
+if (ownRole() === 'trial') await serveParent(smokeTestModel)

@@ -8,12 +8,12 @@ import { UnsecuredJWT } from 'jose'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { encodeModelDelta } from '#federation/artefact/model-delta.ts'
-import { digestOf } from '#federation/wire/digest.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 
 import { type EdgeProcess, startEdgeProcess, startServing } from '../testing/edge-process.ts'
 import { SIGNING, largeModel, publish } from '../testing/published.ts'
-import { ScriptedDistribution, versionAnswering } from '../testing/scripted-distribution.ts'
+import { ScriptedDistribution, probeServedVersion } from '../testing/scripted-distribution.ts'
 
 let folder: string
 let distribution: ScriptedDistribution
@@ -23,7 +23,7 @@ let processes: EdgeProcess[]
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'agent-'))
   distribution = await ScriptedDistribution.start()
-  port = await lastingPort()
+  port = await findStablePort()
   processes = []
 })
 afterEach(async () => {
@@ -32,55 +32,55 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-function started(running: EdgeProcess): EdgeProcess {
+function track(running: EdgeProcess): EdgeProcess {
   processes.push(running)
   return running
 }
 
 const stateFolder = () => join(folder, 'state')
-const serve = () => started(startServing(stateFolder(), port))
+const serve = () => track(startServing(stateFolder(), port))
 const fetchModels = async () => {
   const flags = ['fetch', '--state-folder', stateFolder()]
-  return started(await startEdgeProcess(folder, flags, { hub: distribution.hub.endpoint, environment: {} }))
+  return track(await startEdgeProcess(folder, flags, { hub: distribution.hub.endpoint, environment: {} }))
 }
 
 const reported = () => distribution.reported?.version
-const answering = async () => await versionAnswering(port)
+const servedVersion = async () => await probeServedVersion(port)
 
 describe('server and fetcher as separate processes', () => {
   it("reports the server's loaded version, and AgentSilent while the server is down", async () => {
-    distribution.want({ version: 1 })
+    distribution.rollOut({ version: 1 })
     await fetchModels()
     const first = serve()
     await expect.poll(reported).toBe(1)
-    expect(await answering()).toBe(1)
+    expect(await servedVersion()).toBe(1)
 
     await first.kill('SIGKILL')
     await expect
       .poll(() => distribution.reported)
       .toMatchObject({ version: 0, digest: '', failureReason: 'AgentSilent', failedVersion: 1 })
-    distribution.want({ version: 2 })
+    distribution.rollOut({ version: 2 })
     serve()
     await expect.poll(reported).toBe(2)
-    expect(await answering()).toBe(2)
+    expect(await servedVersion()).toBe(2)
   })
 
   it('serves after a restart without the hub, the token or the fetcher', async () => {
-    distribution.want({ version: 1 })
+    distribution.rollOut({ version: 1 })
     const fetching = await fetchModels()
     const first = serve()
     await expect.poll(reported).toBe(1)
     await fetching.kill('SIGKILL')
-    expect(await answering()).toBe(1)
+    expect(await servedVersion()).toBe(1)
     await first.kill('SIGKILL')
     await rm(join(folder, 'token'))
     const second = serve()
-    await expect.poll(answering).toBe(1)
+    await expect.poll(servedVersion).toBe(1)
     expect(await second.kill('SIGTERM')).toBe(143)
   })
 
   it('keeps serving when the fetcher exits because its token expired', async () => {
-    distribution.want({ version: 1 })
+    distribution.rollOut({ version: 1 })
     const before = await fetchModels()
     serve()
     await expect.poll(reported).toBe(1)
@@ -91,40 +91,40 @@ describe('server and fetcher as separate processes', () => {
     const token = new UnsecuredJWT({}).setAudience('tributary-hub').setIssuedAt(inAYear - 1)
     const readToken = async () => Promise.resolve(token.setExpirationTime(inAYear).encode())
     hub.endpoint = { ...hub.endpoint, readToken }
-    distribution.refusal = { code: status.UNAUTHENTICATED, details: 'the token is not valid' }
+    distribution.streamError = { code: status.UNAUTHENTICATED, details: 'the token is not valid' }
     const fetching = await fetchModels()
     expect(await fetching.exited).toBe(1)
     expect(fetching.log()).toContain('was not renewed, and the hub rejects it; exiting')
-    expect(await answering()).toBe(1)
+    expect(await servedVersion()).toBe(1)
   })
 
   it('serves a complete version after both processes are killed during an update', async () => {
-    distribution.want({ version: 1 })
+    distribution.rollOut({ version: 1 })
     let pair = [await fetchModels(), serve()]
     await expect.poll(reported).toBe(1)
     for (const version of [2, 3]) {
-      distribution.want({ version })
+      distribution.rollOut({ version })
       await new Promise((resolve) => setTimeout(resolve, Math.random() * 400))
       for (const running of pair) await running.kill('SIGKILL')
       pair = [serve(), await fetchModels()]
-      await expect.poll(answering).toBeGreaterThanOrEqual(version - 1)
+      await expect.poll(servedVersion).toBeGreaterThanOrEqual(version - 1)
       await expect.poll(reported).toBe(version)
-      expect(await answering()).toBe(version)
+      expect(await servedVersion()).toBe(version)
     }
   })
 
   it('does not count server restarts against a new version', async () => {
-    distribution.want({ version: 1 })
+    distribution.rollOut({ version: 1 })
     const fetching = await fetchModels()
     let serving = serve()
     await expect.poll(reported).toBe(1)
-    distribution.want({ version: 2 })
+    distribution.rollOut({ version: 2 })
     await expect.poll(reported).toBe(2)
     await fetching.kill('SIGKILL')
     for (const version of [2, 2, 2]) {
       await serving.kill('SIGKILL')
       serving = serve()
-      await expect.poll(answering).toBe(version)
+      await expect.poll(servedVersion).toBe(version)
     }
     distribution.reports.length = 0
     await fetchModels()
@@ -132,20 +132,20 @@ describe('server and fetcher as separate processes', () => {
   })
 
   it('reports a failed download and keeps serving the previous version', async () => {
-    distribution.want({ version: 1 })
+    distribution.rollOut({ version: 1 })
     await fetchModels()
     serve()
     await expect.poll(reported).toBe(1)
-    distribution.desire([publish({ version: 2 }).wanted])
+    distribution.setDesired([publish({ version: 2 }).wanted])
     await expect
       .poll(() => distribution.reported)
       .toMatchObject({ version: 1, failureReason: 'DownloadFailed', failedVersion: 2 })
-    expect(await answering()).toBe(1)
+    expect(await servedVersion()).toBe(1)
   })
 
   it('builds a version from the previous one when the hub offers a delta', async () => {
     const [base, next] = [largeModel(1), largeModel(2)]
-    distribution.want({ version: 1, model: base })
+    distribution.rollOut({ version: 1, model: base })
     await fetchModels()
     serve()
     await expect.poll(reported).toBe(1)
@@ -153,21 +153,21 @@ describe('server and fetcher as separate processes', () => {
     const delta = (await encodeModelDelta(base, next))!
     // The hub does not have the full model file.
     for (const blob of [envelope, delta]) distribution.hub.addBlob(blob)
-    const blob = { digest: digestOf(delta), size: delta.length }
-    distribution.desire([{ ...wanted, deltas: [{ baseDigest: digestOf(base), blob }] }])
+    const blob = { digest: computeDigest(delta), size: delta.length }
+    distribution.setDesired([{ ...wanted, deltas: [{ baseDigest: computeDigest(base), blob }] }])
     await expect.poll(reported).toBe(2)
-    expect(await answering()).toBe(2)
+    expect(await servedVersion()).toBe(2)
   })
 
   it("reports the previous version's counts as soon as a new version is loaded", async () => {
-    distribution.want({ version: 1 })
+    distribution.rollOut({ version: 1 })
     await fetchModels()
     serve()
     await expect.poll(reported).toBe(1)
     const before = performance.now()
-    expect(await answering()).toBe(1)
+    expect(await servedVersion()).toBe(1)
     const rules = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0 }
-    distribution.want({ version: 2 }, { ...rules, confirm: false })
+    distribution.rollOut({ version: 2 }, { ...rules, confirm: false })
     await expect.poll(reported).toBe(2)
     const counts = [{ version: 1, metric: 'errorRate', bad: 0, total: 1 }]
     expect(distribution.reported).toMatchObject({ details: { counts } })
@@ -181,15 +181,15 @@ describe('server and fetcher as separate processes', () => {
     const flags = ['agent', '--state-folder', stateFolder(), '--port', String(port)]
     const { endpoint } = distribution.hub
     const startAgent = async () =>
-      started(await startEdgeProcess(folder, flags, { hub: endpoint, environment: SIGNING }))
-    distribution.want({ version: 1 })
+      track(await startEdgeProcess(folder, flags, { hub: endpoint, environment: SIGNING }))
+    distribution.rollOut({ version: 1 })
     const before = await startAgent()
     await expect.poll(reported).toBe(1)
     await before.kill('SIGKILL')
     const serving = serve()
-    await expect.poll(answering).toBe(1)
+    await expect.poll(servedVersion).toBe(1)
     await serving.kill('SIGKILL')
     await startAgent()
-    await expect.poll(answering).toBe(1)
+    await expect.poll(servedVersion).toBe(1)
   })
 })

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { publish } from '../testing/published.ts'
-import { AnswerCounts } from './answer-counts.ts'
+import { InferenceStats } from './answer-counts.ts'
 import type { ModelThread } from './model-thread.ts'
 import { ModelStore } from './model-store.ts'
-import { UnseenTrials } from './unseen-trials.ts'
+import { ShadowTrials } from './unseen-trials.ts'
 
 const { manifest } = publish()
 /** A fake thread whose first inference starts immediately and never ends. */
@@ -25,7 +25,12 @@ afterEach(async () => {
 
 /** Simulates a newly started process. */
 const start = (now = () => 0) =>
-  new UnseenTrials({ store: new ModelStore(folder), circumstances: 'a pod', counts: new AnswerCounts(), now })
+  new ShadowTrials({
+    store: new ModelStore(folder),
+    circumstances: 'a pod',
+    counts: new InferenceStats(),
+    now,
+  })
 
 it('ends a trial after an hour, regardless of the number of requests', async () => {
   let now = 0
@@ -40,15 +45,15 @@ it('ends a trial after an hour, regardless of the number of requests', async () 
 })
 
 it('rejects a version that crashes the process three times', async () => {
-  for (let death = 0; death < 3; death++) await start().begin(manifest, load)
+  for (let crash = 0; crash < 3; crash++) await start().begin(manifest, load)
   const trials = start()
-  const refusal = {
+  const rejection = {
     reason: 'ModelSetAside',
     message: expect.stringContaining('3 times during its shadow trial') as string,
   }
-  await expect(trials.begin(manifest, load)).rejects.toMatchObject(refusal)
+  await expect(trials.begin(manifest, load)).rejects.toMatchObject(rejection)
   trials.skip(manifest)
-  expect(() => trials.isOver(manifest)).toThrow(expect.objectContaining(refusal) as Error)
+  expect(() => trials.isOver(manifest)).toThrow(expect.objectContaining(rejection) as Error)
   expect(trials.isOpen(manifest)).toBe(false)
   await trials.forget(manifest)
   expect(trials.isOpen(manifest)).toBe(true)

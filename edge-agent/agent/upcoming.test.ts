@@ -8,8 +8,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { digestHex } from '#federation/wire/digest.ts'
 
 import { publish } from '../testing/published.ts'
-import type { WantedModel } from './installation.ts'
-import { keepUpcoming } from './upcoming.ts'
+import type { InstallTarget } from './installation.ts'
+import { prefetchUpcoming } from './upcoming.ts'
 
 const { wanted: present } = publish({ version: 1 })
 const next = publish({ version: 2 })
@@ -24,7 +24,7 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(downloadFolder, { recursive: true }))
 
-async function pass(model: WantedModel, failure?: Error): Promise<boolean> {
+async function pass(model: InstallTarget, failure?: Error): Promise<boolean> {
   const download = async ({ digest }: { digest: string }): Promise<string> => {
     if (failure) throw failure
     fetched.push(digestHex(digest))
@@ -32,7 +32,7 @@ async function pass(model: WantedModel, failure?: Error): Promise<boolean> {
     return ''
   }
   const context = { download, downloadFolder, log: pino({ level: 'silent' }) }
-  return await keepUpcoming(context, [model], new AbortController().signal)
+  return await prefetchUpcoming(context, [model], new AbortController().signal)
 }
 
 it('downloads the upcoming version once and deletes it when it is no longer upcoming', async () => {

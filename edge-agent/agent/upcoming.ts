@@ -5,15 +5,15 @@ import { join } from 'node:path'
 
 import { digestHex } from '#federation/wire/digest.ts'
 
-import { type InstallerContext, NotFetched, type WantedModel } from './installation.ts'
+import { type InstallerContext, BlobPendingError, type InstallTarget } from './installation.ts'
 
 /** Downloads the upcoming blobs and deletes all other downloads. Resolves to true if all are present. */
-export async function keepUpcoming(
+export async function prefetchUpcoming(
   { download, downloadFolder, log }: Pick<InstallerContext, 'download' | 'downloadFolder' | 'log'>,
-  wanted: readonly WantedModel[],
+  desired: readonly InstallTarget[],
   signal: AbortSignal,
 ): Promise<boolean> {
-  const blobs = wanted.flatMap(
+  const blobs = desired.flatMap(
     ({ upcoming, mirror }) => upcoming?.blobs.map((blob) => ({ blob, mirror })) ?? [],
   )
   const present = await readdir(downloadFolder)
@@ -26,7 +26,7 @@ export async function keepUpcoming(
     await download(blob, mirror, signal).catch((error: unknown) => {
       signal.throwIfAborted()
       complete = false
-      if (!(error instanceof NotFetched))
+      if (!(error instanceof BlobPendingError))
         log.warn({ error: String(error) }, 'failed to prefetch the next version')
     })
   }

@@ -4,9 +4,9 @@ import type { KeyObject } from 'node:crypto'
 
 import { EnvelopeError } from '#federation/artefact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artefact/manifest.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 
-import { ModelRefused } from './refusals.ts'
+import { ModelRejectedError } from './refusals.ts'
 
 export interface ModelName {
   readonly namespace: string
@@ -14,7 +14,7 @@ export interface ModelName {
 }
 
 /** Unambiguous, because neither part can contain a slash. */
-export function keyOf({ namespace, name }: ModelName): string {
+export function modelKey({ namespace, name }: ModelName): string {
   return `${namespace}/${name}`
 }
 
@@ -33,10 +33,10 @@ export function checkManifest(
   expected: ModelIdentity,
   keys: readonly KeyObject[],
 ): ModelVersionManifest {
-  const manifest = trustedManifest(envelope, keys)
+  const manifest = verifySignature(envelope, keys)
   for (const field of ['namespace', 'name', 'version'] as const) {
     if (manifest[field] === expected[field]) continue
-    throw new ModelRefused(
+    throw new ModelRejectedError(
       'ManifestMismatch',
       `the manifest is for ${field} ${manifest[field]}, expected ${expected[field]}`,
     )
@@ -51,24 +51,24 @@ export function checkModel<Manifest extends Pick<ModelVersionManifest, 'model'>>
 ): VerifiedModel<Manifest> {
   const { digest, size } = manifest.model
   if (bytes.byteLength !== size) {
-    throw new ModelRefused(
+    throw new ModelRejectedError(
       'DigestMismatch',
       `the model has ${bytes.byteLength} bytes, but its manifest declares ${size}`,
     )
   }
-  const actual = digestOf(bytes)
+  const actual = computeDigest(bytes)
   if (actual === digest) return { manifest, bytes }
-  throw new ModelRefused(
+  throw new ModelRejectedError(
     'DigestMismatch',
     `the model has the digest ${actual}, but its manifest declares ${digest}`,
   )
 }
 
-function trustedManifest(envelope: Uint8Array, keys: readonly KeyObject[]): ModelVersionManifest {
+function verifySignature(envelope: Uint8Array, keys: readonly KeyObject[]): ModelVersionManifest {
   try {
     return verifyManifest(envelope, keys)
   } catch (error) {
-    if (error instanceof EnvelopeError) throw new ModelRefused('ManifestUntrusted', error.message)
+    if (error instanceof EnvelopeError) throw new ModelRejectedError('ManifestUntrusted', error.message)
     throw error
   }
 }

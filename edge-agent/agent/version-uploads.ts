@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises'
 import type { Logger } from 'pino'
 
 import { createHubClient } from '#federation/wire/channel.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import {
   RecoveryClient,
@@ -76,7 +76,7 @@ export class VersionUploads {
 
   async #upload(manifestDigest: string): Promise<void> {
     const { hub, signal } = this.#options
-    const stored = (await this.#list()).find(({ envelope }) => digestOf(envelope) === manifestDigest)
+    const stored = (await this.#list()).find(({ envelope }) => computeDigest(envelope) === manifestDigest)
     if (!stored) throw new Error('the version is no longer on this node')
     const client = createHubClient(RecoveryClient, hub)
     const outcome = Promise.withResolvers<unknown>()

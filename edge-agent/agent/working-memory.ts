@@ -24,10 +24,10 @@ export interface Profiled {
 
 /** The temporary directory for one session's ONNX Runtime profile. */
 export class Profile {
-  readonly #folder: string
+  readonly #dir: string
 
   private constructor(folder: string) {
-    this.#folder = folder
+    this.#dir = folder
   }
 
   /** Returns undefined if the model has loops or the disk is not writable; it is then served without an estimate. */
@@ -39,7 +39,7 @@ export class Profile {
   }
 
   get sessionOptions(): { enableProfiling: boolean; profileFilePrefix: string } {
-    return { enableProfiling: true, profileFilePrefix: join(this.#folder, 'profile') }
+    return { enableProfiling: true, profileFilePrefix: join(this.#dir, 'profile') }
   }
 
   /**
@@ -60,8 +60,8 @@ export class Profile {
     endProfiling()
     if (!ranTwo) return undefined
     try {
-      const [file = ''] = await readdir(this.#folder)
-      const events = z.array(z.unknown()).parse(JSON.parse(await readFile(join(this.#folder, file), 'utf8')))
+      const [file = ''] = await readdir(this.#dir)
+      const events = z.array(z.unknown()).parse(JSON.parse(await readFile(join(this.#dir, file), 'utf8')))
       return largestGrowth(events.flatMap((event) => NodeEvent.safeParse(event).data ?? []))
     } catch {
       return undefined
@@ -69,7 +69,7 @@ export class Profile {
   }
 
   async remove(): Promise<void> {
-    await rm(this.#folder, { recursive: true, force: true })
+    await rm(this.#dir, { recursive: true, force: true })
   }
 }
 

@@ -38,7 +38,7 @@ export class Aggregate {
   }
 
   /** Returns undefined if no value was added. */
-  as(kind: Property['aggregate']): number | undefined {
+  compute(kind: Property['aggregate']): number | undefined {
     const { count, total, smallest, largest, last } = this.totals
     if (count === 0) return undefined
     return { Mean: total / count, Minimum: smallest, Maximum: largest, Sum: total, Last: last }[kind]

@@ -5,7 +5,7 @@ import { deserialize } from 'node:v8'
 
 import type { Totals } from './aggregates.ts'
 
-export interface BegunStep {
+export interface LegacyStep {
   readonly device: string
   readonly beginMs: number
   /** Keyed by property name. */
@@ -15,15 +15,15 @@ export interface BegunStep {
 const FILE = 'begun-steps'
 
 /** Returns the steps keyed by sensor name. */
-export function readBegunSteps(folder: string): Readonly<Record<string, readonly BegunStep[]>> {
+export function readLegacySteps(dir: string): Readonly<Record<string, readonly LegacyStep[]>> {
   try {
-    return deserialize(readFileSync(join(folder, FILE))) as Record<string, BegunStep[]>
+    return deserialize(readFileSync(join(dir, FILE))) as Record<string, LegacyStep[]>
   } catch {
     return {}
   }
 }
 
 /** Call once the steps are committed to the databases. */
-export function removeBegunSteps(folder: string): void {
-  rmSync(join(folder, FILE), { force: true })
+export function removeLegacySteps(dir: string): void {
+  rmSync(join(dir, FILE), { force: true })
 }

@@ -28,10 +28,10 @@ export class CarriedValues {
    * which must not reset the age of a known value.
    * @returns whether anything changed
    */
-  remember({ timeMs, values }: Omit<Reading, 'device'>, nowMs: number, isUndated = false): boolean {
+  record({ timeMs, values }: Omit<Reading, 'device'>, nowMs: number, isUndated = false): boolean {
     let isChanged = false
-    for (const [place, { name, carryForwardSeconds }] of this.#properties.entries()) {
-      const value = values[place]
+    for (const [index, { name, carryForwardSeconds }] of this.#properties.entries()) {
+      const value = values[index]
       if (value === undefined || carryForwardSeconds === undefined) continue
       const last = this.#last.get(name)
       // A stored value dated in the future predates a clock correction, so it is replaced.
@@ -44,8 +44,8 @@ export class CarriedValues {
   }
 
   /** @returns whether anything changed */
-  withdraw({ place, timeMs }: Withdrawal, nowMs: number): boolean {
-    const name = this.#properties[place]?.name ?? ''
+  withdraw({ place: index, timeMs }: Withdrawal, nowMs: number): boolean {
+    const name = this.#properties[index]?.name ?? ''
     const last = this.#last.get(name)
     if (!last || last.untilMs !== undefined || timeMs < last.timeMs) return false
     this.#last.set(name, { ...last, untilMs: Math.min(timeMs, nowMs) })
@@ -53,8 +53,8 @@ export class CarriedValues {
   }
 
   /** Returns the value to carry into a row spanning these times, unless expired, withdrawn or newer than the row. */
-  valueFor(place: number, firstMs: number, lastMs: number): number | undefined {
-    const { name = '', carryForwardSeconds } = this.#properties[place] ?? {}
+  valueFor(index: number, firstMs: number, lastMs: number): number | undefined {
+    const { name = '', carryForwardSeconds } = this.#properties[index] ?? {}
     const newest = this.#last.get(name)
     const last = newest && newest.timeMs > lastMs ? newest.previous : newest
     if (!last || carryForwardSeconds === undefined || (last.untilMs ?? Infinity) <= lastMs) return undefined

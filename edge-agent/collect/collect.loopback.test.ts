@@ -1,22 +1,22 @@
 // Tests the collector as a separate process, as it runs in a pod.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 
 import { PROFILE } from '../testing/collector.ts'
-import { COUNTER, CollectorStage } from '../testing/collector-stage.ts'
+import { COUNTER, CollectorFixture } from '../testing/collector-stage.ts'
 import { restartUnderTraffic } from '../testing/restarts.ts'
 
-let stage: CollectorStage
+let stage: CollectorFixture
 beforeEach(async () => {
-  stage = await CollectorStage.set()
+  stage = await CollectorFixture.create()
 })
 afterEach(async () => {
-  await stage.clear()
+  await stage.dispose()
 })
 
 /** Publishes increasing numbers until the collector has stored one. @returns the next number */
-async function countOn(next: number): Promise<number> {
+async function publishUntilStored(next: number): Promise<number> {
   const first = next
   await expect
     .poll(async () => {
@@ -31,13 +31,13 @@ it('stores each reading once across repeated kills, and reports its sensors to t
   let next = 0
   for (const signal of ['SIGKILL', 'SIGTERM', 'SIGKILL'] as const) {
     const collector = await stage.startCollector()
-    next = await countOn(next)
+    next = await publishUntilStored(next)
     const before = stage.counts()
     await collector.kill(signal)
     expect(stage.counts().slice(0, before.length)).toEqual(before)
   }
-  const kept = stage.counts()
-  expect(kept).toEqual([...new Set(kept)].toSorted((one, other) => one - other))
+  const stored = stage.counts()
+  expect(stored).toEqual([...new Set(stored)].toSorted((one, other) => one - other))
   expect(stage.report).toMatchObject({
     profile: PROFILE,
     sensors: [{ name: 'counter', refused: 0, dropped: 0, problemReason: '' }],
@@ -56,12 +56,12 @@ it('neither loses nor duplicates QoS 1 readings across restarts, with and withou
 
 it('reports unreachable sources and invalid messages to the hub', async () => {
   const problems = () => stage.report?.sensors.map(({ problemReason }) => problemReason)
-  const opcua = { address: `opc.tcp://127.0.0.1:${await lastingPort()}`, security: 'None' }
-  await stage.broker.goAway()
+  const opcua = { address: `opc.tcp://127.0.0.1:${await findStablePort()}`, security: 'None' }
+  await stage.broker.kill()
   const collector = await stage.startCollector({ ...COUNTER, name: 'plc', opcua })
   await expect.poll(problems).toEqual(['SourceUnreachable', 'SourceUnreachable'])
   expect(stage.report?.sensors[1]?.problemMessage).toContain('cannot be established')
-  await stage.broker.comeBack()
+  await stage.broker.launch()
   await expect
     .poll(async () => {
       await stage.send('secret')

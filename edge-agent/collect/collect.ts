@@ -5,19 +5,19 @@ import type { Logger } from 'pino'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
 import { Actuators } from './actuators/actuators.ts'
-import { Echoes } from './actuators/echoes.ts'
+import { EchoFilter } from './actuators/echoes.ts'
 import type { Actuator } from './actuators/settings.ts'
 import type { Target } from './actuators/target.ts'
-import { Collector, fileOf } from './collector.ts'
-import { Commits } from './commits.ts'
+import { Collector, getDatabasePath } from './collector.ts'
+import { CommitScheduler } from './commits.ts'
 import type { CollectionConfiguration, Sensor } from './configuration.ts'
-import { keepReporting } from './reporter.ts'
+import { runReporter } from './reporter.ts'
 import type { Row } from './row.ts'
 import { MqttConnections, type Subscriber } from './sources/mqtt-connections.ts'
-import { mqttTarget } from './sources/mqtt-target.ts'
+import { createMqttTarget } from './sources/mqtt-target.ts'
 import { OpcUaConnections } from './sources/opcua-connections.ts'
 import { watchSensor } from './sources/opcua-sensor.ts'
-import { opcUaTarget } from './sources/opcua-target.ts'
+import { createOpcUaTarget } from './sources/opcua-target.ts'
 import type { SensorSink, Source } from './sources/source.ts'
 
 export interface CollectOptions {
@@ -47,18 +47,18 @@ export interface CollectOptions {
 }
 
 /** Actuator tick interval. Short enough that a fail-safe is sent within a second of its deadline. */
-const LOOK_MS = 250
+const TICK_MS = 250
 
 /** Runs until the signal aborts, then persists all rows and rejects with the signal's reason. */
-export async function runCollection(options: CollectOptions): Promise<never> {
-  const { configuration, readingsFolder: folder, now, signal, softwareVersion, profile } = options
+export async function runCollector(options: CollectOptions): Promise<never> {
+  const { configuration, readingsFolder: dir, now, signal, softwareVersion, profile } = options
   const { sensors } = configuration
   const onRow = (row: Row) => {
     actuators.take(row)
   }
-  const collector = new Collector({ ...options, sensors, folder, onRow })
+  const collector = new Collector({ ...options, sensors, folder: dir, onRow })
   collector.resume(now())
-  const commits = new Commits({
+  const commits = new CommitScheduler({
     write: async () => {
       await collector.write(now())
     },
@@ -69,27 +69,27 @@ export async function runCollection(options: CollectOptions): Promise<never> {
   const connections = {
     brokers: new MqttConnections(options),
     servers: new OpcUaConnections(options),
-    echoes: new Echoes(() => performance.now()),
+    echoes: new EchoFilter(() => performance.now()),
   }
-  const sources = sensors.map((sensor, place) => {
+  const sources = sensors.map((sensor, index) => {
     const confirm = (device: string) => {
       actuators.confirm(sensor.name, device)
     }
     // Withholding acknowledgements while the disk is full would stop the messages that actuators need.
     const persist = async () => {
-      if (!collector.isFailing(place)) await commits.request()
+      if (!collector.isFailing(index)) await commits.request()
     }
-    const sink = { ...collector.sinkOf(place), confirm }
-    return listen(sensor, { ...options, ...connections, sink, persist, state: collector.stateOf(place) })
+    const sink = { ...collector.createSink(index), confirm }
+    return openSource(sensor, { ...options, ...connections, sink, persist, state: collector.getState(index) })
   })
   const actuators = new Actuators({
     ...options,
-    targetOf: (actuator) => targetOf(actuator, options.node, connections),
-    fileOf: (sensor) => fileOf(sensor, folder),
+    createTarget: (actuator) => createTarget(actuator, options.node, connections),
+    getDatabasePath: (sensor) => getDatabasePath(sensor, dir),
   })
-  const looking = setInterval(() => {
-    actuators.look()
-  }, LOOK_MS)
+  const ticker = setInterval(() => {
+    actuators.tick()
+  }, TICK_MS)
   const report = () => {
     return {
       profile,
@@ -99,12 +99,12 @@ export async function runCollection(options: CollectOptions): Promise<never> {
     }
   }
   // Rejects only when the signal aborts.
-  keepReporting({ ...options, report }).catch(() => {})
+  runReporter({ ...options, report }).catch(() => {})
   try {
     await commits.run(signal)
     throw signal.reason
   } finally {
-    clearInterval(looking)
+    clearInterval(ticker)
     await collector.close()
   }
 }
@@ -112,14 +112,14 @@ export async function runCollection(options: CollectOptions): Promise<never> {
 interface Connections {
   readonly brokers: MqttConnections
   readonly servers: OpcUaConnections
-  readonly echoes: Echoes
+  readonly echoes: EchoFilter
 }
 
 interface SensorContext extends Connections, CollectOptions, Pick<Subscriber, 'persist' | 'state'> {
   readonly sink: SensorSink
 }
 
-function listen(sensor: Sensor, context: SensorContext): Source {
+function openSource(sensor: Sensor, context: SensorContext): Source {
   const { name, mqtt, opcua, maximumBytes } = sensor
   if (opcua) return watchSensor(sensor, opcua, context)
   if (!mqtt) throw new Error('sensor has no source')
@@ -135,9 +135,9 @@ function listen(sensor: Sensor, context: SensorContext): Source {
   return brokers.subscribe(mqtt, { name, maximumBytes, wantsRetained, sink, persist, state, now })
 }
 
-function targetOf(actuator: Actuator, node: string, { brokers, servers, echoes }: Connections): Target {
+function createTarget(actuator: Actuator, node: string, { brokers, servers, echoes }: Connections): Target {
   const { mqtt, opcua } = actuator
-  if (opcua) return opcUaTarget({ ...actuator, opcua }, servers)
+  if (opcua) return createOpcUaTarget({ ...actuator, opcua }, servers)
   if (!mqtt) throw new Error('actuator has no target')
-  return mqttTarget({ ...actuator, mqtt }, node, { brokers, echoes })
+  return createMqttTarget({ ...actuator, mqtt }, node, { brokers, echoes })
 }

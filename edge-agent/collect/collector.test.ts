@@ -8,7 +8,7 @@ import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { Collector } from './collector.ts'
-import { sensorOf } from './testing/sensors.ts'
+import { makeSensor } from './testing/sensors.ts'
 
 const NOON = Date.UTC(2026, 11, 22, 12)
 
@@ -24,7 +24,7 @@ afterEach(() => {
 async function collect(second: number, value: number): Promise<void> {
   const nowMs = NOON + second * 1000
   const collector = new Collector({
-    sensors: [sensorOf({ stepSeconds: 60, properties: [{ name: 'cars', aggregate: 'Sum' }] })],
+    sensors: [makeSensor({ stepSeconds: 60, properties: [{ name: 'cars', aggregate: 'Sum' }] })],
     node: 'edge-a',
     folder,
     threadEntry: new URL('store/thread.ts', import.meta.url),
@@ -32,7 +32,7 @@ async function collect(second: number, value: number): Promise<void> {
   })
   collector.resume(nowMs)
   collector
-    .sinkOf(0)
+    .createSink(0)
     .take({ topic: 'traffic/a1/minute', payload: Buffer.from(String(value)), arrivedMs: nowMs })
   await collector.write(nowMs)
   await collector.close()
@@ -84,14 +84,16 @@ it.each([
     ] as const) {
       const collector = new Collector({
         sensors: [
-          sensorOf({ properties: [{ name: 'set', carryForwardSeconds: 60, ...fields }, { name: 'cars' }] }),
+          makeSensor({ properties: [{ name: 'set', carryForwardSeconds: 60, ...fields }, { name: 'cars' }] }),
         ],
         ...{ node: 'edge-a', folder, threadEntry: new URL('store/thread.ts', import.meta.url) },
         log: pino({}, { write: (line) => lines.push(JSON.parse(line)) }),
         onRow: ({ values }) => rows.push(values),
       })
       collector.resume(NOON)
-      collector.sinkOf(0).take({ topic: 'traffic/a1/minute', payload: Buffer.from(payload), arrivedMs: NOON })
+      collector
+        .createSink(0)
+        .take({ topic: 'traffic/a1/minute', payload: Buffer.from(payload), arrivedMs: NOON })
       await collector.write(NOON)
       edited.push(collector.report(NOON, [])[0]?.guessed['editedSensor'])
       await collector.close()

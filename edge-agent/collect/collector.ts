@@ -6,15 +6,15 @@ import type { Logger } from 'pino'
 
 import type { SensorReport } from '#federation/wire/generated/tributary.ts'
 
-import { readBegunSteps, removeBegunSteps } from './begun-steps.ts'
+import { readLegacySteps, removeLegacySteps } from './begun-steps.ts'
 import type { Sensor } from './configuration.ts'
 import { findEdits } from './edits.ts'
 import { Intake } from './intake.ts'
-import type { Trouble } from './problems.ts'
+import type { Problem } from './problems.ts'
 import type { Row, RowListener } from './row.ts'
 import type { SensorSink, Source } from './sources/source.ts'
 import type { DatabaseSettings } from './store/database.ts'
-import type { Written } from './store/messages.ts'
+import type { WriteResult } from './store/messages.ts'
 import type { SensorState } from './store/state.ts'
 import { Store } from './store/store.ts'
 
@@ -35,35 +35,35 @@ export interface CollectorOptions {
 const REPLACED_MS = 3_600_000
 
 export class Collector {
-  readonly #folder: string
+  readonly #dir: string
   readonly #sensors: readonly Sensor[]
   readonly #intakes: readonly Intake[]
   readonly #store: Store
   readonly #log: Logger
-  readonly #failures = new Map<number, Trouble>()
+  readonly #failures = new Map<number, Problem>()
   readonly #replacedMs = new Map<number, number>()
   readonly #edited = new Set<number>()
-  #hasBegunSteps = false
+  #hasLegacySteps = false
 
-  constructor({ sensors, node, folder, threadEntry, log, onRow }: CollectorOptions) {
-    this.#folder = folder
+  constructor({ sensors, node, folder: dir, threadEntry, log, onRow }: CollectorOptions) {
+    this.#dir = dir
     this.#sensors = sensors
     this.#log = log
     this.#store = new Store(
       threadEntry,
-      sensors.map((sensor) => databaseOf(sensor, folder)),
+      sensors.map((sensor) => toDatabaseSettings(sensor, dir)),
     )
-    this.#intakes = sensors.map((sensor, place) => {
-      const keep: RowListener = (row, origin) => {
-        this.#store.add(place, origin ? { ...row, ...origin } : row)
+    this.#intakes = sensors.map((sensor, index) => {
+      const storeRow: RowListener = (row, origin) => {
+        this.#store.add(index, origin ? { ...row, ...origin } : row)
         if (!origin?.replaces) onRow?.(row)
       }
-      return new Intake(sensor, node, keep, this.#store.stateOf(place))
+      return new Intake(sensor, node, storeRow, this.#store.getState(index))
     })
   }
 
   /** @param sensor index into `sensors` */
-  sinkOf(sensor: number): Omit<SensorSink, 'confirm'> {
+  createSink(sensor: number): Omit<SensorSink, 'confirm'> {
     const intake = this.#intakes[sensor]
     return {
       take: (message) => intake?.take(message),
@@ -73,8 +73,8 @@ export class Collector {
   }
 
   /** @param sensor index into `sensors` */
-  stateOf(sensor: number): SensorState {
-    return this.#store.stateOf(sensor)
+  getState(sensor: number): SensorState {
+    return this.#store.getState(sensor)
   }
 
   /** Whether the last write of the sensor's rows failed. */
@@ -84,54 +84,53 @@ export class Collector {
 
   /** Closes finished steps and writes pending rows. Call once a second. Rejects only on fatal errors. */
   async write(nowMs: number): Promise<void> {
-    for (const intake of this.#intakes) intake.endSteps(nowMs)
+    for (const intake of this.#intakes) intake.closeDueSteps(nowMs)
     await this.#commit(nowMs, () => true)
-    if (this.#hasBegunSteps && this.#failures.size === 0) {
-      removeBegunSteps(this.#folder)
-      this.#hasBegunSteps = false
+    if (this.#hasLegacySteps && this.#failures.size === 0) {
+      removeLegacySteps(this.#dir)
+      this.#hasLegacySteps = false
     }
   }
 
   /** Writes pending rows between two `write` calls. Skips failing databases, which only `write` retries. */
   async flush(nowMs: number): Promise<void> {
-    await this.#commit(nowMs, (place) => !this.isFailing(place))
+    await this.#commit(nowMs, (index) => !this.isFailing(index))
   }
 
-  async #commit(nowMs: number, includes: (place: number) => boolean): Promise<void> {
+  async #commit(nowMs: number, includes: (index: number) => boolean): Promise<void> {
     const written = await this.#store.commit(nowMs, includes)
-    for (const [place, { name }] of this.#sensors.entries()) {
-      const outcome = written[place]
-      if (outcome) this.#note(place, name, { ...outcome, nowMs })
+    for (const [index, { name }] of this.#sensors.entries()) {
+      const outcome = written[index]
+      if (outcome) this.#recordResult(index, name, { ...outcome, nowMs })
     }
   }
 
   /** Restores the previous process's state. Call before the first message. */
   resume(nowMs: number): void {
-    const steps = readBegunSteps(this.#folder)
-    this.#hasBegunSteps = Object.keys(steps).length > 0
-    for (const [place, sensor] of this.#sensors.entries()) {
-      const edits = findEdits(sensor, this.stateOf(place))
+    const steps = readLegacySteps(this.#dir)
+    this.#hasLegacySteps = Object.keys(steps).length > 0
+    for (const [index, sensor] of this.#sensors.entries()) {
+      const edits = findEdits(sensor, this.getState(index))
       if (edits.steps || edits.properties.length > 0) {
-        this.#edited.add(place)
+        this.#edited.add(index)
         this.#log.warn(
           { sensor: sensor.name, ...edits },
           'sensor definition changed but stored rows are not converted; rename the sensor to start without them',
         )
       }
-      this.#intakes[place]?.resume(nowMs, steps[sensor.name], edits.properties)
+      this.#intakes[index]?.resume(nowMs, steps[sensor.name], edits.properties)
     }
   }
 
   /** @param sources one per sensor, in the same order */
   report(nowMs: number, sources: readonly Source[]): SensorReport[] {
-    return this.#sensors.map(({ name }, place) => {
-      const intake = this.#intakes[place]
-      const stored = this.#store.counts(place)
-      const trouble =
-        sources[place]?.trouble ?? this.#failures.get(place) ?? this.#lesserTrouble(place, nowMs)
+    return this.#sensors.map(({ name }, index) => {
+      const intake = this.#intakes[index]
+      const stored = this.#store.counts(index)
+      const problem = sources[index]?.problem ?? this.#failures.get(index) ?? this.#minorProblem(index, nowMs)
       return {
         name,
-        devices: intake?.devices(nowMs) ?? 0,
+        devices: intake?.countDevices(nowMs) ?? 0,
         rows: stored.stored,
         refused: intake?.counts.refused ?? 0,
         late: intake?.counts.late ?? 0,
@@ -140,12 +139,12 @@ export class Collector {
         ...intake?.breaks,
         guessed: {
           ...intake?.guessed,
-          ...sources[place]?.guessed,
-          ...(this.#edited.has(place) && { editedSensor: 1 }),
+          ...sources[index]?.guessed,
+          ...(this.#edited.has(index) && { editedSensor: 1 }),
         },
         lastReadingUnixMs: intake?.lastReadingMs ?? 0,
-        problemReason: trouble?.reason ?? '',
-        problemMessage: trouble?.message ?? '',
+        problemReason: problem?.reason ?? '',
+        problemMessage: problem?.message ?? '',
       }
     })
   }
@@ -154,45 +153,45 @@ export class Collector {
     await this.#store.close()
   }
 
-  #note(
-    place: number,
+  #recordResult(
+    index: number,
     sensor: string,
-    { late, isReplaced, failure, nowMs }: Written & { nowMs: number },
+    { late, isReplaced, failure, nowMs }: WriteResult & { nowMs: number },
   ): void {
-    if (late > 0) this.#intakes[place]?.skipLate(late)
+    if (late > 0) this.#intakes[index]?.skipLate(late)
     if (isReplaced) {
       this.#log.error({ sensor }, 'database is corrupt; renamed it to .broken and created a new one')
-      this.#replacedMs.set(place, nowMs)
+      this.#replacedMs.set(index, nowMs)
     }
     if (failure) {
       const { isFull, message } = failure
-      if (!this.#failures.has(place))
+      if (!this.#failures.has(index))
         this.#log.error({ sensor, error: message }, 'failed to write rows; buffering them in memory')
-      this.#failures.set(place, {
+      this.#failures.set(index, {
         reason: isFull ? 'DiskFull' : 'StoreFailed',
         message: `rows are buffered in memory: ${message}`,
       })
-    } else if (this.#failures.delete(place)) this.#log.info({ sensor }, 'resumed writing rows')
+    } else if (this.#failures.delete(index)) this.#log.info({ sensor }, 'resumed writing rows')
   }
 
-  #lesserTrouble(place: number, nowMs: number): Trouble | undefined {
-    if (nowMs - (this.#replacedMs.get(place) ?? -Infinity) < REPLACED_MS)
+  #minorProblem(index: number, nowMs: number): Problem | undefined {
+    if (nowMs - (this.#replacedMs.get(index) ?? -Infinity) < REPLACED_MS)
       return {
         reason: 'StoreReplaced',
         message: 'the database was corrupt: older rows are quarantined on the node',
       }
-    return this.#intakes[place]?.trouble(nowMs)
+    return this.#intakes[index]?.getProblem(nowMs)
   }
 }
 
 /** @param dir the DeviceProfile's directory on the node */
-export function fileOf({ name }: Sensor, folder: string): string {
-  return join(folder, `${name}.sqlite`)
+export function getDatabasePath({ name }: Sensor, dir: string): string {
+  return join(dir, `${name}.sqlite`)
 }
 
-function databaseOf(sensor: Sensor, folder: string): DatabaseSettings {
+function toDatabaseSettings(sensor: Sensor, dir: string): DatabaseSettings {
   return {
-    file: fileOf(sensor, folder),
+    file: getDatabasePath(sensor, dir),
     columns: sensor.properties.map(({ name }) => name),
     isStepped: sensor.stepSeconds !== undefined,
     retentionMs: sensor.retentionSeconds * 1000,

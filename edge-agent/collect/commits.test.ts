@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 
-import { Commits } from './commits.ts'
+import { CommitScheduler } from './commits.ts'
 
 let writes: PromiseWithResolvers<void>[]
-let commits: Commits
-let ending: AbortController
+let commits: CommitScheduler
+let controller: AbortController
 beforeEach(() => {
   vi.useFakeTimers()
   writes = []
@@ -12,24 +12,24 @@ beforeEach(() => {
     writes.push(Promise.withResolvers())
     await writes.at(-1)?.promise
   }
-  commits = new Commits({ write, flush: write })
-  ending = new AbortController()
-  commits.run(ending.signal).catch(() => {})
+  commits = new CommitScheduler({ write, flush: write })
+  controller = new AbortController()
+  commits.run(controller.signal).catch(() => {})
 })
 afterEach(() => {
-  ending.abort()
+  controller.abort()
   vi.useRealTimers()
 })
 
 it('resolves concurrent commit requests together, after a write that started later', async () => {
-  const answered = vi.fn()
-  const requests = [commits.request().then(answered), commits.request().then(answered)]
+  const resolved = vi.fn()
+  const requests = [commits.request().then(resolved), commits.request().then(resolved)]
   writes[0]?.resolve()
   await vi.advanceTimersByTimeAsync(0)
-  expect(answered).not.toHaveBeenCalled()
+  expect(resolved).not.toHaveBeenCalled()
   writes[1]?.resolve()
   await Promise.all(requests)
-  expect(answered).toHaveBeenCalledTimes(2)
+  expect(resolved).toHaveBeenCalledTimes(2)
   expect(writes).toHaveLength(2)
 })
 

@@ -1,7 +1,7 @@
 // Schedules the collector's writes: once a second, and in between when a source is waiting to acknowledge messages.
 // Requests that arrive during a write share the next write.
 
-export interface CommitsOptions {
+export interface CommitSchedulerOptions {
   /** The periodic write. */
   readonly write: () => Promise<void>
   /** The on-demand write. */
@@ -13,13 +13,13 @@ const COMMIT_MS = 1_000
 /** Timeout for commit requests. A broker pauses until acknowledged, so a hung disk would starve the actuators. */
 const STALLED_MS = 5_000
 
-export class Commits {
-  readonly #options: CommitsOptions
+export class CommitScheduler {
+  readonly #options: CommitSchedulerOptions
   #next: PromiseWithResolvers<void> | undefined
   #wake = () => {}
   #isStalled = false
 
-  constructor(options: CommitsOptions) {
+  constructor(options: CommitSchedulerOptions) {
     this.#options = options
   }
 

@@ -26,7 +26,7 @@ const Property = z.strictObject({
 })
 export type Property = z.infer<typeof Property>
 
-function areColumns(properties: readonly Property[]): boolean {
+function hasUniqueNames(properties: readonly Property[]): boolean {
   return new Set(properties.map(({ name }) => name.toLowerCase())).size === properties.length
 }
 
@@ -45,7 +45,7 @@ const Sensor = z.strictObject({
     .array(Property)
     .min(1)
     .max(256)
-    .refine(areColumns, 'two names differ only in case, which SQLite column names cannot'),
+    .refine(hasUniqueNames, 'two names differ only in case, which SQLite column names cannot'),
   retentionSeconds: z.int().min(1),
   maximumBytes: z.int().min(1),
 })
@@ -60,7 +60,7 @@ export const CollectionConfiguration = z.strictObject({
 export type CollectionConfiguration = z.infer<typeof CollectionConfiguration>
 
 /** Throws a SettingsError. */
-export function readCollection(text: string): CollectionConfiguration {
+export function parseCollectorConfig(text: string): CollectionConfiguration {
   try {
     return CollectionConfiguration.parse(JSON.parse(text))
   } catch (error) {

@@ -5,7 +5,7 @@ import { CarriedValues, type SavedValues } from './carried.ts'
 import type { Sensor } from './configuration.ts'
 import type { Reading, Withdrawal } from './reading.ts'
 import type { RowListener } from './row.ts'
-import { type SavedStep, Step, stepToEvict } from './step.ts'
+import { type SavedStep, Step, pickStepToEvict } from './step.ts'
 import { SensorState } from './store/state.ts'
 
 /** 'taken' if the reading was accepted, otherwise the reason it was dropped. */
@@ -22,18 +22,18 @@ interface Device {
 
 export const MAXIMUM_DEVICES = 10_000
 /** How far a device clock may be ahead of the node's. */
-export const FUTURE_MS = 60_000
+export const MAX_CLOCK_SKEW_MS = 60_000
 /** How long a step stays open after its end for readings still in transit. */
-const PATIENCE_MS = 5_000
+const GRACE_MS = 5_000
 const HOUR_MS = 3_600_000
 /** Number of steps kept per device. */
-const [FEWEST_STEPS, MOST_STEPS] = [2, 8]
+const [MIN_STEPS, MAX_STEPS] = [2, 8]
 /** Budget of devices × steps × properties. Beyond it, devices keep only MIN_STEPS steps. */
-const MOST_AGGREGATES = 50_000
+const MAX_AGGREGATES = 50_000
 /** Limits persisted steps to about a tenth of the database. */
 const BYTES_PER_AGGREGATE = 4_000
 
-export class Devices {
+export class RowBuilder {
   readonly #sensor: Sensor
   readonly #onRow: RowListener
   readonly #state: SensorState
@@ -57,7 +57,7 @@ export class Devices {
     this.#stepMs = stepSeconds * 1000
     this.#presentMs = Math.max(HOUR_MS, 3 * this.#stepMs)
     this.#carries = properties.some(({ carryForwardSeconds }) => carryForwardSeconds !== undefined)
-    this.#spareSteps = Math.min(MOST_AGGREGATES, maximumBytes / BYTES_PER_AGGREGATE) / properties.length
+    this.#spareSteps = Math.min(MAX_AGGREGATES, maximumBytes / BYTES_PER_AGGREGATE) / properties.length
   }
 
   /** Number of times a device resumed after one or more steps without a row. */
@@ -76,16 +76,16 @@ export class Devices {
    */
   add(reading: Reading, nowMs: number, queuedSinceMs?: number): Outcome {
     const { timeMs } = reading
-    if (timeMs > nowMs + FUTURE_MS) return 'future'
+    if (timeMs > nowMs + MAX_CLOCK_SKEW_MS) return 'future'
     if (timeMs < nowMs - this.#sensor.retentionSeconds * 1000) return 'tooOld'
-    const device = this.#heard(reading.device, nowMs)
+    const device = this.#markSeen(reading.device, nowMs)
     if (!device) return 'tooManyDevices'
     if (this.#stepMs > 0) return this.#addToStep(device, reading, nowMs, queuedSinceMs)
-    const values = smoothed(device, reading.values)
-    this.#remember(device, { timeMs, values }, nowMs)
+    const values = applyMedians(device, reading.values)
+    this.#recordCarried(device, { timeMs, values }, nowMs)
     this.#onRow({
       ...{ sensor: this.#sensor.name, device: device.name, timeMs },
-      values: this.#sensor.properties.map((_, place) => values[place] ?? this.#fill(device, place, timeMs)),
+      values: this.#sensor.properties.map((_, index) => values[index] ?? this.#fill(device, index, timeMs)),
       ...(queuedSinceMs !== undefined && { isQueued: true }),
     })
     return 'taken'
@@ -93,9 +93,9 @@ export class Devices {
 
   /** A retained message may already have a row, so it creates none and only supplies values to carry forward. */
   addRetained(reading: Reading, nowMs: number, isUndated: boolean): void {
-    if (!this.#carries || reading.timeMs > nowMs + FUTURE_MS) return
-    const device = this.#known(reading.device, nowMs)
-    if (device) this.#remember(device, reading, nowMs, isUndated)
+    if (!this.#carries || reading.timeMs > nowMs + MAX_CLOCK_SKEW_MS) return
+    const device = this.#getOrAddDevice(reading.device, nowMs)
+    if (device) this.#recordCarried(device, reading, nowMs, isUndated)
   }
 
   /** Stops carrying a value forward. */
@@ -106,7 +106,7 @@ export class Devices {
   }
 
   /** Closes the steps whose deadline has passed and emits their rows. Call once a second. */
-  endSteps(nowMs: number): void {
+  closeDueSteps(nowMs: number): void {
     if (this.#stepMs > 0)
       for (const device of this.#devices.values()) this.#closeIf(device, (step) => nowMs >= step.dueMs)
   }
@@ -117,9 +117,9 @@ export class Devices {
    * @param edited properties whose carried values no longer apply
    * @returns the number of readings lost because their step no longer matches stepSeconds
    */
-  resume(nowMs: number, released: readonly SavedStep[] = [], edited: readonly string[] = []): number {
+  resume(nowMs: number, legacySteps: readonly SavedStep[] = [], edited: readonly string[] = []): number {
     for (const [key, saved] of this.#state.restore<SavedValues>('carried/')) {
-      const device = this.#carries ? this.#known(key.slice('carried/'.length), nowMs) : undefined
+      const device = this.#carries ? this.#getOrAddDevice(key.slice('carried/'.length), nowMs) : undefined
       const kept = saved.filter(([name]) => !edited.includes(name))
       if (device) device.carried = new CarriedValues(this.#sensor.properties, kept)
       if (!device) this.#state.delete(key)
@@ -128,7 +128,7 @@ export class Devices {
     const stored = this.#state.restore<SavedStep>('step/')
     for (const [key] of stored) this.#state.delete(key)
     let lost = 0
-    for (const saved of released.length > 0 ? released : stored.map(([, step]) => step)) {
+    for (const saved of legacySteps.length > 0 ? legacySteps : stored.map(([, step]) => step)) {
       if (!this.#resumeStep(saved, nowMs)) lost += saved.readings ?? 1
     }
     return lost
@@ -142,13 +142,13 @@ export class Devices {
   #resumeStep(saved: SavedStep, nowMs: number): boolean {
     const step = Step.restore(this.#sensor.properties, saved)
     const fits = saved.stepMs === this.#stepMs || (!step.hasRow && saved.beginMs % this.#stepMs === 0)
-    const device = fits ? this.#known(saved.device, nowMs) : undefined
+    const device = fits ? this.#getOrAddDevice(saved.device, nowMs) : undefined
     if (!device) return false
-    if (step.isOpen) this.#heard(device.name, nowMs)
+    if (step.isOpen) this.#markSeen(device.name, nowMs)
     // Extend the deadline: the broker may have queued more readings for this step.
     if (step.isOpen)
-      step.dueMs = Math.max(step.dueMs, Math.max(nowMs, step.beginMs + this.#stepMs) + PATIENCE_MS)
-    if (device.steps.push(step) > FEWEST_STEPS) this.#spareSteps -= 1
+      step.dueMs = Math.max(step.dueMs, Math.max(nowMs, step.beginMs + this.#stepMs) + GRACE_MS)
+    if (device.steps.push(step) > MIN_STEPS) this.#spareSteps -= 1
     this.#save(device, step)
     return true
   }
@@ -156,23 +156,23 @@ export class Devices {
   #addToStep(device: Device, reading: Reading, nowMs: number, queuedSinceMs: number | undefined): Outcome {
     const { timeMs, completeUntilMs } = reading
     const beginMs = Math.floor(timeMs / this.#stepMs) * this.#stepMs
-    if (queuedSinceMs !== undefined && queuedSinceMs < Math.min(beginMs, nowMs - PATIENCE_MS)) {
+    if (queuedSinceMs !== undefined && queuedSinceMs < Math.min(beginMs, nowMs - GRACE_MS)) {
       // The reading could belong to any step of the outage. Adding all such readings would inflate this step.
       this.#closeIf(device, (step) => step.beginMs < beginMs)
-      this.#remember(device, reading, nowMs)
+      this.#recordCarried(device, reading, nowMs)
       return 'unknownTime'
     }
     const step = device.steps.find((known) => known.beginMs === beginMs) ?? this.#open(device, beginMs, nowMs)
     if (step.covers(reading)) return 'late'
-    const values = smoothed(device, reading.values)
+    const values = applyMedians(device, reading.values)
     step.add(timeMs, values)
     // Expect the step's last reading to arrive with the same delay as this one.
-    step.dueMs = Math.max(step.dueMs, beginMs + this.#stepMs + (nowMs - timeMs) + PATIENCE_MS)
+    step.dueMs = Math.max(step.dueMs, beginMs + this.#stepMs + (nowMs - timeMs) + GRACE_MS)
     step.isQueued ||= queuedSinceMs !== undefined
     step.heardMs = nowMs
     step.touched = ++this.#readings
     this.#save(device, step)
-    this.#remember(device, { timeMs, values }, nowMs)
+    this.#recordCarried(device, { timeMs, values }, nowMs)
     if (completeUntilMs !== undefined)
       this.#closeIf(device, (known) => known.beginMs + this.#stepMs <= completeUntilMs)
     return 'taken'
@@ -181,16 +181,16 @@ export class Devices {
   #open(device: Device, beginMs: number, nowMs: number): Step {
     const { steps } = device
     // Steps dated in the future predate a correction of the node's clock.
-    const isFuture = (step: Step) => step.beginMs > nowMs + FUTURE_MS
+    const isFuture = (step: Step) => step.beginMs > nowMs + MAX_CLOCK_SKEW_MS
     this.#closeIf(device, (step) => (step.beginMs < beginMs && !step.hasRow) || isFuture(step))
     const newestMs = Math.max(...steps.filter((step) => !isFuture(step)).map((step) => step.beginMs))
     if (Number.isFinite(newestMs) && beginMs > newestMs + this.#stepMs) this.#gaps += 1
     const opened = new Step(this.#sensor.properties, beginMs)
-    if (steps.length < FEWEST_STEPS || (steps.length < MOST_STEPS && this.#spareSteps >= 1)) {
-      if (steps.push(opened) > FEWEST_STEPS) this.#spareSteps -= 1
+    if (steps.length < MIN_STEPS || (steps.length < MAX_STEPS && this.#spareSteps >= 1)) {
+      if (steps.push(opened) > MIN_STEPS) this.#spareSteps -= 1
       return opened
     }
-    const evicted = stepToEvict(steps, beginMs, newestMs)
+    const evicted = pickStepToEvict(steps, beginMs, newestMs)
     this.#closeIf(device, (step) => step === evicted)
     steps[steps.indexOf(evicted)] = opened
     return opened
@@ -200,7 +200,7 @@ export class Devices {
     const over = device.steps.filter((step) => step.isOpen && isOver(step))
     for (const step of over.sort((one, other) => one.beginMs - other.beginMs)) {
       const { beginMs: timeMs, heardMs, isQueued } = step
-      const { values, origin } = step.close((place) => this.#fill(device, place, timeMs))
+      const { values, origin } = step.close((index) => this.#fill(device, index, timeMs))
       this.#save(device, step)
       const row = { sensor: this.#sensor.name, device: device.name, timeMs, values, heardMs }
       this.#onRow(isQueued ? { ...row, isQueued } : row, origin)
@@ -211,25 +211,25 @@ export class Devices {
     this.#state.set(`step/${steps.indexOf(step)}/${name}`, () => step.save(name, this.#stepMs))
   }
 
-  #remember(device: Device, reading: Omit<Reading, 'device'>, nowMs: number, isUndated = false): void {
+  #recordCarried(device: Device, reading: Omit<Reading, 'device'>, nowMs: number, isUndated = false): void {
     if (!this.#carries) return
     const carried = (device.carried ??= new CarriedValues(this.#sensor.properties))
-    if (carried.remember(reading, nowMs + FUTURE_MS, isUndated))
+    if (carried.record(reading, nowMs + MAX_CLOCK_SKEW_MS, isUndated))
       this.#state.set(`carried/${device.name}`, () => carried.save())
   }
 
   /** Returns the carried or default value for a property missing from the row that starts at timeMs. */
-  #fill({ carried }: Device, place: number, timeMs: number): number | null {
-    const value = carried?.valueFor(place, timeMs, timeMs + Math.max(0, this.#stepMs - 1))
+  #fill({ carried }: Device, index: number, timeMs: number): number | null {
+    const value = carried?.valueFor(index, timeMs, timeMs + Math.max(0, this.#stepMs - 1))
     if (value !== undefined) this.#carriedValues += 1
-    return value ?? this.#sensor.properties[place]?.default ?? null
+    return value ?? this.#sensor.properties[index]?.default ?? null
   }
 
   /** Does not mark a new device as present. Returns undefined if the device limit is reached. */
-  #known(name: string, nowMs: number): Device | undefined {
+  #getOrAddDevice(name: string, nowMs: number): Device | undefined {
     const known = this.#devices.get(name)
     if (known) return known
-    if (this.#devices.size >= MAXIMUM_DEVICES && !this.#forgetOne(nowMs)) return undefined
+    if (this.#devices.size >= MAXIMUM_DEVICES && !this.#evictIdleDevice(nowMs)) return undefined
     const { properties } = this.#sensor
     const device = {
       ...{ name, heardMs: -Infinity, carried: undefined, steps: [] },
@@ -239,8 +239,8 @@ export class Devices {
     return device
   }
 
-  #heard(name: string, nowMs: number): Device | undefined {
-    const device = this.#known(name, nowMs)
+  #markSeen(name: string, nowMs: number): Device | undefined {
+    const device = this.#getOrAddDevice(name, nowMs)
     if (!device) return undefined
     device.heardMs = nowMs
     this.#devices.delete(name)
@@ -248,13 +248,13 @@ export class Devices {
     return device
   }
 
-  #forgetOne(nowMs: number): boolean {
+  #evictIdleDevice(nowMs: number): boolean {
     const [first] = this.#devices.values()
     if (!first || this.#isPresent(first, nowMs)) return false
     this.#closeIf(first, () => true)
     for (const index of first.steps.keys()) this.#state.delete(`step/${index}/${first.name}`)
     if (first.carried) this.#state.delete(`carried/${first.name}`)
-    this.#spareSteps += Math.max(0, first.steps.length - FEWEST_STEPS)
+    this.#spareSteps += Math.max(0, first.steps.length - MIN_STEPS)
     return this.#devices.delete(first.name)
   }
 
@@ -263,8 +263,8 @@ export class Devices {
   }
 }
 
-function smoothed({ medians }: Device, values: Reading['values']): (number | undefined)[] {
-  return values.map((value, place) =>
-    value === undefined ? undefined : (medians[place]?.add(value) ?? value),
+function applyMedians({ medians }: Device, values: Reading['values']): (number | undefined)[] {
+  return values.map((value, index) =>
+    value === undefined ? undefined : (medians[index]?.add(value) ?? value),
   )
 }

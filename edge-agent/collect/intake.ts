@@ -1,16 +1,16 @@
 // Ingests one sensor's messages. Each message either contributes to a row or is counted with a skip reason.
-import type { BegunStep } from './begun-steps.ts'
+import type { LegacyStep } from './begun-steps.ts'
 import type { Sensor } from './configuration.ts'
-import { Devices, MAXIMUM_DEVICES, type Outcome } from './devices.ts'
-import type { Trouble } from './problems.ts'
+import { RowBuilder, MAXIMUM_DEVICES, type Outcome } from './devices.ts'
+import type { Problem } from './problems.ts'
 import { MessageReader, type Reading, type Withdrawal } from './reading.ts'
 import type { RowListener } from './row.ts'
-import { Skips, type Totals } from './skips.ts'
-import type { Delivery } from './sources/source.ts'
+import { SkipCounter, type SkipTotals } from './skips.ts'
+import type { ReceivedMessage } from './sources/source.ts'
 import type { SensorState } from './store/state.ts'
 
 /** Rejected messages are reported as a problem once no reading has been accepted for this long. */
-const TROUBLED_MS = 300_000
+const PROBLEM_WINDOW_MS = 300_000
 /** Smaller backward clock changes are ordinary NTP adjustments and are not counted. */
 const CLOCK_STEP_MS = 1_000
 
@@ -25,18 +25,18 @@ const DETAILS: Record<Exclude<Outcome, 'taken'>, string> = {
 export class Intake {
   readonly #sensor: Sensor
   readonly #reader: MessageReader
-  readonly #devices: Devices
-  readonly #skips = new Skips()
-  #heardMs = -Infinity
-  #crowdedMs = -Infinity
+  readonly #rowBuilder: RowBuilder
+  readonly #skips = new SkipCounter()
+  #lastAcceptedMs = -Infinity
+  #deviceLimitHitMs = -Infinity
   /** Detail of the latest rejection since the last accepted reading. */
-  #refusal = ''
+  #lastRejection = ''
   /** Detail of the latest unrelated message. */
-  #unrelated = ''
+  #lastUnrelated = ''
   /** When a message, retained or live, last contained a reading. */
   #relatedMs = -Infinity
   /** How long receiving only unrelated messages is normal. A value published on change may be rare among them. */
-  readonly #steadyMs: number
+  readonly #unrelatedTimeoutMs: number
   /** Detail of the latest skip, even if it lost no reading. */
   #lastSkip = ''
   #arrivedMs = -Infinity
@@ -46,14 +46,14 @@ export class Intake {
   constructor(sensor: Sensor, node: string, onRow: RowListener, state?: SensorState) {
     this.#sensor = sensor
     const carriedMs = sensor.properties.map(({ carryForwardSeconds = 0 }) => carryForwardSeconds * 1000)
-    this.#steadyMs = Math.max(TROUBLED_MS, ...carriedMs)
+    this.#unrelatedTimeoutMs = Math.max(PROBLEM_WINDOW_MS, ...carriedMs)
     this.#reader = new MessageReader(sensor, node, (reason, detail) => {
       this.skip(reason, detail)
     })
-    this.#devices = new Devices(sensor, onRow, state)
+    this.#rowBuilder = new RowBuilder(sensor, onRow, state)
   }
 
-  get counts(): Readonly<Totals> {
+  get counts(): Readonly<SkipTotals> {
     return this.#skips.totals
   }
 
@@ -65,7 +65,7 @@ export class Intake {
   /** Counts of stored values that rest on an assumption, by kind. */
   get guessed(): Readonly<Record<string, number>> {
     const counts = {
-      carriedForward: this.#devices.carriedValues,
+      carriedForward: this.#rowBuilder.carriedValues,
       queuedWithoutTime: this.#arrivalTimes,
       assumedUtc: this.#reader.assumedUtc,
     }
@@ -74,30 +74,30 @@ export class Intake {
 
   /** Arrival time of the last accepted reading. Undefined before the first. */
   get lastReadingMs(): number | undefined {
-    return this.#heardMs === -Infinity ? undefined : this.#heardMs
+    return this.#lastAcceptedMs === -Infinity ? undefined : this.#lastAcceptedMs
   }
 
   /** Counts of discontinuities in the rows' timeline. */
   get breaks(): { gaps: number; clockSteps: number } {
-    return { gaps: this.#devices.gaps, clockSteps: this.#clockSteps }
+    return { gaps: this.#rowBuilder.gaps, clockSteps: this.#clockSteps }
   }
 
-  take(message: Delivery): void {
+  take(message: ReceivedMessage): void {
     const { arrivedMs } = message
     if (arrivedMs < this.#arrivedMs - CLOCK_STEP_MS) this.#clockSteps += 1
     this.#arrivedMs = arrivedMs
     for (const part of this.#read(message)) {
-      if ('place' in part) this.#devices.withdraw(part, arrivedMs)
-      else this.#takeFrom(message, part)
+      if ('place' in part) this.#rowBuilder.withdraw(part, arrivedMs)
+      else this.#ingestReading(message, part)
     }
   }
 
   skip(reason: string, detail: string, count = 1): void {
     this.#lastSkip = detail
     const isLost = this.#skips.add(reason, detail, count)
-    if (reason === 'unrelatedMessage') this.#unrelated = detail
+    if (reason === 'unrelatedMessage') this.#lastUnrelated = detail
     // Messages queued during an outage do not indicate a problem with future messages.
-    else if (isLost && reason !== 'unknownTime') this.#refusal = detail
+    else if (isLost && reason !== 'unknownTime') this.#lastRejection = detail
   }
 
   /** Counts readings that the store dropped because their step already has a row. */
@@ -107,57 +107,58 @@ export class Intake {
 
   /** @param queuedSinceMs see RowBuilder.add */
   takeReading(reading: Reading, nowMs: number, queuedSinceMs?: number): void {
-    const outcome = this.#devices.add(reading, nowMs, queuedSinceMs)
-    if (outcome === 'tooManyDevices') this.#crowdedMs = nowMs
+    const outcome = this.#rowBuilder.add(reading, nowMs, queuedSinceMs)
+    if (outcome === 'tooManyDevices') this.#deviceLimitHitMs = nowMs
     if (outcome !== 'taken') {
       this.skip(outcome, DETAILS[outcome])
       return
     }
-    this.#heardMs = nowMs
-    this.#refusal = this.#unrelated = ''
-    this.#skips.addTaken()
+    this.#lastAcceptedMs = nowMs
+    this.#lastRejection = this.#lastUnrelated = ''
+    this.#skips.addAccepted()
     if (queuedSinceMs !== undefined) this.#arrivalTimes += 1
   }
 
   /** See RowBuilder.resume. */
-  resume(nowMs: number, released?: readonly BegunStep[], edited?: readonly string[]): void {
-    const lost = this.#devices.resume(nowMs, released, edited)
+  resume(nowMs: number, legacySteps?: readonly LegacyStep[], edited?: readonly string[]): void {
+    const lost = this.#rowBuilder.resume(nowMs, legacySteps, edited)
     if (lost > 0) this.#skips.add('stepChanged', '', lost)
   }
 
-  endSteps(nowMs: number): void {
-    this.#devices.endSteps(nowMs)
+  closeDueSteps(nowMs: number): void {
+    this.#rowBuilder.closeDueSteps(nowMs)
     this.#skips.advance(nowMs)
   }
 
-  devices(nowMs: number): number {
-    return this.#devices.count(nowMs)
+  countDevices(nowMs: number): number {
+    return this.#rowBuilder.count(nowMs)
   }
 
   /** Returns a problem if many or all messages are dropped. Its message names fields, never values. */
-  trouble(nowMs: number): Trouble | undefined {
-    if (nowMs - this.#crowdedMs < TROUBLED_MS)
+  getProblem(nowMs: number): Problem | undefined {
+    if (nowMs - this.#deviceLimitHitMs < PROBLEM_WINDOW_MS)
       return { reason: 'MessagesRefused', message: DETAILS.tooManyDevices }
-    const refusal = this.#refusal || (nowMs - this.#relatedMs >= this.#steadyMs ? this.#unrelated : '')
-    if (refusal !== '' && nowMs - this.#heardMs >= TROUBLED_MS)
+    const rejection =
+      this.#lastRejection || (nowMs - this.#relatedMs >= this.#unrelatedTimeoutMs ? this.#lastUnrelated : '')
+    if (rejection !== '' && nowMs - this.#lastAcceptedMs >= PROBLEM_WINDOW_MS)
       return {
         reason: 'MessagesRefused',
-        message: `messages contain no valid readings; last error: ${refusal}`,
+        message: `messages contain no valid readings; last error: ${rejection}`,
       }
     const message = this.#skips.describeHighShare() ?? this.#reader.warning(nowMs)
     return message === undefined ? undefined : { reason: 'ReadingsDropped', message }
   }
 
-  #takeFrom({ arrivedMs, isRetained, queuedSinceMs }: Delivery, reading: Reading): void {
+  #ingestReading({ arrivedMs, isRetained, queuedSinceMs }: ReceivedMessage, reading: Reading): void {
     this.#relatedMs = arrivedMs
     const isUndated =
       reading.isRelative ?? (this.#sensor.timestamp === undefined && reading.timeMs === arrivedMs)
-    if (isRetained) this.#devices.addRetained(reading, arrivedMs, isUndated)
+    if (isRetained) this.#rowBuilder.addRetained(reading, arrivedMs, isUndated)
     else this.takeReading(reading, arrivedMs, isUndated ? queuedSinceMs : undefined)
   }
 
   /** Returns the message's parts, oldest first. A message with only invalid values also counts as rejected. */
-  #read(message: Delivery): (Reading | Withdrawal)[] {
+  #read(message: ReceivedMessage): (Reading | Withdrawal)[] {
     const { totals } = this.#skips
     const { refused } = totals
     this.#lastSkip = ''
@@ -165,7 +166,7 @@ export class Intake {
     const readings = this.#reader.readAll(message, (withdrawal) => withdrawals.push(withdrawal))
     if (readings.length === 0 && totals.refused === refused && this.#lastSkip !== '') {
       totals.refused += 1
-      this.#refusal = this.#lastSkip
+      this.#lastRejection = this.#lastSkip
     }
     // At equal timestamps withdrawals sort first, so that they apply to the row of their own message.
     return [...withdrawals, ...readings].sort((one, other) => one.timeMs - other.timeMs || 0)

@@ -23,10 +23,10 @@ export const PROBLEMS = [
   // The agent rejects the inference request.
   'ModelMismatch',
 ] as const
-export type Problem = (typeof PROBLEMS)[number]
+export type ProblemReason = (typeof PROBLEMS)[number]
 
 /** Why a sensor or an actuator does not work. */
-export interface Trouble {
-  readonly reason: Problem
+export interface Problem {
+  readonly reason: ProblemReason
   readonly message: string
 }

@@ -3,14 +3,14 @@ import { readFileSync } from 'node:fs'
 
 import { expect, it } from 'vitest'
 
-import { judge } from '#crds/judge/judge.ts'
+import { validate } from '#crds/judge/judge.ts'
 import { readManifests } from '#crds/judge/read.ts'
 
 import { Intake } from './intake.ts'
 import type { Row } from './row.ts'
-import { ARRIVED, bytesOf, readerOf, sensorOf } from './testing/sensors.ts'
+import { ARRIVED, toPayloadBytes, createRecordingReader, makeSensor } from './testing/sensors.ts'
 import { rawSparkplugPayload, sparkplugPayload } from './testing/sparkplug.ts'
-import { topicOf } from './topic.ts'
+import { parseTopicTemplate } from './topic.ts'
 
 const PAGE = readFileSync(new URL('../../docs/devices.md', import.meta.url), 'utf8')
 const MEASURED = ARRIVED - 7000
@@ -21,7 +21,7 @@ const TABLE = PAGE.slice(PAGE.indexOf('## Other systems'))
   .filter((line) => /^\| \w/.test(line))
   .map((line) => line.split('|').map((cell) => cell.trim()))
 
-function settingsOf(system: string) {
+function getDocumentedSettings(system: string) {
   const cells = TABLE.find(([, name]) => name === system) ?? []
   const [topic = '', device, timestamp, field] = cells.slice(3).map((cell) => /`(.+)`/.exec(cell)?.[1])
   return { topic, fields: { device, timestamp, properties: [{ name: 'temperature', field }] } }
@@ -262,7 +262,9 @@ const TRAFFIC: Traffic[] = [
       }),
       greengrass('pump', 'ReadCoilsRequest', 'success', { function_code: 1, bits: [1] }),
     ],
-    fields: { properties: [{ ...settingsOf('AWS IoT Greengrass').fields.properties[0], scale: 0.1 }] },
+    fields: {
+      properties: [{ ...getDocumentedSettings('AWS IoT Greengrass').fields.properties[0], scale: 0.1 }],
+    },
     device: '1',
     timeMs: ARRIVED,
   },
@@ -288,9 +290,9 @@ it('has sample traffic for every system in the documented table', () => {
 
 it.each(TRAFFIC)('extracts only the temperature from $system traffic', (traffic) => {
   const { system, messages, device, timeMs = MEASURED, skipped = [] } = traffic
-  const { topic, fields } = settingsOf(system)
-  const { send, reasons, warning } = readerOf({ ...fields, ...traffic.fields }, topic)
-  const delivered = messages.filter(([to]) => matches(topicOf(topic, 'edge-a').filter, to))
+  const { topic, fields } = getDocumentedSettings(system)
+  const { send, reasons, warning } = createRecordingReader({ ...fields, ...traffic.fields }, topic)
+  const delivered = messages.filter(([to]) => matches(parseTopicTemplate(topic, 'edge-a').filter, to))
   expect(delivered.flatMap(([to, payload]) => send(to, payload))).toEqual([
     { device, timeMs, values: [21.5] },
   ])
@@ -299,14 +301,16 @@ it.each(TRAFFIC)('extracts only the temperature from $system traffic', (traffic)
 })
 
 it('combines several Home Assistant entities into one row', () => {
-  const { topic, fields } = settingsOf('Home Assistant')
+  const { topic, fields } = getDocumentedSettings('Home Assistant')
   const properties = [...fields.properties, { name: 'oven_power' }, { name: 'window' }]
-  const sensor = sensorOf({ mqtt: { address: 'mqtt://127.0.0.1', topic }, properties, stepSeconds: 60 })
+  const sensor = makeSensor({ mqtt: { address: 'mqtt://127.0.0.1', topic }, properties, stepSeconds: 60 })
   const rows: Row[] = []
   const intake = new Intake(sensor, 'edge-a', (row) => rows.push(row))
-  for (const [to, payload] of HOME_ASSISTANT.filter(([to]) => matches(topicOf(topic, 'edge-a').filter, to)))
-    intake.take({ topic: to, payload: bytesOf(payload), arrivedMs: ARRIVED })
-  intake.endSteps(ARRIVED + 600_000)
+  for (const [to, payload] of HOME_ASSISTANT.filter(([to]) =>
+    matches(parseTopicTemplate(topic, 'edge-a').filter, to),
+  ))
+    intake.take({ topic: to, payload: toPayloadBytes(payload), arrivedMs: ARRIVED })
+  intake.closeDueSteps(ARRIVED + 600_000)
   expect(rows).toMatchObject([{ device: 'edge-a', timeMs: ARRIVED, values: [21.5, 2300, 1] }])
 })
 
@@ -314,5 +318,5 @@ it('documents example manifests that pass validation', () => {
   const [example = ''] = /(?<=```yaml\n)apiVersion.+?(?=```)/s.exec(PAGE) ?? []
   const manifests = readManifests(Buffer.from(example))
   expect(manifests.map(({ kind }) => kind)).toEqual(['DeviceProfile', 'EdgeModel'])
-  expect(manifests.flatMap((manifest) => judge(manifest).refusals)).toEqual([])
+  expect(manifests.flatMap((manifest) => validate(manifest).errors)).toEqual([])
 })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 
-import { scaled } from './fields.ts'
-import { ARRIVED, readerOf } from './testing/sensors.ts'
+import { scaleValue } from './fields.ts'
+import { ARRIVED, createRecordingReader } from './testing/sensors.ts'
 
 interface Case {
   readonly payload: string | Uint8Array
@@ -11,7 +11,7 @@ interface Case {
 }
 
 function readAll({ payload, topic = 'traffic/a1/minute', fields = {} }: Case) {
-  const { send, details } = readerOf(fields)
+  const { send, details } = createRecordingReader(fields)
   return { readings: send(topic, payload), details }
 }
 
@@ -198,5 +198,5 @@ describe('invalid messages', () => {
 
 it('rejects a value that overflows when it is scaled', () => {
   const property = { name: 'speed', scale: 1e15, offset: 0, aggregate: 'Mean' as const }
-  expect(() => scaled(property, 1e300)).toThrow('speed overflows when scaled')
+  expect(() => scaleValue(property, 1e300)).toThrow('speed overflows when scaled')
 })

@@ -1,12 +1,12 @@
 // Extracts readings (device, timestamp, values) from a message. Unusable messages and values are counted by reason.
 import type { Property, Sensor } from './configuration.ts'
-import { Refused, fieldIn, hasFields, hasPath, propertyValue } from './fields.ts'
-import { AssumedUtc } from './payloads/assumed-utc.ts'
+import { PayloadError, getField, hasFields, hasPath, toPropertyValue } from './fields.ts'
+import { AssumedUtcTracker } from './payloads/assumed-utc.ts'
 import type { Decoder, DecoderContext, Entry, Message } from './payloads/decoder.ts'
 import { createDecoder } from './payloads/formats.ts'
-import { MixUps } from './payloads/mix-ups.ts'
+import { ColumnConflictDetector } from './payloads/mix-ups.ts'
 import { TimestampReader } from './payloads/timestamps.ts'
-import { type Topic, topicOf } from './topic.ts'
+import { type Topic, parseTopicTemplate } from './topic.ts'
 
 export type { Message } from './payloads/decoder.ts'
 
@@ -35,10 +35,10 @@ export interface Withdrawal {
 const DEVICE = /^[^/+#\p{Cc}\p{Cs}\p{Noncharacter_Code_Point}]{1,128}$/u
 /** Long enough that a warning does not flap between the messages of a slow device. */
 const WARNING_MS = 3_600_000
-const MOST_NAMED = 3
+const MAX_LISTED_FIELDS = 3
 
 /** A message plus the device and property named in its topic, if any. */
-interface Addressed extends Message {
+interface AddressedMessage extends Message {
   readonly device: string | undefined
   readonly property: string | undefined
   readonly onWithdrawal: (withdrawal: Withdrawal) => void
@@ -51,23 +51,23 @@ export class MessageReader {
   readonly #skip: DecoderContext['skip']
   readonly #decode: Decoder
   readonly #timestamps: TimestampReader
-  readonly #mixUps: MixUps
-  readonly #assumedUtc = new AssumedUtc()
+  readonly #conflicts: ColumnConflictDetector
+  readonly #assumedUtc = new AssumedUtcTracker()
   readonly #warnedMs = new Map<string, number>()
   /** Skip detail for unrelated messages. It lists the expected fields to make typos visible. */
-  readonly #unrelated: string
+  readonly #unrelatedDetail: string
 
   constructor(sensor: Sensor, node: string, skip: DecoderContext['skip']) {
     this.#sensor = sensor
     this.#node = node
     const fields = sensor.properties.map(({ name, field = name }) => field)
-    const more = fields.length > MOST_NAMED ? ', …' : ''
-    this.#unrelated = `message has none of the properties (${fields.slice(0, MOST_NAMED).join(', ')}${more})`
-    this.#topic = topicOf(sensor.mqtt?.topic ?? '', node)
+    const more = fields.length > MAX_LISTED_FIELDS ? ', …' : ''
+    this.#unrelatedDetail = `message has none of the properties (${fields.slice(0, MAX_LISTED_FIELDS).join(', ')}${more})`
+    this.#topic = parseTopicTemplate(sensor.mqtt?.topic ?? '', node)
     this.#skip = skip
     this.#decode = createDecoder({ sensor, skip })
     this.#timestamps = new TimestampReader(sensor.timeZone)
-    this.#mixUps = new MixUps(sensor.mqtt?.topic ?? '')
+    this.#conflicts = new ColumnConflictDetector(sensor.mqtt?.topic ?? '')
   }
 
   /** Number of timestamps without an offset that were interpreted as UTC. */
@@ -76,7 +76,7 @@ export class MessageReader {
   }
 
   /** Returns the message's readings, oldest first. Everything else is reported to `skip`. */
-  readAll(message: Message, onWithdrawal: Addressed['onWithdrawal'] = () => {}): Reading[] {
+  readAll(message: Message, onWithdrawal: AddressedMessage['onWithdrawal'] = () => {}): Reading[] {
     const levels = message.topic.split('/')
     const { device, property } = this.#topic
     const addressed = {
@@ -85,8 +85,8 @@ export class MessageReader {
       device: device === undefined ? undefined : levels[device],
       property: property === undefined ? undefined : (levels[property] ?? ''),
     }
-    const entries = this.#attempt(() => this.#entriesOf(addressed)) ?? []
-    const readings = entries.flatMap((entry) => this.#attempt(() => this.#read(entry, addressed)) ?? [])
+    const entries = this.#trySkipping(() => this.#decodeEntries(addressed)) ?? []
+    const readings = entries.flatMap((entry) => this.#trySkipping(() => this.#read(entry, addressed)) ?? [])
     return readings.sort((one, other) => one.timeMs - other.timeMs)
   }
 
@@ -102,57 +102,58 @@ export class MessageReader {
   }
 
   /** Runs the action. On a PayloadError, counts the skip and returns undefined. */
-  #attempt<Result>(action: () => Result, reason?: string): Result | undefined {
+  #trySkipping<Result>(action: () => Result, reason?: string): Result | undefined {
     try {
       return action()
     } catch (error) {
-      if (!(error instanceof Refused)) throw error
+      if (!(error instanceof PayloadError)) throw error
       this.#skip(reason ?? error.reason, error.message)
       return undefined
     }
   }
 
-  #entriesOf(message: Addressed): Entry[] {
+  #decodeEntries(message: AddressedMessage): Entry[] {
     const { property: named } = message
     const isRelated =
       named === undefined || this.#sensor.properties.some((property) => isNamed(property, named))
     const entries = isRelated ? this.#decode(message) : []
-    if (entries.length === 0) throw new Refused(this.#unrelated, 'unrelatedMessage')
+    if (entries.length === 0) throw new PayloadError(this.#unrelatedDetail, 'unrelatedMessage')
     return entries
   }
 
   /** Returns undefined if all values are invalid; they have already been counted. */
-  #read(entry: Entry, message: Addressed): Reading | undefined {
+  #read(entry: Entry, message: AddressedMessage): Reading | undefined {
     const { properties } = this.#sensor
     const { content } = entry
-    const present = this.#propertiesIn(content, message.property)
-    const device = this.#deviceOf(entry, message.device)
-    const timeMs = entry.isDeath ? Infinity : this.#timeOf(entry, device, message.arrivedMs)
+    const present = this.#findProperties(content, message.property)
+    const device = this.#readDevice(entry, message.device)
+    const timeMs = entry.isDeath ? Infinity : this.#readTime(entry, device, message.arrivedMs)
     let nulls = 0
     const values = properties.map((property, place) => {
       if (!present.has(property)) return undefined
-      const value = this.#attempt(() => {
-        const raw = rawValue(property, content)
+      const value = this.#trySkipping(() => {
+        const raw = getRawValue(property, content)
         if (raw === null) nulls += 1
-        return propertyValue(property, raw)
+        return toPropertyValue(property, raw)
       }, 'invalidValue')
       if (value === undefined) message.onWithdrawal({ device, timeMs, place })
-      const warning = value === undefined ? undefined : this.#mixUps.check(property, device, entry)
+      const warning = value === undefined ? undefined : this.#conflicts.check(property, device, entry)
       if (warning !== undefined) this.#warnedMs.set(warning, message.arrivedMs)
       return value
     })
     if (values.some((value) => value !== undefined))
       return { device, timeMs, values, ...(entry.isRelative === true && { isRelative: true }) }
-    if (entry.isDeath) throw new Refused(this.#unrelated, 'unrelatedMessage')
-    if (nulls === present.size) throw new Refused('all properties in the message are null', 'invalidValue')
+    if (entry.isDeath) throw new PayloadError(this.#unrelatedDetail, 'unrelatedMessage')
+    if (nulls === present.size)
+      throw new PayloadError('all properties in the message are null', 'invalidValue')
     return undefined
   }
 
   /** Throws PayloadError if no property is present. @param named the property named in the topic, if any */
-  #propertiesIn(content: unknown, named: string | undefined): Set<Property> {
+  #findProperties(content: unknown, named: string | undefined): Set<Property> {
     const { properties } = this.#sensor
     if (!hasFields(content) && named === undefined && properties.length > 1)
-      throw new Refused(
+      throw new PayloadError(
         'message is a single value, but the sensor has several properties',
         'unrelatedMessage',
       )
@@ -161,25 +162,25 @@ export class MessageReader {
         (named === undefined || isNamed(property, named)) &&
         (!hasFields(content) || hasPath(content, property.field ?? property.name)),
     )
-    if (present.length === 0) throw new Refused(this.#unrelated, 'unrelatedMessage')
+    if (present.length === 0) throw new PayloadError(this.#unrelatedDetail, 'unrelatedMessage')
     return new Set(present)
   }
 
-  #deviceOf(entry: Entry, named: string | undefined): string {
+  #readDevice(entry: Entry, named: string | undefined): string {
     const { device: field } = this.#sensor
-    const device = field === undefined ? (named ?? this.#node) : sharedField(entry, field)
+    const device = field === undefined ? (named ?? this.#node) : getSharedField(entry, field)
     const text = typeof device === 'number' ? String(device) : device
     // Trim the name, because training ignores surrounding whitespace too.
     if (typeof text === 'string' && DEVICE.test(text.trim())) return text.trim()
     const place = field === undefined ? '{device} in the topic' : `field ${field}`
-    throw new Refused(`${place} is not a valid device name: use 1 to 128 characters without /, + and #`)
+    throw new PayloadError(`${place} is not a valid device name: use 1 to 128 characters without /, + and #`)
   }
 
-  #timeOf(entry: Entry, device: string, arrivedMs: number): number {
+  #readTime(entry: Entry, device: string, arrivedMs: number): number {
     const { timestamp: field } = this.#sensor
     if (field === undefined) return entry.timeMs ?? arrivedMs
-    const timestamp = this.#timestamps.read(sharedField(entry, field), arrivedMs)
-    if (!timestamp) throw new Refused(`field ${field} is not a timestamp`)
+    const timestamp = this.#timestamps.read(getSharedField(entry, field), arrivedMs)
+    if (!timestamp) throw new PayloadError(`field ${field} is not a timestamp`)
     if (timestamp.isAssumedUtc && this.#assumedUtc.add(device, timestamp.timeMs, arrivedMs))
       this.#warnedMs.set(
         `times in field ${field} have no offset and are read as UTC: set timeZone`,
@@ -190,20 +191,22 @@ export class MessageReader {
 }
 
 /** Returns the device name of a single-device sensor, or undefined if each message names its device. */
-export function onlyDeviceOf({ device, mqtt, opcua }: Sensor, node: string): string | undefined {
+export function getFixedDevice({ device, mqtt, opcua }: Sensor, node: string): string | undefined {
   if (opcua) return device ?? node
-  return device === undefined && topicOf(mqtt?.topic ?? '', node).device === undefined ? node : undefined
+  return device === undefined && parseTopicTemplate(mqtt?.topic ?? '', node).device === undefined
+    ? node
+    : undefined
 }
 
 function isNamed({ name, field }: Property, wanted: string): boolean {
   return name === wanted || field === wanted
 }
 
-function rawValue({ name, field = name }: Property, content: unknown): unknown {
-  return hasFields(content) ? fieldIn(content, field) : content
+function getRawValue({ name, field = name }: Property, content: unknown): unknown {
+  return hasFields(content) ? getField(content, field) : content
 }
 
 /** Looks up a field in the entry, falling back to the enclosing batch. */
-function sharedField({ content, envelope }: Entry, path: string): unknown {
-  return fieldIn(content, path) ?? fieldIn(envelope, path)
+function getSharedField({ content, envelope }: Entry, path: string): unknown {
+  return getField(content, path) ?? getField(envelope, path)
 }

@@ -22,38 +22,38 @@ export interface ReporterOptions {
 
 const REPORT_MS = 60_000
 /** How often to check for changes. It also rate-limits reports about flapping problems. */
-const LOOK_MS = 5_000
+const POLL_MS = 5_000
 
 /** Runs until the signal aborts, then rejects with its reason. */
-export async function keepReporting({ hub, report, log, random, signal }: ReporterOptions): Promise<never> {
+export async function runReporter({ hub, report, log, random, signal }: ReporterOptions): Promise<never> {
   let send: (message: CollectorReport) => void = () => {}
-  let told = ''
+  let lastSummary = ''
   let sentMs = 0
-  const look = () => {
+  const reportIfDue = () => {
     const message = report()
-    const isHeard = message.sensors.map(({ devices }) => devices > 0)
+    const hasDevices = message.sensors.map(({ devices }) => devices > 0)
     const failSafes = message.actuators.map(({ failSafe }) => failSafe)
-    const found = JSON.stringify([
-      isHeard,
+    const summary = JSON.stringify([
+      hasDevices,
       failSafes,
-      ...[...message.sensors, ...message.actuators].map(problemOf),
+      ...[...message.sensors, ...message.actuators].map(getProblemKey),
     ])
-    if (found === told && performance.now() - sentMs < REPORT_MS) return
-    told = found
+    if (summary === lastSummary && performance.now() - sentMs < REPORT_MS) return
+    lastSummary = summary
     sentMs = performance.now()
     send(message)
   }
-  const looking = setInterval(look, LOOK_MS)
+  const timer = setInterval(reportIfDue, POLL_MS)
   try {
     return await keepStreamOpen<CollectorReport, CollectorReportTaken>({
       open: () => {
         const client = createHubClient(CollectionClient, hub)
         return { call: client.report(), close: () => client.close() }
       },
-      onOpen: (sendOnThis) => {
-        send = sendOnThis
-        told = ''
-        look()
+      onOpen: (sendOnStream) => {
+        send = sendOnStream
+        lastSummary = ''
+        reportIfDue()
       },
       onMessage: () => {},
       onRetry: (error, waitMs) => {
@@ -63,11 +63,11 @@ export async function keepReporting({ hub, report, log, random, signal }: Report
       signal,
     })
   } finally {
-    clearInterval(looking)
+    clearInterval(timer)
   }
 }
 
-function problemOf({
+function getProblemKey({
   problemReason,
   problemMessage,
 }: {

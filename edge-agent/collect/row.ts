@@ -25,6 +25,6 @@ export interface StepOrigin {
 export type RowListener = (row: Row, origin?: StepOrigin) => void
 
 /** When the row was complete. For OPC UA, its last reading: a hung server leaves the step unfinished. */
-export function endOf({ timeMs, heardMs }: Row, { opcua, stepSeconds = 0 }: Sensor): number {
+export function getRowEndMs({ timeMs, heardMs }: Row, { opcua, stepSeconds = 0 }: Sensor): number {
   return opcua && heardMs !== undefined ? heardMs : timeMs + stepSeconds * 1000
 }

@@ -1,14 +1,14 @@
 // Counts a sensor's dropped data by reason, and detects when a high share of recent readings is dropped.
 
 /** The coarse counters reported since 0.2.0. Each sums several reasons. */
-export interface Totals {
+export interface SkipTotals {
   refused: number
   late: number
   dropped: number
 }
 
 /** Maps a reason to its counter. Unlisted reasons count as `refused`; undefined means that no reading is lost. */
-const TOTAL_OF = new Map<string, keyof Totals | undefined>([
+const COUNTER_BY_REASON = new Map<string, keyof SkipTotals | undefined>([
   ['late', 'late'],
   ['future', 'late'],
   ['tooOld', 'late'],
@@ -30,10 +30,10 @@ const HARMLESS = new Set([
 ])
 
 const HIGH_SHARE = 0.1
-const FEWEST_SKIPS = 5
+const MIN_SKIPS = 5
 /** The drop share covers two periods. A period lasts PERIOD_MS, or longer until it has PERIOD_READINGS readings. */
 const [PERIOD_MS, PERIOD_READINGS] = [150_000, 20]
-const LONGEST_PERIOD_MS = 3_600_000
+const MAX_PERIOD_MS = 3_600_000
 
 interface Period {
   taken: number
@@ -44,8 +44,8 @@ interface Period {
 
 const emptyPeriod = (): Period => ({ taken: 0, skipped: 0, reasons: new Map() })
 
-export class Skips {
-  readonly totals: Totals = { refused: 0, late: 0, dropped: 0 }
+export class SkipCounter {
+  readonly totals: SkipTotals = { refused: 0, late: 0, dropped: 0 }
   readonly byReason: Record<string, number> = {}
   #previous = emptyPeriod()
   #current = emptyPeriod()
@@ -54,7 +54,7 @@ export class Skips {
   /** @returns whether a reading was lost */
   add(reason: string, detail: string, count: number): boolean {
     this.byReason[reason] = (this.byReason[reason] ?? 0) + count
-    const total = TOTAL_OF.has(reason) ? TOTAL_OF.get(reason) : 'refused'
+    const total = COUNTER_BY_REASON.has(reason) ? COUNTER_BY_REASON.get(reason) : 'refused'
     if (total) this.totals[total] += count
     if (!HARMLESS.has(reason)) {
       const entry = this.#current.reasons.get(reason) ?? { count: 0, detail }
@@ -65,7 +65,7 @@ export class Skips {
     return total !== undefined
   }
 
-  addTaken(): void {
+  addAccepted(): void {
     this.#current.taken += 1
   }
 
@@ -73,7 +73,7 @@ export class Skips {
   advance(nowMs: number): void {
     const ageMs = Math.abs(nowMs - (this.#startMs ??= nowMs))
     const { taken, skipped } = this.#current
-    if (ageMs < (taken + skipped >= PERIOD_READINGS ? PERIOD_MS : LONGEST_PERIOD_MS)) return
+    if (ageMs < (taken + skipped >= PERIOD_READINGS ? PERIOD_MS : MAX_PERIOD_MS)) return
     this.#previous = this.#current
     this.#current = emptyPeriod()
     this.#startMs = nowMs
@@ -83,9 +83,9 @@ export class Skips {
   describeHighShare(): string | undefined {
     const [previous, current] = [this.#previous, this.#current]
     const skipped = previous.skipped + current.skipped
-    if (skipped < FEWEST_SKIPS || skipped <= HIGH_SHARE * (skipped + previous.taken + current.taken))
+    if (skipped < MIN_SKIPS || skipped <= HIGH_SHARE * (skipped + previous.taken + current.taken))
       return undefined
-    const { reasons } = previous.skipped >= FEWEST_SKIPS ? previous : current.skipped > 0 ? current : previous
+    const { reasons } = previous.skipped >= MIN_SKIPS ? previous : current.skipped > 0 ? current : previous
     const [reason, { detail }] = [...reasons].reduce((one, other) =>
       other[1].count > one[1].count ? other : one,
     )

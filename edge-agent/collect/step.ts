@@ -16,11 +16,11 @@ export interface SavedStep {
   readonly dueMs?: number
   readonly heardMs?: number
   readonly isQueued?: boolean
-  readonly closed?: Readonly<Record<string, Closed | undefined>> | undefined
+  readonly closed?: Readonly<Record<string, ClosedValue | undefined>> | undefined
 }
 
 /** A property's value and covered time range when the step was last closed. */
-interface Closed {
+interface ClosedValue {
   readonly value: number | null
   readonly covered?: Range | undefined
 }
@@ -38,7 +38,7 @@ export class Step {
   readonly #aggregates: (Aggregate | undefined)[] = []
   /** Readings added since the step was last closed. */
   #readings = 0
-  #closed: readonly (Closed | undefined)[] | undefined
+  #closed: readonly (ClosedValue | undefined)[] | undefined
 
   constructor(properties: readonly Property[], beginMs: number) {
     this.#properties = properties
@@ -71,29 +71,29 @@ export class Step {
   /** Whether the step's row already covers the reading's time. Such a reading may be a resent copy, so it must not be merged. */
   covers({ timeMs, values }: Reading): boolean {
     return (
-      this.#closed?.some((closed, place) => {
+      this.#closed?.some((closed, index) => {
         const range = closed?.covered
-        return range !== undefined && values[place] !== undefined && timeMs >= range[0] && timeMs <= range[1]
+        return range !== undefined && values[index] !== undefined && timeMs >= range[0] && timeMs <= range[1]
       }) ?? false
     )
   }
 
   add(timeMs: number, values: Reading['values']): void {
     this.#readings += 1
-    for (const [place, value] of values.entries()) {
-      if (value !== undefined) (this.#aggregates[place] ??= new Aggregate()).add(value, timeMs)
+    for (const [index, value] of values.entries()) {
+      if (value !== undefined) (this.#aggregates[index] ??= new Aggregate()).add(value, timeMs)
     }
   }
 
   /** @param fallback supplies the value of a property that no reading contained */
-  close(fallback: (place: number) => number | null): { values: Row['values']; origin: StepOrigin } {
+  close(fallback: (index: number) => number | null): { values: Row['values']; origin: StepOrigin } {
     const replaces = this.#closed?.map((closed) => closed?.value ?? null)
     const values = this.#properties.map(
-      ({ aggregate }, place) =>
-        this.#aggregates[place]?.as(aggregate) ?? replaces?.[place] ?? fallback(place),
+      ({ aggregate }, index) =>
+        this.#aggregates[index]?.compute(aggregate) ?? replaces?.[index] ?? fallback(index),
     )
     const origin = { readings: this.#readings, replaces }
-    this.#closed = values.map((value, place) => ({ value, covered: this.#aggregates[place]?.range }))
+    this.#closed = values.map((value, index) => ({ value, covered: this.#aggregates[index]?.range }))
     this.#readings = 0
     this.dueMs = 0
     return { values, origin }
@@ -101,7 +101,7 @@ export class Step {
 
   save(device: string, stepMs: number): SavedStep {
     const byName = <Value>(values: readonly Value[]) =>
-      Object.fromEntries(this.#properties.map(({ name }, place) => [name, values[place]]))
+      Object.fromEntries(this.#properties.map(({ name }, index) => [name, values[index]]))
     const { beginMs, dueMs, heardMs, isQueued } = this
     return {
       ...{ device, beginMs, stepMs, dueMs, heardMs, isQueued, readings: this.#readings },
@@ -117,7 +117,7 @@ export class Step {
  * @param steps at least two
  * @param beginMs start of the step being opened
  */
-export function stepToEvict(steps: readonly Step[], beginMs: number, newestMs: number): Step {
+export function pickStepToEvict(steps: readonly Step[], beginMs: number, newestMs: number): Step {
   const nextMs = Math.min(...steps.map((step) => step.beginMs).filter((otherMs) => otherMs > beginMs))
   const rank = (step: Step) => (step.beginMs === newestMs ? 2 : Number(step.beginMs === nextMs))
   return steps.reduce((one, other) =>

@@ -1,17 +1,17 @@
 import { expect, it } from 'vitest'
 
-import { matchesFilter, topicOf } from './topic.ts'
+import { matchesFilter, parseTopicTemplate } from './topic.ts'
 
 it.each([
   { text: 'traffic/{device}/minute', filter: 'traffic/+/minute', device: 1, property: undefined },
   { text: '{node}/{device}/{property}', filter: 'edge-a/+/+', device: 1, property: 2 },
   { text: 'plant/+/values/#', filter: 'plant/+/values/#', device: undefined, property: undefined },
 ])('converts the template $text to the filter $filter', ({ text, ...want }) => {
-  expect(topicOf(text, 'edge-a')).toEqual(want)
+  expect(parseTopicTemplate(text, 'edge-a')).toEqual(want)
 })
 
 it('ignores the shared subscription prefix when it indexes topic levels', () => {
-  expect(topicOf('$share/{node}/plant/{device}/{property}', 'edge-a')).toEqual({
+  expect(parseTopicTemplate('$share/{node}/plant/{device}/{property}', 'edge-a')).toEqual({
     filter: '$share/edge-a/plant/+/+',
     device: 1,
     property: 2,

@@ -9,34 +9,34 @@ export interface Topic {
 }
 
 /** @param text topic template from a DeviceProfile, with {device}, {property} and {node} */
-export function topicOf(text: string, node: string): Topic {
+export function parseTopicTemplate(text: string, node: string): Topic {
   const levels = text.split('/')
-  const placeOf = (word: string) => {
-    const place = withoutGroup(levels).indexOf(word)
-    return place < 0 ? undefined : place
+  const findLevel = (word: string) => {
+    const index = stripShareGroup(levels).indexOf(word)
+    return index < 0 ? undefined : index
   }
   return {
-    filter: levels.map((level) => filterOf(level, node)).join('/'),
-    device: placeOf('{device}'),
-    property: placeOf('{property}'),
+    filter: levels.map((level) => toFilterLevel(level, node)).join('/'),
+    device: findLevel('{device}'),
+    property: findLevel('{property}'),
   }
 }
 
 /** Whether a subscription to the filter receives messages of the topic. */
 export function matchesFilter(filter: string, topic: string): boolean {
-  const [wanted, levels] = [withoutGroup(filter.split('/')), topic.split('/')]
-  const isOpenEnded = wanted.at(-1) === '#'
-  const fixed = isOpenEnded ? wanted.slice(0, -1) : wanted
+  const [filterLevels, levels] = [stripShareGroup(filter.split('/')), topic.split('/')]
+  const isOpenEnded = filterLevels.at(-1) === '#'
+  const fixed = isOpenEnded ? filterLevels.slice(0, -1) : filterLevels
   if (isOpenEnded ? levels.length < fixed.length : levels.length !== fixed.length) return false
-  return fixed.every((level, place) => level === '+' || level === levels[place])
+  return fixed.every((level, index) => level === '+' || level === levels[index])
 }
 
 /** Messages of a shared subscription arrive without $share/GROUP (MQTT 5, section 4.8.2). */
-function withoutGroup(levels: readonly string[]): readonly string[] {
+function stripShareGroup(levels: readonly string[]): readonly string[] {
   return levels[0] === '$share' ? levels.slice(2) : levels
 }
 
-function filterOf(level: string, node: string): string {
+function toFilterLevel(level: string, node: string): string {
   if (level === '{node}') return node
   return level === '{device}' || level === '{property}' ? '+' : level
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 
 import type { TierPlan } from '#federation/wire/generated/tributary.ts'
 
-import { expectedBlobs, wantedBlobs } from './access.ts'
+import { listPrefetchBlobs, listPlanBlobs } from './access.ts'
 
 const blob = (name: string) => ({ digest: `sha256:${name}`, size: 1 })
 const deltas = [
@@ -29,11 +29,11 @@ const names = (blobs: readonly { digest: string }[]) => blobs.map(({ digest }) =
 
 describe('blobs that an edge controller fetches', () => {
   it('prefetches the newest delta, or the full parameters if there are no deltas', () => {
-    expect(names(expectedBlobs(plan([])))).toEqual(['parameters'])
-    expect(names(expectedBlobs(plan(deltas)))).toEqual(['last step'])
+    expect(names(listPrefetchBlobs(plan([])))).toEqual(['parameters'])
+    expect(names(listPrefetchBlobs(plan(deltas)))).toEqual(['last step'])
   })
 
   it('fetches the full parameters or any delta on request', () => {
-    expect(names(wantedBlobs(plan(deltas)))).toEqual(['parameters', 'last step', 'step before'])
+    expect(names(listPlanBlobs(plan(deltas)))).toEqual(['parameters', 'last step', 'step before'])
   })
 })

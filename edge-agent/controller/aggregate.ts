@@ -5,19 +5,19 @@ import { join } from 'node:path'
 
 import { Registry, collectDefaultMetrics } from 'prom-client'
 
-import { Journal } from '#federation/process/journal.ts'
+import { CrashJournal } from '#federation/process/journal.ts'
 import { type HealthServer, startHealthServer } from '#federation/coordinator/server/health.ts'
 import type { MuxServer } from '#federation/coordinator/server/server.ts'
 import { makeDirectory, removeTemporaryFiles } from '#federation/coordinator/store/files.ts'
 import { checkVolumeFormat } from '#federation/coordinator/store/format.ts'
 import { formatHubAddress } from '#federation/wire/endpoint.ts'
 
-import { carefulWork } from './careful-work.ts'
+import { createCrashGuard } from './careful-work.ts'
 import { Controller, type ControllerParts } from './controller.ts'
-import { lastPort, rememberPort } from './last-port.ts'
+import { readLastPort, saveLastPort } from './last-port.ts'
 import type { AggregateOptions } from './options.ts'
-import { ownCertificate } from './own-certificate.ts'
-import { PlanMemory } from './plan-memory.ts'
+import { loadOrCreateCertificate } from './own-certificate.ts'
+import { PlanStore } from './plan-memory.ts'
 
 /** Resolves with the reason once the campaign finishes or this controller is fenced. Rejects on abort. */
 export async function runAggregation(options: AggregateOptions): Promise<string> {
@@ -25,20 +25,20 @@ export async function runAggregation(options: AggregateOptions): Promise<string>
   await makeDirectory(stateFolder)
   await removeTemporaryFiles(stateFolder)
   await checkVolumeFormat(stateFolder)
-  const { certificate, key } = await ownCertificate(stateFolder, clock.now())
-  const memory = await PlanMemory.open(stateFolder)
-  const journal = await Journal.open(join(stateFolder, 'journal'), () => clock.now())
-  const over = new AbortController()
+  const { certificate, key } = await loadOrCreateCertificate(stateFolder, clock.now())
+  const planStore = await PlanStore.open(stateFolder)
+  const journal = await CrashJournal.open(join(stateFolder, 'journal'), () => clock.now())
+  const shutdown = new AbortController()
   const registry = new Registry()
   collectDefaultMetrics({ register: registry })
   const done = Promise.withResolvers<string>()
-  const ended = AbortSignal.any([signal, over.signal])
+  const stopSignal = AbortSignal.any([signal, shutdown.signal])
   const parts: ControllerParts = {
     ...options,
-    memory,
+    planStore,
     registry,
-    carefully: carefulWork(journal, options),
-    signal: ended,
+    crashGuard: createCrashGuard(journal, options),
+    signal: stopSignal,
     onFenced: done.resolve,
     onFinished: done.resolve,
   }
@@ -55,7 +55,7 @@ export async function runAggregation(options: AggregateOptions): Promise<string>
     return await Promise.race([done.promise, following])
   } finally {
     await journal.close()
-    over.abort(new Error('the edge controller is stopping'))
+    shutdown.abort(new Error('the edge controller is stopping'))
     await controller.stop()
     await server?.close()
     await health?.close()
@@ -66,13 +66,13 @@ async function listen(
   controller: Controller,
   { port, stateFolder, log }: AggregateOptions,
 ): Promise<MuxServer> {
-  const before = port === 0 ? await lastPort(stateFolder) : undefined
-  const server = await controller.listen(before ?? port).catch(async (error: unknown) => {
-    if (before === undefined) throw error
-    log.warn({ port: before, error: String(error) }, 'previous port is in use; choosing another')
+  const previousPort = port === 0 ? await readLastPort(stateFolder) : undefined
+  const server = await controller.listen(previousPort ?? port).catch(async (error: unknown) => {
+    if (previousPort === undefined) throw error
+    log.warn({ port: previousPort, error: String(error) }, 'previous port is in use; choosing another')
     return await controller.listen(0)
   })
-  await rememberPort(stateFolder, server.port)
+  await saveLastPort(stateFolder, server.port)
   return server
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { membersOf } from './batches.ts'
+import { toMembers } from './batches.ts'
 
 const update = (participant: string) => ({
   ...{
@@ -17,12 +17,12 @@ const commit = { updates: [update('a'), update('b'), update('c')] }
 
 describe('toMembers', () => {
   it('includes the digest, samples, steps and loss of each update', () => {
-    expect(membersOf(commit, new Set())[0]).toEqual({
+    expect(toMembers(commit, new Set())[0]).toEqual({
       ...{ node: 'a', digest: 'sha256:a', samples: 2, steps: 3, loss: 0.5 },
     })
   })
 
   it('omits members that the hub has already counted', () => {
-    expect(membersOf(commit, new Set(['b'])).map(({ node }) => node)).toEqual(['a', 'c'])
+    expect(toMembers(commit, new Set(['b'])).map(({ node }) => node)).toEqual(['a', 'c'])
   })
 })

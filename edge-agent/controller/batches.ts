@@ -7,40 +7,43 @@ import { join } from 'node:path'
 
 import { isOver } from '#federation/coordinator/placement.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
-import { commitOf } from '#federation/coordinator/campaign/commit.ts'
+import { buildCommit } from '#federation/coordinator/campaign/commit.ts'
 import type { CommittedRound } from '#federation/coordinator/merging/merging.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { listDirectory, readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
 import { CommitRecord } from '#federation/coordinator/store/records.ts'
 import type { Member } from '#federation/wire/generated/tributary.ts'
 
-import { Outgoing } from './outgoing.ts'
+import { OutgoingSum } from './outgoing.ts'
 
 export interface Batch extends CommittedRound {
   readonly directory: string
   readonly commit: CommitRecord
-  readonly outgoing: Outgoing
+  readonly outgoing: OutgoingSum
 }
 
 /** Returns the round's batches, oldest first. Once the round has closed, unbatched updates form a new batch. */
-export async function batchesOf(campaign: Campaign, round: Round, nowMs: number): Promise<Batch[]> {
-  const commits = await commitsOf(round)
-  const together = new Set(commits.flatMap(({ updates }) => updates).map(({ participant }) => participant))
-  const others = [...round.updates.values()].filter(({ participant }) => !together.has(participant))
-  if (isOver(campaign, round) && others.length > 0) {
-    const commit = commitOf(others, nowMs)
-    await writeRecord(join(folderOf(round, commits.length + 1), 'commit.json'), commit)
+export async function loadOrCreateBatches(campaign: Campaign, round: Round, nowMs: number): Promise<Batch[]> {
+  const commits = await readCommits(round)
+  const batched = new Set(commits.flatMap(({ updates }) => updates).map(({ participant }) => participant))
+  const unbatched = [...round.updates.values()].filter(({ participant }) => !batched.has(participant))
+  if (isOver(campaign, round) && unbatched.length > 0) {
+    const commit = buildCommit(unbatched, nowMs)
+    await writeRecord(join(getBatchDir(round, commits.length + 1), 'commit.json'), commit)
     commits.push(commit)
   }
   const { number, attempt } = round
   return commits.map((commit, index) => {
-    const directory = folderOf(round, index + 1)
-    return { number, attempt, directory, commit, outgoing: new Outgoing(join(directory, 'outgoing')) }
+    const directory = getBatchDir(round, index + 1)
+    return { number, attempt, directory, commit, outgoing: new OutgoingSum(join(directory, 'outgoing')) }
   })
 }
 
 /** Moves these nodes' updates to the next batch. Returns false, changing nothing, if this batch would be empty. */
-export async function setApart({ directory, commit }: Batch, nodes: readonly string[]): Promise<boolean> {
+export async function deferToNextBatch(
+  { directory, commit }: Batch,
+  nodes: readonly string[],
+): Promise<boolean> {
   const apart = new Set(nodes)
   const updates = commit.updates.filter(({ participant }) => !apart.has(participant))
   if (updates.length === 0) return false
@@ -49,7 +52,7 @@ export async function setApart({ directory, commit }: Batch, nodes: readonly str
 }
 
 /** The members to offer, minus those already counted. Keeps the record's order, so the offer's digest is stable. */
-export function membersOf(
+export function toMembers(
   { updates }: Pick<CommitRecord, 'updates'>,
   counted: ReadonlySet<string>,
 ): Member[] {
@@ -58,16 +61,16 @@ export function membersOf(
     .map(({ participant: node, digest, samples, steps, loss }) => ({ node, digest, samples, steps, loss }))
 }
 
-async function commitsOf(round: Round): Promise<CommitRecord[]> {
+async function readCommits(round: Round): Promise<CommitRecord[]> {
   const commits: CommitRecord[] = []
   const { length } = await listDirectory(join(round.directory, 'batches'))
   for (let batch = 1; batch <= length; batch++) {
-    const commit = await readRecord(join(folderOf(round, batch), 'commit.json'), CommitRecord)
+    const commit = await readRecord(join(getBatchDir(round, batch), 'commit.json'), CommitRecord)
     if (commit) commits.push(commit)
   }
   return commits
 }
 
-function folderOf({ directory }: Round, batch: number): string {
+function getBatchDir({ directory }: Round, batch: number): string {
   return join(directory, 'batches', String(batch))
 }

@@ -11,8 +11,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sendProblem } from '#federation/coordinator/server/http.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
-import { giveBackAll } from '#federation/coordinator/store/full-disk.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { reclaimSpace } from '#federation/coordinator/store/full-disk.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import { HubHttp } from '#federation/wire/http.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
 
@@ -73,7 +73,7 @@ function newCache(): BlobCache {
   })
 }
 
-async function ask(
+async function getBlob(
   digest: string,
   headers: Record<string, string> = {},
 ): Promise<{ status: number; body: Buffer }> {
@@ -87,29 +87,29 @@ async function ask(
   return { status: response.statusCode ?? 0, body: Buffer.concat(pieces) }
 }
 
-const asked = (method: string) => hub.requests.filter((request) => request.method === method).length
+const countRequests = (method: string) => hub.requests.filter((request) => request.method === method).length
 const bytes = Buffer.alloc(3_000_000, 'model')
 
 describe('BlobCache', () => {
   it('downloads a blob once for concurrent clients, and serves it from disk after a restart', async () => {
     const blob = hub.addBlob(bytes)
     referenced.set(blob.digest, blob.size)
-    const answers = await Promise.all(Array.from({ length: 20 }, async () => await ask(blob.digest)))
-    for (const { status, body } of answers) expect([status, digestOf(body)]).toEqual([200, blob.digest])
-    expect((await ask(blob.digest)).body.equals(bytes)).toBe(true)
-    expect(asked('GET')).toBe(1)
+    const answers = await Promise.all(Array.from({ length: 20 }, async () => await getBlob(blob.digest)))
+    for (const { status, body } of answers) expect([status, computeDigest(body)]).toEqual([200, blob.digest])
+    expect((await getBlob(blob.digest)).body.equals(bytes)).toBe(true)
+    expect(countRequests('GET')).toBe(1)
     // Responses are streamed from the partial file, so wait until it has been renamed.
     await expect.poll(() => blobs.size(blob.digest)).toBe(bytes.length)
     cache = newCache()
     await cache.open()
-    expect((await ask(blob.digest)).status).toBe(200)
-    expect(asked('GET')).toBe(1)
+    expect((await getBlob(blob.digest)).status).toBe(200)
+    expect(countRequests('GET')).toBe(1)
   })
 
   it('serves a range request from any offset', async () => {
     const blob = hub.addBlob(bytes)
     referenced.set(blob.digest, blob.size)
-    const { status, body } = await ask(blob.digest, { range: 'bytes=2999000-' })
+    const { status, body } = await getBlob(blob.digest, { range: 'bytes=2999000-' })
     expect(status).toBe(206)
     expect(body.equals(bytes.subarray(2_999_000))).toBe(true)
   })
@@ -117,28 +117,28 @@ describe('BlobCache', () => {
   it('always retains models, and retains campaign blobs only while they are referenced', async () => {
     const [named, model] = [hub.addBlob(bytes), hub.addBlob(Buffer.from('model'))]
     referenced.set(named.digest, named.size)
-    await ask(named.digest)
-    await ask(model.digest)
-    expect(cache.kept()).toEqual(new Set([named.digest, model.digest]))
+    await getBlob(named.digest)
+    await getBlob(model.digest)
+    expect(cache.getRetained()).toEqual(new Set([named.digest, model.digest]))
     referenced.clear()
-    expect(cache.kept()).toEqual(new Set([model.digest]))
+    expect(cache.getRetained()).toEqual(new Set([model.digest]))
   })
 
   it('evicts models when the disk is full, and downloads them again on demand', async () => {
     const model = hub.addBlob(bytes)
-    await ask(model.digest)
+    await getBlob(model.digest)
     // The response can finish before the download is renamed, and an unfinished download is not evicted.
-    const afterGivingBack = async (): Promise<number | undefined> => {
-      await giveBackAll()
+    const sizeAfterEviction = async (): Promise<number | undefined> => {
+      await reclaimSpace()
       return await blobs.size(model.digest)
     }
-    await expect.poll(afterGivingBack).toBeUndefined()
-    expect(cache.kept()).toEqual(new Set())
-    expect((await ask(model.digest)).status).toBe(200)
+    await expect.poll(sizeAfterEviction).toBeUndefined()
+    expect(cache.getRetained()).toEqual(new Set())
+    expect((await getBlob(model.digest)).status).toBe(200)
   })
 
   it('returns 404 for a blob that the hub does not have', async () => {
-    const blob = { digest: digestOf(Buffer.from('unknown')), size: 7 }
-    expect((await ask(blob.digest)).status).toBe(404)
+    const blob = { digest: computeDigest(Buffer.from('unknown')), size: 7 }
+    expect((await getBlob(blob.digest)).status).toBe(404)
   })
 })

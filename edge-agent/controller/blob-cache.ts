@@ -6,15 +6,15 @@ import type { ServerResponse } from 'node:http'
 import { dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 
-import { isDiskFull, unlessMissing } from '#federation/disk-errors.ts'
-import { beginBlob } from '#federation/coordinator/server/blob-head.ts'
+import { isDiskFull, ignoreMissing } from '#federation/disk-errors.ts'
+import { writeBlobHeaders } from '#federation/coordinator/server/blob-head.ts'
 import { IdleTimer } from '#federation/coordinator/server/blob-server.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 import { type Exchange, requireMethod } from '#federation/coordinator/server/http.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
-import { giveBackWhenFull } from '#federation/coordinator/store/full-disk.ts'
+import { registerReclaimer } from '#federation/coordinator/store/full-disk.ts'
 import { Backoff, sleep } from '#federation/wire/backoff.ts'
-import { DownloadRefused, downloadBlob } from '#federation/wire/download.ts'
+import { DownloadError, downloadBlob } from '#federation/wire/download.ts'
 import { type Sender, byteCountHeader } from '#federation/wire/http.ts'
 import { MAXIMUM_BLOB_BYTES, blobPath } from '#federation/wire/names.ts'
 import { sendFile } from '#federation/wire/send-file.ts'
@@ -36,19 +36,19 @@ export interface BlobCacheOptions {
 }
 
 /** Size limit for cached published models. The campaign's own blobs do not count toward it. */
-const MOST_MODEL_BYTES = 4 * 1024 * 1024 * 1024
-const MOST_FETCHES = 64
+const MAX_MODEL_BYTES = 4 * 1024 * 1024 * 1024
+const MAX_FETCHES = 64
 /** Interval at which a partial download is polled for new bytes. */
-const LOOK_MS = 20
+const POLL_MS = 20
 /** How long a failed lookup at the hub is cached. */
-const UNKNOWN_FOR_MS = 5_000
+const NEGATIVE_CACHE_MS = 5_000
 
 interface Fetch extends BlobReference {
   readonly ended: Promise<unknown>
   state: 'running' | 'done' | 'failed'
 }
 
-interface Sending {
+interface SendCursor {
   readonly at: number
   readonly response: ServerResponse
   readonly onSent: (bytes: number) => void
@@ -56,41 +56,41 @@ interface Sending {
 
 export class BlobCache {
   readonly #options: BlobCacheOptions
-  readonly #folder: string
+  readonly #dir: string
   readonly #fetches = new Map<string, Promise<Fetch>>()
   /** Sizes of cached models by digest, least recently used first. */
   readonly #models = new Map<string, number>()
 
   constructor(options: BlobCacheOptions) {
     this.#options = options
-    this.#folder = dirname(options.blobs.path(`sha256:${'0'.repeat(64)}`))
+    this.#dir = dirname(options.blobs.path(`sha256:${'0'.repeat(64)}`))
   }
 
   /** Indexes the blobs that a previous process left on disk. */
   async open(): Promise<void> {
     const found: { digest: string; size: number; usedMs: number }[] = []
-    for (const name of await readdir(this.#folder)) {
+    for (const name of await readdir(this.#dir)) {
       if (!/^[0-9a-f]{64}$/.test(name)) continue
-      const { size, atimeMs } = await stat(join(this.#folder, name))
+      const { size, atimeMs } = await stat(join(this.#dir, name))
       found.push({ digest: `sha256:${name}`, size, usedMs: atimeMs })
     }
     for (const { digest, size } of found.sort((a, b) => a.usedMs - b.usedMs)) this.#models.set(digest, size)
-    giveBackWhenFull(async () => this.#dropModels())
+    registerReclaimer(async () => this.#evictModels())
   }
 
   /** Evicts cached models to free disk space. They are downloaded again on demand. */
-  async #dropModels(): Promise<void> {
+  async #evictModels(): Promise<void> {
     const referenced = this.#options.referenced()
     // A blob that is still downloading stays indexed, so the next eviction removes it.
-    const isDispensable = (digest: string): boolean => !referenced.has(digest) && !this.#fetches.has(digest)
-    for (const digest of [...this.#models.keys()].filter(isDispensable)) {
+    const isEvictable = (digest: string): boolean => !referenced.has(digest) && !this.#fetches.has(digest)
+    for (const digest of [...this.#models.keys()].filter(isEvictable)) {
       this.#models.delete(digest)
       await rm(this.#options.blobs.path(digest), { force: true })
     }
   }
 
   /** Digests that garbage collection must retain: the campaign's blobs and the models within the size limit. */
-  kept(): Set<string> {
+  getRetained(): Set<string> {
     const referenced = this.#options.referenced()
     const kept = new Set(referenced.keys())
     let bytes = 0
@@ -100,7 +100,7 @@ export class BlobCache {
         continue
       }
       bytes += size
-      if (bytes > MOST_MODEL_BYTES) this.#models.delete(digest)
+      if (bytes > MAX_MODEL_BYTES) this.#models.delete(digest)
       else kept.add(digest)
     }
     return kept
@@ -109,7 +109,7 @@ export class BlobCache {
   /** Starts downloading these blobs in the background. */
   prefetch(wanted: readonly BlobReference[]): void {
     for (const { digest, size } of wanted) {
-      this.#has({ digest, size }).catch((error: unknown) => {
+      this.#getOrFetch({ digest, size }).catch((error: unknown) => {
         if (error instanceof Error) this.#options.onProblem(error)
       })
     }
@@ -118,15 +118,15 @@ export class BlobCache {
   async serve(exchange: Exchange, digest: string): Promise<void> {
     requireMethod(exchange, ['GET', 'HEAD'])
     const referenced = this.#options.referenced()
-    const fetch = await this.#has({ digest, size: referenced.get(digest) })
+    const fetch = await this.#getOrFetch({ digest, size: referenced.get(digest) })
     this.#models.delete(digest)
     if (!referenced.has(digest)) this.#models.set(digest, fetch.size)
-    const start = beginBlob(exchange, fetch)
+    const start = writeBlobHeaders(exchange, fetch)
     if (start !== undefined) await this.#send(fetch, start, exchange.response)
   }
 
   /** Returns the cached blob or its download in progress, starting the download if necessary. */
-  async #has(wanted: { digest: string; size: number | undefined }): Promise<Fetch> {
+  async #getOrFetch(wanted: { digest: string; size: number | undefined }): Promise<Fetch> {
     const { digest } = wanted
     const known = this.#fetches.get(digest)
     if (known) return await known
@@ -134,25 +134,31 @@ export class BlobCache {
     if (size !== undefined) return { digest, size, ended: Promise.resolve(), state: 'done' }
     const racing = this.#fetches.get(digest)
     if (racing) return await racing
-    if (this.#fetches.size >= MOST_FETCHES) {
+    if (this.#fetches.size >= MAX_FETCHES) {
       throw new RequestError(
         'unavailable',
         'TooManyDownloads',
-        `${MOST_FETCHES} blob downloads are already in progress`,
+        `${MAX_FETCHES} blob downloads are already in progress`,
       )
     }
-    const begun = this.#begin(wanted)
-    this.#fetches.set(digest, begun)
-    begun.then(
+    const started = this.#startFetch(wanted)
+    this.#fetches.set(digest, started)
+    started.then(
       async ({ ended }) => ended.then(() => this.#fetches.delete(digest)),
       // Cache the failure: an immediate retry would get the same response from the hub.
-      () => setTimeout(() => this.#fetches.delete(digest), UNKNOWN_FOR_MS).unref(),
+      () => setTimeout(() => this.#fetches.delete(digest), NEGATIVE_CACHE_MS).unref(),
     )
-    return await begun
+    return await started
   }
 
-  async #begin({ digest, size: announced }: { digest: string; size: number | undefined }): Promise<Fetch> {
-    const size = announced ?? (await this.#sizeAtHub(digest))
+  async #startFetch({
+    digest,
+    size: announced,
+  }: {
+    digest: string
+    size: number | undefined
+  }): Promise<Fetch> {
+    const size = announced ?? (await this.#fetchSize(digest))
     if (size > MAXIMUM_BLOB_BYTES) {
       throw new RequestError(
         'tooLarge',
@@ -170,7 +176,7 @@ export class BlobCache {
         fetch.state = 'failed'
         if (!(error instanceof Error) || this.#options.signal.aborted) return
         this.#options.onProblem(error)
-        if (isDiskFull(error)) this.#options.onDiskFull(size - (await this.#arrived(fetch)).end)
+        if (isDiskFull(error)) this.#options.onDiskFull(size - (await this.#statDownload(fetch)).end)
       },
     )
     return Object.assign(fetch, { ended })
@@ -178,21 +184,21 @@ export class BlobCache {
 
   async #fetch(blob: BlobReference): Promise<void> {
     const { hub: http, signal, random, onProblem } = this.#options
-    await downloadBlob(blob, this.#folder, { http, signal, random, onRetry: onProblem })
+    await downloadBlob(blob, this.#dir, { http, signal, random, onRetry: onProblem })
   }
 
-  async #sizeAtHub(digest: string): Promise<number> {
+  async #fetchSize(digest: string): Promise<number> {
     const { hub, signal, random } = this.#options
     const backoff = new Backoff(random)
     for (let attempt = 0; ; attempt++) {
-      const asked = await hub
+      const head = await hub
         .send({ method: 'HEAD', path: blobPath(digest), signal })
         .catch((error: unknown) => (error instanceof Error ? error : new Error(String(error))))
-      if (!(asked instanceof Error)) {
-        asked.resume()
-        const size = byteCountHeader(asked.headers, 'content-length')
-        if (asked.statusCode === 200 && size !== undefined) return size
-        if (asked.statusCode === 404)
+      if (!(head instanceof Error)) {
+        head.resume()
+        const size = byteCountHeader(head.headers, 'content-length')
+        if (head.statusCode === 200 && size !== undefined) return size
+        if (head.statusCode === 404)
           throw new RequestError('missing', 'UnknownBlob', `there is no blob ${digest}`)
       }
       if (attempt >= 2)
@@ -215,7 +221,7 @@ export class BlobCache {
     try {
       let at = start
       while (at < fetch.size && !response.destroyed)
-        at = await this.#sendArrived(fetch, { at, response, onSent })
+        at = await this.#sendAvailable(fetch, { at, response, onSent })
       response.end()
     } catch {
       // The client disconnected or the download failed. The client will resume with a range request.
@@ -226,23 +232,23 @@ export class BlobCache {
   }
 
   /** Sends the bytes available from offset `at`, or waits briefly if there are none. Returns the next offset. */
-  async #sendArrived(fetch: Fetch, { at, response, onSent }: Sending): Promise<number> {
-    const { path, end } = await this.#arrived(fetch)
+  async #sendAvailable(fetch: Fetch, { at, response, onSent }: SendCursor): Promise<number> {
+    const { path, end } = await this.#statDownload(fetch)
     // The partial file may have been renamed to its final name since the stat.
-    const file = end > at ? await open(path).catch(unlessMissing) : undefined
+    const file = end > at ? await open(path).catch(ignoreMissing) : undefined
     if (file) {
       await using _closed = file
       await sendFile(file, { start: at, end }, response, { onSent })
       return end
     }
     if (fetch.state === 'failed') {
-      throw new DownloadRefused('DownloadFailed', `failed to download blob ${fetch.digest}`)
+      throw new DownloadError('DownloadFailed', `failed to download blob ${fetch.digest}`)
     }
-    await delay(LOOK_MS)
+    await delay(POLL_MS)
     return at
   }
 
-  async #arrived({ digest, size }: Fetch): Promise<{ path: string; end: number }> {
+  async #statDownload({ digest, size }: Fetch): Promise<{ path: string; end: number }> {
     const path = this.#options.blobs.path(digest)
     if ((await this.#options.blobs.size(digest)) !== undefined) return { path, end: size }
     const partial = `${path}.partial`
@@ -252,11 +258,11 @@ export class BlobCache {
 
   /** Removes abandoned partial downloads of blobs that are no longer referenced. */
   async dropPartials(): Promise<void> {
-    const kept = this.kept()
-    for (const name of await readdir(this.#folder)) {
+    const kept = this.getRetained()
+    for (const name of await readdir(this.#dir)) {
       const digest = `sha256:${name.slice(0, 64)}`
       if (!name.endsWith('.partial') || kept.has(digest) || this.#fetches.has(digest)) continue
-      await rm(join(this.#folder, name), { force: true })
+      await rm(join(this.#dir, name), { force: true })
     }
   }
 }

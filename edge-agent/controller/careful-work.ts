@@ -1,6 +1,6 @@
 // Guards work that may get the edge controller OOM-killed. Work that has crashed the process twice is not retried with
 // the same memory limit: the zone's updates stay on disk, and the remedy is reported to the hub.
-import { type Journal, SetAside } from '#federation/process/journal.ts'
+import { type CrashJournal, QuarantinedError } from '#federation/process/journal.ts'
 import { memoryLimit } from '#federation/process/memory.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 
@@ -9,24 +9,24 @@ export const CONTROLLER_KILLED = 'ControllerKilled'
 const MIB = 1024 * 1024
 
 /** Throws a RequestError if the work is quarantined. @param name identifies the work, including its size */
-export type CarefulWork = <Result>(name: string, work: () => Promise<Result>) => Promise<Result>
+export type CrashGuard = <Result>(name: string, work: () => Promise<Result>) => Promise<Result>
 
-interface Circumstances {
+interface Fingerprint {
   readonly softwareVersion: string
   readonly pod?: string | undefined
   readonly memoryBytes?: number
 }
 
-export function carefulWork(
-  journal: Pick<Journal, 'run'>,
+export function createCrashGuard(
+  journal: Pick<CrashJournal, 'run'>,
   /** If any of these changes, quarantined work is retried. */
-  { softwareVersion, pod, memoryBytes = memoryLimit() }: Circumstances,
-): CarefulWork {
+  { softwareVersion, pod, memoryBytes = memoryLimit() }: Fingerprint,
+): CrashGuard {
   return async (name, work) => {
     try {
       return await journal.run(JSON.stringify([name, memoryBytes, softwareVersion, pod]), work)
     } catch (error) {
-      if (!(error instanceof SetAside)) throw error
+      if (!(error instanceof QuarantinedError)) throw error
       throw new RequestError(
         'unavailable',
         CONTROLLER_KILLED,

@@ -4,13 +4,19 @@ import type { Logger } from 'pino'
 
 import type { Clock } from '#federation/coordinator/clock.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
-import { commitOf } from '#federation/coordinator/campaign/commit.ts'
+import { buildCommit } from '#federation/coordinator/campaign/commit.ts'
 import { Round } from '#federation/coordinator/campaign/round.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
 import type { TierPlan } from '#federation/wire/generated/tributary.ts'
 
-import { attemptOf, endOfOvertaken, evaluatedOnly, resultOf, startRecordOf } from './round-plan.ts'
+import {
+  decideAttempt,
+  decideOvertakenEnd,
+  createEvalOnlyAttempt,
+  toResultRecord,
+  toStartRecord,
+} from './round-plan.ts'
 
 export interface ControllerStagesContext {
   readonly plan: () => TierPlan | undefined
@@ -32,8 +38,8 @@ export class ControllerStages implements Stages {
     if (!tier) return
     const changed = await campaign.locked(async () => {
       const started = await this.#start(campaign, tier)
-      const ended = await this.#endOvertaken(campaign, tier)
-      const merged = await this.#takeResult(campaign, tier)
+      const ended = await this.#closeOvertaken(campaign, tier)
+      const merged = await this.#storeResult(campaign, tier)
       return started || ended || merged
     })
     if (changed || campaign.hubRules?.takesLate) this.#context.onUpdates()
@@ -41,7 +47,7 @@ export class ControllerStages implements Stages {
   }
 
   attemptToOpen(campaign: Campaign, nowMs: number): AttemptRecord | undefined {
-    return attemptOf(this.#context.plan(), campaign, nowMs)
+    return decideAttempt(this.#context.plan(), campaign, nowMs)
   }
 
   async afterCommit(_campaign: Campaign, round: Round): Promise<boolean> {
@@ -51,20 +57,20 @@ export class ControllerStages implements Stages {
 
   async #start(campaign: Campaign, { start }: TierPlan): Promise<boolean> {
     if (!start || campaign.start) return false
-    await campaign.saveStart(startRecordOf(start))
+    await campaign.saveStart(toStartRecord(start))
     return true
   }
 
   /** Closes rounds that the hub has moved past. Updates that they already hold are still forwarded. */
-  async #endOvertaken(campaign: Campaign, { basis, merged }: TierPlan): Promise<boolean> {
+  async #closeOvertaken(campaign: Campaign, { basis, merged }: TierPlan): Promise<boolean> {
     const now = this.#context.clock.now()
     const open = basis?.round ?? 0
     const before = Math.max(open, (merged?.round ?? 0) + 1)
     let changed = false
     for (const round of [...campaign.rounds.values()].filter(({ number }) => number < before)) {
-      const end = endOfOvertaken(round)
+      const end = decideOvertakenEnd(round)
       if (end === 'commit')
-        await round.save('commit', commitOf(campaign.counted.of(round.number).values(), now))
+        await round.save('commit', buildCommit(campaign.counted.get(round.number).values(), now))
       if (end === 'short') {
         const { attempt } = round.attempt
         await round.save('short', { attempt, closedMs: now, reason: 'RoundOvertaken' })
@@ -75,13 +81,13 @@ export class ControllerStages implements Stages {
     return changed
   }
 
-  async #takeResult(campaign: Campaign, { merged }: TierPlan): Promise<boolean> {
+  async #storeResult(campaign: Campaign, { merged }: TierPlan): Promise<boolean> {
     if (!merged || !campaign.start) return false
     const now = this.#context.clock.now()
     const known = campaign.rounds.get(merged.round)
     if (known?.result || (!known && (campaign.current?.number ?? 0) > merged.round)) return false
-    const result = resultOf(merged, now)
-    const attempt = evaluatedOnly(merged, now)
+    const result = toResultRecord(merged, now)
+    const attempt = createEvalOnlyAttempt(merged, now)
     if (!result || !attempt) return false
     const round = known ?? (await Round.create(campaign.roundDirectory(merged.round), attempt))
     if (round.isCollecting()) {

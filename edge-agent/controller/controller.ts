@@ -5,16 +5,16 @@ import { join } from 'node:path'
 import type { Registry } from 'prom-client'
 
 import { participationService } from '#federation/coordinator/nodes/participation.ts'
-import { checkCampaignPlan, hasControllers } from '#federation/coordinator/plan/plans.ts'
+import { validateCampaignPlan, hasControllers } from '#federation/coordinator/plan/plans.ts'
 import { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { CampaignRunner } from '#federation/coordinator/campaign/runner.ts'
-import { noteUnfetched } from '#federation/coordinator/campaign/room-for-updates.ts'
+import { reportFetchShortage } from '#federation/coordinator/campaign/room-for-updates.ts'
 import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
-import { Identities, type ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
+import { Authenticator, type ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import { type HubMetrics, hubMetrics } from '#federation/coordinator/server/metrics.ts'
-import { watchedLimits } from '#federation/coordinator/server/limits.ts'
+import { createConnectionLimits } from '#federation/coordinator/server/limits.ts'
 import { type MuxServer, startMuxServer } from '#federation/coordinator/server/server.ts'
-import { reviewByKeys } from '#federation/coordinator/server/token-keys.ts'
+import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { listDirectory, removeTree } from '#federation/coordinator/store/files.ts'
 import { SpareFiles } from '#federation/coordinator/store/spares.ts'
@@ -27,21 +27,21 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import type { SelfSigned } from '#federation/wire/self-signed.ts'
 
-import { expectedBlobs, mayRead, wantedBlobs } from './access.ts'
+import { listPrefetchBlobs, assertCanRead, listPlanBlobs } from './access.ts'
 import { BlobCache } from './blob-cache.ts'
 import { ControllerStages } from './controller-stages.ts'
 import { Delivery } from './delivery.ts'
-import type { CarefulWork } from './careful-work.ts'
-import { HubLink } from './hub-link.ts'
+import type { CrashGuard } from './careful-work.ts'
+import { HubClient } from './hub-link.ts'
 import type { AggregateOptions } from './options.ts'
 import { PlanInbox } from './plan-inbox.ts'
-import { type Problem, Reporter, problemOf, reportWithoutPlan } from './zone-report.ts'
-import type { PlanMemory } from './plan-memory.ts'
+import { type Problem, Reporter, toPlanProblem, reportWithoutPlan } from './zone-report.ts'
+import type { PlanStore } from './plan-memory.ts'
 
 export interface ControllerParts extends AggregateOptions {
-  readonly memory: PlanMemory
+  readonly planStore: PlanStore
   readonly registry: Registry
-  readonly carefully: CarefulWork
+  readonly crashGuard: CrashGuard
   readonly onFenced: (detail: string) => void
   /** Called when the campaign has finished and its local state is no longer needed. */
   readonly onFinished: (detail: string) => void
@@ -50,7 +50,7 @@ export interface ControllerParts extends AggregateOptions {
 const KEEPALIVE_MS = 14_000
 const IDLE_MS = 30_000
 /** A late update never counts in a later round here. It is forwarded, and the hub applies `lateUpdates`. */
-const OWN_RULES = { lateUpdates: 'DROP' } as const
+const PLAN_OVERRIDES = { lateUpdates: 'DROP' } as const
 
 /** Components that are created once the first plan is available. */
 interface Running {
@@ -67,13 +67,13 @@ export class Controller {
   readonly #blobs: BlobStore
   readonly #spares: SpareFiles
   readonly #metrics: HubMetrics
-  readonly #identities: Identities
+  readonly #identities: Authenticator
   readonly #cache: BlobCache
   #running: Running | undefined
-  readonly #link: HubLink
+  readonly #link: HubClient
   readonly #inbox = new PlanInbox({
-    follow: async (plan) => await this.#receive(plan),
-    onProblem: (error) => this.#notFollowed(error),
+    apply: async (plan) => await this.#receive(plan),
+    onProblem: (error) => this.#reportPlanError(error),
   })
   #problem: Problem | undefined
 
@@ -87,28 +87,28 @@ export class Controller {
   }
 
   private constructor(parts: ControllerParts, tls: SelfSigned) {
-    const { stateFolder, clock, memory, registry, random, signal, log } = parts
+    const { stateFolder, clock, planStore, registry, random, signal, log } = parts
     this.#parts = parts
     this.#tls = tls
     this.#name = `the edge controller of ${parts.zone}`
-    this.#link = new HubLink(parts)
+    this.#link = new HubClient(parts)
     this.#blobs = new BlobStore(stateFolder)
     this.#spares = new SpareFiles(stateFolder)
     this.#metrics = hubMetrics(registry, () => new Map())
-    this.#identities = new Identities(
-      reviewByKeys(() => memory.plan?.tokenKeys, clock),
+    this.#identities = new Authenticator(
+      createKeyReviewer(() => planStore.plan?.tokenKeys, clock),
       clock,
     )
     this.#cache = new BlobCache({
       blobs: this.#blobs,
       hub: this.#link,
-      referenced: () => this.#referenced(),
+      referenced: () => this.#getReferencedBlobs(),
       idleMs: IDLE_MS,
       onFetched: () => undefined,
       onSent: (bytes) => this.#metrics.bytesSent.inc(bytes),
       onProblem: (error) => log.warn({ error: error.message }, 'failed to fetch blob'),
       onDiskFull: (missing) => {
-        if (this.#running) noteUnfetched(this.#running.campaign, missing)
+        if (this.#running) reportFetchShortage(this.#running.campaign, missing)
       },
       random,
       signal,
@@ -131,7 +131,7 @@ export class Controller {
       services: this.#services(),
       onRequest: httpListener(this.#routes(), log, this.#name),
       onConnectionError: (error) => log.debug({ err: error }, 'connection failed'),
-      limits: watchedLimits({ logger: log, clock, metrics: this.#metrics }),
+      limits: createConnectionLimits({ logger: log, clock, metrics: this.#metrics }),
       self: this.#name,
     })
   }
@@ -141,71 +141,81 @@ export class Controller {
     const { onFenced } = this.#parts
     return await this.#link.follow({
       hello,
-      speakThrough: (send) => {
-        this.#speak = send
-        this.#running?.reporter.speakThrough(send)
-        this.#running?.delivery.poke()
+      attachStream: (send) => {
+        this.#send = send
+        this.#running?.reporter.attachStream(send)
+        this.#running?.delivery.trigger()
       },
       receive: (plan) => this.#inbox.put(plan),
       onFenced,
     })
   }
 
-  #speak: Parameters<Reporter['speakThrough']>[0] | undefined
+  #send: Parameters<Reporter['attachStream']>[0] | undefined
 
   async stop(): Promise<void> {
     await this.#inbox.stop()
     this.#running?.reporter.stop()
     await this.#running?.runner.stop()
-    await this.#running?.delivery.ended()
+    await this.#running?.delivery.idle()
     this.#link.close()
   }
 
   async #receive(plan: TierPlan): Promise<void> {
-    await this.#parts.memory.keep(plan)
+    await this.#parts.planStore.save(plan)
     this.#problem = undefined
-    await this.#follow(plan)
+    await this.#applyPlan(plan)
     this.#running?.campaign.changed()
-    this.#running?.delivery.poke()
-    this.#cache.prefetch(expectedBlobs(plan))
+    this.#running?.delivery.trigger()
+    this.#cache.prefetch(listPrefetchBlobs(plan))
     this.#sweep()
   }
 
-  #notFollowed(error: unknown): void {
+  #reportPlanError(error: unknown): void {
     this.#parts.log.error({ err: error }, 'failed to apply plan; retrying')
-    this.#problem = problemOf(error, this.#name)
+    this.#problem = toPlanProblem(error, this.#name)
     if (this.#running) this.#running.campaign.changed()
-    else this.#speak?.(reportWithoutPlan(this.#problem))
+    else this.#send?.(reportWithoutPlan(this.#problem))
   }
 
   async #load(): Promise<void> {
-    const { stateFolder, campaign, memory, log } = this.#parts
+    const { stateFolder, campaign, planStore, log } = this.#parts
     const folder = join(stateFolder, 'campaigns')
     for (const uid of await listDirectory(folder)) if (uid !== campaign) await removeTree(join(folder, uid))
-    if (memory.plan?.plan?.uid !== campaign) return
-    await this.#follow(memory.plan)
-    log.info({ epoch: memory.plan.epoch }, 'resumed campaign from persisted plan')
+    if (planStore.plan?.plan?.uid !== campaign) return
+    await this.#applyPlan(planStore.plan)
+    log.info({ epoch: planStore.plan.epoch }, 'resumed campaign from persisted plan')
     this.#sweep()
   }
 
   /** Applies the plan to the campaign. The campaign's runner then acts on the change. */
-  async #follow({ plan, settledRound }: TierPlan): Promise<void> {
+  async #applyPlan({ plan, settledRound }: TierPlan): Promise<void> {
     if (plan?.uid !== this.#parts.campaign)
       throw new Error(`the hub's plan is for campaign ${plan?.uid ?? '(none)'}`)
-    const checked = checkCampaignPlan({ ...plan, ...OWN_RULES })
+    const checked = validateCampaignPlan({ ...plan, ...PLAN_OVERRIDES })
     const directory = join(this.#parts.stateFolder, 'campaigns', plan.uid)
     const campaign =
       this.#running?.campaign ??
       (await Campaign.load(directory)) ??
       (await Campaign.create(directory, checked))
-    campaign.followHub({ settledRound, takesLate: plan.lateUpdates !== LateUpdates.DROP })
-    this.#running ??= this.#run(campaign)
+    campaign.setHubRules({ settledRound, takesLate: plan.lateUpdates !== LateUpdates.DROP })
+    this.#running ??= this.#startCampaign(campaign)
     await campaign.applyPlan(checked, this.#parts.clock.now())
     if (!hasControllers(checked)) this.#parts.onFinished('the campaign is over')
   }
 
-  #run(campaign: Campaign): Running {
-    const { clock, log: logger, memory, zone, kernels, random, backoff, onFenced, carefully } = this.#parts
+  #startCampaign(campaign: Campaign): Running {
+    const {
+      clock,
+      log: logger,
+      planStore,
+      zone,
+      kernels,
+      random,
+      backoff,
+      onFenced,
+      crashGuard,
+    } = this.#parts
     const delivery = new Delivery(campaign, {
       zone,
       kernels,
@@ -214,23 +224,23 @@ export class Controller {
       random,
       backoff,
       onFenced,
-      carefully,
+      crashGuard,
       blobs: this.#blobs,
       spares: this.#spares,
       hub: this.#link,
-      settledRound: () => memory.plan?.settledRound ?? 0,
+      settledRound: () => planStore.plan?.settledRound ?? 0,
     })
     const stages = new ControllerStages({
       clock,
       logger,
-      plan: () => memory.plan,
-      onUpdates: () => delivery.poke(),
+      plan: () => planStore.plan,
+      onUpdates: () => delivery.trigger(),
     })
     const shared = { stages, clock, logger, metrics: this.#metrics }
     const runner = new CampaignRunner(campaign, { ...shared, self: this.#name, sweep: () => this.#sweep() })
     const reporter = new Reporter(campaign, () => delivery.problem ?? this.#problem)
-    if (this.#speak) reporter.speakThrough(this.#speak)
-    delivery.poke()
+    if (this.#send) reporter.attachStream(this.#send)
+    delivery.trigger()
     return { campaign, runner, delivery, reporter }
   }
 
@@ -266,7 +276,10 @@ export class Controller {
     return {
       blob: async (exchange, digest) => {
         const identity = await identify(exchange.request.headers.authorization)
-        mayRead(identity, digest, { plan: this.#parts.memory.plan, campaign: this.#running?.campaign })
+        assertCanRead(identity, digest, {
+          plan: this.#parts.planStore.plan,
+          campaign: this.#running?.campaign,
+        })
         await this.#cache.serve(exchange, digest)
       },
       update: async (exchange, key) =>
@@ -278,16 +291,16 @@ export class Controller {
     return uid === this.#parts.campaign ? this.#running?.campaign : undefined
   }
 
-  #referenced(): ReadonlyMap<string, number | undefined> {
+  #getReferencedBlobs(): ReadonlyMap<string, number | undefined> {
     const sizes = new Map<string, number | undefined>()
     for (const digest of this.#running?.campaign.referencedBlobs() ?? []) sizes.set(digest, undefined)
-    const plan = this.#parts.memory.plan
-    for (const { digest, size } of plan ? wantedBlobs(plan) : []) sizes.set(digest, size)
+    const plan = this.#parts.planStore.plan
+    for (const { digest, size } of plan ? listPlanBlobs(plan) : []) sizes.set(digest, size)
     return sizes
   }
 
   #sweep(): void {
-    this.#blobs.sweep(() => this.#cache.kept())
-    this.#cache.dropPartials().catch((error: unknown) => this.#parts.log.warn({ err: error }, 'sweeping'))
+    this.#blobs.sweep(() => this.#cache.getRetained())
+    this.#cache.dropPartials().catch((err: unknown) => this.#parts.log.warn({ err }, 'cache cleanup failed'))
   }
 }

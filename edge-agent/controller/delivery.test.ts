@@ -9,21 +9,21 @@ import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { Journal } from '#federation/process/journal.ts'
-import { checkCampaignPlan } from '#federation/coordinator/plan/plans.ts'
+import { CrashJournal } from '#federation/process/journal.ts'
+import { validateCampaignPlan } from '#federation/coordinator/plan/plans.ts'
 import { Campaign } from '#federation/coordinator/campaign/campaign.ts'
-import { commitOf } from '#federation/coordinator/campaign/commit.ts'
+import { buildCommit } from '#federation/coordinator/campaign/commit.ts'
 import { Round } from '#federation/coordinator/campaign/round.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { SpareFiles } from '#federation/coordinator/store/spares.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import type { IntermediateOffer, OfferAnswer } from '#federation/wire/generated/tributary.ts'
 import type { HubRequest } from '#federation/wire/http.ts'
 
-import { type CarefulWork, carefulWork } from './careful-work.ts'
+import { type CrashGuard, createCrashGuard } from './careful-work.ts'
 import { Delivery, type Hub } from './delivery.ts'
-import { Outgoing } from './outgoing.ts'
+import { OutgoingSum } from './outgoing.ts'
 
 interface Reply {
   readonly status: number
@@ -87,8 +87,8 @@ beforeEach(async () => {
   settled = 0
   fenced.length = 0
   hub = new ScriptedHub()
-  carefully = await startCarefully()
-  campaign = await Campaign.create(join(folder, 'campaign'), checkCampaignPlan(campaignPlan()))
+  crashGuard = await startCrashGuard()
+  campaign = await Campaign.create(join(folder, 'campaign'), validateCampaignPlan(campaignPlan()))
   const blob = { digest: 'sha256:base', size: 8 }
   const graphs = { manifest: blob, trainingStep: blob, evaluation: blob }
   const tensors = [{ shape: [2], trainable: true }]
@@ -110,7 +110,7 @@ beforeEach(async () => {
   campaign.add(round)
   await accept('a', 1, [1, 2])
   await accept('b', 3, [10, 20])
-  await round.save('commit', commitOf(campaign.counted.of(1).values(), 0))
+  await round.save('commit', buildCommit(campaign.counted.get(1).values(), 0))
 })
 afterEach(async () => {
   await campaign.stop()
@@ -119,7 +119,7 @@ afterEach(async () => {
 
 async function accept(participant: string, samples: number, values: number[]): Promise<void> {
   const bytes = Buffer.from(Float32Array.from(values).buffer)
-  const digest = digestOf(bytes)
+  const digest = computeDigest(bytes)
   const path = round.uploadPath(participant, digest)
   await mkdir(dirname(path), { recursive: true })
   await writeFile(path, bytes)
@@ -128,44 +128,44 @@ async function accept(participant: string, samples: number, values: number[]): P
   campaign.counted.add(round.number, record)
 }
 
-let carefully: CarefulWork
+let crashGuard: CrashGuard
 
 /** Creates the crash guard of a newly started process with this memory limit. */
-async function startCarefully(memoryBytes = 2 ** 28): Promise<CarefulWork> {
-  return carefulWork(await Journal.open(join(folder, 'journal'), () => 0), {
+async function startCrashGuard(memoryBytes = 2 ** 28): Promise<CrashGuard> {
+  return createCrashGuard(await CrashJournal.open(join(folder, 'journal'), () => 0), {
     softwareVersion: '1.2.3',
     memoryBytes,
   })
 }
 
-function begin(): Delivery {
+function startDelivery(): Delivery {
   const delivery = new Delivery(campaign, {
     ...{ zone: 'east', hub, kernels: referenceKernels, random: () => 0 },
-    ...{ blobs: new BlobStore(folder), spares: new SpareFiles(folder), carefully },
+    ...{ blobs: new BlobStore(folder), spares: new SpareFiles(folder), crashGuard },
     ...{ clock: { now: () => 0 }, logger: pino({ level: 'silent' }), settledRound: () => settled },
     backoff: { initialMs: 1, maximumMs: 1 },
     onFenced: (detail) => fenced.push(detail),
   })
-  delivery.poke()
+  delivery.trigger()
   return delivery
 }
 
-async function deliver(): Promise<Outgoing> {
-  await begin().ended()
-  return sentOf(round)
+async function deliver(): Promise<OutgoingSum> {
+  await startDelivery().idle()
+  return getFirstOutgoing(round)
 }
 
 /** The delivery state of the round's first batch. */
-function sentOf({ directory }: Round): Outgoing {
-  return new Outgoing(join(directory, 'batches', '1', 'outgoing'))
+function getFirstOutgoing({ directory }: Round): OutgoingSum {
+  return new OutgoingSum(join(directory, 'batches', '1', 'outgoing'))
 }
 
-async function bytesKept(): Promise<string[]> {
+async function listUpdateFiles(): Promise<string[]> {
   const names = await readdir(join(round.directory, 'updates'), { recursive: true })
   return names.filter((name) => name.endsWith('.update'))
 }
 
-function refusal(reason: string): Error {
+function rejection(reason: string): Error {
   const metadata = new Metadata()
   metadata.set('tributary-reason', reason)
   return Object.assign(new Error(`as the test wants: ${reason}`), { metadata })
@@ -176,7 +176,7 @@ describe('delivery of a round sum', () => {
     const outgoing = await deliver()
     expect(hub.offers).toEqual([['a', 'b']])
     expect(hub.bodies).toEqual([[31, 62]])
-    expect(await outgoing.delivered()).toEqual({ outcome: 'accepted', detail: '', attempt: 1 })
+    expect(await outgoing.readDelivered()).toEqual({ outcome: 'accepted', detail: '', attempt: 1 })
     await deliver()
     expect(hub.offers).toHaveLength(1)
   })
@@ -197,27 +197,27 @@ describe('delivery of a round sum', () => {
       [31, 62],
       [1, 2],
     ])
-    expect((await outgoing.delivered())?.outcome).toBe('accepted')
+    expect((await outgoing.readDelivered())?.outcome).toBe('accepted')
   })
 
   it('uploads nothing if all members are already counted', async () => {
     hub.offerAnswers = [{ counted: ['a', 'b'] }]
     const outgoing = await deliver()
     expect(hub.bodies).toEqual([])
-    expect((await outgoing.delivered())?.outcome).toBe('nothing')
+    expect((await outgoing.readDelivered())?.outcome).toBe('nothing')
   })
 
   it.each([
-    ['the offer', () => (hub.offerAnswers = [refusal('RoundClosed')])],
+    ['the offer', () => (hub.offerAnswers = [rejection('RoundClosed')])],
     ['the upload', () => (hub.replies = [{ status: 410, title: 'RoundClosed' }])],
   ])('records the sum as late if the hub rejects %s with RoundClosed', async (_when, script) => {
     script()
-    expect((await (await deliver()).delivered())?.outcome).toBe('late')
+    expect((await (await deliver()).readDelivered())?.outcome).toBe('late')
   })
 
   it('stops and reports fencing if another controller has replaced this one', async () => {
     hub.replies = [{ status: 403, title: 'EpochFenced' }]
-    expect((await (await deliver()).delivered())?.detail).toContain('EpochFenced')
+    expect((await (await deliver()).readDelivered())?.detail).toContain('EpochFenced')
     expect(fenced).toEqual(['as the test wants'])
   })
 
@@ -225,11 +225,11 @@ describe('delivery of a round sum', () => {
     const refused = { status: 403, title: 'NotThisController' }
     hub.replies = [refused, refused]
     const outgoing = await deliver()
-    const before = await outgoing.sum()
+    const before = await outgoing.readSum()
     await rm(join(round.directory, 'batches', '1', 'outgoing', 'delivered.json'))
     await rm(join(round.directory, 'batches', '1', 'outgoing', 'sum.json'))
     await deliver()
-    expect(await outgoing.sum()).toEqual(before)
+    expect(await outgoing.readSum()).toEqual(before)
     expect(hub.offers).toHaveLength(1)
     expect(hub.bodies).toEqual([
       [31, 62],
@@ -238,18 +238,18 @@ describe('delivery of a round sum', () => {
   })
 
   it('keeps the updates of a late sum for another attempt until the round is settled', async () => {
-    hub.offerAnswers = [refusal('RoundClosed')]
+    hub.offerAnswers = [rejection('RoundClosed')]
     await deliver()
-    expect(await bytesKept()).toHaveLength(2)
+    expect(await listUpdateFiles()).toHaveLength(2)
     settled = 1
     await deliver()
-    expect(await bytesKept()).toEqual([])
+    expect(await listUpdateFiles()).toEqual([])
   })
 
   it('deletes the bytes but keeps the update records once the hub accepts the sum', async () => {
     const outgoing = await deliver()
-    expect(await outgoing.sum()).toBeUndefined()
-    expect(await bytesKept()).toEqual([])
+    expect(await outgoing.readSum()).toBeUndefined()
+    expect(await listUpdateFiles()).toEqual([])
     expect([...(await Round.load(round.directory))!.updates.keys()]).toEqual(['a', 'b'])
     await deliver()
     expect(hub.offers).toHaveLength(1)
@@ -257,7 +257,7 @@ describe('delivery of a round sum', () => {
 
   it('sends members that count in another round as a separate sum', async () => {
     await accept('c', 2, [5, 6])
-    await round.save('commit', commitOf(campaign.counted.of(1).values(), 0))
+    await round.save('commit', buildCommit(campaign.counted.get(1).values(), 0))
     hub.offerAnswers = [{ counted: ['a', 'c'], apart: ['c'] }, { counted: ['a'] }]
     await deliver()
     expect(hub.offers).toEqual([['a', 'b', 'c'], ['a', 'b'], ['b'], ['c']])
@@ -265,14 +265,14 @@ describe('delivery of a round sum', () => {
       [30, 60],
       [10, 12],
     ])
-    expect(await bytesKept()).toEqual([])
+    expect(await listUpdateFiles()).toEqual([])
   })
 
   it('does not send the sum if its round is already settled', async () => {
     settled = 1
     const outgoing = await deliver()
     expect(hub.offers).toEqual([])
-    expect((await outgoing.delivered())?.outcome).toBe('settled')
+    expect((await outgoing.readDelivered())?.outcome).toBe('settled')
     // The nodes saw these updates accepted, so they must be reported as dropped.
     expect([...(await Round.load(round.directory))!.dropped.keys()]).toEqual(['a', 'b'])
   })
@@ -289,42 +289,43 @@ describe('failures while summing', () => {
     const first = round
     round = next
     await accept('a', 1, [3, 4])
-    await round.save('commit', commitOf(campaign.counted.of(2).values(), 0))
+    await round.save('commit', buildCommit(campaign.counted.get(2).values(), 0))
     round = first
   }
 
   it('abandons a non-finite sum and reports SumDiverged until a later sum succeeds', async () => {
     await accept('c', 1000, [3e38, 1])
-    const delivery = begin()
-    await delivery.ended()
+    const delivery = startDelivery()
+    await delivery.idle()
     expect(delivery.problem).toEqual({
       reason: 'SumDiverged',
       message: 'value 0 of the sum became Infinity; an update was too large',
     })
-    expect((await sentOf(round).delivered())?.outcome).toBe('diverged')
+    expect((await getFirstOutgoing(round).readDelivered())?.outcome).toBe('diverged')
     await finishNext()
-    delivery.poke()
-    await delivery.ended()
+    delivery.trigger()
+    await delivery.idle()
     expect(hub.bodies).toEqual([[3, 4]])
     expect(delivery.problem).toBeUndefined()
   })
 
   it('does not retry a sum that crashed the controller twice until the memory limit is raised', async () => {
     for (let death = 1; death <= 2; death++) {
-      const process = await startCarefully()
+      const process = await startCrashGuard()
       await new Promise<void>((resolve, reject) => {
-        carefully = async (name) => await process(name, async () => (resolve(), new Promise(() => undefined)))
-        begin()
+        crashGuard = async (name) =>
+          await process(name, async () => (resolve(), new Promise(() => undefined)))
+        startDelivery()
         campaign.signal.addEventListener('abort', () => reject(new Error('the campaign ended')))
       })
     }
-    carefully = await startCarefully()
-    const delivery = begin()
+    crashGuard = await startCrashGuard()
+    const delivery = startDelivery()
     await expect.poll(() => delivery.problem?.reason).toBe('ControllerKilled')
     expect(delivery.problem?.message).toContain('crashed the edge controller 2 times')
     expect(hub.bodies).toEqual([])
-    carefully = await startCarefully(2 ** 29)
-    const next = begin()
+    crashGuard = await startCrashGuard(2 ** 29)
+    const next = startDelivery()
     // The previous Delivery is still running in this test, so it may upload the sum too.
     await expect.poll(() => hub.bodies).toContainEqual([31, 62])
     expect(next.problem).toBeUndefined()
@@ -336,10 +337,10 @@ describe('failures while summing', () => {
     const path = round.uploadPath('b', digest)
     const bytes = await readFile(path)
     await rm(path)
-    const delivery = begin()
+    const delivery = startDelivery()
     await expect.poll(() => hub.bodies).toEqual([[3, 4]])
     await writeFile(path, bytes)
-    await delivery.ended()
+    await delivery.idle()
     expect(hub.bodies).toEqual([
       [3, 4],
       [31, 62],
@@ -349,7 +350,7 @@ describe('failures while summing', () => {
 
 describe('a new attempt at a committed round', () => {
   const again = async () => await round.saveAttempt({ ...round.attempt, attempt: 2 })
-  const commit = async () => await round.save('commit', commitOf(campaign.counted.of(1).values(), 0))
+  const commit = async () => await round.save('commit', buildCommit(campaign.counted.get(1).values(), 0))
 
   it('collects updates again, even after a restart, and sends only the new ones', async () => {
     await deliver()
@@ -367,18 +368,18 @@ describe('a new attempt at a committed round', () => {
   })
 
   it('offers a late sum again only once the new attempt has opened', async () => {
-    hub.offerAnswers = [refusal('RoundClosed')]
+    hub.offerAnswers = [rejection('RoundClosed')]
     await deliver()
     await deliver()
     expect(hub.offers).toHaveLength(1)
     await again()
-    expect((await (await deliver()).delivered())?.outcome).toBe('accepted')
+    expect((await (await deliver()).readDelivered())?.outcome).toBe('accepted')
     expect(hub.bodies).toEqual([[31, 62]])
   })
 })
 
 describe('updates that arrive after their round has closed', () => {
-  const late = () => new Outgoing(join(round.directory, 'batches', '2', 'outgoing'))
+  const late = () => new OutgoingSum(join(round.directory, 'batches', '2', 'outgoing'))
 
   beforeEach(async () => {
     await deliver()
@@ -393,7 +394,7 @@ describe('updates that arrive after their round has closed', () => {
       ['c', 'd'],
     ])
     expect(hub.bodies.at(-1)).toEqual([11, 13])
-    expect((await late().delivered())?.outcome).toBe('accepted')
+    expect((await late().readDelivered())?.outcome).toBe('accepted')
     await deliver()
     expect(hub.offers).toHaveLength(2)
   })
@@ -421,9 +422,9 @@ describe('updates that arrive after their round has closed', () => {
   })
 
   it('records the batch as late if the hub rejects it with RoundClosed', async () => {
-    hub.offerAnswers = [refusal('RoundClosed')]
+    hub.offerAnswers = [rejection('RoundClosed')]
     await deliver()
-    expect((await late().delivered())?.outcome).toBe('late')
+    expect((await late().readDelivered())?.outcome).toBe('late')
   })
 
   it('deletes the bytes of late updates when the round is settled', async () => {
@@ -431,7 +432,7 @@ describe('updates that arrive after their round has closed', () => {
     await deliver()
     settled = 1
     await deliver()
-    expect(await late().sum()).toBeUndefined()
+    expect(await late().readSum()).toBeUndefined()
     expect(await readdir(join(round.directory, 'updates', 'c'))).toEqual(['update.json'])
     expect([...round.dropped.keys()]).toEqual([])
   })

@@ -4,7 +4,7 @@
 import type { Logger } from 'pino'
 
 import type { Kernels } from '#kernels/kernels.ts'
-import { SumDiverged, sumUpdates } from '#federation/aggregation/sum.ts'
+import { SumOverflowError, sumUpdates } from '#federation/aggregation/sum.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { updatesToMerge } from '#federation/coordinator/merging/merging.ts'
@@ -14,15 +14,15 @@ import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { SpareFiles } from '#federation/coordinator/store/spares.ts'
 import { Backoff, type BackoffOptions } from '#federation/wire/backoff.ts'
-import { reasonOf } from '#federation/wire/channel.ts'
+import { getErrorReason } from '#federation/wire/channel.ts'
 import type { IntermediateOffer, OfferAnswer } from '#federation/wire/generated/tributary.ts'
 import type { Sender } from '#federation/wire/http.ts'
 import { EPOCH_FENCED } from '#federation/wire/names.ts'
 import { type UploadOutcome, uploadUpdate } from '#federation/wire/upload.ts'
 
-import { type Batch, batchesOf, membersOf, setApart } from './batches.ts'
-import { CONTROLLER_KILLED, type CarefulWork } from './careful-work.ts'
-import { type Delivered, isOver, type Offer, type Sum } from './outgoing.ts'
+import { type Batch, loadOrCreateBatches, toMembers, deferToNextBatch } from './batches.ts'
+import { CONTROLLER_KILLED, type CrashGuard } from './careful-work.ts'
+import { type Delivered, isFinal, type Offer, type Sum } from './outgoing.ts'
 import type { Problem } from './zone-report.ts'
 
 /** The part of the hub client that delivery needs. */
@@ -36,7 +36,7 @@ export interface DeliveryContext {
   readonly blobs: BlobStore
   readonly spares: SpareFiles
   readonly kernels: Kernels
-  readonly carefully: CarefulWork
+  readonly crashGuard: CrashGuard
   readonly clock: Clock
   readonly logger: Logger
   /** The last round that the hub has settled. No sum is needed for it or for earlier rounds. */
@@ -48,22 +48,22 @@ export interface DeliveryContext {
   readonly onFenced: (detail: string) => void
 }
 
-type Said = Pick<Delivered, 'outcome' | 'detail'>
+type DeliveryResult = Pick<Delivered, 'outcome' | 'detail'>
 
-interface Sending {
+interface PendingUpload {
   readonly offer: Offer
   readonly sum: Sum
   readonly path: string
 }
 
 /** Rejection reasons after which delivery restarts with a new offer. */
-const OFFER_AGAIN = new Set(['MembersCounted', 'OfferUnknown'])
+const REOFFER_REASONS = new Set(['MembersCounted', 'OfferUnknown'])
 
 export class Delivery {
   readonly #campaign: Campaign
   readonly #context: DeliveryContext
   #running: Promise<void> | undefined
-  #again = false
+  #isDirty = false
   /** The problem that currently blocks delivery, if any. */
   problem: Problem | undefined
 
@@ -73,14 +73,14 @@ export class Delivery {
   }
 
   /** Triggers a delivery pass. Calls made during a pass are coalesced into one more pass. */
-  poke(): void {
-    this.#again = true
+  trigger(): void {
+    this.#isDirty = true
     this.#running ??= this.#run().finally(() => {
       this.#running = undefined
     })
   }
 
-  async ended(): Promise<void> {
+  async idle(): Promise<void> {
     await this.#running
   }
 
@@ -88,12 +88,12 @@ export class Delivery {
     const { signal } = this.#campaign
     const backoff = new Backoff(this.#context.random, this.#context.backoff)
     await Promise.resolve()
-    while (this.#again && !signal.aborted) {
-      this.#again = false
+    while (this.#isDirty && !signal.aborted) {
+      this.#isDirty = false
       const { failure, newest } = await this.#deliverAll()
-      this.#setProblem(failure ?? problemWith(newest))
+      this.#setProblem(failure ?? toProblem(newest))
       if (!failure) continue
-      this.#again = true
+      this.#isDirty = true
       await backoff.wait(signal).catch(() => undefined)
     }
   }
@@ -114,13 +114,13 @@ export class Delivery {
         newest = (await this.#deliverRound(round)) ?? newest
       } catch (error) {
         if (this.#campaign.signal.aborted) break
-        failure ??= this.#failed(round, error)
+        failure ??= this.#describeFailure(round, error)
       }
     }
     return { failure, newest }
   }
 
-  #failed({ number: round }: Round, error: unknown): Problem {
+  #describeFailure({ number: round }: Round, error: unknown): Problem {
     const message = error instanceof Error ? error.message : String(error)
     this.#context.logger.warn({ round, error: message }, 'failed to deliver round sum; retrying')
     const own = toRequestError(error, `the edge controller of ${this.#context.zone}`)
@@ -131,85 +131,89 @@ export class Delivery {
 
   /** Returns the outcome of the round's newest batch. */
   async #deliverRound(round: Round): Promise<Delivered | undefined> {
-    const batches = await batchesOf(this.#campaign, round, this.#context.clock.now())
+    const batches = await loadOrCreateBatches(this.#campaign, round, this.#context.clock.now())
     const isSettled = round.number <= this.#context.settledRound()
     for (const batch of batches) await (isSettled ? this.#settle(round, batch) : this.#deliver(batch))
     if (isSettled && batches.length > 0) await round.dropUpdateBytes(this.#context.spares)
-    return await batches.at(-1)?.outgoing.delivered()
+    return await batches.at(-1)?.outgoing.readDelivered()
   }
 
   async #settle(round: Round, batch: Batch): Promise<void> {
     const { outgoing } = batch
-    if (!(await outgoing.delivered())) {
-      await this.#noteDropped(round, batch)
+    if (!(await outgoing.readDelivered())) {
+      await this.#recordDropped(round, batch)
       await this.#saveDelivered(batch, { outcome: 'settled', detail: '' })
     }
     await outgoing.dropBytes()
   }
 
   /** Records updates that were accepted here but never reached the hub, so that the hub reports them as dropped. */
-  async #noteDropped(round: Round, { commit }: Batch): Promise<void> {
+  async #recordDropped(round: Round, { commit }: Batch): Promise<void> {
     await this.#campaign.locked(async () => {
       for (const { participant } of commit.updates) await round.addDropped({ participant })
     })
   }
 
   async #deliver(batch: Batch): Promise<void> {
-    const before = await batch.outgoing.delivered()
-    if (before && !isWantedAgain(before, batch)) return
-    const said = await this.#send(batch)
-    if (said) await this.#saveDelivered(batch, said)
-    else this.#again = true
+    const before = await batch.outgoing.readDelivered()
+    if (before && !shouldReoffer(before, batch)) return
+    const result = await this.#send(batch)
+    if (result) await this.#saveDelivered(batch, result)
+    else this.#isDirty = true
   }
 
-  async #saveDelivered(batch: Batch, said: Said): Promise<void> {
+  async #saveDelivered(batch: Batch, result: DeliveryResult): Promise<void> {
     const { number, attempt, outgoing } = batch
     const { spares, logger } = this.#context
-    const delivered = { ...said, attempt: attempt.attempt }
+    const delivered = { ...result, attempt: attempt.attempt }
     await outgoing.saveDelivered(delivered)
     // Bytes left behind by a crash here are removed when the round is settled.
-    if (isOver(delivered)) {
+    if (isFinal(delivered)) {
       await dropCommittedBytes(this.#campaign, batch, spares)
       await outgoing.dropBytes()
     }
-    logger.info({ round: number, ...said }, 'round sum delivery finished')
+    logger.info({ round: number, ...result }, 'round sum delivery finished')
     this.#campaign.changed()
   }
 
   /** Returns undefined if delivery must restart with a new offer. */
-  async #send(batch: Batch): Promise<Said | undefined> {
+  async #send(batch: Batch): Promise<DeliveryResult | undefined> {
     const { outgoing } = batch
-    const offer = (await outgoing.offer()) ?? (await this.#offer(batch))
+    const offer = (await outgoing.readOffer()) ?? (await this.#offer(batch))
     if (!offer || 'outcome' in offer) return offer
-    const sum = (await outgoing.sum()) ?? (await this.#sum(batch, offer).catch(noSum))
+    const sum = (await outgoing.readSum()) ?? (await this.#sum(batch, offer).catch(handleDivergence))
     if ('outcome' in sum) return sum
-    const outcome = await this.#upload(batch, { offer, sum, path: (await outgoing.store()).path(sum.digest) })
+    const outcome = await this.#upload(batch, {
+      offer,
+      sum,
+      path: (await outgoing.openStore()).path(sum.digest),
+    })
     if (outcome.kind !== 'refused')
       return { outcome: outcome.kind, detail: 'detail' in outcome ? outcome.detail : '' }
     if (outcome.reason === EPOCH_FENCED) this.#context.onFenced(outcome.detail)
-    if (!OFFER_AGAIN.has(outcome.reason))
+    if (!REOFFER_REASONS.has(outcome.reason))
       return { outcome: 'refused', detail: `${outcome.reason}: ${outcome.detail}` }
     await outgoing.withdraw()
     return undefined
   }
 
   /** Offers until no member is already counted. Returns undefined if some members were deferred to the next batch. */
-  async #offer(batch: Batch): Promise<Offer | Said | undefined> {
+  async #offer(batch: Batch): Promise<Offer | DeliveryResult | undefined> {
     const { number: round, commit, outgoing } = batch
     const { zone: tier, hub } = this.#context
     const { uid, signal } = this.#campaign
     const counted = new Set<string>()
     for (;;) {
-      const members = membersOf(commit, counted)
+      const members = toMembers(commit, counted)
       if (members.length === 0) return { outcome: 'nothing', detail: 'all members are already counted' }
-      const answer = await hub.offer({ campaign: uid, tier, round, members }, signal).catch(lateOffer)
+      const answer = await hub.offer({ campaign: uid, tier, round, members }, signal).catch(handleRoundClosed)
       if (!('offerDigest' in answer)) return answer
       if (answer.counted.length === 0) {
         const offer = { members, digest: answer.offerDigest }
         await outgoing.saveOffer(offer)
         return offer
       }
-      if (answer.apart.length > 0 && (await setApart(batch, answer.apart))) return undefined
+      if (answer.apart.length > 0 && (await deferToNextBatch(batch, answer.apart))) return undefined
       const size = counted.size
       for (const node of answer.counted) counted.add(node)
       if (counted.size === size) throw new Error('the hub reported members as counted that were not offered')
@@ -217,14 +221,14 @@ export class Delivery {
   }
 
   async #sum(batch: Batch, { members }: Offer): Promise<Sum> {
-    const { blobs, kernels, carefully } = this.#context
+    const { blobs, kernels, crashGuard } = this.#context
     const { codec, signal } = this.#campaign
-    const own = await batch.outgoing.store()
+    const own = await batch.outgoing.openStore()
     const wanted = new Set(members.map(({ node }) => node))
     const all = updatesToMerge(this.#campaign, batch, { blobs, kernels })
     const updates = all.filter(({ participant }) => wanted.has(participant))
     const length = codec.sumBytes / Float32Array.BYTES_PER_ELEMENT
-    const sum = await carefully(`adding up updates of ${codec.sumBytes} bytes`, async () => {
+    const sum = await crashGuard(`adding up updates of ${codec.sumBytes} bytes`, async () => {
       return await own.write(async (write) => {
         await sumUpdates({ updates, length, write, kernels, signal })
       })
@@ -235,7 +239,7 @@ export class Delivery {
 
   async #upload(
     { number, attempt }: Batch,
-    { offer, sum: { digest, size }, path }: Sending,
+    { offer, sum: { digest, size }, path }: PendingUpload,
   ): Promise<UploadOutcome> {
     const { zone: participant, hub, random, backoff, logger } = this.#context
     const { uid: campaign, signal } = this.#campaign
@@ -265,24 +269,24 @@ export class Delivery {
 }
 
 /** A diverged sum is reported until a later sum succeeds. */
-function problemWith(newest: Delivered | undefined): Problem | undefined {
+function toProblem(newest: Delivered | undefined): Problem | undefined {
   return newest?.outcome === 'diverged' ? { reason: 'SumDiverged', message: newest.detail } : undefined
 }
 
 /** Divergence is final: summing the same updates again would give the same values. */
-function noSum(error: unknown): Said {
-  if (error instanceof SumDiverged) return { outcome: 'diverged', detail: error.message }
+function handleDivergence(error: unknown): DeliveryResult {
+  if (error instanceof SumOverflowError) return { outcome: 'diverged', detail: error.message }
   throw error
 }
 
 /** A sum that was rejected as late is offered again if the round has a new attempt. */
-function isWantedAgain(before: Delivered, { attempt }: Batch): boolean {
+function shouldReoffer(before: Delivered, { attempt }: Batch): boolean {
   return before.outcome === 'late' && before.attempt < attempt.attempt
 }
 
 /** Maps RoundClosed to the outcome `late`. Other errors are rethrown and retried. */
-function lateOffer(error: unknown): Said {
-  if (reasonOf(error) === 'RoundClosed') {
+function handleRoundClosed(error: unknown): DeliveryResult {
+  if (getErrorReason(error) === 'RoundClosed') {
     return { outcome: 'late', detail: error instanceof Error ? error.message : String(error) }
   }
   throw error

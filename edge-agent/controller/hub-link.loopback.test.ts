@@ -9,7 +9,7 @@ import { downloadBlob } from '#federation/wire/download.ts'
 import type { Pacer } from '#federation/wire/pacer.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
 
-import { HubLink } from './hub-link.ts'
+import { HubClient } from './hub-link.ts'
 
 let hub: TestHub
 let folder: string
@@ -29,7 +29,7 @@ describe('HubClient', () => {
   it.each([{ bytesPerSecond: 125_000 }, { bytesPerSecond: undefined }])(
     'applies bytesPerSecond = $bytesPerSecond to uploads and downloads',
     async ({ bytesPerSecond }) => {
-      const link = new HubLink({
+      const link = new HubClient({
         ...{ hub: hub.endpoint, bytesPerSecond },
         ...{ log: pino({ enabled: false }), random: Math.random },
         signal: over.signal,

@@ -3,7 +3,7 @@
 import type { Logger } from 'pino'
 
 import type { BackoffOptions } from '#federation/wire/backoff.ts'
-import { createHubClient, reasonOf } from '#federation/wire/channel.ts'
+import { createHubClient, getErrorReason } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import {
   AggregationClient,
@@ -21,7 +21,7 @@ import { keepStreamOpen } from '#federation/wire/stream.ts'
 
 import type { Hub } from './delivery.ts'
 
-export interface HubLinkOptions {
+export interface HubClientOptions {
   readonly hub: HubEndpoint
   /** Rate limit for all uploads together, and for each download. Unlimited if undefined. */
   readonly bytesPerSecond?: number | undefined
@@ -32,23 +32,23 @@ export interface HubLinkOptions {
   readonly signal: AbortSignal
 }
 
-export interface LinkListener {
+export interface StreamListener {
   readonly hello: AggregatorHello
   /** Called with the send function of each newly opened stream. */
-  readonly speakThrough: (send: (message: AggregatorMessage) => void) => void
+  readonly attachStream: (send: (message: AggregatorMessage) => void) => void
   readonly receive: (plan: TierPlan) => void
   readonly onFenced: (detail: string) => void
 }
 
-const OFFER_DEADLINE_MS = 30_000
+const OFFER_TIMEOUT_MS = 30_000
 
-export class HubLink implements Hub {
-  readonly #options: HubLinkOptions
+export class HubClient implements Hub {
+  readonly #options: HubClientOptions
   readonly #http: HubHttp
   /** The current stream's client. Offers share its connection, because a separate one would back off independently. */
   #client: AggregationClient
 
-  constructor(options: HubLinkOptions) {
+  constructor(options: HubClientOptions) {
     const { hub, bytesPerSecond } = options
     this.#options = options
     this.#http = new HubHttp(hub, {
@@ -62,7 +62,7 @@ export class HubLink implements Hub {
   }
 
   async offer(offer: IntermediateOffer, signal: AbortSignal): Promise<OfferAnswer> {
-    const until = AbortSignal.any([signal, AbortSignal.timeout(OFFER_DEADLINE_MS)])
+    const until = AbortSignal.any([signal, AbortSignal.timeout(OFFER_TIMEOUT_MS)])
     until.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<OfferAnswer>()
     const call = this.#client.offer(offer, (error, answer) => (error ? reject(error) : resolve(answer)))
@@ -72,7 +72,7 @@ export class HubLink implements Hub {
   }
 
   /** Keeps the stream open, reconnecting as needed. Rejects only on abort, with the signal's reason. */
-  async follow({ hello, speakThrough, receive, onFenced }: LinkListener): Promise<never> {
+  async follow({ hello, attachStream, receive, onFenced }: StreamListener): Promise<never> {
     const { hub, log, random, backoff, signal } = this.#options
     return await keepStreamOpen<AggregatorMessage, TierAssignment>({
       open: () => {
@@ -83,14 +83,14 @@ export class HubLink implements Hub {
       },
       onOpen: (send) => {
         send({ kind: { $case: 'hello', value: hello } })
-        speakThrough(send)
+        attachStream(send)
       },
       onMessage: ({ kind }) => {
         if (kind?.$case === 'plan') receive(kind.value)
       },
       onRetry: (error, waitMs) => {
         log.warn({ error: error.message, waitMs }, 'hub stream failed; retrying')
-        if (reasonOf(error) === EPOCH_FENCED) onFenced(error.message)
+        if (getErrorReason(error) === EPOCH_FENCED) onFenced(error.message)
       },
       signal,
       random,

@@ -7,10 +7,10 @@ import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
 
 const PortRecord = z.object({ port: z.int().min(1).max(65_535) })
 
-export async function lastPort(folder: string): Promise<number | undefined> {
-  return (await readRecord(join(folder, 'port.json'), PortRecord))?.port
+export async function readLastPort(dir: string): Promise<number | undefined> {
+  return (await readRecord(join(dir, 'port.json'), PortRecord))?.port
 }
 
-export async function rememberPort(folder: string, port: number): Promise<void> {
-  if ((await lastPort(folder)) !== port) await writeRecord(join(folder, 'port.json'), { port })
+export async function saveLastPort(dir: string, port: number): Promise<void> {
+  if ((await readLastPort(dir)) !== port) await writeRecord(join(dir, 'port.json'), { port })
 }

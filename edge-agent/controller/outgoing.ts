@@ -31,59 +31,59 @@ const Delivered = z.object({
 export type Delivered = z.infer<typeof Delivered>
 
 /** Whether the sum and its updates can be deleted. A late or rejected sum may be needed if the round is reopened. */
-export function isOver({ outcome }: Pick<Delivered, 'outcome'>): boolean {
+export function isFinal({ outcome }: Pick<Delivered, 'outcome'>): boolean {
   return outcome !== 'late' && outcome !== 'refused'
 }
 
-export class Outgoing {
-  readonly #folder: string
+export class OutgoingSum {
+  readonly #dir: string
 
   /** @param dir used only by this sum */
-  constructor(folder: string) {
-    this.#folder = folder
+  constructor(dir: string) {
+    this.#dir = dir
   }
 
-  async offer(): Promise<Offer | undefined> {
-    return await readRecord(join(this.#folder, 'offer.json'), Offer)
+  async readOffer(): Promise<Offer | undefined> {
+    return await readRecord(join(this.#dir, 'offer.json'), Offer)
   }
 
   async saveOffer(offer: Offer): Promise<void> {
-    await writeRecord(join(this.#folder, 'offer.json'), offer)
+    await writeRecord(join(this.#dir, 'offer.json'), offer)
   }
 
-  async sum(): Promise<Sum | undefined> {
-    return await readRecord(join(this.#folder, 'sum.json'), Sum)
+  async readSum(): Promise<Sum | undefined> {
+    return await readRecord(join(this.#dir, 'sum.json'), Sum)
   }
 
   async saveSum(sum: Sum): Promise<void> {
-    await writeRecord(join(this.#folder, 'sum.json'), sum)
+    await writeRecord(join(this.#dir, 'sum.json'), sum)
   }
 
-  async delivered(): Promise<Delivered | undefined> {
-    return await readRecord(join(this.#folder, 'delivered.json'), Delivered)
+  async readDelivered(): Promise<Delivered | undefined> {
+    return await readRecord(join(this.#dir, 'delivered.json'), Delivered)
   }
 
   async saveDelivered(delivered: Delivered): Promise<void> {
     // Version 0.1.0 requires the `to` field, so it is written to keep a downgrade possible.
-    await writeRecord(join(this.#folder, 'delivered.json'), { ...delivered, to: 'hub' })
+    await writeRecord(join(this.#dir, 'delivered.json'), { ...delivered, to: 'hub' })
   }
 
   /** Opens the blob store that holds the sum. */
-  async store(): Promise<BlobStore> {
-    const store = new BlobStore(this.#folder)
+  async openStore(): Promise<BlobStore> {
+    const store = new BlobStore(this.#dir)
     await store.open()
     return store
   }
 
   /** Deletes all state after the hub rejects the offer, so that delivery restarts with a new one. */
   async withdraw(): Promise<void> {
-    await removeTree(this.#folder)
+    await removeTree(this.#dir)
   }
 
   /** Deletes everything except delivered.json. */
   async dropBytes(): Promise<void> {
-    for (const name of await listDirectory(this.#folder)) {
-      if (name !== 'delivered.json') await rm(join(this.#folder, name), { recursive: true, force: true })
+    for (const name of await listDirectory(this.#dir)) {
+      if (name !== 'delivered.json') await rm(join(this.#dir, name), { recursive: true, force: true })
     }
   }
 }

@@ -11,15 +11,15 @@ import { type SelfSigned, createSelfSigned } from '#federation/wire/self-signed.
 
 const CertificateRecord = z.object({ certificate: z.string(), key: z.string() })
 
-export async function ownCertificate(folder: string, now: number): Promise<SelfSigned> {
-  const own = join(folder, 'certificate')
-  await mkdir(own, { recursive: true })
+export async function loadOrCreateCertificate(stateDir: string, now: number): Promise<SelfSigned> {
+  const dir = join(stateDir, 'certificate')
+  await mkdir(dir, { recursive: true })
   // Restrict the directory before writing the key, so that no other user on the node can read it.
-  await chmod(own, 0o700)
-  const path = join(own, 'certificate.json')
-  const known = await readRecord(path, CertificateRecord)
-  if (known) return known
-  const made = await createSelfSigned(CONTROLLER_SERVER_NAME, now)
-  await writeRecord(path, made)
-  return made
+  await chmod(dir, 0o700)
+  const path = join(dir, 'certificate.json')
+  const existing = await readRecord(path, CertificateRecord)
+  if (existing) return existing
+  const created = await createSelfSigned(CONTROLLER_SERVER_NAME, now)
+  await writeRecord(path, created)
+  return created
 }

@@ -20,10 +20,10 @@ afterEach(() => {
 describe('PlanInbox', () => {
   it('applies one plan at a time and skips to the newest', async () => {
     const first = Promise.withResolvers<undefined>()
-    const followed: number[] = []
+    const applied: number[] = []
     const inbox = new PlanInbox({
-      follow: async ({ settledRound }) => {
-        followed.push(settledRound)
+      apply: async ({ settledRound }) => {
+        applied.push(settledRound)
         if (settledRound === 1) await first.promise
       },
       onProblem: (error) => expect.unreachable(String(error)),
@@ -33,41 +33,41 @@ describe('PlanInbox', () => {
     inbox.put(plan(2))
     inbox.put(plan(3))
     await vi.advanceTimersByTimeAsync(0)
-    expect(followed).toEqual([1])
+    expect(applied).toEqual([1])
     first.resolve(undefined)
     await vi.advanceTimersByTimeAsync(0)
-    expect(followed).toEqual([1, 3])
+    expect(applied).toEqual([1, 3])
     await inbox.stop()
   })
 
   it('retries a plan until it is applied successfully', async () => {
-    const followed: number[] = []
+    const applied: number[] = []
     const problems: unknown[] = []
     let full = true
     const inbox = new PlanInbox({
-      follow: async ({ settledRound }) => {
-        followed.push(settledRound)
+      apply: async ({ settledRound }) => {
+        applied.push(settledRound)
         await (full ? Promise.reject(new Error('no space')) : Promise.resolve())
       },
       onProblem: (error) => problems.push(error),
     })
     inbox.put(plan(1))
     await vi.advanceTimersByTimeAsync(11_000)
-    expect(followed).toEqual([1, 1, 1])
+    expect(applied).toEqual([1, 1, 1])
     expect(problems).toEqual([new Error('no space'), new Error('no space'), new Error('no space')])
     inbox.put(plan(2))
     await vi.advanceTimersByTimeAsync(0)
     full = false
     await vi.advanceTimersByTimeAsync(60_000)
-    expect(followed).toEqual([1, 1, 1, 2, 2])
+    expect(applied).toEqual([1, 1, 1, 2, 2])
     await inbox.stop()
   })
 
   it('does not retry after stop()', async () => {
-    const followed: number[] = []
+    const applied: number[] = []
     const inbox = new PlanInbox({
-      follow: async ({ settledRound }) => {
-        followed.push(settledRound)
+      apply: async ({ settledRound }) => {
+        applied.push(settledRound)
         await Promise.reject(new Error('no space'))
       },
       onProblem: () => undefined,
@@ -76,6 +76,6 @@ describe('PlanInbox', () => {
     await vi.advanceTimersByTimeAsync(0)
     await inbox.stop()
     await vi.advanceTimersByTimeAsync(60_000)
-    expect(followed).toEqual([1])
+    expect(applied).toEqual([1])
   })
 })

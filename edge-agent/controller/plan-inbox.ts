@@ -7,7 +7,7 @@ const RETRY_MS = 5_000
 
 export interface PlanInboxOptions {
   /** Applies a plan. Must be idempotent. */
-  readonly follow: (plan: TierPlan) => Promise<void>
+  readonly apply: (plan: TierPlan) => Promise<void>
   readonly onProblem: (error: unknown) => void
 }
 
@@ -24,7 +24,7 @@ export class PlanInbox {
 
   put(plan: TierPlan): void {
     this.#newest = plan
-    this.#work()
+    this.#schedule()
   }
 
   /** No plan is applied after this resolves. */
@@ -34,21 +34,21 @@ export class PlanInbox {
     await this.#queue.idle()
   }
 
-  #work(): void {
+  #schedule(): void {
     clearTimeout(this.#timer)
-    this.#queue.add(async () => await this.#followNewest())
+    this.#queue.add(async () => await this.#applyNewest())
   }
 
-  async #followNewest(): Promise<void> {
+  async #applyNewest(): Promise<void> {
     const plan = this.#newest
     if (!plan || this.#stopped) return
     try {
-      await this.#options.follow(plan)
+      await this.#options.apply(plan)
       if (this.#newest === plan) this.#newest = undefined
     } catch (error) {
       this.#options.onProblem(error)
       clearTimeout(this.#timer)
-      if (!this.#isStopped()) this.#timer = setTimeout(() => this.#work(), RETRY_MS)
+      if (!this.#isStopped()) this.#timer = setTimeout(() => this.#schedule(), RETRY_MS)
     }
   }
 

@@ -11,7 +11,7 @@ import { MAXIMUM_MESSAGE_BYTES } from '#federation/wire/names.ts'
 
 const FILE = 'tier-plan.bin'
 
-export class PlanMemory {
+export class PlanStore {
   readonly #path: string
   #plan: TierPlan | undefined
   readonly #writes = new SerialQueue()
@@ -21,10 +21,10 @@ export class PlanMemory {
     this.#plan = plan
   }
 
-  static async open(folder: string): Promise<PlanMemory> {
-    const path = join(folder, FILE)
+  static async open(dir: string): Promise<PlanStore> {
+    const path = join(dir, FILE)
     const bytes = await readBounded(path)
-    return new PlanMemory(path, bytes && decode(bytes, path))
+    return new PlanStore(path, bytes && decode(bytes, path))
   }
 
   get plan(): TierPlan | undefined {
@@ -32,7 +32,7 @@ export class PlanMemory {
   }
 
   /** Persists the plan, unless it is stale: a plan of an earlier epoch than the stored one is ignored. */
-  async keep(plan: TierPlan): Promise<void> {
+  async save(plan: TierPlan): Promise<void> {
     await this.#writes.run(async () => {
       if (plan.epoch < (this.#plan?.epoch ?? 0)) return
       await writeFileDurably(this.#path, TierPlan.encode(plan).finish())

@@ -6,7 +6,7 @@ import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import type { RoundBasis, RoundPlan, TierPlan } from '#federation/wire/generated/tributary.ts'
 
-import { attemptOf, endOfOvertaken, resultOf, startRecordOf } from './round-plan.ts'
+import { decideAttempt, decideOvertakenEnd, toResultRecord, toStartRecord } from './round-plan.ts'
 
 const NOW = 1_000_000
 const base = { digest: 'sha256:base', size: 16 }
@@ -43,7 +43,7 @@ interface Known {
 }
 
 function campaign({ round = {}, current, finished = false, parent }: Known = {}): Parameters<
-  typeof attemptOf
+  typeof decideAttempt
 >[1] {
   const usual = {
     ...campaignPlan().round!,
@@ -56,7 +56,7 @@ function campaign({ round = {}, current, finished = false, parent }: Known = {})
   return { plan, start: {}, current, hubRules: parent } as unknown as Campaign
 }
 
-const attempt = attemptOf(tierPlan(), campaign(), NOW)!
+const attempt = decideAttempt(tierPlan(), campaign(), NOW)!
 
 function current(changes: Partial<Round> = {}, collecting = true): Known['current'] {
   return {
@@ -81,7 +81,7 @@ describe('decideAttempt', () => {
   })
 
   it('skips ahead to any later round, as a new or reconnected controller must', () => {
-    const far = attemptOf(
+    const far = decideAttempt(
       tierPlan({ round: 40 }),
       campaign({ round: { round: 40 }, current: current()! }),
       NOW,
@@ -90,22 +90,22 @@ describe('decideAttempt', () => {
   })
 
   it('excludes nodes that are already counted and lowers the quorum accordingly', () => {
-    const opened = attemptOf(tierPlan({ counted: ['b'] }), campaign(), NOW)
+    const opened = decideAttempt(tierPlan({ counted: ['b'] }), campaign(), NOW)
     expect(opened).toMatchObject({ participants: ['a', 'c'], minimumUpdates: 1 })
-    const shrunk = attemptOf(tierPlan({ counted: ['b'] }), campaign({ current: current()! }), NOW + 5)
+    const shrunk = decideAttempt(tierPlan({ counted: ['b'] }), campaign({ current: current()! }), NOW + 5)
     expect(shrunk).toEqual({ ...attempt, participants: ['a', 'c'], minimumUpdates: 1 })
   })
 
   it('lets a node whose late update counted finish its training if late updates are accepted', () => {
     const known = campaign({ current: current()!, parent: { settledRound: 0, takesLate: true } })
-    const shrunk = attemptOf(tierPlan({ counted: ['b'] }), known, NOW + 5)
+    const shrunk = decideAttempt(tierPlan({ counted: ['b'] }), known, NOW + 5)
     expect(shrunk).toMatchObject({ participants: ['a', 'c'], askedBefore: ['b'] })
   })
 
   it('excludes nodes that reported a failure to the hub without lowering the quorum', () => {
-    const opened = attemptOf(tierPlan({ failed: ['b'] }), campaign(), NOW)
+    const opened = decideAttempt(tierPlan({ failed: ['b'] }), campaign(), NOW)
     expect(opened).toMatchObject({ participants: ['a', 'c'], minimumUpdates: 2 })
-    const shrunk = attemptOf(tierPlan({ failed: ['b'] }), campaign({ current: current()! }), NOW + 5)
+    const shrunk = decideAttempt(tierPlan({ failed: ['b'] }), campaign({ current: current()! }), NOW + 5)
     expect(shrunk).toEqual({ ...attempt, participants: ['a', 'c'] })
   })
 
@@ -114,7 +114,7 @@ describe('decideAttempt', () => {
     (how) => {
       const updates = new Map([['b', {}]]) as unknown as Round['updates']
       const known = campaign({ current: current({ updates })! })
-      expect(attemptOf(tierPlan({ [how]: ['b'] }), known, NOW)).toBeUndefined()
+      expect(decideAttempt(tierPlan({ [how]: ['b'] }), known, NOW)).toBeUndefined()
     },
   )
 
@@ -123,7 +123,7 @@ describe('decideAttempt', () => {
     ['was committed', { commit: {} as never }],
   ])('opens a new attempt after the previous one %s', (_how, changes) => {
     const again = campaign({ round: { attempt: 2 }, current: current(changes, false)! })
-    expect(attemptOf(tierPlan(), again, NOW + 7)).toMatchObject({ attempt: 2, openedMs: NOW + 7 })
+    expect(decideAttempt(tierPlan(), again, NOW + 7)).toMatchObject({ attempt: 2, openedMs: NOW + 7 })
   })
 
   it('passes on the parameter deltas that the hub offers', () => {
@@ -131,7 +131,7 @@ describe('decideAttempt', () => {
       baseDigest: `sha256:${name}`,
       blob: { digest: `sha256:from-${name}`, size: index },
     }))
-    expect(attemptOf(tierPlan({ deltas }), campaign(), NOW)?.deltas).toEqual(deltas)
+    expect(decideAttempt(tierPlan({ deltas }), campaign(), NOW)?.deltas).toEqual(deltas)
   })
 
   const nothing: [string, TierPlan | undefined, Known][] = [
@@ -157,7 +157,7 @@ describe('decideAttempt', () => {
     ['if a later round is open', tierPlan(), { current: current({ number: 3 })! }],
   ]
   it.each(nothing)('opens nothing %s', (_when, plan, known) => {
-    expect(attemptOf(plan, campaign(known), NOW)).toBeUndefined()
+    expect(decideAttempt(plan, campaign(known), NOW)).toBeUndefined()
   })
 })
 
@@ -168,13 +168,13 @@ describe('decideOvertakenEnd', () => {
     return { updates: known, commit, isCollecting: () => collecting }
   }
   it('commits an open round that has updates, and closes an empty one as below quorum', () => {
-    expect(endOfOvertaken(round(true, 1))).toBe('commit')
-    expect(endOfOvertaken(round(true, 0))).toBe('short')
+    expect(decideOvertakenEnd(round(true, 1))).toBe('commit')
+    expect(decideOvertakenEnd(round(true, 0))).toBe('short')
   })
   it('commits the updates of a round that missed its quorum, but only once', () => {
-    expect(endOfOvertaken(round(false, 1))).toBe('commit')
-    expect(endOfOvertaken(round(false, 1, { closedMs: 0, updates: [] }))).toBeUndefined()
-    expect(endOfOvertaken(round(false, 0))).toBeUndefined()
+    expect(decideOvertakenEnd(round(false, 1))).toBe('commit')
+    expect(decideOvertakenEnd(round(false, 1, { closedMs: 0, updates: [] }))).toBeUndefined()
+    expect(decideOvertakenEnd(round(false, 0))).toBeUndefined()
   })
 })
 
@@ -189,7 +189,7 @@ describe("conversion of the hub's plan to records", () => {
       tensors: [],
       localRanges: [],
     }
-    expect(() => startRecordOf(start)).toThrow("the hub's plan has no start.graphs")
+    expect(() => toStartRecord(start)).toThrow("the hub's plan has no start.graphs")
   })
 
   it('copies a merged round into the result record', () => {
@@ -200,7 +200,7 @@ describe("conversion of the hub's plan to records", () => {
       evaluationDeadlineUnixMs: 5,
       evaluators: ['a'],
     }
-    expect(resultOf(merged, NOW)).toEqual({
+    expect(toResultRecord(merged, NOW)).toEqual({
       ...{ parameters: base, state: {}, mergedMs: NOW, evaluationDeadlineMs: 5, evaluators: ['a'] },
       deltas: [],
     })

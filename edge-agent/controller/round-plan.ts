@@ -16,32 +16,32 @@ import type {
   RoundPlan,
   TierPlan,
 } from '#federation/wire/generated/tributary.ts'
-import { presentGraphs } from '#federation/wire/graphs.ts'
+import { listGraphBlobs } from '#federation/wire/graphs.ts'
 
 /** Throws an error that names the field if a required one is missing. */
-export function startRecordOf(start: CampaignStart): StartRecord {
+export function toStartRecord(start: CampaignStart): StartRecord {
   return {
     baseVersion: start.baseVersion,
     baseDigest: start.baseDigest,
-    graphs: graphsOf(start.graphs),
-    parameters: given(start.parameters, 'start.parameters'),
+    graphs: toGraphsRecord(start.graphs),
+    parameters: requireField(start.parameters, 'start.parameters'),
     trainableCount: start.trainableCount,
     tensors: start.tensors.map(({ dimensions, trainable }) => ({ shape: dimensions, trainable })),
     localRanges: start.localRanges.map(({ start: first, end }) => ({ start: first, end })),
   }
 }
 
-function graphsOf(graphs: CompiledGraphs | undefined): StartRecord['graphs'] {
-  const { manifest, trainingStep, evaluation } = given(graphs, 'start.graphs')
+function toGraphsRecord(graphs: CompiledGraphs | undefined): StartRecord['graphs'] {
+  const { manifest, trainingStep, evaluation } = requireField(graphs, 'start.graphs')
   return {
-    ...presentGraphs(graphs),
-    manifest: given(manifest, 'start.graphs.manifest'),
-    trainingStep: given(trainingStep, 'start.graphs.training_step'),
-    evaluation: given(evaluation, 'start.graphs.evaluation'),
+    ...listGraphBlobs(graphs),
+    manifest: requireField(manifest, 'start.graphs.manifest'),
+    trainingStep: requireField(trainingStep, 'start.graphs.training_step'),
+    evaluation: requireField(evaluation, 'start.graphs.evaluation'),
   }
 }
 
-function given<T>(value: T | undefined, field: string): T {
+function requireField<T>(value: T | undefined, field: string): T {
   if (value === undefined) throw new Error(`the hub's plan has no ${field}`)
   return value
 }
@@ -50,7 +50,7 @@ function given<T>(value: T | undefined, field: string): T {
  * Returns the attempt that the hub wants open, or undefined if nothing changes. Nodes that the hub lists as counted
  * or failed are excluded. If it lists more later, the open attempt is returned with fewer participants.
  */
-export function attemptOf(
+export function decideAttempt(
   tier: TierPlan | undefined,
   { plan, start, current, hubRules }: Pick<Campaign, 'plan' | 'start' | 'current' | 'hubRules'>,
   nowMs: number,
@@ -58,43 +58,43 @@ export function attemptOf(
   const wanted = plan.round
   const basis = tier?.basis
   if (!wanted || !start || plan.finished || basis?.round !== wanted.round) return undefined
-  const known = knownOf(current, wanted.round)
+  const known = findLocalRound(current, wanted.round)
   if (known === 'over') return undefined
-  const asked = askedFor(wanted, basis, known)
+  const roster = selectRoster(wanted, basis, known)
   if (known && wanted.attempt <= known.attempt.attempt) {
-    const fewer = asked.participants.length < known.attempt.participants.length
+    const fewer = roster.participants.length < known.attempt.participants.length
     if (!fewer || !known.isCollecting()) return undefined
-    const goOn = hubRules?.takesLate ? standingIn(known.attempt, basis) : {}
-    return { ...known.attempt, ...asked, ...goOn }
+    const carriedOver = hubRules?.takesLate ? trackCountedNodes(known.attempt, basis) : {}
+    return { ...known.attempt, ...roster, ...carriedOver }
   }
-  return openedAttempt(wanted, basis, { ...asked, nowMs })
+  return createAttempt(wanted, basis, { ...roster, nowMs })
 }
 
 /**
  * Returns the local round with this number, if any, or `over` if it is merged or a later round exists. A local commit
  * does not end the round: the hub opens another attempt if it needs more updates.
  */
-function knownOf(current: Round | undefined, wanted: number): Round | undefined | 'over' {
+function findLocalRound(current: Round | undefined, wanted: number): Round | undefined | 'over' {
   if (!current || current.number < wanted) return undefined
   return current.number > wanted || current.result ? 'over' : current
 }
 
 /** Records the nodes whose late update counts in this round. Their training in progress counts in the next round. */
-function standingIn(
+function trackCountedNodes(
   { participants, askedBefore = [] }: AttemptRecord,
   { counted }: Pick<RoundBasis, 'counted'>,
 ): Pick<AttemptRecord, 'askedBefore'> {
-  const asked = new Set([...askedBefore, ...counted.filter((node) => participants.includes(node))])
-  return { askedBefore: [...asked].sort() }
+  const roster = new Set([...askedBefore, ...counted.filter((node) => participants.includes(node))])
+  return { askedBefore: [...roster].sort() }
 }
 
-type Asked = Pick<AttemptRecord, 'participants' | 'minimumUpdates'>
+type Roster = Pick<AttemptRecord, 'participants' | 'minimumUpdates'>
 
-function askedFor(
-  { participants, minimumUpdates }: Asked,
+function selectRoster(
+  { participants, minimumUpdates }: Roster,
   basis: Pick<RoundBasis, 'counted' | 'failed'>,
   known: Round | undefined,
-): Asked {
+): Roster {
   const [counted, failed] = [new Set(basis.counted), new Set(basis.failed)]
   const left = participants.filter((node) => !counted.has(node) || known?.updates.has(node))
   return {
@@ -104,27 +104,30 @@ function askedFor(
   }
 }
 
-function openedAttempt(
+function createAttempt(
   { round, attempt, deadlineSeconds }: RoundPlan,
   { parameters, learningRate, population, deltas }: RoundBasis,
-  { nowMs, ...asked }: Asked & { nowMs: number },
+  { nowMs, ...roster }: Roster & { nowMs: number },
 ): AttemptRecord {
   return {
     round,
     attempt,
-    ...asked,
+    ...roster,
     state: {},
     learningRate,
     population,
     openedMs: nowMs,
     deadlineMs: nowMs + deadlineSeconds * 1000,
-    base: given(parameters, 'basis.parameters'),
-    deltas: deltasOf(deltas),
+    base: requireField(parameters, 'basis.parameters'),
+    deltas: toDeltas(deltas),
   }
 }
 
 /** A placeholder attempt for a round that this controller did not collect but whose result its pods evaluate. */
-export function evaluatedOnly({ round, parameters }: MergedRound, nowMs: number): AttemptRecord | undefined {
+export function createEvalOnlyAttempt(
+  { round, parameters }: MergedRound,
+  nowMs: number,
+): AttemptRecord | undefined {
   if (!parameters) return undefined
   return {
     round,
@@ -140,7 +143,7 @@ export function evaluatedOnly({ round, parameters }: MergedRound, nowMs: number)
   }
 }
 
-export function resultOf(merged: MergedRound, mergedMs: number): ResultRecord | undefined {
+export function toResultRecord(merged: MergedRound, mergedMs: number): ResultRecord | undefined {
   const { parameters, deltas, evaluationDeadlineUnixMs: evaluationDeadlineMs, evaluators } = merged
   if (!parameters) return undefined
   return {
@@ -149,18 +152,18 @@ export function resultOf(merged: MergedRound, mergedMs: number): ResultRecord | 
     mergedMs,
     evaluationDeadlineMs,
     evaluators,
-    deltas: deltasOf(deltas),
+    deltas: toDeltas(deltas),
   }
 }
 
 /** Deltas form a chain, so all are dropped if any lacks its blob. */
-function deltasOf(deltas: readonly ParameterDelta[]): Deltas {
+function toDeltas(deltas: readonly ParameterDelta[]): Deltas {
   const whole = deltas.flatMap(({ baseDigest, blob }) => (blob ? [{ baseDigest, blob }] : []))
   return whole.length === deltas.length ? whole : []
 }
 
 /** How to close a round that the hub has moved past. Accepted updates are committed, because they may count late. */
-export function endOfOvertaken(
+export function decideOvertakenEnd(
   round: Pick<Round, 'updates' | 'commit' | 'isCollecting'>,
 ): 'commit' | 'short' | undefined {
   if (round.commit) return undefined

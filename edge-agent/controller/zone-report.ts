@@ -1,53 +1,54 @@
 // Reports to the hub: the round's progress at most once per second, and each evaluation, failure and permanently
 // rejected update once per stream. Reports are idempotent, so everything is resent on a new stream.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
-import { participantStates } from '#federation/coordinator/nodes/states.ts'
+import { buildParticipantStates } from '#federation/coordinator/nodes/states.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { AggregatorMessage, TierReport } from '#federation/wire/generated/tributary.ts'
 
-const SHORTEST_MS = 1_000
+const MIN_INTERVAL_MS = 1_000
 
 export interface Problem {
   readonly reason: string
   readonly message: string
 }
 
-export function zoneReport(campaign: Campaign, problem: Problem | undefined): TierReport {
+export function buildZoneReport(campaign: Campaign, problem: Problem | undefined): TierReport {
   const { current } = campaign
-  const { reason = '', message = '' } = campaign.hindrances.worst ?? problem ?? belowQuorum(current) ?? {}
+  const { reason = '', message = '' } =
+    campaign.blockers.current ?? problem ?? getQuorumProblem(current) ?? {}
   return {
     round: current?.number ?? 0,
     attempt: current?.attempt.attempt ?? 0,
-    participants: participantStates(campaign),
+    participants: buildParticipantStates(campaign),
     problemReason: reason,
     problemMessage: message,
-    givenUp: givenUp(campaign),
+    givenUp: listAbandonedNodes(campaign),
   }
 }
 
 /** Whether the round missed its quorum. It has no sum until the hub opens another attempt. */
-function hasEndedShort(round: Round): boolean {
+function hasMissedQuorum(round: Round): boolean {
   return round.isShort() && !round.commit && !round.result
 }
 
-function belowQuorum(round: Round | undefined): Problem | undefined {
-  if (!round || !hasEndedShort(round)) return undefined
+function getQuorumProblem(round: Round | undefined): Problem | undefined {
+  if (!round || !hasMissedQuorum(round)) return undefined
   const { participants, minimumUpdates } = round.attempt
   // Every node of the zone has already submitted or failed directly at the hub.
   if (participants.length === 0) return undefined
-  const brought = `${round.updates.size} of ${participants.length} nodes submitted an update`
-  return { reason: 'QuorumNotReached', message: `${brought}; the quorum of the zone is ${minimumUpdates}` }
+  const submitted = `${round.updates.size} of ${participants.length} nodes submitted an update`
+  return { reason: 'QuorumNotReached', message: `${submitted}; the quorum of the zone is ${minimumUpdates}` }
 }
 
 /** Nodes from which no update is expected. Missing the deadline is not final if the hub accepts late updates. */
-function givenUp({ current, hubRules }: Pick<Campaign, 'current' | 'hubRules'>): string[] {
+function listAbandonedNodes({ current, hubRules }: Pick<Campaign, 'current' | 'hubRules'>): string[] {
   if (!current || current.isCollecting() || current.result) return []
-  const isShort = hasEndedShort(current)
+  const isShort = hasMissedQuorum(current)
   if (!isShort && hubRules?.takesLate) return []
   // Updates forwarded in an earlier attempt may still be in flight.
   const handedOn = isShort ? new Set(current.attempt.handedOn) : current.updates
-  return current.attempt.participants.filter((node) => !current.failureOf(node) && !handedOn.has(node))
+  return current.attempt.participants.filter((node) => !current.getFailure(node) && !handedOn.has(node))
 }
 
 /** A report that carries only a problem, for use before any plan has been applied. */
@@ -57,46 +58,46 @@ export function reportWithoutPlan({ reason, message }: Problem): AggregatorMessa
 }
 
 /** Describes why a plan could not be applied. @param tier the controller's name, for the message */
-export function problemOf(error: unknown, tier: string): Problem {
+export function toPlanProblem(error: unknown, tier: string): Problem {
   const { kind, reason, message } = toRequestError(error, tier)
   return kind === 'diskFull' ? { reason, message } : { reason: 'PlanNotFollowed', message: String(error) }
 }
 
-type Said = [key: string, message: AggregatorMessage]
+type KeyedMessage = [key: string, message: AggregatorMessage]
 
 /** All per-node messages for the hub, each with a deduplication key. */
-export function saidOfPods({ rounds, current }: Pick<Campaign, 'rounds' | 'current'>): Said[] {
+export function listNodeMessages({ rounds, current }: Pick<Campaign, 'rounds' | 'current'>): KeyedMessage[] {
   const newest = current?.number ?? 0
   return [...rounds.values()].flatMap((round) => [
     // The hub no longer waits for evaluations or failures of older rounds.
-    ...(round.number >= newest - 1 ? saidByPods(round) : []),
-    ...refusedOfPods(round),
+    ...(round.number >= newest - 1 ? listNodeResults(round) : []),
+    ...listRejections(round),
   ])
 }
 
-function saidByPods(round: Round): Said[] {
+function listNodeResults(round: Round): KeyedMessage[] {
   const { number, result } = round
-  const evaluations = [...round.evaluations.values()].map(({ participant: node, ...said }) => {
+  const evaluations = [...round.evaluations.values()].map(({ participant: node, ...payload }) => {
     const parametersDigest = result?.parameters.digest ?? ''
-    const value = { node, result: { round: number, parametersDigest, ...said } }
+    const value = { node, result: { round: number, parametersDigest, ...payload } }
     const message: AggregatorMessage = { kind: { $case: 'evaluation', value } }
-    return [`${number}/${node}/evaluation`, message] as Said
+    return [`${number}/${node}/evaluation`, message] as KeyedMessage
   })
   const failures = [...round.failures.values()].map(({ participant: node, reason, message, ...failure }) => {
     const attempt = failure.during === 'training' ? failure.attempt : undefined
     const value = { node, failure: { round: number, reason, message }, attempt }
-    const said: AggregatorMessage = { kind: { $case: 'failure', value } }
-    return [`${number}/${node}/${failure.during}/${failure.attempt}`, said] as Said
+    const payload: AggregatorMessage = { kind: { $case: 'failure', value } }
+    return [`${number}/${node}/${failure.during}/${failure.attempt}`, payload] as KeyedMessage
   })
   return [...evaluations, ...failures]
 }
 
 /** Messages for dropped late updates and for updates that conflict with an accepted one. */
-function refusedOfPods({ number: round, dropped, conflicts }: Round): Said[] {
-  const late = [...dropped.keys()].map((node): Said => {
+function listRejections({ number: round, dropped, conflicts }: Round): KeyedMessage[] {
+  const late = [...dropped.keys()].map((node): KeyedMessage => {
     return [`${round}/${node}/dropped`, { kind: { $case: 'dropped', value: { node, round } } }]
   })
-  const others = [...conflicts.values()].map(({ participant: node, accepted, refused }): Said => {
+  const others = [...conflicts.values()].map(({ participant: node, accepted, refused }): KeyedMessage => {
     const value = { round, node, acceptedDigest: accepted, refusedDigest: refused }
     return [`${round}/${node}/conflict`, { kind: { $case: 'conflict', value } }]
   })
@@ -108,54 +109,54 @@ export class Reporter {
   readonly #problem: () => Problem | undefined
   readonly #stopObserving: () => void
   #send: ((message: AggregatorMessage) => void) | undefined
-  readonly #said = new Set<string>()
+  readonly #sentKeys = new Set<string>()
   #reported = ''
-  #resting: NodeJS.Timeout | undefined
+  #throttle: NodeJS.Timeout | undefined
   #due = false
 
   constructor(campaign: Campaign, problem: () => Problem | undefined) {
     this.#campaign = campaign
     this.#problem = problem
-    this.#stopObserving = campaign.observe(() => this.#look())
+    this.#stopObserving = campaign.observe(() => this.#schedule())
   }
 
   /** Attaches a new stream and resends everything on it. */
-  speakThrough(send: (message: AggregatorMessage) => void): void {
+  attachStream(send: (message: AggregatorMessage) => void): void {
     this.#send = send
-    this.#said.clear()
+    this.#sentKeys.clear()
     this.#reported = ''
-    this.#look()
+    this.#schedule()
   }
 
   stop(): void {
     this.#stopObserving()
-    clearTimeout(this.#resting)
+    clearTimeout(this.#throttle)
     this.#send = undefined
   }
 
-  #look(): void {
-    if (this.#resting) {
+  #schedule(): void {
+    if (this.#throttle) {
       this.#due = true
       return
     }
     this.#due = false
-    this.#resting = setTimeout(() => {
-      this.#resting = undefined
-      if (this.#due) this.#look()
-    }, SHORTEST_MS)
-    this.#say()
+    this.#throttle = setTimeout(() => {
+      this.#throttle = undefined
+      if (this.#due) this.#schedule()
+    }, MIN_INTERVAL_MS)
+    this.#flush()
   }
 
-  #say(): void {
+  #flush(): void {
     const send = this.#send
     if (!send) return
-    const value = zoneReport(this.#campaign, this.#problem())
+    const value = buildZoneReport(this.#campaign, this.#problem())
     const text = JSON.stringify(value)
     if (text !== this.#reported) send({ kind: { $case: 'report', value } })
     this.#reported = text
-    for (const [key, message] of saidOfPods(this.#campaign)) {
-      if (!this.#said.has(key)) send(message)
-      this.#said.add(key)
+    for (const [key, message] of listNodeMessages(this.#campaign)) {
+      if (!this.#sentKeys.has(key)) send(message)
+      this.#sentKeys.add(key)
     }
   }
 }

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { FolderLock } from './lock.ts'
-import { inOwnFolder } from './own.ts'
-import { type PrepareOptions, giveFolder, prepareFolder, problemWith } from './prepare.ts'
+import { DirectoryLock } from './lock.ts'
+import { withExclusiveDir } from './own.ts'
+import { type PrepareOptions, ensureOwnedDir, prepareCampaignDir, findDirProblem } from './prepare.ts'
 
 const log = pino({ level: 'silent' })
 const USER = process.getuid?.() ?? 0
@@ -24,12 +24,12 @@ afterEach(async () => {
 })
 
 const prepare = async (changes: Partial<PrepareOptions> = {}): Promise<string> =>
-  await prepareFolder({
+  await prepareCampaignDir({
     ...{ campaignsFolder, campaign: CAMPAIGN, deleted: [], owner: USER, keepDays: 30, now: Date.now(), log },
     ...changes,
   })
 
-async function folderOf(name: string): Promise<string> {
+async function createDir(name: string): Promise<string> {
   const folder = join(campaignsFolder, name)
   await mkdir(folder)
   return folder
@@ -69,7 +69,7 @@ describe('preparing a campaign directory', () => {
       want: 'is not a directory',
     },
   ])('validates $name (problem: $want)', ({ facts, entries, want }) => {
-    expect(problemWith(facts, entries, 65_532)).toBe(want)
+    expect(findDirProblem(facts, entries, 65_532)).toBe(want)
   })
 
   it('creates the directory with mode 0700 and preserves its contents on a second run', async () => {
@@ -82,14 +82,14 @@ describe('preparing a campaign directory', () => {
   })
 
   it.runIf(USER === 0)('transfers a directory created by the kubelet to the training user', async () => {
-    const path = await folderOf(CAMPAIGN)
+    const path = await createDir(CAMPAIGN)
     await prepare({ owner: 12_345 })
     const { uid, gid, mode } = await stat(path)
     expect([uid, gid, mode & 0o777]).toEqual([12_345, 12_345, 0o700])
   })
 
   it.runIf(USER === 0)('rejects a directory owned by another user and names it in the error', async () => {
-    await chown(await folderOf(CAMPAIGN), 12_345, 12_345)
+    await chown(await createDir(CAMPAIGN), 12_345, 12_345)
     await expect(prepare({ owner: 65_532 })).rejects.toThrow(
       `${join(campaignsFolder, CAMPAIGN)} belongs to user 12345; expected user 65532`,
     )
@@ -97,8 +97,8 @@ describe('preparing a campaign directory', () => {
 
   it('leaves sibling directories untouched when preparing a directory without a campaign', async () => {
     const long = new Date(0)
-    await utimes(await folderOf('old'), long, long)
-    expect(await giveFolder(join(campaignsFolder, 'city_gateway'), USER)).toMatch(/city_gateway$/)
+    await utimes(await createDir('old'), long, long)
+    expect(await ensureOwnedDir(join(campaignsFolder, 'city_gateway'), USER)).toMatch(/city_gateway$/)
     expect((await readdir(campaignsFolder)).sort()).toEqual(['city_gateway', 'old'])
   })
 
@@ -113,12 +113,12 @@ describe('preparing a campaign directory', () => {
 describe("cleanup of other campaigns' directories", () => {
   const long = new Date(Date.now() - 31 * DAY_MS)
 
-  async function left(name: string, used: Date, withLock = true): Promise<string> {
-    const folder = await folderOf(name)
+  async function createStaleDir(name: string, used: Date, withLock = true): Promise<string> {
+    const folder = await createDir(name)
     await mkdir(join(folder, 'state'))
     await writeFile(join(folder, 'state', 'vector'), 'x')
     if (withLock) {
-      FolderLock.tryTake(folder, Date.now)?.release()
+      DirectoryLock.tryAcquire(folder, Date.now)?.release()
       await utimes(join(folder, 'lock'), used, used)
     }
     await utimes(folder, long, long)
@@ -126,9 +126,9 @@ describe("cleanup of other campaigns' directories", () => {
   }
 
   it('removes directories that were unused for keepDays', async () => {
-    await left('old', long)
-    await left('old-without-lock', long, false)
-    await left('used', new Date(Date.now() - 29 * DAY_MS))
+    await createStaleDir('old', long)
+    await createStaleDir('old-without-lock', long, false)
+    await createStaleDir('used', new Date(Date.now() - 29 * DAY_MS))
     await prepare()
     expect((await readdir(campaignsFolder)).sort()).toEqual([CAMPAIGN, 'used'].sort())
   })
@@ -137,7 +137,7 @@ describe("cleanup of other campaigns' directories", () => {
     const now = new Date()
     await mkdir(join(campaignsFolder, '.controllers', 'north'), { recursive: true })
     for (const name of ['deleted', 'unknown', '.controllers/north/deleted', '.controllers/north/unknown'])
-      await left(name, name.includes('unknown') ? long : now)
+      await createStaleDir(name, name.includes('unknown') ? long : now)
     await utimes(join(campaignsFolder, 'unknown', 'lock'), now, now)
     await prepare({ deleted: ['deleted', 'never-here', CAMPAIGN] })
     expect((await readdir(campaignsFolder)).sort()).toEqual(['.controllers', CAMPAIGN, 'unknown'].sort())
@@ -145,15 +145,15 @@ describe("cleanup of other campaigns' directories", () => {
   })
 
   it('keeps the directory of a deleted campaign while it is locked', async () => {
-    const lock = FolderLock.tryTake(await folderOf('deleted'), Date.now)
+    const lock = DirectoryLock.tryAcquire(await createDir('deleted'), Date.now)
     await prepare({ deleted: ['deleted'] })
     expect(await readdir(campaignsFolder)).toContain('deleted')
     lock?.release()
   })
 
   it('keeps an expired directory until its lock is released', async () => {
-    const folder = await left('old', long)
-    const lock = FolderLock.tryTake(folder, Date.now)
+    const folder = await createStaleDir('old', long)
+    const lock = DirectoryLock.tryAcquire(folder, Date.now)
     await utimes(join(folder, 'lock'), long, long)
     await utimes(folder, long, long)
     await prepare()
@@ -166,7 +166,7 @@ describe("cleanup of other campaigns' directories", () => {
   it('ignores files, symbolic links and names that are not campaign UIDs', async () => {
     await writeFile(join(campaignsFolder, 'file'), '')
     await symlink('/nowhere', join(campaignsFolder, 'link'))
-    await utimes(await folderOf('lost+found'), long, long)
+    await utimes(await createDir('lost+found'), long, long)
     await prepare()
     expect((await readdir(campaignsFolder)).sort()).toEqual([CAMPAIGN, 'file', 'link', 'lost+found'].sort())
   })
@@ -176,25 +176,25 @@ describe('withExclusiveDir', () => {
   const options = { log, signal: new AbortController().signal, now: Date.now, waitMs: 0 }
 
   it('rejects a second user of the directory', async () => {
-    await inOwnFolder(campaignsFolder, options, async () => {
-      await expect(inOwnFolder(campaignsFolder, options, async () => 'second')).rejects.toThrow(
+    await withExclusiveDir(campaignsFolder, options, async () => {
+      await expect(withExclusiveDir(campaignsFolder, options, async () => 'second')).rejects.toThrow(
         `${campaignsFolder} is in use by another pod on this node`,
       )
     })
-    expect(await inOwnFolder(campaignsFolder, options, async () => 'third')).toBe('third')
+    expect(await withExclusiveDir(campaignsFolder, options, async () => 'third')).toBe('third')
   })
 
   it('starts once the previous holder releases the lock', async () => {
-    const first = FolderLock.tryTake(campaignsFolder, Date.now)
-    const waiting = inOwnFolder(campaignsFolder, { ...options, waitMs: 60_000 }, async () => 'second')
+    const first = DirectoryLock.tryAcquire(campaignsFolder, Date.now)
+    const waiting = withExclusiveDir(campaignsFolder, { ...options, waitMs: 60_000 }, async () => 'second')
     first?.release()
     expect(await waiting).toBe('second')
   })
 
   it("stops waiting on abort and rejects with the signal's reason", async () => {
-    const first = FolderLock.tryTake(campaignsFolder, Date.now)
+    const first = DirectoryLock.tryAcquire(campaignsFolder, Date.now)
     const controller = new AbortController()
-    const waiting = inOwnFolder(
+    const waiting = withExclusiveDir(
       campaignsFolder,
       { log, signal: controller.signal, now: Date.now, waitMs: 60_000 },
       async () => 'second',
@@ -206,13 +206,13 @@ describe('withExclusiveDir', () => {
 
   it('empties the directory after success and preserves it after a failure', async () => {
     const path = join(campaignsFolder, 'outbox')
-    const failing = inOwnFolder(campaignsFolder, options, async () => {
+    const failing = withExclusiveDir(campaignsFolder, options, async () => {
       await mkdir(path)
       throw new Error('stopped')
     })
     await expect(failing).rejects.toThrow('stopped')
     expect((await readdir(campaignsFolder)).sort()).toEqual(['lock', 'outbox'])
-    await inOwnFolder(campaignsFolder, options, async () => 'finished')
+    await withExclusiveDir(campaignsFolder, options, async () => 'finished')
     expect(await readdir(campaignsFolder)).toEqual(['lock'])
   })
 })

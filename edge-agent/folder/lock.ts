@@ -10,18 +10,18 @@ const SQLITE_BUSY = 5
 /** Interval for touching the lock file, whose mtime records when the directory was last used. */
 const TOUCH_MS = 3_600_000
 
-export class FolderLock {
+export class DirectoryLock {
   readonly #database: DatabaseSync
-  readonly #touching: NodeJS.Timeout
+  readonly #touchTimer: NodeJS.Timeout
 
   /** Returns undefined if the lock is already held. @param now Unix milliseconds */
-  static tryTake(folder: string, now: () => number): FolderLock | undefined {
-    const path = join(folder, LOCK_FILE)
+  static tryAcquire(dir: string, now: () => number): DirectoryLock | undefined {
+    const path = join(dir, LOCK_FILE)
     const database = new DatabaseSync(path, { timeout: 0 })
     try {
       // Nothing is ever written. The in-memory journal stops SQLite from creating a second file.
       database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE')
-      return new FolderLock(path, database, now)
+      return new DirectoryLock(path, database, now)
     } catch (error) {
       database.close()
       if (error instanceof Error && 'errcode' in error && error.errcode === SQLITE_BUSY) return undefined
@@ -32,11 +32,11 @@ export class FolderLock {
   private constructor(path: string, database: DatabaseSync, now: () => number) {
     this.#database = database
     touch(path, now())
-    this.#touching = setInterval(() => touch(path, now()), TOUCH_MS).unref()
+    this.#touchTimer = setInterval(() => touch(path, now()), TOUCH_MS).unref()
   }
 
   release(): void {
-    clearInterval(this.#touching)
+    clearInterval(this.#touchTimer)
     this.#database.close()
   }
 }

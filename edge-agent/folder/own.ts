@@ -7,9 +7,9 @@ import type { Logger } from 'pino'
 
 import { sleep } from '#federation/wire/backoff.ts'
 
-import { FolderLock, LOCK_FILE } from './lock.ts'
+import { DirectoryLock, LOCK_FILE } from './lock.ts'
 
-export interface OwnOptions {
+export interface ExclusiveDirOptions {
   readonly log: Logger
   readonly signal: AbortSignal
   /** Unix milliseconds. */
@@ -18,37 +18,40 @@ export interface OwnOptions {
 }
 
 const WAIT_MS = 60_000
-const LOOK_MS = 500
+const POLL_MS = 500
 
 /** Runs `work` with the existing directory locked. Empties the directory on success and preserves it on failure. */
-export async function inOwnFolder<Outcome>(
+export async function withExclusiveDir<Outcome>(
   folder: string,
-  options: OwnOptions,
+  options: ExclusiveDirOptions,
   work: () => Promise<Outcome>,
 ): Promise<Outcome> {
-  const lock = await take(folder, options)
+  const lock = await acquireLock(folder, options)
   try {
     const outcome = await work()
-    await empty(folder)
+    await emptyDir(folder)
     return outcome
   } finally {
     lock.release()
   }
 }
 
-async function take(folder: string, { log, signal, now, waitMs = WAIT_MS }: OwnOptions): Promise<FolderLock> {
-  for (let waited = 0; ; waited += LOOK_MS) {
-    const lock = FolderLock.tryTake(folder, now)
+async function acquireLock(
+  folder: string,
+  { log, signal, now, waitMs = WAIT_MS }: ExclusiveDirOptions,
+): Promise<DirectoryLock> {
+  for (let waited = 0; ; waited += POLL_MS) {
+    const lock = DirectoryLock.tryAcquire(folder, now)
     if (lock) return lock
     if (waited === 0) log.warn({ folder, waitMs }, 'directory is in use by another pod; waiting')
     if (waited >= waitMs) {
       throw new Error(`${folder} is in use by another pod on this node, for more than ${waitMs / 1000} s`)
     }
-    await sleep(LOOK_MS, signal)
+    await sleep(POLL_MS, signal)
   }
 }
 
-async function empty(folder: string): Promise<void> {
+async function emptyDir(folder: string): Promise<void> {
   for (const name of await readdir(folder)) {
     if (name !== LOCK_FILE) await rm(join(folder, name), { recursive: true, force: true })
   }

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 
 import type { Logger } from 'pino'
 
-import { FolderLock, LOCK_FILE } from './lock.ts'
+import { DirectoryLock, LOCK_FILE } from './lock.ts'
 
 export interface PrepareOptions {
   /** Contains one directory per campaign. */
@@ -25,8 +25,8 @@ export interface PrepareOptions {
   readonly log: Logger
 }
 
-export class FolderRefused extends Error {
-  override readonly name = 'FolderRefused'
+export class InvalidDirectoryError extends Error {
+  override readonly name = 'InvalidDirectoryError'
 }
 
 const MODE = 0o700
@@ -36,22 +36,22 @@ const CONTROLLERS = '.controllers'
 const CAMPAIGN = /^[A-Za-z0-9-]{1,64}$/
 
 /** Returns the path of the campaign's directory. */
-export async function prepareFolder(options: PrepareOptions): Promise<string> {
-  const folder = await giveFolder(join(options.campaignsFolder, options.campaign), options.owner)
-  await sweep(options.campaignsFolder, options)
+export async function prepareCampaignDir(options: PrepareOptions): Promise<string> {
+  const folder = await ensureOwnedDir(join(options.campaignsFolder, options.campaign), options.owner)
+  await removeStaleDirs(options.campaignsFolder, options)
   // Edge controller directories never expire: they may hold updates that have not reached the hub yet.
-  for (const zone of await zonesIn(options.campaignsFolder))
-    await sweep(zone, { ...options, keepDays: Infinity })
+  for (const zone of await listZoneDirs(options.campaignsFolder))
+    await removeStaleDirs(zone, { ...options, keepDays: Infinity })
   return folder
 }
 
 /** Creates the directory if needed and transfers a new one to `owner`. Returns its path. */
-export async function giveFolder(folder: string, owner: number): Promise<string> {
+export async function ensureOwnedDir(folder: string, owner: number): Promise<string> {
   await mkdir(folder, { recursive: true, mode: MODE })
-  const facts = await lstat(folder)
-  const problem = problemWith(facts, facts.isDirectory() ? await readdir(folder) : [], owner)
-  if (problem !== undefined) throw new FolderRefused(`${folder} ${problem}`)
-  if (facts.uid !== owner) {
+  const stats = await lstat(folder)
+  const problem = findDirProblem(stats, stats.isDirectory() ? await readdir(folder) : [], owner)
+  if (problem !== undefined) throw new InvalidDirectoryError(`${folder} ${problem}`)
+  if (stats.uid !== owner) {
     await chmod(folder, MODE)
     await chown(folder, owner, owner)
   }
@@ -59,35 +59,35 @@ export async function giveFolder(folder: string, owner: number): Promise<string>
 }
 
 /** Lists the edge controllers' per-zone directories. A controller's own init container sees none. */
-async function zonesIn(campaignsFolder: string): Promise<string[]> {
+async function listZoneDirs(campaignsFolder: string): Promise<string[]> {
   const controllers = join(campaignsFolder, CONTROLLERS)
   const entries = await readdir(controllers, { withFileTypes: true }).catch(() => [])
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(controllers, name))
 }
 
 /** Returns the reason that the directory cannot be used, or undefined if it can. */
-export function problemWith(
-  facts: Pick<Stats, 'uid' | 'isDirectory'>,
+export function findDirProblem(
+  stats: Pick<Stats, 'uid' | 'isDirectory'>,
   entries: readonly string[],
   owner: number,
 ): string | undefined {
-  if (!facts.isDirectory()) return 'is not a directory'
-  if (facts.uid === owner) return undefined
-  if (facts.uid !== 0)
-    return `belongs to user ${facts.uid}; expected user ${owner}, or an empty directory owned by root`
+  if (!stats.isDirectory()) return 'is not a directory'
+  if (stats.uid === owner) return undefined
+  if (stats.uid !== 0)
+    return `belongs to user ${stats.uid}; expected user ${owner}, or an empty directory owned by root`
   if (entries.length === 0) return undefined
   return `belongs to root and holds ${entries.length} files; expected user ${owner}, or an empty directory`
 }
 
 /** Removes stale campaign directories. A failed removal is only logged, because it does not prevent training. */
-async function sweep(shelf: string, options: PrepareOptions): Promise<void> {
+async function removeStaleDirs(parentDir: string, options: PrepareOptions): Promise<void> {
   const { campaign, log } = options
-  for (const name of await readdir(shelf)) {
+  for (const name of await readdir(parentDir)) {
     if (name === campaign || !CAMPAIGN.test(name)) continue
-    const folder = join(shelf, name)
+    const folder = join(parentDir, name)
     try {
-      const isOver = options.deleted.includes(name) || (await isForgotten(folder, options))
-      if (isOver && (await removeIfUnused(folder, options)))
+      const isStale = options.deleted.includes(name) || (await isExpired(folder, options))
+      if (isStale && (await removeIfUnused(folder, options)))
         log.info({ folder }, 'removed directory of deleted or expired campaign')
     } catch (error) {
       log.warn({ folder, error: String(error) }, 'failed to remove stale campaign directory')
@@ -95,17 +95,17 @@ async function sweep(shelf: string, options: PrepareOptions): Promise<void> {
   }
 }
 
-async function isForgotten(folder: string, { keepDays, now }: PrepareOptions): Promise<boolean> {
-  const facts = await lstat(folder)
-  const lockFacts = await lstat(join(folder, LOCK_FILE)).catch(() => undefined)
-  const lastUsed = Math.max(facts.mtimeMs, lockFacts?.mtimeMs ?? 0)
+async function isExpired(folder: string, { keepDays, now }: PrepareOptions): Promise<boolean> {
+  const stats = await lstat(folder)
+  const lockStats = await lstat(join(folder, LOCK_FILE)).catch(() => undefined)
+  const lastUsed = Math.max(stats.mtimeMs, lockStats?.mtimeMs ?? 0)
   return now - lastUsed >= keepDays * DAY_MS
 }
 
 async function removeIfUnused(folder: string, { now }: PrepareOptions): Promise<boolean> {
-  const facts = await lstat(folder)
-  if (!facts.isDirectory()) return false
-  const lock = FolderLock.tryTake(folder, () => now)
+  const stats = await lstat(folder)
+  if (!stats.isDirectory()) return false
+  const lock = DirectoryLock.tryAcquire(folder, () => now)
   if (!lock) return false
   try {
     await rm(folder, { recursive: true, force: true })

@@ -1,7 +1,7 @@
 // An async latch: callers wait until it is open. It can be closed and reopened at any time.
 import { once } from 'node:events'
 
-export class Gate {
+export class Latch {
   #isOpen = false
   #opening = Promise.withResolvers<undefined>()
 
@@ -17,13 +17,13 @@ export class Gate {
   }
 
   /** Resolves once the latch is open. Rejects with the signal's reason on abort. */
-  async passed(signal: AbortSignal): Promise<void> {
+  async wait(signal: AbortSignal): Promise<void> {
     while (!this.#isOpen) {
       signal.throwIfAborted()
-      const given = new AbortController()
-      const aborted = once(signal, 'abort', { signal: given.signal }).catch(() => undefined)
+      const cleanup = new AbortController()
+      const aborted = once(signal, 'abort', { signal: cleanup.signal }).catch(() => undefined)
       await Promise.race([this.#opening.promise, aborted])
-      given.abort()
+      cleanup.abort()
     }
     signal.throwIfAborted()
   }

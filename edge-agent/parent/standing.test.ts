@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest'
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 
 import {
-  type Event,
-  type Standing,
-  advance,
-  isSamePlace,
-  leftOf,
+  type FailoverEvent,
+  type FailoverState,
+  applyEvent,
+  isSameParent,
+  getFailedController,
   nextChangeMs,
-  standingAtStart,
+  createInitialState,
 } from './standing.ts'
 
 const SECOND = 1_000
@@ -24,29 +24,29 @@ function controller(epoch: number, changes: Partial<Parent> = {}): Parent {
   }
 }
 
-const introduced = (parent: Parent): Event => ({ kind: 'introduced', parent })
-const answered: Event = { kind: 'answered' }
-const lost: Event = { kind: 'lost' }
-const dismissed: Event = { kind: 'dismissed' }
-const timePassed: Event = { kind: 'timePassed' }
+const introduced = (parent: Parent): FailoverEvent => ({ kind: 'introduced', parent })
+const answered: FailoverEvent = { kind: 'answered' }
+const lost: FailoverEvent = { kind: 'lost' }
+const dismissed: FailoverEvent = { kind: 'dismissed' }
+const timePassed: FailoverEvent = { kind: 'timePassed' }
 
 /** Events, each with its time in seconds. */
-type Story = readonly (readonly [second: number, event: Event])[]
+type Timeline = readonly (readonly [second: number, event: FailoverEvent])[]
 
-function follow(story: Story, start = standingAtStart(undefined, 0), random = 0.999): Standing {
-  return story.reduce(
-    (standing, [second, event]) => advance(standing, event, { nowMs: second * SECOND, random }),
+function replay(events: Timeline, start = createInitialState(undefined, 0), random = 0.999): FailoverState {
+  return events.reduce(
+    (state, [second, event]) => applyEvent(state, event, { nowMs: second * SECOND, random }),
     start,
   )
 }
 
 /** `hub`, or the epoch of the controller. */
-function place({ at, parent }: Standing): string | number | undefined {
+function describeParent({ at, parent }: FailoverState): string | number | undefined {
   return at === 'hub' ? at : parent?.epoch
 }
 
-const remembering = standingAtStart({ parent: controller(3), epochs: { north: 3 } }, 0)
-const LEFT: Story = [
+const restored = createInitialState({ parent: controller(3), epochs: { north: 3 } }, 0)
+const FAILED_OVER: Timeline = [
   [0, introduced(controller(1))],
   [1, answered],
   [10, lost],
@@ -54,12 +54,12 @@ const LEFT: Story = [
 ]
 
 describe('parent selection', () => {
-  const cases: { name: string; start?: Standing; story: Story; want: string | number }[] = [
-    { name: 'starts at the hub', story: [], want: 'hub' },
-    { name: 'stays at the hub while the hub assigns work', story: [[1, answered]], want: 'hub' },
+  const cases: { name: string; start?: FailoverState; events: Timeline; want: string | number }[] = [
+    { name: 'starts at the hub', events: [], want: 'hub' },
+    { name: 'stays at the hub while the hub assigns work', events: [[1, answered]], want: 'hub' },
     {
       name: 'stays at an unreachable hub if no controller is known',
-      story: [
+      events: [
         [1, lost],
         [99, timePassed],
       ],
@@ -67,12 +67,12 @@ describe('parent selection', () => {
     },
     {
       name: 'switches to an introduced controller immediately',
-      story: [[1, introduced(controller(1))]],
+      events: [[1, introduced(controller(1))]],
       want: 1,
     },
     {
       name: 'stays at a controller while it responds',
-      story: [
+      events: [
         [1, introduced(controller(1))],
         [2, answered],
         [3600, timePassed],
@@ -81,7 +81,7 @@ describe('parent selection', () => {
     },
     {
       name: 'stays at a controller that is unresponsive for less than 30 s',
-      story: [
+      events: [
         [1, introduced(controller(1))],
         [2, answered],
         [10, lost],
@@ -91,7 +91,7 @@ describe('parent selection', () => {
     },
     {
       name: 'stays at a controller that responds again before the timeout',
-      story: [
+      events: [
         [1, introduced(controller(1))],
         [2, answered],
         [10, lost],
@@ -102,7 +102,7 @@ describe('parent selection', () => {
     },
     {
       name: 'measures the timeout from the first disconnect, not the latest retry',
-      story: [
+      events: [
         [1, introduced(controller(1))],
         [2, answered],
         [10, lost],
@@ -112,10 +112,10 @@ describe('parent selection', () => {
       ],
       want: 'hub',
     },
-    { name: 'falls back to the hub after 30 s without a response', story: LEFT, want: 'hub' },
+    { name: 'falls back to the hub after 30 s without a response', events: FAILED_OVER, want: 'hub' },
     {
       name: 'falls back to the hub if the controller never responds',
-      story: [
+      events: [
         [1, introduced(controller(1))],
         [31, timePassed],
       ],
@@ -123,7 +123,7 @@ describe('parent selection', () => {
     },
     {
       name: 'falls back to the hub immediately if the controller reports that it was replaced',
-      story: [
+      events: [
         [1, introduced(controller(1))],
         [2, answered],
         [3, dismissed],
@@ -132,37 +132,37 @@ describe('parent selection', () => {
     },
     {
       name: "switches to the zone's next controller without backoff",
-      story: [...LEFT, [41, introduced(controller(2))]],
+      events: [...FAILED_OVER, [41, introduced(controller(2))]],
       want: 2,
     },
     {
       name: 'returns to a failed controller without backoff if its address has changed',
-      story: [...LEFT, [41, introduced(controller(1, { address: '192.0.2.9:7443' }))]],
+      events: [...FAILED_OVER, [41, introduced(controller(1, { address: '192.0.2.9:7443' }))]],
       want: 1,
     },
     {
       name: 'returns to a failed controller without backoff if its certificate has changed',
-      story: [...LEFT, [41, introduced(controller(1, { certificate: 'new' }))]],
+      events: [...FAILED_OVER, [41, introduced(controller(1, { certificate: 'new' }))]],
       want: 1,
     },
     {
       name: 'does not return to a failed controller during the backoff, even if it is introduced again',
-      story: [...LEFT, [41, introduced(controller(1))], [69, timePassed]],
+      events: [...FAILED_OVER, [41, introduced(controller(1))], [69, timePassed]],
       want: 'hub',
     },
     {
       name: 'returns to a failed controller after the backoff if it is introduced again',
-      story: [...LEFT, [41, introduced(controller(1))], [70, timePassed]],
+      events: [...FAILED_OVER, [41, introduced(controller(1))], [70, timePassed]],
       want: 1,
     },
     {
       name: 'does not return to a failed controller once the hub assigns work directly',
-      story: [...LEFT, [41, answered], [600, timePassed]],
+      events: [...FAILED_OVER, [41, answered], [600, timePassed]],
       want: 'hub',
     },
     {
       name: 'ignores a controller of an earlier epoch',
-      story: [
+      events: [
         [1, introduced(controller(2))],
         [2, answered],
         [3, introduced(controller(1))],
@@ -171,7 +171,7 @@ describe('parent selection', () => {
     },
     {
       name: 'ignores a controller of an earlier epoch even after the newer one has failed',
-      story: [
+      events: [
         [1, introduced(controller(2))],
         [31, timePassed],
         [32, introduced(controller(1))],
@@ -181,7 +181,7 @@ describe('parent selection', () => {
     },
     {
       name: 'accepts a controller with a lower epoch from another zone',
-      story: [
+      events: [
         [1, introduced(controller(2))],
         [31, timePassed],
         [32, introduced(controller(1, { tier: 'south' }))],
@@ -190,7 +190,7 @@ describe('parent selection', () => {
     },
     {
       name: 'switches to a successor that the current controller introduces',
-      story: [
+      events: [
         [1, introduced(controller(1))],
         [2, introduced(controller(2))],
       ],
@@ -198,14 +198,14 @@ describe('parent selection', () => {
     },
     {
       name: 'starts at the hub after a restart even if a controller is persisted',
-      start: remembering,
-      story: [],
+      start: restored,
+      events: [],
       want: 'hub',
     },
     {
       name: 'switches to the persisted controller if the hub does not respond for 30 s',
-      start: remembering,
-      story: [
+      start: restored,
+      events: [
         [29, lost],
         [30, timePassed],
       ],
@@ -213,8 +213,8 @@ describe('parent selection', () => {
     },
     {
       name: 'ignores the persisted controller while the hub responds',
-      start: remembering,
-      story: [
+      start: restored,
+      events: [
         [1, answered],
         [99, timePassed],
       ],
@@ -222,74 +222,74 @@ describe('parent selection', () => {
     },
     {
       name: 'ignores a controller of an earlier epoch than the persisted one',
-      start: remembering,
-      story: [[1, introduced(controller(2))]],
+      start: restored,
+      events: [[1, introduced(controller(2))]],
       want: 'hub',
     },
     {
       name: 'alternates between hub and controller while neither responds',
-      story: [...LEFT, [41, lost], [70, timePassed], [100, timePassed]],
+      events: [...FAILED_OVER, [41, lost], [70, timePassed], [100, timePassed]],
       want: 'hub',
     },
   ]
-  it.each(cases)('$name', ({ start, story, want }) => {
-    expect(place(follow(story, start))).toBe(want)
+  it.each(cases)('$name', ({ start, events, want }) => {
+    expect(describeParent(replay(events, start))).toBe(want)
   })
 })
 
 describe('backoff before retrying a controller', () => {
   /** Returns successive backoffs, in seconds, for a controller that is reintroduced at once and keeps failing. */
-  function pauses(count: number, random: number, whenTried: Event[] = []): number[] {
-    let standing = follow([[0, introduced(controller(1))]], undefined, random)
+  function measureBackoffs(count: number, random: number, whenTried: FailoverEvent[] = []): number[] {
+    let state = replay([[0, introduced(controller(1))]], undefined, random)
     let nowMs = 0
     return Array.from({ length: count }, () => {
       const moment = () => ({ nowMs, random })
-      for (const event of whenTried) standing = advance(standing, event, moment())
-      nowMs = nextChangeMs(standing) ?? NaN
-      standing = advance(standing, timePassed, moment())
+      for (const event of whenTried) state = applyEvent(state, event, moment())
+      nowMs = nextChangeMs(state) ?? NaN
+      state = applyEvent(state, timePassed, moment())
       const leftMs = nowMs
-      standing = advance(standing, introduced(controller(1)), moment())
-      nowMs = nextChangeMs(standing) ?? NaN
-      standing = advance(standing, timePassed, moment())
-      expect(standing.at).toBe('controller')
+      state = applyEvent(state, introduced(controller(1)), moment())
+      nowMs = nextChangeMs(state) ?? NaN
+      state = applyEvent(state, timePassed, moment())
+      expect(state.at).toBe('controller')
       return (nowMs - leftMs) / SECOND
     })
   }
 
   it('doubles up to five minutes', () => {
-    expect(pauses(6, 0.99999999)).toEqual([30, 60, 120, 240, 300, 300])
+    expect(measureBackoffs(6, 0.99999999)).toEqual([30, 60, 120, 240, 300, 300])
   })
 
   it('is jittered by up to half, so that the nodes of a zone do not retry in lockstep', () => {
-    expect(pauses(3, 0)).toEqual([15, 30, 60])
+    expect(measureBackoffs(3, 0)).toEqual([15, 30, 60])
   })
 
   it('keeps growing if the controller responds only briefly on each retry', () => {
-    expect(pauses(3, 0, [answered, lost])).toEqual([15, 30, 60])
+    expect(measureBackoffs(3, 0, [answered, lost])).toEqual([15, 30, 60])
   })
 
   it('resets after the controller has responded for a minute', () => {
-    const bad = follow([...LEFT, [41, introduced(controller(1))], [70, timePassed], [71, answered]])
+    const bad = replay([...FAILED_OVER, [41, introduced(controller(1))], [70, timePassed], [71, answered]])
     const left = (seconds: number) => {
-      const standing = follow(
+      const state = replay(
         [
           [seconds, lost],
           [seconds + 30, timePassed],
         ],
         bad,
       )
-      return Math.round((standing.retryAtMs - (seconds + 30) * SECOND) / SECOND)
+      return Math.round((state.retryAtMs - (seconds + 30) * SECOND) / SECOND)
     }
     expect([left(130), left(131)]).toEqual([60, 30])
   })
 })
 
 describe('nextChangeMs', () => {
-  it.each<{ name: string; story: Story; want: number | undefined }>([
-    { name: 'returns undefined while only the hub is known', story: [[1, lost]], want: undefined },
+  it.each<{ name: string; events: Timeline; want: number | undefined }>([
+    { name: 'returns undefined while only the hub is known', events: [[1, lost]], want: undefined },
     {
       name: 'returns undefined while the controller responds',
-      story: [
+      events: [
         [1, introduced(controller(1))],
         [2, answered],
       ],
@@ -297,55 +297,55 @@ describe('nextChangeMs', () => {
     },
     {
       name: 'returns the time 30 s after the controller disconnected',
-      story: [
+      events: [
         [1, introduced(controller(1))],
         [2, answered],
         [5, lost],
       ],
       want: 35_000,
     },
-  ])('$name', ({ story, want }) => {
-    expect(nextChangeMs(follow(story))).toBe(want)
+  ])('$name', ({ events, want }) => {
+    expect(nextChangeMs(replay(events))).toBe(want)
   })
 })
 
 describe('getFailedController', () => {
-  it.each<{ name: string; story: Story; start?: Standing; want: number | undefined }>([
-    { name: 'returns the controller that timed out', story: LEFT, want: 1 },
+  it.each<{ name: string; events: Timeline; start?: FailoverState; want: number | undefined }>([
+    { name: 'returns the controller that timed out', events: FAILED_OVER, want: 1 },
     {
       name: 'returns undefined while connecting to a controller',
-      story: [...LEFT, [41, introduced(controller(2))]],
+      events: [...FAILED_OVER, [41, introduced(controller(2))]],
       want: undefined,
     },
     {
       name: 'returns undefined once the hub has sent an assignment',
-      story: [...LEFT, [41, answered]],
+      events: [...FAILED_OVER, [41, answered]],
       want: undefined,
     },
-    { name: 'returns undefined after a restart', story: [], start: remembering, want: undefined },
-  ])('$name', ({ story, start, want }) => {
-    expect(leftOf(follow(story, start))?.epoch).toBe(want)
+    { name: 'returns undefined after a restart', events: [], start: restored, want: undefined },
+  ])('$name', ({ events, start, want }) => {
+    expect(getFailedController(replay(events, start))?.epoch).toBe(want)
   })
 })
 
 describe('isSameParent', () => {
-  const one = follow([[1, introduced(controller(1))]])
+  const one = replay([[1, introduced(controller(1))]])
   it.each([
-    { name: 'two states at the hub', other: follow(LEFT), of: follow([]), want: true },
-    { name: 'the hub and a controller', other: one, of: follow([]), want: false },
+    { name: 'two states at the hub', other: replay(FAILED_OVER), of: replay([]), want: true },
+    { name: 'the hub and a controller', other: one, of: replay([]), want: false },
     {
       name: 'a controller before and after it responds',
-      other: follow([[9, answered]], one),
+      other: replay([[9, answered]], one),
       of: one,
       want: true,
     },
     {
       name: 'a controller and its successor',
-      other: follow([[9, introduced(controller(2))]], one),
+      other: replay([[9, introduced(controller(2))]], one),
       of: one,
       want: false,
     },
   ])('returns $want for $name', ({ other, of, want }) => {
-    expect(isSamePlace(of, other)).toBe(want)
+    expect(isSameParent(of, other)).toBe(want)
   })
 })

@@ -6,13 +6,13 @@ import { backoffMs } from '#federation/wire/backoff.ts'
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 
 /** The pod fails over after its parent has been unresponsive for this long. */
-export const SILENCE_MS = 30_000
+export const FAILOVER_TIMEOUT_MS = 30_000
 /** Backoff before retrying a controller that failed. */
-const PAUSE = { initialMs: 30_000, maximumMs: 300_000 }
+const RETRY_BACKOFF = { initialMs: 30_000, maximumMs: 300_000 }
 /** A controller that responds for this long is considered stable, and its failure count is reset. */
-const GOOD_MS = 60_000
+const STABLE_AFTER_MS = 60_000
 
-export interface Standing {
+export interface FailoverState {
   readonly at: 'hub' | 'controller'
   /** The most recently introduced controller. Cleared when the hub sends an assignment of its own. */
   readonly parent?: Parent
@@ -28,7 +28,7 @@ export interface Standing {
   readonly retryAtMs: number
 }
 
-export type Event =
+export type FailoverEvent =
   /** The current parent introduced an edge controller. */
   | { readonly kind: 'introduced'; readonly parent: Parent }
   /** The current parent sent any other message. */
@@ -39,7 +39,7 @@ export type Event =
   | { readonly kind: 'dismissed' }
   | { readonly kind: 'timePassed' }
 
-export interface Moment {
+export interface EventContext {
   /** Monotonic time. */
   readonly nowMs: number
   /** Uniform in [0, 1). */
@@ -47,42 +47,43 @@ export interface Moment {
 }
 
 /** A pod always starts at the hub, even if it has persisted a controller. */
-export function standingAtStart(
-  remembered: Pick<Standing, 'parent' | 'epochs'> | undefined,
+export function createInitialState(
+  persisted: Pick<FailoverState, 'parent' | 'epochs'> | undefined,
   nowMs: number,
-): Standing {
-  return { epochs: {}, ...remembered, at: 'hub', silentSinceMs: nowMs, failures: 0, retryAtMs: nowMs }
+): FailoverState {
+  return { epochs: {}, ...persisted, at: 'hub', silentSinceMs: nowMs, failures: 0, retryAtMs: nowMs }
 }
 
-export function advance(standing: Standing, event: Event, moment: Moment): Standing {
+export function applyEvent(state: FailoverState, event: FailoverEvent, context: EventContext): FailoverState {
   switch (event.kind) {
     case 'introduced':
-      return introduced(answered(standing, moment), event.parent, moment)
+      return handleIntroduction(markResponsive(state, context), event.parent, context)
     case 'answered':
-      return heard(answered(standing, moment))
+      return handleAssignment(markResponsive(state, context))
     case 'lost':
-      return lost(standing, moment)
+      return handleDisconnect(state, context)
     case 'dismissed':
-      return standing.at === 'controller' ? leave(standing, moment) : lost(standing, moment)
+      return state.at === 'controller' ? fallBackToHub(state, context) : handleDisconnect(state, context)
     case 'timePassed':
-      return afterTime(standing, moment)
+      return handleTimer(state, context)
   }
 }
 
 /** The controller that the pod failed over from, until the hub sends new instructions. */
-export function leftOf({ at, parent, failures }: Standing): Parent | undefined {
+export function getFailedController({ at, parent, failures }: FailoverState): Parent | undefined {
   return at === 'hub' && failures > 0 ? parent : undefined
 }
 
 /** The next time at which a `timePassed` event may change the state, or undefined if there is none. */
-export function nextChangeMs({ at, parent, silentSinceMs, retryAtMs }: Standing): number | undefined {
-  if (at === 'controller') return silentSinceMs === undefined ? undefined : silentSinceMs + SILENCE_MS
+export function nextChangeMs({ at, parent, silentSinceMs, retryAtMs }: FailoverState): number | undefined {
+  if (at === 'controller')
+    return silentSinceMs === undefined ? undefined : silentSinceMs + FAILOVER_TIMEOUT_MS
   if (!parent) return undefined
-  return silentSinceMs === undefined ? retryAtMs : Math.max(retryAtMs, silentSinceMs + SILENCE_MS)
+  return silentSinceMs === undefined ? retryAtMs : Math.max(retryAtMs, silentSinceMs + FAILOVER_TIMEOUT_MS)
 }
 
 /** Whether both states select the same parent, so that the connection can be kept. */
-export function isSamePlace(one: Standing, other: Standing): boolean {
+export function isSameParent(one: FailoverState, other: FailoverState): boolean {
   if (one.at !== other.at) return false
   return one.at === 'hub' || isSameController(one.parent, other.parent)
 }
@@ -96,48 +97,54 @@ function isSameController(one: Parent | undefined, other: Parent | undefined): b
   )
 }
 
-function answered({ silentSinceMs: _silence, ...standing }: Standing, { nowMs }: Moment): Standing {
-  return { ...standing, answersSinceMs: standing.answersSinceMs ?? nowMs }
+function markResponsive(
+  { silentSinceMs: _silence, ...state }: FailoverState,
+  { nowMs }: EventContext,
+): FailoverState {
+  return { ...state, answersSinceMs: state.answersSinceMs ?? nowMs }
 }
 
 /** A direct assignment from the hub supersedes any earlier introduction. */
-function heard(standing: Standing): Standing {
-  if (standing.at === 'controller') return standing
-  const { parent: _parent, ...without } = standing
+function handleAssignment(state: FailoverState): FailoverState {
+  if (state.at === 'controller') return state
+  const { parent: _parent, ...without } = state
   return { ...without, failures: 0 }
 }
 
-function introduced(standing: Standing, parent: Parent, moment: Moment): Standing {
+function handleIntroduction(state: FailoverState, parent: Parent, context: EventContext): FailoverState {
   const { tier, epoch } = parent
-  if (epoch < (standing.epochs[tier] ?? 0)) return standing
-  const known = isSameController(standing.parent, parent)
-  if (known && standing.at === 'controller') return standing
-  const epochs = { ...standing.epochs, [tier]: epoch }
-  if (known && standing.retryAtMs > moment.nowMs) return { ...standing, epochs }
-  return goTo({ ...standing, epochs, parent, failures: known ? standing.failures : 0 }, 'controller', moment)
+  if (epoch < (state.epochs[tier] ?? 0)) return state
+  const known = isSameController(state.parent, parent)
+  if (known && state.at === 'controller') return state
+  const epochs = { ...state.epochs, [tier]: epoch }
+  if (known && state.retryAtMs > context.nowMs) return { ...state, epochs }
+  return switchTo({ ...state, epochs, parent, failures: known ? state.failures : 0 }, 'controller', context)
 }
 
-function lost({ answersSinceMs, ...standing }: Standing, { nowMs }: Moment): Standing {
-  const wasGood = answersSinceMs !== undefined && nowMs - answersSinceMs >= GOOD_MS
-  const failures = standing.at === 'controller' && wasGood ? 0 : standing.failures
-  return { ...standing, failures, silentSinceMs: standing.silentSinceMs ?? nowMs }
+function handleDisconnect(
+  { answersSinceMs, ...state }: FailoverState,
+  { nowMs }: EventContext,
+): FailoverState {
+  const wasStable = answersSinceMs !== undefined && nowMs - answersSinceMs >= STABLE_AFTER_MS
+  const failures = state.at === 'controller' && wasStable ? 0 : state.failures
+  return { ...state, failures, silentSinceMs: state.silentSinceMs ?? nowMs }
 }
 
-function afterTime(standing: Standing, moment: Moment): Standing {
-  const dueMs = nextChangeMs(standing)
-  if (dueMs === undefined || moment.nowMs < dueMs) return standing
-  return standing.at === 'controller' ? leave(standing, moment) : goTo(standing, 'controller', moment)
+function handleTimer(state: FailoverState, context: EventContext): FailoverState {
+  const dueMs = nextChangeMs(state)
+  if (dueMs === undefined || context.nowMs < dueMs) return state
+  return state.at === 'controller' ? fallBackToHub(state, context) : switchTo(state, 'controller', context)
 }
 
-function leave(standing: Standing, moment: Moment): Standing {
-  const retryAtMs = moment.nowMs + backoffMs(PAUSE, standing.failures, moment.random)
-  return goTo({ ...standing, failures: standing.failures + 1, retryAtMs }, 'hub', moment)
+function fallBackToHub(state: FailoverState, context: EventContext): FailoverState {
+  const retryAtMs = context.nowMs + backoffMs(RETRY_BACKOFF, state.failures, context.random)
+  return switchTo({ ...state, failures: state.failures + 1, retryAtMs }, 'hub', context)
 }
 
-function goTo(
-  { answersSinceMs: _since, ...standing }: Standing,
-  at: Standing['at'],
-  { nowMs }: Moment,
-): Standing {
-  return { ...standing, at, silentSinceMs: nowMs }
+function switchTo(
+  { answersSinceMs: _since, ...state }: FailoverState,
+  at: FailoverState['at'],
+  { nowMs }: EventContext,
+): FailoverState {
+  return { ...state, at, silentSinceMs: nowMs }
 }

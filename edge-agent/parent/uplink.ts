@@ -3,7 +3,7 @@
 import type { Logger } from 'pino'
 
 import type { BackoffOptions } from '#federation/wire/backoff.ts'
-import { createHubClient, reasonOf } from '#federation/wire/channel.ts'
+import { createHubClient, getErrorReason } from '#federation/wire/channel.ts'
 import { type HubEndpoint, controllerEndpoint } from '#federation/wire/endpoint.ts'
 import {
   type Assignment,
@@ -17,23 +17,23 @@ import type { HubHttp, HubRequest, Sender } from '#federation/wire/http.ts'
 import { EPOCH_FENCED } from '#federation/wire/names.ts'
 import { keepStreamOpen } from '#federation/wire/stream.ts'
 
-import { Gate } from './gate.ts'
-import type { Memory, RememberedParent } from '../train/memory.ts'
+import { Latch } from './gate.ts'
+import type { JsonFile, ParentRecord } from '../train/memory.ts'
 import { retryLogger } from '../train/sending.ts'
 import {
-  type Event,
-  type Standing,
-  advance,
-  isSamePlace,
-  leftOf,
+  type FailoverEvent,
+  type FailoverState,
+  applyEvent,
+  isSameParent,
+  getFailedController,
   nextChangeMs,
-  standingAtStart,
+  createInitialState,
 } from './standing.ts'
 
 export interface UplinkOptions {
   readonly hub: HubEndpoint
   readonly connect: (endpoint: HubEndpoint) => HubHttp
-  readonly memory: Memory<RememberedParent>
+  readonly stateFile: JsonFile<ParentRecord>
   readonly log: Logger
   /** Uniform in [0, 1). */
   readonly random: () => number
@@ -44,13 +44,13 @@ export interface UplinkOptions {
 }
 
 /** The clock is polled while a timeout is pending, because timers stop when the machine is suspended. */
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 
 /** Handles messages from the current parent. */
-export interface Listener {
+export interface UplinkListener {
   readonly hello: () => ParticipantHello
   /** Called with the send function of each newly opened stream. */
-  readonly speakThrough: (send: (message: ParticipantMessage) => void) => void
+  readonly attachStream: (send: (message: ParticipantMessage) => void) => void
   readonly receive: (assignment: Assignment) => void
   /** The hub has settled all rounds up to and including this one. */
   readonly settled: (round: number) => void
@@ -59,7 +59,7 @@ export interface Listener {
 }
 
 /** The connection to one parent. */
-interface Place {
+interface Connection {
   readonly endpoint: HubEndpoint
   readonly http: HubHttp
   readonly over: AbortController
@@ -68,68 +68,68 @@ interface Place {
 export class Uplink implements Sender {
   readonly #options: UplinkOptions
   /** Open once the current parent has assigned work. Before that, it may not know the round or its blobs. */
-  readonly #gate = new Gate()
-  #standing: Standing
-  #place: Place
+  readonly #ready = new Latch()
+  #state: FailoverState
+  #connection: Connection
   #timer: NodeJS.Timeout | undefined
 
   static async open(options: UplinkOptions): Promise<Uplink> {
-    return new Uplink(options, standingAtStart(await options.memory.read(), options.now()))
+    return new Uplink(options, createInitialState(await options.stateFile.read(), options.now()))
   }
 
-  private constructor(options: UplinkOptions, standing: Standing) {
+  private constructor(options: UplinkOptions, state: FailoverState) {
     this.#options = options
-    this.#standing = standing
-    this.#place = this.#connect()
+    this.#state = state
+    this.#connection = this.#connect()
   }
 
   /** Whether a controller was ever introduced. If so, another parent may request an already accepted update. */
-  get hasMetControllers(): boolean {
-    return Object.keys(this.#standing.epochs).length > 0
+  get hasSeenController(): boolean {
+    return Object.keys(this.#state.epochs).length > 0
   }
 
   /** The current parent, if it is an edge controller. */
   get controller(): ControllerReference | undefined {
-    const { at, parent } = this.#standing
+    const { at, parent } = this.#state
     return at === 'controller' && parent ? { tier: parent.tier, epoch: parent.epoch } : undefined
   }
 
   /** Sends a request to the current parent, after waiting until it has assigned work. */
   async send(request: HubRequest): ReturnType<HubHttp['send']> {
-    await this.#gate.passed(request.signal)
-    const { http, over } = this.#place
+    await this.#ready.wait(request.signal)
+    const { http, over } = this.#connection
     return await http.send({ ...request, signal: AbortSignal.any([request.signal, over.signal]) })
   }
 
   /** Keeps a stream open to the current parent. Rejects only on abort, with the signal's reason. */
-  async follow(listener: Listener, signal: AbortSignal): Promise<never> {
-    this.#wakeLater()
+  async follow(listener: UplinkListener, signal: AbortSignal): Promise<never> {
+    this.#scheduleTimer()
     try {
       for (;;) {
-        const { over } = this.#place
-        await this.#followPlace(listener, AbortSignal.any([signal, over.signal])).catch((error: unknown) => {
+        const { over } = this.#connection
+        await this.#runStream(listener, AbortSignal.any([signal, over.signal])).catch((error: unknown) => {
           signal.throwIfAborted()
           if (!over.signal.aborted) throw error
         })
       }
     } finally {
       clearTimeout(this.#timer)
-      this.#place.http.destroy()
+      this.#connection.http.destroy()
     }
   }
 
-  async #followPlace(listener: Listener, signal: AbortSignal): Promise<never> {
+  async #runStream(listener: UplinkListener, signal: AbortSignal): Promise<never> {
     const { log, random, backoff } = this.#options
-    const { endpoint } = this.#place
-    const logRetry = retryLogger(log, `stream to ${this.#name()}`)
+    const { endpoint } = this.#connection
+    const logRetry = retryLogger(log, `stream to ${this.#describeParent()}`)
     return await keepStreamOpen<ParticipantMessage, Assignment>({
       open: () => {
         const client = createHubClient(ParticipationClient, endpoint)
         return { call: client.participate(), close: () => client.close() }
       },
       onOpen: (send) => {
-        listener.speakThrough(send)
-        const left = leftOf(this.#standing)
+        listener.attachStream(send)
+        const left = getFailedController(this.#state)
         const hello = { ...listener.hello(), left: left && { tier: left.tier, epoch: left.epoch } }
         send({ kind: { $case: 'hello', value: hello } })
       },
@@ -138,7 +138,7 @@ export class Uplink implements Sender {
       },
       onRetry: (error, waitMs) => {
         logRetry(error, waitMs)
-        this.#note({ kind: reasonOf(error) === EPOCH_FENCED ? 'dismissed' : 'lost' })
+        this.#dispatch({ kind: getErrorReason(error) === EPOCH_FENCED ? 'dismissed' : 'lost' })
       },
       signal,
       random,
@@ -146,17 +146,17 @@ export class Uplink implements Sender {
     })
   }
 
-  #receive(assignment: Assignment, listener: Listener): void {
+  #receive(assignment: Assignment, listener: UplinkListener): void {
     const { kind, settledRound, wanted } = assignment
     if (settledRound !== undefined) listener.settled(settledRound)
-    if (wanted && this.#standing.at === 'hub') listener.wanted(wanted.rounds)
+    if (wanted && this.#state.at === 'hub') listener.wanted(wanted.rounds)
     if (kind?.$case === 'parent') {
       this.#introduce(kind.value)
       return
     }
-    this.#note({ kind: 'answered' })
+    this.#dispatch({ kind: 'answered' })
     listener.receive(assignment)
-    if (kind?.$case === 'train' || kind?.$case === 'evaluate') this.#gate.open()
+    if (kind?.$case === 'train' || kind?.$case === 'evaluate') this.#ready.open()
   }
 
   #introduce(parent: Parent): void {
@@ -168,48 +168,48 @@ export class Uplink implements Sender {
       return
     }
     // An introduction means that the hub has no direct work for this pod.
-    if (this.#standing.at === 'hub') this.#gate.close()
-    this.#note({ kind: 'introduced', parent })
+    if (this.#state.at === 'hub') this.#ready.close()
+    this.#dispatch({ kind: 'introduced', parent })
   }
 
-  #note(event: Event): void {
-    const { now, random, memory } = this.#options
-    const before = this.#standing
-    this.#standing = advance(before, event, { nowMs: now(), random: random() })
-    const { parent, epochs } = this.#standing
-    memory.keep({ ...(parent && { parent }), epochs })
-    if (!isSamePlace(before, this.#standing)) this.#move()
-    this.#wakeLater()
+  #dispatch(event: FailoverEvent): void {
+    const { now, random, stateFile } = this.#options
+    const before = this.#state
+    this.#state = applyEvent(before, event, { nowMs: now(), random: random() })
+    const { parent, epochs } = this.#state
+    stateFile.save({ ...(parent && { parent }), epochs })
+    if (!isSameParent(before, this.#state)) this.#switchParent()
+    this.#scheduleTimer()
   }
 
-  #move(): void {
-    const before = this.#place
-    this.#gate.close()
-    this.#place = this.#connect()
-    this.#options.log.info({ parent: this.#name() }, 'parent changed')
+  #switchParent(): void {
+    const before = this.#connection
+    this.#ready.close()
+    this.#connection = this.#connect()
+    this.#options.log.info({ parent: this.#describeParent() }, 'parent changed')
     before.over.abort(new Error('the parent changed'))
     before.http.destroy()
   }
 
-  #connect(): Place {
+  #connect(): Connection {
     const { hub, connect } = this.#options
-    const { at, parent } = this.#standing
+    const { at, parent } = this.#state
     const endpoint = at === 'controller' && parent ? controllerEndpoint(parent, hub.readToken) : hub
     return { endpoint, http: connect(endpoint), over: new AbortController() }
   }
 
-  #name(): string {
-    const { at, parent } = this.#standing
+  #describeParent(): string {
+    const { at, parent } = this.#state
     return at === 'controller' && parent
       ? `the edge controller of ${parent.tier}, epoch ${parent.epoch}`
       : 'the hub'
   }
 
-  #wakeLater(): void {
+  #scheduleTimer(): void {
     clearTimeout(this.#timer)
-    const dueMs = nextChangeMs(this.#standing)
+    const dueMs = nextChangeMs(this.#state)
     if (dueMs === undefined) return
-    const waitMs = Math.max(1, Math.min(LOOK_MS, Math.ceil(dueMs - this.#options.now())))
-    this.#timer = setTimeout(() => this.#note({ kind: 'timePassed' }), waitMs)
+    const waitMs = Math.max(1, Math.min(POLL_MS, Math.ceil(dueMs - this.#options.now())))
+    this.#timer = setTimeout(() => this.#dispatch({ kind: 'timePassed' }), waitMs)
   }
 }

@@ -40,7 +40,7 @@ export class ScriptedCampaign {
   readonly train: TrainAssignment
   streams = 0
   /** If set, every new stream fails with this error. */
-  refusal: Partial<ServiceError> | undefined
+  streamError: Partial<ServiceError> | undefined
   #stream: Stream | undefined
   #assignment: Assignment = { kind: { $case: 'idle', value: { reason: 'WaitingForRound' } } }
 
@@ -118,14 +118,14 @@ export class ScriptedCampaign {
     this.assign({ kind: { $case: 'finished', value: { reason: 'Completed' } } })
   }
 
-  said(kind: 'hello' | 'progress' | 'evaluation' | 'failure'): unknown[] {
+  received(kind: 'hello' | 'progress' | 'evaluation' | 'failure'): unknown[] {
     return this.messages.flatMap((message) => (message.kind?.$case === kind ? [message.kind.value] : []))
   }
 
   private accept(stream: Stream): void {
     this.streams += 1
-    if (this.refusal) {
-      stream.emit('error', this.refusal)
+    if (this.streamError) {
+      stream.emit('error', this.streamError)
       return
     }
     this.#stream = stream

@@ -9,7 +9,7 @@ import { Mosquitto } from '#e2e/broker/mosquitto.ts'
 import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
 
-import { readingsOf, startCollector } from './collector.ts'
+import { readReadings, startCollector } from './collector.ts'
 import type { EdgeProcess } from './edge-process.ts'
 
 export const COUNTER = {
@@ -19,7 +19,7 @@ export const COUNTER = {
   maximumBytes: 2 ** 30,
 }
 
-export class CollectorStage {
+export class CollectorFixture {
   readonly folder: string
   readonly broker: Mosquitto
   readonly device: MqttClient
@@ -40,7 +40,7 @@ export class CollectorStage {
   }
 
   /** @param settings Mosquitto options. The default lifts the queue limit, beyond which it silently drops messages. */
-  static async set(settings: readonly string[] = ['max_queued_messages 0']): Promise<CollectorStage> {
+  static async create(settings: readonly string[] = ['max_queued_messages 0']): Promise<CollectorFixture> {
     const folder = await mkdtemp(join(tmpdir(), 'collector-'))
     const broker = await Mosquitto.start({ settings })
     const device = await connectAsync(`mqtt://127.0.0.1:${broker.port}`, { reconnectPeriod: 100 })
@@ -56,7 +56,7 @@ export class CollectorStage {
         },
       },
     })
-    return new CollectorStage(folder, broker, device, [hub, reports])
+    return new CollectorFixture(folder, broker, device, [hub, reports])
   }
 
   /** The latest report that the hub has received. */
@@ -77,17 +77,17 @@ export class CollectorStage {
   }
 
   /** The number of messages that the collector has processed, according to its latest report. */
-  get heard(): number {
+  get processedCount(): number {
     const { rows = 0, refused = 0, late = 0, dropped = 0 } = this.report?.sensors[0] ?? {}
     return rows + refused + late + dropped
   }
 
   /** The counter values stored on disk. */
   counts(): number[] {
-    return readingsOf(this.folder, COUNTER.name).map(({ count }) => Number(count))
+    return readReadings(this.folder, COUNTER.name).map(({ count }) => Number(count))
   }
 
-  async clear(): Promise<void> {
+  async dispose(): Promise<void> {
     await this.#collector?.kill('SIGKILL')
     await this.device.endAsync(true)
     await this.broker.remove()

@@ -24,11 +24,11 @@ export interface CollectorSettings {
 
 /** @param dir holds the databases (readings/), Secrets (secrets/) and certificates (certificates/) */
 export async function startCollector(
-  folder: string,
+  dir: string,
   { hub, sensors, actuators = [], agent, agentPort = 8000, program = PROGRAM }: CollectorSettings,
 ): Promise<EdgeProcess> {
   const flags = ['readings', 'secrets', 'certificates'].flatMap((name) => [
-    ...[`--${name}-folder`, join(folder, name)],
+    ...[`--${name}-folder`, join(dir, name)],
   ])
   const environment = {
     // Same value as the operator sets.
@@ -39,12 +39,12 @@ export async function startCollector(
     TRIBUTARY_AGENT_PORT: String(agentPort),
     TRIBUTARY_COLLECTION: JSON.stringify({ sensors, actuators, agent }),
   }
-  return await startEdgeProcess(folder, ['collect', ...flags], { hub, environment, program: [program] })
+  return await startEdgeProcess(dir, ['collect', ...flags], { hub, environment, program: [program] })
 }
 
 /** Reads a sensor's rows as a training pod does. Works while the collector is writing and after it was killed. */
-export function readingsOf(folder: string, sensor: string): Record<string, unknown>[] {
-  const file = join(folder, 'readings', `${sensor}.sqlite`)
+export function readReadings(dir: string, sensor: string): Record<string, unknown>[] {
+  const file = join(dir, 'readings', `${sensor}.sqlite`)
   if (!existsSync(file)) return []
   using database = new DatabaseSync(file, { timeout: 10_000 })
   const tables = database.prepare("SELECT name FROM sqlite_schema WHERE name = 'readings'").all()

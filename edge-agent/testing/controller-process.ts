@@ -9,7 +9,7 @@ import { loadKernels } from '#kernels/native-kernels.ts'
 import type { BackoffOptions } from '#federation/wire/backoff.ts'
 
 import { runAggregation } from '../controller/aggregate.ts'
-import { inOwnFolder } from '../folder/own.ts'
+import { withExclusiveDir } from '../folder/own.ts'
 
 export interface ControllerProcessSettings {
   readonly hub: { readonly host: string; readonly port: number; readonly authority: string }
@@ -30,7 +30,7 @@ const { signal } = new AbortController()
 await mkdir(stateFolder, { recursive: true })
 // Flush now, because a killed process never writes its compile cache.
 flushCompileCache()
-const outcome = await inOwnFolder(
+const outcome = await withExclusiveDir(
   stateFolder,
   { log, signal, now: Date.now },
   async () =>

@@ -5,13 +5,13 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-import { COMPILED_ONCE, startable } from '#federation/process/testing/startable.ts'
+import { COMPILE_CACHE_ENV, resolveEntry } from '#federation/process/testing/startable.ts'
 import { type HubEndpoint, formatHubAddress } from '#federation/wire/endpoint.ts'
 
 import { SIGNING } from './published.ts'
 
 /** The edge program's entry file, which its worker threads also start from. */
-export const ENTRY = startable(new URL('../main.ts', import.meta.url))
+export const ENTRY = resolveEntry(new URL('../main.ts', import.meta.url))
 export const PROGRAM = fileURLToPath(ENTRY)
 
 export interface EdgeProcess {
@@ -33,12 +33,12 @@ export interface EdgeProcessSettings {
 
 /** @param dir where the token file is written @param args the command and its flags */
 export async function startEdgeProcess(
-  folder: string,
+  dir: string,
   args: readonly string[],
   settings: EdgeProcessSettings,
 ): Promise<EdgeProcess> {
   const { hub, environment, program = [PROGRAM] } = settings
-  const tokenFile = join(folder, 'token')
+  const tokenFile = join(dir, 'token')
   await writeFile(tokenFile, await hub.readToken())
   return start([...program, ...args, '--token-file', tokenFile], {
     ...environment,
@@ -53,12 +53,12 @@ export function startServing(stateFolder: string, port: number): EdgeProcess {
 
 function start(args: readonly string[], env: Record<string, string>): EdgeProcess {
   const child = spawn(process.execPath, args, {
-    env: { ...env, ...COMPILED_ONCE },
+    env: { ...env, ...COMPILE_CACHE_ENV },
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   let log = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (log += String(data)))
-  const exited = exitOf(child)
+  const exited = waitForExit(child)
   const silent = once(child, 'close')
   const kill = async (signal: NodeJS.Signals) => {
     child.kill(signal)
@@ -67,7 +67,7 @@ function start(args: readonly string[], env: Record<string, string>): EdgeProces
   return { pid: child.pid, log: () => log, kill, exited, silent }
 }
 
-async function exitOf(child: ChildProcess): Promise<number | NodeJS.Signals | null> {
+async function waitForExit(child: ChildProcess): Promise<number | NodeJS.Signals | null> {
   await once(child, 'exit')
   return child.signalCode ?? child.exitCode
 }

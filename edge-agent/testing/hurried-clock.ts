@@ -1,24 +1,24 @@
 // A test clock for training pods that runs in real time until it is accelerated, to shorten the 30 s failover timeout.
 // If it always ran fast, pods would also fail over from parents that are merely slow.
-export class HurriedClock {
-  readonly #hurriedSpeed: number
+export class AcceleratedClock {
+  readonly #fastSpeed: number
   #speed = 1
   /** This clock's time and the real time at the last speed change. */
   #from = { ownMs: 0, machineMs: 0 }
 
   /** @param speed speed factor after `accelerate()` */
   constructor(speed: number) {
-    this.#hurriedSpeed = speed
+    this.#fastSpeed = speed
   }
 
   /** Call this once a parent has stopped responding. */
-  hurry(): void {
-    this.#run(this.#hurriedSpeed)
+  accelerate(): void {
+    this.#setSpeed(this.#fastSpeed)
   }
 
   /** Freezes the clock, so that no pod fails over until `accelerate()` is called. */
   stop(): void {
-    this.#run(0)
+    this.#setSpeed(0)
   }
 
   now(): number {
@@ -26,7 +26,7 @@ export class HurriedClock {
     return ownMs + this.#speed * (performance.now() - machineMs)
   }
 
-  #run(speed: number): void {
+  #setSpeed(speed: number): void {
     this.#from = { ownMs: this.now(), machineMs: performance.now() }
     this.#speed = speed
   }

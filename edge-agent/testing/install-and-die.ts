@@ -23,6 +23,6 @@ syncBuiltinESMExports()
 const { ModelStore } = await import('../agent/model-store.ts')
 const store = new ModelStore(root)
 const version = JSON.parse(manifest) as ModelVersionManifest
-await store.prepare(version, envelope, modelFile)
-await store.takeOver(version, envelope)
+await store.stage(version, envelope, modelFile)
+await store.activate(version, envelope)
 process.stdout.write(`installed in ${step} steps`)

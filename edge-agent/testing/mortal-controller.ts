@@ -1,16 +1,16 @@
 // Runs an edge controller as a child process that a test can kill and restart with the same directory and port.
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { MortalProcess } from '#federation/coordinator/testing/mortal-process.ts'
+import { KillableProcess } from '#federation/coordinator/testing/mortal-process.ts'
 
 import type { ControllerProcessSettings } from './controller-process.ts'
 
 const SERVING = 'edge controller is serving'
 /** Starts are retried because another connection may briefly hold the port as its ephemeral port. */
-const MOST_STARTS = 10
-const BETWEEN_STARTS_MS = 300
+const MAX_STARTS = 10
+const RETRY_DELAY_MS = 300
 
-export class MortalController extends MortalProcess {
+export class KillableController extends KillableProcess {
   readonly settings: ControllerProcessSettings
 
   constructor(settings: ControllerProcessSettings, preloads: readonly URL[] = []) {
@@ -26,8 +26,8 @@ export class MortalController extends MortalProcess {
         return
       } catch (error) {
         if (this.exitCode === 0) return
-        if (starts >= MOST_STARTS) throw error
-        await sleep(BETWEEN_STARTS_MS)
+        if (starts >= MAX_STARTS) throw error
+        await sleep(RETRY_DELAY_MS)
       }
     }
   }

@@ -5,10 +5,10 @@ import { type KeyObject, generateKeyPairSync } from 'node:crypto'
 import { type ModelVersionManifest, signManifest } from '#federation/artefact/manifest.ts'
 import { floatTensor } from '#training/model/graph.ts'
 import { modelBytes, node, someNumbers, x } from '#training/testdata/models.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import type { DesiredModel } from '#federation/wire/generated/tributary.ts'
 
-import type { WantedModel } from '../agent/installation.ts'
+import type { InstallTarget } from '../agent/installation.ts'
 
 export const KEYS = generateKeyPairSync('ed25519')
 
@@ -49,7 +49,7 @@ export function largeModel(factor: number): Uint8Array {
 }
 
 export interface Published {
-  readonly wanted: Omit<WantedModel, 'rules'> & Pick<DesiredModel, 'deltas'>
+  readonly wanted: Omit<InstallTarget, 'rules'> & Pick<DesiredModel, 'deltas'>
   readonly manifest: ModelVersionManifest
   readonly envelope: Uint8Array
   readonly model: Uint8Array
@@ -73,7 +73,7 @@ export function publish(options: PublishOptions = {}): Published {
     namespace,
     name,
     version,
-    model: { digest: digestOf(model), size: model.byteLength },
+    model: { digest: computeDigest(model), size: model.byteLength },
     created: '2026-01-01T00:00:00.000Z',
     metrics: {},
     participants: 3,
@@ -85,7 +85,7 @@ export function publish(options: PublishOptions = {}): Published {
     namespace,
     name,
     version,
-    manifest: { digest: digestOf(envelope), size: envelope.byteLength },
+    manifest: { digest: computeDigest(envelope), size: envelope.byteLength },
     deltas: [],
   }
   return { wanted, manifest, envelope, model }

@@ -1,8 +1,8 @@
 // Restarts a collector while devices send timestamped readings with QoS 1, and compares what is stored with what was sent.
 import { setTimeout as delay } from 'node:timers/promises'
 
-import { readingsOf } from './collector.ts'
-import { COUNTER, type CollectorStage } from './collector-stage.ts'
+import { readReadings } from './collector.ts'
+import { COUNTER, type CollectorFixture } from './collector-stage.ts'
 import type { EdgeProcess } from './edge-process.ts'
 
 export interface Restart {
@@ -16,7 +16,7 @@ interface Errors {
   twice: number
 }
 
-export interface Restarted {
+export interface RestartResult {
   readonly sent: number
   /** Errors of a sensor that stores one row per reading. */
   readonly rows: Errors
@@ -24,13 +24,13 @@ export interface Restarted {
   readonly sums: Errors
 }
 
-const [BETWEEN_MS, STEP_MS, DEVICES] = [3, 2_000, 3]
-const LONGEST_WAIT_MS = 90_000
+const [SEND_INTERVAL_MS, STEP_MS, DEVICES] = [3, 2_000, 3]
+const TIMEOUT_MS = 90_000
 
 export async function restartUnderTraffic(
-  stage: CollectorStage,
+  stage: CollectorFixture,
   restarts: readonly Restart[],
-): Promise<Restarted> {
+): Promise<RestartResult> {
   const common = {
     ...COUNTER,
     mqtt: { address: `mqtt://127.0.0.1:${stage.broker.port}`, topic: 'line/{device}' },
@@ -42,15 +42,15 @@ export async function restartUnderTraffic(
   ]
   let collector = await stage.startCollector(...sensors)
   // The broker queues messages only for subscriptions that exist.
-  await waitUntil(() => connectionsOf(collector) >= sensors.length + 1)
+  await waitUntil(() => countConnections(collector) >= sensors.length + 1)
   const traffic = new Traffic(stage)
   const sending = setInterval(() => {
     traffic.send(Date.now())
-  }, BETWEEN_MS)
+  }, SEND_INTERVAL_MS)
   try {
     for (const { signal, afterMs } of restarts) {
-      const stored = readingsOf(stage.folder, 'rows').length
-      await waitUntil(() => readingsOf(stage.folder, 'rows').length > stored)
+      const stored = readReadings(stage.folder, 'rows').length
+      await waitUntil(() => readReadings(stage.folder, 'rows').length > stored)
       await delay(afterMs)
       await collector.kill(signal)
       collector = await stage.startCollector(...sensors)
@@ -68,12 +68,12 @@ export async function restartUnderTraffic(
 }
 
 class Traffic {
-  readonly #stage: CollectorStage
+  readonly #stage: CollectorFixture
   /** How many readings were sent, by id and by device and step. */
   readonly #ids = new Map<string, number>()
   readonly #steps = new Map<string, number>()
 
-  constructor(stage: CollectorStage) {
+  constructor(stage: CollectorFixture) {
     this.#stage = stage
   }
 
@@ -92,13 +92,13 @@ class Traffic {
       this.#publish(`d${device}`, { time: Date.now() + STEP_MS, one: 0 })
   }
 
-  compare(): Restarted {
+  compare(): RestartResult {
     const { folder } = this.#stage
-    const ids = readingsOf(folder, 'rows').map(({ id }) => [String(id), 1] as const)
-    const sums = readingsOf(folder, 'sums').map(
+    const ids = readReadings(folder, 'rows').map(({ id }) => [String(id), 1] as const)
+    const sums = readReadings(folder, 'sums').map(
       ({ device, time, one }) => [`${String(device)} ${String(time)}`, Number(one)] as const,
     )
-    return { sent: this.#ids.size, rows: errorsOf(this.#ids, ids), sums: errorsOf(this.#steps, sums) }
+    return { sent: this.#ids.size, rows: countErrors(this.#ids, ids), sums: countErrors(this.#steps, sums) }
   }
 
   #publish(device: string, reading: object): void {
@@ -106,7 +106,10 @@ class Traffic {
   }
 }
 
-function errorsOf(sent: ReadonlyMap<string, number>, stored: readonly (readonly [string, number])[]): Errors {
+function countErrors(
+  sent: ReadonlyMap<string, number>,
+  stored: readonly (readonly [string, number])[],
+): Errors {
   const missing = new Map(sent)
   for (const [key, count] of stored) missing.set(key, (missing.get(key) ?? 0) - count)
   const errors = { lost: 0, twice: 0 }
@@ -114,12 +117,12 @@ function errorsOf(sent: ReadonlyMap<string, number>, stored: readonly (readonly 
   return errors
 }
 
-function connectionsOf(collector: EdgeProcess): number {
+function countConnections(collector: EdgeProcess): number {
   return collector.log().split('"connected"').length - 1
 }
 
 /** Times out silently, because the final comparison shows what is missing. */
 async function waitUntil(isDone: () => boolean): Promise<void> {
-  const endMs = performance.now() + LONGEST_WAIT_MS
+  const endMs = performance.now() + TIMEOUT_MS
   while (!isDone() && performance.now() < endMs) await delay(100)
 }

@@ -14,7 +14,7 @@ import { type PublishOptions, publish } from './published.ts'
 export class ScriptedDistribution {
   readonly reports: AgentReport[] = []
   /** If set, every new stream fails with this error. */
-  refusal: Partial<ServiceError> | undefined
+  streamError: Partial<ServiceError> | undefined
   #hub: TestHub | undefined
   #desired: DesiredModels = { models: [] }
   readonly #streams: ServerDuplexStream<AgentReport, DesiredModels>[] = []
@@ -24,8 +24,8 @@ export class ScriptedDistribution {
     distribution.#hub = await TestHub.start({
       distribution: {
         follow: (stream) => {
-          if (distribution.refusal) {
-            stream.emit('error', distribution.refusal)
+          if (distribution.streamError) {
+            stream.emit('error', distribution.streamError)
             return
           }
           distribution.#streams.push(stream)
@@ -44,14 +44,14 @@ export class ScriptedDistribution {
   }
 
   /** Publishes a model version and makes it the desired one. */
-  want(options: PublishOptions, rules?: SwitchRules): void {
+  rollOut(options: PublishOptions, rules?: SwitchRules): void {
     const { wanted, envelope, model } = publish(options)
     for (const blob of [envelope, model]) this.hub.addBlob(blob)
-    this.desire([{ ...wanted, rules }])
+    this.setDesired([{ ...wanted, rules }])
   }
 
   /** Sends the desired models now, and as the first message on every later stream. */
-  desire(models: DesiredModel[]): void {
+  setDesired(models: DesiredModel[]): void {
     this.#desired = { models }
     for (const stream of this.#streams) stream.write(this.#desired)
   }
@@ -63,7 +63,7 @@ export class ScriptedDistribution {
 }
 
 /** Returns the model version served on this port, as shown by a prediction, or undefined if the request fails. */
-export async function versionAnswering(port: number): Promise<number | undefined> {
+export async function probeServedVersion(port: number): Promise<number | undefined> {
   const inputs = [{ name: 'x', shape: [1, 3], datatype: 'FP32', data: [1, 1, 1] }]
   const url = `http://127.0.0.1:${port}/v2/models/traffic/infer`
   const response = await fetch(url, { method: 'POST', body: JSON.stringify({ inputs }) }).catch(

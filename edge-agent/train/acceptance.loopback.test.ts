@@ -62,7 +62,7 @@ async function killPods(): Promise<void> {
 }
 
 /** Resets the node to one that has never participated. */
-async function forget(): Promise<void> {
+async function resetNode(): Promise<void> {
   await killPods()
   await rm(join(folder, 'work'), { recursive: true, force: true })
   campaign.hub.uploads.clear()
@@ -71,21 +71,21 @@ async function forget(): Promise<void> {
 
 const upload = (round: number) => campaign.hub.uploads.get(updatePath(CAMPAIGN, round, 'edge-a'))
 
-async function accepted(round: number): Promise<Buffer> {
+async function waitForAccepted(round: number): Promise<Buffer> {
   await expect.poll(() => upload(round)?.accepted).toBe(true)
   return upload(round)!.received
 }
 
 /** Has the node evaluate the initial parameters, combined with its local ones, and returns the result. */
-async function evaluated(): Promise<unknown> {
+async function evaluate(): Promise<unknown> {
   campaign.messages.length = 0
   campaign.assignEvaluation()
-  await expect.poll(() => campaign.said('evaluation')).toHaveLength(1)
-  return campaign.said('evaluation')[0]
+  await expect.poll(() => campaign.received('evaluation')).toHaveLength(1)
+  return campaign.received('evaluation')[0]
 }
 
-async function answered(status: number): Promise<void> {
-  if (status === 422) await expect.poll(() => campaign.said('failure')).toHaveLength(1)
+async function waitForResponse(status: number): Promise<void> {
+  if (status === 422) await expect.poll(() => campaign.received('failure')).toHaveLength(1)
   const asked = () => campaign.hub.requests.some(({ method }) => method === 'PATCH')
   await expect.poll(asked).toBe(true)
 }
@@ -93,13 +93,13 @@ async function answered(status: number): Promise<void> {
 describe('local parameters and update acceptance', () => {
   it('evaluates with the new local parameters even if killed before the acceptance response', async () => {
     startPod()
-    const ofGlobal = await evaluated()
+    const withGlobal = await evaluate()
     campaign.assignTraining()
-    await accepted(1)
-    const ofItsOwn = await evaluated()
-    expect(ofItsOwn).not.toEqual(ofGlobal)
+    await waitForAccepted(1)
+    const withLocal = await evaluate()
+    expect(withLocal).not.toEqual(withGlobal)
 
-    await forget()
+    await resetNode()
     // Let the graphs, parameters and update through, cut the response to the update, then fail all requests.
     campaign.hub.faults = [
       ...new Array<object>(4).fill({}),
@@ -108,12 +108,12 @@ describe('local parameters and update acceptance', () => {
     ]
     campaign.assignTraining()
     startPod()
-    await accepted(1)
+    await waitForAccepted(1)
     await killPods()
     campaign.hub.faults = []
     campaign.assign({ kind: { $case: 'idle', value: { reason: 'WaitingForRound' } } })
     startPod()
-    expect(await evaluated()).toEqual(ofItsOwn)
+    expect(await evaluate()).toEqual(withLocal)
   })
 
   it.each([
@@ -121,19 +121,19 @@ describe('local parameters and update acceptance', () => {
     { name: 'refused', status: 422, title: 'UpdateRefused' },
   ])('leaves the local parameters unchanged if the update is $name', async ({ status, title }) => {
     startPod()
-    const ofGlobal = await evaluated()
+    const withGlobal = await evaluate()
     campaign.assignTraining({ round: 2 })
-    const wanted = await accepted(2)
+    const wanted = await waitForAccepted(2)
 
-    await forget()
+    await resetNode()
     campaign.hub.requests.length = 0
     campaign.hub.verdict = { status, title, detail: 'as the test wants' }
     campaign.assignTraining()
     startPod()
-    await answered(status)
+    await waitForResponse(status)
     campaign.hub.verdict = undefined
-    expect(await evaluated()).toEqual(ofGlobal)
+    expect(await evaluate()).toEqual(withGlobal)
     campaign.assignTraining({ round: 2 })
-    expect((await accepted(2)).equals(wanted)).toBe(true)
+    expect((await waitForAccepted(2)).equals(wanted)).toBe(true)
   })
 })

@@ -7,7 +7,7 @@ import {
   type TrainAssignment,
 } from '#federation/wire/generated/tributary.ts'
 
-import { type Situation, type Work, react, workKey } from './assignments.ts'
+import { type ParticipantState, type Work, decideReaction, workKey } from './assignments.ts'
 
 const blob = (letter: string) => ({ digest: `sha256:${letter.repeat(64)}`, size: 1 })
 
@@ -37,8 +37,8 @@ const evaluate = (changes: Partial<TrainAssignment> = {}): Work => ({
   kind: 'evaluate',
   value: value(changes),
 })
-const assigned = ({ kind, value: told }: Work): Assignment => ({
-  kind: { $case: kind, value: told } as NonNullable<Assignment['kind']>,
+const assigned = ({ kind, value: assignment }: Work): Assignment => ({
+  kind: { $case: kind, value: assignment } as NonNullable<Assignment['kind']>,
 })
 const failed: ParticipantMessage = {
   kind: { $case: 'failure', value: { round: 1, reason: 'DatasetMismatch', message: '' } },
@@ -48,7 +48,7 @@ const answered = (work: Work, message?: ParticipantMessage) => ({
 })
 
 describe('decideReaction', () => {
-  const cases: { name: string; situation: Situation; assignment: Assignment; want: string }[] = [
+  const cases: { name: string; situation: ParticipantState; assignment: Assignment; want: string }[] = [
     { name: 'starts the first assignment', situation: {}, assignment: assigned(train()), want: 'start' },
     {
       name: 'continues when the running assignment is repeated',
@@ -147,7 +147,7 @@ describe('decideReaction', () => {
     },
   ]
   it.each(cases)('$name', ({ situation, assignment, want }) => {
-    expect(react(situation, assignment).kind).toBe(want)
+    expect(decideReaction(situation, assignment).kind).toBe(want)
   })
 })
 

@@ -7,7 +7,7 @@ import type {
   SurveyAssignment,
   TrainAssignment,
 } from '#federation/wire/generated/tributary.ts'
-import { PATIENT_IDLE_REASONS } from '#federation/wire/names.ts'
+import { WAITING_IDLE_REASONS } from '#federation/wire/names.ts'
 
 export type Work = GraphWork | { readonly kind: 'survey'; readonly value: SurveyAssignment }
 
@@ -17,17 +17,17 @@ export type GraphWork =
   | { readonly kind: 'evaluate'; readonly value: EvaluateAssignment }
 
 /** The outcome of the last completed work. */
-export interface Answer {
+export interface WorkOutcome {
   readonly key: string
   readonly deadlineUnixMs: number
   /** The reply sent on the stream. Absent after a successful training, where the upload is the reply. */
   readonly message?: ParticipantMessage
 }
 
-export interface Situation {
+export interface ParticipantState {
   /** Key of the work in progress. */
   readonly running?: string
-  readonly answered?: Answer
+  readonly answered?: WorkOutcome
 }
 
 export type Reaction =
@@ -37,21 +37,21 @@ export type Reaction =
   | { readonly kind: 'stop'; readonly reason: string }
   | { readonly kind: 'finish'; readonly reason: string }
 
-export function react(situation: Situation, assignment: Assignment): Reaction {
+export function decideReaction(state: ParticipantState, assignment: Assignment): Reaction {
   const { kind } = assignment
   switch (kind?.$case) {
     case 'idle': {
       const { reason } = kind.value
-      return PATIENT_IDLE_REASONS.has(reason) ? { kind: 'carryOn' } : { kind: 'stop', reason }
+      return WAITING_IDLE_REASONS.has(reason) ? { kind: 'carryOn' } : { kind: 'stop', reason }
     }
     case 'finished':
       return { kind: 'finish', reason: kind.value.reason }
     case 'train':
-      return reactToWork(situation, { kind: 'train', value: kind.value })
+      return reactToWork(state, { kind: 'train', value: kind.value })
     case 'evaluate':
-      return reactToWork(situation, { kind: 'evaluate', value: kind.value })
+      return reactToWork(state, { kind: 'evaluate', value: kind.value })
     case 'survey':
-      return reactToWork(situation, { kind: 'survey', value: kind.value })
+      return reactToWork(state, { kind: 'survey', value: kind.value })
     case 'parent':
       // A change of parent does not affect the current work.
       return { kind: 'carryOn' }
@@ -61,7 +61,7 @@ export function react(situation: Situation, assignment: Assignment): Reaction {
   }
 }
 
-function reactToWork({ running, answered }: Situation, work: Work): Reaction {
+function reactToWork({ running, answered }: ParticipantState, work: Work): Reaction {
   const key = workKey(work)
   if (running === key) return { kind: 'carryOn' }
   // A new deadline means a new attempt at the round, so failed work is retried.

@@ -57,17 +57,17 @@ class Node {
       },
       labelsFrom: { file: `${basename(path)}-labels.sqlite`, withinSeconds: 10, otherwise },
     })
-    this.samples = this.restarted()
+    this.samples = this.createSamples()
   }
 
-  restarted(): CampaignSamples {
+  createSamples(): CampaignSamples {
     return new CampaignSamples(
       async (_device, again) => await readDataset(this.#configuration, again),
       this.#work,
     )
   }
 
-  hear(device: number, time: number): void {
+  addRow(device: number, time: number): void {
     this.rows.add({ time, device: `d${device}`, values: [(this.#numbers += 1)] })
   }
 
@@ -75,19 +75,19 @@ class Node {
     this.labels.add({ time, device: `d${device}`, values: [time] })
   }
 
-  happen({ kind, device, late }: { kind: string; device: number; late: number }, time: number): void {
-    if (kind === 'row') this.hear(device, time - late)
+  applyEvent({ kind, device, late }: { kind: string; device: number; late: number }, time: number): void {
+    if (kind === 'row') this.addRow(device, time - late)
     if (kind === 'label') this.label(device, time - late)
     if (kind === 'deletion') this.rows.deleteOldest(late)
-    if (kind === 'restart') this.samples = this.restarted()
+    if (kind === 'restart') this.samples = this.createSamples()
   }
 
   async train(round: number): Promise<DividedSamples> {
-    return await this.samples.of({ ...evaluation, round }, manifest)
+    return await this.samples.load({ ...evaluation, round }, manifest)
   }
 
   async evaluate(): Promise<DividedSamples> {
-    return await this.samples.of(evaluation, manifest)
+    return await this.samples.load(evaluation, manifest)
   }
 
   [Symbol.dispose](): void {
@@ -96,29 +96,29 @@ class Node {
   }
 }
 
-const contentOf = ({ training, heldOut, border }: DividedSamples) => ({ training, heldOut, border })
+const getContent = ({ training, heldOut, border }: DividedSamples) => ({ training, heldOut, border })
 const numbersIn = ({ x }: Samples): ReadonlySet<number> => new Set(x)
 
 describe('CampaignSamples', () => {
   it('returns the same samples for a round across restarts, and rereads them for the next round', async () => {
     using node = new Node(join(folder, 'node'), '0')
-    for (let time = 0; time < 20; time++) node.hear(0, time)
-    const first = contentOf(await node.train(1))
+    for (let time = 0; time < 20; time++) node.addRow(0, time)
+    const first = getContent(await node.train(1))
     expect([first.training.count, first.heldOut.count]).toEqual([5, 2])
 
-    node.hear(0, 20)
+    node.addRow(0, 20)
     node.label(0, 1)
-    expect(contentOf(await node.train(1))).toEqual(first)
-    node.samples = node.restarted()
-    expect(contentOf(await node.train(1))).toEqual(first)
-    node.samples = node.restarted()
-    expect(contentOf(await node.evaluate())).toEqual(first)
+    expect(getContent(await node.train(1))).toEqual(first)
+    node.samples = node.createSamples()
+    expect(getContent(await node.train(1))).toEqual(first)
+    node.samples = node.createSamples()
+    expect(getContent(await node.evaluate())).toEqual(first)
     expect((await node.train(2)).training.y).toContain(1)
   })
 
   it('persists the sample record before training, but only for data that can change', async () => {
     using node = new Node(join(folder, 'node'), '0')
-    for (let time = 0; time < 20; time++) node.hear(0, time)
+    for (let time = 0; time < 20; time++) node.addRow(0, time)
     await node.train(3)
     expect(JSON.parse(await readFile(join(folder, 'node.json'), 'utf8'))).toMatchObject({
       ...{ round: 3, border: 6000 },
@@ -134,7 +134,7 @@ describe('CampaignSamples', () => {
     }
     const data = { ...table, features: new Float32Array(8), labels: new Float32Array(4) }
     const samples = new CampaignSamples(async () => await Promise.resolve(data), join(folder, 'file.json'))
-    await samples.of({ ...evaluation, round: 1 }, manifest)
+    await samples.load({ ...evaluation, round: 1 }, manifest)
     expect(await readdir(folder)).not.toContain('file.json')
   })
 
@@ -142,18 +142,18 @@ describe('CampaignSamples', () => {
     using node = new Node(join(folder, 'node'), '0')
     using other = new Node(join(folder, 'other'), '0')
     for (let time = 0; time < 20; time++) {
-      node.hear(0, 1000 + time)
-      other.hear(0, time)
+      node.addRow(0, 1000 + time)
+      other.addRow(0, time)
     }
     const { border } = await other.train(1)
     await node.train(1)
     await copyFile(join(folder, 'node.json'), join(folder, 'other.json'))
-    other.samples = other.restarted()
+    other.samples = other.createSamples()
     expect((await other.train(2)).border).toBe(border)
   })
 
   const device = fc.nat(1)
-  const happening = fc.oneof(
+  const event = fc.oneof(
     { weight: 6, arbitrary: fc.record({ kind: fc.constant('row'), device, late: fc.nat(3) }) },
     // Late labels add older samples, which would move the start of a freshly computed tail split backward.
     { weight: 6, arbitrary: fc.record({ kind: fc.constant('label'), device, late: fc.nat(80) }) },
@@ -162,25 +162,25 @@ describe('CampaignSamples', () => {
   )
 
   it('never holds out a sample that was trained on, despite late data, deletions and restarts', async () => {
-    const rounds = fc.array(fc.array(happening, { minLength: 5, maxLength: 40 }), {
+    const rounds = fc.array(fc.array(event, { minLength: 5, maxLength: 40 }), {
       minLength: 3,
       maxLength: 6,
     })
     let [run, evaluated] = [0, 0]
     await fc.assert(
-      fc.asyncProperty(rounds, async (happenings) => {
+      fc.asyncProperty(rounds, async (events) => {
         using node = new Node(join(folder, `run-${run++}`), run % 3 === 0 ? '0' : undefined)
         const trained = new Set<number>()
         let time = 0
-        while (time < 40) node.hear(time % 2, (time += 1))
-        for (const [index, all] of happenings.entries()) {
-          for (const one of all) node.happen(one, (time += 1))
+        while (time < 40) node.addRow(time % 2, (time += 1))
+        for (const [index, all] of events.entries()) {
+          for (const one of all) node.applyEvent(one, (time += 1))
           // A round with too few samples is rejected.
           const divided = await node.train(index + 1).catch(() => undefined)
           if (!divided) continue
           for (const number of numbersIn(divided.training)) trained.add(number)
-          node.hear(0, time)
-          if (index % 2 === 0) node.samples = node.restarted()
+          node.addRow(0, time)
+          if (index % 2 === 0) node.samples = node.createSamples()
           const { heldOut } = await node.evaluate()
           evaluated += heldOut.count
           expect(trained.intersection(numbersIn(heldOut))).toEqual(new Set())

@@ -1,14 +1,14 @@
 // Loads a node's samples and splits them into training and held-out sets. Static data is read once, growing data once
 // per round. A restarted round sees the same samples, and a sample that was trained on is never held out.
-import { type Summary, summarise } from '#federation/survey/summary.ts'
+import { type Summary, summarize } from '#federation/survey/summary.ts'
 import type { DataReport } from '#federation/wire/data-report.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { TrainingManifest } from '#training/index.ts'
-import { columnOfValue } from '#training/data/windows.ts'
+import { getColumnIndex } from '#training/data/windows.ts'
 
 import type { Table } from './csv.ts'
-import { type Dataset, fitToModel, reportOf, toSamples } from './dataset.ts'
+import { type Dataset, fitToModel, toDataReport, toSamples } from './dataset.ts'
 import { TrainingFailure } from './failures.ts'
 import type { DataJob, GraphJob, SurveyJob } from './jobs.ts'
 import { type Extent, SampleRecords } from './sample-record.ts'
@@ -20,7 +20,7 @@ export interface DividedSamples extends SplitSamples {
   readonly report: DataReport
 }
 
-interface Held {
+interface CachedSamples {
   readonly key: string
   /** Whether the data set grows and is therefore reread every round. */
   readonly grows: boolean
@@ -28,13 +28,13 @@ interface Held {
 }
 
 /** @param device whose data to read, if the thread trains for several devices @param extentToRead see readDataset */
-export type ReadData = (device: string | undefined, again?: Extent) => Promise<Dataset>
+export type ReadData = (device: string | undefined, extentToRead?: Extent) => Promise<Dataset>
 
 export class CampaignSamples {
   readonly #readData: ReadData
   readonly #onRead: ((report: DataReport) => void) | undefined
   readonly #records: SampleRecords
-  #held: Held | undefined
+  #cached: CachedSamples | undefined
   #surveyed: { readonly device: string | undefined; readonly data: Dataset } | undefined
 
   /** @param file where the sample record is persisted; kept only in memory if absent */
@@ -48,28 +48,31 @@ export class CampaignSamples {
    * @param job a training job has a round; an evaluation has none and uses the last round's samples
    * @param manifest the job's graph descriptor, which determines the label format
    */
-  async of(job: GraphJob & { readonly round?: number }, manifest: TrainingManifest): Promise<DividedSamples> {
+  async load(
+    job: GraphJob & { readonly round?: number },
+    manifest: TrainingManifest,
+  ): Promise<DividedSamples> {
     const { device, graphs } = job
-    const record = await this.#records.of(device)
+    const record = await this.#records.load(device)
     const { round = record.round } = job
     const isSameRound = round === record.round
-    const split = splitOf(job)
+    const split = getSplitOptions(job)
     const key = JSON.stringify([graphs.manifest, split, device])
-    if (this.#held?.key === key && (isSameRound || !this.#held.grows)) return this.#held.samples
+    if (this.#cached?.key === key && (isSameRound || !this.#cached.grows)) return this.#cached.samples
     // Release the old samples before loading new ones, to limit peak memory.
-    this.#held = undefined
+    this.#cached = undefined
     const data = fitToModel(await this.#read(device, isSameRound ? record.extent : undefined), manifest)
-    const report = reportOf(data)
+    const report = toDataReport(data)
     this.#onRead?.(report)
     const { grows = false, extent } = data
     const border = record.extent?.source === extent?.source ? record.border : undefined
     const samples = divideSamples(data, manifest, { ...split, border })
-    await this.#records.keep(device, {
+    await this.#records.save(device, {
       ...{ extent, border: samples.border ?? border },
       round: grows ? round : undefined,
     })
-    this.#held = { key, grows, samples: { ...samples, columns: columnsDigest(data), report } }
-    return this.#held.samples
+    this.#cached = { key, grows, samples: { ...samples, columns: columnsDigest(data), report } }
+    return this.#cached.samples
   }
 
   async survey(job: SurveyJob): Promise<Summary> {
@@ -79,16 +82,17 @@ export class CampaignSamples {
     this.#surveyed = { device, data }
     const { features: x, labels: y, rows: count, classes, window, spans, path } = data
     const whole = { x, y, count }
-    const samples = count < minimum ? whole : splitSamples(whole, { ...splitOf(job), spans }, path).training
-    const columnOf = (value: number): number => columnOfValue(value, columns, window)
-    return summarise(samples, { minimum, columns, columnOf, classes })
+    const samples =
+      count < minimum ? whole : splitSamples(whole, { ...getSplitOptions(job), spans }, path).training
+    const toColumn = (value: number): number => getColumnIndex(value, columns, window)
+    return summarize(samples, { minimum, columns, columnOf: toColumn, classes })
   }
 
-  async #read(device: string | undefined, again: Extent | undefined): Promise<Dataset> {
+  async #read(device: string | undefined, extentToRead: Extent | undefined): Promise<Dataset> {
     const surveyed = this.#surveyed
     this.#surveyed = undefined
-    if (surveyed && surveyed.device === device && !again?.ends) return surveyed.data
-    return await this.#readData(device, again)
+    if (surveyed && surveyed.device === device && !extentToRead?.ends) return surveyed.data
+    return await this.#readData(device, extentToRead)
   }
 }
 
@@ -98,22 +102,23 @@ export function divideSamples(
   manifest: TrainingManifest,
   split: Omit<Parameters<typeof splitSamples>[1], 'spans'>,
 ): SplitSamples {
-  if (data.grows && split.kind === HoldoutSplit.RANDOM) throw trainedBefore(data)
+  if (data.grows && split.kind === HoldoutSplit.RANDOM) throw randomSplitError(data)
   return splitSamples(toSamples(data, manifest), { ...split, spans: data.spans }, data.path)
 }
 
-function splitOf({ holdoutFraction: fraction, holdoutSplit: kind, campaignSeed: seed }: DataJob) {
+function getSplitOptions({ holdoutFraction: fraction, holdoutSplit: kind, campaignSeed: seed }: DataJob) {
   return { fraction, kind, seed }
 }
 
 /** Unnamed columns hold row numbers and are never features, so they are excluded. */
 export function columnsDigest({ featureColumns }: Table): string {
-  return digestOf(Buffer.from(JSON.stringify(featureColumns.filter((name) => name !== ''))))
+  return computeDigest(Buffer.from(JSON.stringify(featureColumns.filter((name) => name !== ''))))
 }
 
-function trainedBefore({ path }: Table): TrainingFailure {
-  const why = 'it is reread every round, so a random split would hold out rows that were already trained on'
+function randomSplitError({ path }: Table): TrainingFailure {
+  const problem =
+    'it is reread every round, so a random split would hold out rows that were already trained on'
   const remedy =
     "set evaluation.split of the FederatedRound to Tail, or, for files, remove the data set's reread setting"
-  return new TrainingFailure('DatasetMismatch', `data set ${path}: ${why}; ${remedy}`)
+  return new TrainingFailure('DatasetMismatch', `data set ${path}: ${problem}; ${remedy}`)
 }

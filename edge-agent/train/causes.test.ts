@@ -8,12 +8,12 @@ import { InferenceSession, Tensor } from '#training/runtime/onnx-runtime.ts'
 import { prune } from '#training/compiler/prune.ts'
 import { COMPILED_OPSET, writeModel } from '#training/model/write.ts'
 
-import { causeInGraph, causeOf, causeWithoutData } from './causes.ts'
+import { redactGraphError, redactError, describeDataFreeError } from './causes.ts'
 
 /** TensorProto.DataType.INT64. */
 const INT64 = 7
 
-async function errorOf(run: () => unknown): Promise<Error> {
+async function catchError(run: () => unknown): Promise<Error> {
   try {
     await run()
   } catch (error) {
@@ -24,18 +24,18 @@ async function errorOf(run: () => unknown): Promise<Error> {
 
 describe('error redaction', () => {
   it('reduces a system error to its code and description, without the path', async () => {
-    const error = await errorOf(async () => await readFile('/none/secret.csv'))
+    const error = await catchError(async () => await readFile('/none/secret.csv'))
     expect(error.message).toContain('secret')
-    for (const describeCause of [causeOf, causeWithoutData])
+    for (const describeCause of [redactError, describeDataFreeError])
       expect(describeCause(error)).toBe('ENOENT: no such file or directory')
   })
 
   it('reduces any other error to its type and location, without the message', async () => {
-    const error = await errorOf(() => JSON.parse('secret\n    at secret') as unknown)
+    const error = await catchError(() => JSON.parse('secret\n    at secret') as unknown)
     expect(error.message).toContain('secret')
-    expect(causeOf(error)).toMatch(/^SyntaxError at JSON\.parse/)
-    expect(causeOf(error)).not.toContain('secret')
-    expect(causeOf('secret')).toBe('an error without a description')
+    expect(redactError(error)).toMatch(/^SyntaxError at JSON\.parse/)
+    expect(redactError(error)).not.toContain('secret')
+    expect(redactError('secret')).toBe('an error without a description')
   })
 
   it("keeps the operator's name but removes sample values from an ONNX Runtime error", async () => {
@@ -48,11 +48,11 @@ describe('error redaction', () => {
       logSeverityLevel: 4,
     })
     const x = new Tensor('float32', [1, 7_319_046], [2])
-    const error = await errorOf(async () => await session.run({ x }))
+    const error = await catchError(async () => await session.run({ x }))
     await session.release()
     expect(error.message).toContain('7319046')
-    expect(causeInGraph(error)).toContain("running Gather node. Name:'embed12'")
-    expect(causeInGraph(error)).toContain('must be within the inclusive range […,…]')
-    expect(causeInGraph(error)).not.toContain('7319046')
+    expect(redactGraphError(error)).toContain("running Gather node. Name:'embed12'")
+    expect(redactGraphError(error)).toContain('must be within the inclusive range […,…]')
+    expect(redactGraphError(error)).not.toContain('7319046')
   })
 })

@@ -3,18 +3,21 @@
 import { getSystemErrorMap } from 'node:util'
 
 /** For any error: returns only the system error code, or the error's type and source location. */
-export function causeOf(error: unknown): string {
+export function redactError(error: unknown): string {
   if (!(error instanceof Error)) return 'an error without a description'
   const { code } = error as NodeJS.ErrnoException
-  return causeInSystem(error) ?? `${error.name}${code === undefined ? '' : ` ${code}`}${placeOf(error)}`
+  return (
+    describeSystemError(error) ??
+    `${error.name}${code === undefined ? '' : ` ${code}`}${formatLocation(error)}`
+  )
 }
 
 /** For errors that cannot involve the data set: returns the message, but omits the path of a system error. */
-export function causeWithoutData(error: unknown): string {
-  return causeInSystem(error) ?? (error instanceof Error ? error.message : String(error))
+export function describeDataFreeError(error: unknown): string {
+  return describeSystemError(error) ?? (error instanceof Error ? error.message : String(error))
 }
 
-function causeInSystem(error: unknown): string | undefined {
+function describeSystemError(error: unknown): string | undefined {
   const { code, errno } = (error ?? {}) as Partial<NodeJS.ErrnoException>
   const [name, meaning] = getSystemErrorMap().get(errno ?? 0) ?? []
   // Libraries such as zlib use their own errno values, so the code must match too.
@@ -22,7 +25,7 @@ function causeInSystem(error: unknown): string | undefined {
 }
 
 /** The first stack frame after the error's message. */
-function placeOf({ message, stack = '' }: Error): string {
+function formatLocation({ message, stack = '' }: Error): string {
   const start = stack.indexOf(message)
   const frame = start < 0 ? undefined : /^\s+at (.+)$/m.exec(stack.slice(start + message.length))?.[1]
   return frame === undefined ? '' : ` at ${frame}`
@@ -35,7 +38,7 @@ const NUMBER = /[+-]?\d[\d.]*(?:[eE][+-]?\d+)?/g
  * For errors from running a graph, which may quote sample values: replaces every number, except those in the operator's
  * name, which comes from the model.
  */
-export function causeInGraph(error: unknown): string {
+export function redactGraphError(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error)
   const operator = OPERATOR.exec(text)?.[0] ?? ''
   return operator + text.slice(operator.length).replaceAll(NUMBER, '…')

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 
 import { ClientState, type StateVector } from './client-state.ts'
 
@@ -21,7 +21,7 @@ afterEach(async () => {
 })
 
 async function vector(name: string, text: string): Promise<StateVector> {
-  const digest = digestOf(Buffer.from(text))
+  const digest = computeDigest(Buffer.from(text))
   const file = `${name}.${digest.slice(-8)}`
   await writeFile(join(state.folder, file), text)
   return { name, file, digest }
@@ -30,7 +30,7 @@ async function vector(name: string, text: string): Promise<StateVector> {
 describe('ClientState', () => {
   it('is empty initially', async () => {
     expect(await state.vectors()).toEqual({})
-    expect(await state.follows('update 1')).toBe(false)
+    expect(await state.isCommitted('update 1')).toBe(false)
   })
 
   it('holds the vectors of the last accepted update across restarts', async () => {
@@ -39,7 +39,7 @@ describe('ClientState', () => {
     const pending = await vector('clientControl', 'after round 2')
     const restarted = new ClientState(state.folder, CAMPAIGN)
     expect(await restarted.vectors()).toEqual({ clientControl: join(state.folder, first.file) })
-    expect(await restarted.follows('update 1')).toBe(true)
+    expect(await restarted.isCommitted('update 1')).toBe(true)
     await restarted.commit('update 2', 2, [pending])
     expect(await restarted.vectors()).toEqual({ clientControl: join(state.folder, pending.file) })
     expect((await readdir(state.folder)).sort()).toEqual([pending.file, 'state.json'].sort())
@@ -74,7 +74,7 @@ describe('ClientState', () => {
     const [first, second] = [await vector('clientControl', '1'), await vector('clientControl', '2')]
     await state.commit('update 2', 2, [second])
     await state.commit('update 1', 1, [first])
-    expect(await state.follows('update 2')).toBe(true)
+    expect(await state.isCommitted('update 2')).toBe(true)
     expect(await state.vectors()).toEqual({ clientControl: join(state.folder, second.file) })
   })
 

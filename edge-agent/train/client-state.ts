@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { z } from 'zod'
 
 import { SerialQueue } from '#federation/serial-queue.ts'
-import { digestOfFile } from '#federation/wire/digest.ts'
+import { computeFileDigest } from '#federation/wire/digest.ts'
 import { writeDurably } from '#federation/durable.ts'
 
 import { readRecord } from './record.ts'
@@ -53,14 +53,14 @@ export class ClientState {
     const paths: Record<string, string> = {}
     for (const { name, file, digest } of record?.vectors ?? []) {
       const path = join(this.folder, file)
-      if ((await digestOfFile(path).catch(() => undefined)) !== digest) return {}
+      if ((await computeFileDigest(path).catch(() => undefined)) !== digest) return {}
       paths[name] = path
     }
     return paths
   }
 
   /** Whether this update's vectors are the committed state. */
-  async follows(update: string): Promise<boolean> {
+  async isCommitted(update: string): Promise<boolean> {
     return (await this.#read())?.update === update
   }
 
@@ -90,10 +90,10 @@ export class ClientState {
    * Call it only when no update is in flight.
    */
   async dropPending(): Promise<void> {
-    await this.#changes.run(async () => this.#keepOnly((await this.#read())?.vectors ?? []))
+    await this.#changes.run(async () => this.#removeAllExcept((await this.#read())?.vectors ?? []))
   }
 
-  async #keepOnly(vectors: readonly StateVector[]): Promise<void> {
+  async #removeAllExcept(vectors: readonly StateVector[]): Promise<void> {
     const kept = new Set([RECORD, ...vectors.map(({ file }) => file)])
     for (const name of await readdir(this.folder)) {
       if (!kept.has(name)) await rm(join(this.folder, name), { force: true })

@@ -28,7 +28,7 @@ async function read(
   return await readTable(path, changes.labels ?? ['y'], changes.limits ?? LIMITS)
 }
 
-async function failure(...given: Parameters<typeof read>): Promise<TrainingFailure> {
+async function readError(...given: Parameters<typeof read>): Promise<TrainingFailure> {
   const error: unknown = await read(...given).then(
     () => undefined,
     (reason: unknown) => reason,
@@ -37,7 +37,7 @@ async function failure(...given: Parameters<typeof read>): Promise<TrainingFailu
   return error as TrainingFailure
 }
 
-const rowsOf = (table: Table) => ({
+const toArrays = (table: Table) => ({
   features: [...table.features],
   labels: [...table.labels],
   rows: table.rows,
@@ -54,19 +54,19 @@ describe('readTable with named feature columns', () => {
   ])('$name', async ({ content }) => {
     const table = await readNamed(content)
     expect(table).toMatchObject({ featureColumns, rows: 1 })
-    expect(rowsOf(table)).toEqual({ features: [3, 2], labels: [1], rows: 1 })
+    expect(toArrays(table)).toEqual({ features: [3, 2], labels: [1], rows: 1 })
   })
 
   it('allows a column to be both feature and label', async () => {
     const table = await read('a,b,y\n1,2,3\n', { labels: ['a'], limits: { ...LIMITS, featureColumns } })
-    expect(rowsOf(table)).toEqual({ features: [2, 1], labels: [1], rows: 1 })
+    expect(toArrays(table)).toEqual({ features: [2, 1], labels: [1], rows: 1 })
   })
 
   it('reads missing values of optional columns as NaN', async () => {
     const limits = { ...LIMITS, featureColumns, optionalColumns: ['b'] }
     const table = await read('a,b,y\n1,2,3\n4,,6\n7, n/a ,9\n', { limits })
     expect([...table.features]).toEqual([2, 1, NaN, 4, NaN, 7])
-    expect((await failure('a,b,y\n,2,3\n', { limits })).message).toContain('line 2, column "a" is empty')
+    expect((await readError('a,b,y\n,2,3\n', { limits })).message).toContain('line 2, column "a" is empty')
     // The last value may not be fully written yet.
     for (const end of ['', '-']) expect((await read(`y,a,b\n1,2,3\n4,5,${end}`, { limits })).rows).toBe(1)
   })
@@ -75,7 +75,7 @@ describe('readTable with named feature columns', () => {
     const limits = { ...LIMITS, featureColumns, labelClasses: ['sun', '1'] }
     const table = await read('a,b,y\n1,2, 1\n3,4,sun\n', { limits })
     expect([...table.labels]).toEqual([1, 0])
-    const { message } = await failure('a,b,y\n1,2,snow\n', { limits })
+    const { message } = await readError('a,b,y\n1,2,snow\n', { limits })
     expect(message).toContain(
       'line 2, column "y" is not one of the 2 values that the EdgeModel declares for it',
     )
@@ -87,8 +87,8 @@ describe('readTable with named feature columns', () => {
     const featureCategories = { b: ['N', 'NA', 'Süd'] }
     const limits = { ...LIMITS, featureColumns, featureCategories }
     const table = await read('b,a,y\nSüd,1,2\n"N" ,3,4\nNA,5,6\n', { limits })
-    expect(rowsOf(table)).toEqual({ features: [2, 1, 0, 3, 1, 5], labels: [2, 4, 6], rows: 3 })
-    const { message } = await failure('b,a,y\nN,1,2\nwest,3,4\n,5,6\n', { limits })
+    expect(toArrays(table)).toEqual({ features: [2, 1, 0, 3, 1, 5], labels: [2, 4, 6], rows: 3 })
+    const { message } = await readError('b,a,y\nN,1,2\nwest,3,4\n,5,6\n', { limits })
     expect(message).toContain(
       'line 3, column "b" is not one of the 3 values that the EdgeModel declares for it',
     )
@@ -102,16 +102,16 @@ describe('readTable with named feature columns', () => {
     const featureCategories = { b: ['no', 'yes'], a: ['True', 'False'] }
     const limits = { ...LIMITS, featureColumns, featureCategories, labelClasses: ['dry', 'wet'] }
     const table = await read('a,b,y\nFalse,yes,wet\nTrue,no,dry\n', { limits })
-    expect(rowsOf(table)).toEqual({ features: [1, 1, 0, 0], labels: [1, 0], rows: 2 })
-    expect((await failure('a,b,y\nFalse,maybe,wet\n', { limits })).message).toContain(
+    expect(toArrays(table)).toEqual({ features: [1, 1, 0, 0], labels: [1, 0], rows: 2 })
+    expect((await readError('a,b,y\nFalse,maybe,wet\n', { limits })).message).toContain(
       'line 2, column "b" is not one of the 2 values',
     )
   })
 
   it('names a missing or non-numeric column in the error', async () => {
     const limits = { ...LIMITS, featureColumns }
-    expect((await failure('a,y\n1,2\n', { limits })).message).toContain('column "b" is not in the header')
-    expect((await failure('a,b,y\n1,x,2\n', { limits })).message).toContain(
+    expect((await readError('a,y\n1,2\n', { limits })).message).toContain('column "b" is not in the header')
+    expect((await readError('a,b,y\n1,x,2\n', { limits })).message).toContain(
       'line 2, column "b" is not a number',
     )
   })
@@ -143,13 +143,13 @@ describe('readTable', () => {
     },
     { name: 'a file with only a header', content: 'a,y\n', features: [], labels: [] },
   ])('reads $name', async ({ content, features, labels }) => {
-    expect(rowsOf(await read(content))).toEqual({ features, labels, rows: labels.length })
+    expect(toArrays(await read(content))).toEqual({ features, labels, rows: labels.length })
   })
 
-  const marked = (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')
+  const toUtf16 = (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')
   it.each([
-    { name: 'UTF-16', content: marked('a\ty\r\n1.5\t2\r\n') },
-    { name: 'big-endian UTF-16', content: marked('a,y\n1.5,2\n').swap16() },
+    { name: 'UTF-16', content: toUtf16('a\ty\r\n1.5\t2\r\n') },
+    { name: 'big-endian UTF-16', content: toUtf16('a,y\n1.5,2\n').swap16() },
     { name: 'UTF-16 without a byte-order mark', content: Buffer.from('a,y\n1.5,2\n', 'utf16le') },
     { name: 'a Windows code page', content: Buffer.from('Temp °C,y\n1.5,2\n', 'latin1') },
     { name: 'gzip without a .gz extension', content: gzipSync('a,y\n1.5,2\n') },
@@ -169,7 +169,7 @@ describe('readTable', () => {
     { name: 'a partially written last line', content: 'a,y\n1.5,2\n3.' },
     { name: 'NUL bytes left by a power failure', content: `a,y\n1.5,2\n3.${'\0'.repeat(5e5)}\n` },
   ])('auto-detects $name', async ({ content }) => {
-    expect(rowsOf(await read(content))).toEqual({ features: [1.5], labels: [2], rows: 1 })
+    expect(toArrays(await read(content))).toEqual({ features: [1.5], labels: [2], rows: 1 })
   })
 
   it('continues reading after NUL bytes left by a power failure', async () => {
@@ -190,7 +190,7 @@ describe('readTable', () => {
     { name: '1,234 alone', content: 'a;y\n12;0\n1,234;0\n', line: 3, like: '1,234' },
   ])('rejects $name as an ambiguous thousands separator', async ({ content, line, like }) => {
     const want = `line ${line} has a number like ${like}, which may mean 1234 or 1.234`
-    expect((await failure(content)).message).toContain(want)
+    expect((await readError(content)).message).toContain(want)
   })
 
   it('reads 1.234 as a decimal when nothing suggests a thousands separator', async () => {
@@ -201,7 +201,7 @@ describe('readTable', () => {
 
   it('reports all problems and their counts in one error', async () => {
     const rows = ['1,2,3', ',2,3', '1,2,x', '1,2', ',2,3', '1,"2,3', '2026-03-02,2,3', '1,2 °C,3', 'U,V,W']
-    expect((await failure(['a,b,y', ...rows, ''].join('\n'))).message).toBe(
+    expect((await readError(['a,b,y', ...rows, ''].join('\n'))).message).toBe(
       `data set ${join(folder, 'rows.csv')}: line 3, column 1 is empty (and 1 more line like it); ` +
         'line 4, column "y" is not a number; line 5 has 2 cells, expected 3 as in the header; ' +
         'line 7 has a double quote that does not enclose a whole cell; ' +
@@ -224,7 +224,7 @@ describe('readTable', () => {
 
   it('reads a gzip-compressed file', async () => {
     const table = await read(gzipSync('a,y\n1,2\n'), { name: 'rows.csv.gz' })
-    expect(rowsOf(table)).toEqual({ features: [1], labels: [2], rows: 1 })
+    expect(toArrays(table)).toEqual({ features: [1], labels: [2], rows: 1 })
   })
 
   it.each([
@@ -236,7 +236,7 @@ describe('readTable', () => {
     { name: 'a hexadecimal number', cell: '0x10', want: 'is not a number' },
     { name: 'two numbers', cell: '1 2', want: 'is not a plain number' },
   ])('rejects a cell containing $name and reports its location and a remedy', async ({ cell, want }) => {
-    const error = await failure(`speed,y\n1,2\n${cell},4\n`)
+    const error = await readError(`speed,y\n1,2\n${cell},4\n`)
     expect(error.reason).toBe('DatasetUnreadable')
     expect(error.message).toContain(want)
     expect(error.message).toContain('rows.csv')
@@ -244,7 +244,7 @@ describe('readTable', () => {
   })
 
   it('identifies a label column by its manifest name in errors', async () => {
-    expect((await failure('a,y\n1,secret\n')).message).toContain('line 2, column "y" is not a number')
+    expect((await readError('a,y\n1,secret\n')).message).toContain('line 2, column "y" is not a number')
   })
 
   it.each([
@@ -261,7 +261,7 @@ describe('readTable', () => {
     { name: 'cells that end in NUL bytes', content: 'a,y\n1\0\0,2\0\n', want: 'line 2 has zero bytes' },
     { name: 'a spreadsheet', content: Buffer.from('PK\u0003\u0004…'), want: 'a spreadsheet; save it as CSV' },
   ])('rejects $name', async ({ content, want }) => {
-    const error = await failure(content)
+    const error = await readError(content)
     expect(error.reason).toBe('DatasetUnreadable')
     expect(error.message).toContain(want)
   })
@@ -297,7 +297,7 @@ describe('readTable', () => {
         "write a line above it that names the columns, or name them in the data set's csv.header",
     },
   ])('rejects $name and suggests a remedy', async ({ content, want, labels = ['y'] }) => {
-    const error = await failure(content, { labels })
+    const error = await readError(content, { labels })
     expect(error.reason).toBe('DatasetMismatch')
     expect(error.message).toBe(`data set ${join(folder, 'rows.csv')}: ${want}`)
   })
@@ -334,12 +334,12 @@ describe('readTable', () => {
 
   it('rejects a truncated compressed file and multiple zstd frames', async () => {
     const text = `a,y\n${'1,2\n'.repeat(1000)}`
-    const error = await failure(gzipSync(text).subarray(0, -10), { name: 'cut.csv.gz' })
+    const error = await readError(gzipSync(text).subarray(0, -10), { name: 'cut.csv.gz' })
     expect(error.reason).toBe('DatasetUnreadable')
     expect(error.message).toContain('truncated or corrupt gzip file')
     const frame = zstdCompressSync(text)
     for (const content of [frame.subarray(0, -5), Buffer.concat([frame, frame])]) {
-      expect((await failure(content)).message).toContain('not a single complete zstd frame')
+      expect((await readError(content)).message).toContain('not a single complete zstd frame')
     }
   })
 
@@ -347,17 +347,17 @@ describe('readTable', () => {
     { name: 'rows', limits: { ...LIMITS, maximumRows: 2 }, want: 'more than 2 rows' },
     { name: 'bytes', limits: { ...LIMITS, maximumBytes: 10 }, want: 'more than 10 bytes' },
   ])('enforces the limit on $name', async ({ limits, want }) => {
-    expect((await failure('a,y\n1,2\n3,4\n5,6\n', { limits })).message).toContain(want)
+    expect((await readError('a,y\n1,2\n3,4\n5,6\n', { limits })).message).toContain(want)
   })
 
   it('enforces the byte limit on a decompression bomb', async () => {
     const bomb = gzipSync(Buffer.alloc(50 * 1024 * 1024, '1'))
-    expect((await failure(bomb, { name: 'bomb.csv.gz' })).message).toContain('more than 1048576 bytes')
+    expect((await readError(bomb, { name: 'bomb.csv.gz' })).message).toContain('more than 1048576 bytes')
   })
 
   it('rejects a line that exceeds the maximum length', async () => {
     const limits = { maximumBytes: 100 * 1024 * 1024, maximumRows: 10 }
-    const error = await failure(Buffer.alloc(6 * 1024 * 1024, '1'), { limits })
+    const error = await readError(Buffer.alloc(6 * 1024 * 1024, '1'), { limits })
     expect(error.message).toContain('a line of more than')
   })
 

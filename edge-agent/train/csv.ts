@@ -3,20 +3,20 @@
 // Unused columns may contain anything.
 // Errors leave the node, so they identify files, lines and columns by number. They never quote file contents, only
 // names that appear in the manifests.
-import { causeOf } from './causes.ts'
+import { redactError } from './causes.ts'
 import { TrainingFailure } from './failures.ts'
 import type { Rows } from './table/rows.ts'
 import type { Limits, TableSettings } from './table/settings.ts'
-import { type LabelsFrom, readLater } from './later.ts'
-import { Mismatch, Unreadable } from './table/unreadable.ts'
+import { type LabelsFrom, readDelayedLabels } from './later.ts'
+import { MismatchError, UnreadableError } from './table/unreadable.ts'
 import { withReport } from './windows/report.ts'
 import { GroupNumbers } from './windows/row-keys.ts'
-import { type SampleRows, type SampleSettings, samplesOf } from './windows/samples.ts'
+import { type SampleRows, type SampleSettings, buildSamples } from './windows/samples.ts'
 import { readSeries } from './windows/series.ts'
-import { Source, type SourceSettings } from './windows/source.ts'
+import { DataSource, type SourceSettings } from './windows/source.ts'
 
 /** The last row numbers that a read saw. */
-export interface Ends {
+export interface LastRows {
   readonly rows: number
   /** Last row of the delayed-labels file. */
   readonly labels?: number | undefined
@@ -30,13 +30,13 @@ export interface TableOptions
   /** The file with the label columns, if it is a separate one. */
   readonly labelsFrom?: LabelsFrom | undefined
   /** The `ends` of an earlier read. Reproduces its rows and ignores rows appended since. */
-  readonly ends?: Ends | undefined
+  readonly ends?: LastRows | undefined
   /** Called with the rows before they become samples. */
   readonly onRows?: ((rows: Rows) => void) | undefined
 }
 
 export interface Table extends SampleRows {
-  readonly ends?: Ends
+  readonly ends?: LastRows
   /** Number of rows before they became samples. */
   readonly rowsRead: number
   readonly path: string
@@ -51,40 +51,48 @@ export async function readTable(
   labelColumns: readonly string[],
   { maximumBytes, maximumRows, labelsFrom, ends, onRows, ...model }: TableOptions,
 ): Promise<Table> {
-  const sourceOf = (file: string): Source => new Source(file, { maximumBytes, maximumRows }, reasonOf)
+  const createSource = (file: string): DataSource =>
+    new DataSource(file, { maximumBytes, maximumRows }, describeError)
   // Both files must map a device to the same group number.
   const settings = { ...model, labelColumns, maximumBytes, groupNumbers: labelsFrom && new GroupNumbers() }
   let file = path
   try {
-    const own = { ...settings, lastRow: ends?.rows, ...(labelsFrom && { labelColumns: [] }) }
-    const { rows, isPivoted } = await readSeries(sourceOf(path), own)
+    const rowSettings = { ...settings, lastRow: ends?.rows, ...(labelsFrom && { labelColumns: [] }) }
+    const { rows, isPivoted } = await readSeries(createSource(path), rowSettings)
     const later =
       labelsFrom &&
-      (await readLater(labelsFrom, path, { ...settings, lastRow: ends?.labels }, async (beside, settings) => {
-        file = beside
-        return (await sourceOf(beside).read({ ...settings, longForm: undefined })).table
-      }))
+      (await readDelayedLabels(
+        labelsFrom,
+        path,
+        { ...settings, lastRow: ends?.labels },
+        async (labelsPath, settings) => {
+          file = labelsPath
+          return (await createSource(labelsPath).read({ ...settings, longForm: undefined })).table
+        },
+      ))
     file = path
     onRows?.(rows)
     const forSamples = { ...settings, mayLackValues: isPivoted || model.collected }
     return {
-      ...{ path, labelColumns, classes: classesOf(model), rowsRead: rows.rows },
+      ...{ path, labelColumns, classes: countClasses(model), rowsRead: rows.rows },
       ends: { rows: rows.lastRow ?? rows.rows, ...(later && { labels: later.lastRow }) },
-      ...samplesOf(later ? withReport(rows, later.report) : rows, forSamples, later?.labels),
+      ...buildSamples(later ? withReport(rows, later.report) : rows, forSamples, later?.labels),
     }
   } catch (error) {
-    const reason = error instanceof Mismatch ? 'DatasetMismatch' : 'DatasetUnreadable'
-    throw new TrainingFailure(reason, `data set ${file}: ${reasonOf(error)}`)
+    const reason = error instanceof MismatchError ? 'DatasetMismatch' : 'DatasetUnreadable'
+    throw new TrainingFailure(reason, `data set ${file}: ${describeError(error)}`)
   }
 }
 
-function classesOf({
+function countClasses({
   labelClasses,
   labelLimits,
 }: SampleSettings & Pick<TableSettings, 'labelClasses'>): number {
   return labelLimits ? labelLimits.length + 1 : (labelClasses?.length ?? 0)
 }
 
-function reasonOf(error: unknown): string {
-  return error instanceof Unreadable || error instanceof Mismatch ? error.message : causeOf(error)
+function describeError(error: unknown): string {
+  return error instanceof UnreadableError || error instanceof MismatchError
+    ? error.message
+    : redactError(error)
 }

@@ -10,10 +10,10 @@ import { readDatasetConfiguration } from './dataset-configuration.ts'
 import { splitSamples } from './split.ts'
 import type { TrainingFailure } from './failures.ts'
 
-type Wanted = Pick<TrainingManifest, 'input' | 'label' | 'loss'>
+type ModelSpec = Pick<TrainingManifest, 'input' | 'label' | 'loss'>
 
-function manifest(changes: Partial<Wanted> = {}): TrainingManifest {
-  const wanted: Wanted = {
+function manifest(changes: Partial<ModelSpec> = {}): TrainingManifest {
+  const wanted: ModelSpec = {
     loss: { type: 'SoftmaxCrossEntropy' },
     input: { name: 'x', shape: [8, 1, 2], type: 'float32' },
     label: { name: 'y', shape: [8], type: 'int32', classes: 3 },
@@ -22,7 +22,7 @@ function manifest(changes: Partial<Wanted> = {}): TrainingManifest {
   return wanted as TrainingManifest
 }
 
-const VALUES: Wanted['label'] = { name: 'y', shape: [8, 1], type: 'float32' }
+const VALUES: ModelSpec['label'] = { name: 'y', shape: [8, 1], type: 'float32' }
 
 function table(changes: Partial<Table> = {}): Table {
   return {
@@ -38,7 +38,7 @@ function table(changes: Partial<Table> = {}): Table {
   }
 }
 
-function refusal(run: () => unknown): TrainingFailure {
+function catchError(run: () => unknown): TrainingFailure {
   try {
     run()
   } catch (error) {
@@ -92,7 +92,7 @@ describe('readDatasetConfiguration', () => {
       want: 'is not in /data',
     },
   ])('rejects $name', ({ json, want }) => {
-    const error = refusal(() => readDatasetConfiguration(json, '/data'))
+    const error = catchError(() => readDatasetConfiguration(json, '/data'))
     expect(error.reason).toBe('DatasetUnreadable')
     expect(error.message).toContain(want)
   })
@@ -125,7 +125,7 @@ describe('toSamples', () => {
     const taken = manifest({ input: { name: 'x', shape: [8, 3], type: 'float32' } })
     expect(toSamples(numbered, taken).x).toEqual(numbered.features)
     const measured = table({ ...numbered, features: Float32Array.of(7.5, 1.5, 2, 8, 3.5, 4) })
-    expect(refusal(() => toSamples(measured, manifest())).message).toContain('it has 3 feature columns')
+    expect(catchError(() => toSamples(measured, manifest())).message).toContain('it has 3 feature columns')
   })
 
   it.each([
@@ -177,14 +177,14 @@ describe('toSamples', () => {
       want: 'row 2, feature 2 is not an integer from 0 to 9',
     },
   ])('rejects $name', ({ given, model, want }) => {
-    const error = refusal(() => toSamples(given, model))
+    const error = catchError(() => toSamples(given, model))
     expect(error.reason).toBe('DatasetMismatch')
     expect(error.message).toContain(want)
   })
 })
 
 /** Row i has x = [i, i] and y = i. */
-function samplesOf(count: number): Samples {
+function createSamples(count: number): Samples {
   const x = Float32Array.from({ length: count * 2 }, (_, index) => Math.floor(index / 2))
   return { x, y: Int32Array.from({ length: count }, (_, index) => index), count }
 }
@@ -200,7 +200,7 @@ const splits = fc.record({
 describe('splitSamples', () => {
   it('holds out the last rows', () => {
     const split = splitSamples(
-      samplesOf(10),
+      createSamples(10),
       { fraction: 0.25, kind: HoldoutSplit.TAIL, seed: 1 },
       'rows.csv',
     )
@@ -211,7 +211,7 @@ describe('splitSamples', () => {
 
   it('holds out all rows when the fraction is 1', () => {
     const split = { fraction: 1, kind: HoldoutSplit.TAIL, seed: 1 }
-    const { training, heldOut } = splitSamples(samplesOf(3), split, 'rows.csv')
+    const { training, heldOut } = splitSamples(createSamples(3), split, 'rows.csv')
     expect([...heldOut.y]).toEqual([0, 1, 2])
     expect(training.count).toBe(0)
   })
@@ -219,7 +219,7 @@ describe('splitSamples', () => {
   it('draws a random split that depends only on the seed', () => {
     const drawn = (seed: number) => {
       const split = { fraction: 0.2, kind: HoldoutSplit.RANDOM, seed }
-      return [...splitSamples(samplesOf(100), split, 'rows.csv').heldOut.y]
+      return [...splitSamples(createSamples(100), split, 'rows.csv').heldOut.y]
     }
     expect(drawn(1)).toEqual(drawn(1))
     expect(drawn(1)).not.toEqual(drawn(2))
@@ -229,7 +229,7 @@ describe('splitSamples', () => {
   it('puts every row with its label into exactly one part', () => {
     fc.assert(
       fc.property(splits, ({ count, ...split }) => {
-        const { training, heldOut } = splitSamples(samplesOf(count), split, 'rows.csv')
+        const { training, heldOut } = splitSamples(createSamples(count), split, 'rows.csv')
         const labels = [...training.y, ...heldOut.y].sort((a, b) => a - b)
         expect(labels).toEqual([...Array(count).keys()])
         for (const part of [training, heldOut]) {
@@ -248,32 +248,34 @@ describe('splitSamples', () => {
     const tail = { fraction: 0.2, kind: HoldoutSplit.TAIL, seed: 1, spans }
 
     it('holds out the newest windows and drops those that span the border', () => {
-      const { training, heldOut, border } = splitSamples(samplesOf(10), tail, 'rows.csv')
+      const { training, heldOut, border } = splitSamples(createSamples(10), tail, 'rows.csv')
       expect([...training.y]).toEqual([0, 1, 2, 3, 4])
       expect([...heldOut.y]).toEqual([8, 9])
       expect(border).toBe(8)
     })
 
     it('never moves an earlier border back in time', () => {
-      const { training, heldOut } = splitSamples(samplesOf(10), { ...tail, border: 9 }, 'rows.csv')
+      const { training, heldOut } = splitSamples(createSamples(10), { ...tail, border: 9 }, 'rows.csv')
       expect([training.count, [...heldOut.y]]).toEqual([6, [9]])
     })
 
     it('rejects a random split because windows share rows', () => {
       const split = { ...tail, kind: HoldoutSplit.RANDOM }
-      expect(refusal(() => splitSamples(samplesOf(10), split, 'rows.csv')).message).toContain('to Tail')
+      expect(catchError(() => splitSamples(createSamples(10), split, 'rows.csv')).message).toContain(
+        'to Tail',
+      )
     })
 
     it('rejects a split that leaves no training window', () => {
       const split = { ...tail, fraction: 0.7 }
-      const { message } = refusal(() => splitSamples(samplesOf(10), split, 'rows.csv'))
+      const { message } = catchError(() => splitSamples(createSamples(10), split, 'rows.csv'))
       expect(message).toContain('the newest 7 of its 10 samples are held out, and all others overlap them')
     })
   })
 
   it('rejects a split that leaves no training row', () => {
     const split = { fraction: 0.2, kind: HoldoutSplit.TAIL, seed: 1 }
-    const error = refusal(() => splitSamples(samplesOf(1), split, '/data/rows.csv'))
+    const error = catchError(() => splitSamples(createSamples(1), split, '/data/rows.csv'))
     expect(error).toMatchObject({ reason: 'DatasetMismatch' })
     expect(error.message).toContain('holding out 1 of its 1 rows')
   })

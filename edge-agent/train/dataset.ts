@@ -3,15 +3,15 @@ import type { DataReport } from '#federation/wire/data-report.ts'
 import { sumSkipped } from '#federation/wire/skipped.ts'
 import type { Samples, TrainingManifest } from '#training/index.ts'
 
-import { type Ends, type Table, type TableOptions, readTable } from './csv.ts'
+import { type LastRows, type Table, type TableOptions, readTable } from './csv.ts'
 import type { DatasetConfiguration } from './dataset-configuration.ts'
 import { TrainingFailure } from './failures.ts'
-import { withoutRowNumbers } from './table/row-numbers.ts'
+import { dropPandasIndex } from './table/row-numbers.ts'
 
 /** Identifies a data set and how far it was read, so that the same rows can be read again. */
 export interface Extent {
   readonly source: string
-  readonly ends?: Ends | undefined
+  readonly ends?: LastRows | undefined
 }
 
 export interface Dataset extends Table {
@@ -37,15 +37,18 @@ export async function readDataset(
 
 /** Drops a pandas index column that the model does not expect, and collected samples with invalid labels. */
 export function fitToModel(data: Dataset, manifest: TrainingManifest): Dataset {
-  return withKnownLabels({ ...data, ...withoutRowNumbers(data, sizeOf(manifest.input.shape)) }, manifest)
+  return dropInvalidLabels(
+    { ...data, ...dropPandasIndex(data, getSampleSize(manifest.input.shape)) },
+    manifest,
+  )
 }
 
-export function reportOf({ rowsRead, rows, skipped = {}, notes = [] }: Table): DataReport {
+export function toDataReport({ rowsRead, rows, skipped = {}, notes = [] }: Table): DataReport {
   return { rows: rowsRead, samples: rows, skipped, notes: [...notes] }
 }
 
 /** Sensor readings cannot be corrected, so samples with an invalid label are dropped, unless all samples have one. */
-export function withKnownLabels(data: Dataset, manifest: TrainingManifest): Dataset {
+export function dropInvalidLabels(data: Dataset, manifest: TrainingManifest): Dataset {
   const { collected, rows, labels, features, spans } = data
   if (!collected) return data
   const width = labels.length / rows
@@ -54,8 +57,8 @@ export function withKnownLabels(data: Dataset, manifest: TrainingManifest): Data
   const kept = new Uint8Array(rows).map((_, sample) => Number(isKnown(sample)))
   const count = kept.reduce((sum, one) => sum + one, 0)
   if (count === rows || count === 0) return data
-  const isKept = (_value: number, place: number, all: ArrayLike<number>): boolean =>
-    kept[Math.floor(place / (all.length / rows))] === 1
+  const isKept = (_value: number, index: number, all: ArrayLike<number>): boolean =>
+    kept[Math.floor(index / (all.length / rows))] === 1
   return {
     ...data,
     rows: count,
@@ -68,18 +71,18 @@ export function withKnownLabels(data: Dataset, manifest: TrainingManifest): Data
 
 /** Throws if the table's shape or labels do not match the model. */
 export function toSamples(read: Table, manifest: TrainingManifest): Samples {
-  const table = withoutRowNumbers(read, sizeOf(manifest.input.shape))
+  const table = dropPandasIndex(read, getSampleSize(manifest.input.shape))
   checkOrder(table, manifest.input.shape)
   checkWidth(table, 'feature', table.featureColumns, manifest.input.shape)
   checkWidth(table, 'label', table.labelColumns, manifest.label.shape)
-  if (table.rows === 0) throw mismatch(table, 'it has no rows; expected at least one')
+  if (table.rows === 0) throw mismatchError(table, 'it has no rows; expected at least one')
   const { labels } = table
   const wrong = labels.findIndex((label) => !isLabel(label, manifest))
   if (wrong >= 0) {
-    const row = `${unitOf(table)} ${Math.floor(wrong / table.labelColumns.length) + 1}`
+    const row = `${getUnit(table)} ${Math.floor(wrong / table.labelColumns.length) + 1}`
     const column = JSON.stringify(table.labelColumns[wrong % table.labelColumns.length])
     const where = `${row}, label column ${column}`
-    throw mismatch(table, `${where} is not ${expectedLabel(manifest)}`)
+    throw mismatchError(table, `${where} is not ${describeValidLabel(manifest)}`)
   }
   checkIntegers(table, manifest)
   const y = manifest.label.type === 'int32' ? Int32Array.from(labels) : labels
@@ -87,12 +90,12 @@ export function toSamples(read: Table, manifest: TrainingManifest): Samples {
 }
 
 function checkWidth(table: Table, kind: string, columns: readonly string[], shape: readonly number[]): void {
-  const wanted = sizeOf(shape)
-  if (columns.length === wanted) return
+  const expected = getSampleSize(shape)
+  if (columns.length === expected) return
   const shown = `[${['batch', ...shape.slice(1)].join(', ')}]`
-  throw mismatch(
+  throw mismatchError(
     table,
-    `it has ${columns.length} ${kind} columns; the model's ${kind} shape ${shown} needs ${wanted}`,
+    `it has ${columns.length} ${kind} columns; the model's ${kind} shape ${shown} needs ${expected}`,
   )
 }
 
@@ -106,14 +109,14 @@ function checkOrder(table: Table, shape: readonly number[]): void {
   if (first === second || sample.length !== 2 || sample[0] !== second || sample[1] !== first) return
   const shown = (sizes: readonly unknown[]): string => `[${['batch', ...sizes].join(', ')}]`
   const remedy = "set window.order in the EdgeModel's inputs to the other one"
-  throw mismatch(
+  throw mismatchError(
     table,
     `its windows are ${shown([first, second])}, the model takes ${shown(sample)}: ${remedy}`,
   )
 }
 
 /** Number of values per sample. */
-function sizeOf(shape: readonly number[]): number {
+function getSampleSize(shape: readonly number[]): number {
   return shape.slice(1).reduce((product, size) => product * size, 1)
 }
 
@@ -122,7 +125,7 @@ function isLabel(label: number, { loss, label: { type, classes } }: TrainingMani
   return loss.type !== 'BinaryCrossEntropy' || (label >= 0 && label <= 1)
 }
 
-function expectedLabel({ label: { type, classes } }: TrainingManifest): string {
+function describeValidLabel({ label: { type, classes } }: TrainingManifest): string {
   return type === 'int32' ? `an integer class from 0 to ${(classes ?? 2 ** 24) - 1}` : 'a number from 0 to 1'
 }
 
@@ -136,17 +139,17 @@ function checkIntegers(table: Table, { input }: TrainingManifest): void {
       const start = row * width + first
       const wrong = features.subarray(start, start + count).findIndex(isWrong)
       if (wrong < 0) continue
-      const where = `${unitOf(table)} ${row + 1}, feature ${first + wrong + 1}`
-      throw mismatch(table, `${where} is not an integer from ${minimum} to ${maximum}`)
+      const where = `${getUnit(table)} ${row + 1}, feature ${first + wrong + 1}`
+      throw mismatchError(table, `${where} is not an integer from ${minimum} to ${maximum}`)
     }
   }
 }
 
 /** Time-ordered samples are numbered differently from the file's rows. */
-function unitOf({ spans }: Table): string {
+function getUnit({ spans }: Table): string {
   return spans ? 'sample' : 'row'
 }
 
-function mismatch(table: Table, message: string): TrainingFailure {
+function mismatchError(table: Table, message: string): TrainingFailure {
   return new TrainingFailure('DatasetMismatch', `data set ${table.path}: ${message}`)
 }

@@ -21,7 +21,7 @@ export interface Encoded {
   readonly state: LocalResult['state']
 }
 
-export async function encode(
+export async function encodeForUpload(
   { update, state }: Pick<LocalResult, 'update' | 'state'>,
   manifest: TrainingManifest,
   { transfer, seed }: EncodingSettings,

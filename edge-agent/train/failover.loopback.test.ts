@@ -14,7 +14,7 @@ import { selfSignedCertificate } from '#federation/wire/testing/certificate.ts'
 
 import { LOCAL, ScriptedCampaign, rowsAsCsv } from '../testing/campaign.ts'
 import { ENTRY } from '../testing/edge-process.ts'
-import { HurriedClock } from '../testing/hurried-clock.ts'
+import { AcceleratedClock } from '../testing/hurried-clock.ts'
 import { runTraining } from './train.ts'
 
 const CAMPAIGN = 'f0000000-0000-4000-8000-00000000000d'
@@ -24,7 +24,7 @@ let hub: ScriptedCampaign
 let controller: ScriptedCampaign
 let folder: string
 let stop: AbortController
-let clock: HurriedClock
+let clock: AcceleratedClock
 let pods: Promise<unknown>[]
 
 beforeEach(async () => {
@@ -32,8 +32,8 @@ beforeEach(async () => {
   await writeFile(join(folder, 'rows.csv'), rowsAsCsv(40))
   stop = new AbortController()
   pods = []
-  clock = new HurriedClock(100)
-  await begin({ type: 'Plain' })
+  clock = new AcceleratedClock(100)
+  await startParents({ type: 'Plain' })
 })
 
 afterEach(async () => {
@@ -43,7 +43,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-async function begin(objective: Objective): Promise<void> {
+async function startParents(objective: Objective): Promise<void> {
   hub = await ScriptedCampaign.start(objective)
   controller = await startController(objective)
 }
@@ -52,9 +52,9 @@ async function startController(objective: Objective = { type: 'Plain' }): Promis
   return await ScriptedCampaign.start(objective, undefined, await selfSignedCertificate())
 }
 
-function fallSilent(parent: ScriptedCampaign): void {
+function takeDown(parent: ScriptedCampaign): void {
   parent.hub.close()
-  clock.hurry()
+  clock.accelerate()
 }
 
 function startPod(): void {
@@ -83,30 +83,33 @@ async function killPods(): Promise<void> {
   stop = new AbortController()
 }
 
-async function accepted(by: ScriptedCampaign, round = 1): Promise<Buffer> {
+async function waitForAccepted(by: ScriptedCampaign, round = 1): Promise<Buffer> {
   const upload = () => by.hub.uploads.get(updatePath(CAMPAIGN, round, 'edge-a'))
   await expect.poll(() => upload()?.accepted).toBe(true)
   return upload()!.received
 }
 
-const said = (kind: Parameters<ScriptedCampaign['said']>[0]) => [...hub.said(kind), ...controller.said(kind)]
+const received = (kind: Parameters<ScriptedCampaign['received']>[0]) => [
+  ...hub.received(kind),
+  ...controller.received(kind),
+]
 const unsettled = async () => (await readdir(join(folder, 'work', 'unsettled'))).sort()
-const arrived = async (at: ScriptedCampaign, streams = 1) =>
-  await expect.poll(() => at.said('hello').length).toBe(streams)
+const waitForHello = async (at: ScriptedCampaign, streams = 1) =>
+  await expect.poll(() => at.received('hello').length).toBe(streams)
 
 describe('a training pod with an edge controller', () => {
   it('trains, uploads and evaluates only through the controller once it is introduced', async () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
-    const update = await accepted(controller)
+    const update = await waitForAccepted(controller)
     controller.assignEvaluation({ parameters: controller.hub.addBlob(update) })
-    await expect.poll(() => controller.said('evaluation')).toHaveLength(1)
+    await expect.poll(() => controller.received('evaluation')).toHaveLength(1)
     controller.finish()
     expect(await pods[0]).toBe('Completed')
     expect(hub.hub.requests).toEqual([])
-    expect(hub.said('progress')).toEqual([])
-    expect(controller.said('hello')).toEqual([
+    expect(hub.received('progress')).toEqual([])
+    expect(controller.received('hello')).toEqual([
       { campaign: CAMPAIGN, softwareVersion: '1.2.3', round: 0, kept: { updates: [] } },
     ])
   })
@@ -115,13 +118,13 @@ describe('a training pod with an edge controller', () => {
     const training = { ...LOCAL, epochs: 12_000, learningRate: 1e-6 }
     hub.assignTraining({ training })
     startPod()
-    await expect.poll(() => hub.said('progress').length).toBeGreaterThan(0)
+    await expect.poll(() => hub.received('progress').length).toBeGreaterThan(0)
     hub.introduce(controller)
-    await arrived(controller)
+    await waitForHello(controller)
     controller.assignTraining({ training, deadlineUnixMs: 5000 })
-    await accepted(controller)
-    const steps = said('progress').map((progress) => (progress as { steps: number }).steps)
-    expect(controller.said('hello')).toMatchObject([{ round: 1 }])
+    await waitForAccepted(controller)
+    const steps = received('progress').map((progress) => (progress as { steps: number }).steps)
+    expect(controller.received('hello')).toMatchObject([{ round: 1 }])
     expect(steps.length).toBeGreaterThan(1)
     expect(steps).toEqual([...new Set(steps)].sort((a, b) => a - b))
   })
@@ -130,30 +133,30 @@ describe('a training pod with an edge controller', () => {
     controller.hub.verdict = { status: 404, title: 'UnknownRound', detail: 'no plan yet' }
     hub.assignTraining({ training: { ...LOCAL, epochs: 6_000, learningRate: 1e-6 } })
     startPod()
-    await expect.poll(() => hub.said('progress').length).toBeGreaterThan(0)
+    await expect.poll(() => hub.received('progress').length).toBeGreaterThan(0)
     hub.introduce(controller)
     const outbox = async () => await readdir(join(folder, 'work', 'outbox'))
     await expect.poll(outbox).toContain('update.json')
     // By the time the pod has reconnected, any premature request would have been sent.
     controller.hub.cutConnections()
-    await arrived(controller, 2)
+    await waitForHello(controller, 2)
     controller.hub.verdict = undefined
     expect(controller.hub.requests).toEqual([])
     controller.assignTraining({ training: { ...LOCAL, epochs: 6_000, learningRate: 1e-6 } })
-    await accepted(controller)
-    expect(said('failure')).toEqual([])
+    await waitForAccepted(controller)
+    expect(received('failure')).toEqual([])
   })
 
   it('falls back to the hub when the controller stops responding, and resends the same update', async () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
-    const update = await accepted(controller)
+    const update = await waitForAccepted(controller)
     hub.assignTraining({ deadlineUnixMs: 9000 })
-    fallSilent(controller)
-    expect((await accepted(hub)).equals(update)).toBe(true)
-    expect(hub.said('hello')).toHaveLength(2)
-    expect(hub.said('progress')).toEqual([])
+    takeDown(controller)
+    expect((await waitForAccepted(hub)).equals(update)).toBe(true)
+    expect(hub.received('hello')).toHaveLength(2)
+    expect(hub.received('progress')).toEqual([])
     const first = hub.hub.requests.find(({ path }) => path.includes('/updates/'))
     expect(first?.method).toBe('HEAD')
   })
@@ -162,32 +165,32 @@ describe('a training pod with an edge controller', () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
-    const update = await accepted(controller)
+    const update = await waitForAccepted(controller)
     hub.hub.uploads.set(updatePath(CAMPAIGN, 1, 'edge-a'), { received: update, accepted: true, headers: {} })
     hub.assignTraining()
-    fallSilent(controller)
+    takeDown(controller)
     const asked = () => hub.hub.requests.map(({ method }) => method)
     await expect.poll(asked).toEqual(['HEAD'])
     hub.assignEvaluation()
-    await expect.poll(() => hub.said('evaluation')).toHaveLength(1)
+    await expect.poll(() => hub.received('evaluation')).toHaveLength(1)
     expect(asked()).not.toContain('PATCH')
-    expect(said('failure')).toEqual([])
+    expect(received('failure')).toEqual([])
   })
 
   it('resends the update to the next controller, even after a pod restart', async () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
-    const update = await accepted(controller)
+    const update = await waitForAccepted(controller)
     await killPods()
     controller.hub.close()
     const next = await startController()
     hub.introduce(next, 2)
     next.assignTraining()
     startPod()
-    expect((await accepted(next)).equals(update)).toBe(true)
-    expect(next.said('progress')).toEqual([])
-    expect(next.said('hello')).toMatchObject([{ round: 1 }])
+    expect((await waitForAccepted(next)).equals(update)).toBe(true)
+    expect(next.received('progress')).toEqual([])
+    expect(next.received('hello')).toMatchObject([{ round: 1 }])
     next.hub.close()
   })
 
@@ -195,24 +198,24 @@ describe('a training pod with an edge controller', () => {
     hub.introduce(controller)
     const metadata = new Metadata()
     metadata.set(REASON_TRAILER, EPOCH_FENCED)
-    controller.refusal = { code: status.FAILED_PRECONDITION, details: 'epoch 2 has taken over', metadata }
+    controller.streamError = { code: status.FAILED_PRECONDITION, details: 'epoch 2 has taken over', metadata }
     startPod()
     await expect.poll(() => controller.streams).toBe(1)
     hub.assignTraining()
-    await accepted(hub)
+    await waitForAccepted(hub)
     expect(controller.streams).toBe(1)
   })
 
   it('reconnects to the controller after a restart while the hub is unreachable', async () => {
     hub.introduce(controller)
     startPod()
-    await arrived(controller)
+    await waitForHello(controller)
     await killPods()
-    fallSilent(hub)
+    takeDown(hub)
     startPod()
-    await arrived(controller, 2)
+    await waitForHello(controller, 2)
     controller.assignTraining()
-    await accepted(controller)
+    await waitForAccepted(controller)
   })
 })
 
@@ -222,23 +225,23 @@ describe('an update accepted by an edge controller', () => {
     hub.introduce(controller)
     controller.assignTraining()
     startPod()
-    const first = await accepted(controller)
+    const first = await waitForAccepted(controller)
     controller.assignTraining({ round: 2 })
-    return [first, await accepted(controller, 2)]
+    return [first, await waitForAccepted(controller, 2)]
   }
 
   it('is kept until its round is settled, and can be resent after a later round was trained', async () => {
     const [first, second] = await twoRounds()
     expect(await unsettled()).toEqual(['1.json', '1.update'])
     hub.assignTraining()
-    fallSilent(controller)
-    expect((await accepted(hub, 1)).equals(first)).toBe(true)
+    takeDown(controller)
+    expect((await waitForAccepted(hub, 1)).equals(first)).toBe(true)
     const acceptedBy = { tier: 'north', epoch: 1 }
     const updates = [1, 2].map((round) => ({ round, acceptedBy }))
-    expect(hub.said('hello').at(-1)).toMatchObject({ round: 2, kept: { updates } })
+    expect(hub.received('hello').at(-1)).toMatchObject({ round: 2, kept: { updates } })
     hub.assignTraining({ round: 2 })
-    expect((await accepted(hub, 2)).equals(second)).toBe(true)
-    expect(hub.said('progress')).toEqual([])
+    expect((await waitForAccepted(hub, 2)).equals(second)).toBe(true)
+    expect(hub.received('progress')).toEqual([])
   })
 
   it('is reported to the hub with the accepting controller, even after a pod restart', async () => {
@@ -247,7 +250,7 @@ describe('an update accepted by an edge controller', () => {
     startPod()
     const acceptedBy = { tier: 'north', epoch: 1 }
     const updates = [1, 2].map((round) => ({ round, acceptedBy }))
-    await expect.poll(() => hub.said('hello').at(-1)).toMatchObject({ round: 2, kept: { updates } })
+    await expect.poll(() => hub.received('hello').at(-1)).toMatchObject({ round: 2, kept: { updates } })
   })
 
   it('is resent to the hub on request while the node trains at the next controller', async () => {
@@ -256,10 +259,10 @@ describe('an update accepted by an edge controller', () => {
     next.assignTraining({ round: 3 })
     const parent = next.hub.parent('north', 2)
     hub.assign({ kind: { $case: 'parent', value: parent }, wanted: { rounds: [1, 2] } })
-    fallSilent(controller)
-    expect((await accepted(hub, 1)).equals(first)).toBe(true)
-    expect((await accepted(hub, 2)).equals(second)).toBe(true)
-    await accepted(next, 3)
+    takeDown(controller)
+    expect((await waitForAccepted(hub, 1)).equals(first)).toBe(true)
+    expect((await waitForAccepted(hub, 2)).equals(second)).toBe(true)
+    await waitForAccepted(next, 3)
     expect(next.hub.uploads.size).toBe(1)
     next.hub.close()
   })
@@ -274,23 +277,23 @@ describe('an update accepted by an edge controller', () => {
   it("advances the node's state only once, even if another parent accepts it again", async () => {
     hub.hub.close()
     controller.hub.close()
-    await begin({ type: 'FedDyn', alpha: 0.5 })
-    const [, , calm] = [...(await twoRounds()), await thirdRound(controller)]
+    await startParents({ type: 'FedDyn', alpha: 0.5 })
+    const [, , baseline] = [...(await twoRounds()), await thirdRound(controller)]
     await killPods()
     await rm(join(folder, 'work'), { recursive: true })
     hub.hub.uploads.clear()
     controller.hub.uploads.clear()
     await twoRounds()
     hub.assignTraining()
-    fallSilent(controller)
-    await accepted(hub, 1)
+    takeDown(controller)
+    await waitForAccepted(hub, 1)
     hub.assignTraining({ round: 2 })
-    await accepted(hub, 2)
-    expect((await thirdRound(hub)).equals(calm)).toBe(true)
+    await waitForAccepted(hub, 2)
+    expect((await thirdRound(hub)).equals(baseline)).toBe(true)
   })
 
   async function thirdRound(at: ScriptedCampaign): Promise<Buffer> {
     at.assignTraining({ round: 3 })
-    return await accepted(at, 3)
+    return await waitForAccepted(at, 3)
   }
 })

@@ -36,13 +36,13 @@ export class TrainingFailure extends Error {
 }
 
 /** @param describe a function from redact-errors.ts; how much may be revealed depends on where the error was caught */
-export function asTrainingFailure(error: unknown, describe: (error: unknown) => string): TrainingFailure {
+export function toTrainingFailure(error: unknown, describe: (error: unknown) => string): TrainingFailure {
   if (error instanceof TrainingFailure) return error
   return new TrainingFailure(isDiskUnusable(error) ? 'DiskUnusable' : 'InternalError', describe(error))
 }
 
 /** Returns a mandatory assignment field, or throws if it is missing. */
-export function required<Value>(value: Value | undefined, field: string): Value {
+export function requireField<Value>(value: Value | undefined, field: string): Value {
   if (value !== undefined) return value
   throw new TrainingFailure('InternalError', `the hub's assignment has no ${field}`)
 }

@@ -1,21 +1,22 @@
 // Maps the blobs of a compiled model to their paths on the node.
 import type { Blob, CompiledGraphs } from '#federation/wire/generated/tributary.ts'
 
-import { required } from './failures.ts'
+import { requireField } from './failures.ts'
 import type { GraphFiles } from './jobs.ts'
 
-export function graphFiles(graphs: CompiledGraphs, pathOf: (blob: Blob) => string): GraphFiles {
-  const path = (blob: Blob | undefined, field: string): string => pathOf(required(blob, `graphs.${field}`))
+export function resolveGraphFiles(graphs: CompiledGraphs, toPath: (blob: Blob) => string): GraphFiles {
+  const path = (blob: Blob | undefined, field: string): string =>
+    toPath(requireField(blob, `graphs.${field}`))
   return {
     manifest: path(graphs.manifest, 'manifest'),
     trainingStep: path(graphs.trainingStep, 'training_step'),
     evaluation: path(graphs.evaluation, 'evaluation'),
-    base: graphs.base && pathOf(graphs.base),
-    gpuStep: graphs.gpuStep && pathOf(graphs.gpuStep),
+    base: graphs.base && toPath(graphs.base),
+    gpuStep: graphs.gpuStep && toPath(graphs.gpuStep),
     personal: graphs.personalManifest && {
-      manifest: pathOf(graphs.personalManifest),
+      manifest: toPath(graphs.personalManifest),
       trainingStep: path(graphs.personalTrainingStep, 'personal_training_step'),
-      gpuStep: graphs.personalGpuStep && pathOf(graphs.personalGpuStep),
+      gpuStep: graphs.personalGpuStep && toPath(graphs.personalGpuStep),
     },
   }
 }

@@ -5,14 +5,14 @@ import type { LocalTraining, TrainAssignment } from '#federation/wire/generated/
 import type { EvaluateJob, TrainJob } from './jobs.ts'
 import { roundSeed, roundingSeed } from './seed.ts'
 
-export function splitSettings(
+export function getSplitSettings(
   training: LocalTraining,
 ): Pick<EvaluateJob, 'holdoutFraction' | 'holdoutSplit' | 'campaignSeed'> {
   const { holdoutFraction, holdoutSplit, seed: campaignSeed } = training
   return { holdoutFraction, holdoutSplit, campaignSeed }
 }
 
-export function trainSettings(
+export function getTrainSettings(
   { round, transfer, measureInitialLoss }: TrainAssignment,
   { epochs, learningRate, seed }: LocalTraining,
   node: string,

@@ -3,7 +3,7 @@
 import type { Summary } from '#federation/survey/summary.ts'
 import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/data-report.ts'
-import type { DeviceUse } from '#federation/wire/devices.ts'
+import type { AcceleratorUse } from '#federation/wire/devices.ts'
 
 import type { StateVector } from './client-state.ts'
 import type { EncodingSettings } from './encoding.ts'
@@ -77,7 +77,7 @@ export interface SurveyJob extends DataJob {
 
 export type Job = TrainJob | EvaluateJob | SurveyJob
 
-export interface TrainAnswer {
+export interface TrainJobResult {
   readonly samples: number
   /** Optimizer steps. */
   readonly steps: number
@@ -92,13 +92,13 @@ export interface TrainAnswer {
   readonly size: number
 }
 
-export interface EvaluateAnswer {
+export interface EvaluateJobResult {
   readonly samples: number
   readonly metrics: Record<string, number>
   /** Digest of the names of the feature columns, in their order. */
   readonly columns?: string
   /** Absent in CPU-only campaigns. */
-  readonly device?: DeviceUse | undefined
+  readonly device?: AcceleratorUse | undefined
   readonly data?: DataReport
 }
 
@@ -115,8 +115,8 @@ export interface Trainer {
     job: TrainJob,
     onProgress: (progress: TrainerProgress) => void,
     signal: AbortSignal,
-  ): Promise<TrainAnswer>
-  evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateAnswer>
+  ): Promise<TrainJobResult>
+  evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult>
   survey(job: SurveyJob, signal: AbortSignal): Promise<Summary>
   close(): Promise<void>
 }
@@ -128,8 +128,8 @@ export type ThreadRequest =
 export type ThreadReply =
   | { readonly kind: 'read'; readonly data: DataReport }
   | { readonly id: number; readonly kind: 'progress'; readonly progress: TrainerProgress }
-  | { readonly id: number; readonly kind: 'trained'; readonly answer: TrainAnswer }
-  | { readonly id: number; readonly kind: 'evaluated'; readonly answer: EvaluateAnswer }
+  | { readonly id: number; readonly kind: 'trained'; readonly answer: TrainJobResult }
+  | { readonly id: number; readonly kind: 'evaluated'; readonly answer: EvaluateJobResult }
   | { readonly id: number; readonly kind: 'surveyed'; readonly answer: Summary }
   | { readonly id: number; readonly kind: 'cancelled' }
   | {

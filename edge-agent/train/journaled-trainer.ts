@@ -3,23 +3,23 @@
 // retried on the CPU.
 import { basename } from 'node:path'
 
-import { type Journal, SetAside } from '#federation/process/journal.ts'
+import { type CrashJournal, QuarantinedError } from '#federation/process/journal.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 
 import { TrainingFailure } from './failures.ts'
 import type {
-  EvaluateAnswer,
+  EvaluateJobResult,
   EvaluateJob,
   GraphFiles,
   SurveyJob,
-  TrainAnswer,
+  TrainJobResult,
   TrainJob,
   Trainer,
   TrainerProgress,
 } from './jobs.ts'
 
 /** A quarantined job is retried when any of these changes. */
-export interface Circumstances {
+export interface Fingerprint {
   /** The container's memory limit. */
   readonly memoryBytes: number
   /** The value of TRIBUTARY_DATASET. */
@@ -33,25 +33,25 @@ const MIB = 1024 * 1024
 
 export class JournaledTrainer implements Trainer {
   readonly #trainer: Trainer
-  readonly #journal: Pick<Journal, 'run'>
-  readonly #circumstances: Circumstances
+  readonly #journal: Pick<CrashJournal, 'run'>
+  readonly #fingerprint: Fingerprint
   #gpuFailure: string | undefined
 
-  constructor(trainer: Trainer, journal: Pick<Journal, 'run'>, circumstances: Circumstances) {
+  constructor(trainer: Trainer, journal: Pick<CrashJournal, 'run'>, fingerprint: Fingerprint) {
     this.#trainer = trainer
     this.#journal = journal
-    this.#circumstances = circumstances
+    this.#fingerprint = fingerprint
   }
 
   async train(
     job: TrainJob,
     onProgress: (progress: TrainerProgress) => void,
     signal: AbortSignal,
-  ): Promise<TrainAnswer> {
+  ): Promise<TrainJobResult> {
     return await this.#run(job, async (each) => await this.#trainer.train(each, onProgress, signal))
   }
 
-  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateAnswer> {
+  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult> {
     return await this.#run(job, async (each) => await this.#trainer.evaluate(each, signal))
   }
 
@@ -64,47 +64,47 @@ export class JournaledTrainer implements Trainer {
     await this.#trainer.close()
   }
 
-  async #run<Job extends TrainJob | EvaluateJob, Answer>(
+  async #run<Job extends TrainJob | EvaluateJob, Result>(
     job: Job,
-    work: (job: Job) => Promise<Answer>,
-  ): Promise<Answer> {
-    if (job.graphs.gpuStep === undefined) return await this.#journaled(job, work)
+    work: (job: Job) => Promise<Result>,
+  ): Promise<Result> {
+    if (job.graphs.gpuStep === undefined) return await this.#runJournaled(job, work)
     if (this.#gpuFailure === undefined) {
       try {
-        return await this.#journaled(job, work)
+        return await this.#runJournaled(job, work)
       } catch (error) {
-        this.#gpuFailure = asGpuFailure(error)
+        this.#gpuFailure = toGpuFailure(error)
         if (this.#gpuFailure === undefined) throw error
       }
     }
-    return await this.#journaled({ ...job, gpuFailure: this.#gpuFailure }, work)
+    return await this.#runJournaled({ ...job, gpuFailure: this.#gpuFailure }, work)
   }
 
-  async #journaled<Job extends TrainJob | EvaluateJob, Answer>(
+  async #runJournaled<Job extends TrainJob | EvaluateJob, Result>(
     job: Job,
-    work: (job: Job) => Promise<Answer>,
-  ): Promise<Answer> {
+    work: (job: Job) => Promise<Result>,
+  ): Promise<Result> {
     const { kind, graphs, gpuFailure } = job
-    const { memoryBytes, dataset, softwareVersion, pod } = this.#circumstances
-    const again = gpuFailure === undefined ? [] : ['CPU']
+    const { memoryBytes, dataset, softwareVersion, pod } = this.#fingerprint
+    const cpuSuffix = gpuFailure === undefined ? [] : ['CPU']
     // The key omits the parameters, which change every round but always need the same memory.
     const key = JSON.stringify([
       kind,
-      digestsOf(graphs),
+      getDigests(graphs),
       memoryBytes,
       dataset,
       softwareVersion,
       pod,
-      ...again,
+      ...cpuSuffix,
     ])
     try {
       return await this.#journal.run(key, async () => await work(job))
     } catch (error) {
-      if (!(error instanceof SetAside)) throw error
-      const doing = kind === 'train' ? 'training' : 'evaluation'
+      if (!(error instanceof QuarantinedError)) throw error
+      const activity = kind === 'train' ? 'training' : 'evaluation'
       throw new TrainingFailure(
         'TrainerKilled',
-        `${doing} crashed this pod's process ${error.deaths} times and will not be retried. It probably needs more than ` +
+        `${activity} crashed this pod's process ${error.deaths} times and will not be retried. It probably needs more than ` +
           `the container's limit of ${Math.floor(memoryBytes / MIB)} MiB: raise spec.template.resources.limits.memory, then ` +
           'delete the pod',
       )
@@ -113,7 +113,7 @@ export class JournaledTrainer implements Trainer {
 }
 
 /** Describes the error as a GPU failure, or returns undefined if the GPU cannot have caused it. */
-function asGpuFailure(error: unknown): string | undefined {
+function toGpuFailure(error: unknown): string | undefined {
   if (!(error instanceof TrainingFailure)) return undefined
   if (error.reason === 'TrainerKilled')
     return "the GPU driver or a lack of memory crashed the pod's process twice"
@@ -123,7 +123,7 @@ function asGpuFailure(error: unknown): string | undefined {
 }
 
 /** Blob files are named after their digests. */
-function digestsOf({ personal, ...shared }: GraphFiles): string[] {
+function getDigests({ personal, ...shared }: GraphFiles): string[] {
   return [...Object.values(shared), ...Object.values({ ...personal })].flatMap((path) =>
     path === undefined ? [] : [basename(path)],
   )

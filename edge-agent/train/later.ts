@@ -1,16 +1,16 @@
 // Reads delayed labels from a file in the same directory as the samples.
 import { dirname, join } from 'node:path'
 
-import { NoReadings } from './formats/readings.ts'
+import { NoReadingsError } from './formats/readings.ts'
 import { Classes } from './table/classes.ts'
 import { readCell } from './table/columns.ts'
 import { DeclaredMissing } from './table/missing.ts'
 import type { Rows } from './table/rows.ts'
 import type { TableSettings } from './table/settings.ts'
-import { Unreadable } from './table/unreadable.ts'
+import { UnreadableError } from './table/unreadable.ts'
 import { quote } from './table/wording.ts'
-import { LaterLabels } from './windows/later-labels.ts'
-import type { Report } from './windows/report.ts'
+import { DelayedLabels } from './windows/later-labels.ts'
+import type { ReadReport } from './windows/report.ts'
 
 export interface LabelsFrom {
   /** File name, without a directory. */
@@ -20,10 +20,10 @@ export interface LabelsFrom {
   readonly otherwise?: string | undefined
 }
 
-interface Later {
-  readonly labels: LaterLabels
+interface DelayedLabelsResult {
+  readonly labels: DelayedLabels
   readonly lastRow: number | undefined
-  readonly report: Report
+  readonly report: ReadReport
 }
 
 const SECOND_MS = 1000
@@ -36,34 +36,34 @@ const NO_ROWS: Rows = {
 }
 
 /** @param path the samples file @param settings apply to both files @param read the table reader */
-export async function readLater(
+export async function readDelayedLabels(
   { file, withinSeconds, otherwise }: LabelsFrom,
   path: string,
   settings: TableSettings,
   read: (path: string, settings: TableSettings) => Promise<Rows>,
-): Promise<Later> {
+): Promise<DelayedLabelsResult> {
   const { optionalColumns: _optional, featureCategories: _categories, ...shared } = settings
   const rows = await read(join(dirname(path), file), { ...shared, featureColumns: [] }).catch(
     (error: unknown) => {
       // No label has been collected yet.
-      if (error instanceof NoReadings) return NO_ROWS
+      if (error instanceof NoReadingsError) return NO_ROWS
       throw error
     },
   )
-  const labels = new LaterLabels(rows, {
+  const labels = new DelayedLabels(rows, {
     withinMs: withinSeconds * SECOND_MS,
-    otherwise: otherwise === undefined ? undefined : labelIn(otherwise, settings),
+    otherwise: otherwise === undefined ? undefined : parseLabel(otherwise, settings),
   })
   const notes = (rows.notes ?? []).map((note) => `delayed labels: ${note}`)
   return { labels, lastRow: rows.lastRow, report: { skipped: rows.skipped, detected: rows.detected, notes } }
 }
 
-function labelIn(text: string, { labelClasses }: TableSettings): number {
+function parseLabel(text: string, { labelClasses }: TableSettings): number {
   const role = { column: 0, title: '', classes: labelClasses && new Classes(labelClasses) }
   const label = readCell(text, role, { decimal: '.', missing: new DeclaredMissing() })
   if (label) return label.value
-  const wanted = labelClasses ? `one of its ${labelClasses.length} classes` : 'a number'
-  throw new Unreadable(
-    `outputs.later.otherwise of the EdgeModel is ${quote(text)}, expected ${wanted}: create another EdgeModel`,
+  const expected = labelClasses ? `one of its ${labelClasses.length} classes` : 'a number'
+  throw new UnreadableError(
+    `outputs.later.otherwise of the EdgeModel is ${quote(text)}, expected ${expected}: create another EdgeModel`,
   )
 }

@@ -4,10 +4,10 @@ import { readFile } from 'node:fs/promises'
 import { openFile } from '#federation/tensors/source.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { LocalTrainer, readManifest, type TrainingArtifacts, type TrainingManifest } from '#training/index.ts'
-import type { DeviceUse } from '#federation/wire/devices.ts'
+import type { AcceleratorUse } from '#federation/wire/devices.ts'
 
-import { causeWithoutData } from './causes.ts'
-import { deviceFor, type TrialStart, tryOut, withoutGpu } from './device-choice.ts'
+import { describeDataFreeError } from './causes.ts'
+import { probeDevices, type TrialStart, runTrial, fallBackToCpu } from './device-choice.ts'
 import { TrainingFailure } from './failures.ts'
 import type { GraphFiles, GraphJob, StepFiles, ThreadSettings } from './jobs.ts'
 import type { Trainers } from './local-training.ts'
@@ -17,8 +17,8 @@ export interface LoadSettings extends Pick<ThreadSettings, 'shardEntry'> {
   readonly gpuFolder?: string
 }
 
-export interface Loaded extends Trainers {
-  readonly device?: DeviceUse | undefined
+export interface LoadedTrainers extends Trainers {
+  readonly device?: AcceleratorUse | undefined
 }
 
 type Load = (step: StepFiles) => Promise<LocalTrainer>
@@ -27,15 +27,15 @@ export async function loadTrainers(
   { graphs, gpuFailure }: Pick<GraphJob, 'graphs' | 'gpuFailure'>,
   start: TrialStart,
   settings: LoadSettings,
-): Promise<Loaded> {
-  const { onCpu, onGpu } = await loadersOf(graphs, settings).catch(refuseGraphs)
+): Promise<LoadedTrainers> {
+  const { onCpu, onGpu } = await createLoaders(graphs, settings).catch(throwGraphsUnusable)
   const manifest = await readManifestFile(graphs.manifest)
-  const choose = async (gpu: Load): Promise<DeviceUse> => {
-    if (gpuFailure !== undefined) return withoutGpu(manifest, 'GpuFailed', gpuFailure)
-    return await deviceFor(manifest, start.signal, async (where) => {
+  const choose = async (gpu: Load): Promise<AcceleratorUse> => {
+    if (gpuFailure !== undefined) return fallBackToCpu(manifest, 'GpuFailed', gpuFailure)
+    return await probeDevices(manifest, start.signal, async (where) => {
       const trainer = await (where === 'GPU' ? gpu : onCpu)(graphs)
       // Close each trial's trainer before loading the next, so that both are never in memory at once.
-      return await tryOut(trainer, start).finally(async () => await trainer.close())
+      return await runTrial(trainer, start).finally(async () => await trainer.close())
     })
   }
   const device = manifest.gpu && onGpu ? await choose(onGpu) : undefined
@@ -43,7 +43,7 @@ export async function loadTrainers(
   return { device, shared: await load(graphs), personal: graphs.personal && (await load(graphs.personal)) }
 }
 
-async function loadersOf(
+async function createLoaders(
   graphs: GraphFiles,
   { shardEntry, gpuFolder }: LoadSettings,
 ): Promise<{ onCpu: Load; onGpu?: Load }> {
@@ -58,14 +58,14 @@ async function loadersOf(
     evaluation,
     base,
   })
-  const by =
+  const toLoader =
     (load: (artifacts: TrainingArtifacts) => Promise<LocalTrainer>): Load =>
     async (step) =>
-      await read(step).then(load).catch(refuseGraphs)
+      await read(step).then(load).catch(throwGraphsUnusable)
   return {
-    onCpu: by(async (artifacts) => await LocalTrainer.load(artifacts, options)),
+    onCpu: toLoader(async (artifacts) => await LocalTrainer.load(artifacts, options)),
     ...(gpuFolder !== undefined && {
-      onGpu: by(async (artifacts) => await LocalTrainer.loadOnGpu(artifacts, gpuFolder)),
+      onGpu: toLoader(async (artifacts) => await LocalTrainer.loadOnGpu(artifacts, gpuFolder)),
     }),
   }
 }
@@ -86,11 +86,11 @@ export async function readManifestFile(path: string): Promise<TrainingManifest> 
   try {
     return readManifest(JSON.parse(await readFile(path, 'utf8')))
   } catch (error) {
-    return refuseGraphs(error)
+    return throwGraphsUnusable(error)
   }
 }
 
 /** Loading graphs involves no samples, so the error's message is safe to report. */
-function refuseGraphs(error: unknown): never {
-  throw new TrainingFailure('GraphsUnusable', causeWithoutData(error))
+function throwGraphsUnusable(error: unknown): never {
+  throw new TrainingFailure('GraphsUnusable', describeDataFreeError(error))
 }

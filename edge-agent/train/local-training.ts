@@ -5,7 +5,12 @@ import type { Constants, LocalTrainer, TrainRequest, TrainResult, TrainingManife
 import { clearRanges, localRanges } from '#training/compiler/personalization.ts'
 
 import { TrainingFailure } from './failures.ts'
-import { type ClientVectors, localParametersOf, trainPersonally, withLocalParameters } from './personal.ts'
+import {
+  type ClientVectors,
+  extractLocalParameters,
+  trainPersonalModel,
+  withLocalParameters,
+} from './personal.ts'
 
 export interface Trainers {
   /** Trains the shared model. */
@@ -33,27 +38,27 @@ export async function trainLocally(trainers: Trainers, round: LocalRound): Promi
   const { serverControl: _server, state, ...request } = round
   const parameters = withLocalParameters(manifest, round.parameters, state)
   const shared = { ...request, parameters }
-  const constants = constantsOf(manifest, { ...round, parameters })
+  const constants = buildConstants(manifest, { ...round, parameters })
   const result = await trainers.shared.trainEpochs({ ...shared, constants })
-  const { parameters: trained, epochLosses: _epochs, ...facts } = result
-  const outcome = outcomeOf(manifest, { request: shared, result, constants })
-  const own = localParametersOf(manifest, trained)
-  const change = difference(trained, parameters)
+  const { parameters: trained, epochLosses: _epochs, ...stats } = result
+  const outcome = computeStrategyOutput(manifest, { request: shared, result, constants })
+  const own = extractLocalParameters(manifest, trained)
+  const change = subtractInPlace(trained, parameters)
   clearRanges(change, localRanges(manifest))
   return {
-    ...facts,
-    update: joined([change, ...outcome.sections]),
+    ...stats,
+    update: concatenate([change, ...outcome.sections]),
     state: {
       ...state,
       ...outcome.state,
       ...own,
-      ...(trainers.personal && (await trainPersonally(trainers.personal, request, state))),
+      ...(trainers.personal && (await trainPersonalModel(trainers.personal, request, state))),
     },
   }
 }
 
 /** Builds the constant vectors that the graph's objective requires. */
-function constantsOf(
+function buildConstants(
   { constants, trainableCount }: TrainingManifest,
   { parameters, serverControl, state }: LocalRound,
 ): Constants {
@@ -78,7 +83,7 @@ interface Trained {
  * Computes the objective's extra update sections and next state. Local parameters are zeroed in both: they need no
  * correction, and a section would reveal how they changed.
  */
-function outcomeOf(
+function computeStrategyOutput(
   manifest: TrainingManifest,
   { request, result, constants }: Trained,
 ): { sections: Float32Array<ArrayBuffer>[]; state: ClientVectors } {
@@ -92,7 +97,7 @@ function outcomeOf(
     const steps = { steps: result.steps, learningRate: request.learningRate, optimizer }
     const next = nextClientControl(trained, { serverControl, clientControl }, steps)
     clearRanges(next, localRanges(manifest))
-    return { sections: [difference(next.slice(), clientControl)], state: { clientControl: next } }
+    return { sections: [subtractInPlace(next.slice(), clientControl)], state: { clientControl: next } }
   }
   if (objective.type === 'FedDyn' && dynamicGradient) {
     const next = nextDynamicGradient(trained, dynamicGradient, objective.alpha)
@@ -103,16 +108,16 @@ function outcomeOf(
 }
 
 /** Computes `after - before` in place in `after`. Throws if a result is not finite. */
-function difference(after: Float32Array<ArrayBuffer>, before: Float32Array): Float32Array<ArrayBuffer> {
+function subtractInPlace(after: Float32Array<ArrayBuffer>, before: Float32Array): Float32Array<ArrayBuffer> {
   const values = after
   // Stays 0 unless a value is NaN or infinite, which avoids a branch per element.
-  let doubt = 0
+  let nanCheck = 0
   for (let i = 0; i < values.length; i++) {
     const value = Math.fround((after[i] as number) - (before[i] as number))
     values[i] = value
-    doubt += value * 0
+    nanCheck += value * 0
   }
-  if (doubt === 0) return values
+  if (nanCheck === 0) return values
   const wrong = values.findIndex((value) => !Number.isFinite(value))
   throw new TrainingFailure(
     'TrainingDiverged',
@@ -120,7 +125,7 @@ function difference(after: Float32Array<ArrayBuffer>, before: Float32Array): Flo
   )
 }
 
-function joined(parts: readonly Float32Array<ArrayBuffer>[]): Float32Array<ArrayBuffer> {
+function concatenate(parts: readonly Float32Array<ArrayBuffer>[]): Float32Array<ArrayBuffer> {
   const [first] = parts
   if (first && parts.length === 1) return first
   const whole = new Float32Array(parts.reduce((sum, { length }) => sum + length, 0))

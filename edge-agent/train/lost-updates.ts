@@ -5,41 +5,41 @@ import { SerialQueue } from '#federation/serial-queue.ts'
 import type { ControllerReference, KeptUpdates } from '#federation/wire/generated/tributary.ts'
 import type { HubHttp } from '#federation/wire/http.ts'
 
-import type { Memory, RememberedAcceptances } from './memory.ts'
+import type { JsonFile, AcceptancesRecord } from './memory.ts'
 import type { Outbox } from './outbox.ts'
-import { type SendContext, send } from './sending.ts'
+import { type SendContext, submitUpdate } from './sending.ts'
 import type { StoredUpdate, UnsettledUpdates } from './unsettled.ts'
 
-export interface LostUpdatesContext extends Omit<SendContext, 'http' | 'onAccepted'> {
+export interface UpdateResenderContext extends Omit<SendContext, 'http' | 'onAccepted'> {
   /** Connects to the hub. */
   readonly connect: () => HubHttp
   readonly outbox: Outbox
   readonly unsettled: UnsettledUpdates
-  readonly memory: Memory<RememberedAcceptances>
+  readonly stateFile: JsonFile<AcceptancesRecord>
   /** Aborts the upload in progress. */
   readonly signal: AbortSignal
 }
 
-export class LostUpdates {
-  readonly #context: LostUpdatesContext
+export class UpdateResender {
+  readonly #context: UpdateResenderContext
   /** The controller that accepted each round's update. */
   readonly #acceptedBy: Map<number, ControllerReference>
   /** Rounds already queued. The hub repeats its request until it has the update. */
-  readonly #asked = new Set<number>()
-  #underWay: { readonly round: number; readonly over: AbortController } | undefined
+  readonly #requested = new Set<number>()
+  #inFlight: { readonly round: number; readonly over: AbortController } | undefined
   readonly #queue = new SerialQueue()
 
-  static async open(context: LostUpdatesContext): Promise<LostUpdates> {
-    return new LostUpdates(context, await context.memory.read())
+  static async open(context: UpdateResenderContext): Promise<UpdateResender> {
+    return new UpdateResender(context, await context.stateFile.read())
   }
 
-  private constructor(context: LostUpdatesContext, acceptances: RememberedAcceptances = []) {
+  private constructor(context: UpdateResenderContext, acceptances: AcceptancesRecord = []) {
     this.#context = context
     this.#acceptedBy = new Map(acceptances)
   }
 
   /** Lists all stored updates, accepted or not. */
-  kept(): KeptUpdates {
+  listKept(): KeptUpdates {
     const { outbox, unsettled } = this.#context
     const rounds = new Set([
       ...unsettled.rounds,
@@ -49,53 +49,54 @@ export class LostUpdates {
   }
 
   /** @param by the accepting controller, or undefined for the hub */
-  accepted(round: number, by: ControllerReference | undefined): void {
+  markAccepted(round: number, by: ControllerReference | undefined): void {
     if (by) this.#acceptedBy.set(round, by)
     else this.#acceptedBy.delete(round)
-    this.#remember()
+    this.#persist()
   }
 
   /** Forgets rounds up to and including this one, and aborts any upload for them. */
-  settled(settledRound: number): void {
+  markSettled(settledRound: number): void {
     for (const round of this.#acceptedBy.keys()) if (round <= settledRound) this.#acceptedBy.delete(round)
-    this.#remember()
-    if (this.#underWay && this.#underWay.round <= settledRound)
-      this.#underWay.over.abort(new Error('the round is settled'))
+    this.#persist()
+    if (this.#inFlight && this.#inFlight.round <= settledRound)
+      this.#inFlight.over.abort(new Error('the round is settled'))
   }
 
-  bring(rounds: readonly number[]): void {
+  resend(rounds: readonly number[]): void {
     for (const round of rounds) {
-      if (this.#asked.has(round)) continue
-      this.#asked.add(round)
-      this.#queue.add(async () => await this.#bring(round))
+      if (this.#requested.has(round)) continue
+      this.#requested.add(round)
+      this.#queue.add(async () => await this.#resend(round))
     }
   }
 
   /** Resolves once no upload is queued or in progress. */
-  async ended(): Promise<void> {
+  async idle(): Promise<void> {
     await this.#queue.idle()
   }
 
-  #remember(): void {
-    this.#context.memory.keep([...this.#acceptedBy])
+  #persist(): void {
+    this.#context.stateFile.save([...this.#acceptedBy])
   }
 
   /** Never rejects, because nothing awaits it. */
-  async #bring(round: number): Promise<void> {
+  async #resend(round: number): Promise<void> {
     const { connect, log } = this.#context
     const over = new AbortController()
     const signal = AbortSignal.any([this.#context.signal, over.signal])
     const http = connect()
-    this.#underWay = { round, over }
+    this.#inFlight = { round, over }
     try {
       const stored = await this.#find(round)
-      const onAccepted = () => this.accepted(round, undefined)
-      if (stored) await send({ ...this.#context, http, onAccepted }, { ...stored, neverSent: false }, signal)
+      const onAccepted = () => this.markAccepted(round, undefined)
+      if (stored)
+        await submitUpdate({ ...this.#context, http, onAccepted }, { ...stored, neverSent: false }, signal)
       else log.warn({ round }, 'update requested by the hub is no longer stored')
     } catch (error) {
       if (!signal.aborted) log.warn({ round, error: String(error) }, 'failed to resend update to the hub')
     } finally {
-      this.#underWay = undefined
+      this.#inFlight = undefined
       http.destroy()
     }
   }
@@ -105,7 +106,7 @@ export class LostUpdates {
     const { outbox, unsettled, log } = this.#context
     const newest = await outbox.newest()
     if (newest?.round === round) {
-      await unsettled.keep({ update: newest, path: outbox.path(newest) }).catch((error: unknown) => {
+      await unsettled.store({ update: newest, path: outbox.path(newest) }).catch((error: unknown) => {
         log.info({ round, error: String(error) }, 'failed to retain requested update from the outbox')
       })
     }

@@ -15,31 +15,31 @@ const Epoch = z.int().min(0)
  * The last introduced edge controller, for reconnecting while the hub is unreachable, and the highest epoch per zone,
  * so that a replaced controller is never followed again.
  */
-export const RememberedParent = z.strictObject({
+export const ParentRecord = z.strictObject({
   parent: z
     .strictObject({ tier: z.string(), epoch: Epoch, address: z.string(), certificate: z.string() })
     .exactOptional(),
   epochs: z.record(z.string(), Epoch),
 })
-export type RememberedParent = z.infer<typeof RememberedParent>
+export type ParentRecord = z.infer<typeof ParentRecord>
 
 /** The edge controller that accepted each round's update. The hub requests an update only if its controller is lost. */
-export const RememberedAcceptances = z.array(
+export const AcceptancesRecord = z.array(
   z.tuple([z.int().min(0), z.strictObject({ tier: z.string(), epoch: Epoch })]),
 )
-export type RememberedAcceptances = z.infer<typeof RememberedAcceptances>
+export type AcceptancesRecord = z.infer<typeof AcceptancesRecord>
 
 /** One JSON value in a file that is replaced atomically. */
-export class Memory<T> {
-  readonly #folder: string
+export class JsonFile<T> {
+  readonly #dir: string
   readonly #name: string
   readonly #schema: z.ZodType<T>
   readonly #log: Logger
-  #kept: string | undefined
+  #lastText: string | undefined
   readonly #writes = new SerialQueue()
 
-  constructor(folder: string, name: string, schema: z.ZodType<T>, log: Logger) {
-    this.#folder = folder
+  constructor(dir: string, name: string, schema: z.ZodType<T>, log: Logger) {
+    this.#dir = dir
     this.#name = name
     this.#schema = schema
     this.#log = log
@@ -47,18 +47,18 @@ export class Memory<T> {
 
   /** Returns undefined if the file is missing or corrupt. */
   async read(): Promise<T | undefined> {
-    const value = await readRecord(join(this.#folder, this.#name), this.#schema)
-    if (value !== undefined) this.#kept = JSON.stringify(value)
+    const value = await readRecord(join(this.#dir, this.#name), this.#schema)
+    if (value !== undefined) this.#lastText = JSON.stringify(value)
     return value
   }
 
   /** Writes the value in the background if it has changed. Writes keep their order, and a failure is only logged. */
-  keep(value: T): void {
+  save(value: T): void {
     const text = JSON.stringify(value)
-    if (text === this.#kept) return
-    this.#kept = text
+    if (text === this.#lastText) return
+    this.#lastText = text
     this.#writes.add(async () => {
-      await writeDurably(join(this.#folder, this.#name), text).catch((error: unknown) => {
+      await writeDurably(join(this.#dir, this.#name), text).catch((error: unknown) => {
         const details = { file: this.#name, error: String(error) }
         this.#log.warn(details, 'failed to persist state file')
       })
@@ -66,7 +66,7 @@ export class Memory<T> {
   }
 
   /** Resolves once all pending writes have finished. */
-  async written(): Promise<void> {
+  async flush(): Promise<void> {
     await this.#writes.idle()
   }
 }

@@ -137,17 +137,19 @@ describe('real-world CSV files', () => {
 })
 
 describe('CSV files that need a setting', () => {
-  it.each<Read & { readonly without?: Settings; readonly says: string; readonly settings: Settings }>([
+  it.each<Read & { readonly without?: Settings; readonly wantError: string; readonly settings: Settings }>([
     {
       name: 'no header',
       content: '4.5,20,0\n5.25,21,1\n',
-      says: "line 1 looks like data (3 of its 3 cells are numbers); write a line above it that names the columns, or name them in the data set's csv.header",
+      wantError:
+        "line 1 looks like data (3 of its 3 cells are numbers); write a line above it that names the columns, or name them in the data set's csv.header",
       settings: { csv: { header: ['bar', 'temp', 'open'] } },
     },
     {
       name: 'points as thousands separators',
       content: 'bar\ttemp\topen\n1.234\t950\t0\n987\t1.250\t1\n',
-      says: "line 2 has a number like 1.234, which may mean 1234 or 1.234; name the decimal mark in the data set's csv.decimal",
+      wantError:
+        "line 2 has a number like 1.234, which may mean 1234 or 1.234; name the decimal mark in the data set's csv.decimal",
       settings: { csv: { decimal: ',' } },
       want: [
         [1234, 950, 0],
@@ -158,7 +160,8 @@ describe('CSV files that need a setting', () => {
       name: 'a sentinel number for missing values',
       content: 'bar,temp,open\n4.5,20,0\n-200,21,1\n',
       without: { missing: [-200] },
-      says: "line 3, column 1 holds a value listed in the data set's missing; fill in the missing values, remove their rows, or set missing for the column in the EdgeModel's inputs",
+      wantError:
+        "line 3, column 1 holds a value listed in the data set's missing; fill in the missing values, remove their rows, or set missing for the column in the EdgeModel's inputs",
       settings: { ...OPTIONAL, missing: [-200] },
       want: [
         [4.5, 20, 0],
@@ -168,19 +171,20 @@ describe('CSV files that need a setting', () => {
     {
       name: 'string labels',
       content: 'bar,temp,open\n4.5,20,shut\n5.25,21,open\n',
-      says: 'line 2, column "open" is not a number (and 1 more line like it); name its classes in the EdgeModel\'s outputs',
+      wantError:
+        'line 2, column "open" is not a number (and 1 more line like it); name its classes in the EdgeModel\'s outputs',
       settings: { labelClasses: ['shut', 'open'] },
     },
     {
       name: 'a timestamp column',
       content:
         'time,bar,temp,open\n2026-03-02T07:00:00+01:00,4.5,20,0\n2026-03-02T07:01:00+01:00,5.25,21,1\n',
-      says: 'line 2, column 1 is a date or time, not a number',
+      wantError: 'line 2, column 1 is a date or time, not a number',
       settings: { time: { column: 'time', format: 'Auto', timeZone: 'UTC' } },
     },
   ])(
     'rejects a file with $name until it is configured',
-    async ({ content, without, says, settings, want = ROWS }) => {
+    async ({ content, without, wantError: says, settings, want = ROWS }) => {
       await expect(read(content, without)).rejects.toThrow(says)
       expect(await read(content, settings)).toEqual(want)
     },

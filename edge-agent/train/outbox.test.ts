@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 
 import { type FinishedUpdate, Outbox } from './outbox.ts'
 
@@ -18,7 +18,7 @@ afterEach(async () => {
   await rm(outbox.folder, { recursive: true })
 })
 
-async function finished(round: number): Promise<FinishedUpdate> {
+async function writeUpdate(round: number): Promise<FinishedUpdate> {
   const bytes = Buffer.from(`update of round ${round}`)
   const update = {
     round,
@@ -31,12 +31,12 @@ async function finished(round: number): Promise<FinishedUpdate> {
     loss: 0.5,
   }
   await writeFile(join(outbox.folder, update.file), bytes)
-  return { ...update, digest: digestOf(bytes), size: bytes.length }
+  return { ...update, digest: computeDigest(bytes), size: bytes.length }
 }
 
 describe('Outbox', () => {
   it('finds a finished update after a restart, but only for its own assignment', async () => {
-    const update = await finished(1)
+    const update = await writeUpdate(1)
     await outbox.put(update)
     const restarted = new Outbox(outbox.folder)
     expect(await restarted.find('round 1')).toEqual(update)
@@ -45,7 +45,7 @@ describe('Outbox', () => {
 
   it("reports the newest update's round, even after a restart", async () => {
     expect(outbox.newestRound).toBeUndefined()
-    await outbox.put(await finished(3))
+    await outbox.put(await writeUpdate(3))
     expect(outbox.newestRound).toBe(3)
     const restarted = new Outbox(outbox.folder)
     await restarted.open()
@@ -53,8 +53,8 @@ describe('Outbox', () => {
   })
 
   it('keeps only the newest update', async () => {
-    await outbox.put(await finished(1))
-    const second = await finished(2)
+    await outbox.put(await writeUpdate(1))
+    const second = await writeUpdate(2)
     await outbox.put(second)
     expect(await outbox.find('round 1')).toBeUndefined()
     expect(await outbox.find('round 2')).toEqual(second)
@@ -71,20 +71,23 @@ describe('Outbox', () => {
       name: 'its record is truncated',
       spoil: async () => await writeFile(join(outbox.folder, 'update.json'), '{"key"'),
     },
-    { name: 'its record points outside the outbox', spoil: async () => await renamed('../1.update') },
+    {
+      name: 'its record points outside the outbox',
+      spoil: async () => await writeRecordWithFile('../1.update'),
+    },
   ])('does not find an update when $name', async ({ spoil }) => {
-    await outbox.put(await finished(1))
+    await outbox.put(await writeUpdate(1))
     await spoil()
     expect(await outbox.find('round 1')).toBeUndefined()
   })
 
   it('does not find an update whose record was never written', async () => {
-    await finished(1)
+    await writeUpdate(1)
     expect(await outbox.find('round 1')).toBeUndefined()
   })
 })
 
-async function renamed(file: string): Promise<void> {
-  const update = await finished(1)
+async function writeRecordWithFile(file: string): Promise<void> {
+  const update = await writeUpdate(1)
   await writeFile(join(outbox.folder, 'update.json'), JSON.stringify({ ...update, file }))
 }

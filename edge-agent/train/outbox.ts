@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { z } from 'zod'
 
-import { digestOfFile } from '#federation/wire/digest.ts'
+import { computeFileDigest } from '#federation/wire/digest.ts'
 import { writeDurably } from '#federation/durable.ts'
 
 import { StateVector } from './client-state.ts'
@@ -54,7 +54,7 @@ export class Outbox {
   async find(key: string): Promise<FinishedUpdate | undefined> {
     const record = await this.newest()
     if (record?.key !== key) return undefined
-    const digest = await digestOfFile(this.path(record)).catch(() => undefined)
+    const digest = await computeFileDigest(this.path(record)).catch(() => undefined)
     return digest === record.digest ? record : undefined
   }
 

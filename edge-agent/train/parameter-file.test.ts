@@ -43,8 +43,8 @@ describe('ParameterFile', () => {
 
   it('rejects a file of the wrong length on every read', async () => {
     const path = await write('a', [1, 2])
-    const refused = { reason: 'GraphsUnusable', message: 'a has 8 bytes, the graphs need 12' }
-    await expect(file.read(path, 3)).rejects.toMatchObject(refused)
-    await expect(file.read(path, 3)).rejects.toMatchObject(refused)
+    const failure = { reason: 'GraphsUnusable', message: 'a has 8 bytes, the graphs need 12' }
+    await expect(file.read(path, 3)).rejects.toMatchObject(failure)
+    await expect(file.read(path, 3)).rejects.toMatchObject(failure)
   })
 })

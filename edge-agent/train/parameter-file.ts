@@ -10,17 +10,17 @@ import { TrainingFailure } from './failures.ts'
 export class ParameterFile {
   #path: string | undefined
   #values = new Float32Array(0)
-  #untouched = new VerifiedFiles()
+  #verified = new VerifiedFiles()
 
   /** Returns the file's float32 values, valid until the next call. Throws unless there are exactly `length`. */
   async read(path: string, length: number): Promise<Float32Array> {
-    if (path === this.#path && this.#values.length === length && (await this.#untouched.has(path))) {
+    if (path === this.#path && this.#values.length === length && (await this.#verified.has(path))) {
       return this.#values
     }
     this.#path = undefined
     if (this.#values.length !== length) this.#values = new Float32Array(length)
     await using file = await open(path)
-    await this.#untouched.add(path)
+    await this.#verified.add(path)
     await fill(file, this.#values, basename(path))
     this.#path = path
     return this.#values

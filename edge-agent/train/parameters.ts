@@ -7,15 +7,15 @@ import { EncodingError } from '#federation/tensors/errors.ts'
 import { updateLayout } from '#federation/tensors/layout.ts'
 import { bytesSource } from '#federation/tensors/source.ts'
 import { readManifest } from '#training/manifest.ts'
-import { digestOf } from '#federation/wire/digest.ts'
-import { blobFile, isWhole } from '#federation/wire/download.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
+import { blobFile, isBlobComplete } from '#federation/wire/download.ts'
 import { writeDurably } from '#federation/durable.ts'
 import type { Blob, ParameterDelta } from '#federation/wire/generated/tributary.ts'
 import type { VerifiedFiles } from '#federation/wire/verified-files.ts'
 
 import { TrainingFailure } from './failures.ts'
 
-export interface DeltaPlace {
+export interface DeltaContext {
   readonly blobFolder: string
   readonly verified: VerifiedFiles
   /** Path of the graph descriptor. */
@@ -27,64 +27,64 @@ export interface DeltaPlace {
  * Returns the parameter file's path, or undefined if the parameters must be downloaded in full.
  * @param deltas newest first: the first produces `parameters`, and each later one the base of the previous
  */
-export async function parametersFromDeltas(
+export async function reconstructParameters(
   parameters: Blob,
   deltas: readonly ParameterDelta[],
-  place: DeltaPlace,
+  context: DeltaContext,
 ): Promise<string | undefined> {
-  const { blobFolder, manifest, fetch, verified } = place
+  const { blobFolder, manifest, fetch, verified } = context
   if (deltas.length === 0) return undefined
   const path = blobFile(blobFolder, parameters)
-  if (await isWhole(path, parameters, verified)) return path
-  const way = await wayFrom(parameters, deltas, place)
-  if (!way) return undefined
+  if (await isBlobComplete(path, parameters, verified)) return path
+  const chain = await findDeltaChain(parameters, deltas, context)
+  if (!chain) return undefined
   try {
     const { parameters: tensors } = readManifest(JSON.parse(await readFile(manifest, 'utf8')))
     const layout = updateLayout(tensors)
-    let values = floats(way.base)
-    for (const blob of way.blobs) {
+    let values = toFloat32(chain.base)
+    for (const blob of chain.blobs) {
       values = await applyDelta(values, bytesSource(await readFile(await fetch(blob))), layout)
     }
     const bytes = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
-    if (digestOf(bytes) !== parameters.digest) return undefined
+    if (computeDigest(bytes) !== parameters.digest) return undefined
     await writeDurably(path, bytes)
     await verified.add(path)
     return path
   } catch (error) {
-    if (isOfNoUse(error)) return undefined
+    if (isUnusableDelta(error)) return undefined
     throw error
   }
 }
 
 /** Deltas are optional, so one that is corrupt or no longer available just causes a full download. */
-function isOfNoUse(error: unknown): boolean {
+function isUnusableDelta(error: unknown): boolean {
   if (error instanceof TrainingFailure) return error.reason === 'BlobRefused'
   return error instanceof EncodingError || error instanceof RangeError
 }
 
-interface Way {
+interface DeltaChain {
   readonly base: Buffer
   /** The deltas, in the order in which they are applied. */
   readonly blobs: readonly Blob[]
 }
 
 /** Finds the shortest delta chain that starts from parameters on disk. */
-async function wayFrom(
+async function findDeltaChain(
   { size }: Blob,
   deltas: readonly ParameterDelta[],
-  { blobFolder, verified }: DeltaPlace,
-): Promise<Way | undefined> {
+  { blobFolder, verified }: DeltaContext,
+): Promise<DeltaChain | undefined> {
   const blobs: Blob[] = []
   for (const { baseDigest, blob } of deltas) {
     if (!blob) return undefined
     blobs.unshift(blob)
     const known = { digest: baseDigest, size }
     const path = blobFile(blobFolder, known)
-    if (await isWhole(path, known, verified)) return { base: await readFile(path), blobs }
+    if (await isBlobComplete(path, known, verified)) return { base: await readFile(path), blobs }
   }
   return undefined
 }
 
-function floats({ buffer, byteOffset, byteLength }: Buffer): Float32Array {
+function toFloat32({ buffer, byteOffset, byteLength }: Buffer): Float32Array {
   return new Float32Array(buffer.slice(byteOffset, byteOffset + byteLength))
 }

@@ -15,12 +15,12 @@ interface Job {
 }
 
 let jobs: Job[]
-let said: ParticipantMessage[]
+let sent: ParticipantMessage[]
 let participant: Participant
 
 beforeEach(() => {
   jobs = []
-  said = []
+  sent = []
   participant = new Participant(
     async (work, _key, signal) =>
       await new Promise((resolve, reject) => {
@@ -32,7 +32,7 @@ beforeEach(() => {
       }),
     pino({ level: 'silent' }),
   )
-  participant.speakThrough((message) => said.push(message))
+  participant.attachStream((message) => sent.push(message))
 })
 
 function train(round: number, deadlineUnixMs = 0): Assignment {
@@ -72,39 +72,39 @@ async function settle(): Promise<void> {
   for (let i = 0; i < 20; i++) await Promise.resolve()
 }
 
-async function give(...assignments: Assignment[]): Promise<void> {
+async function assign(...assignments: Assignment[]): Promise<void> {
   for (const assignment of assignments) participant.receive(assignment)
   await settle()
 }
 
 describe('Participant', () => {
   it('starts a repeated assignment only once', async () => {
-    await give(train(1), train(1))
-    await give(train(1))
+    await assign(train(1), train(1))
+    await assign(train(1))
     expect(jobs).toHaveLength(1)
   })
 
   it('reports the round that it is training', async () => {
     expect(participant.trainingRound).toBeUndefined()
-    await give(train(3))
+    await assign(train(3))
     expect(participant.trainingRound).toBe(3)
-    await give(evaluate(3))
+    await assign(evaluate(3))
     expect(participant.trainingRound).toBeUndefined()
-    await give(train(4))
+    await assign(train(4))
     jobs.at(-1)?.end()
     await settle()
     expect(participant.trainingRound).toBeUndefined()
   })
 
   it('cancels a superseded round without sending a reply', async () => {
-    await give(train(1))
-    await give(train(2))
+    await assign(train(1))
+    await assign(train(2))
     expect(jobs.map(({ signal }) => signal.aborted)).toEqual([true, false])
-    expect(said).toEqual([])
+    expect(sent).toEqual([])
   })
 
   it('never starts a round that is superseded while queued', async () => {
-    await give(train(1), train(2), train(3))
+    await assign(train(1), train(2), train(3))
     expect(jobs.map(({ work }) => work.value.round)).toEqual([3])
   })
 
@@ -131,30 +131,30 @@ describe('Participant', () => {
   })
 
   it('cancels the work on an idle assignment', async () => {
-    await give(train(1))
-    await give(idle)
+    await assign(train(1))
+    await assign(idle)
     expect(jobs[0]?.signal.aborted).toBe(true)
   })
 
   it('resends a cached evaluation when a new stream repeats the assignment', async () => {
-    await give(evaluate(1))
+    await assign(evaluate(1))
     jobs[0]?.end(result)
     await settle()
     const later: ParticipantMessage[] = []
-    participant.speakThrough((message) => later.push(message))
-    await give(evaluate(1))
-    expect(said).toEqual([result])
+    participant.attachStream((message) => later.push(message))
+    await assign(evaluate(1))
+    expect(sent).toEqual([result])
     expect(later).toEqual([result])
     expect(jobs).toHaveLength(1)
   })
 
   it('reports a failure and retries in a new attempt', async () => {
-    await give(train(1, 1000))
+    await assign(train(1, 1000))
     jobs[0]?.fail(new TrainingFailure('DatasetMismatch', 'two columns too few'))
     await settle()
     const failure = { round: 1, reason: 'DatasetMismatch', message: 'two columns too few' }
-    expect(said).toEqual([{ kind: { $case: 'failure', value: failure } }])
-    await give(train(1, 2000))
+    expect(sent).toEqual([{ kind: { $case: 'failure', value: failure } }])
+    await assign(train(1, 2000))
     expect(jobs).toHaveLength(2)
   })
 
@@ -166,15 +166,15 @@ describe('Participant', () => {
     },
     { name: 'an unexpected error', error: new Error('unforeseen'), want: 'InternalError' },
   ])('reports $name as $want', async ({ error, want }) => {
-    await give(train(1))
+    await assign(train(1))
     jobs[0]?.fail(error)
     await settle()
-    expect(said).toMatchObject([{ kind: { value: { reason: want, message: error.message } } }])
+    expect(sent).toMatchObject([{ kind: { value: { reason: want, message: error.message } } }])
   })
 
   it("finishes with the hub's reason", async () => {
-    await give(train(1))
-    await give({ kind: { $case: 'finished', value: { reason: 'Completed' } } })
+    await assign(train(1))
+    await assign({ kind: { $case: 'finished', value: { reason: 'Completed' } } })
     expect(await participant.finished).toBe('Completed')
     expect(jobs[0]?.signal.aborted).toBe(true)
   })

@@ -5,12 +5,12 @@ import type { Logger } from 'pino'
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { Assignment, ParticipantMessage } from '#federation/wire/generated/tributary.ts'
 
-import { type Answer, type Work, react } from './assignments.ts'
-import { causeWithoutData } from './causes.ts'
-import { asTrainingFailure } from './failures.ts'
+import { type WorkOutcome, type Work, decideReaction } from './assignments.ts'
+import { describeDataFreeError } from './causes.ts'
+import { toTrainingFailure } from './failures.ts'
 
 /** Executes the work and returns the reply to send on the stream, if any. */
-export type CarryOut = (
+export type ExecuteWork = (
   work: Work,
   key: string,
   signal: AbortSignal,
@@ -26,16 +26,16 @@ export class Participant {
   /** Resolves with the hub's reason once the campaign has finished. */
   readonly finished: Promise<string>
   readonly #finish: (reason: string) => void
-  readonly #carryOut: CarryOut
+  readonly #executeWork: ExecuteWork
   readonly #log: Logger
   #send: (message: ParticipantMessage) => void = () => {}
   #running: Running | undefined
-  #answered: Answer | undefined
+  #lastOutcome: WorkOutcome | undefined
   /** Canceled work may take a moment to stop, so the next work is queued behind it. */
   readonly #queue = new SerialQueue()
 
-  constructor(carryOut: CarryOut, log: Logger) {
-    this.#carryOut = carryOut
+  constructor(executeWork: ExecuteWork, log: Logger) {
+    this.#executeWork = executeWork
     this.#log = log
     const { promise, resolve } = Promise.withResolvers<string>()
     this.finished = promise
@@ -52,22 +52,22 @@ export class Participant {
    * Attaches a new stream. Its peer may not know that the previous one accepted the update, so the cached outcome is
    * dropped: a repeated assignment offers the update again.
    */
-  speakThrough(send: (message: ParticipantMessage) => void): void {
+  attachStream(send: (message: ParticipantMessage) => void): void {
     this.#send = send
-    if (this.#answered && !this.#answered.message) this.#answered = undefined
+    if (this.#lastOutcome && !this.#lastOutcome.message) this.#lastOutcome = undefined
   }
 
   /** Sends a best-effort message, such as progress. */
-  say(message: ParticipantMessage): void {
+  notify(message: ParticipantMessage): void {
     this.#send(message)
   }
 
   receive(assignment: Assignment): void {
-    const situation = {
+    const state = {
       ...(this.#running && { running: this.#running.key }),
-      ...(this.#answered && { answered: this.#answered }),
+      ...(this.#lastOutcome && { answered: this.#lastOutcome }),
     }
-    const reaction = react(situation, assignment)
+    const reaction = decideReaction(state, assignment)
     switch (reaction.kind) {
       case 'carryOn':
         return
@@ -96,7 +96,7 @@ export class Participant {
   }
 
   /** Resolves once canceled work has stopped and can no longer write to disk. */
-  async ended(): Promise<void> {
+  async idle(): Promise<void> {
     await this.#queue.idle()
   }
 
@@ -109,26 +109,26 @@ export class Participant {
       'work started',
     )
     this.#queue.add(async () => {
-      const message = await this.#finishing(work, key, running.controller.signal)
+      const message = await this.#execute(work, key, running.controller.signal)
       if (this.#running !== running) return
       this.#running = undefined
-      this.#answered = { key, deadlineUnixMs, ...(message && { message }) }
+      this.#lastOutcome = { key, deadlineUnixMs, ...(message && { message }) }
       if (message) this.#send(message)
     })
   }
 
   /** Never rejects: an error becomes a failure reply. */
-  async #finishing(work: Work, key: string, signal: AbortSignal): Promise<ParticipantMessage | undefined> {
+  async #execute(work: Work, key: string, signal: AbortSignal): Promise<ParticipantMessage | undefined> {
     const { round } = work.value
     try {
       signal.throwIfAborted()
-      const message = await this.#carryOut(work, key, signal)
+      const message = await this.#executeWork(work, key, signal)
       this.#log.info({ round, kind: work.kind }, 'work done')
       return message
     } catch (error) {
       if (signal.aborted) return undefined
       // Only the training thread sees the data set, and it redacts its own errors.
-      const { reason, message } = asTrainingFailure(error, causeWithoutData)
+      const { reason, message } = toTrainingFailure(error, describeDataFreeError)
       this.#log.error({ round, kind: work.kind, reason, detail: message }, 'work failed')
       return { kind: { $case: 'failure', value: { round, reason, message: message.slice(0, 1024) } } }
     }

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { afterAll, describe, expect, it } from 'vitest'
 
 import { encodeUpdate, openUpdate } from '#federation/tensors/codec.ts'
-import { typesIn } from '#training/choice.ts'
+import { listTypes } from '#training/choice.ts'
 import { CODECS, UploadCodec } from '#federation/tensors/configuration.ts'
 import { updateLayout } from '#federation/tensors/layout.ts'
 import { decodeAll } from '#federation/tensors/reader.ts'
@@ -19,7 +19,7 @@ import {
 import { Random } from '#training/runtime/random.ts'
 
 import { type LocalResult, type Trainers, trainLocally } from './local-training.ts'
-import { personalParameters, withLocalParameters } from './personal.ts'
+import { getPersonalParameters, withLocalParameters } from './personal.ts'
 
 const file = new URL('../../training/testdata/regression.onnx', import.meta.url)
 const model = readModel(readFileSync(file))
@@ -108,11 +108,11 @@ describe('local parameters', () => {
     const { manifest } = trainers.shared
     const [first] = await twoRounds(trainers, initial)
     const global = plus(initial, first!.update)
-    const own = personalParameters(manifest, global, first!.state)
+    const own = getPersonalParameters(manifest, global, first!.state)
     expect(own.subarray(0, FIRST_LOCAL)).toEqual(global.subarray(0, FIRST_LOCAL))
     expect(local(own)).toEqual(first?.state['localParameters'])
     expect(local(own)).not.toEqual(local(global))
-    expect(personalParameters(manifest, global, {})).toEqual(global)
+    expect(getPersonalParameters(manifest, global, {})).toEqual(global)
   })
 
   it('rejects stored local parameters of the wrong length', async () => {
@@ -123,7 +123,7 @@ describe('local parameters', () => {
     )
   })
 
-  it.each(typesIn(CODECS))(
+  it.each(listTypes(CODECS))(
     'keeps local parameters exactly zero after encoding and decoding with %s',
     async (type) => {
       const fraction = type === 'TopK' || type === 'SparseTernary' ? { fraction: 0.5 } : {}
@@ -177,7 +177,7 @@ describe("Ditto's personal model", () => {
   it('is used for evaluation', async () => {
     const { trainers, initial } = await trainersFor(ditto)
     const [first] = await twoRounds(trainers, initial)
-    const own = personalParameters(trainers.shared.manifest, initial, first!.state)
+    const own = getPersonalParameters(trainers.shared.manifest, initial, first!.state)
     expect(own).toEqual(first?.state['personalModel'])
   })
 })

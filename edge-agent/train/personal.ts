@@ -17,36 +17,36 @@ export function withLocalParameters(
   global: Float32Array,
   state: ClientVectors,
 ): Float32Array {
-  const own = state[LOCAL_PARAMETERS]
-  if (!own) return global
+  const local = state[LOCAL_PARAMETERS]
+  if (!local) return global
   const ranges = localRanges(manifest)
   const length = ranges.reduce((sum, { start, end }) => sum + end - start, 0)
-  if (own.length !== length) {
-    throw new RangeError(`the node stored ${own.length} local parameter values; the graphs have ${length}`)
+  if (local.length !== length) {
+    throw new RangeError(`the node stored ${local.length} local parameter values; the graphs have ${length}`)
   }
   const parameters = global.slice()
   let taken = 0
   for (const { start, end } of ranges) {
-    parameters.set(own.subarray(taken, (taken += end - start)), start)
+    parameters.set(local.subarray(taken, (taken += end - start)), start)
   }
   return parameters
 }
 
 /** Extracts the local parameters from the trained ones, as client state. */
-export function localParametersOf(manifest: TrainingManifest, trained: Float32Array): ClientVectors {
+export function extractLocalParameters(manifest: TrainingManifest, trained: Float32Array): ClientVectors {
   const parts = localRanges(manifest).map(({ start, end }) => trained.subarray(start, end))
   if (parts.length === 0) return {}
-  const own = new Float32Array(parts.reduce((sum, { length }) => sum + length, 0))
+  const local = new Float32Array(parts.reduce((sum, { length }) => sum + length, 0))
   let filled = 0
   for (const part of parts) {
-    own.set(part, filled)
+    local.set(part, filled)
     filled += part.length
   }
-  return { [LOCAL_PARAMETERS]: own }
+  return { [LOCAL_PARAMETERS]: local }
 }
 
 /** The parameters to evaluate: the personal model if there is one, otherwise the global model with local values. */
-export function personalParameters(
+export function getPersonalParameters(
   manifest: TrainingManifest,
   global: Float32Array,
   state: ClientVectors,
@@ -55,7 +55,7 @@ export function personalParameters(
 }
 
 /** One round of Ditto: continues training the personal model, regularized toward the round's global parameters. */
-export async function trainPersonally(
+export async function trainPersonalModel(
   trainer: LocalTrainer,
   round: Omit<TrainRequest, 'constants' | 'onProgress' | 'measureInitialLoss'>,
   state: ClientVectors,

@@ -99,7 +99,7 @@ describe.each(['rows.csv', 'rows.csv.gz'])('a training pod whose data set is %s'
     campaign.assignTraining({ round, training: { ...LOCAL, seed: round } })
     const isOver = () => log.some((line) => /"msg":"work (done|failed)"/.test(line))
     await vi.waitUntil(
-      () => isOver() && (campaign.said('failure').length > 0 || campaign.hub.uploads.size > 0),
+      () => isOver() && (campaign.received('failure').length > 0 || campaign.hub.uploads.size > 0),
       {
         interval: 2,
         timeout: 120_000,
@@ -123,15 +123,15 @@ describe.each(['rows.csv', 'rows.csv.gz'])('a training pod whose data set is %s'
   it('never reveals the target of a broken symbolic link', async () => {
     await rm(path)
     await symlink(join('/', MARKER, 'none.csv'), path)
-    const left = await train()
-    expect(left).toContain('ENOENT: no such file or directory')
-    expect(left).not.toContain(MARKER)
+    const output = await train()
+    expect(output).toContain('ENOENT: no such file or directory')
+    expect(output).not.toContain(MARKER)
   })
 
   it('trains once the file is valid', async () => {
     await rm(path)
     await writeFile(path, name.endsWith('.gz') ? gzipSync(rowsAsCsv(40)) : rowsAsCsv(40))
     await train()
-    expect(campaign.said('failure')).toEqual([])
+    expect(campaign.received('failure')).toEqual([])
   })
 })

@@ -96,7 +96,7 @@ const settings = fc.record(
   } satisfies Record<
     keyof Omit<
       TableSettings,
-      'labelColumns' | 'folderColumns' | 'groupNumbers' | 'extraKeys' | 'folderValues' | 'onColumns'
+      'labelColumns' | 'partitionColumns' | 'groupNumbers' | 'extraKeys' | 'partitionValues' | 'onColumns'
     >,
     unknown
   >,
@@ -118,7 +118,7 @@ const labelColumns = fc.subarray(['y', 'z'], { minLength: 1 })
 // Split by seed because each case does several disk operations, which are slow on a busy machine.
 it.each([1, 2, 3, 4])('never quotes the contents of a malformed text file (seed %i)', async (seed) => {
   const path = join(folder, 'rows.csv')
-  let refused = 0
+  let rejected = 0
   await fc.assert(
     fc.asyncProperty(file, labelColumns, settings, async (content, labels, given) => {
       writeFileSync(path, content)
@@ -126,28 +126,28 @@ it.each([1, 2, 3, 4])('never quotes the contents of a malformed text file (seed 
         ({ notes = [] }) => ({ message: notes.filter(isAboutFile).join(), isRefused: false }),
         (error: unknown) => ({ message: String(error), isRefused: true }),
       )
-      if (isRefused) refused += 1
+      if (isRefused) rejected += 1
       expect(message.replace(folder, '')).not.toContain(MARKER)
     }),
     { numRuns: 500, seed },
   )
-  expect(refused).toBeGreaterThan(250)
+  expect(rejected).toBeGreaterThan(250)
 })
 
 it('never quotes the contents of a malformed typed file', async () => {
   const path = join(folder, 'typed')
-  let refused = 0
+  let rejected = 0
   await fc.assert(
     fc.asyncProperty(typedFile, labelColumns, settings, async ({ write, columns, damage }, labels, given) => {
       write(path, columns)
-      if (damage) await writeFile(path, damaged(await readFile(path), damage))
+      if (damage) await writeFile(path, corrupt(await readFile(path), damage))
       const message = await readTable(path, labels, { ...LIMITS, ...given }).then(() => '', String)
-      if (message !== '') refused += 1
+      if (message !== '') rejected += 1
       expect(message.replace(folder, '')).not.toContain(MARKER)
     }),
     { numRuns: 300, seed: 1 },
   )
-  expect(refused).toBeGreaterThan(150)
+  expect(rejected).toBeGreaterThan(150)
 })
 
 /** The keys of `rename` also contain the marker, but they come from a manifest. */
@@ -156,7 +156,7 @@ function isAboutFile(note: string): boolean {
 }
 
 /** Overwrites the bytes at `at` with `text`, or truncates the file there if `text` is empty. */
-function damaged(content: Buffer, { at, text }: { readonly at: number; readonly text: string }): Buffer {
+function corrupt(content: Buffer, { at, text }: { readonly at: number; readonly text: string }): Buffer {
   const place = at % content.length
   const rest = text === '' ? [] : [Buffer.from(text), content.subarray(place + text.length)]
   return Buffer.concat([content.subarray(0, place), ...rest])

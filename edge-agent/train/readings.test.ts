@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { TrainingManifest } from '#training/index.ts'
 
 import { type Reading, Readings } from '../testing/readings.ts'
-import { type Extent, readDataset, withKnownLabels } from './dataset.ts'
+import { type Extent, readDataset, dropInvalidLabels } from './dataset.ts'
 import { DatasetConfiguration } from './dataset-configuration.ts'
 
 const HOUR = 3_600_000
@@ -43,7 +43,7 @@ async function read(changes: Changes = {}, again?: Extent) {
   return { features: [...features], labels: [...labels], skipped, extent, table }
 }
 
-const refusal = async (changes?: Changes): Promise<string> =>
+const readError = async (changes?: Changes): Promise<string> =>
   await read(changes).then(
     () => '',
     (error: unknown) => String(error).replaceAll(`${folder}/`, ''),
@@ -51,14 +51,14 @@ const refusal = async (changes?: Changes): Promise<string> =>
 
 type Row = readonly [hour: number, device: string, ...values: (number | null)[]]
 
-function keep(sensor: string, columns: readonly string[], ...rows: readonly Row[]): void {
+function storeRows(sensor: string, columns: readonly string[], ...rows: readonly Row[]): void {
   using readings = new Readings(join(folder, `${sensor}.sqlite`), columns)
   readings.add(...rows.map(([hour, device, ...values]): Reading => ({ time: hour * HOUR, device, values })))
 }
 
 describe('sensor readings', () => {
   it('skips rows that lack a required input or the label', async () => {
-    keep(
+    storeRows(
       'presses',
       ['heat', 'fault', 'other'],
       [1, 'a', 10, 0, null],
@@ -76,7 +76,7 @@ describe('sensor readings', () => {
   })
 
   it('excludes rows with a missing value from windows', async () => {
-    keep(
+    storeRows(
       'presses',
       ['heat', 'fault'],
       [1, 'a', 10, 0],
@@ -90,22 +90,22 @@ describe('sensor readings', () => {
   })
 
   it('does not take a label from across a missing step', async () => {
-    keep('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 1], [9, 'a', 30, 2])
+    storeRows('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 1], [9, 'a', 30, 2])
     expect(await read({ ahead: 1, stepSeconds: 3600 })).toMatchObject({ features: [10], labels: [1] })
   })
 
   it("drops samples whose label is outside the model's class range", async () => {
-    keep('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, -1], [3, 'a', 30, 1])
+    storeRows('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, -1], [3, 'a', 30, 1])
     const manifest = { loss: {}, label: { type: 'int32', classes: 2 } } as TrainingManifest
-    const { rows, features, labels, spans = [] } = withKnownLabels((await read()).table, manifest)
+    const { rows, features, labels, spans = [] } = dropInvalidLabels((await read()).table, manifest)
     expect([rows, [...features], [...labels]]).toEqual([2, [10, 30], [0, 1]])
     expect([...spans]).toEqual([HOUR, HOUR, 3 * HOUR, 3 * HOUR])
   })
 
   it('drops rows with an undeclared class and fails only if no label is valid', async () => {
-    keep('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 7], [3, 'a', 30, 1])
+    storeRows('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 7], [3, 'a', 30, 1])
     expect((await read({ labelClasses: ['0', '1'] })).labels).toEqual([0, 1])
-    expect(await refusal({ labelClasses: ['good', 'bad'] })).toContain(
+    expect(await readError({ labelClasses: ['good', 'bad'] })).toContain(
       "data set presses.sqlite: none of its 3 labels is a class declared in the EdgeModel's outputs",
     )
   })
@@ -126,27 +126,27 @@ describe('sensor readings', () => {
     {
       name: 'the table is empty',
       given: () => {
-        keep('presses', ['heat', 'fault'])
+        storeRows('presses', ['heat', 'fault'])
       },
       want: 'this node has no readings of the sensor yet',
     },
     {
       name: 'no row has all values',
       given: () => {
-        keep('presses', ['heat', 'fault'], [1, 'a', null, 0], [2, 'a', null, 0])
+        storeRows('presses', ['heat', 'fault'], [1, 'a', null, 0], [2, 'a', null, 0])
       },
       want: 'none of its 2 samples has all values: 2 rows lack column "heat"; let the EdgeModel',
     },
     {
       name: 'a column is missing',
       given: () => {
-        keep('presses', ['warmth', 'fault'], [1, 'a', 1, 0])
+        storeRows('presses', ['warmth', 'fault'], [1, 'a', 1, 0])
       },
       want: 'column "heat" is not in the file',
     },
   ])('explains why there are no samples when $name', async ({ given, want }) => {
     await given()
-    expect(await refusal()).toContain(`data set presses.sqlite: ${want}`)
+    expect(await readError()).toContain(`data set presses.sqlite: ${want}`)
   })
 })
 
@@ -156,11 +156,11 @@ describe('delayed labels', () => {
   const heat = (device: string, ...hours: number[]): Row[] => hours.map((hour) => [hour, device, hour])
 
   beforeEach(() => {
-    keep('presses', ['heat'], ...heat('a', 1, 2, 3, 4, 5, 6), ...heat('b', 3, 4))
+    storeRows('presses', ['heat'], ...heat('a', 1, 2, 3, 4, 5, 6), ...heat('b', 3, 4))
   })
 
   it("uses the device's first label within the deadline", async () => {
-    keep('findings', ['fault'], [4, 'a', 1], [4.5, 'a', 2], [4, 'b', null], [6, 'b', 3], [5, 'c', 4])
+    storeRows('findings', ['fault'], [4, 'a', 1], [4.5, 'a', 2], [4, 'b', null], [6, 'b', 3], [5, 'c', 4])
     const { features, labels, skipped } = await read(later)
     expect(features).toEqual([2, 3, 4, 4])
     expect(labels).toEqual([1, 1, 1, 3])
@@ -168,39 +168,39 @@ describe('delayed labels', () => {
   })
 
   it('applies the default label only after the deadline has passed', async () => {
-    keep('findings', ['fault'], [4, 'a', 1])
+    storeRows('findings', ['fault'], [4, 'a', 1])
     expect(await read(otherwise)).toMatchObject({ features: [1, 2, 3, 3, 4], labels: [0, 1, 1, 0, 1] })
-    keep('findings', ['fault'], [6.5, 'b', 1])
+    storeRows('findings', ['fault'], [6.5, 'b', 1])
     expect(await read(otherwise)).toMatchObject({ features: [1, 2, 3, 3, 4, 4], labels: [0, 1, 1, 0, 1, 0] })
   })
 
   it('handles a label file that does not exist yet', async () => {
     expect(await read(otherwise)).toMatchObject({ features: [1, 2, 3, 3], labels: [0, 0, 0, 0] })
-    expect(await refusal(later)).toContain('presses.sqlite: none of its 8 samples has a label yet')
+    expect(await readError(later)).toContain('presses.sqlite: none of its 8 samples has a label yet')
   })
 
   it('maps delayed labels to classes', async () => {
-    keep('findings', ['fault'], [4, 'a', 12])
+    storeRows('findings', ['fault'], [4, 'a', 12])
     expect((await read({ ...otherwise, labelLimits: [20, 10] })).labels).toEqual([2, 1, 1, 2, 1])
     const labelClasses = ['12', '0']
     expect((await read({ ...otherwise, labelClasses })).labels).toEqual([1, 0, 0, 1, 0])
   })
 
   it("ignores a label that arrives before the sample's last step ends", async () => {
-    keep('findings', ['fault'], [4.5, 'a', 1])
+    storeRows('findings', ['fault'], [4.5, 'a', 1])
     expect((await read({ ...later, stepSeconds: 3600 })).features).toEqual([2, 3])
   })
 
   it('picks up a label that is six hours late on the next read', async () => {
     const shift = { labelsFrom: { ...later.labelsFrom, withinSeconds: 8 * 3600 } }
-    keep('findings', ['fault'], [1, 'a', 0])
+    storeRows('findings', ['fault'], [1, 'a', 0])
     expect(await read(shift)).toMatchObject({ features: [1], labels: [0] })
-    keep('findings', ['fault'], [10, 'b', 1])
+    storeRows('findings', ['fault'], [10, 'b', 1])
     expect(await read(shift)).toMatchObject({ features: [1, 3, 4], labels: [0, 1, 1] })
   })
 
   it("measures the deadline from a window's last row", async () => {
-    keep('findings', ['fault'], [4, 'a', 1])
+    storeRows('findings', ['fault'], [4, 'a', 1])
     const window = { rows: 2, order: 'RowsFirst' }
     expect(await read({ ...later, window })).toMatchObject({
       features: [1, 2, 2, 3, 3, 4],
@@ -209,19 +209,19 @@ describe('delayed labels', () => {
   })
 
   it('names the label file or the invalid field in errors', async () => {
-    keep('findings', ['finding'], [4, 'a', 1])
-    expect(await refusal(later)).toContain('findings.sqlite: label column "fault" is not in the file')
+    storeRows('findings', ['finding'], [4, 'a', 1])
+    expect(await readError(later)).toContain('findings.sqlite: label column "fault" is not in the file')
     const labelsFrom = { ...later.labelsFrom, file: 'none.sqlite', otherwise: 'fine' }
-    expect(await refusal({ labelsFrom })).toContain(
+    expect(await readError({ labelsFrom })).toContain(
       'outputs.later.otherwise of the EdgeModel is "fine", expected a number',
     )
   })
 
   it('reproduces an earlier read after rows and labels are appended', async () => {
-    keep('findings', ['fault'], [4, 'a', 1])
+    storeRows('findings', ['fault'], [4, 'a', 1])
     const first = await read(otherwise)
-    keep('presses', ['heat'], ...heat('b', 2, 9))
-    keep('findings', ['fault'], [3.5, 'a', 5])
+    storeRows('presses', ['heat'], ...heat('b', 2, 9))
+    storeRows('findings', ['fault'], [3.5, 'a', 5])
     expect(await read(otherwise, first.extent)).toEqual(first)
     expect((await read(otherwise)).labels).not.toEqual(first.labels)
   })

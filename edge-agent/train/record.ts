@@ -3,11 +3,11 @@ import { readFile, stat } from 'node:fs/promises'
 
 import type { z } from 'zod'
 
-const MAXIMUM_BYTES = 256 * 1024
+const MAX_BYTES = 256 * 1024
 
 export async function readRecord<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
   try {
-    if ((await stat(path)).size > MAXIMUM_BYTES) return undefined
+    if ((await stat(path)).size > MAX_BYTES) return undefined
     return schema.parse(JSON.parse(await readFile(path, 'utf8')))
   } catch {
     return undefined

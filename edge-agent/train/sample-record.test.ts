@@ -17,13 +17,13 @@ it.each([
 ])('reads $stored, and writes no version marker', async ({ stored, want }) => {
   await writeFile(file, stored)
   const records = new SampleRecords(file)
-  const record = await records.of(undefined)
+  const record = await records.load(undefined)
   expect(record).toStrictEqual(want)
-  await records.keep(undefined, { ...record, border: 6 })
+  await records.save(undefined, { ...record, border: 6 })
   expect(await readFile(file, 'utf8')).toBe('{"border":6}')
 })
 
 it('rejects a record of a newer release', async () => {
   await writeFile(file, '{"formatVersion":2,"borders":[5]}')
-  await expect(new SampleRecords(file).of(undefined)).rejects.toThrow(/samples.json: format version 2 /)
+  await expect(new SampleRecords(file).load(undefined)).rejects.toThrow(/samples.json: format version 2 /)
 })

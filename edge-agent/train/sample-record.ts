@@ -27,11 +27,11 @@ const SampleRecord = z.strictObject({
 })
 export type SampleRecord = z.infer<typeof SampleRecord>
 
-const Marked = z.looseObject({ formatVersion: z.int().min(1).optional() })
+const Versioned = z.looseObject({ formatVersion: z.int().min(1).optional() })
 
 /** A corrupt record is treated as absent. A newer format is an error: ignoring it could hold out trained samples. */
 async function readSampleRecord(file: string): Promise<SampleRecord> {
-  const { formatVersion = 1, ...record } = (await readRecord(file, Marked)) ?? {}
+  const { formatVersion = 1, ...record } = (await readRecord(file, Versioned)) ?? {}
   if (formatVersion > 1)
     throw new TrainingFailure('DiskUnusable', `${file}: ${describeNewerFormat(formatVersion)}`)
   return SampleRecord.safeParse(record).data ?? {}
@@ -39,25 +39,25 @@ async function readSampleRecord(file: string): Promise<SampleRecord> {
 
 export class SampleRecords {
   readonly #file: string | undefined
-  readonly #known = new Map<string | undefined, SampleRecord>()
+  readonly #cache = new Map<string | undefined, SampleRecord>()
 
   /** @param file if absent, records are kept only in memory, and may then cover several devices */
   constructor(file?: string) {
     this.#file = file
   }
 
-  async of(device: string | undefined): Promise<SampleRecord> {
-    const known = this.#known.get(device)
-    if (known || this.#file === undefined) return known ?? {}
+  async load(device: string | undefined): Promise<SampleRecord> {
+    const cached = this.#cache.get(device)
+    if (cached || this.#file === undefined) return cached ?? {}
     return await readSampleRecord(this.#file)
   }
 
   /** Stores the record. It is persisted before this resolves, unless it has neither a border nor row numbers. */
-  async keep(device: string | undefined, record: SampleRecord): Promise<void> {
-    const isNews = JSON.stringify(record) !== JSON.stringify(await this.of(device))
-    const saysAnything = record.border !== undefined || record.extent?.ends !== undefined
-    if (this.#file !== undefined && isNews && saysAnything)
+  async save(device: string | undefined, record: SampleRecord): Promise<void> {
+    const hasChanged = JSON.stringify(record) !== JSON.stringify(await this.load(device))
+    const hasContent = record.border !== undefined || record.extent?.ends !== undefined
+    if (this.#file !== undefined && hasChanged && hasContent)
       await writeDurably(this.#file, JSON.stringify(record))
-    this.#known.set(device, record)
+    this.#cache.set(device, record)
   }
 }

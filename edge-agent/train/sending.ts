@@ -25,13 +25,13 @@ export interface SendContext {
 }
 
 /** An update to upload. `neverSent` is true only if this process has just trained it. */
-export interface Outgoing extends StoredUpdate {
+export interface PendingUpdate extends StoredUpdate {
   readonly neverSent: boolean
 }
 
-export async function send(
+export async function submitUpdate(
   context: SendContext,
-  { update, path, neverSent }: Outgoing,
+  { update, path, neverSent }: PendingUpdate,
   signal: AbortSignal,
 ): Promise<void> {
   const { campaign, node, http, random, log } = context
@@ -57,28 +57,28 @@ export async function send(
     throw new TrainingFailure('UpdateRefused', `${outcome.reason}: ${outcome.detail}`)
   }
   log.info({ round, ...outcome }, 'update upload finished')
-  if (outcome.kind === 'accepted') await keep(context, update)
+  if (outcome.kind === 'accepted') await commitAccepted(context, update)
 }
 
 /** Commits the last update's state if it was accepted but the pod stopped before handling the response. */
-export async function settle(context: SendContext, signal: AbortSignal): Promise<void> {
+export async function recoverLastUpdate(context: SendContext, signal: AbortSignal): Promise<void> {
   const { campaign, node, http, random, outbox, state, log } = context
   const last = await outbox.newest()
-  if (!last || last.state.length === 0 || (await state.follows(last.digest))) return
+  if (!last || last.state.length === 0 || (await state.isCommitted(last.digest))) return
   const { round, digest } = last
   const options = { http, signal, random, onRetry: retryLogger(log, 'update status query') }
   const accepted = await isAccepted({ campaign, round, participant: node, digest }, options)
   log.info({ round, accepted }, 'resolved status of last update')
-  if (accepted) await keep(context, last)
+  if (accepted) await commitAccepted(context, last)
 }
 
-async function keep({ state, onAccepted }: SendContext, update: FinishedUpdate): Promise<void> {
+async function commitAccepted({ state, onAccepted }: SendContext, update: FinishedUpdate): Promise<void> {
   onAccepted(update.round)
   if (update.state.length > 0) await state.commit(update.digest, update.round, update.state)
 }
 
-export function retryLogger(log: Logger, what: string): (error: Error, waitMs: number) => void {
+export function retryLogger(log: Logger, operation: string): (error: Error, waitMs: number) => void {
   return (error, waitMs) => {
-    log.warn({ error: error.message, waitMs }, `${what} failed; retrying`)
+    log.warn({ error: error.message, waitMs }, `${operation} failed; retrying`)
   }
 }

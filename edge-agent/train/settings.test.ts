@@ -26,7 +26,7 @@ async function read(content: string | Buffer, settings: Given): Promise<Table> {
   return await readTable(path, settings.labelColumns ?? ['y'], { ...LIMITS, ...settings })
 }
 
-const refusal = async (content: string, settings: Given): Promise<string> =>
+const readError = async (content: string, settings: Given): Promise<string> =>
   await read(content, settings).then(() => '', String)
 
 describe('data set settings', () => {
@@ -147,42 +147,43 @@ describe('data set settings', () => {
 
   it('reports the line of a missing-value number in a required column', async () => {
     const rows = Array.from({ length: 200 }, (_, row) => (row === 150 ? '1,-200,0' : '-200,2,0'))
-    const message = await refusal(['a,b,y', ...rows, ''].join('\n'), { ...optional, missing: [-200] })
+    const message = await readError(['a,b,y', ...rows, ''].join('\n'), { ...optional, missing: [-200] })
     expect(message).toContain(`line 152, column "b" holds a value listed in the data set's missing; fill in`)
   })
 
-  it.each<{ name: string; content: string; settings: Given; says: string }>([
+  it.each<{ name: string; content: string; settings: Given; wantError: string }>([
     {
       name: 'an ambiguous thousands separator',
       content: 'a|b|y\n987|2|0\n1.234|2|0\n',
       settings: {},
-      says: "line 3 has a number like 1.234, which may mean 1234 or 1.234; name the decimal mark in the data set's csv.decimal",
+      wantError:
+        "line 3 has a number like 1.234, which may mean 1234 or 1.234; name the decimal mark in the data set's csv.decimal",
     },
     {
       name: 'a decimal mark other than the declared one',
       content: 'a;b;y\n1.5;2;0\n',
       settings: { csv: { decimal: ',' } },
-      says: 'line 2, column 1 is not a plain number',
+      wantError: 'line 2, column 1 is not a plain number',
     },
     {
       name: 'rows whose width differs from csv.header',
       content: '1,2,0\n',
       settings: { csv: { header: ['a', 'y'] } },
-      says: "line 1 has 3 cells, expected 2 as in the data set's csv.header",
+      wantError: "line 1 has 3 cells, expected 2 as in the data set's csv.header",
     },
     {
       name: 'a csv.header without the label',
       content: '1,2\n',
       settings: { csv: { header: ['a', 'b'] } },
-      says: 'label column "y" is not in the data set\'s csv.header',
+      wantError: 'label column "y" is not in the data set\'s csv.header',
     },
     {
       name: 'a rename that duplicates a column name',
       content: 'a,b,y\n1,2,0\n',
       settings: { rename: { b: 'a' } },
-      says: 'the header gives columns 1 and 2 the same name',
+      wantError: 'the header gives columns 1 and 2 the same name',
     },
-  ])('rejects $name', async ({ content, settings, says }) => {
-    expect(await refusal(content, settings)).toContain(says)
+  ])('rejects $name', async ({ content, settings, wantError: says }) => {
+    expect(await readError(content, settings)).toContain(says)
   })
 })

@@ -27,7 +27,7 @@ async function read(
   return await readTable(join(folder, 'day-*.csv*'), ['y'], { ...LIMITS, ...options })
 }
 
-const refusal = async (...given: Parameters<typeof read>): Promise<string> =>
+const readError = async (...given: Parameters<typeof read>): Promise<string> =>
   await read(...given).then(
     () => '',
     (error: unknown) => String(error).replace(folder, ''),
@@ -87,34 +87,39 @@ describe('multi-file data sets', () => {
     expect([...(spans ?? [])]).toEqual([1000, 5000, 2000, 3000])
   })
 
-  it.each<{ name: string; files: Record<string, string>; options?: Partial<TableOptions>; says: string }>([
+  it.each<{
+    name: string
+    files: Record<string, string>
+    options?: Partial<TableOptions>
+    wantError: string
+  }>([
     {
       name: 'none',
       files: { 'a.csv': 'a,y\n1,2\n' },
-      says: 'no non-empty file matches the pattern; other entries in the directory: 1',
+      wantError: 'no non-empty file matches the pattern; other entries in the directory: 1',
     },
     {
       name: 'files with different columns',
       files: { 'day-1.csv': 'a,b,y\n1,2,3\n', 'day-2.csv': 'a,c,y\n1,2,3\n' },
-      says: 'file 2 of 2 by name: its columns differ from those of the first file',
+      wantError: 'file 2 of 2 by name: its columns differ from those of the first file',
     },
     {
       name: 'too many rows in total',
       files: { 'day-1.csv': 'a,y\n1,2\n3,4\n', 'day-2.csv': 'a,y\n1,2\n3,4\n' },
       options: { maximumRows: 3 },
-      says: 'file 2 of 2 by name: it has more than 1 rows',
+      wantError: 'file 2 of 2 by name: it has more than 1 rows',
     },
     {
       name: 'invalid cells in some files',
       files: Object.fromEntries(
         ['x', '1', '2 C', '', 'x', 'x'].map((cell, day) => [`day-${day}.csv`, `a,b,y\n${cell},0,0\n`]),
       ),
-      says:
+      wantError:
         'file 1 of 6 by name: line 2, column 1 is not a number; expected a finite decimal number within float32, such as 12.5 or -3e-4; ' +
         "list words that mean a missing value in the data set's missing; name the model's columns in the EdgeModel's inputs, so that others are not read; file 3 of 6",
     },
-  ])('rejects a pattern that matches $name', async ({ files, options, says }) => {
-    const message = await refusal(files, options)
+  ])('rejects a pattern that matches $name', async ({ files, options, wantError: says }) => {
+    const message = await readError(files, options)
     expect(message).toContain(`data set /day-*.csv*: ${says}`)
     // File names must not leave the node.
     expect(message).not.toMatch(/day-\d/)
@@ -122,7 +127,9 @@ describe('multi-file data sets', () => {
 
   it('rejects a symlink that points outside the directory', async () => {
     await symlink('/etc/hostname', join(folder, 'day-1.csv'))
-    expect(await refusal({})).toContain('file 1 of 1 by name is a symlink that points outside the directory')
+    expect(await readError({})).toContain(
+      'file 1 of 1 by name is a symlink that points outside the directory',
+    )
   })
 })
 
@@ -139,18 +146,18 @@ describe.each([
 
   it('is rejected if there are too many such files', async () => {
     const files = { 'day-1.csv': 'a,y\n1,0\n', 'day-2.csv': content, 'day-3.csv': content }
-    expect(await refusal(files)).toContain('file 2 of 3 by name')
+    expect(await readError(files)).toContain('file 2 of 3 by name')
   })
 })
 
 it('reports a dangling symlink', async () => {
   await symlink('gone.csv', join(folder, 'day-2.csv'))
-  expect(await refusal({ 'day-1.csv': 'a,y\n1,0\n' })).toContain('a dangling symlink')
+  expect(await readError({ 'day-1.csv': 'a,y\n1,0\n' })).toContain('a dangling symlink')
 })
 
 it('reports a file that is deleted while another is being read', async () => {
   const onColumns = (): void => rmSync(join(folder, 'day-2.csv'))
   expect(
-    await refusal({ 'day-1.csv': '{"a":1,"y":0}\n', 'day-2.csv': 'a,y\n1,0\n' }, { onColumns }),
+    await readError({ 'day-1.csv': '{"a":1,"y":0}\n', 'day-2.csv': 'a,y\n1,0\n' }, { onColumns }),
   ).toContain('file 2 of 2 by name: it was deleted while the data set was being read')
 })

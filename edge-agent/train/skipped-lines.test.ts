@@ -10,10 +10,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/skipped.ts'
 
 import { readText } from './formats/text.ts'
-import { contentOf } from './table/content.ts'
+import { readTextChunks } from './table/content.ts'
 import type { Rows } from './table/rows.ts'
 import type { TableSettings } from './table/settings.ts'
-import { TableReader } from './table/table-reader.ts'
+import { CsvReader } from './table/table-reader.ts'
 
 const LIMITS = { maximumBytes: 4 * 1024 ** 3, maximumRows: 1e6 }
 const TIME = { column: 'time', format: 'Auto', timeZone: 'UTC' } as const
@@ -398,27 +398,27 @@ it('reads 100,000 columns', async () => {
   expect(features).toHaveLength(200_000)
 })
 
-const timeOf = (row: number): string => new Date(Date.UTC(2026, 2, 1, 0, row)).toISOString()
-const cellsOf = (row: number): string[] => [
+const formatRowTime = (row: number): string => new Date(Date.UTC(2026, 2, 1, 0, row)).toISOString()
+const createCells = (row: number): string[] => [
   String(row),
-  timeOf(row),
+  formatRowTime(row),
   'A',
   row % 5 === 0 ? '"two\nlines"' : 'x',
   '1',
 ]
-const changed = (column: number, cell: string) => (row: number) =>
-  cellsOf(row).with(3, 'x').with(column, cell).join()
+const withCell = (column: number, cell: string) => (row: number) =>
+  createCells(row).with(3, 'x').with(column, cell).join()
 
 /** Faulty lines that may replace a row. */
 const FAULTS: readonly (readonly [reason: SkipReason, write: (row: number) => string])[] = [
-  ['brokenLine', (row) => cellsOf(row).slice(0, 2).join().slice(0, -3)],
-  ['brokenLine', changed(4, '1,7')],
-  ['brokenLine', changed(0, '"7')],
-  ['brokenLine', changed(3, '"x"y')],
+  ['brokenLine', (row) => createCells(row).slice(0, 2).join().slice(0, -3)],
+  ['brokenLine', withCell(4, '1,7')],
+  ['brokenLine', withCell(0, '"7')],
+  ['brokenLine', withCell(3, '"x"y')],
   ['zeroBytes', (row) => `${row},${'\0'.repeat(30)}`],
-  ['invalidTime', changed(1, 'soon')],
-  ['missingGroup', changed(2, '')],
-  ['missingLabel', changed(4, 'NaN')],
+  ['invalidTime', withCell(1, 'soon')],
+  ['missingGroup', withCell(2, '')],
+  ['missingLabel', withCell(4, 'NaN')],
   ['comment', () => '# restarted'],
   ['repeatedHeader', () => 'a,time,id,note,y'],
 ]
@@ -433,15 +433,15 @@ it('reads or counts every row regardless of chunk boundaries', async () => {
     fc.asyncProperty(file, async ({ faults, lineEnd, chunkBytes }) => {
       const faultAt = new Map(faults)
       const rows = Array.from({ length: 64 }, (_, row) => row)
-      const lines = rows.map((row) => faultAt.get(row)?.[1](row) ?? cellsOf(row).join())
+      const lines = rows.map((row) => faultAt.get(row)?.[1](row) ?? createCells(row).join())
       const bytes = Buffer.from(['a,time,id,note,y', ...lines, ''].join(lineEnd))
-      const reader = new TableReader({ ...NAMED, labelColumns: ['y'], time: TIME, groupBy: ['id'] }, 100)
+      const reader = new CsvReader({ ...NAMED, labelColumns: ['y'], time: TIME, groupBy: ['id'] }, 100)
       for (let at = 0; at < bytes.length; at += chunkBytes) reader.read(bytes.subarray(at, at + chunkBytes))
       const table = await reader.end()
       const [kept, skipped]: [number[], Skipped] = [rows.filter((row) => !faultAt.has(row)), {}]
       for (const [reason] of faultAt.values()) countSkipped(skipped, reason)
       expect([...table.features]).toEqual(kept)
-      expect([...(table.times ?? [])]).toEqual(kept.map((row) => Date.parse(timeOf(row))))
+      expect([...(table.times ?? [])]).toEqual(kept.map((row) => Date.parse(formatRowTime(row))))
       expect(table.skipped).toEqual(skipped)
     }),
     { numRuns: 150 },
@@ -460,7 +460,7 @@ it.each([1, 100_000])('reads gzip members of %i rows that follow zero bytes', as
 it('rejects a file that is truncated while it is read', async () => {
   const path = join(folder, 'rotated.csv')
   await writeFile(path, '1,0\n'.repeat(100_000))
-  const chunks = contentOf(path, LIMITS.maximumBytes)
+  const chunks = readTextChunks(path, LIMITS.maximumBytes)
   await chunks.next()
   await truncate(path, 0)
   await expect(chunks.next()).rejects.toThrow('it was truncated while being read')

@@ -4,7 +4,7 @@ import { Random } from '#training/runtime/random.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 
 import { TrainingFailure } from './failures.ts'
-import { areWindows, divideInTime } from './windows/border.ts'
+import { areWindows, splitAtTime } from './windows/border.ts'
 
 export interface Split {
   readonly fraction: number
@@ -27,22 +27,22 @@ export interface SplitSamples {
 const HOLDOUT_STREAM = 0x686f6c64
 
 /** At least 1 if the fraction is above 0. */
-export function heldOutRows(count: number, fraction: number): number {
+export function countHeldOut(count: number, fraction: number): number {
   return fraction > 0 ? Math.max(1, Math.floor(count * fraction)) : 0
 }
 
 /** Throws if no training sample would remain, unless the fraction is 1. */
 export function splitSamples(samples: Samples, split: Split, path: string): SplitSamples {
   const { count } = samples
-  const heldOut = heldOutRows(count, split.fraction)
+  const heldOut = countHeldOut(count, split.fraction)
   if (heldOut >= count && split.fraction < 1) {
-    throw mismatch(path, `holding out ${heldOut} of its ${count} rows leaves none to train on`)
+    throw mismatchError(path, `holding out ${heldOut} of its ${count} rows leaves none to train on`)
   }
   if (split.spans) return splitInTime(samples, { ...split, spans: split.spans }, path)
   if (split.kind === HoldoutSplit.RANDOM) return splitRandomly(samples, heldOut, split.seed)
   return {
-    training: rowsBetween(samples, 0, count - heldOut),
-    heldOut: rowsBetween(samples, count - heldOut, count),
+    training: sliceRows(samples, 0, count - heldOut),
+    heldOut: sliceRows(samples, count - heldOut, count),
   }
 }
 
@@ -51,21 +51,21 @@ function splitInTime(
   { kind, spans, fraction, seed, border: earliest }: Split & { readonly spans: Float64Array },
   path: string,
 ): SplitSamples {
-  const newest = heldOutRows(samples.count, fraction)
+  const newest = countHeldOut(samples.count, fraction)
   if (kind === HoldoutSplit.RANDOM) {
     if (!areWindows(spans)) return splitRandomly(samples, newest, seed)
     const remedy = 'set evaluation.split of the FederatedRound to Tail'
-    throw mismatch(path, `randomly held-out windows would share rows with training windows; ${remedy}`)
+    throw mismatchError(path, `randomly held-out windows would share rows with training windows; ${remedy}`)
   }
-  const { border, training, heldOut } = divideInTime(spans, newest, earliest)
+  const { border, training, heldOut } = splitAtTime(spans, newest, earliest)
   if (training.length === 0 && fraction < 1) {
-    const most = `the newest ${newest} of its ${samples.count} samples are held out, and all others overlap them`
-    throw mismatch(path, `${most}; lower evaluation.holdoutFraction or add more rows`)
+    const problem = `the newest ${newest} of its ${samples.count} samples are held out, and all others overlap them`
+    throw mismatchError(path, `${problem}; lower evaluation.holdoutFraction or add more rows`)
   }
-  return { border, training: rowsAt(samples, training), heldOut: rowsAt(samples, heldOut) }
+  return { border, training: selectRows(samples, training), heldOut: selectRows(samples, heldOut) }
 }
 
-function mismatch(path: string, message: string): TrainingFailure {
+function mismatchError(path: string, message: string): TrainingFailure {
   return new TrainingFailure('DatasetMismatch', `data set ${path}: ${message}`)
 }
 
@@ -73,12 +73,12 @@ function splitRandomly(samples: Samples, heldOut: number, seed: number): SplitSa
   const order = Uint32Array.from({ length: samples.count }, (_, index) => index)
   new Random(seed, HOLDOUT_STREAM).shuffle(order)
   return {
-    training: rowsAt(samples, order.subarray(heldOut).sort()),
-    heldOut: rowsAt(samples, order.subarray(0, heldOut).sort()),
+    training: selectRows(samples, order.subarray(heldOut).sort()),
+    heldOut: selectRows(samples, order.subarray(0, heldOut).sort()),
   }
 }
 
-function rowsBetween({ x, y, count }: Samples, from: number, to: number): Samples {
+function sliceRows({ x, y, count }: Samples, from: number, to: number): Samples {
   const [xSize, ySize] = [x.length / count, y.length / count]
   return {
     x: x.subarray(from * xSize, to * xSize),
@@ -88,19 +88,19 @@ function rowsBetween({ x, y, count }: Samples, from: number, to: number): Sample
 }
 
 /** @param rows sorted ascending */
-function rowsAt(samples: Samples, rows: Uint32Array): Samples {
+function selectRows(samples: Samples, rows: Uint32Array): Samples {
   const { x, y, count } = samples
   const [first = 0, last = -1] = [rows[0], rows.at(-1)]
-  if (last - first + 1 === rows.length) return rowsBetween(samples, first, last + 1)
+  if (last - first + 1 === rows.length) return sliceRows(samples, first, last + 1)
   const [xSize, ySize] = [x.length / count, y.length / count]
   const chosen: Samples = {
     x: new Float32Array(rows.length * xSize),
     y: y instanceof Int32Array ? new Int32Array(rows.length * ySize) : new Float32Array(rows.length * ySize),
     count: rows.length,
   }
-  for (const [place, row] of rows.entries()) {
-    chosen.x.set(x.subarray(row * xSize, (row + 1) * xSize), place * xSize)
-    chosen.y.set(y.subarray(row * ySize, (row + 1) * ySize), place * ySize)
+  for (const [index, row] of rows.entries()) {
+    chosen.x.set(x.subarray(row * xSize, (row + 1) * xSize), index * xSize)
+    chosen.y.set(y.subarray(row * ySize, (row + 1) * ySize), index * ySize)
   }
   return chosen
 }

@@ -6,17 +6,17 @@ import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { DataReport } from '#federation/wire/data-report.ts'
 
-import { causeOf } from './causes.ts'
+import { redactError } from './causes.ts'
 import { readDataset } from './dataset.ts'
 import { readDatasetConfiguration } from './dataset-configuration.ts'
-import { asTrainingFailure } from './failures.ts'
+import { toTrainingFailure } from './failures.ts'
 import type { Job, ThreadReply, ThreadRequest, ThreadSettings, TrainerProgress } from './jobs.ts'
 import type { Extent } from './sample-record.ts'
-import { Workbench } from './workbench.ts'
+import { OnnxTrainer } from './workbench.ts'
 
 const PROGRESS_INTERVAL_MS = 1000
 
-export function serveJobs(port: MessagePort, workbench: Workbench): void {
+export function serveJobs(port: MessagePort, trainer: OnnxTrainer): void {
   const running = new Map<number, AbortController>()
   const queue = new SerialQueue()
   port.on('message', (request: ThreadRequest) => {
@@ -28,37 +28,37 @@ export function serveJobs(port: MessagePort, workbench: Workbench): void {
     running.set(request.id, controller)
     // A canceled job stops only at its next optimizer step, so the previous job may still be running.
     queue.add(async () => {
-      await carryOut(request.id, request.job, controller.signal)
+      await handleJob(request.id, request.job, controller.signal)
       running.delete(request.id)
     })
   })
-  async function carryOut(id: number, job: Job, signal: AbortSignal): Promise<void> {
+  async function handleJob(id: number, job: Job, signal: AbortSignal): Promise<void> {
     try {
       signal.throwIfAborted()
-      port.postMessage(await answer(id, job, signal))
+      port.postMessage(await runJob(id, job, signal))
     } catch (error) {
-      port.postMessage(signal.aborted ? { id, kind: 'cancelled' } : failed(id, error))
+      port.postMessage(signal.aborted ? { id, kind: 'cancelled' } : toFailureReply(id, error))
     }
   }
 
-  async function answer(id: number, job: Job, signal: AbortSignal): Promise<ThreadReply> {
-    if (job.kind === 'survey') return { id, kind: 'surveyed', answer: await workbench.survey(job) }
+  async function runJob(id: number, job: Job, signal: AbortSignal): Promise<ThreadReply> {
+    if (job.kind === 'survey') return { id, kind: 'surveyed', answer: await trainer.survey(job) }
     if (job.kind === 'evaluate') {
-      return { id, kind: 'evaluated', answer: await workbench.evaluate(job, signal) }
+      return { id, kind: 'evaluated', answer: await trainer.evaluate(job, signal) }
     }
-    const report = throttled((progress) => {
+    const report = throttle((progress) => {
       port.postMessage({ id, kind: 'progress', progress } satisfies ThreadReply)
     })
-    return { id, kind: 'trained', answer: await workbench.train(job, report, signal) }
+    return { id, kind: 'trained', answer: await trainer.train(job, report, signal) }
   }
 }
 
-function failed(id: number, error: unknown): ThreadReply {
-  const { reason, message } = asTrainingFailure(error, causeOf)
+function toFailureReply(id: number, error: unknown): ThreadReply {
+  const { reason, message } = toTrainingFailure(error, redactError)
   return { id, kind: 'failed', reason, message }
 }
 
-function throttled(send: (progress: TrainerProgress) => void): (progress: TrainerProgress) => void {
+function throttle(send: (progress: TrainerProgress) => void): (progress: TrainerProgress) => void {
   let next = 0
   return (progress) => {
     const now = performance.now()
@@ -72,13 +72,13 @@ const settings = workerData as Partial<ThreadSettings> | null
 if (parentPort && settings?.role === 'trainer') {
   const { dataset, dataFolder, samplesFile, shardEntry } = settings as ThreadSettings
   const port = parentPort
-  const readData = async (_device: string | undefined, again?: Extent) =>
-    await readDataset(readDatasetConfiguration(dataset, dataFolder), again)
+  const readData = async (_device: string | undefined, extent?: Extent) =>
+    await readDataset(readDatasetConfiguration(dataset, dataFolder), extent)
   const onRead = (data: DataReport) => {
     port.postMessage({ kind: 'read', data } satisfies ThreadReply)
   }
   serveJobs(
     port,
-    new Workbench({ shardEntry, readData, onRead, samplesFile, gpuFolder: dirname(samplesFile) }),
+    new OnnxTrainer({ shardEntry, readData, onRead, samplesFile, gpuFolder: dirname(samplesFile) }),
   )
 }

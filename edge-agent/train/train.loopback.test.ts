@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 
-import { quantizationOf } from '#federation/tensors/codec.ts'
+import { getQuantization } from '#federation/tensors/codec.ts'
 import { updateLayout } from '#federation/tensors/layout.ts'
 import { encodeParameterDelta } from '#federation/tensors/parameter-delta.ts'
-import { quantizeForPublication } from '#federation/tensors/publication.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { encodeQuantizedDelta } from '#federation/tensors/publication.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import { blobPath, updatePath } from '#federation/wire/names.ts'
 import { Pacer } from '#federation/wire/pacer.ts'
@@ -54,7 +54,7 @@ async function startPod(changes: Changes = {}): Promise<string> {
     hub: campaign.hub.endpoint,
     campaign: CAMPAIGN,
     node: 'edge-a',
-    dataset: changes.dataset ?? datasetOf('rows.csv'),
+    dataset: changes.dataset ?? datasetJson('rows.csv'),
     bytesPerSecond: changes.bytesPerSecond,
     dataFolder: folder,
     workFolder: join(folder, 'work'),
@@ -69,7 +69,7 @@ async function startPod(changes: Changes = {}): Promise<string> {
   return await pod
 }
 
-function datasetOf(file: string, labelColumns = ['target', 'other']): string {
+function datasetJson(file: string, labelColumns = ['target', 'other']): string {
   return JSON.stringify({ path: join(folder, file), labelColumns })
 }
 
@@ -82,8 +82,8 @@ describe('a training pod', () => {
     campaign.assignTraining()
     const pod = startPod()
     await expect.poll(() => upload()?.accepted).toBe(true)
-    expect(campaign.said('hello')).toEqual([{ campaign: CAMPAIGN, softwareVersion: '1.2.3', round: 0 }])
-    expect(campaign.said('progress').at(-1)).toMatchObject({ round: 1, steps: 8, totalSteps: 8 })
+    expect(campaign.received('hello')).toEqual([{ campaign: CAMPAIGN, softwareVersion: '1.2.3', round: 0 }])
+    expect(campaign.received('progress').at(-1)).toMatchObject({ round: 1, steps: 8, totalSteps: 8 })
     const sent = upload()!
     expect(sent.headers).toMatchObject({
       'update-samples': '30',
@@ -91,19 +91,22 @@ describe('a training pod', () => {
     })
 
     campaign.assignEvaluation({ parameters: campaign.hub.addBlob(sent.received) })
-    await expect.poll(() => campaign.said('evaluation')).toHaveLength(1)
-    expect(campaign.said('evaluation')[0]).toMatchObject({
+    await expect.poll(() => campaign.received('evaluation')).toHaveLength(1)
+    expect(campaign.received('evaluation')[0]).toMatchObject({
       round: 1,
       samples: 10,
       metrics: { loss: expect.any(Number) as number },
     })
     campaign.finish()
     expect(await pod).toBe('Completed')
-    expect(campaign.said('failure')).toEqual([])
+    expect(campaign.received('failure')).toEqual([])
   })
 
   it('includes new rows in the next round if reread is EachRound', async () => {
-    const dataset = JSON.stringify({ ...(JSON.parse(datasetOf('rows.csv')) as object), reread: 'EachRound' })
+    const dataset = JSON.stringify({
+      ...(JSON.parse(datasetJson('rows.csv')) as object),
+      reread: 'EachRound',
+    })
     campaign.assignTraining()
     startPod({ dataset }).catch(() => undefined)
     await expect.poll(() => upload()?.accepted).toBe(true)
@@ -114,18 +117,21 @@ describe('a training pod', () => {
 
     const training = { ...LOCAL, holdoutSplit: HoldoutSplit.RANDOM }
     campaign.assignTraining({ round: 3, training })
-    await expect.poll(() => campaign.said('failure')).toHaveLength(1)
-    expect(campaign.said('failure')[0]).toMatchObject({
+    await expect.poll(() => campaign.received('failure')).toHaveLength(1)
+    expect(campaign.received('failure')[0]).toMatchObject({
       reason: 'DatasetMismatch',
       message: expect.stringContaining('set evaluation.split of the FederatedRound to Tail') as string,
     })
   })
 
   it('trains on the same samples after being killed mid-round, even if new rows have arrived', async () => {
-    const dataset = JSON.stringify({ ...(JSON.parse(datasetOf('rows.csv')) as object), reread: 'EachRound' })
+    const dataset = JSON.stringify({
+      ...(JSON.parse(datasetJson('rows.csv')) as object),
+      reread: 'EachRound',
+    })
     campaign.assignTraining({ training: { ...LOCAL, epochs: 1_000_000 } })
     const first = startPod({ dataset })
-    await expect.poll(() => campaign.said('progress').length).toBeGreaterThan(0)
+    await expect.poll(() => campaign.received('progress').length).toBeGreaterThan(0)
     stop.abort(new Error('the pod is killed'))
     await expect(first).rejects.toThrow('the pod is killed')
 
@@ -139,7 +145,7 @@ describe('a training pod', () => {
 
   it('reports that a sensor has no readings yet, and trains once it has some', async () => {
     const dataset = JSON.stringify({
-      ...(JSON.parse(datasetOf('presses.sqlite')) as object),
+      ...(JSON.parse(datasetJson('presses.sqlite')) as object),
       ...{ sqlite: { table: 'readings' }, time: { column: 'time', format: 'Milliseconds' } },
       ...{ groupBy: ['device'], reread: 'EachRound', collected: true },
     })
@@ -147,7 +153,7 @@ describe('a training pod', () => {
     startPod({ dataset }).catch(() => undefined)
     const message = expect.stringContaining('this node has no readings of the sensor yet') as string
     await expect
-      .poll(() => campaign.said('failure'))
+      .poll(() => campaign.received('failure'))
       .toEqual([{ round: 1, reason: 'DatasetUnreadable', message }])
 
     const [header = '', ...lines] = rowsAsCsv(40).split('\n')
@@ -178,20 +184,20 @@ describe('a training pod', () => {
     const layout = updateLayout(campaign.compiled.manifest.parameters)
     const base = new Float32Array(campaign.compiled.initialParameters.slice().buffer)
     const merged = base.map((value, index) => value + Math.fround(0.01 * Math.sin(index)))
-    const quantization = quantizationOf('Int4', 0)
-    const between = await quantizeForPublication({ base, next: merged, layout, quantization, seed: 1 })
+    const quantization = getQuantization('Int4', 0)
+    const between = await encodeQuantizedDelta({ base, next: merged, layout, quantization, seed: 1 })
     const next = between.published.map((value) => value * 2)
     const parameters = campaign.hub.addBlob(new Uint8Array(next.buffer))
     const deltas = [
       {
-        baseDigest: digestOf(new Uint8Array(between.published.buffer)),
+        baseDigest: computeDigest(new Uint8Array(between.published.buffer)),
         blob: campaign.hub.addBlob(encodeParameterDelta(between.published, next, layout)),
       },
       { baseDigest: campaign.train.parameters!.digest, blob: campaign.hub.addBlob(between.delta) },
     ]
     campaign.assignEvaluation({ parameters, deltas })
-    await expect.poll(() => campaign.said('evaluation')).toHaveLength(1)
-    expect(campaign.said('evaluation')[0]).toMatchObject({ parametersDigest: parameters.digest })
+    await expect.poll(() => campaign.received('evaluation')).toHaveLength(1)
+    expect(campaign.received('evaluation')[0]).toMatchObject({ parametersDigest: parameters.digest })
     expect(campaign.hub.requests.filter(({ path }) => path === blobPath(parameters.digest))).toEqual([])
     campaign.finish()
     await pod
@@ -217,13 +223,15 @@ describe('a training pod', () => {
     const next = base.map((value, index) => value + Math.fround(0.01 * Math.sin(index)))
     const parameters = campaign.hub.addBlob(new Uint8Array(next.buffer))
     const bytes = encodeParameterDelta(base, next, updateLayout(campaign.compiled.manifest.parameters))
-    const blob = spoil ? campaign.hub.addBlob(spoil(bytes)) : { digest: digestOf(bytes), size: bytes.length }
+    const blob = spoil
+      ? campaign.hub.addBlob(spoil(bytes))
+      : { digest: computeDigest(bytes), size: bytes.length }
     campaign.assignEvaluation({
       parameters,
       deltas: [{ baseDigest: campaign.train.parameters!.digest, blob }],
     })
-    await expect.poll(() => campaign.said('evaluation')).toHaveLength(1)
-    expect(campaign.said('evaluation')[0]).toMatchObject({ parametersDigest: parameters.digest })
+    await expect.poll(() => campaign.received('evaluation')).toHaveLength(1)
+    expect(campaign.received('evaluation')[0]).toMatchObject({ parametersDigest: parameters.digest })
     const fetched = campaign.hub.requests.filter(({ path }) => path === blobPath(parameters.digest))
     expect(fetched).toHaveLength(full)
     campaign.finish()
@@ -239,13 +247,13 @@ describe('a training pod', () => {
     const [middle, last] = [1, 2].map((round) => base.map((value) => value + Math.fround(0.01 * round)))
     const parameters = campaign.hub.addBlob(new Uint8Array(middle!.buffer))
     campaign.assignEvaluation({ parameters, keptParameters: first })
-    await expect.poll(() => campaign.said('evaluation')).toHaveLength(1)
+    await expect.poll(() => campaign.received('evaluation')).toHaveLength(1)
     const layout = updateLayout(campaign.compiled.manifest.parameters)
     const blob = campaign.hub.addBlob(encodeParameterDelta(base, last!, layout))
     const wanted = campaign.hub.addBlob(new Uint8Array(last!.buffer))
     campaign.assignEvaluation({ parameters: wanted, deltas: [{ baseDigest: first, blob }] })
-    await expect.poll(() => campaign.said('evaluation')).toHaveLength(2)
-    expect(campaign.said('evaluation')[1]).toMatchObject({ parametersDigest: wanted.digest })
+    await expect.poll(() => campaign.received('evaluation')).toHaveLength(2)
+    expect(campaign.received('evaluation')[1]).toMatchObject({ parametersDigest: wanted.digest })
     expect(campaign.hub.requests.filter(({ path }) => path === blobPath(wanted.digest))).toEqual([])
     campaign.finish()
     await pod
@@ -254,13 +262,13 @@ describe('a training pod', () => {
   it('reconnects after every disconnect and replies to the repeated assignment', async () => {
     campaign.assignEvaluation()
     const pod = startPod()
-    await expect.poll(() => campaign.said('evaluation').length).toBe(1)
+    await expect.poll(() => campaign.received('evaluation').length).toBe(1)
     for (const count of [2, 3, 4]) {
       campaign.hub.cutConnections()
-      await expect.poll(() => campaign.said('evaluation').length).toBe(count)
+      await expect.poll(() => campaign.received('evaluation').length).toBe(count)
     }
     expect(campaign.streams).toBe(4)
-    expect(campaign.said('hello')).toEqual(
+    expect(campaign.received('hello')).toEqual(
       Array.from({ length: 4 }, () => ({ campaign: CAMPAIGN, softwareVersion: '1.2.3', round: 0 })),
     )
     campaign.finish()
@@ -311,8 +319,8 @@ describe('a training pod', () => {
     campaign.messages.length = 0
     const second = startPod()
     await expect.poll(() => upload()?.accepted).toBe(true)
-    expect(campaign.said('progress')).toEqual([])
-    expect(campaign.said('hello')[0]).toMatchObject({ round: 1 })
+    expect(campaign.received('progress')).toEqual([])
+    expect(campaign.received('hello')[0]).toMatchObject({ round: 1 })
     campaign.finish()
     await second
   })
@@ -328,10 +336,10 @@ describe('a training pod', () => {
       return upload(2)!.received
     }
     const accepted = async () => await expect.poll(() => upload()?.accepted).toBe(true)
-    const calm = startPod()
+    const undisturbed = startPod()
     const wanted = await runTwoRounds(accepted)
     campaign.finish()
-    await calm
+    await undisturbed
 
     await rm(join(folder, 'work'), { recursive: true })
     campaign.hub.uploads.clear()
@@ -357,7 +365,7 @@ describe('a training pod', () => {
   it('abandons a round when a newer one is assigned', async () => {
     campaign.assignTraining({ training: { ...LOCAL, epochs: 1_000_000 } })
     const pod = startPod()
-    await expect.poll(() => campaign.said('progress').length).toBeGreaterThan(0)
+    await expect.poll(() => campaign.received('progress').length).toBeGreaterThan(0)
     campaign.assignTraining({ round: 2 })
     await expect.poll(() => upload(2)?.accepted).toBe(true)
     expect(upload(1)).toBeUndefined()
@@ -368,12 +376,12 @@ describe('a training pod', () => {
   it.each([
     {
       name: 'a missing data set',
-      dataset: () => datasetOf('none.csv'),
+      dataset: () => datasetJson('none.csv'),
       want: { reason: 'DatasetUnreadable', message: expect.stringContaining('none.csv') as string },
     },
     {
       name: 'a data set with the wrong number of columns',
-      dataset: () => datasetOf('rows.csv', ['target']),
+      dataset: () => datasetJson('rows.csv', ['target']),
       want: { reason: 'DatasetMismatch', message: expect.stringContaining('needs 4') as string },
     },
     {
@@ -392,7 +400,7 @@ describe('a training pod', () => {
   ])('reports $name to the hub', async ({ dataset, want }) => {
     campaign.assignTraining()
     const pod = startPod({ dataset: dataset() })
-    await expect.poll(() => campaign.said('failure')).toEqual([{ round: 1, ...want }])
+    await expect.poll(() => campaign.received('failure')).toEqual([{ round: 1, ...want }])
     campaign.finish()
     await pod
   })
@@ -423,7 +431,7 @@ describe('a training pod', () => {
   ])('reports $name to the hub', async ({ change, reason }) => {
     campaign.assignTraining(change())
     const pod = startPod()
-    await expect.poll(() => campaign.said('failure')).toMatchObject([{ round: 1, reason }])
+    await expect.poll(() => campaign.received('failure')).toMatchObject([{ round: 1, reason }])
     campaign.finish()
     await pod
   })
@@ -433,7 +441,7 @@ describe('a training pod', () => {
     campaign.assignTraining()
     const pod = startPod()
     const want = { round: 1, reason: 'UpdateRefused', message: 'UpdateRefused: element 3 is not finite' }
-    await expect.poll(() => campaign.said('failure')).toEqual([want])
+    await expect.poll(() => campaign.received('failure')).toEqual([want])
     campaign.finish()
     await pod
   })
@@ -445,7 +453,7 @@ describe('a training pod', () => {
     await expect.poll(() => campaign.hub.requests.some(({ method }) => method === 'PATCH')).toBe(true)
     campaign.finish()
     await pod
-    expect(campaign.said('failure')).toEqual([])
+    expect(campaign.received('failure')).toEqual([])
   })
 
   it('does not accumulate state for late updates', async () => {

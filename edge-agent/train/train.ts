@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { Logger } from 'pino'
 
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { Journal } from '#federation/process/journal.ts'
+import { CrashJournal } from '#federation/process/journal.ts'
 import { memoryLimit } from '#federation/process/memory.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { HubHttp } from '#federation/wire/http.ts'
@@ -16,14 +16,14 @@ import { VerifiedFiles } from '#federation/wire/verified-files.ts'
 import { logDataRead } from './data-log.ts'
 import { ClientState } from './client-state.ts'
 import { JournaledTrainer } from './journaled-trainer.ts'
-import { LostUpdates } from './lost-updates.ts'
-import { Memory, RememberedAcceptances, RememberedParent } from './memory.ts'
+import { UpdateResender } from './lost-updates.ts'
+import { JsonFile, AcceptancesRecord, ParentRecord } from './memory.ts'
 import { Outbox } from './outbox.ts'
 import { Participant } from './participant.ts'
 import { TrainerThread } from './trainer-thread.ts'
 import { UnsettledUpdates } from './unsettled.ts'
-import { type Listener, Uplink } from '../parent/uplink.ts'
-import { type WorkContext, carryOut } from './work.ts'
+import { type UplinkListener, Uplink } from '../parent/uplink.ts'
+import { type WorkContext, executeWork } from './work.ts'
 
 export interface TrainOptions {
   /** Every pod connects to the hub first, and falls back to it when an edge controller fails. */
@@ -53,12 +53,12 @@ export interface TrainOptions {
 /** Resolves with the parent's reason once the campaign has finished. Rejects with the signal's reason on abort. */
 export async function runTraining(options: TrainOptions): Promise<string> {
   const { campaign, node, dataset, dataFolder, log, random } = options
-  const { outbox, state, unsettled, memories, blobFolder, journal } = await openFolders(options)
+  const { outbox, state, unsettled, memories, blobFolder, journal } = await openStores(options)
   const { hub, now = () => performance.now() } = options
-  const pacer = pacerOf(options)
+  const pacer = createPacer(options)
   const connect = (endpoint: HubEndpoint) => new HubHttp(endpoint, { pacer })
-  const uplink = await Uplink.open({ hub, connect, memory: memories.parent, log, random, now })
-  sayKernels(log)
+  const uplink = await Uplink.open({ hub, connect, stateFile: memories.parent, log, random, now })
+  logKernels(log)
   const shardEntry = options.shardEntry?.href
   const samplesFile = join(options.workFolder, 'samples.json')
   const settings = { role: 'trainer', dataset, dataFolder, samplesFile, shardEntry } as const
@@ -74,46 +74,46 @@ export async function runTraining(options: TrainOptions): Promise<string> {
     memoryBytes: memoryLimit(),
   })
   const participant: Participant = new Participant(
-    async (work, key, signal) => await carryOut(context, work, key, signal),
+    async (work, key, signal) => await executeWork(context, work, key, signal),
     log,
   )
-  const say = participant.say.bind(participant)
-  const hasMetControllers = () => uplink.hasMetControllers
+  const notify = participant.notify.bind(participant)
+  const hasSeenController = () => uplink.hasSeenController
   const shared = { campaign, node, log, random, outbox, state, unsettled }
   const files = { blobFolder, verified: new VerifiedFiles() }
-  const over = new AbortController()
-  const signal = AbortSignal.any([options.signal, over.signal])
-  const lost = await LostUpdates.open({
+  const shutdown = new AbortController()
+  const signal = AbortSignal.any([options.signal, shutdown.signal])
+  const resender = await UpdateResender.open({
     ...shared,
-    memory: memories.acceptances,
+    stateFile: memories.acceptances,
     connect: () => connect(hub),
     signal,
   })
-  const onAccepted = (round: number) => lost.accepted(round, uplink.controller)
-  const sayKept = () => {
-    if (uplink.hasMetControllers) say({ kind: { $case: 'kept', value: lost.kept() } })
+  const onAccepted = (round: number) => resender.markAccepted(round, uplink.controller)
+  const reportKept = () => {
+    if (uplink.hasSeenController) notify({ kind: { $case: 'kept', value: resender.listKept() } })
   }
-  const speech = { say, sayKept, onAccepted } satisfies Partial<WorkContext>
-  const context: WorkContext = { ...shared, ...files, ...speech, http: uplink, trainer, hasMetControllers }
+  const callbacks = { notify, reportKept, onAccepted } satisfies Partial<WorkContext>
+  const context: WorkContext = { ...shared, ...files, ...callbacks, http: uplink, trainer, hasSeenController }
   try {
-    const listener = listenerOf({ participant, outbox, unsettled, lost, hasMetControllers }, options)
+    const listener = createListener({ participant, outbox, unsettled, resender, hasSeenController }, options)
     return await Promise.race([participant.finished, uplink.follow(listener, signal)])
   } finally {
     await journal.close()
-    over.abort(new Error('the campaign is over'))
+    shutdown.abort(new Error('the campaign is over'))
     participant.stop('the process is stopping')
     await trainer.close()
     // Wait for pending writes: another pod may take over the directory next, and they would corrupt its state.
-    await Promise.all([participant.ended(), lost.ended()])
-    await Promise.all([memories.parent.written(), memories.acceptances.written()])
+    await Promise.all([participant.idle(), resender.idle()])
+    await Promise.all([memories.parent.flush(), memories.acceptances.flush()])
   }
 }
 
-function pacerOf({ bytesPerSecond }: TrainOptions): Pacer | undefined {
+function createPacer({ bytesPerSecond }: TrainOptions): Pacer | undefined {
   return bytesPerSecond === undefined ? undefined : new Pacer(bytesPerSecond)
 }
 
-async function openFolders({ workFolder, campaign, log }: TrainOptions) {
+async function openStores({ workFolder, campaign, log }: TrainOptions) {
   const outbox = new Outbox(join(workFolder, 'outbox'))
   await outbox.open()
   const state = new ClientState(join(workFolder, 'state'), campaign)
@@ -123,15 +123,15 @@ async function openFolders({ workFolder, campaign, log }: TrainOptions) {
   const blobFolder = join(workFolder, 'blobs')
   await mkdir(blobFolder, { recursive: true })
   const memories = {
-    parent: new Memory(workFolder, 'parent.json', RememberedParent, log),
-    acceptances: new Memory(workFolder, 'acceptances.json', RememberedAcceptances, log),
+    parent: new JsonFile(workFolder, 'parent.json', ParentRecord, log),
+    acceptances: new JsonFile(workFolder, 'acceptances.json', AcceptancesRecord, log),
   }
-  const journal = await Journal.open(join(workFolder, 'journal'), Date.now)
+  const journal = await CrashJournal.open(join(workFolder, 'journal'), Date.now)
   return { outbox, state, unsettled, blobFolder, memories, journal }
 }
 
 /** Logs on behalf of the training thread, which loads the same kernels but has no logger. */
-function sayKernels(log: Logger): void {
+function logKernels(log: Logger): void {
   const { native, description } = loadKernels()
   if (native) log.info({ kernels: description }, 'loaded native optimizer kernels')
   else log.warn({ kernels: description }, 'failed to load native kernels; training will be slower')
@@ -141,28 +141,28 @@ interface Parts {
   readonly participant: Participant
   readonly outbox: Outbox
   readonly unsettled: UnsettledUpdates
-  readonly lost: LostUpdates
-  readonly hasMetControllers: () => boolean
+  readonly resender: UpdateResender
+  readonly hasSeenController: () => boolean
 }
 
-function listenerOf(
-  { participant, outbox, unsettled, lost, hasMetControllers }: Parts,
+function createListener(
+  { participant, outbox, unsettled, resender, hasSeenController }: Parts,
   { campaign, softwareVersion, log }: TrainOptions,
-): Listener {
+): UplinkListener {
   return {
     hello: () => {
       const newest = outbox.newestRound ?? 0
       const round = participant.trainingRound ?? newest
-      return { campaign, softwareVersion, round, ...(hasMetControllers() && { kept: lost.kept() }) }
+      return { campaign, softwareVersion, round, ...(hasSeenController() && { kept: resender.listKept() }) }
     },
-    speakThrough: (send) => participant.speakThrough(send),
+    attachStream: (send) => participant.attachStream(send),
     receive: (assignment) => participant.receive(assignment),
     settled: (round) => {
-      lost.settled(round)
+      resender.markSettled(round)
       unsettled.settle(round).catch((error: unknown) => {
         log.warn({ round, error: String(error) }, 'failed to remove settled updates')
       })
     },
-    wanted: (rounds) => lost.bring(rounds),
+    wanted: (rounds) => resender.resend(rounds),
   }
 }

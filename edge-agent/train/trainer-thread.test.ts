@@ -20,12 +20,12 @@ afterEach(async () => {
   await trainer.close()
 })
 
-function entryOf(script: string): URL {
+function toDataUrl(script: string): URL {
   return new URL(`data:text/javascript,${encodeURIComponent(script)}`)
 }
 
-function threadOf(script: string): TrainerThread {
-  trainer = new TrainerThread(entryOf(script), { role: 'trainer', dataset: '{}', dataFolder: '/data' })
+function createThread(script: string): TrainerThread {
+  trainer = new TrainerThread(toDataUrl(script), { role: 'trainer', dataset: '{}', dataFolder: '/data' })
   return trainer
 }
 
@@ -36,9 +36,9 @@ describe('TrainerThread', () => {
     { name: 'ends', script: `${LISTEN} process.exit(7) })`, want: 'code 7' },
     { name: 'throws', script: `${LISTEN} throw new TypeError('a cell') })`, want: 'TypeError at' },
   ])('reports TrainerCrashed if the thread $name without replying', async ({ script, want }) => {
-    const asking = threadOf(script).evaluate(job, never)
-    await expect(asking).rejects.not.toThrow('a cell')
-    await expect(asking).rejects.toMatchObject({
+    const result = createThread(script).evaluate(job, never)
+    await expect(result).rejects.not.toThrow('a cell')
+    await expect(result).rejects.toMatchObject({
       reason: 'TrainerCrashed',
       message: expect.stringContaining(want) as string,
     })
@@ -48,7 +48,7 @@ describe('TrainerThread', () => {
     const messages = "[{ kind: 'read', data: { rows: 7 } }, { id: m.id, kind: 'cancelled' }]"
     const onRead = vi.fn()
     trainer = new TrainerThread(
-      entryOf(`${LISTEN} ${messages}.forEach((r) => parentPort.postMessage(r)) })`),
+      toDataUrl(`${LISTEN} ${messages}.forEach((r) => parentPort.postMessage(r)) })`),
       {},
       { onRead },
     )
@@ -57,7 +57,7 @@ describe('TrainerThread', () => {
   })
 
   it('restarts a crashed thread for the next job', async () => {
-    const thread = threadOf(`${LISTEN} process.exit(1) })`)
+    const thread = createThread(`${LISTEN} process.exit(1) })`)
     await expect(thread.evaluate(job, never)).rejects.toMatchObject({ reason: 'TrainerCrashed' })
     await expect(thread.evaluate(job, never)).rejects.toMatchObject({ reason: 'TrainerCrashed' })
   })
@@ -65,11 +65,11 @@ describe('TrainerThread', () => {
   it('preserves a known failure reason and maps an unknown one to InternalError', async () => {
     const reply = (reason: string) =>
       `${LISTEN} parentPort.postMessage({ id: m.id, kind: 'failed', reason: '${reason}', message: 'why' }) })`
-    await expect(threadOf(reply('GraphsUnusable')).evaluate(job, never)).rejects.toMatchObject({
+    await expect(createThread(reply('GraphsUnusable')).evaluate(job, never)).rejects.toMatchObject({
       reason: 'GraphsUnusable',
     })
     await trainer.close()
-    await expect(threadOf(reply('toString')).evaluate(job, never)).rejects.toMatchObject({
+    await expect(createThread(reply('toString')).evaluate(job, never)).rejects.toMatchObject({
       reason: 'InternalError',
     })
   })
@@ -77,8 +77,8 @@ describe('TrainerThread', () => {
   it("cancels the job on abort and rejects with the signal's reason", async () => {
     const controller = new AbortController()
     const script = `${LISTEN} if (m.kind === 'cancel') parentPort.postMessage({ id: m.id, kind: 'cancelled' }) })`
-    const asking = threadOf(script).evaluate(job, controller.signal)
+    const result = createThread(script).evaluate(job, controller.signal)
     controller.abort(new Error('a newer round'))
-    await expect(asking).rejects.toThrow('a newer round')
+    await expect(result).rejects.toThrow('a newer round')
   })
 })

@@ -8,23 +8,23 @@ import type { DataReport } from '#federation/wire/data-report.ts'
 
 import { sleep } from '#federation/wire/backoff.ts'
 
-import { causeOf } from './causes.ts'
+import { redactError } from './causes.ts'
 import { FAILURE_REASONS, type FailureReason, TrainingFailure } from './failures.ts'
 import type {
-  EvaluateAnswer,
+  EvaluateJobResult,
   EvaluateJob,
   Job,
   SurveyJob,
   ThreadReply,
   ThreadRequest,
-  TrainAnswer,
+  TrainJobResult,
   TrainJob,
   Trainer,
   TrainerProgress,
 } from './jobs.ts'
 
 /** How long to wait for a canceled job to stop. An optimizer step is much shorter. */
-const LONGEST_STEP_MS = 5_000
+const CANCEL_TIMEOUT_MS = 5_000
 
 interface TrainerThreadOptions {
   readonly limits?: ResourceLimits
@@ -42,7 +42,7 @@ export class TrainerThread implements Trainer {
   readonly #settings: object
   readonly #options: TrainerThreadOptions
   readonly #pending = new Map<number, Pending>()
-  readonly #answers = new Set<Promise<ThreadReply>>()
+  readonly #replies = new Set<Promise<ThreadReply>>()
   #worker: Worker | undefined
   #lastId = 0
 
@@ -60,40 +60,40 @@ export class TrainerThread implements Trainer {
     job: TrainJob,
     onProgress: (progress: TrainerProgress) => void,
     signal: AbortSignal,
-  ): Promise<TrainAnswer> {
-    const reply = await this.#ask(job, onProgress, signal)
+  ): Promise<TrainJobResult> {
+    const reply = await this.#request(job, onProgress, signal)
     if (reply.kind === 'trained') return reply.answer
-    throw unexpected(reply)
+    throw toError(reply)
   }
 
-  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateAnswer> {
-    const reply = await this.#ask(job, () => {}, signal)
+  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult> {
+    const reply = await this.#request(job, () => {}, signal)
     if (reply.kind === 'evaluated') return reply.answer
-    throw unexpected(reply)
+    throw toError(reply)
   }
 
   async survey(job: SurveyJob, signal: AbortSignal): Promise<Summary> {
-    const reply = await this.#ask(job, () => {}, signal)
+    const reply = await this.#request(job, () => {}, signal)
     if (reply.kind === 'surveyed') return reply.answer
-    throw unexpected(reply)
+    throw toError(reply)
   }
 
   /** Cancel all jobs first: terminating the thread inside an ONNX Runtime call would crash the whole process. */
   async close(): Promise<void> {
-    const patience = new AbortController()
-    const answered = Promise.allSettled(this.#answers)
-    await Promise.race([answered, sleep(LONGEST_STEP_MS, patience.signal).catch(() => undefined)])
-    patience.abort()
+    const timer = new AbortController()
+    const answered = Promise.allSettled(this.#replies)
+    await Promise.race([answered, sleep(CANCEL_TIMEOUT_MS, timer.signal).catch(() => undefined)])
+    timer.abort()
     await this.#worker?.terminate()
   }
 
-  async #ask(
+  async #request(
     job: Job,
     onProgress: (progress: TrainerProgress) => void,
     signal: AbortSignal,
   ): Promise<ThreadReply> {
     signal.throwIfAborted()
-    const worker = this.#running()
+    const worker = this.#ensureWorker()
     const id = ++this.#lastId
     const cancel = () => {
       worker.postMessage({ id, kind: 'cancel' } satisfies ThreadRequest)
@@ -107,19 +107,19 @@ export class TrainerThread implements Trainer {
       this.#pending.set(id, { settle, crash: reject })
       worker.postMessage({ id, kind: 'start', job } satisfies ThreadRequest)
     })
-    this.#answers.add(answer)
+    this.#replies.add(answer)
     try {
       const reply = await answer
       signal.throwIfAborted()
       return reply
     } finally {
       this.#pending.delete(id)
-      this.#answers.delete(answer)
+      this.#replies.delete(answer)
       signal.removeEventListener('abort', cancel)
     }
   }
 
-  #running(): Worker {
+  #ensureWorker(): Worker {
     if (this.#worker) return this.#worker
     const { limits, onRead } = this.#options
     const worker = new Worker(this.#entry, {
@@ -132,21 +132,21 @@ export class TrainerThread implements Trainer {
       else this.#pending.get(reply.id)?.settle(reply)
     })
     worker.on('error', (error) => {
-      this.#crashed(causeOf(error))
+      this.#handleCrash(redactError(error))
     })
     worker.on('exit', (code) => {
-      this.#crashed(`the training thread exited with code ${code}`)
+      this.#handleCrash(`the training thread exited with code ${code}`)
     })
     return worker
   }
 
-  #crashed(message: string): void {
+  #handleCrash(message: string): void {
     this.#worker = undefined
     for (const { crash } of this.#pending.values()) crash(new TrainingFailure('TrainerCrashed', message))
   }
 }
 
-function unexpected(reply: ThreadReply): Error {
+function toError(reply: ThreadReply): Error {
   if (reply.kind !== 'failed') return new Error(`unexpected reply "${reply.kind}" from the training thread`)
   const reason: FailureReason = Object.hasOwn(FAILURE_REASONS, reply.reason)
     ? (reply.reason as FailureReason)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 
 import { type StoredUpdate, UnsettledUpdates } from './unsettled.ts'
 
@@ -13,19 +13,19 @@ let unsettled: UnsettledUpdates
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'unsettled-'))
-  unsettled = await opened()
+  unsettled = await openStore()
 })
 afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-async function opened(): Promise<UnsettledUpdates> {
+async function openStore(): Promise<UnsettledUpdates> {
   const store = new UnsettledUpdates(join(folder, 'kept'))
   await store.open()
   return store
 }
 
-async function finished(round: number): Promise<StoredUpdate> {
+async function writeUpdate(round: number): Promise<StoredUpdate> {
   const bytes = Buffer.from(`update of round ${round}`)
   const path = join(folder, `${round}.update`)
   await writeFile(path, bytes)
@@ -34,7 +34,7 @@ async function finished(round: number): Promise<StoredUpdate> {
     ...facts,
     round,
     parameters: `parameters ${round}`,
-    digest: digestOf(bytes),
+    digest: computeDigest(bytes),
     size: bytes.length,
   }
   return { update, path }
@@ -45,28 +45,28 @@ const rounds = async () =>
 
 describe('UnsettledUpdates', () => {
   it('finds an update by round and base parameters after a restart, without the original file', async () => {
-    const stored = await finished(3)
-    await unsettled.keep(stored)
-    await unsettled.keep(stored)
+    const stored = await writeUpdate(3)
+    await unsettled.store(stored)
+    await unsettled.store(stored)
     await rm(stored.path)
-    const found = await (await opened()).find(3, 'parameters 3')
+    const found = await (await openStore()).find(3, 'parameters 3')
     expect(found).toEqual({ update: stored.update, path: join(folder, 'kept', '3.update') })
     expect(await unsettled.find(3, 'other parameters')).toBeUndefined()
     expect(await unsettled.find(2, 'parameters 3')).toBeUndefined()
   })
 
   it('deletes the updates of settled rounds and does not store them again', async () => {
-    for (const round of [1, 2, 3]) await unsettled.keep(await finished(round))
+    for (const round of [1, 2, 3]) await unsettled.store(await writeUpdate(round))
     await unsettled.settle(2)
     await unsettled.settle(1)
     expect(await readdir(join(folder, 'kept'))).toEqual(['3.json', '3.update'])
-    expect([unsettled.wants(2), unsettled.wants(3)]).toEqual([false, true])
-    await unsettled.keep(await finished(2))
+    expect([unsettled.isUnsettled(2), unsettled.isUnsettled(3)]).toEqual([false, true])
+    await unsettled.store(await writeUpdate(2))
     expect(await rounds()).toEqual(['3.json'])
   })
 
   it('keeps only the eight newest updates', async () => {
-    for (let round = 5; round < 15; round++) await unsettled.keep(await finished(round))
+    for (let round = 5; round < 15; round++) await unsettled.store(await writeUpdate(round))
     expect(await rounds()).toHaveLength(8)
     expect(await unsettled.find(6, 'parameters 6')).toBeUndefined()
     expect(await unsettled.find(7, 'parameters 7')).toBeDefined()
@@ -83,7 +83,7 @@ describe('UnsettledUpdates', () => {
       spoil: async () => await writeFile(join(folder, 'kept', '1.json'), '{"key"'),
     },
   ])('does not find an update when $name', async ({ spoil }) => {
-    await unsettled.keep(await finished(1))
+    await unsettled.store(await writeUpdate(1))
     await spoil()
     expect(await unsettled.find(1, 'parameters 1')).toBeUndefined()
   })

@@ -5,14 +5,14 @@ import { link, mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { SerialQueue } from '#federation/serial-queue.ts'
-import { digestOfFile } from '#federation/wire/digest.ts'
+import { computeFileDigest } from '#federation/wire/digest.ts'
 import { writeDurably } from '#federation/durable.ts'
 
 import { FinishedUpdate } from './outbox.ts'
 import { readRecord } from './record.ts'
 
 /** Bounds disk usage if the parent never settles a round. */
-const MAXIMUM_KEPT = 8
+const MAX_KEPT = 8
 const RECORD_NAME = /^(\d{1,9})\.json$/
 
 /** An update's record and the path of its file. */
@@ -22,18 +22,18 @@ export interface StoredUpdate {
 }
 
 export class UnsettledUpdates {
-  readonly #folder: string
+  readonly #dir: string
   #settledRound = 0
   #kept: readonly number[] = []
   readonly #changes = new SerialQueue()
 
-  constructor(folder: string) {
-    this.#folder = folder
+  constructor(dir: string) {
+    this.#dir = dir
   }
 
   async open(): Promise<void> {
     await this.#change(async () => {
-      await mkdir(this.#folder, { recursive: true })
+      await mkdir(this.#dir, { recursive: true })
     })
   }
 
@@ -48,20 +48,20 @@ export class UnsettledUpdates {
     if (!update) return undefined
     if (parameters !== undefined && update.parameters !== parameters) return undefined
     const path = this.#path(round)
-    const digest = await digestOfFile(path).catch(() => undefined)
+    const digest = await computeFileDigest(path).catch(() => undefined)
     return digest === update.digest ? { update, path } : undefined
   }
 
   /** Whether this round's update may still be needed, because the round is not known to be settled. */
-  wants(round: number): boolean {
+  isUnsettled(round: number): boolean {
     return round > this.#settledRound
   }
 
   /** Stores the update. Call it before the outbox replaces that update. Idempotent. */
-  async keep({ update, path }: StoredUpdate): Promise<void> {
+  async store({ update, path }: StoredUpdate): Promise<void> {
     await this.#change(async () => {
       const { round } = update
-      if (!this.wants(round)) return
+      if (!this.isUnsettled(round)) return
       // An existing copy may be the only one left, so replace it atomically.
       const copy = `${this.#path(round)}.new`
       await rm(copy, { force: true })
@@ -69,9 +69,9 @@ export class UnsettledUpdates {
       await rename(copy, this.#path(round))
       // rename() does nothing if both names link to the same file, which leaves the temporary name behind.
       await rm(copy, { force: true })
-      await writeDurably(join(this.#folder, `${round}.json`), JSON.stringify(update))
-      const kept = await this.#rounds()
-      for (const old of kept.slice(0, Math.max(0, kept.length - MAXIMUM_KEPT))) await this.#drop(old)
+      await writeDurably(join(this.#dir, `${round}.json`), JSON.stringify(update))
+      const kept = await this.#listRounds()
+      for (const old of kept.slice(0, Math.max(0, kept.length - MAX_KEPT))) await this.#drop(old)
     })
   }
 
@@ -80,22 +80,22 @@ export class UnsettledUpdates {
     if (settledRound <= this.#settledRound) return
     this.#settledRound = settledRound
     await this.#change(async () => {
-      for (const round of await this.#rounds()) if (round <= settledRound) await this.#drop(round)
+      for (const round of await this.#listRounds()) if (round <= settledRound) await this.#drop(round)
     })
   }
 
   async #drop(round: number): Promise<void> {
-    await rm(join(this.#folder, `${round}.json`), { force: true })
+    await rm(join(this.#dir, `${round}.json`), { force: true })
     await rm(this.#path(round), { force: true })
   }
 
   #path(round: number): string {
-    return join(this.#folder, `${round}.update`)
+    return join(this.#dir, `${round}.update`)
   }
 
   /** The rounds on disk, ascending. */
-  async #rounds(): Promise<number[]> {
-    const names = await readdir(this.#folder)
+  async #listRounds(): Promise<number[]> {
+    const names = await readdir(this.#dir)
     return names
       .flatMap((name) => RECORD_NAME.exec(name)?.[1] ?? [])
       .map(Number)
@@ -103,13 +103,13 @@ export class UnsettledUpdates {
   }
 
   async #read(round: number): Promise<FinishedUpdate | undefined> {
-    return await readRecord(join(this.#folder, `${round}.json`), FinishedUpdate)
+    return await readRecord(join(this.#dir, `${round}.json`), FinishedUpdate)
   }
 
   async #change(change: () => Promise<void>): Promise<void> {
     await this.#changes.run(async () => {
       await change()
-      this.#kept = await this.#rounds()
+      this.#kept = await this.#listRounds()
     })
   }
 }

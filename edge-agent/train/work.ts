@@ -3,7 +3,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
-import { blobFile, DownloadRefused, downloadBlob } from '#federation/wire/download.ts'
+import { blobFile, DownloadError, downloadBlob } from '#federation/wire/download.ts'
 import type {
   Blob,
   CompiledGraphs,
@@ -14,17 +14,17 @@ import type {
   TrainAssignment,
 } from '#federation/wire/generated/tributary.ts'
 import type { VerifiedFiles } from '#federation/wire/verified-files.ts'
-import { presentGraphs } from '#federation/wire/graphs.ts'
+import { listGraphBlobs } from '#federation/wire/graphs.ts'
 
 import type { Work } from './assignments.ts'
-import { causeWithoutData } from './causes.ts'
-import { required, TrainingFailure } from './failures.ts'
-import { graphFiles } from './graph-files.ts'
-import { splitSettings, trainSettings } from './job-settings.ts'
+import { describeDataFreeError } from './causes.ts'
+import { requireField, TrainingFailure } from './failures.ts'
+import { resolveGraphFiles } from './graph-files.ts'
+import { getSplitSettings, getTrainSettings } from './job-settings.ts'
 import type { EvaluateJob, GraphFiles, TrainJob, Trainer, TrainerProgress } from './jobs.ts'
 import type { FinishedUpdate } from './outbox.ts'
-import { parametersFromDeltas } from './parameters.ts'
-import { type SendContext, retryLogger, send, settle } from './sending.ts'
+import { reconstructParameters } from './parameters.ts'
+import { type SendContext, retryLogger, submitUpdate, recoverLastUpdate } from './sending.ts'
 import type { StoredUpdate, UnsettledUpdates } from './unsettled.ts'
 
 export interface WorkContext extends SendContext {
@@ -33,11 +33,11 @@ export interface WorkContext extends SendContext {
   readonly verified: VerifiedFiles
   readonly unsettled: UnsettledUpdates
   /** Whether updates may have gone to an edge controller, and could therefore be lost with it. */
-  readonly hasMetControllers: () => boolean
+  readonly hasSeenController: () => boolean
   /** Reports the stored updates to the current parent. */
-  readonly sayKept: () => void
+  readonly reportKept: () => void
   /** Sends a best-effort message. */
-  readonly say: (message: ParticipantMessage) => void
+  readonly notify: (message: ParticipantMessage) => void
 }
 
 /** An assignment whose blobs are all on disk, in the form that the trainer needs. */
@@ -49,7 +49,7 @@ interface Prepared {
   readonly serverControl: string | undefined
 }
 
-export async function carryOut(
+export async function executeWork(
   context: WorkContext,
   work: Work,
   key: string,
@@ -60,7 +60,7 @@ export async function carryOut(
   const campaignKey = `${context.campaign} ${key}`
   const found = await findFinished(context, work.value, campaignKey)
   const stored = found ?? (await train(context, work.value, campaignKey, signal))
-  await send(context, { ...stored, neverSent: found === undefined }, signal)
+  await submitUpdate(context, { ...stored, neverSent: found === undefined }, signal)
   return undefined
 }
 
@@ -76,11 +76,14 @@ async function findFinished(
 }
 
 /** Saves the outbox's update before it is replaced, because a parent may still request it. */
-async function keepLast({ outbox, unsettled, hasMetControllers }: WorkContext, round: number): Promise<void> {
-  const last = hasMetControllers() ? await outbox.newest() : undefined
-  if (!last || last.round === round || !unsettled.wants(last.round)) return
+async function retainLastUpdate(
+  { outbox, unsettled, hasSeenController }: WorkContext,
+  round: number,
+): Promise<void> {
+  const last = hasSeenController() ? await outbox.newest() : undefined
+  if (!last || last.round === round || !unsettled.isUnsettled(last.round)) return
   const update = await outbox.find(last.key)
-  if (update) await unsettled.keep({ update, path: outbox.path(update) })
+  if (update) await unsettled.store({ update, path: outbox.path(update) })
 }
 
 async function train(
@@ -90,28 +93,28 @@ async function train(
   signal: AbortSignal,
 ): Promise<StoredUpdate> {
   const { round } = assignment
-  await settle(context, signal)
+  await recoverLastUpdate(context, signal)
   await context.state.dropPending()
-  await keepLast(context, round)
+  await retainLastUpdate(context, round)
   const prepared = await prepare(context, assignment, signal)
   const { training, serverControl, parametersDigest } = prepared
   const file = `${round}.update`
   const job: TrainJob = {
     kind: 'train',
-    ...(await jobParts(context, prepared)),
-    ...trainSettings(assignment, training, context.node),
+    ...(await getCommonJobFields(context, prepared)),
+    ...getTrainSettings(assignment, training, context.node),
     serverControl,
     stateFolder: context.state.folder,
     outputFolder: context.outbox.folder,
     outputName: file,
   }
   const report = (progress: TrainerProgress) => {
-    context.say({ kind: { $case: 'progress', value: { round, ...progress } } })
+    context.notify({ kind: { $case: 'progress', value: { round, ...progress } } })
   }
   const answer = await context.trainer.train(job, report, signal)
   const update: FinishedUpdate = { round, parameters: parametersDigest, key, file, ...answer }
   await context.outbox.put(update)
-  context.sayKept()
+  context.reportKept()
   context.log.info(
     { round, samples: update.samples, loss: update.loss, bytes: update.size },
     'training finished',
@@ -126,9 +129,9 @@ async function evaluate(
 ): Promise<ParticipantMessage> {
   const { round } = assignment
   // The local parameters must reflect the last accepted update.
-  await settle(context, signal)
+  await recoverLastUpdate(context, signal)
   const prepared = await prepare(context, assignment, signal)
-  const job: EvaluateJob = { kind: 'evaluate', ...(await jobParts(context, prepared)) }
+  const job: EvaluateJob = { kind: 'evaluate', ...(await getCommonJobFields(context, prepared)) }
   const answer = await context.trainer.evaluate(job, signal)
   const { parametersDigest } = prepared
   return { kind: { $case: 'evaluation', value: { round, parametersDigest, ...answer } } }
@@ -139,17 +142,17 @@ async function survey(
   { round, training, minimumSamples, columns }: SurveyAssignment,
   signal: AbortSignal,
 ): Promise<ParticipantMessage> {
-  const settings = splitSettings(required(training, 'training'))
+  const settings = getSplitSettings(requireField(training, 'training'))
   const answer = await trainer.survey({ kind: 'survey', minimumSamples, columns, ...settings }, signal)
   return { kind: { $case: 'summary', value: { round, ...answer } } }
 }
 
-async function jobParts({ state }: WorkContext, { graphs, parameters, training }: Prepared) {
+async function getCommonJobFields({ state }: WorkContext, { graphs, parameters, training }: Prepared) {
   return {
     graphs,
     parameters,
     learningRate: training.learningRate,
-    ...splitSettings(training),
+    ...getSplitSettings(training),
     state: await state.vectors(),
   }
 }
@@ -160,22 +163,22 @@ async function prepare(
   assignment: TrainAssignment | EvaluateAssignment,
   signal: AbortSignal,
 ): Promise<Prepared> {
-  const graphs: CompiledGraphs = required(assignment.graphs, 'graphs')
-  const parameters = required(assignment.parameters, 'parameters')
-  const training = required(assignment.training, 'training')
+  const graphs: CompiledGraphs = requireField(assignment.graphs, 'graphs')
+  const parameters = requireField(assignment.parameters, 'parameters')
+  const training = requireField(assignment.training, 'training')
   const fetch = async (blob: Blob | undefined, field = 'delta') =>
-    await fetchBlob(context, required(blob, field), signal)
+    await fetchBlob(context, requireField(blob, field), signal)
   const { blobFolder, verified } = context
   const fetched: string[] = []
-  for (const blob of Object.values(presentGraphs(graphs))) fetched.push(await fetch(blob))
-  const files = graphFiles(graphs, (blob) => blobFile(blobFolder, blob))
-  const place = { blobFolder, verified, manifest: files.manifest, fetch }
-  const made = await parametersFromDeltas(parameters, assignment.deltas, place)
-  const path = made ?? (await fetch(parameters, 'parameters'))
+  for (const blob of Object.values(listGraphBlobs(graphs))) fetched.push(await fetch(blob))
+  const files = resolveGraphFiles(graphs, (blob) => blobFile(blobFolder, blob))
+  const deltaContext = { blobFolder, verified, manifest: files.manifest, fetch }
+  const reconstructed = await reconstructParameters(parameters, assignment.deltas, deltaContext)
+  const path = reconstructed ?? (await fetch(parameters, 'parameters'))
   const control = 'serverControl' in assignment ? assignment.serverControl : undefined
   const serverControl = control && (await fetch(control, 'server_control'))
   const kept = assignment.keptParameters && { digest: assignment.keptParameters, size: parameters.size }
-  await keepOnly(context.blobFolder, [
+  await removeAllExcept(context.blobFolder, [
     ...fetched,
     path,
     ...(serverControl ? [serverControl] : []),
@@ -192,20 +195,20 @@ async function fetchBlob(context: WorkContext, blob: Blob, signal: AbortSignal):
       signal,
       random,
       verified,
-      maximumFruitlessAttempts: Infinity,
+      maxStalledAttempts: Infinity,
       onRetry: retryLogger(context.log, 'blob download'),
     })
   } catch (error) {
-    if (!(error instanceof DownloadRefused)) throw error
+    if (!(error instanceof DownloadError)) throw error
     if (error.reason === 'DiskUnusable')
-      throw new TrainingFailure('DiskUnusable', causeWithoutData(error.cause))
+      throw new TrainingFailure('DiskUnusable', describeDataFreeError(error.cause))
     throw new TrainingFailure('BlobRefused', error.message)
   }
 }
 
-async function keepOnly(folder: string, paths: readonly string[]): Promise<void> {
+async function removeAllExcept(dir: string, paths: readonly string[]): Promise<void> {
   const kept = new Set(paths.map((path) => basename(path)))
-  for (const name of await readdir(folder)) {
-    if (!kept.has(name)) await rm(join(folder, name), { force: true })
+  for (const name of await readdir(dir)) {
+    if (!kept.has(name)) await rm(join(dir, name), { force: true })
   }
 }

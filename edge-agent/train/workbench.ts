@@ -5,34 +5,34 @@ import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
 import type { Summary } from '#federation/survey/summary.ts'
-import { digestHex, digestOf } from '#federation/wire/digest.ts'
-import { type Progress, TrainingDiverged, TrainingMemory } from '#training/index.ts'
+import { digestHex, computeDigest } from '#federation/wire/digest.ts'
+import { type Progress, TrainingDiverged, BufferPool } from '#training/index.ts'
 import { writeDurably } from '#federation/durable.ts'
 
 import { CampaignSamples, type DividedSamples, type ReadData } from './campaign-samples.ts'
-import { causeInGraph } from './causes.ts'
+import { redactGraphError } from './causes.ts'
 import type { StateVector } from './client-state.ts'
-import { encode } from './encoding.ts'
+import { encodeForUpload } from './encoding.ts'
 import { TrainingFailure } from './failures.ts'
 import type {
-  EvaluateAnswer,
+  EvaluateJobResult,
   EvaluateJob,
   SurveyJob,
-  TrainAnswer,
+  TrainJobResult,
   TrainJob,
   TrainerProgress,
 } from './jobs.ts'
-import { type Loaded, type LoadSettings, loadTrainers, readManifestFile } from './load-trainers.ts'
+import { type LoadedTrainers, type LoadSettings, loadTrainers, readManifestFile } from './load-trainers.ts'
 import { trainLocally } from './local-training.ts'
 import { ParameterFile } from './parameter-file.ts'
-import { type ClientVectors, personalParameters } from './personal.ts'
+import { type ClientVectors, getPersonalParameters } from './personal.ts'
 
-interface Work {
-  readonly trainers: Loaded
+interface JobInputs {
+  readonly trainers: LoadedTrainers
   readonly samples: DividedSamples
 }
 
-export interface WorkbenchSettings extends LoadSettings {
+export interface OnnxTrainerSettings extends LoadSettings {
   readonly readData: ReadData
   /** Where the sample record is persisted. Kept only in memory if absent. */
   readonly samplesFile?: string
@@ -40,14 +40,14 @@ export interface WorkbenchSettings extends LoadSettings {
   readonly onRead?: (report: DataReport) => void
 }
 
-export class Workbench {
-  readonly #settings: WorkbenchSettings
+export class OnnxTrainer {
+  readonly #settings: OnnxTrainerSettings
   readonly #parameters = new ParameterFile()
-  readonly #memory = new TrainingMemory()
+  readonly #memory = new BufferPool()
   readonly #samples: CampaignSamples
-  #trainers: { readonly graphs: string; readonly loaded: Loaded } | undefined
+  #trainers: { readonly graphs: string; readonly loaded: LoadedTrainers } | undefined
 
-  constructor(settings: WorkbenchSettings) {
+  constructor(settings: OnnxTrainerSettings) {
     this.#settings = settings
     this.#samples = new CampaignSamples(settings.readData, settings.samplesFile, settings.onRead)
   }
@@ -56,7 +56,7 @@ export class Workbench {
     job: TrainJob,
     onProgress: (progress: TrainerProgress) => void,
     signal: AbortSignal,
-  ): Promise<TrainAnswer> {
+  ): Promise<TrainJobResult> {
     const { trainers, samples } = await this.#load(job, signal)
     const { manifest } = trainers.shared
     const { epochs, learningRate, seed, measureInitialLoss } = job
@@ -77,13 +77,13 @@ export class Workbench {
       state: await readState(job),
       onProgress: (progress: Progress) => onProgress(running(progress)),
     }
-    const result = await guarded(signal, async () => trainLocally(trainers, round))
-    const { update: _update, state: _state, ...facts } = result
-    const { bytes, state } = await encode(result, manifest, job.encoding)
-    return { ...facts, ...(await writeUpdate(job, bytes)), state: await writeState(job, state) }
+    const result = await withGraphErrors(signal, async () => trainLocally(trainers, round))
+    const { update: _update, state: _state, ...stats } = result
+    const { bytes, state } = await encodeForUpload(result, manifest, job.encoding)
+    return { ...stats, ...(await writeUpdate(job, bytes)), state: await writeState(job, state) }
   }
 
-  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateAnswer> {
+  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult> {
     const { trainers, samples } = await this.#load(job, signal)
     const { columns, report: data } = samples
     const { shared, device } = trainers
@@ -91,22 +91,22 @@ export class Workbench {
     const { manifest } = shared
     const global = await this.#parameters.read(job.parameters, manifest.parameterCount)
     const state = await readState(job)
-    const result = await guarded(signal, async () => {
-      const parameters = personalParameters(manifest, global, state)
+    const result = await withGraphErrors(signal, async () => {
+      const parameters = getPersonalParameters(manifest, global, state)
       return await shared.evaluate({ parameters, samples: samples.heldOut, signal })
     })
-    return { samples: result.samples, metrics: finiteMetrics(result.metrics), columns, device, data }
+    return { samples: result.samples, metrics: requireFiniteMetrics(result.metrics), columns, device, data }
   }
 
   async survey(job: SurveyJob): Promise<Summary> {
     return await this.#samples.survey(job)
   }
 
-  async #load(job: TrainJob | EvaluateJob, signal: AbortSignal): Promise<Work> {
+  async #load(job: TrainJob | EvaluateJob, signal: AbortSignal): Promise<JobInputs> {
     const graphs = JSON.stringify([job.graphs, job.gpuFailure])
     if (this.#trainers?.graphs !== graphs) await this.#dropTrainers()
     const manifest = this.#trainers?.loaded.shared.manifest ?? (await readManifestFile(job.graphs.manifest))
-    const samples = await this.#samples.of(job, manifest)
+    const samples = await this.#samples.load(job, manifest)
     if (!this.#trainers) {
       const parameters = await this.#parameters.read(job.parameters, manifest.parameterCount)
       const start = {
@@ -115,7 +115,7 @@ export class Workbench {
         learningRate: job.learningRate ?? Number.EPSILON,
         signal,
       }
-      const loaded = await guarded(signal, async () => loadTrainers(job, start, this.#settings))
+      const loaded = await withGraphErrors(signal, async () => loadTrainers(job, start, this.#settings))
       this.#trainers = { graphs, loaded }
     }
     return { trainers: this.#trainers.loaded, samples }
@@ -152,7 +152,7 @@ async function writeUpdate(
 ): Promise<{ digest: string; size: number }> {
   const written = writeDurably(join(outputFolder, outputName), bytes)
   // Compute the digest while the write is in progress.
-  const digest = digestOf(bytes)
+  const digest = computeDigest(bytes)
   await written
   return { digest, size: bytes.byteLength }
 }
@@ -161,8 +161,8 @@ async function writeUpdate(
 async function writeState({ stateFolder }: TrainJob, state: ClientVectors): Promise<StateVector[]> {
   const written: StateVector[] = []
   for (const [name, values] of Object.entries(state)) {
-    const bytes = bytesOf(values)
-    const digest = digestOf(bytes)
+    const bytes = toBytes(values)
+    const digest = computeDigest(bytes)
     const file = `${name}.${digestHex(digest).slice(0, 16)}`
     await writeDurably(join(stateFolder, file), bytes)
     written.push({ name, file, digest })
@@ -170,24 +170,24 @@ async function writeState({ stateFolder }: TrainJob, state: ClientVectors): Prom
   return written
 }
 
-function bytesOf({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
+function toBytes({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
   return new Uint8Array(buffer, byteOffset, byteLength)
 }
 
 /** Converts errors from running the graphs into redacted TrainingFailures. */
-async function guarded<Result>(signal: AbortSignal, run: () => Promise<Result>): Promise<Result> {
+async function withGraphErrors<Result>(signal: AbortSignal, run: () => Promise<Result>): Promise<Result> {
   try {
     return await run()
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof TrainingFailure) throw error
     if (error instanceof TrainingDiverged) throw new TrainingFailure('TrainingDiverged', error.message)
-    throw new TrainingFailure('GraphsUnusable', causeInGraph(error))
+    throw new TrainingFailure('GraphsUnusable', redactGraphError(error))
   }
 }
 
 /** Throws if any metric is not finite, because the hub accepts only finite values. */
-function finiteMetrics(metrics: Readonly<Record<string, number>>): Record<string, number> {
+function requireFiniteMetrics(metrics: Readonly<Record<string, number>>): Record<string, number> {
   const broken = Object.entries(metrics).find(([, value]) => !Number.isFinite(value))
   if (!broken) return { ...metrics }
   throw new TrainingFailure('TrainingDiverged', `metric ${broken[0]} on the held-out samples is ${broken[1]}`)
@@ -195,10 +195,10 @@ function finiteMetrics(metrics: Readonly<Record<string, number>>): Record<string
 
 /** Converts per-batch losses into the mean over all samples seen so far. */
 function runningMean(samples: number, batchSize: number): (progress: Progress) => TrainerProgress {
-  const stepsAnEpoch = Math.ceil(samples / batchSize)
+  const stepsPerEpoch = Math.ceil(samples / batchSize)
   let [sum, seen] = [0, 0]
   return ({ step, steps, loss }) => {
-    const first = ((step - 1) % stepsAnEpoch) * batchSize
+    const first = ((step - 1) % stepsPerEpoch) * batchSize
     const rows = Math.min(batchSize, samples - first)
     sum += loss * rows
     seen += rows

@@ -19,17 +19,17 @@ it('publishes a CoAP resource to MQTT and writes MQTT commands back to it', asyn
   const socket = createSocket('udp4').bind(0, '127.0.0.1')
   await once(socket, 'listening')
   device.listen(socket)
-  const heard: string[] = []
+  const received: string[] = []
   const address = `mqtt://127.0.0.1:${broker.port}`
   const client = await connectAsync(address)
-  client.on('message', (topic, payload) => heard.push(`${topic} ${payload.toString()}`))
+  client.on('message', (topic, payload) => received.push(`${topic} ${payload.toString()}`))
   await client.subscribeAsync('coap/+')
   const ending = new AbortController()
   const resources = new Map([['valve', new URL(`coap://127.0.0.1:${socket.address().port}/valve`)]])
   const bridge = runBridge({ broker: address, resources, everyMs: 50, signal: ending.signal })
-  await expect.poll(() => heard.at(-1)).toBe('coap/valve 7.5')
+  await expect.poll(() => received.at(-1)).toBe('coap/valve 7.5')
   await client.publishAsync('coap/valve/set', '3', { qos: 1 })
-  await expect.poll(() => heard.at(-1)).toBe('coap/valve 3')
+  await expect.poll(() => received.at(-1)).toBe('coap/valve 3')
   ending.abort()
   await bridge
   await client.endAsync()

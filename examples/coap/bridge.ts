@@ -22,22 +22,22 @@ export async function runBridge({ broker, resources, everyMs, signal }: BridgeOp
   client.on('error', report)
   client.on('message', (topic, payload) => {
     const resource = resources.get(topic.split('/')[1] ?? '')
-    if (resource) ask(resource, payload).catch(report)
+    if (resource) sendRequest(resource, payload).catch(report)
   })
   await client.subscribeAsync('coap/+/set', { qos: 1 })
   const publish = async (name: string, resource: URL) => {
-    await client.publishAsync(`coap/${name}`, await ask(resource))
+    await client.publishAsync(`coap/${name}`, await sendRequest(resource))
   }
   while (!signal.aborted) {
-    const asked = [...resources].map(async (each) => await publish(...each).catch(report))
-    await Promise.race([Promise.all(asked), once(signal, 'abort')])
+    const polls = [...resources].map(async (each) => await publish(...each).catch(report))
+    await Promise.race([Promise.all(polls), once(signal, 'abort')])
     await delay(everyMs, undefined, { signal }).catch(() => {})
   }
   await client.endAsync(true)
 }
 
 /** Sends a PUT if `payload` is given, otherwise a GET. */
-async function ask({ hostname, port, pathname, href }: URL, payload?: Buffer): Promise<Buffer> {
+async function sendRequest({ hostname, port, pathname, href }: URL, payload?: Buffer): Promise<Buffer> {
   const host = hostname.replace(/^\[(.+)\]$/, '$1')
   // Use one agent per request: a shared agent closes its socket when its other requests finish.
   const agent = new Agent({ type: host.includes(':') ? 'udp6' : 'udp4' })

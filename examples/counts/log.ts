@@ -8,17 +8,17 @@ import { Random } from '#training/runtime/random.ts'
 
 import {
   checkNodes,
-  exampleFolder,
+  getExampleDir,
   type PreparedData,
   type PrepareRequest,
   readLines,
-  shuffled,
+  toShuffled,
   writePrepared,
 } from '../prepared.ts'
 import { DAYS, DISTRICTS } from '../traffic/history.ts'
 
 const HEADER = 'time,segment,speed,density,entered,left,waiting,service,limit,length,signals'
-const DATA = join(exampleFolder('traffic'), 'data')
+const DATA = join(getExampleDir('traffic'), 'data')
 const SPLIT_STREAM = 102
 const FIRST_MINUTE = Date.UTC(2026, 2, 1, 7)
 /** Averaging window for the level of service. A single minute mostly reflects the traffic light phase. */
@@ -39,11 +39,11 @@ export function prepare(request: PrepareRequest): PreparedData {
   if (request.nodes.length !== DISTRICTS.length) {
     throw new RangeError(`${request.nodes.length} nodes: expected ${DISTRICTS.length}, one for each district`)
   }
-  const [testDay] = shuffled(DAYS, new Random(request.seed, SPLIT_STREAM))
+  const [testDay] = toShuffled(DAYS, new Random(request.seed, SPLIT_STREAM))
   const test: string[] = []
   const nodes = DISTRICTS.map((): string[] => [])
   for (const day of DAYS) {
-    for (const { district, row } of logOf(day)) {
+    for (const { district, row } of generateLog(day)) {
       const target = day === testDay ? test : nodes[DISTRICTS.findIndex((name) => name === district)]
       target?.push(row)
     }
@@ -51,17 +51,18 @@ export function prepare(request: PrepareRequest): PreparedData {
   return writePrepared(request, HEADER, { test, nodes })
 }
 
-function* logOf(day: number): Generator<{ district: string; row: string }> {
+function* generateLog(day: number): Generator<{ district: string; row: string }> {
   const stations = readStations()
   for (const line of readLines(join(DATA, `day${day}.csv.gz`), 'with header')) {
-    const [minute = '', name = '', metresASecond = '', density = '', entered, left, waiting] = line.split(',')
+    const [minute = '', name = '', metersPerSecond = '', density = '', entered, left, waiting] =
+      line.split(',')
     const station = stations.get(name)
     if (!station) throw new Error(`day ${day}: unknown segment ${name}`)
     // Speed is empty for a minute without vehicles.
-    const speed = metresASecond === '' ? '' : (Number(metresASecond) * 3.6).toFixed(1)
-    const service = serviceOf(station, Number(metresASecond), Number(density)).toFixed(4)
+    const speed = metersPerSecond === '' ? '' : (Number(metersPerSecond) * 3.6).toFixed(1)
+    const service = updateServiceLevel(station, Number(metersPerSecond), Number(density)).toFixed(4)
     const measured = [speed, density, entered, left, waiting, service]
-    const row = [timeOf(day, Number(minute)), name, ...measured, station.site].join(',')
+    const row = [formatTime(day, Number(minute)), name, ...measured, station.site].join(',')
     yield { district: station.district, row }
   }
 }
@@ -70,8 +71,8 @@ function readStations(): Map<string, Station> {
   const lines = readLines(join(DATA, 'segments.csv'), 'with header')
   return new Map(
     lines.map((line) => {
-      const [name = '', , , length = '', metresASecond, signals = '', , , district = ''] = line.split(',')
-      const limit = Number(metresASecond)
+      const [name = '', , , length = '', metersPerSecond, signals = '', , , district = ''] = line.split(',')
+      const limit = Number(metersPerSecond)
       return [
         name,
         { district, limit, site: [(limit * 3.6).toFixed(0), length, signals].join(','), minutes: [] },
@@ -81,7 +82,7 @@ function readStations(): Map<string, Station> {
 }
 
 /** Records a minute and returns the recent mean vehicle speed as a fraction of the limit; 1 on an empty road. */
-function serviceOf({ minutes, limit }: Station, speed: number, density: number): number {
+function updateServiceLevel({ minutes, limit }: Station, speed: number, density: number): number {
   minutes.push({ density, speed: Math.min(speed / limit, 1) })
   if (minutes.length > MEAN_MINUTES) minutes.shift()
   const vehicles = minutes.reduce((sum, minute) => sum + minute.density, 0)
@@ -89,7 +90,7 @@ function serviceOf({ minutes, limit }: Station, speed: number, density: number):
 }
 
 /** Formats a time such as 2026-03-02 07:00. */
-function timeOf(day: number, minute: number): string {
+function formatTime(day: number, minute: number): string {
   const time = new Date(FIRST_MINUTE + (day * 24 * 60 + minute) * 60_000)
   return time.toISOString().slice(0, 16).replace('T', ' ')
 }

@@ -9,20 +9,20 @@ import { Random } from '#training/runtime/random.ts'
 
 import {
   checkNodes,
-  exampleFolder,
+  getExampleDir,
   type PreparedData,
   type PrepareRequest,
   readLines,
-  shuffled,
+  toShuffled,
   writePrepared,
 } from '../prepared.ts'
 
 const PIXELS = 28 * 28
 const CLASSES = 10
-const BRIGHTEST = 255
+const MAX_PIXEL = 255
 const TEST_ROWS = 1000
-const FEWEST_ROWS = 100
-const MOST_NODES = 10
+const MIN_ROWS = 100
+const MAX_NODES = 10
 const SPLIT_STREAM = 101
 
 interface Digit {
@@ -33,26 +33,26 @@ interface Digit {
 export function prepare(request: PrepareRequest): PreparedData {
   const { nodes } = request
   checkNodes(nodes)
-  if (nodes.length < 1 || nodes.length > MOST_NODES) {
-    throw new RangeError(`${nodes.length} nodes: expected 1 to ${MOST_NODES} for 5,000 digits`)
+  if (nodes.length < 1 || nodes.length > MAX_NODES) {
+    throw new RangeError(`${nodes.length} nodes: expected 1 to ${MAX_NODES} for 5,000 digits`)
   }
   const random = new Random(request.seed, SPLIT_STREAM)
-  const digits = shuffled(readDigits(), random)
+  const digits = toShuffled(readDigits(), random)
   const parts = splitByLabel(digits.slice(TEST_ROWS), nodes.length, random)
 
   const header = [...Array.from({ length: PIXELS }, (_, index) => `pixel${index}`), 'label'].join(',')
   return writePrepared(request, header, {
     test: digits.slice(0, TEST_ROWS).map(({ row }) => row),
-    nodes: parts.map((part) => shuffled(part, random).map(({ row }) => row)),
+    nodes: parts.map((part) => toShuffled(part, random).map(({ row }) => row)),
   })
 }
 
 /** Scales pixels from 0 (paper) to 1 (ink). Three decimals suffice, as one gray level is 0.004. */
 function readDigits(): Digit[] {
-  const texts = Array.from({ length: BRIGHTEST + 1 }, (_, grey) =>
-    String(Number((grey / BRIGHTEST).toFixed(3))),
+  const texts = Array.from({ length: MAX_PIXEL + 1 }, (_, grey) =>
+    String(Number((grey / MAX_PIXEL).toFixed(3))),
   )
-  const lines = readLines(join(exampleFolder('digits'), 'data/mnist_5k.csv.gz'), 'no header')
+  const lines = readLines(join(getExampleDir('digits'), 'data/mnist_5k.csv.gz'), 'no header')
   return lines.map((line) => {
     const cells = line.split(',')
     const label = cells.pop() ?? ''
@@ -69,7 +69,7 @@ function splitByLabel(digits: readonly Digit[], nodes: number, random: Random): 
       const own = digits.filter((digit) => digit.label === label)
       for (const digit of own) parts[pick(shares, random)]?.push(digit)
     }
-    if (parts.every((part) => part.length >= FEWEST_ROWS)) return parts
+    if (parts.every((part) => part.length >= MIN_ROWS)) return parts
   }
 }
 

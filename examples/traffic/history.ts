@@ -4,10 +4,10 @@
  */
 import { join } from 'node:path'
 
-import { exampleFolder, readLines } from '../prepared.ts'
+import { getExampleDir, readLines } from '../prepared.ts'
 
 export const DAYS = [1, 2, 3, 5] as const
-export const MINUTES_A_DAY = 720
+export const MINUTES_PER_DAY = 720
 export const DISTRICTS = ['northwest', 'northeast', 'southwest', 'southeast'] as const
 
 interface Road {
@@ -35,7 +35,7 @@ export interface Measurements {
   readonly left: Float64Array
 }
 
-const DATA = join(exampleFolder('traffic'), 'data')
+const DATA = join(getExampleDir('traffic'), 'data')
 
 export function readSegments(): Segment[] {
   const lines = readLines(join(DATA, 'segments.csv'), 'with header')
@@ -57,7 +57,7 @@ export function readSegments(): Segment[] {
 }
 
 export function readDay(day: number, segments: readonly Segment[]): Measurements {
-  const empty = (fill = 0): Float64Array => new Float64Array(MINUTES_A_DAY * segments.length).fill(fill)
+  const empty = (fill = 0): Float64Array => new Float64Array(MINUTES_PER_DAY * segments.length).fill(fill)
   const measurements = {
     speed: empty(1),
     density: empty(),

@@ -11,7 +11,7 @@ const JAMMED_BELOW = 0.4
  * @param speed per minute, as a fraction of the limit
  * @param density for the same minutes, in any unit
  */
-export function serviceOf(speed: ArrayLike<number>, density: ArrayLike<number>): number {
+export function computeServiceLevel(speed: ArrayLike<number>, density: ArrayLike<number>): number {
   let [vehicles, weighted] = [0, 0]
   for (let minute = 0; minute < speed.length; minute++) {
     vehicles += density[minute] ?? 0
@@ -20,8 +20,8 @@ export function serviceOf(speed: ArrayLike<number>, density: ArrayLike<number>):
   return vehicles > 0 ? weighted / vehicles : 1
 }
 
-export function levelOf(speed: ArrayLike<number>, density: ArrayLike<number>): number {
-  const mean = serviceOf(speed, density)
+export function classifyCongestion(speed: ArrayLike<number>, density: ArrayLike<number>): number {
+  const mean = computeServiceLevel(speed, density)
   if (mean < JAMMED_BELOW) return LEVELS.indexOf('jammed')
   return LEVELS.indexOf(mean < FREE_FROM ? 'slow' : 'free')
 }

@@ -1,7 +1,7 @@
 /* The persistence baseline: predicts that congestion in ten minutes equals that of the last five minutes. */
 import type { Samples } from '#training/index.ts'
 
-import { HISTORY_MINUTES, levelOf } from './level.ts'
+import { HISTORY_MINUTES, classifyCongestion } from './level.ts'
 
 const LAST_MINUTES = 5
 
@@ -12,6 +12,6 @@ export function persistence({ x, count }: Samples): Int32Array {
     const [start, end] = [HISTORY_MINUTES - LAST_MINUTES, HISTORY_MINUTES]
     const speed = x.subarray(sample * size + start, sample * size + end)
     const density = x.subarray(sample * size + HISTORY_MINUTES + start, sample * size + HISTORY_MINUTES + end)
-    return levelOf(speed, density)
+    return classifyCongestion(speed, density)
   })
 }

@@ -15,11 +15,11 @@ import type { Row } from '#edge-agent/collect/row.ts'
 import { SensorDatabase } from '#edge-agent/collect/store/database.ts'
 import { readDataset } from '#edge-agent/train/dataset.ts'
 import { DatasetConfiguration } from '#edge-agent/train/dataset-configuration.ts'
-import { datasetPart, modelPart } from '#operator/federated-round/model-part.ts'
+import { buildNodeDataset, getModelDataConfig } from '#operator/federated-round/model-part.ts'
 
 import { readDay, readSegments } from './history.ts'
-import { reportsOf } from './reports.ts'
-import { samplesOf } from './samples.ts'
+import { generateReports } from './reports.ts'
+import { generateSamples } from './samples.ts'
 
 /** One day and district keep the test fast; the others have the same structure. */
 const [DAY, DISTRICT] = [1, 'northwest']
@@ -28,7 +28,7 @@ const HOUR_MS = 3_600_000
 /** Rounding error of the example's files. */
 const ROUNDING = 0.0005 + 1e-6
 
-const specOf = (kind: string): unknown =>
+const readSpec = (kind: string): unknown =>
   (parse(readFileSync(join(import.meta.dirname, `sensors/${kind}.yaml`), 'utf8')) as { spec: unknown }).spec
 
 let folder: string
@@ -40,26 +40,26 @@ afterAll(() => {
 })
 
 it('yields the prepared samples from one message per minute and road segment', async () => {
-  const spec = DeviceProfileSpec.parse(specOf('device-profile'))
+  const spec = DeviceProfileSpec.parse(readSpec('device-profile'))
   const { datasets } = withFiles({ namespace: 'city', name: 'traffic', spec }, folder)
   const [dataset] = datasets
-  const { hostPath: path, ...part } = datasetPart(
+  const { hostPath: path, ...part } = buildNodeDataset(
     dataset!,
-    modelPart(EdgeModelSpec.parse(specOf('edge-model'))),
+    getModelDataConfig(EdgeModelSpec.parse(readSpec('edge-model'))),
     datasets,
   )
   collect(spec, path)
 
   const { features, labels } = await readDataset(DatasetConfiguration.parse({ path, ...part }))
   const segments = readSegments()
-  const prepared = [...samplesOf(readDay(DAY, segments), segments)]
+  const prepared = [...generateSamples(readDay(DAY, segments), segments)]
     .filter(({ district }) => district === DISTRICT)
     .map(({ row }) => row.split(',').map(Number))
   expect(prepared).toHaveLength(700)
   expect([...labels]).toEqual(prepared.map((row) => row.at(-1)))
-  const wanted = prepared.flatMap((row) => row.slice(0, -1))
-  expect(features).toHaveLength(wanted.length)
-  expect(wanted.filter((value, at) => Math.abs(value - (features[at] ?? NaN)) > ROUNDING)).toEqual([])
+  const expected = prepared.flatMap((row) => row.slice(0, -1))
+  expect(features).toHaveLength(expected.length)
+  expect(expected.filter((value, at) => Math.abs(value - (features[at] ?? NaN)) > ROUNDING)).toEqual([])
 })
 
 function collect({ sensors = [] }: DeviceProfileSpec, file: string): void {
@@ -70,13 +70,13 @@ function collect({ sensors = [] }: DeviceProfileSpec, file: string): void {
   const rows: Row[] = []
   const intake = new Intake(sensor!, 'node', (row) => rows.push(row))
   let nowMs = BEGIN
-  for (const { district, segment, timeMs, message } of reportsOf(DAY, BEGIN)) {
+  for (const { district, segment, timeMs, message } of generateReports(DAY, BEGIN)) {
     if (district !== DISTRICT) continue
     nowMs = timeMs
     const payload = Buffer.from(JSON.stringify(message))
     intake.take({ topic: `traffic/node/${segment}/minute`, payload, arrivedMs: nowMs })
   }
-  intake.endSteps(nowMs + HOUR_MS)
+  intake.closeDueSteps(nowMs + HOUR_MS)
   mkdirSync(dirname(file), { recursive: true })
   const columns = sensor!.properties.map(({ name }) => name)
   const database = new SensorDatabase({

@@ -2,8 +2,8 @@
  * Generates the messages of the simulated city's roadside controllers: one per minute and road segment. With the
  * manifests in sensors/, nodes turn these messages into the example's samples.
  */
-import { MINUTES_A_DAY, readDay, readSegments } from './history.ts'
-import { SERIES, serviceAt, seriesOf } from './samples.ts'
+import { MINUTES_PER_DAY, readDay, readSegments } from './history.ts'
+import { SERIES, serviceAt, getSeries } from './samples.ts'
 
 export interface Report {
   readonly district: string
@@ -16,12 +16,12 @@ export interface Report {
 const MINUTE_MS = 60_000
 
 /** @param beginMs Unix time at which the day starts; must be a multiple of 20 minutes to match the example's samples */
-export function* reportsOf(day: number, beginMs: number): Generator<Report> {
+export function* generateReports(day: number, beginMs: number): Generator<Report> {
   const segments = readSegments()
   const measurements = readDay(day, segments)
   const places = segments.map((segment, index) => ({ segments, segment, index }))
-  const series = places.map((place) => seriesOf(measurements, place))
-  for (let minute = 0; minute < MINUTES_A_DAY; minute++) {
+  const series = places.map((place) => getSeries(measurements, place))
+  for (let minute = 0; minute < MINUTES_PER_DAY; minute++) {
     const timeMs = beginMs + minute * MINUTE_MS
     for (const place of places) {
       const values = SERIES.map((name, at) => [name, series[place.index]?.[at]?.(minute) ?? 0] as const)

@@ -5,17 +5,17 @@
  */
 import { Random } from '#training/runtime/random.ts'
 
-import { checkNodes, type PreparedData, type PrepareRequest, shuffled, writePrepared } from '../prepared.ts'
+import { checkNodes, type PreparedData, type PrepareRequest, toShuffled, writePrepared } from '../prepared.ts'
 import {
   DAYS,
   DISTRICTS,
   type Measurements,
-  MINUTES_A_DAY,
+  MINUTES_PER_DAY,
   readDay,
   readSegments,
   type Segment,
 } from './history.ts'
-import { HISTORY_MINUTES, levelOf, serviceOf } from './level.ts'
+import { HISTORY_MINUTES, classifyCongestion, computeServiceLevel } from './level.ts'
 
 const AHEAD_MINUTES = 10
 /**
@@ -56,7 +56,7 @@ export function prepare(request: PrepareRequest): PreparedData {
   const nodes = DISTRICTS.map((): string[] => [])
   for (const day of DAYS) {
     const measurements = readDay(day, segments)
-    for (const { district, row } of samplesOf(measurements, segments)) {
+    for (const { district, row } of generateSamples(measurements, segments)) {
       const target = testDays.has(day) ? test : nodes[DISTRICTS.findIndex((name) => name === district)]
       target?.push(row)
     }
@@ -65,7 +65,7 @@ export function prepare(request: PrepareRequest): PreparedData {
 }
 
 function chooseTestDays(seed: number): Set<number> {
-  return new Set<number>(shuffled(DAYS, new Random(seed, SPLIT_STREAM)).slice(0, TEST_DAYS))
+  return new Set<number>(toShuffled(DAYS, new Random(seed, SPLIT_STREAM)).slice(0, TEST_DAYS))
 }
 
 /** The model's input is [batch, series, minutes], so columns are grouped by series, oldest minute first. */
@@ -74,11 +74,11 @@ function header(): string {
   return [...SERIES.flatMap((series) => minutes.map((ago) => `${series}_${ago}`)), 'level'].join(',')
 }
 
-export function* samplesOf(
+export function* generateSamples(
   measurements: Measurements,
   segments: readonly Segment[],
 ): Generator<{ district: string; row: string }> {
-  const last = MINUTES_A_DAY - AHEAD_MINUTES - AROUND_MINUTES
+  const last = MINUTES_PER_DAY - AHEAD_MINUTES - AROUND_MINUTES
   for (let now = HISTORY_MINUTES - 1; now < last; now += EVERY_MINUTES) {
     for (const [index, segment] of segments.entries()) {
       const place = { segments, segment, index }
@@ -89,7 +89,7 @@ export function* samplesOf(
 }
 
 function features(measurements: Measurements, place: Place, now: number): string[] {
-  return seriesOf(measurements, place).flatMap((value) =>
+  return getSeries(measurements, place).flatMap((value) =>
     Array.from({ length: HISTORY_MINUTES }, (_, step) =>
       String(Math.round(1000 * value(now - HISTORY_MINUTES + 1 + step)) / 1000),
     ),
@@ -97,7 +97,7 @@ function features(measurements: Measurements, place: Place, now: number): string
 }
 
 /** Returns one function per series that gives its value at a minute. */
-export function seriesOf(measurements: Measurements, place: Place): ((minute: number) => number)[] {
+export function getSeries(measurements: Measurements, place: Place): ((minute: number) => number)[] {
   const { segments, segment, index } = place
   const at = (series: Float64Array, minute: number, where: number): number =>
     series[minute * segments.length + where] ?? 0
@@ -118,12 +118,12 @@ export function seriesOf(measurements: Measurements, place: Place): ((minute: nu
 }
 
 function levelAt(measurements: Measurements, place: Place, minute: number): number {
-  return levelOf(...lastMinutes(measurements, place, minute + AROUND_MINUTES))
+  return classifyCongestion(...lastMinutes(measurements, place, minute + AROUND_MINUTES))
 }
 
 /** The numeric level of service over the last five minutes. */
 export function serviceAt(measurements: Measurements, place: Place, minute: number): number {
-  return serviceOf(...lastMinutes(measurements, place, minute))
+  return computeServiceLevel(...lastMinutes(measurements, place, minute))
 }
 
 /** Returns the speeds and densities of the five minutes that end at `last`. */

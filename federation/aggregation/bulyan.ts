@@ -3,25 +3,25 @@
 // is iterative, as in the paper and flwr.server.strategy.Bulyan; flwr.serverapp.strategy.Bulyan takes the n − 2f best
 // scores at once. Updates have equal weight.
 import { KrumScores } from './krum.ts'
-import { everywhere, plainRule } from './mean.ts'
+import { forAllParameters, ruleDefaults } from './mean.ts'
 import { squaredDistances } from './neighbours.ts'
 import type { CombineInput, MergingRule } from './strategy.ts'
 
 export function bulyan({ byzantine }: { readonly byzantine: number }): MergingRule {
   return {
-    ...plainRule,
+    ...ruleDefaults,
     geometry: 'Pairs',
     combine: ({ updates, geometry }: CombineInput) => {
       const n = updates.length
       const scores = new KrumScores(squaredDistances(geometry, n), byzantine)
       const picked: number[] = []
       while (picked.length < n - 2 * byzantine) {
-        const best = scores.members.reduce((a, b) => (scores.of(b) < scores.of(a) ? b : a))
+        const best = scores.members.reduce((a, b) => (scores.getScore(b) < scores.getScore(a) ? b : a))
         picked.push(best)
         scores.remove(best)
       }
       const members = picked.sort((a, b) => a - b)
-      return everywhere({ how: 'MeanAroundMedian', members, count: n - 4 * byzantine })
+      return forAllParameters({ how: 'MeanAroundMedian', members, count: n - 4 * byzantine })
     },
   }
 }

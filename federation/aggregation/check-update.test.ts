@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { catchUp } from '#federation/wire/body.ts'
+import { replayIntoCheck } from '#federation/wire/body.ts'
 import { Float32Scan, UpdateCheck, type UpdateVerdict } from './check-update.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
 
@@ -14,18 +14,19 @@ beforeAll(async () => {
 })
 afterAll(async () => rm(directory, { recursive: true, force: true }))
 
-const bytesOf = (values: readonly number[]): Buffer => Buffer.from(Float32Array.from(values).buffer)
-const digestOf = (bytes: Uint8Array): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`
+const toBytes = (values: readonly number[]): Buffer => Buffer.from(Float32Array.from(values).buffer)
+const computeDigest = (bytes: Uint8Array): string =>
+  `sha256:${createHash('sha256').update(bytes).digest('hex')}`
 const newCheck = (): UpdateCheck => new UpdateCheck(new Float32Scan(referenceKernels))
 
-function verdictOn(bytes: Uint8Array, expected: { size: number; digest?: string }): UpdateVerdict {
+function checkUpdate(bytes: Uint8Array, expected: { size: number; digest?: string }): UpdateVerdict {
   const check = newCheck()
   check.push(bytes)
-  return check.verdict({ digest: digestOf(bytes), ...expected })
+  return check.verdict({ digest: computeDigest(bytes), ...expected })
 }
 
 describe('UpdateCheck', () => {
-  const good = bytesOf([1, -0, 3.4e38, 1e-45])
+  const good = toBytes([1, -0, 3.4e38, 1e-45])
   it.each([
     { name: 'rejects an update that is too long', bytes: good, size: 12, want: 'has 16 bytes; expected 12' },
     {
@@ -36,29 +37,29 @@ describe('UpdateCheck', () => {
     },
     {
       name: 'rejects an update that contains NaN',
-      bytes: bytesOf([1, Number.NaN]),
+      bytes: toBytes([1, Number.NaN]),
       size: 8,
       want: 'value 1 is not a finite',
     },
     {
       name: 'rejects an update that contains infinity',
-      bytes: bytesOf([-Infinity]),
+      bytes: toBytes([-Infinity]),
       size: 4,
       want: 'value 0 is not a finite',
     },
   ])('$name', ({ bytes, size, want }) => {
-    expect(verdictOn(bytes, { size })).toMatchObject({
+    expect(checkUpdate(bytes, { size })).toMatchObject({
       ok: false,
       detail: expect.stringContaining(want) as string,
     })
   })
 
   it('accepts a valid update and returns its squared norm', () => {
-    expect(verdictOn(bytesOf([3, -4]), { size: 8 })).toEqual({ ok: true, squaredNorm: 25 })
+    expect(checkUpdate(toBytes([3, -4]), { size: 8 })).toEqual({ ok: true, squaredNorm: 25 })
   })
 
   it('rejects an update whose digest does not match', () => {
-    const verdict = verdictOn(good, { size: 16, digest: digestOf(Buffer.from('other')) })
+    const verdict = checkUpdate(good, { size: 16, digest: computeDigest(Buffer.from('other')) })
     expect(verdict).toMatchObject({
       ok: false,
       detail: expect.stringContaining('; expected sha256:') as string,
@@ -66,26 +67,26 @@ describe('UpdateCheck', () => {
   })
 
   it('accepts an update whose values would overflow float32 if summed', () => {
-    const verdict = verdictOn(bytesOf(new Array<number>(1000).fill(-3.4e38)), { size: 4000 })
+    const verdict = checkUpdate(toBytes(new Array<number>(1000).fill(-3.4e38)), { size: 4000 })
     expect(verdict).toMatchObject({ ok: true })
   })
 })
 
 describe('UpdateCheck on a resumed upload', () => {
   const values = Array.from({ length: 700_001 }, (_, i) => Math.sin(i))
-  const bytes = bytesOf(values)
+  const bytes = toBytes(values)
 
   it.each([0, 1, 1_048_577, bytes.length])('replays the first %i bytes from disk', async (known) => {
     const path = join(directory, 'update')
     await writeFile(path, bytes.subarray(0, known))
     const check = newCheck()
     const file = await open(path)
-    await catchUp(check, file, known)
+    await replayIntoCheck(check, file, known)
     await file.close()
     expect(check.size).toBe(known)
     check.push(bytes.subarray(known))
-    expect(check.verdict({ size: bytes.length, digest: digestOf(bytes) })).toEqual(
-      verdictOn(bytes, { size: bytes.length }),
+    expect(check.verdict({ size: bytes.length, digest: computeDigest(bytes) })).toEqual(
+      checkUpdate(bytes, { size: bytes.length }),
     )
   })
 
@@ -93,7 +94,7 @@ describe('UpdateCheck on a resumed upload', () => {
     const path = join(directory, 'short')
     await writeFile(path, bytes.subarray(0, 10))
     const file = await open(path)
-    await expect(catchUp(newCheck(), file, 11)).rejects.toThrow('ends at byte 10, not at 11')
+    await expect(replayIntoCheck(newCheck(), file, 11)).rejects.toThrow('ends at byte 10, not at 11')
     await file.close()
   })
 })

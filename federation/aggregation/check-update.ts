@@ -1,7 +1,7 @@
 // Validates an update's size and digest and checks that all values are finite. Works in a single streaming pass over
 // chunks of any length, in constant memory.
 import { createHash } from 'node:crypto'
-import { GRAM_LANES, sumOfLanes, type Kernels } from '#kernels/kernels.ts'
+import { GRAM_LANES, sumLanes, type Kernels } from '#kernels/kernels.ts'
 
 export interface ExpectedUpdate {
   /** In bytes. */
@@ -49,18 +49,18 @@ export class UpdateCheck {
   /** Finishes validation. Call it once, after the last chunk. */
   verdict(expected: ExpectedUpdate): UpdateVerdict {
     if (this.#size !== expected.size) {
-      return refusal(`the update has ${this.#size} bytes; expected ${expected.size}`)
+      return toRejection(`the update has ${this.#size} bytes; expected ${expected.size}`)
     }
     const digest = `sha256:${this.#hash.digest('hex')}`
     if (digest !== expected.digest) {
-      return refusal(`the update has digest ${digest}; expected ${expected.digest}`)
+      return toRejection(`the update has digest ${digest}; expected ${expected.digest}`)
     }
     const { problem, squaredNorm } = this.#scan
-    return problem === undefined ? { ok: true, squaredNorm } : refusal(problem)
+    return problem === undefined ? { ok: true, squaredNorm } : toRejection(problem)
   }
 }
 
-function refusal(detail: string): UpdateVerdict {
+function toRejection(detail: string): UpdateVerdict {
   return { ok: false, detail }
 }
 
@@ -69,8 +69,8 @@ export class Float32Scan implements ValueScan {
   readonly #kernels: Pick<Kernels, 'addSquares'>
   readonly #lanes = new Float64Array(GRAM_LANES)
   /** The leading bytes of a value that is split across two chunks. */
-  readonly #begun = new Uint8Array(BYTES_PER_VALUE)
-  #begunBytes = 0
+  readonly #partial = new Uint8Array(BYTES_PER_VALUE)
+  #partialBytes = 0
   #values = 0
   #firstNotFinite: number | undefined
 
@@ -79,7 +79,7 @@ export class Float32Scan implements ValueScan {
   }
 
   get squaredNorm(): number {
-    return sumOfLanes(this.#lanes)
+    return sumLanes(this.#lanes)
   }
 
   get problem(): string | undefined {
@@ -88,20 +88,20 @@ export class Float32Scan implements ValueScan {
   }
 
   push(bytes: Uint8Array): void {
-    const missing = this.#begunBytes === 0 ? 0 : BYTES_PER_VALUE - this.#begunBytes
+    const missing = this.#partialBytes === 0 ? 0 : BYTES_PER_VALUE - this.#partialBytes
     const head = bytes.subarray(0, missing)
-    this.#begun.set(head, this.#begunBytes)
-    this.#begunBytes += head.length
+    this.#partial.set(head, this.#partialBytes)
+    this.#partialBytes += head.length
     if (head.length < missing) return
-    if (missing > 0) this.#take(this.#begun)
+    if (missing > 0) this.#scanValues(this.#partial)
     const whole = bytes.length - ((bytes.length - missing) % BYTES_PER_VALUE)
-    this.#take(bytes.subarray(missing, whole))
-    this.#begun.set(bytes.subarray(whole))
-    this.#begunBytes = bytes.length - whole
+    this.#scanValues(bytes.subarray(missing, whole))
+    this.#partial.set(bytes.subarray(whole))
+    this.#partialBytes = bytes.length - whole
   }
 
   /** @param bytes complete values only */
-  #take(bytes: Uint8Array): void {
+  #scanValues(bytes: Uint8Array): void {
     this.#kernels.addSquares(this.#lanes, bytes, this.#values)
     // Sums of squares of finite float32 values cannot overflow float64, so checking the sum covers every value.
     if (this.#firstNotFinite === undefined && !Number.isFinite(this.squaredNorm)) {

@@ -1,7 +1,7 @@
 // Combines one slice of the updates into a float64 aggregate, as the strategy specifies. Skips updates with zero
 // weight. Weighted sums are accumulated in update order.
 import type { Kernels } from '#kernels/kernels.ts'
-import type { Rows } from './rows.ts'
+import type { RowReader } from './rows.ts'
 import { UPDATES_PER_PASS, type Slice } from './slices.ts'
 import type { Combination } from './strategy.ts'
 
@@ -16,12 +16,12 @@ interface Terms {
 }
 
 export class Combiner {
-  readonly #rows: Rows
+  readonly #rows: RowReader
   readonly #kernels: Kernels
   readonly #terms = new Map<WeightedSum, Terms>()
   #sorted = new Float32Array(0)
 
-  constructor(rows: Rows, kernels: Kernels) {
+  constructor(rows: RowReader, kernels: Kernels) {
     this.#rows = rows
     this.#kernels = kernels
   }
@@ -29,15 +29,15 @@ export class Combiner {
   /** Fills `sums`. @returns the divisor, which the caller must apply */
   async combine(combination: Combination, slice: Slice, sums: Float64Array): Promise<number> {
     if (combination.how !== 'WeightedSum') {
-      await this.#sortedValues(combination, slice, sums)
+      await this.#combineSorted(combination, slice, sums)
       return 1
     }
     sums.fill(0)
-    await this.#add(this.#termsOf(combination), slice, sums)
+    await this.#add(this.#getTerms(combination), slice, sums)
     return combination.divisor
   }
 
-  #termsOf(combination: WeightedSum): Terms {
+  #getTerms(combination: WeightedSum): Terms {
     const known = this.#terms.get(combination)
     if (known) return known
     const members = [...combination.weights.keys()].filter((k) => combination.weights[k] !== 0)
@@ -51,7 +51,7 @@ export class Combiner {
   }
 
   async #add({ members, weights, passes }: Terms, slice: Slice, sums: Float64Array): Promise<void> {
-    const places = await this.#rows.places(members)
+    const places = await this.#rows.locate(members)
     if (places.in === 'Memory') {
       this.#kernels.accumulate(sums, await this.#rows.read(members, slice), weights)
     } else if (places.in === 'Files' && this.#kernels.accumulateFiles) {
@@ -68,7 +68,7 @@ export class Combiner {
     }
   }
 
-  async #sortedValues(combination: Sorted, slice: Slice, into: Float64Array): Promise<void> {
+  async #combineSorted(combination: Sorted, slice: Slice, into: Float64Array): Promise<void> {
     const values = await this.#rows.read(combination.members, slice)
     if (this.#sorted.length < slice.length) this.#sorted = new Float32Array(slice.length)
     const out = this.#sorted.subarray(0, slice.length)

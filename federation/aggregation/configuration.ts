@@ -1,7 +1,7 @@
 // The table of aggregation strategies, from which plan and manifest schemas, validation and `kubectl explain` text are
 // derived. Each strategy's own file describes the algorithm and cites its paper.
 import { z } from 'zod'
-import { configurationOf, type Row, type TypeIn } from '#training/choice.ts'
+import { choiceSchema, type Row, type TypeIn } from '#training/choice.ts'
 import type { Objective } from '#training/configuration.ts'
 import { bulyan } from './bulyan.ts'
 import { fedAdagrad } from './fed-adagrad.ts'
@@ -22,7 +22,7 @@ import type { MergingRule } from './strategy.ts'
 import { trimmedMean } from './trimmed-mean.ts'
 
 /** An update count as a linear formula: Σ factor × parameter + `plus`. */
-export interface Bound {
+export interface CountBound {
   readonly factors: Readonly<Record<string, number>>
   readonly plus: number
 }
@@ -30,7 +30,7 @@ export interface Bound {
 export interface StrategyRow<Parameters extends z.core.$ZodShape> extends Row<Parameters> {
   readonly merge: (parameters: z.output<z.ZodObject<Parameters>>) => MergingRule
   /** Lower bounds on the number of updates, all of which must hold. Defaults to 1. */
-  readonly fewest?: readonly Bound[]
+  readonly minUpdates?: readonly CountBound[]
   /** True if the strategy compares updates pairwise, which caps their number. */
   readonly comparesUpdates?: true
   /** True if an edge controller may replace its nodes' updates with Σ samples · update and Σ samples. */
@@ -43,7 +43,8 @@ const row = <P extends z.core.$ZodShape>(strategy: StrategyRow<P>): StrategyRow<
 
 const serverLearningRate = (value: number) =>
   z.number().gt(0).max(1e6).default(value).describe('Learning rate of the server optimizer.')
-const decay = (value: number, what: string) => z.number().min(0).lt(1).default(value).describe(what)
+const decay = (value: number, description: string) =>
+  z.number().min(0).lt(1).default(value).describe(description)
 const tau = z
   .number()
   .gt(0)
@@ -62,9 +63,12 @@ const adaptive = (rate: number) => ({
   tau,
 })
 
-const onTheMean = { meaning: 'a server optimizer applied to the weighted mean', allowsTiers: true } as const
-const forUnlikeData = { meaning: 'for heterogeneous (non-IID) data' } as const
-const againstLiars = { meaning: 'robust to malicious or faulty participants' } as const
+const serverOptimizer = {
+  meaning: 'a server optimizer applied to the weighted mean',
+  allowsTiers: true,
+} as const
+const forNonIid = { meaning: 'for heterogeneous (non-IID) data' } as const
+const byzantineRobust = { meaning: 'robust to malicious or faulty participants' } as const
 
 /** Minimum counts: Yin 2018 (trimmed mean), Blanchard 2017 (Krum), El Mhamdi 2018 (Bulyan), Allouah 2023. */
 export const STRATEGIES = {
@@ -75,7 +79,7 @@ export const STRATEGIES = {
     merge: fedAvg,
   }),
   FedAvgM: row({
-    ...onTheMean,
+    ...serverOptimizer,
     parameters: {
       serverLearningRate: serverLearningRate(1),
       serverMomentum: decay(0.9, 'Momentum of the server optimizer.'),
@@ -83,14 +87,14 @@ export const STRATEGIES = {
     merge: fedAvgM,
   }),
   FedAdagrad: row({
-    ...onTheMean,
+    ...serverOptimizer,
     parameters: { serverLearningRate: serverLearningRate(0.1), tau },
     merge: fedAdagrad,
   }),
-  FedAdam: row({ ...onTheMean, parameters: adaptive(0.1), merge: fedAdam }),
-  FedYogi: row({ ...onTheMean, parameters: adaptive(0.01), merge: fedYogi }),
+  FedAdam: row({ ...serverOptimizer, parameters: adaptive(0.1), merge: fedAdam }),
+  FedYogi: row({ ...serverOptimizer, parameters: adaptive(0.01), merge: fedYogi }),
   FedProx: row({
-    ...forUnlikeData,
+    ...forNonIid,
     parameters: {
       mu: z.number().min(0).max(1e6).describe("Weight of the proximal term in a node's loss."),
     },
@@ -99,14 +103,14 @@ export const STRATEGIES = {
     merge: fedAvg,
   }),
   Scaffold: row({
-    ...forUnlikeData,
+    ...forNonIid,
     parameters: { serverLearningRate: serverLearningRate(1) },
     objective: () => ({ type: 'Scaffold' }),
     merge: scaffold,
   }),
-  FedNova: row({ ...forUnlikeData, parameters: {}, merge: fedNova }),
+  FedNova: row({ ...forNonIid, parameters: {}, merge: fedNova }),
   QFedAvg: row({
-    ...forUnlikeData,
+    ...forNonIid,
     parameters: {
       q: z
         .number()
@@ -119,7 +123,7 @@ export const STRATEGIES = {
     merge: qFedAvg,
   }),
   FedDyn: row({
-    ...forUnlikeData,
+    ...forNonIid,
     parameters: {
       alpha: z.number().gt(0).max(1e6).describe("Weight of the dynamic regularizer in a node's loss."),
     },
@@ -146,29 +150,29 @@ export const STRATEGIES = {
     },
     merge: fedBuff,
   }),
-  Median: row({ ...againstLiars, parameters: {}, merge: median }),
+  Median: row({ ...byzantineRobust, parameters: {}, merge: median }),
   TrimmedMean: row({
-    ...againstLiars,
+    ...byzantineRobust,
     parameters: {
       trimmed: z.int().min(0).max(10000).describe('Number of values dropped from each end, per coordinate.'),
     },
-    fewest: [{ factors: { trimmed: 2 }, plus: 1 }],
+    minUpdates: [{ factors: { trimmed: 2 }, plus: 1 }],
     merge: trimmedMean,
   }),
   Krum: row({
-    ...againstLiars,
+    ...byzantineRobust,
     parameters: { byzantine },
-    fewest: [{ factors: { byzantine: 2 }, plus: 3 }],
+    minUpdates: [{ factors: { byzantine: 2 }, plus: 3 }],
     comparesUpdates: true,
     merge: krum,
   }),
   MultiKrum: row({
-    ...againstLiars,
+    ...byzantineRobust,
     parameters: {
       byzantine,
       selected: z.int().min(1).max(1024).describe('Number of best-scoring updates to average.'),
     },
-    fewest: [
+    minUpdates: [
       { factors: { byzantine: 2 }, plus: 3 },
       // With fewer updates, the selection would have to include a Byzantine update.
       { factors: { byzantine: 1, selected: 1 }, plus: 0 },
@@ -177,14 +181,14 @@ export const STRATEGIES = {
     merge: multiKrum,
   }),
   Bulyan: row({
-    ...againstLiars,
+    ...byzantineRobust,
     parameters: { byzantine },
-    fewest: [{ factors: { byzantine: 4 }, plus: 3 }],
+    minUpdates: [{ factors: { byzantine: 4 }, plus: 3 }],
     comparesUpdates: true,
     merge: bulyan,
   }),
   GeometricMedian: row({
-    ...againstLiars,
+    ...byzantineRobust,
     parameters: {
       maxIterations: z.int().min(1).max(1000).default(100).describe('Maximum number of iterations.'),
       tolerance: z
@@ -198,7 +202,7 @@ export const STRATEGIES = {
     merge: geometricMedian,
   }),
   NormClipping: row({
-    ...againstLiars,
+    ...byzantineRobust,
     parameters: {
       byzantine,
       maximumNorm: z
@@ -208,13 +212,13 @@ export const STRATEGIES = {
         .optional()
         .describe('Norm to clip updates to. If omitted, it is chosen adaptively from the updates.'),
     },
-    fewest: [{ factors: { byzantine: 2 }, plus: 1 }],
+    minUpdates: [{ factors: { byzantine: 2 }, plus: 1 }],
     comparesUpdates: true,
     merge: normClipping,
   }),
 }
 
-export const StrategyConfiguration = configurationOf(STRATEGIES)
+export const StrategyConfiguration = choiceSchema(STRATEGIES)
 export type StrategyConfiguration = z.infer<typeof StrategyConfiguration>
 /** The input form, in which fields with defaults are optional. */
 export type StrategyConfigurationInput = z.input<typeof StrategyConfiguration>

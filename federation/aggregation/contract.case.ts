@@ -9,14 +9,14 @@ import { sameBits } from '#kernels/kernels.case.ts'
 import { mergeUpdates } from './merge.ts'
 import { inMemory, type OpenReader } from './reader.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { strategyOf } from './strategies.ts'
+import { createStrategy } from './strategies.ts'
 import type { Strategy } from './strategy.ts'
-import { mergeInMemory, type Merged, type TestUpdate } from './testing/merging.ts'
+import { mergeInMemory, type MergeResult, type TestUpdate } from './testing/merging.ts'
 
 export interface ContractCase {
   readonly configuration: StrategyConfigurationInput
   /** Minimum number of updates. */
-  readonly fewest: number
+  readonly minUpdates: number
   /** Expected parameter value after rounds 1 and 2, starting from 0, when every update value is 1. */
   readonly rounds: readonly [number, number]
   /** Server state after these two rounds. */
@@ -37,31 +37,36 @@ const fair = 10 / (0.5 * 300 + 10)
 const clipped = 1 / Math.sqrt(3)
 
 export const contractCases: readonly ContractCase[] = [
-  { configuration: { type: 'FedAvg' }, fewest: 1, rounds: [1, 2] },
-  { configuration: { type: 'FedProx', mu: 0.1 }, fewest: 1, rounds: [1, 2] },
-  { configuration: { type: 'FedAvgM' }, fewest: 1, rounds: [1, 2.9], state: [1.9] },
-  { configuration: { type: 'FedAdagrad' }, fewest: 1, rounds: [adagrad1, adagrad2], state: [2] },
-  { configuration: { type: 'FedAdam' }, fewest: 1, rounds: [adam1, adam2], state: [0.19, 0.0199] },
-  { configuration: { type: 'FedYogi' }, fewest: 1, rounds: [yogi1, yogi2], state: [0.19, 0.02] },
+  { configuration: { type: 'FedAvg' }, minUpdates: 1, rounds: [1, 2] },
+  { configuration: { type: 'FedProx', mu: 0.1 }, minUpdates: 1, rounds: [1, 2] },
+  { configuration: { type: 'FedAvgM' }, minUpdates: 1, rounds: [1, 2.9], state: [1.9] },
+  { configuration: { type: 'FedAdagrad' }, minUpdates: 1, rounds: [adagrad1, adagrad2], state: [2] },
+  { configuration: { type: 'FedAdam' }, minUpdates: 1, rounds: [adam1, adam2], state: [0.19, 0.0199] },
+  { configuration: { type: 'FedYogi' }, minUpdates: 1, rounds: [yogi1, yogi2], state: [0.19, 0.02] },
   // 3 of 6 participants send a change of 1 in their control variate.
-  { configuration: { type: 'Scaffold', serverLearningRate: 0.5 }, fewest: 1, rounds: [0.5, 1], state: [1] },
-  { configuration: { type: 'FedNova' }, fewest: 1, rounds: [1, 2] },
-  { configuration: { type: 'QFedAvg', q: 0.5 }, fewest: 1, rounds: [fair, 2 * fair] },
-  { configuration: { type: 'QFedAvg', q: 0 }, fewest: 1, rounds: [1, 2] },
+  {
+    configuration: { type: 'Scaffold', serverLearningRate: 0.5 },
+    minUpdates: 1,
+    rounds: [0.5, 1],
+    state: [1],
+  },
+  { configuration: { type: 'FedNova' }, minUpdates: 1, rounds: [1, 2] },
+  { configuration: { type: 'QFedAvg', q: 0.5 }, minUpdates: 1, rounds: [fair, 2 * fair] },
+  { configuration: { type: 'QFedAvg', q: 0 }, minUpdates: 1, rounds: [1, 2] },
   // 3 of 6 participants: h = −α/2, then −α; x = 1 + 1/2, then 1.5 + 1 + 1.
-  { configuration: { type: 'FedDyn', alpha: 0.1 }, fewest: 1, rounds: [1.5, 3.5], state: [-0.1] },
-  { configuration: { type: 'FedBuff', bufferSize: 10 }, fewest: 1, rounds: [1, 2] },
-  { configuration: { type: 'Median' }, fewest: 1, rounds: [1, 2] },
-  { configuration: { type: 'TrimmedMean', trimmed: 2 }, fewest: 5, rounds: [1, 2] },
-  { configuration: { type: 'Krum', byzantine: 1 }, fewest: 5, rounds: [1, 2] },
-  { configuration: { type: 'MultiKrum', byzantine: 1, selected: 3 }, fewest: 5, rounds: [1, 2] },
-  { configuration: { type: 'MultiKrum', byzantine: 1, selected: 6 }, fewest: 7, rounds: [1, 2] },
-  { configuration: { type: 'Bulyan', byzantine: 1 }, fewest: 7, rounds: [1, 2] },
-  { configuration: { type: 'GeometricMedian' }, fewest: 1, rounds: [1, 2] },
-  { configuration: { type: 'NormClipping', byzantine: 2 }, fewest: 5, rounds: [1, 2] },
+  { configuration: { type: 'FedDyn', alpha: 0.1 }, minUpdates: 1, rounds: [1.5, 3.5], state: [-0.1] },
+  { configuration: { type: 'FedBuff', bufferSize: 10 }, minUpdates: 1, rounds: [1, 2] },
+  { configuration: { type: 'Median' }, minUpdates: 1, rounds: [1, 2] },
+  { configuration: { type: 'TrimmedMean', trimmed: 2 }, minUpdates: 5, rounds: [1, 2] },
+  { configuration: { type: 'Krum', byzantine: 1 }, minUpdates: 5, rounds: [1, 2] },
+  { configuration: { type: 'MultiKrum', byzantine: 1, selected: 3 }, minUpdates: 5, rounds: [1, 2] },
+  { configuration: { type: 'MultiKrum', byzantine: 1, selected: 6 }, minUpdates: 7, rounds: [1, 2] },
+  { configuration: { type: 'Bulyan', byzantine: 1 }, minUpdates: 7, rounds: [1, 2] },
+  { configuration: { type: 'GeometricMedian' }, minUpdates: 1, rounds: [1, 2] },
+  { configuration: { type: 'NormClipping', byzantine: 2 }, minUpdates: 5, rounds: [1, 2] },
   {
     configuration: { type: 'NormClipping', byzantine: 1, maximumNorm: 1 },
-    fewest: 3,
+    minUpdates: 3,
     rounds: [clipped, 2 * clipped],
   },
 ]
@@ -84,13 +89,13 @@ function equalUpdates(strategy: Strategy, count: number, values: readonly number
   return Array.from({ length: count }, (_, k) => ({ participant: `node-${k}`, samples: 3, values: all }))
 }
 
-const expectSame = (got: Merged, want: Merged): void => {
+const expectSame = (got: MergeResult, want: MergeResult): void => {
   expect(sameBits(got.parameters, want.parameters)).toBe(true)
   for (const [k, vector] of want.state.entries()) expect(sameBits(got.state[k]!, vector)).toBe(true)
 }
 
 export function testStrategy(contract: ContractCase): void {
-  const strategy = strategyOf(readStrategyConfiguration(contract.configuration))
+  const strategy = createStrategy(readStrategyConfiguration(contract.configuration))
   describe(JSON.stringify(contract.configuration), () => {
     testSet(strategy, contract)
     testValues(strategy, contract)
@@ -98,9 +103,9 @@ export function testStrategy(contract: ContractCase): void {
   })
 }
 
-function testSet(strategy: Strategy, { fewest }: ContractCase): void {
+function testSet(strategy: Strategy, { minUpdates }: ContractCase): void {
   it('gives bit-identical results for any arrival order', async () => {
-    const updates = variedUpdates(strategy, fewest + 4, 50)
+    const updates = variedUpdates(strategy, minUpdates + 4, 50)
     const want = await mergeInMemory({ strategy, updates, parameterCount: 50, trainableCount: 50 })
     await fc.assert(
       fc.asyncProperty(fc.shuffledSubarray(updates, { minLength: updates.length }), async (order) => {
@@ -112,7 +117,7 @@ function testSet(strategy: Strategy, { fewest }: ContractCase): void {
   })
 
   it('rejects two updates from the same participant', async () => {
-    const updates = equalUpdates(strategy, fewest + 1, [1])
+    const updates = equalUpdates(strategy, minUpdates + 1, [1])
     const twice = [...updates, updates[0]!]
     await expect(mergeInMemory({ strategy, updates: twice, parameterCount: 1 })).rejects.toThrow(
       'participant node-0 has two updates; each counts once',
@@ -120,16 +125,18 @@ function testSet(strategy: Strategy, { fewest }: ContractCase): void {
   })
 
   it('rejects too few updates and reports the minimum', async () => {
-    const updates = equalUpdates(strategy, fewest - 1, [1])
+    const updates = equalUpdates(strategy, minUpdates - 1, [1])
     await expect(mergeInMemory({ strategy, updates, parameterCount: 1 })).rejects.toThrow(
-      new RegExp(`^${strategy.type} .*needs at least ${fewest} updates?\\b.*; there are ${fewest - 1}$`),
+      new RegExp(
+        `^${strategy.type} .*needs at least ${minUpdates} updates?\\b.*; there are ${minUpdates - 1}$`,
+      ),
     )
-    expect(strategy.precondition(fewest)).toBeUndefined()
+    expect(strategy.precondition(minUpdates)).toBeUndefined()
   })
 
   it('gives a different result on per-zone means if it does not support zones', async () => {
     if (strategy.allowsTiers || strategy.precondition(2) !== undefined) return
-    const updates = variedUpdates(strategy, fewest + 4, 20)
+    const updates = variedUpdates(strategy, minUpdates + 4, 20)
     const means = [updates.slice(0, 2), updates.slice(2)].map((group, k): TestUpdate => {
       const samples = group.reduce((sum, update) => sum + update.samples!, 0)
       const values = Float32Array.from(group[0]!.values, (_, i) =>
@@ -151,9 +158,9 @@ function expectClose(got: Float32Array, want: readonly number[], tolerance = 1e-
   }
 }
 
-function testValues(strategy: Strategy, { fewest, rounds, state }: ContractCase): void {
+function testValues(strategy: Strategy, { minUpdates, rounds, state }: ContractCase): void {
   it('matches its formula over two rounds, carrying server state over', async () => {
-    const count = Math.max(3, fewest)
+    const count = Math.max(3, minUpdates)
     const updates = equalUpdates(strategy, count, [1, 1, 1])
     const context = { round: 1, participants: 2 * count, learningRate: 0.1 }
     const shape = { strategy, updates, parameterCount: 3, trainableCount: 3 }
@@ -172,24 +179,24 @@ function testValues(strategy: Strategy, { fewest, rounds, state }: ContractCase)
 
   it('gives the same result when one more identical update is added', async () => {
     const values = [0.1, -3e-8, 12345.678, 7e9].map(Math.fround)
-    const merged = async (count: number): Promise<Merged> =>
+    const mergeResult = async (count: number): Promise<MergeResult> =>
       mergeInMemory({
         strategy,
         updates: equalUpdates(strategy, count, values),
         parameterCount: 4,
         trainableCount: 4,
       })
-    const fewer = await merged(Math.max(fewest, 2))
-    expectSame(await merged(Math.max(fewest, 2) + 1), fewer)
+    const fewer = await mergeResult(Math.max(minUpdates, 2))
+    expectSame(await mergeResult(Math.max(minUpdates, 2) + 1), fewer)
   })
 
   it('leaves the parameters unchanged when all updates are zero', async () => {
     const base = Float32Array.of(1, -2.5, 3e30, 1e-42)
-    const updates = equalUpdates(strategy, fewest, [0, 0, 0, 0])
+    const updates = equalUpdates(strategy, minUpdates, [0, 0, 0, 0])
     const trainableCount = strategy.sections.length > 0 ? 4 : 3
-    const merged = await mergeInMemory({ strategy, updates, base, trainableCount })
-    expect([...merged.parameters]).toEqual([...base])
-    for (const vector of merged.state) expect(vector.every((value) => value === 0)).toBe(true)
+    const mergeResult = await mergeInMemory({ strategy, updates, base, trainableCount })
+    expect([...mergeResult.parameters]).toEqual([...base])
+    for (const vector of mergeResult.state) expect(vector.every((value) => value === 0)).toBe(true)
   })
 
   it('keeps the parameters finite over several rounds of finite updates', async () => {
@@ -200,8 +207,8 @@ function testValues(strategy: Strategy, { fewest, rounds, state }: ContractCase)
     const length = 3 * (1 + strategy.sections.length)
     const row = fc.array(value, { minLength: length, maxLength: length })
     await fc.assert(
-      fc.asyncProperty(fc.array(row, { minLength: fewest, maxLength: fewest + 3 }), async (rows) => {
-        let last: Merged | undefined
+      fc.asyncProperty(fc.array(row, { minLength: minUpdates, maxLength: minUpdates + 3 }), async (rows) => {
+        let last: MergeResult | undefined
         for (const round of [1, 2, 3]) {
           const updates = rows.map((values, k) => ({ participant: `n${k}`, samples: k + 1, values }))
           const context = { round, participants: updates.length, learningRate: 0.1 }
@@ -220,7 +227,7 @@ class BufferCount {
   readonly passes = { measuring: new Set<ArrayBufferLike>(), combining: new Set<ArrayBufferLike>() }
   pass: 'measuring' | 'combining' = 'measuring'
 
-  saw(...views: readonly ArrayBufferView[]): void {
+  record(...views: readonly ArrayBufferView[]): void {
     for (const view of views) this.passes[this.pass].add(view.buffer)
   }
 
@@ -229,7 +236,7 @@ class BufferCount {
       const reader = await inMemory(values)()
       const read = async (start: number, into: Float32Array): Promise<void> => {
         if (startsCombining) this.pass = 'combining'
-        this.saw(into)
+        this.record(into)
         await reader.read(start, into)
       }
       return { length: reader.length, read, close: async () => reader.close() }
@@ -239,24 +246,24 @@ class BufferCount {
   readonly kernels: Kernels = {
     ...referenceKernels,
     accumulate: (sums, updates, weights) => {
-      this.saw(sums, ...updates)
+      this.record(sums, ...updates)
       referenceKernels.accumulate(sums, updates, weights)
     },
     addGram: (gram, updates) => {
-      this.saw(...updates)
+      this.record(...updates)
       referenceKernels.addGram(gram, updates)
     },
     sortedMean: (out, updates, range) => {
-      this.saw(out, ...updates)
+      this.record(out, ...updates)
       referenceKernels.sortedMean(out, updates, range)
     },
     meanAroundMedian: (out, updates, count) => {
-      this.saw(out, ...updates)
+      this.record(out, ...updates)
       referenceKernels.meanAroundMedian(out, updates, count)
     },
   }
 
-  get mostBytes(): number {
+  get peakBytes(): number {
     const bytes = Object.values(this.passes).map((pass) =>
       [...pass].reduce((sum, one) => sum + one.byteLength, 0),
     )
@@ -264,7 +271,7 @@ class BufferCount {
   }
 }
 
-function testEngine(strategy: Strategy, { fewest }: ContractCase): void {
+function testEngine(strategy: Strategy, { minUpdates }: ContractCase): void {
   it('gives bit-identical results for any slice length', async () => {
     const length = 2500
     const base = Float32Array.from({ length }, (_, i) => Math.cos(i))
@@ -272,19 +279,19 @@ function testEngine(strategy: Strategy, { fewest }: ContractCase): void {
       strategy,
       base,
       trainableCount: length,
-      updates: variedUpdates(strategy, fewest + 3, length),
+      updates: variedUpdates(strategy, minUpdates + 3, length),
     }
     const whole = await mergeInMemory(shape)
     expectSame(await mergeInMemory({ ...shape, memoryBytes: 1 }), whole)
     expectSame(await mergeInMemory({ ...shape, memoryBytes: 40_000 }), whole)
   })
 
-  it.each([fewest, fewest + 20])('stays within its memory budget for %i updates', async (count) => {
+  it.each([minUpdates, minUpdates + 20])('stays within its memory budget for %i updates', async (count) => {
     const length = 20_000
     const memoryBytes = 128 * 1024
     const buffers = new BufferCount()
     const updates = variedUpdates(strategy, count, length)
-    const sink = async (bytes: Uint8Array): Promise<void> => buffers.saw(bytes)
+    const sink = async (bytes: Uint8Array): Promise<void> => buffers.record(bytes)
     await mergeUpdates({
       strategy,
       updates: updates.map(({ values, ...update }) => ({
@@ -301,12 +308,12 @@ function testEngine(strategy: Strategy, { fewest }: ContractCase): void {
       write: sink,
       writeState: strategy.serverState.map(() => sink),
     })
-    expect(buffers.mostBytes).toBeLessThanOrEqual(memoryBytes)
-    expect(buffers.mostBytes).toBeGreaterThan(memoryBytes / 20)
+    expect(buffers.peakBytes).toBeLessThanOrEqual(memoryBytes)
+    expect(buffers.peakBytes).toBeGreaterThan(memoryBytes / 20)
   })
 
   it('honors an abort signal both before and during the merge', async () => {
-    const updates = variedUpdates(strategy, fewest, 5000)
+    const updates = variedUpdates(strategy, minUpdates, 5000)
     const shape = { strategy, updates, parameterCount: 5000, trainableCount: 5000, memoryBytes: 1 }
     await expect(mergeInMemory({ ...shape, signal: AbortSignal.abort() })).rejects.toThrow(/abort/)
     const abort = new AbortController()

@@ -20,7 +20,7 @@ export function float32File(path: string): OpenReader {
     const { size } = await files.stat(descriptor)
     return {
       length: size / BYTES_PER_VALUE,
-      read: async (start, into) => readFully(descriptor, bytesOf(into), start * BYTES_PER_VALUE),
+      read: async (start, into) => readFully(descriptor, toBytes(into), start * BYTES_PER_VALUE),
       close: async () => files.close(descriptor),
       file: { descriptor, offset: 0 },
     }
@@ -28,7 +28,7 @@ export function float32File(path: string): OpenReader {
 }
 
 /** Uses native byte order. Every Node.js platform except s390x is little-endian. */
-function bytesOf(values: Float32Array): Uint8Array {
+function toBytes(values: Float32Array): Uint8Array {
   return new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
 }
 

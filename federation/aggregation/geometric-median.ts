@@ -4,7 +4,7 @@
 // Every iterate is a weighted mean of the updates, so distances follow from the Gram matrix and each update is read
 // only twice. Updates have equal weight, as in ByzFL: with the paper's sample weights, a participant could gain the
 // majority by claiming many samples.
-import { everywhere, plainRule } from './mean.ts'
+import { forAllParameters, ruleDefaults } from './mean.ts'
 import type { CombineInput, MergingRule } from './strategy.ts'
 
 /** Lower bound on distances (ν in the paper). */
@@ -15,11 +15,11 @@ export function geometricMedian(options: {
   readonly tolerance: number
 }): MergingRule {
   return {
-    ...plainRule,
+    ...ruleDefaults,
     geometry: 'Pairs',
     combine: ({ updates, geometry }: CombineInput) => {
       const weights = weiszfeld(geometry, updates.length, { ...options, smoothing: SMOOTHING })
-      return everywhere({ how: 'WeightedSum', weights, divisor: sumOf(weights) })
+      return forAllParameters({ how: 'WeightedSum', weights, divisor: sumValues(weights) })
     },
   }
 }
@@ -36,11 +36,11 @@ export function weiszfeld(gram: Float64Array, n: number, options: WeiszfeldOptio
   let before = Infinity
   for (let iteration = 0; iteration < options.maxIterations; iteration++) {
     const distances = distancesTo(weights, gram).map((one) => Math.max(options.smoothing, one))
-    const sum = sumOf(distances)
+    const sum = sumValues(distances)
     if (iteration > 0 && before - sum <= options.tolerance * before) break
     before = sum
     const inverse = distances.map((distance) => 1 / distance)
-    const total = sumOf(inverse)
+    const total = sumValues(inverse)
     weights = inverse.map((one) => one / total)
   }
   return weights
@@ -60,6 +60,6 @@ function distancesTo(weights: Float64Array, gram: Float64Array): Float64Array {
   )
 }
 
-function sumOf(values: Float64Array): number {
+function sumValues(values: Float64Array): number {
   return values.reduce((sum, value) => sum + value, 0)
 }

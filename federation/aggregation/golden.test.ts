@@ -5,9 +5,9 @@ import { describe, expect, it } from 'vitest'
 import { readStrategyConfiguration, type StrategyConfigurationInput } from './configuration.ts'
 import { weiszfeld } from './geometric-median.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { strategyOf } from './strategies.ts'
-import { drawnUpdates, Draw } from './testing/inputs.ts'
-import { mergeInMemory, type Merged } from './testing/merging.ts'
+import { createStrategy } from './strategies.ts'
+import { generateUpdates, Lcg } from './testing/inputs.ts'
+import { mergeInMemory, type MergeResult } from './testing/merging.ts'
 
 interface RoundsFile {
   readonly updates: number
@@ -32,7 +32,7 @@ interface RobustFile {
   readonly cases: readonly (readonly [number, number, number, number, number[][]])[]
 }
 
-function golden(name: string): unknown {
+function readGolden(name: string): unknown {
   return JSON.parse(readFileSync(new URL(`testdata/${name}`, import.meta.url), 'utf8'))
 }
 
@@ -43,15 +43,15 @@ function distance(got: Float32Array, want: readonly number[]): number {
 }
 
 describe.each(['flower.json', 'papers.json'])('%s', (name) => {
-  const file = golden(name) as RoundsFile
+  const file = readGolden(name) as RoundsFile
   const { updates: count, length, liars, learningRate, participants } = file
 
   it.each(file.cases)('$configuration', async ({ configuration, seed, rounds, states }) => {
-    const strategy = strategyOf(readStrategyConfiguration(configuration))
-    const draw = new Draw(seed)
-    let last: Merged = { parameters: Float32Array.from({ length }, (_, i) => (i + 1) / 8), state: [] }
+    const strategy = createStrategy(readStrategyConfiguration(configuration))
+    const draw = new Lcg(seed)
+    let last: MergeResult = { parameters: Float32Array.from({ length }, (_, i) => (i + 1) / 8), state: [] }
     for (const [index, want] of rounds.entries()) {
-      const updates = drawnUpdates(draw, count, length * (1 + strategy.sections.length), liars)
+      const updates = generateUpdates(draw, count, length * (1 + strategy.sections.length), liars)
       const context = { round: index + 1, participants, learningRate }
       const carried = index > 0 ? { state: last.state } : {}
       const shape = { strategy, updates, context, ...carried }
@@ -65,7 +65,7 @@ describe.each(['flower.json', 'papers.json'])('%s', (name) => {
   })
 })
 
-const robust = golden('byzfl.json') as RobustFile
+const robust = readGolden('byzfl.json') as RobustFile
 
 /** Maps each aggregator in make_byzfl.py to the equivalent strategy configuration. */
 const sameAs: Record<string, (byzantine: number, count: number) => StrategyConfigurationInput> = {
@@ -87,12 +87,12 @@ describe('byzfl.json', () => {
     expect(robust.cases).toHaveLength(500)
     const wrong: string[] = []
     for (const [seed, , , byzantine, results] of robust.cases) {
-      const draw = new Draw(seed)
+      const draw = new Lcg(seed)
       const count = 3 + draw.below(13)
       const length = 1 + draw.below(3)
       draw.next()
-      const updates = drawnUpdates(draw, count, length, byzantine)
-      const strategy = strategyOf(readStrategyConfiguration(sameAs[name]!(byzantine, count)))
+      const updates = generateUpdates(draw, count, length, byzantine)
+      const strategy = createStrategy(readStrategyConfiguration(sameAs[name]!(byzantine, count)))
       const { parameters } = await mergeInMemory({ strategy, updates })
       const difference = distance(parameters, results[position]!)
       if (!(difference < 1e-6))
@@ -117,7 +117,7 @@ describe('byzfl.json', () => {
     ]
     for (const [configuration, want] of wants) {
       const { parameters } = await mergeInMemory({
-        strategy: strategyOf(readStrategyConfiguration(configuration)),
+        strategy: createStrategy(readStrategyConfiguration(configuration)),
         updates,
       })
       expect(distance(parameters, want)).toBeLessThan(1e-6)

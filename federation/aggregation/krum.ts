@@ -3,7 +3,7 @@
 // lowest.
 // Updates have equal weight, as in the paper; Flower weights the selected updates by their claimed samples. ByzFL
 // scores over n − f − 1 neighbors, so its Krum(f + 1) equals Krum with byzantine f here.
-import { everywhere, meanOf, plainRule } from './mean.ts'
+import { forAllParameters, subsetMean, ruleDefaults } from './mean.ts'
 import { squaredDistances } from './neighbours.ts'
 import type { CombineInput, MergingRule } from './strategy.ts'
 
@@ -19,13 +19,13 @@ export function multiKrum({
   readonly selected: number
 }): MergingRule {
   return {
-    ...plainRule,
+    ...ruleDefaults,
     geometry: 'Pairs',
     combine: ({ updates, geometry }: CombineInput) => {
       const n = updates.length
       const scores = new KrumScores(squaredDistances(geometry, n), byzantine)
-      const best = scores.members.toSorted((a, b) => scores.of(a) - scores.of(b) || a - b)
-      return everywhere(meanOf(best.slice(0, selected), n))
+      const best = scores.members.toSorted((a, b) => scores.getScore(a) - scores.getScore(b) || a - b)
+      return forAllParameters(subsetMean(best.slice(0, selected), n))
     },
   }
 }
@@ -52,7 +52,7 @@ export class KrumScores {
   }
 
   /** Sum of squared distances to the n − f − 2 nearest members (at least one, if any remain). */
-  of(member: number): number {
+  getScore(member: number): number {
     return this.#scores[member] as number
   }
 

@@ -2,16 +2,16 @@
 import type { Combination, Combinations, MergingRule, ServerSlice, UpdateDescription } from './strategy.ts'
 
 /** Defaults for the optional parts of a merging rule. */
-export const plainRule = {
+export const ruleDefaults = {
   sections: [],
   needsInitialLoss: false,
   geometry: 'None',
   serverState: [],
-  problemWith: () => undefined,
+  validateUpdate: () => undefined,
 } as const satisfies Omit<MergingRule, 'combine'>
 
 /** FedBuff's s(τ): the weight multiplier for an update that is `staleness` merges old. */
-export function discountOf(staleness: number): number {
+export function stalenessDiscount(staleness: number): number {
   return 1 / Math.sqrt(1 + staleness)
 }
 
@@ -34,14 +34,14 @@ export function equalMean(count: number): Combination {
 }
 
 /** Unweighted mean of a subset of `count` updates. */
-export function meanOf(members: readonly number[], count: number): Combination {
+export function subsetMean(members: readonly number[], count: number): Combination {
   const weights = new Float64Array(count)
   for (const member of members) weights[member] = 1
   return { how: 'WeightedSum', weights, divisor: members.length }
 }
 
 /** Applies one combination to both trainable values and running state, with no extra sections. */
-export function everywhere(combination: Combination): Combinations {
+export function forAllParameters(combination: Combination): Combinations {
   return { trainable: combination, running: combination, sections: [] }
 }
 

@@ -1,12 +1,12 @@
 // The first pass for strategies that need norms or inner products. Accumulates slice by slice in float64, so the result
 // does not depend on the slice length or the memory budget.
 import type { Kernels } from '#kernels/kernels.ts'
-import type { Rows } from './rows.ts'
-import { measuringSlice, slicesOf } from './slices.ts'
+import type { RowReader } from './rows.ts'
+import { measuringSlice, iterateSlices } from './slices.ts'
 import type { Geometry } from './strategy.ts'
 
 export interface Measurement {
-  readonly rows: Rows
+  readonly rows: RowReader
   readonly updates: number
   readonly parameterCount: number
   readonly trainableCount: number
@@ -14,7 +14,7 @@ export interface Measurement {
   readonly memoryBytes: number
 }
 
-export async function measure(geometry: Geometry, measurement: Measurement): Promise<Float64Array> {
+export async function measureGeometry(geometry: Geometry, measurement: Measurement): Promise<Float64Array> {
   switch (geometry) {
     case 'None':
       return new Float64Array(0)
@@ -28,10 +28,10 @@ export async function measure(geometry: Geometry, measurement: Measurement): Pro
 async function squaredNorms(measurement: Measurement): Promise<Float64Array> {
   const { rows, updates, trainableCount, kernels, memoryBytes } = measurement
   const norms = new Float64Array(updates)
-  const longest = measuringSlice(1, { length: trainableCount, memoryBytes })
+  const maxSlice = measuringSlice(1, { length: trainableCount, memoryBytes })
   for (let index = 0; index < updates; index++) {
     const alone = [index]
-    for (const slice of slicesOf(0, trainableCount, longest)) {
+    for (const slice of iterateSlices(0, trainableCount, maxSlice)) {
       kernels.addGram(norms.subarray(index, index + 1), await rows.read(alone, slice))
     }
   }
@@ -42,8 +42,8 @@ async function innerProducts(measurement: Measurement): Promise<Float64Array> {
   const { rows, updates, parameterCount, kernels, memoryBytes } = measurement
   const gram = new Float64Array(updates * updates)
   const all = Array.from({ length: updates }, (_, index) => index)
-  const longest = measuringSlice(updates, { length: parameterCount, memoryBytes })
-  for (const slice of slicesOf(0, parameterCount, longest)) {
+  const maxSlice = measuringSlice(updates, { length: parameterCount, memoryBytes })
+  for (const slice of iterateSlices(0, parameterCount, maxSlice)) {
     kernels.addGram(gram, await rows.read(all, slice))
   }
   return gram

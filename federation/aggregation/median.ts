@@ -1,13 +1,13 @@
 // Coordinate-wise median (Yin et al., ICML 2018, Option I). For an even number of updates it averages the two middle
 // values. As in the paper, sample counts are ignored.
 import { medianRange } from '#kernels/kernels.ts'
-import { everywhere, plainRule } from './mean.ts'
+import { forAllParameters, ruleDefaults } from './mean.ts'
 import type { CombineInput, MergingRule } from './strategy.ts'
 
 export function median(): MergingRule {
   return {
-    ...plainRule,
+    ...ruleDefaults,
     combine: ({ updates }: CombineInput) =>
-      everywhere({ how: 'SortedMean', members: [...updates.keys()], ...medianRange(updates.length) }),
+      forAllParameters({ how: 'SortedMean', members: [...updates.keys()], ...medianRange(updates.length) }),
   }
 }

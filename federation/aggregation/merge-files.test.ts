@@ -8,14 +8,14 @@ import { float32File } from './float32-file.ts'
 import { sameBits } from '#kernels/kernels.case.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import { mergeUpdates } from './merge.ts'
-import { compiledKernels } from '#kernels/native-kernels.ts'
+import { loadCompiledKernels } from '#kernels/native-kernels.ts'
 import { ensureAddon } from '#kernels/native/build.ts'
 import { inMemory, type OpenReader } from './reader.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { strategyOf } from './strategies.ts'
+import { createStrategy } from './strategies.ts'
 
 await ensureAddon()
-const compiled = compiledKernels()[0]!
+const compiled = loadCompiledKernels()[0]!
 const length = 150_001
 const updates = Array.from({ length: 11 }, (_, k) =>
   Float32Array.from({ length }, (_, i) => Math.sin(i * (k + 1)) * 10 ** ((i % 9) - 4)),
@@ -25,7 +25,7 @@ const path = (k: number): string => join(directory, String(k))
 const file = (k: number): OpenReader => float32File(path(k))
 const memory = (k: number): OpenReader => inMemory(updates[k]!)
 /** A reader that exposes neither a file nor an array, like the reader of an encoded update. */
-const decoded =
+const opaqueReader =
   (k: number): OpenReader =>
   async () => {
     const reader = await memory(k)()
@@ -39,7 +39,7 @@ beforeAll(async () => {
 })
 afterAll(async () => rm(directory, { recursive: true, force: true }))
 
-async function merged(
+async function runMerge(
   configuration: StrategyConfigurationInput,
   kernels: Kernels,
   open: (k: number) => OpenReader,
@@ -47,7 +47,7 @@ async function merged(
   const out = new Float32Array(length)
   let at = 0
   await mergeUpdates({
-    strategy: strategyOf(readStrategyConfiguration(configuration)),
+    strategy: createStrategy(readStrategyConfiguration(configuration)),
     updates: updates.map((_, k) => ({ participant: `node-${k + 10}`, samples: 3 + k, open: open(k) })),
     base: inMemory(new Float32Array(length).fill(0.5)),
     parameterCount: length,
@@ -77,19 +77,19 @@ describe.each(strategies)(
     it.each([
       { name: 'reads all updates from memory', open: memory },
       { name: 'reads all updates from files', open: file },
-      { name: 'reads all updates through readers', open: decoded },
+      { name: 'reads all updates through readers', open: opaqueReader },
       {
         name: 'reads one update from memory and the rest from files',
         open: (k: number) => (k === 5 ? memory(k) : file(k)),
       },
       {
         name: 'reads one update through a reader and the rest from memory',
-        open: (k: number) => (k === 5 ? decoded(k) : memory(k)),
+        open: (k: number) => (k === 5 ? opaqueReader(k) : memory(k)),
       },
     ])('$name', async ({ open }) => {
-      const want = await merged(strategy, referenceKernels, memory)
-      expect(sameBits(await merged(strategy, compiled, open), want)).toBe(true)
-      expect(sameBits(await merged(strategy, referenceKernels, open), want)).toBe(true)
+      const want = await runMerge(strategy, referenceKernels, memory)
+      expect(sameBits(await runMerge(strategy, compiled, open), want)).toBe(true)
+      expect(sameBits(await runMerge(strategy, referenceKernels, open), want)).toBe(true)
     })
   },
 )
@@ -111,11 +111,11 @@ it('lets the kernels read files directly and does not copy in-memory updates', a
       compiled.sortedMean(out, rows, range)
     },
   }
-  await merged({ type: 'FedAvg' }, counting, file)
+  await runMerge({ type: 'FedAvg' }, counting, file)
   expect(calls).toMatchObject({ readFiles: 0, copies: 0 })
   expect(calls.accumulateFiles).toBeGreaterThan(1)
-  await merged({ type: 'Median' }, counting, memory)
+  await runMerge({ type: 'Median' }, counting, memory)
   expect(calls).toMatchObject({ readFiles: 0, copies: 0 })
-  await merged({ type: 'Median' }, counting, file)
+  await runMerge({ type: 'Median' }, counting, file)
   expect(calls.readFiles).toBeGreaterThan(1)
 })

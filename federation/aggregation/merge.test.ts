@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { float32File } from './float32-file.ts'
 import { mergeUpdates, type AcceptedUpdate, type MergeOptions } from './merge.ts'
 import { zeros } from './reader.ts'
-import { strategyOf } from './strategies.ts'
+import { createStrategy } from './strategies.ts'
 import { mergeInMemory } from './testing/merging.ts'
 
 let directory: string
@@ -16,9 +16,9 @@ beforeAll(async () => {
 })
 afterAll(async () => rm(directory, { recursive: true, force: true }))
 
-const fedAvg = strategyOf({ type: 'FedAvg' })
+const fedAvg = createStrategy({ type: 'FedAvg' })
 
-async function spooled(
+async function writeUpdate(
   participant: string,
   samples: number,
   values: ArrayLike<number>,
@@ -50,8 +50,8 @@ async function merge(
 }
 
 it('shortens the step for a discounted update or partial sum without reweighting the others', async () => {
-  const [own, late] = [await spooled('a', 3, [8]), await spooled('b', 1, [16])]
-  const summed = { ...(await spooled('b', 2, [32])), summed: true, discount: 0.5 }
+  const [own, late] = [await writeUpdate('a', 3, [8]), await writeUpdate('b', 1, [16])]
+  const summed = { ...(await writeUpdate('b', 2, [32])), summed: true, discount: 0.5 }
   expect(await merge([own, late], 1)).toEqual(Float32Array.of(10))
   expect(await merge([own, { ...late, discount: 0.5 }], 1)).toEqual(Float32Array.of(8))
   expect(await merge([{ ...late, discount: 0.5 }], 1)).toEqual(Float32Array.of(8))
@@ -60,8 +60,8 @@ it('shortens the step for a discounted update or partial sum without reweighting
 
 describe('mergeUpdates', () => {
   it('adds the mean of the updates, weighted by samples, to the base', async () => {
-    const base = await spooled('base', 0, [10, 20, 30])
-    const updates = [await spooled('a', 1, [1, -2, 0]), await spooled('b', 3, [5, 2, 0])]
+    const base = await writeUpdate('base', 0, [10, 20, 30])
+    const updates = [await writeUpdate('a', 1, [1, -2, 0]), await writeUpdate('b', 3, [5, 2, 0])]
     expect(await merge(updates, 3, { base: base.open })).toEqual(Float32Array.of(14, 21, 30))
   })
 
@@ -75,7 +75,7 @@ describe('mergeUpdates', () => {
         { length: count },
         (_, k) => palette[(i * (1 + (k % 6))) % palette.length] ?? 0,
       )
-      updates.push(await spooled(`node-${i}`, 2, values))
+      updates.push(await writeUpdate(`node-${i}`, 2, values))
     }
     const want = Buffer.from((await merge(updates, count)).buffer)
     const shuffles = fc.shuffledSubarray(updates, { minLength: updates.length })
@@ -95,7 +95,7 @@ describe('mergeUpdates', () => {
       [0.7, -1e30, 5],
     ]
     const samples = [11, 2, 9]
-    const updates = await Promise.all(values.map(async (v, i) => spooled(`n${i}`, samples[i] ?? 0, v)))
+    const updates = await Promise.all(values.map(async (v, i) => writeUpdate(`n${i}`, samples[i] ?? 0, v)))
     const want = [0, 1, 2].map((k) => {
       const terms = values.map((v, i) => (samples[i] ?? 0) * Math.fround(v[k] ?? 0))
       return terms.reduce((a, b) => a + b, 0) / 22
@@ -111,33 +111,33 @@ describe('mergeUpdates', () => {
     for (let i = 0; i < participants; i++) {
       const values = new Float32Array(count)
       values[i] = 1
-      updates.push(await spooled(`node-${String(i).padStart(4, '0')}`, 1, values))
+      updates.push(await writeUpdate(`node-${String(i).padStart(4, '0')}`, 1, values))
     }
-    let mostOpen = 0
-    let mostBuffers = 0
+    let peakOpen = 0
+    let peakBuffers = 0
     const before = process.memoryUsage().arrayBuffers
     const merged: number[] = []
     await merge(updates, count, {
       memoryBytes: 256 * 1024,
       write: async (bytes) => {
-        mostOpen = Math.max(mostOpen, (await readdir('/proc/self/fd')).length)
-        mostBuffers = Math.max(mostBuffers, process.memoryUsage().arrayBuffers - before)
+        peakOpen = Math.max(peakOpen, (await readdir('/proc/self/fd')).length)
+        peakBuffers = Math.max(peakBuffers, process.memoryUsage().arrayBuffers - before)
         merged.push(...new Float32Array(Uint8Array.from(bytes).buffer))
       },
     })
     expect(merged.slice(0, participants)).toEqual(new Array(participants).fill(Math.fround(1 / participants)))
     expect(merged.slice(participants).every((value) => value === 0)).toBe(true)
     expect(merged).toHaveLength(count)
-    expect(mostOpen).toBeLessThan(300)
+    expect(peakOpen).toBeLessThan(300)
     // The updates total 125 MiB.
-    expect(mostBuffers).toBeLessThan(16 * 1024 * 1024)
+    expect(peakBuffers).toBeLessThan(16 * 1024 * 1024)
   })
 
   it.each([
     { name: 'too short', values: [1, 2], said: 'update of node-x has 2 values; expected 3' },
     { name: 'too long', values: [1, 2, 3, 4], said: 'update of node-x has 4 values; expected 3' },
   ])('rejects an update that is $name', async ({ values, said }) => {
-    const updates = [await spooled('node-a', 1, [1, 2, 3]), await spooled('node-x', 1, values)]
+    const updates = [await writeUpdate('node-a', 1, [1, 2, 3]), await writeUpdate('node-x', 1, values)]
     await expect(merge(updates, 3)).rejects.toThrow(said)
   })
 
@@ -158,7 +158,7 @@ describe('mergeUpdates', () => {
   })
 
   it('does not apply the server optimizer to running state', async () => {
-    const strategy = strategyOf({ type: 'FedAvgM', serverLearningRate: 10, serverMomentum: 0.5 })
+    const strategy = createStrategy({ type: 'FedAvgM', serverLearningRate: 10, serverMomentum: 0.5 })
     const { parameters, state } = await mergeInMemory({
       strategy,
       updates: [{ participant: 'a', values: [1, 1, 1] }],
@@ -170,7 +170,7 @@ describe('mergeUpdates', () => {
   })
 
   it('skips unselected updates in the second pass', async () => {
-    const strategy = strategyOf({ type: 'Krum', byzantine: 0 })
+    const strategy = createStrategy({ type: 'Krum', byzantine: 0 })
     const values = [1, 2.5, 4.2, 50, 2.4]
     const reads = new Map<string, number>()
     const updates = values.map((value, k): AcceptedUpdate => {
@@ -206,7 +206,7 @@ describe('mergeUpdates', () => {
     { name: 'readers', state: [], writeState: [async () => {}], said: 'there are 0 readers and 1 sinks' },
     { name: 'sinks', state: [Float32Array.of(0)], writeState: [], said: 'there are 1 readers and 0 sinks' },
   ])('rejects server state with missing $name', async ({ state, writeState, said }) => {
-    const strategy = strategyOf({ type: 'FedAvgM', serverLearningRate: 1, serverMomentum: 0.9 })
+    const strategy = createStrategy({ type: 'FedAvgM', serverLearningRate: 1, serverMomentum: 0.9 })
     const updates = [{ participant: 'a', values: [1] }]
     await expect(mergeInMemory({ strategy, updates, state, writeState })).rejects.toThrow(
       `FedAvgM keeps 1 server state vectors (momentum); ${said}`,

@@ -4,12 +4,12 @@
 // bounded for any number of updates. The engine yields to the event loop between slices and writes only finite values.
 import { Combiner } from './combine.ts'
 import { GRAM_LANES, type Kernels } from '#kernels/kernels.ts'
-import { measure } from './measure.ts'
+import { measureGeometry } from './measure.ts'
 import { Sources, type OpenReader, type Source } from './reader.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { Rows } from './rows.ts'
-import { combiningSlice, pairsBytes, slicesOf, type Slice } from './slices.ts'
-import { allWithSums } from './summed.ts'
+import { RowReader } from './rows.ts'
+import { combiningSlice, pairsBytes, iterateSlices, type Slice } from './slices.ts'
+import { adjustAllForSums } from './summed.ts'
 import type {
   Combination,
   Combinations,
@@ -59,8 +59,8 @@ const DEFAULT_MEMORY_BYTES = 8 * 1024 * 1024
 
 /** Merges the updates. Rejects if the strategy's preconditions fail or a reader has the wrong length. */
 export async function mergeUpdates(options: MergeOptions): Promise<void> {
-  const updates = inParticipantOrder(options.updates)
-  refuseProblems(options, updates)
+  const updates = sortByParticipant(options.updates)
+  assertMergeable(options, updates)
   const { strategy, kernels = referenceKernels, signal } = options
   const { parameterCount, trainableCount } = options
   signal?.throwIfAborted()
@@ -68,24 +68,24 @@ export async function mergeUpdates(options: MergeOptions): Promise<void> {
   const sources = new Sources(
     updates.map(({ participant, open }) => ({ name: `update of ${participant}`, length, open })),
   )
-  const ground = new Sources([
+  const baseAndState = new Sources([
     { name: 'base', length: parameterCount, open: options.base },
     ...(options.state ?? []).map((open, k) => stateSource(options, k, open)),
   ])
   try {
-    const rows = new Rows(sources, kernels, signal)
+    const rows = new RowReader(sources, kernels, signal)
     const pairs = strategy.geometry === 'Pairs' ? pairsBytes(updates.length) : 0
     const memoryBytes = (options.memoryBytes ?? DEFAULT_MEMORY_BYTES) - pairs
     const shape = { updates: updates.length, parameterCount, trainableCount }
-    const geometry = await measure(strategy.geometry, { rows, ...shape, kernels, memoryBytes })
+    const geometry = await measureGeometry(strategy.geometry, { rows, ...shape, kernels, memoryBytes })
     const combined = strategy.combine({ updates, context: options.context, geometry })
-    const combinations = allWithSums(combined, updates)
+    const combinations = adjustAllForSums(combined, updates)
     const budget = { length: parameterCount, memoryBytes, taken: rows.bytes }
-    const longest = combiningSlice(combinations, strategy.serverState.length, budget)
+    const maxSlice = combiningSlice(combinations, strategy.serverState.length, budget)
     const combiner = new Combiner(rows, kernels)
-    await new Merge(options, combinations, combiner, ground).run(longest)
+    await new Merge(options, combinations, combiner, baseAndState).run(maxSlice)
   } finally {
-    await Promise.all([sources.close(), ground.close()])
+    await Promise.all([sources.close(), baseAndState.close()])
   }
 }
 
@@ -94,7 +94,7 @@ function stateSource({ strategy, trainableCount }: MergeOptions, index: number, 
 }
 
 /** Sorts updates into their deterministic summation order. Throws on a duplicate participant. */
-export function inParticipantOrder(updates: readonly AcceptedUpdate[]): AcceptedUpdate[] {
+export function sortByParticipant(updates: readonly AcceptedUpdate[]): AcceptedUpdate[] {
   const sorted = updates.toSorted((a, b) => (a.participant < b.participant ? -1 : 1))
   for (const [index, update] of sorted.entries()) {
     if (sorted[index + 1]?.participant === update.participant) {
@@ -104,11 +104,11 @@ export function inParticipantOrder(updates: readonly AcceptedUpdate[]): Accepted
   return sorted
 }
 
-function refuseProblems(options: MergeOptions, updates: readonly AcceptedUpdate[]): void {
+function assertMergeable(options: MergeOptions, updates: readonly AcceptedUpdate[]): void {
   const { strategy, trainableCount, parameterCount, state, writeState } = options
   const problem =
     strategy.precondition(updates.length) ??
-    updates.map((update) => strategy.problemWith(update)).find((one) => one !== undefined)
+    updates.map((update) => strategy.validateUpdate(update)).find((one) => one !== undefined)
   if (problem !== undefined) throw new Error(problem)
   const sum = updates.find(({ summed }) => summed)
   if (sum && !strategy.allowsTiers) {
@@ -132,25 +132,25 @@ class Merge {
   readonly #options: MergeOptions
   readonly #combinations: Combinations
   readonly #combiner: Combiner
-  readonly #ground: Sources
+  readonly #baseAndState: Sources
   readonly #context: StepContext
 
-  constructor(options: MergeOptions, combinations: Combinations, combiner: Combiner, ground: Sources) {
+  constructor(options: MergeOptions, combinations: Combinations, combiner: Combiner, baseAndState: Sources) {
     this.#options = options
     this.#combinations = combinations
     this.#combiner = combiner
-    this.#ground = ground
+    this.#baseAndState = baseAndState
     this.#context = { ...options.context, updates: options.updates.length }
   }
 
-  async run(longest: number): Promise<void> {
+  async run(maxSlice: number): Promise<void> {
     const { strategy, trainableCount, parameterCount, signal } = this.#options
-    const buffers = new SliceBuffers(longest, strategy)
-    for (const slice of slicesOf(0, trainableCount, longest)) {
+    const buffers = new SliceBuffers(maxSlice, strategy)
+    for (const slice of iterateSlices(0, trainableCount, maxSlice)) {
       signal?.throwIfAborted()
       await this.#mergeTrainable(slice, buffers)
     }
-    for (const slice of slicesOf(trainableCount, parameterCount, longest)) {
+    for (const slice of iterateSlices(trainableCount, parameterCount, maxSlice)) {
       signal?.throwIfAborted()
       await this.#addMean(this.#combinations.running, slice, buffers)
     }
@@ -158,12 +158,12 @@ class Merge {
 
   async #mergeTrainable(slice: Slice, buffers: SliceBuffers): Promise<void> {
     const { strategy, write, writeState = [] } = this.#options
-    const { base, aggregate, sections, state, out } = buffers.of(slice.length)
+    const { base, aggregate, sections, state, out } = buffers.view(slice.length)
     if (!strategy.step) {
       await this.#addMean(this.#combinations.trainable, slice, buffers)
       return
     }
-    await this.#ground.read(0, slice.start, base)
+    await this.#baseAndState.read(0, slice.start, base)
     for (const [k, values] of state.entries()) await this.#readState(k, slice.start, values)
     await this.#mean(this.#combinations.trainable, slice, aggregate)
     await this.#meanOfSections(slice, sections)
@@ -196,15 +196,15 @@ class Merge {
    */
   async #addMean(combination: Combination, slice: Slice, buffers: SliceBuffers): Promise<void> {
     const { kernels = referenceKernels, write } = this.#options
-    const { base, aggregate, out } = buffers.of(slice.length)
-    await this.#ground.read(0, slice.start, base)
+    const { base, aggregate, out } = buffers.view(slice.length)
+    await this.#baseAndState.read(0, slice.start, base)
     const divisor = await this.#combiner.combine(combination, slice, aggregate)
     kernels.addMean(out, base, { sums: aggregate, divisor })
     await this.#writeFinite(write, out, { start: slice.start, what: 'the merged parameters' })
   }
 
   async #readState(index: number, start: number, into: Float32Array): Promise<void> {
-    if (this.#options.state) await this.#ground.read(1 + index, start, into)
+    if (this.#options.state) await this.#baseAndState.read(1 + index, start, into)
     else into.fill(0)
   }
 
@@ -216,8 +216,8 @@ class Merge {
     const bytes = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
     const { kernels = referenceKernels } = this.#options
     if (!areFinite(kernels, bytes)) {
-      const wrong = values.findIndex((value) => !Number.isFinite(value))
-      const found = `value ${start + wrong} of ${what} became ${values[wrong]}`
+      const badIndex = values.findIndex((value) => !Number.isFinite(value))
+      const found = `value ${start + badIndex} of ${what} became ${values[badIndex]}`
       throw new RangeError(`${found}; ${this.#options.strategy.type} diverged, or an update was too large`)
     }
     await sink(bytes)
@@ -239,15 +239,15 @@ class SliceBuffers {
   readonly #sections: readonly Float64Array[]
   readonly #state: readonly Float32Array[]
 
-  constructor(longest: number, strategy: Strategy) {
-    this.#base = new Float32Array(longest)
-    this.#out = new Float32Array(longest)
-    this.#aggregate = new Float64Array(longest)
-    this.#sections = strategy.sections.map(() => new Float64Array(longest))
-    this.#state = strategy.serverState.map(() => new Float32Array(longest))
+  constructor(maxSlice: number, strategy: Strategy) {
+    this.#base = new Float32Array(maxSlice)
+    this.#out = new Float32Array(maxSlice)
+    this.#aggregate = new Float64Array(maxSlice)
+    this.#sections = strategy.sections.map(() => new Float64Array(maxSlice))
+    this.#state = strategy.serverState.map(() => new Float32Array(maxSlice))
   }
 
-  of(length: number): {
+  view(length: number): {
     base: Float32Array
     out: Float32Array
     aggregate: Float64Array

@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest'
 import { nearestGroups, squaredDistances } from './neighbours.ts'
 
 /** Inner products of points on a line. */
-const gramOf = (points: readonly number[]): Float64Array =>
+const gramMatrix = (points: readonly number[]): Float64Array =>
   Float64Array.from(points.flatMap((a) => points.map((b) => a * b)))
 
 describe('squaredDistances', () => {
   it('derives distances from inner products', () => {
-    expect([...squaredDistances(gramOf([0, 1, 3]), 3)]).toEqual([0, 1, 9, 1, 0, 4, 9, 4, 0])
+    expect([...squaredDistances(gramMatrix([0, 1, 3]), 3)]).toEqual([0, 1, 9, 1, 0, 4, 9, 4, 0])
   })
 
   it('clamps negative rounding errors to 0', () => {
@@ -17,7 +17,7 @@ describe('squaredDistances', () => {
 
 describe('nearestGroups', () => {
   const groups = (points: readonly number[], count: number): number[][] =>
-    nearestGroups(squaredDistances(gramOf(points), points.length), points.length, count).map((one) => [
+    nearestGroups(squaredDistances(gramMatrix(points), points.length), points.length, count).map((one) => [
       ...one,
     ])
 

@@ -3,7 +3,7 @@
 // largest are clipped to the next largest (Allouah et al., "Adaptive Gradient Clipping for Robust Federated Learning",
 // ICLR 2025). The result is the unweighted mean. Each step is linear or needs only the Gram matrix, so each update is
 // read only twice. Equivalent to ByzFL's NNM, Clipping, ARC and Average.
-import { everywhere, plainRule } from './mean.ts'
+import { forAllParameters, ruleDefaults } from './mean.ts'
 import { nearestGroups, squaredDistances } from './neighbours.ts'
 import type { CombineInput, MergingRule } from './strategy.ts'
 
@@ -15,7 +15,7 @@ export function normClipping({
   readonly maximumNorm?: number | undefined
 }): MergingRule {
   return {
-    ...plainRule,
+    ...ruleDefaults,
     geometry: 'Pairs',
     combine: ({ updates, geometry }: CombineInput) => {
       const n = updates.length
@@ -28,7 +28,7 @@ export function normClipping({
         const factor = norm > limit ? limit / norm : 1
         for (const member of group) weights[member] = (weights[member] as number) + factor
       }
-      return everywhere({ how: 'WeightedSum', weights, divisor: n * (n - byzantine) })
+      return forAllParameters({ how: 'WeightedSum', weights, divisor: n * (n - byzantine) })
     },
   }
 }

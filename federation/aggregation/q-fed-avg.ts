@@ -2,17 +2,17 @@
 // rate and F the loss of the received parameters, x ← x + Σ L·F^q·Δ / Σ h, where h = q·F^(q−1)·‖L·Δ‖² + L·F^q.
 // As in Flower, 1e-10 is added to each loss and the norm covers all trainable values. F is the loss before training, as
 // in the paper; Flower uses the reported training loss. Both sums are divided by the largest F^q to avoid overflow.
-import { meanBySamples, plainRule } from './mean.ts'
+import { meanBySamples, ruleDefaults } from './mean.ts'
 import type { CombineInput, Combinations, MergingRule, UpdateDescription } from './strategy.ts'
 
 const SMALLEST_LOSS = 1e-10
 
 export function qFedAvg({ q }: { readonly q: number }): MergingRule {
   return {
-    ...plainRule,
+    ...ruleDefaults,
     needsInitialLoss: true,
     geometry: 'Norms',
-    problemWith: ({ participant, initialLoss }: UpdateDescription) =>
+    validateUpdate: ({ participant, initialLoss }: UpdateDescription) =>
       initialLoss !== undefined && Number.isFinite(initialLoss) && initialLoss >= 0
         ? undefined
         : `initialLoss of ${participant} is ${initialLoss}; QFedAvg needs a finite number of at least 0`,

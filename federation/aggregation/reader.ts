@@ -49,13 +49,13 @@ export interface Source {
 }
 
 /** Where kernels can access a set of sources directly. `Readers` means no direct access: call `read` on each source. */
-export type Places =
+export type ValueLocation =
   | { readonly in: 'Memory'; readonly values: readonly Float32Array[] }
   | { readonly in: 'Files'; readonly descriptors: Int32Array; readonly offset: number }
   | { readonly in: 'Readers' }
 
 /** With more sources than this, each source is reopened for every slice. */
-const MOST_KEPT_OPEN = 256
+const MAX_OPEN_READERS = 256
 
 /** Reads slices of many sources with a bounded number of open readers. */
 export class Sources {
@@ -72,13 +72,13 @@ export class Sources {
     try {
       await reader.read(start, into)
     } finally {
-      if (!this.#keeps()) await reader.close()
+      if (!this.#canKeepOpen()) await reader.close()
     }
   }
 
   /** Allows direct access only if all sources are in memory, or all are in files, and they can all stay open. */
-  async places(indices: readonly number[]): Promise<Places> {
-    if (!this.#keeps()) return { in: 'Readers' }
+  async locate(indices: readonly number[]): Promise<ValueLocation> {
+    if (!this.#canKeepOpen()) return { in: 'Readers' }
     const readers: UpdateReader[] = []
     for (const index of indices) readers.push(await this.#reader(index))
     const values = readers.map((reader) => reader.values).filter((one) => one !== undefined)
@@ -91,18 +91,18 @@ export class Sources {
   }
 
   async #reader(index: number): Promise<UpdateReader> {
-    const kept = this.#open.get(index)
-    if (kept) return kept
+    const cached = this.#open.get(index)
+    if (cached) return cached
     const source = this.#sources[index]
     if (!source)
       throw new RangeError(`source index ${index} is out of range for ${this.#sources.length} sources`)
-    const reader = await opened(source)
-    if (this.#keeps()) this.#open.set(index, reader)
+    const reader = await openSource(source)
+    if (this.#canKeepOpen()) this.#open.set(index, reader)
     return reader
   }
 
-  #keeps(): boolean {
-    return this.#sources.length <= MOST_KEPT_OPEN
+  #canKeepOpen(): boolean {
+    return this.#sources.length <= MAX_OPEN_READERS
   }
 
   async close(): Promise<void> {
@@ -112,7 +112,7 @@ export class Sources {
   }
 }
 
-async function opened({ name, length, open }: Source): Promise<UpdateReader> {
+async function openSource({ name, length, open }: Source): Promise<UpdateReader> {
   const reader = await open()
   if (reader.length === length) return reader
   await reader.close()

@@ -2,20 +2,20 @@
 // directly, and other updates are read sequentially. One buffer is reused for the whole merge, so memory does not grow
 // with the number of slices or updates.
 import type { Kernels } from '#kernels/kernels.ts'
-import type { Places, Sources } from './reader.ts'
+import type { ValueLocation, Sources } from './reader.ts'
 import type { Slice } from './slices.ts'
 
 /** Source indices. Reuse the same array for equal lists, because locations are cached by array identity. */
 export type Members = readonly number[]
 
-export class Rows {
+export class RowReader {
   readonly #sources: Sources
   readonly #kernels: Kernels
   readonly #signal: AbortSignal | undefined
-  readonly #places = new Map<Members, Places>()
+  readonly #locations = new Map<Members, ValueLocation>()
   #buffer = new Float32Array(0)
   /** Cached row views of the buffer. They can be reused because only the last slice differs in length. */
-  #cut: { readonly length: number; readonly rows: readonly Float32Array[] } = { length: 0, rows: [] }
+  #views: { readonly length: number; readonly rows: readonly Float32Array[] } = { length: 0, rows: [] }
 
   constructor(sources: Sources, kernels: Kernels, signal: AbortSignal | undefined) {
     this.#sources = sources
@@ -27,7 +27,7 @@ export class Rows {
   async read(members: Members, slice: Slice): Promise<readonly Float32Array[]> {
     this.#signal?.throwIfAborted()
     const { start, length } = slice
-    const places = await this.places(members)
+    const places = await this.locate(members)
     if (places.in === 'Memory') {
       return places.values.map((values) => values.subarray(start, start + length))
     }
@@ -45,11 +45,11 @@ export class Rows {
   }
 
   /** Returns the cached location of the members' values. */
-  async places(members: Members): Promise<Places> {
-    const known = this.#places.get(members)
+  async locate(members: Members): Promise<ValueLocation> {
+    const known = this.#locations.get(members)
     if (known) return known
-    const found = await this.#sources.places(members)
-    this.#places.set(members, found)
+    const found = await this.#sources.locate(members)
+    this.#locations.set(members, found)
     return found
   }
 
@@ -62,17 +62,17 @@ export class Rows {
   buffer(length: number): Float32Array {
     if (this.#buffer.length < length) {
       this.#buffer = new Float32Array(length)
-      this.#cut = { length: 0, rows: [] }
+      this.#views = { length: 0, rows: [] }
     }
     return this.#buffer.subarray(0, length)
   }
 
   #rows(count: number, length: number): readonly Float32Array[] {
     const buffer = this.buffer(count * length)
-    if (this.#cut.rows.length !== count || this.#cut.length !== length) {
+    if (this.#views.rows.length !== count || this.#views.length !== length) {
       const rows = Array.from({ length: count }, (_, k) => buffer.subarray(k * length, (k + 1) * length))
-      this.#cut = { length, rows }
+      this.#views = { length, rows }
     }
-    return this.#cut.rows
+    return this.#views.rows
   }
 }

@@ -1,12 +1,12 @@
 // SCAFFOLD (Karimireddy et al., ICML 2020, Algorithm 1): x ← x + η·mean(Δy) and c ← c + (|S|/N)·mean(Δc), where S is
 // the round's participants and N the campaign's participant count. Each update carries Δy followed by Δc, the change in
 // the participant's control variate. As in the paper, sample counts are ignored.
-import { equalMean, plainRule } from './mean.ts'
+import { equalMean, ruleDefaults } from './mean.ts'
 import type { CombineInput, Combinations, MergingRule, ServerSlice } from './strategy.ts'
 
 export function scaffold({ serverLearningRate }: { readonly serverLearningRate: number }): MergingRule {
   return {
-    ...plainRule,
+    ...ruleDefaults,
     sections: ['control'],
     serverState: ['control'],
     combine: ({ updates, context }: CombineInput): Combinations => {

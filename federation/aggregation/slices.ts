@@ -9,8 +9,8 @@ import type { Combination, Combinations } from './strategy.ts'
  */
 export const UPDATES_PER_PASS = 5
 
-const LONGEST_SLICE = 128 * 1024
-const SHORTEST_SLICE = 64
+const MAX_SLICE = 128 * 1024
+const MIN_SLICE = 64
 const FLOAT32 = Float32Array.BYTES_PER_ELEMENT
 const FLOAT64 = Float64Array.BYTES_PER_ELEMENT
 
@@ -19,8 +19,8 @@ export interface Slice {
   readonly length: number
 }
 
-export function* slicesOf(start: number, end: number, longest: number): Generator<Slice> {
-  for (let at = start; at < end; at += longest) yield { start: at, length: Math.min(longest, end - at) }
+export function* iterateSlices(start: number, end: number, maxSlice: number): Generator<Slice> {
+  for (let at = start; at < end; at += maxSlice) yield { start: at, length: Math.min(maxSlice, end - at) }
 }
 
 /** Number of updates whose slices are in memory at once. */
@@ -51,8 +51,8 @@ export function combiningSlice(
   const others = aggregates * FLOAT64 + (3 + stateVectors) * FLOAT32
   const rows = Math.max(memoryBytes / 2, taken)
   return Math.min(
-    within(updates * FLOAT32, { length, memoryBytes: rows }),
-    within(others, { length, memoryBytes: memoryBytes - rows }),
+    fitSlice(updates * FLOAT32, { length, memoryBytes: rows }),
+    fitSlice(others, { length, memoryBytes: memoryBytes - rows }),
   )
 }
 
@@ -64,12 +64,12 @@ export function pairsBytes(updates: number): number {
 /** Maximum slice length for the measuring pass: a multiple of GRAM_BLOCK, unless the whole vector fits. */
 export function measuringSlice(updates: number, budget: Budget): number {
   const { length, memoryBytes } = budget
-  const affordable = within(updates * FLOAT32, { length, memoryBytes: memoryBytes / 2 })
+  const affordable = fitSlice(updates * FLOAT32, { length, memoryBytes: memoryBytes / 2 })
   if (affordable >= length) return affordable
   return Math.max(1, Math.floor(affordable / GRAM_BLOCK)) * GRAM_BLOCK
 }
 
-function within(bytesPerValue: number, { length, memoryBytes }: Budget): number {
+function fitSlice(bytesPerValue: number, { length, memoryBytes }: Budget): number {
   const affordable = Math.floor(memoryBytes / bytesPerValue)
-  return Math.max(1, Math.min(length, LONGEST_SLICE, Math.max(SHORTEST_SLICE, affordable)))
+  return Math.max(1, Math.min(length, MAX_SLICE, Math.max(MIN_SLICE, affordable)))
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { readStrategyConfiguration, STRATEGIES, type StrategyConfigurationInput } from './configuration.ts'
 import { contractCases, testStrategy } from './contract.case.ts'
-import { strategyOf } from './strategies.ts'
+import { createStrategy } from './strategies.ts'
 import { mergeInMemory } from './testing/merging.ts'
 
 for (const contract of contractCases) testStrategy(contract)
@@ -44,7 +44,7 @@ describe('aggregation strategies', () => {
       said: 'GeometricMedian compares updates pairwise and accepts at most 1024; there are 1025',
     },
   ] as const)('rejects an invalid update count: $said', ({ configuration, updates, said }) => {
-    const strategy = strategyOf(readStrategyConfiguration(configuration))
+    const strategy = createStrategy(readStrategyConfiguration(configuration))
     expect(strategy.precondition(updates)).toBe(said)
   })
 
@@ -65,7 +65,7 @@ describe('aggregation strategies', () => {
       said: 'staleness of a is 4; it must be an integer from 0 to maxStaleness 3',
     },
   ] as const)('rejects an invalid update: $said', async ({ configuration, update, said }) => {
-    const strategy = strategyOf(readStrategyConfiguration(configuration))
+    const strategy = createStrategy(readStrategyConfiguration(configuration))
     const updates = [{ participant: 'a', values: [1], ...update }]
     await expect(mergeInMemory({ strategy, updates })).rejects.toThrow(said)
   })
@@ -75,7 +75,7 @@ describe('two Byzantine participants out of eleven', () => {
   const honest = Array.from({ length: 9 }, (_, k) => [0, 1, 2].map((i) => 1 + 0.3 * Math.sin(7 * k + i)))
   const mean = [0, 1, 2].map((i) => honest.reduce((sum, row) => sum + row[i]!, 0) / honest.length)
   const error = async (configuration: StrategyConfigurationInput, lies: number[][]): Promise<number> => {
-    const strategy = strategyOf(readStrategyConfiguration(configuration))
+    const strategy = createStrategy(readStrategyConfiguration(configuration))
     const updates = [...lies, ...honest].map((values, k) => ({ participant: `n${k}`, values }))
     const { parameters } = await mergeInMemory({ strategy, updates })
     return Math.hypot(...mean.map((value, i) => parameters[i]! - value))

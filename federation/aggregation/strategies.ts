@@ -1,19 +1,19 @@
 // Builds the aggregation strategy and the local training objective from a strategy configuration.
 import type { Objective } from '#training/configuration.ts'
 import { STRATEGIES, type StrategyConfiguration, type StrategyRow } from './configuration.ts'
-import { problemWithCount } from './preconditions.ts'
+import { validateUpdateCount } from './preconditions.ts'
 import type { Strategy } from './strategy.ts'
 
-const rowOf = ({ type }: StrategyConfiguration): StrategyRow<never> =>
+const getRow = ({ type }: StrategyConfiguration): StrategyRow<never> =>
   STRATEGIES[type] as unknown as StrategyRow<never>
 
-export function strategyOf(configuration: StrategyConfiguration): Strategy {
-  const { merge, allowsTiers = false } = rowOf(configuration)
+export function createStrategy(configuration: StrategyConfiguration): Strategy {
+  const { merge, allowsTiers = false } = getRow(configuration)
   return {
     ...merge(configuration as never),
     type: configuration.type,
     allowsTiers,
-    precondition: (updates) => problemWithCount(configuration, updates),
+    precondition: (updates) => validateUpdateCount(configuration, updates),
   }
 }
 
@@ -21,6 +21,6 @@ export function strategyOf(configuration: StrategyConfiguration): Strategy {
  * The part of a strategy that is compiled into the training step. The operator adds it to the plan; the hub verifies
  * it.
  */
-export function localObjectiveOf(configuration: StrategyConfiguration): Objective {
-  return rowOf(configuration).objective?.(configuration as never) ?? { type: 'Plain' }
+export function getLocalObjective(configuration: StrategyConfiguration): Objective {
+  return getRow(configuration).objective?.(configuration as never) ?? { type: 'Plain' }
 }

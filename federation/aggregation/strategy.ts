@@ -92,7 +92,7 @@ export interface MergingRule {
   /** Names of the state vectors persisted between merges. Each has one float32 per trainable value, initially 0. */
   readonly serverState: readonly string[]
   /** Returns an error message if this update cannot be merged. */
-  problemWith(update: UpdateDescription): string | undefined
+  validateUpdate(update: UpdateDescription): string | undefined
   combine(input: CombineInput): Combinations
   /** Custom server step, required for sections or server state. The default is base + aggregate. */
   step?(slice: ServerSlice, context: StepContext): void

@@ -3,13 +3,13 @@
 // independent of arrival order, memory is bounded, and all output is finite.
 import { Combiner } from './combine.ts'
 import type { Kernels } from '#kernels/kernels.ts'
-import { everywhere, meanBySamples } from './mean.ts'
-import { areFinite, inParticipantOrder, type AcceptedUpdate, type MergeOptions, type Sink } from './merge.ts'
+import { forAllParameters, meanBySamples } from './mean.ts'
+import { areFinite, sortByParticipant, type AcceptedUpdate, type MergeOptions, type Sink } from './merge.ts'
 import { Sources } from './reader.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { Rows } from './rows.ts'
-import { combiningSlice, slicesOf } from './slices.ts'
-import { withSums } from './summed.ts'
+import { RowReader } from './rows.ts'
+import { combiningSlice, iterateSlices } from './slices.ts'
+import { adjustForSums } from './summed.ts'
 
 export interface SumOptions extends Pick<MergeOptions, 'kernels' | 'signal' | 'memoryBytes'> {
   /** Must not be empty. Updates that are already partial sums set `summed`. */
@@ -21,25 +21,25 @@ export interface SumOptions extends Pick<MergeOptions, 'kernels' | 'signal' | 'm
 }
 
 /** The sum overflows float32. Retrying does not help. */
-export class SumDiverged extends RangeError {}
+export class SumOverflowError extends RangeError {}
 
 const DEFAULT_MEMORY_BYTES = 8 * 1024 * 1024
 
 /** @returns Σ samples. Rejects on a duplicate participant, a wrong length, or overflow (SumOverflowError). */
 export async function sumUpdates(options: SumOptions): Promise<number> {
   const { length, write, kernels = referenceKernels, signal } = options
-  const updates = inParticipantOrder(options.updates)
-  const combination = withSums(meanBySamples(updates), updates)
+  const updates = sortByParticipant(options.updates)
+  const combination = adjustForSums(meanBySamples(updates), updates)
   signal?.throwIfAborted()
   const sources = new Sources(
     updates.map(({ participant, open }) => ({ name: `update of ${participant}`, length, open })),
   )
   try {
-    const combiner = new Combiner(new Rows(sources, kernels, signal), kernels)
+    const combiner = new Combiner(new RowReader(sources, kernels, signal), kernels)
     const budget = { length, memoryBytes: options.memoryBytes ?? DEFAULT_MEMORY_BYTES, taken: 0 }
-    const longest = combiningSlice(everywhere(combination), 0, budget)
-    const [sums, out] = [new Float64Array(longest), new Float32Array(longest)]
-    for (const slice of slicesOf(0, length, longest)) {
+    const maxSlice = combiningSlice(forAllParameters(combination), 0, budget)
+    const [sums, out] = [new Float64Array(maxSlice), new Float32Array(maxSlice)]
+    for (const slice of iterateSlices(0, length, maxSlice)) {
       signal?.throwIfAborted()
       const part = sums.subarray(0, slice.length)
       await combiner.combine(combination, slice, part)
@@ -56,6 +56,8 @@ export async function sumUpdates(options: SumOptions): Promise<number> {
 function finiteBytes(values: Float32Array, start: number, kernels: Kernels): Uint8Array {
   const bytes = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
   if (areFinite(kernels, bytes)) return bytes
-  const wrong = values.findIndex((value) => !Number.isFinite(value))
-  throw new SumDiverged(`value ${start + wrong} of the sum became ${values[wrong]}; an update was too large`)
+  const badIndex = values.findIndex((value) => !Number.isFinite(value))
+  throw new SumOverflowError(
+    `value ${start + badIndex} of the sum became ${values[badIndex]}; an update was too large`,
+  )
 }

@@ -2,31 +2,31 @@
 // by its samples, so its weight is divided by them. In a sample-weighted mean the result is exactly 1.
 import type { Combination, Combinations } from './strategy.ts'
 
-interface Counted {
+interface SampleCount {
   readonly samples: number
   /** True if the values are Σ samples · update over a zone and `samples` is the zone's total. */
   readonly summed?: boolean
 }
 
 /** Divides the weight of each partial sum by its sample count. */
-export function withSums(combination: Combination, updates: readonly Counted[]): Combination {
+export function adjustForSums(combination: Combination, updates: readonly SampleCount[]): Combination {
   if (combination.how !== 'WeightedSum' || !updates.some(({ summed }) => summed)) return combination
   const weights = combination.weights.map((weight, k) => {
-    const { summed, samples } = updates[k] as Counted
+    const { summed, samples } = updates[k] as SampleCount
     return summed ? weight / samples : weight
   })
   return { ...combination, weights }
 }
 
-export function allWithSums(
+export function adjustAllForSums(
   { trainable, running, sections }: Combinations,
-  updates: readonly Counted[],
+  updates: readonly SampleCount[],
 ): Combinations {
-  const trained = withSums(trainable, updates)
+  const trained = adjustForSums(trainable, updates)
   return {
     trainable: trained,
     // Preserve object identity, because lookups are cached per combination.
-    running: running === trainable ? trained : withSums(running, updates),
-    sections: sections.map((section) => withSums(section, updates)),
+    running: running === trainable ? trained : adjustForSums(running, updates),
+    sections: sections.map((section) => adjustForSums(section, updates)),
   }
 }

@@ -39,7 +39,7 @@ interface EnvelopeJson {
   signatures: { keyid?: string; sig: string }[]
 }
 
-function changed(envelope: Uint8Array, change: (json: EnvelopeJson) => void): Buffer {
+function modifyEnvelope(envelope: Uint8Array, change: (json: EnvelopeJson) => void): Buffer {
   const json = JSON.parse(Buffer.from(envelope).toString()) as EnvelopeJson
   change(json)
   return Buffer.from(JSON.stringify(json))
@@ -99,7 +99,7 @@ describe('signed version manifests', () => {
   })
 
   it('accepts key IDs from the first release and URL-safe base64', () => {
-    const envelope = changed(signManifest(manifest, keys.privateKey), (json) => {
+    const envelope = modifyEnvelope(signManifest(manifest, keys.privateKey), (json) => {
       const der = keys.publicKey.export({ type: 'spki', format: 'der' })
       const urlSafe = (text: string) => text.replaceAll('+', '-').replaceAll('/', '_')
       json.payload = urlSafe(json.payload)
@@ -112,14 +112,14 @@ describe('signed version manifests', () => {
   })
 
   it('rejects an untrusted signature that claims a trusted key ID', () => {
-    const envelope = changed(signManifest(manifest, others.privateKey), (json) => {
+    const envelope = modifyEnvelope(signManifest(manifest, others.privateKey), (json) => {
       for (const signature of json.signatures) signature.keyid = keyId(keys.publicKey)
     })
     expect(() => verifyManifest(envelope, trusted)).toThrow(/no signature .* verifies with a trusted key/)
   })
 
   const envelope = signManifest(manifest, keys.privateKey)
-  const signed = (payload: unknown): Buffer =>
+  const signPayload = (payload: unknown): Buffer =>
     signEnvelope(MANIFEST_PAYLOAD_TYPE, Buffer.from(JSON.stringify(payload)), keys.privateKey)
   it.each([
     {
@@ -129,7 +129,7 @@ describe('signed version manifests', () => {
     },
     {
       name: 'a modified payload',
-      bytes: changed(envelope, (json) => {
+      bytes: modifyEnvelope(envelope, (json) => {
         const payload = JSON.parse(Buffer.from(json.payload, 'base64').toString()) as Record<string, unknown>
         json.payload = Buffer.from(JSON.stringify({ ...payload, version: 3 })).toString('base64')
       }),
@@ -137,7 +137,7 @@ describe('signed version manifests', () => {
     },
     {
       name: 'a signature over the payload alone',
-      bytes: changed(envelope, (json) => {
+      bytes: modifyEnvelope(envelope, (json) => {
         const sig = sign(null, Buffer.from(json.payload, 'base64'), keys.privateKey).toString('base64')
         json.signatures = [{ sig }]
       }),
@@ -151,23 +151,23 @@ describe('signed version manifests', () => {
     { name: 'invalid JSON', bytes: Buffer.from('{'), said: /not JSON/ },
     {
       name: 'no signatures',
-      bytes: changed(envelope, (json) => (json.signatures = [])),
+      bytes: modifyEnvelope(envelope, (json) => (json.signatures = [])),
       said: /no signature/,
     },
     {
       name: 'invalid base64',
-      bytes: changed(envelope, (json) => (json.payload += '!')),
+      bytes: modifyEnvelope(envelope, (json) => (json.payload += '!')),
       said: /payload: is not base64/,
     },
     { name: 'too many bytes', bytes: Buffer.alloc(MAXIMUM_ENVELOPE_BYTES + 1), said: /at most/ },
     {
       name: 'a manifest without a version',
-      bytes: signed({ ...manifest, version: undefined }),
+      bytes: signPayload({ ...manifest, version: undefined }),
       said: /version: /,
     },
     {
       name: 'a manifest with a bad digest',
-      bytes: signed({ ...manifest, model: { digest: 'sha256:xyz', size: 1 } }),
+      bytes: signPayload({ ...manifest, model: { digest: 'sha256:xyz', size: 1 } }),
       said: /model.digest: is not sha256/,
     },
   ])('rejects an envelope with $name', ({ bytes, said }) => {

@@ -45,11 +45,11 @@ export function keyId(key: KeyObject): string {
   const { x = '' } = publicKey.export({ format: 'jwk' })
   const fields = [Buffer.from('ssh-ed25519'), Buffer.from(x, 'base64url')]
   const hash = createHash('sha256')
-  for (const field of fields) hash.update(lengthOf(field)).update(field)
+  for (const field of fields) hash.update(lengthPrefix(field)).update(field)
   return `SHA256:${hash.digest('base64').replace(/=+$/, '')}`
 }
 
-function lengthOf(field: Uint8Array): Buffer {
+function lengthPrefix(field: Uint8Array): Buffer {
   const length = Buffer.alloc(4)
   length.writeUInt32BE(field.byteLength)
   return length
@@ -106,12 +106,12 @@ function parseEnvelope(bytes: Uint8Array): z.infer<typeof Envelope> {
     throw new EnvelopeError('the envelope is not JSON')
   }
   const result = Envelope.safeParse(json)
-  if (!result.success) throw new EnvelopeError(`the envelope is malformed: ${firstIssue(result.error)}`)
+  if (!result.success) throw new EnvelopeError(`the envelope is malformed: ${formatFirstIssue(result.error)}`)
   return result.data
 }
 
 /** Formats the first validation issue as `path: message`. */
-export function firstIssue(error: z.ZodError): string {
+export function formatFirstIssue(error: z.ZodError): string {
   const issue = error.issues[0]
   return issue ? `${issue.path.join('.') || 'the document'}: ${issue.message}` : 'unknown'
 }

@@ -2,7 +2,7 @@
 // digest, provenance and metrics.
 import type { KeyObject } from 'node:crypto'
 import { z } from 'zod'
-import { EnvelopeError, firstIssue, signEnvelope, verifyEnvelope } from './dsse.ts'
+import { EnvelopeError, formatFirstIssue, signEnvelope, verifyEnvelope } from './dsse.ts'
 
 export const MANIFEST_PAYLOAD_TYPE = 'application/vnd.tributary.model-version+json'
 
@@ -49,6 +49,6 @@ export function verifyManifest(envelope: Uint8Array, trusted: readonly KeyObject
   }
   const result = ModelVersionManifest.safeParse(json)
   if (!result.success)
-    throw new EnvelopeError(`the signed manifest is malformed: ${firstIssue(result.error)}`)
+    throw new EnvelopeError(`the signed manifest is malformed: ${formatFirstIssue(result.error)}`)
   return result.data
 }

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest'
-import { quantizationOf } from '#federation/tensors/codec.ts'
+import { getQuantization } from '#federation/tensors/codec.ts'
 import { EncodingError } from '#federation/tensors/errors.ts'
 import { updateLayout } from '#federation/tensors/layout.ts'
-import { quantizeForPublication } from '#federation/tensors/publication.ts'
+import { encodeQuantizedDelta } from '#federation/tensors/publication.ts'
 import { floatTensor, type TensorValue } from '#training/model/graph.ts'
 import { modelBytes, node, someNumbers, x } from '#training/testdata/models.ts'
 import { applyModelDelta, encodeModelDelta } from './model-delta.ts'
 
 const [INPUTS, HIDDEN] = [64, 48]
 
-function drawn(seed: number, step: number): number[] {
+function randomWeights(seed: number, step: number): number[] {
   const changes = someNumbers(INPUTS * HIDDEN, seed + 100)
   return someNumbers(INPUTS * HIDDEN, seed).map((value, index) => value + (step * changes[index]!) / 100)
 }
 
-function modelOf(first: Iterable<number>, second: Iterable<number>, name = 'w2'): Uint8Array {
+function buildModel(first: Iterable<number>, second: Iterable<number>, name = 'w2'): Uint8Array {
   const initializers: Record<string, TensorValue> = {
     w1: floatTensor([...first], [INPUTS, HIDDEN]),
     [name]: floatTensor([...second], [HIDDEN, INPUTS]),
@@ -25,7 +25,7 @@ function modelOf(first: Iterable<number>, second: Iterable<number>, name = 'w2')
 
 /** The same graph, with weights that drift slightly at each step. */
 function version(step: number, name = 'w2'): Uint8Array {
-  return modelOf(drawn(1, step), drawn(2, step), name)
+  return buildModel(randomWeights(1, step), randomWeights(2, step), name)
 }
 
 const [base, next] = [version(0), version(1)]
@@ -93,16 +93,16 @@ describe('model deltas with quantized parameters', () => {
     { name: 'w1', initializer: 'w1', shape: [INPUTS, HIDDEN], trainable: true },
   ]
   const layout = updateLayout(parameters)
-  const vectorAt = (step: number) => Float32Array.from([...drawn(2, step), ...drawn(1, step)])
+  const vectorAt = (step: number) => Float32Array.from([...randomWeights(2, step), ...randomWeights(1, step)])
   const modelWith = (values: Float32Array) =>
-    modelOf(values.subarray(INPUTS * HIDDEN), values.subarray(0, INPUTS * HIDDEN))
+    buildModel(values.subarray(INPUTS * HIDDEN), values.subarray(0, INPUTS * HIDDEN))
 
-  async function rounded(type: 'Int8' | 'Int4', steps: number) {
+  async function quantizeSteps(type: 'Int8' | 'Int4', steps: number) {
     let published = vectorAt(0)
     const deltas: Uint8Array[] = []
     for (let seed = 1; seed <= steps; seed++) {
       const request = { base: published, next: vectorAt(seed), layout, seed }
-      const made = await quantizeForPublication({ ...request, quantization: quantizationOf(type, 16) })
+      const made = await encodeQuantizedDelta({ ...request, quantization: getQuantization(type, 16) })
       published = made.published
       deltas.push(made.delta)
     }
@@ -116,7 +116,7 @@ describe('model deltas with quantized parameters', () => {
   ] as const)(
     'reconstructs the exact file with %s in %i steps from less than %f of its size',
     async (type, steps, share) => {
-      const { deltas, next } = await rounded(type, steps)
+      const { deltas, next } = await quantizeSteps(type, steps)
       const delta = (await encodeModelDelta(base, next, { parameters, deltas }))!
       expect(delta.length).toBeLessThan(share * next.length)
       const rebuilt = await applyModelDelta(base, delta, next.length)
@@ -142,8 +142,8 @@ describe('model deltas with quantized parameters', () => {
       next: start.map((value, index) => value + 0.01 * Math.sin(index)),
       seed: 1,
     }
-    const quantization = quantizationOf('Int4', 16)
-    const own = await quantizeForPublication({ ...request, layout: updateLayout(twice), quantization })
+    const quantization = getQuantization('Int4', 16)
+    const own = await encodeQuantizedDelta({ ...request, layout: updateLayout(twice), quantization })
     const weights = [own.published.subarray(0, INPUTS * INPUTS), own.published.subarray(INPUTS * INPUTS)]
     const next = modelBytes({
       nodes: [node('MatMul', ['x', 'a'], 'h'), node('MatMul', ['h', 'b'], 'y')],
@@ -159,14 +159,14 @@ describe('model deltas with quantized parameters', () => {
   })
 
   it('falls back to a lossless delta when a parameter is not among the weights', async () => {
-    const { deltas, next } = await rounded('Int4', 1)
+    const { deltas, next } = await quantizeSteps('Int4', 1)
     const others = parameters.map((parameter) => ({ ...parameter, name: `other-${parameter.name}` }))
     const delta = (await encodeModelDelta(base, next, { parameters: others, deltas }))!
     expect(delta).toEqual(await encodeModelDelta(base, next))
   })
 
   it('throws or yields different bytes for a corrupt delta', async () => {
-    const { deltas, next } = await rounded('Int4', 1)
+    const { deltas, next } = await quantizeSteps('Int4', 1)
     const delta = (await encodeModelDelta(base, next, { parameters, deltas }))!
     for (let at = 0; at < delta.length; at += 97) {
       const bytes = delta.with(at, delta[at]! ^ 0xff)

@@ -9,25 +9,31 @@ import { constants, zstdCompressSync } from 'node:zlib'
 import { describeNewerFormat } from '#federation/format-version.ts'
 import { ByteReader, ByteWriter } from '#federation/tensors/cursor.ts'
 import { EncodingError } from '#federation/tensors/errors.ts'
-import { type Layout, layoutOf } from '#federation/tensors/layout.ts'
+import { type Layout, buildLayout } from '#federation/tensors/layout.ts'
 import { applyParameterDelta, encodeParameterDelta } from '#federation/tensors/parameter-delta.ts'
 import { bytesSource } from '#federation/tensors/source.ts'
-import { unpack } from '#federation/tensors/unpack.ts'
-import { bytesOf, type StoredWeight, weightsIn } from './model-weights.ts'
-import { followRounding, readRounded, roundedAmong, type Rounding, writeRounded } from './rounded-weights.ts'
+import { decompress } from '#federation/tensors/unpack.ts'
+import { weightBytes, type StoredWeight, locateWeights } from './model-weights.ts'
+import {
+  applyQuantized,
+  readQuantized,
+  selectQuantized,
+  type QuantizedSteps,
+  writeQuantized,
+} from './rounded-weights.ts'
 
 const MAGIC = 0x314d5254 // 'TRM1'
 const HEAD = 'the delta header'
 const ZSTD_LEVEL = 9
 /** If the delta exceeds this share of the file, a full download is preferable to the cost of decoding. */
-const MOST_OF_THE_FILE = 0.9
-const MOST_WEIGHTS = 20_000
-const MOST_DIMENSIONS = 8
+const MAX_DELTA_SHARE = 0.9
+const MAX_WEIGHTS = 20_000
+const MAX_DIMENSIONS = 8
 /** Upper bound, in bytes, on the header's weight locations and quantization table. */
-const PLACES_BOUND = 5 * (4 + MOST_WEIGHTS * (4 + MOST_DIMENSIONS))
+const MAX_LOCATION_BYTES = 5 * (4 + MAX_WEIGHTS * (4 + MAX_DIMENSIONS))
 
 /** The location of a tensor that is in both files. */
-interface Place {
+interface WeightLocation {
   readonly shape: readonly number[]
   /** Byte offset in each file. */
   readonly inBase: number
@@ -42,31 +48,31 @@ interface Place {
 export async function encodeModelDelta(
   base: Uint8Array,
   next: Uint8Array,
-  rounding: Rounding = { parameters: [], deltas: [] },
+  rounding: QuantizedSteps = { parameters: [], deltas: [] },
 ): Promise<Uint8Array | undefined> {
-  const places = placesIn(weightsIn(base), weightsIn(next), rounding)
-  if (places.length === 0 || places.length > MOST_WEIGHTS) return undefined
-  const rounded = roundedAmong(
-    places.map(({ name }) => name),
+  const locations = matchWeights(locateWeights(base), locateWeights(next), rounding)
+  if (locations.length === 0 || locations.length > MAX_WEIGHTS) return undefined
+  const rounded = selectQuantized(
+    locations.map(({ name }) => name),
     rounding,
   )
-  const head = new ByteWriter().varint(places.length)
-  for (const { shape, inBase, inNext } of places) {
+  const head = new ByteWriter().varint(locations.length)
+  for (const { shape, inBase, inNext } of locations) {
     head.varint(inBase).varint(inNext).varint(shape.length)
     for (const size of shape) head.varint(size)
   }
-  writeRounded(head, rounded)
-  for (const [start, end] of between(places, next.length)) head.bytes(next.subarray(start, end))
+  writeQuantized(head, rounded)
+  for (const [start, end] of nonWeightRanges(locations, next.length)) head.bytes(next.subarray(start, end))
   const packed = zstdCompressSync(head.finish(), {
     params: { [constants.ZSTD_c_compressionLevel]: ZSTD_LEVEL },
   })
-  const layout = layoutAt(places)
-  const expected = await followRounding(valuesAt(places, 'inBase', base), layout, places, rounded)
-  const weights = encodeParameterDelta(expected, valuesAt(places, 'inNext', next), layout)
+  const layout = toLayout(locations)
+  const expected = await applyQuantized(copyWeights(locations, 'inBase', base), layout, locations, rounded)
+  const weights = encodeParameterDelta(expected, copyWeights(locations, 'inNext', next), layout)
   const writer = new ByteWriter().uint32(MAGIC).uint32(packed.length).bytes(packed)
   for (const step of rounded.deltas) writer.uint32(step.length).bytes(step)
   const delta = writer.bytes(weights).finish()
-  return delta.length < MOST_OF_THE_FILE * next.length ? delta : undefined
+  return delta.length < MAX_DELTA_SHARE * next.length ? delta : undefined
 }
 
 /**
@@ -82,19 +88,19 @@ export async function applyModelDelta(
   const reader = new ByteReader(delta, 'the delta')
   checkMagic(reader.bytes(4))
   const packed = reader.bytes(reader.uint32())
-  const head = new ByteReader(unpack(packed, size + PLACES_BOUND, HEAD), HEAD)
-  const places = readPlaces(head, base.length, size)
-  const layout = layoutAt(places)
-  const rounded = readRounded(head, places.length, () => reader.bytes(reader.uint32()))
-  const expected = await followRounding(valuesAt(places, 'inBase', base), layout, places, rounded)
+  const head = new ByteReader(decompress(packed, size + MAX_LOCATION_BYTES, HEAD), HEAD)
+  const locations = readLocations(head, base.length, size)
+  const layout = toLayout(locations)
+  const rounded = readQuantized(head, locations.length, () => reader.bytes(reader.uint32()))
+  const expected = await applyQuantized(copyWeights(locations, 'inBase', base), layout, locations, rounded)
   const values = await applyParameterDelta(expected, bytesSource(reader.rest()), layout)
   const next = new Uint8Array(size)
-  for (const [start, end] of between(places, size)) next.set(head.bytes(end - start), start)
+  for (const [start, end] of nonWeightRanges(locations, size)) next.set(head.bytes(end - start), start)
   head.end()
   let at = values.byteOffset
-  for (const place of places) {
-    next.set(new Uint8Array(values.buffer, at, bytesOf(place)), place.inNext)
-    at += bytesOf(place)
+  for (const location of locations) {
+    next.set(new Uint8Array(values.buffer, at, weightBytes(location)), location.inNext)
+    at += weightBytes(location)
   }
   return next
 }
@@ -105,11 +111,11 @@ function checkMagic(bytes: Uint8Array): void {
   if (version !== '1') throw new EncodingError(`the delta: ${describeNewerFormat(Number(version))}`)
 }
 
-function placesIn(
+function matchWeights(
   base: readonly StoredWeight[],
   next: readonly StoredWeight[],
-  { parameters }: Rounding,
-): (Place & Pick<StoredWeight, 'name'>)[] {
+  { parameters }: QuantizedSteps,
+): (WeightLocation & Pick<StoredWeight, 'name'>)[] {
   const older = new Map(base.map((weight) => [weight.name, weight]))
   // Tied weights in a user-supplied file become separate tensors after the first campaign.
   const shared = new Map(parameters.map(({ name, initializer }) => [name, initializer]))
@@ -120,43 +126,47 @@ function placesIn(
   })
 }
 
-function readPlaces(head: ByteReader, baseSize: number, size: number): Place[] {
+function readLocations(head: ByteReader, baseSize: number, size: number): WeightLocation[] {
   const count = head.varint()
-  if (count > MOST_WEIGHTS)
-    throw new EncodingError(`the delta lists ${count} weights; the maximum is ${MOST_WEIGHTS}`)
+  if (count > MAX_WEIGHTS)
+    throw new EncodingError(`the delta lists ${count} weights; the maximum is ${MAX_WEIGHTS}`)
   let free = 0
   return Array.from({ length: count }, () => {
     const [inBase, inNext, dimensions] = [head.varint(), head.varint(), head.varint()]
-    if (dimensions > MOST_DIMENSIONS)
-      throw new EncodingError(`a weight has ${dimensions} dimensions; the maximum is ${MOST_DIMENSIONS}`)
-    const place = { shape: Array.from({ length: dimensions }, () => head.varint()), inBase, inNext }
-    const length = bytesOf(place)
+    if (dimensions > MAX_DIMENSIONS)
+      throw new EncodingError(`a weight has ${dimensions} dimensions; the maximum is ${MAX_DIMENSIONS}`)
+    const location = { shape: Array.from({ length: dimensions }, () => head.varint()), inBase, inNext }
+    const length = weightBytes(location)
     if (inNext < free || inNext + length > size || inBase + length > baseSize)
       throw new EncodingError(
         `a weight of ${length} bytes at offsets ${inBase} and ${inNext} is out of bounds`,
       )
     free = inNext + length
-    return place
+    return location
   })
 }
 
 /** The byte ranges of the new file that are not weights. */
-function between(places: readonly Place[], size: number): [number, number][] {
-  const starts = [0, ...places.map((place) => place.inNext + bytesOf(place))]
-  return starts.map((start, index) => [start, places[index]?.inNext ?? size])
+function nonWeightRanges(locations: readonly WeightLocation[], size: number): [number, number][] {
+  const starts = [0, ...locations.map((location) => location.inNext + weightBytes(location))]
+  return starts.map((start, index) => [start, locations[index]?.inNext ?? size])
 }
 
-function layoutAt(places: readonly Place[]): Layout {
-  return layoutOf(places.map(({ shape }) => ({ shape, group: 0 })))
+function toLayout(locations: readonly WeightLocation[]): Layout {
+  return buildLayout(locations.map(({ shape }) => ({ shape, group: 0 })))
 }
 
 /** Copies the values, because weights in the file may be unaligned. */
-function valuesAt(places: readonly Place[], where: 'inBase' | 'inNext', file: Uint8Array): Float32Array {
-  const bytes = new Uint8Array(places.reduce((sum, place) => sum + bytesOf(place), 0))
+function copyWeights(
+  locations: readonly WeightLocation[],
+  where: 'inBase' | 'inNext',
+  file: Uint8Array,
+): Float32Array {
+  const bytes = new Uint8Array(locations.reduce((sum, location) => sum + weightBytes(location), 0))
   let at = 0
-  for (const place of places) {
-    bytes.set(file.subarray(place[where], place[where] + bytesOf(place)), at)
-    at += bytesOf(place)
+  for (const location of locations) {
+    bytes.set(file.subarray(location[where], location[where] + weightBytes(location)), at)
+    at += weightBytes(location)
   }
   return new Float32Array(bytes.buffer)
 }

@@ -8,39 +8,42 @@ import { bytesSource } from '#federation/tensors/source.ts'
 import type { Parameter } from '#training/manifest.ts'
 
 /** The quantized steps from the previous version's parameters to this version's. */
-export interface Rounding {
+export interface QuantizedSteps {
   readonly parameters: readonly Pick<Parameter, 'name' | 'initializer' | 'trainable'>[]
   /** Quantized deltas to apply in order, starting from the previous version. */
   readonly deltas: readonly Uint8Array[]
 }
 
-export interface RoundedTensor {
+export interface QuantizedTensor {
   /** Index among the weights common to both files. */
   readonly weight: number
   readonly trainable: boolean
 }
 
-export interface RoundedWeights {
-  readonly tensors: readonly RoundedTensor[]
+export interface QuantizedWeights {
+  readonly tensors: readonly QuantizedTensor[]
   readonly deltas: readonly Uint8Array[]
 }
 
 /** Limits the decoding time on the node. */
-const MOST_DELTAS = 64
-const NONE: RoundedWeights = { tensors: [], deltas: [] }
+const MAX_DELTAS = 64
+const NONE: QuantizedWeights = { tensors: [], deltas: [] }
 
 /** @param names the weights common to both files. If any parameter is missing from them, no deltas are used. */
-export function roundedAmong(names: readonly string[], { parameters, deltas }: Rounding): RoundedWeights {
+export function selectQuantized(
+  names: readonly string[],
+  { parameters, deltas }: QuantizedSteps,
+): QuantizedWeights {
   const places = new Map(names.map((name, index) => [name, index]))
   const tensors = parameters.flatMap(({ name, trainable }) => {
     const weight = places.get(name)
     return weight === undefined ? [] : [{ weight, trainable }]
   })
-  const isWhole = tensors.length === parameters.length && deltas.length <= MOST_DELTAS
+  const isWhole = tensors.length === parameters.length && deltas.length <= MAX_DELTAS
   return isWhole ? { tensors, deltas } : NONE
 }
 
-export function writeRounded(head: ByteWriter, { tensors, deltas }: RoundedWeights): void {
+export function writeQuantized(head: ByteWriter, { tensors, deltas }: QuantizedWeights): void {
   head.varint(deltas.length).varint(tensors.length)
   for (const { weight, trainable } of tensors) head.varint(2 * weight + (trainable ? 1 : 0))
 }
@@ -49,9 +52,13 @@ export function writeRounded(head: ByteWriter, { tensors, deltas }: RoundedWeigh
  * @param weights the number of weights common to both files
  * @param nextDelta returns the next delta on each call
  */
-export function readRounded(head: ByteReader, weights: number, nextDelta: () => Uint8Array): RoundedWeights {
+export function readQuantized(
+  head: ByteReader,
+  weights: number,
+  nextDelta: () => Uint8Array,
+): QuantizedWeights {
   const [steps, count] = [head.varint(), head.varint()]
-  if (steps > MOST_DELTAS || count > weights)
+  if (steps > MAX_DELTAS || count > weights)
     throw new EncodingError(`${steps} deltas of ${count} tensors exceed the limit`)
   const tensors = Array.from({ length: count }, () => {
     const field = head.varint()
@@ -64,15 +71,15 @@ export function readRounded(head: ByteReader, weights: number, nextDelta: () => 
 }
 
 /** Applies the quantized deltas to the base weights in place. */
-export async function followRounding(
+export async function applyQuantized(
   values: Float32Array,
   { matrices }: Layout,
   weights: readonly { readonly shape: readonly number[] }[],
-  { tensors, deltas }: RoundedWeights,
+  { tensors, deltas }: QuantizedWeights,
 ): Promise<Float32Array> {
   if (deltas.length === 0) return values
-  const shapeOf = (weight: number): readonly number[] => weights[weight]?.shape ?? []
-  const own = updateLayout(tensors.map(({ weight, trainable }) => ({ shape: shapeOf(weight), trainable })))
+  const getShape = (weight: number): readonly number[] => weights[weight]?.shape ?? []
+  const own = updateLayout(tensors.map(({ weight, trainable }) => ({ shape: getShape(weight), trainable })))
   const slices = tensors.map(({ weight }, index) => {
     const { offset = 0, length = 0 } = matrices[weight] ?? {}
     const at = own.matrices[index]?.offset ?? 0

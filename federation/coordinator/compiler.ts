@@ -4,23 +4,23 @@ import type { ColumnStatistics } from '#training/data/learnt-scales.ts'
 import type { Range } from '#training/compiler/personalization.ts'
 
 /** Bytes, or a file that the receiver now owns. BlobStore.put() moves the file into the store. */
-export type Made = Uint8Array | MadeFile
+export type CompilerOutput = Uint8Array | OutputFile
 
-export interface MadeFile {
+export interface OutputFile {
   readonly path: string
   readonly byteLength: number
 }
 
 export interface CompiledTraining {
-  readonly manifest: Made
-  readonly trainingStep: Made
-  readonly evaluation: Made
+  readonly manifest: CompilerOutput
+  readonly trainingStep: CompilerOutput
+  readonly evaluation: CompilerOutput
   /** The frozen weights, when training adapters. */
-  readonly base?: Made
+  readonly base?: CompilerOutput
   /** Absent if the campaign trains on the CPU. */
-  readonly gpuStep?: Made
+  readonly gpuStep?: CompilerOutput
   /** The model's own parameters: float32, little-endian, in the manifest's order. */
-  readonly parameters: Made
+  readonly parameters: CompilerOutput
   /** Number of trainable values, which come first. The rest is running state. */
   readonly trainableCount: number
   /** The tensors that make up the parameters, in order. */
@@ -28,11 +28,15 @@ export interface CompiledTraining {
   /** Ranges of parameters that never leave the nodes. */
   readonly localRanges?: readonly Range[]
   /** Each node's personal model, if the campaign trains one. */
-  readonly personal?: { readonly manifest: Made; readonly trainingStep: Made; readonly gpuStep?: Made }
+  readonly personal?: {
+    readonly manifest: CompilerOutput
+    readonly trainingStep: CompilerOutput
+    readonly gpuStep?: CompilerOutput
+  }
   /** Warnings for the user: the model trains, but probably not as intended. */
   readonly warnings?: readonly string[]
   /** The model with the scales computed from the survey, if there was a survey. */
-  readonly model?: Made
+  readonly model?: CompilerOutput
 }
 
 export interface CompileSettings {
@@ -44,10 +48,10 @@ export interface CompileSettings {
   readonly survey?: { readonly data: string; readonly columns: readonly ColumnStatistics[] } | undefined
 }
 
-export interface Admitted {
+export interface AdmissionResult {
   readonly parameterCount: number
   /** The model with its data description embedded, if a description was given. */
-  readonly described?: Made
+  readonly described?: CompilerOutput
 }
 
 /** Models and parameters are passed as paths of immutable files. The signal aborts running and queued jobs. */
@@ -58,17 +62,17 @@ export interface ModelCompiler {
    * Reads a model and checks that it can be served. Rejects with ModelRejectedError.
    * @param data JSON data description from the model plan; empty if there is none
    */
-  admit(model: string, signal?: AbortSignal, data?: string): Promise<Admitted>
+  admit(model: string, signal?: AbortSignal, data?: string): Promise<AdmissionResult>
   /** Compiles a campaign's graphs. Rejects with ModelRejectedError. */
   compile(model: string, settings: CompileSettings, signal?: AbortSignal): Promise<CompiledTraining>
   /** Puts new parameters into the model; the result is a self-contained .onnx file. */
-  publish(parts: PublishParts, signal?: AbortSignal): Promise<Made>
+  publish(parts: PublishParts, signal?: AbortSignal): Promise<CompilerOutput>
   /** Computes the exact delta from `base` to `next`. */
-  delta(parts: DeltaParts, signal?: AbortSignal): Promise<Made>
+  delta(parts: DeltaParts, signal?: AbortSignal): Promise<CompilerOutput>
   /** Approximates `next` with parameters whose quantized delta from `base` is small. */
   quantize(parts: QuantizeParts, signal?: AbortSignal): Promise<QuantizedParameters>
   /** Computes the delta between two .onnx files. Returns undefined if it would save too little. */
-  modelDelta(parts: ModelDeltaParts, signal?: AbortSignal): Promise<Made | undefined>
+  modelDelta(parts: ModelDeltaParts, signal?: AbortSignal): Promise<CompilerOutput | undefined>
   close(): Promise<void>
 }
 
@@ -102,9 +106,9 @@ export interface QuantizeParts extends DeltaParts {
 
 export interface QuantizedParameters {
   /** Little-endian float32, like `carry`. */
-  readonly parameters: Made
-  readonly delta: Made
-  readonly carry: Made
+  readonly parameters: CompilerOutput
+  readonly delta: CompilerOutput
+  readonly carry: CompilerOutput
 }
 
 export interface PublishParts {
@@ -116,7 +120,7 @@ export interface PublishParts {
 }
 
 /** The model itself is at fault, not the machine, so a retry will not help. */
-export class ModelRefused extends Error {
+export class ModelRejectedError extends Error {
   override name = 'ModelRefused'
   readonly reason: string
   /** The memory limit that was too low. A retry with a higher limit may succeed. */

@@ -2,7 +2,7 @@
 // logged, and the client gets a generic message.
 import { status } from '@grpc/grpc-js'
 import { isDiskFull } from '../disk-errors.ts'
-import { ModelRefused } from './compiler.ts'
+import { ModelRejectedError } from './compiler.ts'
 
 const CODES = {
   invalid: { grpc: status.INVALID_ARGUMENT, http: 400 },
@@ -53,7 +53,7 @@ export const HUB = 'the hub'
  */
 export function toRequestError(error: unknown, self: string = HUB): RequestError {
   if (error instanceof RequestError) return error
-  if (error instanceof ModelRefused) return new RequestError('refused', error.reason, error.message)
+  if (error instanceof ModelRejectedError) return new RequestError('refused', error.reason, error.message)
   if (isDiskFull(error)) {
     return new RequestError('diskFull', 'DiskFull', `the disk of ${self} is full`)
   }

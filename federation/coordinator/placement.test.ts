@@ -5,11 +5,11 @@ import { LateUpdates } from '#federation/wire/generated/tributary.ts'
 import { CountedUpdates } from './campaign/counted-updates.ts'
 import {
   isLate,
-  lateRuleOf,
-  leftOutOf,
-  lostUpdates,
-  placeBrought,
-  placeOf,
+  toLateRule,
+  findExcludedMembers,
+  findLostUpdates,
+  placeDirectUpload,
+  placeUpdate,
   type CampaignView,
   type LateRule,
   type RoundView,
@@ -39,7 +39,7 @@ interface Situation {
   readonly kept?: Readonly<Record<number, number>>
 }
 
-function campaignOf(situation: Situation): CampaignView {
+function createCampaign(situation: Situation): CampaignView {
   const { rule, current = 5, is = 'collecting', lastRound = 9, counted = {}, asked = NODES } = situation
   const { hub, zone, kept = {} } = situation
   const rounds = new Map<number, RoundView>()
@@ -53,7 +53,7 @@ function campaignOf(situation: Situation): CampaignView {
       isCollecting: () => !isOld && is === 'collecting',
       wasAsked: () => true,
       isChosen: (node) => isOld || asked.includes(node),
-      failureOf: () => undefined,
+      getFailure: () => undefined,
     })
   }
   const updates = Object.entries(kept).map(([round, epoch]) => ({
@@ -64,21 +64,21 @@ function campaignOf(situation: Situation): CampaignView {
     plan: { round: { rounds: lastRound } },
     rounds,
     current: rounds.get(current),
-    counted: { of: (round) => new Set(counted[round]) },
+    counted: { get: (round) => new Set(counted[round]) },
     lateRule: rule,
     hubRules: hub,
     presence: {
-      of: () => ({ kept: updates }),
+      get: () => ({ kept: updates }),
       trainsFrom: () => 0,
-      whereabouts: () => ({ to: zone ? (zone.isThere ? 'controller' : 'nobody') : 'here' }),
-      zoneOf: () => zone && { name: 'east', epoch: zone.epoch },
-      collectedFor: () => (zone?.isThere ? current : undefined),
+      getRoute: () => ({ to: zone ? (zone.isThere ? 'controller' : 'nobody') : 'here' }),
+      getZone: () => zone && { name: 'east', epoch: zone.epoch },
+      getControllerRound: () => (zone?.isThere ? current : undefined),
       hasController: () => zone?.isThere ?? false,
     },
   }
 }
 
-const roundOf = (campaign: CampaignView, number: number): RoundView => campaign.rounds.get(number)!
+const getRound = (campaign: CampaignView, number: number): RoundView => campaign.rounds.get(number)!
 
 interface Case extends Situation {
   readonly name: string
@@ -88,8 +88,8 @@ interface Case extends Situation {
   readonly want: number | string
 }
 
-const noPlace = (from: number, last: number, why: string): string =>
-  `the update of a to round ${from} cannot count in any round up to ${last}, ${why}`
+const noPlace = (from: number, last: number, limit: string): string =>
+  `the update of a to round ${from} cannot count in any round up to ${last}, ${limit}`
 const closed = (round: number): string => `round ${round} no longer accepts updates`
 
 const CASES: readonly Case[] = [
@@ -274,9 +274,9 @@ const CASES: readonly Case[] = [
 
 describe('placeDirectUpload', () => {
   it.each(CASES)('$name', ({ from, want, ...situation }) => {
-    const campaign = campaignOf(situation)
-    const placing = placeBrought(campaign, roundOf(campaign, from), 'a')
-    expect(placing).toEqual(typeof want === 'number' ? { round: want } : { refusal: want })
+    const campaign = createCampaign(situation)
+    const placement = placeDirectUpload(campaign, getRound(campaign, from), 'a')
+    expect(placement).toEqual(typeof want === 'number' ? { round: want } : { refusal: want })
   })
 })
 
@@ -303,8 +303,8 @@ describe('findExcludedMembers', () => {
       want: undefined,
     },
   ])('$name', ({ want, ...situation }) => {
-    const campaign = campaignOf({ rule: CARRY, ...situation })
-    expect(leftOutOf(campaign, roundOf(campaign, 4), NODES)).toEqual(want)
+    const campaign = createCampaign({ rule: CARRY, ...situation })
+    expect(findExcludedMembers(campaign, getRound(campaign, 4), NODES)).toEqual(want)
   })
 })
 
@@ -333,7 +333,7 @@ describe('findLostUpdates', () => {
       want: [5],
     },
   ])('$name', ({ want, ...situation }) => {
-    expect(lostUpdates(campaignOf({ rule: CARRY, ...situation }), 'a')).toEqual(want)
+    expect(findLostUpdates(createCampaign({ rule: CARRY, ...situation }), 'a')).toEqual(want)
   })
 })
 
@@ -346,18 +346,18 @@ describe('placeUpdate, for any arrival order', () => {
   /** Places the updates in order, and calls `inspect` before each one. */
   function arrive(
     sent: readonly { readonly name: string; readonly from: number }[],
-    look: (campaign: CampaignView, counted: CountedUpdates) => void,
+    inspect: (campaign: CampaignView, counted: CountedUpdates) => void,
   ): CountedUpdates {
     const counted = new CountedUpdates()
-    const campaign = { ...campaignOf({ rule: FED_BUFF }), counted }
+    const campaign = { ...createCampaign({ rule: FED_BUFF }), counted }
     for (const { name, from } of sent) {
-      look(campaign, counted)
-      const placing = placeOf(campaign, roundOf(campaign, from), name)
-      if ('refusal' in placing) continue
-      expect(counted.of(placing.round).has(name)).toBe(false)
-      expect(placing.round - from).toBeLessThanOrEqual(2)
+      inspect(campaign, counted)
+      const placement = placeUpdate(campaign, getRound(campaign, from), name)
+      if ('refusal' in placement) continue
+      expect(counted.get(placement.round).has(name)).toBe(false)
+      expect(placement.round - from).toBeLessThanOrEqual(2)
       const facts = { digest, size: 16, samples: 1, steps: 1, loss: 0, acceptedMs: 0 }
-      counted.add(from, { participant: name, countsIn: placing.round, ...facts })
+      counted.add(from, { participant: name, countsIn: placement.round, ...facts })
     }
     return counted
   }
@@ -366,7 +366,7 @@ describe('placeUpdate, for any arrival order', () => {
     fc.assert(
       fc.property(arrivals, (sent) => {
         const counted = arrive(sent, () => undefined)
-        for (let round = 1; round < 12; round++) expect(counted.of(round).size).toBeLessThanOrEqual(2)
+        for (let round = 1; round < 12; round++) expect(counted.get(round).size).toBeLessThanOrEqual(2)
       }),
     )
   })
@@ -376,9 +376,9 @@ describe('placeUpdate, for any arrival order', () => {
       fc.property(arrivals, (sent) => {
         let late = false
         arrive(sent, (campaign) => {
-          const placing = placeOf(campaign, roundOf(campaign, 4), 'a')
-          if (late) expect(placing).toHaveProperty('refusal')
-          late ||= 'refusal' in placing
+          const placement = placeUpdate(campaign, getRound(campaign, 4), 'a')
+          if (late) expect(placement).toHaveProperty('refusal')
+          late ||= 'refusal' in placement
         })
       }),
     )
@@ -397,8 +397,8 @@ describe('isLate', () => {
     { name: 'is false between two attempts', situation: { is: 'short' }, round: 5, want: false },
     { name: 'is false when the update is carried over', situation: { rule: CARRY }, round: 4, want: false },
   ] as const)('$name', ({ situation, round, want }) => {
-    const campaign = campaignOf(situation)
-    expect(isLate(campaign, roundOf(campaign, round), 'a')).toBe(want)
+    const campaign = createCampaign(situation)
+    expect(isLate(campaign, getRound(campaign, round), 'a')).toBe(want)
   })
 })
 
@@ -411,6 +411,6 @@ describe('toLateRule', () => {
     { of: { type: 'FedAvg' } as const, late: LateUpdates.CARRY, are: CARRY },
     { of: { type: 'FedAvg' } as const, late: LateUpdates.DISCOUNT, are: { ...CARRY, isDiscounted: true } },
   ])('returns $are for $of.type with $late', ({ of, late, are }) => {
-    expect(lateRuleOf(of, late)).toEqual(are)
+    expect(toLateRule(of, late)).toEqual(are)
   })
 })

@@ -14,7 +14,7 @@ import type { StrategyConfiguration } from '#federation/aggregation/configuratio
 import type { ControllerReference, KeptUpdate, LateUpdates } from '#federation/wire/generated/tributary.ts'
 
 /** Minimum number of finished rounds to retain, besides the current one. */
-export const HISTORY = 10
+export const RETAINED_ROUNDS = 10
 
 /** Allows an update to count in a later round than the one it was trained from. */
 export interface LateRule {
@@ -44,16 +44,16 @@ export interface RoundView {
   /** Whether the node was selected in this attempt or an earlier one. */
   wasAsked(node: string): boolean
   isChosen(node: string): boolean
-  failureOf(node: string): { readonly during: 'training' | 'evaluation' } | undefined
+  getFailure(node: string): { readonly during: 'training' | 'evaluation' } | undefined
 }
 
 export interface PresenceView {
-  of(node: string): { readonly kept: readonly KeptUpdate[] }
+  get(node: string): { readonly kept: readonly KeptUpdate[] }
   trainsFrom(node: string): number
-  whereabouts(node: string): { readonly to: 'here' | 'controller' | 'nobody' }
-  zoneOf(node: string): { readonly name: string; readonly epoch: number } | undefined
+  getRoute(node: string): { readonly to: 'here' | 'controller' | 'nobody' }
+  getZone(node: string): { readonly name: string; readonly epoch: number } | undefined
   /** The round that the node's edge controller reports it is collecting. */
-  collectedFor(node: string): number | undefined
+  getControllerRound(node: string): number | undefined
   hasController(node: string): boolean
 }
 
@@ -62,7 +62,7 @@ export interface CampaignView<R extends RoundView = RoundView> {
   readonly rounds: ReadonlyMap<number, R>
   readonly current: R | undefined
   /** The nodes whose update counts in a round. */
-  readonly counted: { of(round: number): Pick<ReadonlyMap<string, unknown>, 'size' | 'has'> }
+  readonly counted: { get(round: number): Pick<ReadonlyMap<string, unknown>, 'size' | 'has'> }
   /** Undefined if late updates are dropped. */
   readonly lateRule: LateRule | undefined
   /** Set only on an edge controller. */
@@ -70,77 +70,81 @@ export interface CampaignView<R extends RoundView = RoundView> {
   readonly presence: PresenceView
 }
 
-export type Placing = { readonly round: number } | { readonly refusal: string }
+export type Placement = { readonly round: number } | { readonly refusal: string }
 
-export function lateRuleOf(strategy: StrategyConfiguration, late: LateUpdates): LateRule | undefined {
+export function toLateRule(strategy: StrategyConfiguration, late: LateUpdates): LateRule | undefined {
   if (strategy.type === 'FedBuff') {
     const { bufferSize, maxStaleness } = strategy
     return { bufferSize, maxStaleness, isDiscounted: false }
   }
   // The staleness limit matches the number of retained rounds.
   if (late === 'DROP') return undefined
-  return { bufferSize: undefined, maxStaleness: HISTORY - 1, isDiscounted: late === 'DISCOUNT' }
+  return { bufferSize: undefined, maxStaleness: RETAINED_ROUNDS - 1, isDiscounted: late === 'DISCOUNT' }
 }
 
 /** Finds the round in which a node's update to `round`, or a sum of several nodes' updates, would count. */
-export function placeOf(campaign: CampaignView, round: RoundView, ...nodes: readonly string[]): Placing {
-  return place(campaign, round, { nodes, keepsPresent: false })
+export function placeUpdate(
+  campaign: CampaignView,
+  round: RoundView,
+  ...nodes: readonly string[]
+): Placement {
+  return place(campaign, round, { nodes, skipsCurrent: false })
 }
 
 /** Places an update uploaded directly. If the node is training with its zone, its current slot stays reserved. */
-export function placeBrought(campaign: CampaignView, round: RoundView, node: string): Placing {
+export function placeDirectUpload(campaign: CampaignView, round: RoundView, node: string): Placement {
   const { current, presence } = campaign
-  const takesPart = current !== undefined && current.isChosen(node) && !current.failureOf(node)
-  const keepsPresent = round !== current && takesPart && presence.whereabouts(node).to !== 'here'
-  return place(campaign, round, { nodes: [node], keepsPresent })
+  const takesPart = current !== undefined && current.isChosen(node) && !current.getFailure(node)
+  const skipsCurrent = round !== current && takesPart && presence.getRoute(node).to !== 'here'
+  return place(campaign, round, { nodes: [node], skipsCurrent })
 }
 
-interface Wanted {
+interface PlacementRequest {
   readonly nodes: readonly string[]
   /** Whether to skip the current round. */
-  readonly keepsPresent: boolean
+  readonly skipsCurrent: boolean
 }
 
-function place(campaign: CampaignView, round: RoundView, wanted: Wanted): Placing {
+function place(campaign: CampaignView, round: RoundView, request: PlacementRequest): Placement {
   const { lateRule, current, plan, counted } = campaign
-  if (lateRule && current) return placeLater({ lateRule, current, plan, counted }, round, wanted)
-  if (round.isCollecting() || isOpenStill(campaign, round)) return { round: round.number }
+  if (lateRule && current) return placeLater({ lateRule, current, plan, counted }, round, request)
+  if (round.isCollecting() || stillAcceptsUpdates(campaign, round)) return { round: round.number }
   return { refusal: `round ${round.number} no longer accepts updates` }
 }
 
 /** View of a campaign that carries late updates over to later rounds. */
-type Carrying = Pick<CampaignView, 'plan' | 'counted'> & {
+type CarryOverView = Pick<CampaignView, 'plan' | 'counted'> & {
   readonly lateRule: LateRule
   readonly current: RoundView
 }
 
 function placeLater(
-  { lateRule, current, plan, counted }: Carrying,
+  { lateRule, current, plan, counted }: CarryOverView,
   round: RoundView,
-  { nodes, keepsPresent }: Wanted,
-): Placing {
+  { nodes, skipsCurrent }: PlacementRequest,
+): Placement {
   const { bufferSize = Number.POSITIVE_INFINITY, maxStaleness } = lateRule
   const lastRound = Math.max(current.number, plan.round?.rounds ?? 0)
   const last = Math.min(lastRound, round.number + maxStaleness)
   for (let number = current.commit ? current.number + 1 : current.number; number <= last; number++) {
-    const there = counted.of(number)
+    const occupants = counted.get(number)
     // All nodes of a sum go into the same round, and no node may count twice in a round.
-    const isTaken = nodes.some((node) => there.has(node)) || (keepsPresent && number === current.number)
-    if (there.size < bufferSize && !isTaken) return { round: number }
+    const isTaken = nodes.some((node) => occupants.has(node)) || (skipsCurrent && number === current.number)
+    if (occupants.size < bufferSize && !isTaken) return { round: number }
   }
-  const limit = last === lastRound ? 'the last round' : limitOf(lateRule)
-  const whose = nodes.length === 1 ? nodes[0] : `${nodes.length} nodes`
+  const limit = last === lastRound ? 'the last round' : describeLimit(lateRule)
+  const subject = nodes.length === 1 ? nodes[0] : `${nodes.length} nodes`
   return {
-    refusal: `the update of ${whose} to round ${round.number} cannot count in any round up to ${last}, ${limit}`,
+    refusal: `the update of ${subject} to round ${round.number} cannot count in any round up to ${last}, ${limit}`,
   }
 }
 
-function limitOf({ bufferSize, maxStaleness }: LateRule): string {
+function describeLimit({ bufferSize, maxStaleness }: LateRule): string {
   return bufferSize === undefined ? `${maxStaleness} rounds later` : `because maxStaleness is ${maxStaleness}`
 }
 
 /** Whether a round that has stopped collecting still accepts its updates. */
-function isOpenStill(campaign: CampaignView, round: RoundView): boolean {
+function stillAcceptsUpdates(campaign: CampaignView, round: RoundView): boolean {
   const { hubRules } = campaign
   if (!hubRules) return !isOver(campaign, round)
   return hubRules.takesLate && round.number > hubRules.settledRound
@@ -159,83 +163,90 @@ export function mayReopen(campaign: CampaignView, round: RoundView): boolean {
 /** Whether the update requested from a node can no longer count in any round. */
 export function isLate(campaign: CampaignView, round: RoundView, node: string): boolean {
   if (!isOver(campaign, round) || !round.wasAsked(node)) return false
-  if (round.updates.has(node) || round.failureOf(node)) return false
-  return 'refusal' in placeBrought(campaign, round, node)
+  if (round.updates.has(node) || round.getFailure(node)) return false
+  return 'refusal' in placeDirectUpload(campaign, round, node)
 }
 
 /** Members of a sum that cannot count in the same round as the others. */
-export interface LeftOut {
+export interface ExcludedMembers {
   readonly counted: string[]
   /** The subset that can count in a later round and is offered separately. */
   readonly apart: string[]
 }
 
 /** Returns the members that cannot count in the earliest round open to any member. Undefined if none can count. */
-export function leftOutOf(
+export function findExcludedMembers(
   campaign: CampaignView,
   round: RoundView,
   nodes: readonly string[],
-): LeftOut | undefined {
-  const places = nodes.map((node) => ({ node, placing: placeOf(campaign, round, node) }))
-  const rounds = places.flatMap(({ placing }) => ('round' in placing ? [placing.round] : []))
+): ExcludedMembers | undefined {
+  const places = nodes.map((node) => ({ node, placing: placeUpdate(campaign, round, node) }))
+  const rounds = places.flatMap(({ placing: placement }) => ('round' in placement ? [placement.round] : []))
   if (rounds.length === 0) return undefined
   const soonest = Math.min(...rounds)
-  const others = places.filter(({ placing }) => 'refusal' in placing || placing.round > soonest)
-  const later = others.filter(({ placing }) => 'round' in placing)
+  const others = places.filter(
+    ({ placing: placement }) => 'refusal' in placement || placement.round > soonest,
+  )
+  const later = others.filter(({ placing: placement }) => 'round' in placement)
   return { counted: others.map(({ node }) => node), apart: later.map(({ node }) => node) }
 }
 
 /** Whether the node has contributed to this round. A carried-over update qualifies, except with FedBuff. */
-export function hasPart({ lateRule, counted }: CampaignView, round: RoundView, node: string): boolean {
-  return round.updates.has(node) || (lateRule?.bufferSize === undefined && counted.of(round.number).has(node))
+export function hasContributed({ lateRule, counted }: CampaignView, round: RoundView, node: string): boolean {
+  return (
+    round.updates.has(node) || (lateRule?.bufferSize === undefined && counted.get(round.number).has(node))
+  )
 }
 
 /** Returns the round if the node was asked to train in it and its missing update could still count. */
-export function awaited<R extends RoundView>(
+export function findAwaitedRound<R extends RoundView>(
   campaign: CampaignView<R>,
   node: string,
   number: number,
 ): R | undefined {
   const round = campaign.rounds.get(number)
   if (!round?.wasAsked(node) || round.updates.has(node)) return undefined
-  if (round.failureOf(node)?.during === 'training') return undefined
-  return 'round' in placeOf(campaign, round, node) ? round : undefined
+  if (round.getFailure(node)?.during === 'training') return undefined
+  return 'round' in placeUpdate(campaign, round, node) ? round : undefined
 }
 
 /** The round that the node is still training for, even if later rounds have opened. */
-export function unfinishedTraining<R extends RoundView>(
+export function findTrainingRound<R extends RoundView>(
   campaign: CampaignView<R>,
   node: string,
 ): R | undefined {
-  return awaited(campaign, node, campaign.presence.trainsFrom(node))
+  return findAwaitedRound(campaign, node, campaign.presence.trainsFrom(node))
 }
 
 /**
  * Rounds, ascending, whose update the node must re-upload to the hub because the edge controller that accepted it was
  * lost before forwarding it. Excludes updates held by the current controller.
  */
-export function lostUpdates(campaign: CampaignView, node: string): number[] {
+export function findLostUpdates(campaign: CampaignView, node: string): number[] {
   if (campaign.hubRules) return []
-  const { kept } = campaign.presence.of(node)
+  const { kept } = campaign.presence.get(node)
   return kept.filter((update) => isLost(campaign, node, update)).map(({ round }) => round)
 }
 
 function isLost(campaign: CampaignView, node: string, { round: number, acceptedBy }: KeptUpdate): boolean {
-  const round = awaited(campaign, node, number)
+  const round = findAwaitedRound(campaign, node, number)
   if (!round || isWithController(campaign, node, acceptedBy)) return false
   // A collecting round requests its own updates, except from nodes that changed zones or are not in this attempt.
   const isAsked = round.isCollecting() && round.isChosen(node)
   if (isAsked && !hasChangedZones(campaign, node, acceptedBy)) return false
-  return 'round' in placeBrought(campaign, round, node)
+  return 'round' in placeDirectUpload(campaign, round, node)
 }
 
 /**
  * On an edge controller: a closed round for which the pod retains an update that this controller lacks. An earlier
  * controller may have accepted that update.
  */
-export function keptUpdate<R extends RoundView>(campaign: CampaignView<R>, node: string): R | undefined {
+export function findRetainedUpdateRound<R extends RoundView>(
+  campaign: CampaignView<R>,
+  node: string,
+): R | undefined {
   if (!campaign.hubRules?.takesLate) return undefined
-  const rounds = campaign.presence.of(node).kept.map(({ round }) => awaited(campaign, node, round))
+  const rounds = campaign.presence.get(node).kept.map(({ round }) => findAwaitedRound(campaign, node, round))
   return rounds.find((round) => round !== undefined && isOver(campaign, round))
 }
 
@@ -245,11 +256,11 @@ export function keptUpdate<R extends RoundView>(campaign: CampaignView<R>, node:
  */
 export function isAheadOfController(campaign: CampaignView, node: string): boolean {
   const { current, lateRule, presence } = campaign
-  if (!lateRule || !current || !presence.zoneOf(node) || isOver(campaign, current)) return false
-  const kept = presence.of(node).kept.find(({ round }) => round === current.number)
+  if (!lateRule || !current || !presence.getZone(node) || isOver(campaign, current)) return false
+  const kept = presence.get(node).kept.find(({ round }) => round === current.number)
   if (!kept || isWithController(campaign, node, kept.acceptedBy)) return false
-  const isKnown = presence.collectedFor(node) === current.number
-  return !isKnown && awaited(campaign, node, current.number) !== undefined
+  const isKnown = presence.getControllerRound(node) === current.number
+  return !isKnown && findAwaitedRound(campaign, node, current.number) !== undefined
 }
 
 function hasChangedZones(
@@ -257,7 +268,7 @@ function hasChangedZones(
   node: string,
   by: ControllerReference | undefined,
 ): boolean {
-  const zone = presence.zoneOf(node)
+  const zone = presence.getZone(node)
   return zone !== undefined && by !== undefined && zone.name !== by.tier
 }
 
@@ -267,7 +278,7 @@ function isWithController(
   node: string,
   by: ControllerReference | undefined,
 ): boolean {
-  const zone = presence.zoneOf(node)
+  const zone = presence.getZone(node)
   return zone?.name === by?.tier && zone?.epoch === by?.epoch && presence.hasController(node)
 }
 
@@ -275,7 +286,7 @@ function isWithController(
  * The last round whose updates are final, so that nodes may delete them. On the hub this is the newest merged round
  * minus `maxStaleness`.
  */
-export function settledRoundOf({ hubRules, rounds, lateRule }: CampaignView): number {
+export function getSettledRound({ hubRules, rounds, lateRule }: CampaignView): number {
   if (hubRules) return hubRules.settledRound
   const merged = [...rounds.values()].filter(({ result }) => result).map(({ number }) => number)
   return Math.max(0, Math.max(0, ...merged) - (lateRule?.maxStaleness ?? 0))

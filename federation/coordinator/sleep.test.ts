@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
-import { orAborted } from './sleep.ts'
+import { raceAbort } from './sleep.ts'
 
 describe('raceAbort', () => {
   it('returns the result of the work', async () => {
-    expect(await orAborted(Promise.resolve(3), new AbortController().signal)).toBe(3)
+    expect(await raceAbort(Promise.resolve(3), new AbortController().signal)).toBe(3)
   })
 
   it('rejects as soon as the signal aborts', async () => {
     const controller = new AbortController()
-    const waiting = orAborted(new Promise(() => undefined), controller.signal)
+    const waiting = raceAbort(new Promise(() => undefined), controller.signal)
     controller.abort()
     await expect(waiting).rejects.toThrow('the wait was aborted')
   })
@@ -16,7 +16,7 @@ describe('raceAbort', () => {
   // An unhandled rejection would crash the process and fail the test run.
   it('ignores a failure of the work after the abort', async () => {
     const work = Promise.withResolvers<never>()
-    await expect(orAborted(work.promise, AbortSignal.abort(new Error('stopped')))).rejects.toThrow('stopped')
+    await expect(raceAbort(work.promise, AbortSignal.abort(new Error('stopped')))).rejects.toThrow('stopped')
     work.reject(new Error('the compiler is closed'))
     await new Promise((resolve) => setImmediate(resolve))
   })

@@ -15,7 +15,7 @@ export async function sleep(ms: number, signal: AbortSignal): Promise<void> {
 }
 
 /** Awaits work that cannot be canceled, but rejects as soon as the signal aborts. */
-export async function orAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+export async function raceAbort<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   // Prevents an unhandled rejection if the work fails after the abort.
   work.catch(() => undefined)
   signal.throwIfAborted()

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { ensureAddon } from '#kernels/native/build.ts'
-import { ChildEnded, inChild } from './child.ts'
+import { ChildProcessError, runInChild } from './child.ts'
 import type { TestWork } from './testing/work.ts'
 
 await ensureAddon()
@@ -18,7 +18,7 @@ const options = {
   timeoutMs: 60_000,
 }
 const perform = async (work: TestWork, changes = {}): Promise<unknown> =>
-  inChild(work, { ...options, ...changes })
+  runInChild(work, { ...options, ...changes })
 
 describe('runInChild', () => {
   it('returns the result of the task', async () => {
@@ -40,29 +40,29 @@ describe('runInChild', () => {
   it.each<TestWork>([{ kind: 'take', bytes: 250 * MIB }, { kind: 'grow heap' }])(
     'rejects a task that exceeds the memory limit: $kind',
     async (work) => {
-      const refused = expect(perform(work)).rejects
-      await refused.toThrow('it needs more memory than the 200 MiB limit')
+      const rejected = expect(perform(work)).rejects
+      await rejected.toThrow('it needs more memory than the 200 MiB limit')
     },
   )
 
   it('times out a task that hangs', async () => {
-    const refused = perform({ kind: 'hang' }, { timeoutMs: 500 })
-    await expect(refused).rejects.toEqual(new ChildEnded('time', 'it took longer than 0.5 s'))
+    const rejected = perform({ kind: 'hang' }, { timeoutMs: 500 })
+    await expect(rejected).rejects.toEqual(new ChildProcessError('time', 'it took longer than 0.5 s'))
   })
 
   it('reports the signal of a crash', async () => {
     await expect(perform({ kind: 'crash' })).rejects.toMatchObject({
-      why: 'crash',
+      failure: 'crash',
       message: expect.stringContaining('SIGABRT') as string,
-    } satisfies Partial<ChildEnded>)
+    } satisfies Partial<ChildProcessError>)
   })
 
   it('reports SIGKILL as a probable OOM kill', async () => {
     await expect(perform({ kind: 'be killed' })).rejects.toMatchObject({
-      why: 'memory',
+      failure: 'memory',
       wasKilled: true,
       message: 'it was killed, probably by the OOM killer; its memory limit is 200 MiB',
-    } satisfies Partial<ChildEnded>)
+    } satisfies Partial<ChildProcessError>)
   })
 
   it('does not crash the parent when the child cannot be spawned', async () => {
@@ -78,27 +78,27 @@ describe('runInChild', () => {
     const program = fileURLToPath(new URL('./testing/parent-of-work.ts', import.meta.url))
     const parent = spawn(process.execPath, [program, file], { stdio: 'ignore' })
     try {
-      await expect.poll(() => textOf(file)).toMatch(/^\d+$/)
-      const child = textOf(file)
-      expect(stateOf(child)).toMatch(/[RSD]/)
+      await expect.poll(() => readText(file)).toMatch(/^\d+$/)
+      const child = readText(file)
+      expect(readProcessState(child)).toMatch(/[RSD]/)
       parent.kill('SIGKILL')
-      await expect.poll(() => stateOf(child)).toMatch(/^(gone|Z)$/)
+      await expect.poll(() => readProcessState(child)).toMatch(/^(gone|Z)$/)
     } finally {
       parent.kill('SIGKILL')
-      if (stateOf(textOf(file)) === 'R') process.kill(Number(textOf(file)), 'SIGKILL')
+      if (readProcessState(readText(file)) === 'R') process.kill(Number(readText(file)), 'SIGKILL')
       rmSync(folder, { recursive: true })
     }
   })
 
   it('rejects with the abort reason when the signal is aborted', async () => {
-    const unwanted = new AbortController()
-    const work = perform({ kind: 'hang' }, { signal: unwanted.signal })
-    unwanted.abort(new Error('deleted'))
+    const controller = new AbortController()
+    const work = perform({ kind: 'hang' }, { signal: controller.signal })
+    controller.abort(new Error('deleted'))
     await expect(work).rejects.toThrow('deleted')
   })
 })
 
-function textOf(file: string): string {
+function readText(file: string): string {
   try {
     return readFileSync(file, 'utf8')
   } catch {
@@ -107,6 +107,6 @@ function textOf(file: string): string {
 }
 
 /** The process state letter from proc(5). Z (zombie) means exited but not yet reaped. */
-function stateOf(process: string): string {
-  return /\) (\w) /.exec(textOf(`/proc/${process}/stat`))?.[1] ?? 'gone'
+function readProcessState(process: string): string {
+  return /\) (\w) /.exec(readText(`/proc/${process}/stat`))?.[1] ?? 'gone'
 }

@@ -18,24 +18,24 @@ export interface ChildOptions {
 }
 
 /** The child exceeded its memory limit, timed out or crashed before finishing the task. */
-export class ChildEnded extends Error {
+export class ChildProcessError extends Error {
   override name = 'ChildProcessError'
-  readonly why: 'memory' | 'time' | 'crash'
+  readonly failure: 'memory' | 'time' | 'crash'
   /** Killed by SIGKILL, usually from the OOM killer. Other processes may have caused the memory shortage. */
   readonly wasKilled: boolean
   /** Stopped by SIGTERM, SIGINT or SIGHUP, for example at shutdown. */
   readonly wasStopped: boolean
 
-  constructor(why: ChildEnded['why'], message: string, wasKilled = false, wasStopped = false) {
+  constructor(failure: ChildProcessError['failure'], message: string, wasKilled = false, wasStopped = false) {
     super(message)
-    this.why = why
+    this.failure = failure
     this.wasKilled = wasKilled
     this.wasStopped = wasStopped
   }
 }
 
 /** Enough to capture the first lines of a fatal error, which name its cause. */
-const SAID_CHARACTERS = 16_384
+const MAX_STDERR_CHARS = 16_384
 const MIB = 1024 * 1024
 const OUT_OF_MEMORY =
   /out of memory|bad_alloc|bad allocation|failed to allocate memory|allocation failed|cannot allocate memory/i
@@ -44,7 +44,7 @@ const OUT_OF_MEMORY =
  * Rejects with ChildProcessError, the signal's reason, or a copy (name, message, code) of the task's error.
  * @param work copied over IPC, as is the result. Pass large data through files.
  */
-export async function inChild(work: unknown, options: ChildOptions): Promise<unknown> {
+export async function runInChild(work: unknown, options: ChildOptions): Promise<unknown> {
   const { entry, role, memoryBytes, timeoutMs, signal } = options
   signal?.throwIfAborted()
   const numbers = [Math.floor(memoryBytes), process.pid].map(String)
@@ -54,27 +54,27 @@ export async function inChild(work: unknown, options: ChildOptions): Promise<unk
     // V8 ignores native allocations when scheduling garbage collection, so let the task call gc().
     execArgv: [`--max-old-space-size=${Math.ceil(memoryBytes / MIB)}`, '--expose-gc'],
   })
-  const gone = new Promise((resolve) => child.once('close', resolve))
+  const closed = new Promise((resolve) => child.once('close', resolve))
   const deadline = AbortSignal.timeout(timeoutMs)
   try {
-    const reply = await replyOf(child, work, AbortSignal.any(signal ? [signal, deadline] : [deadline]))
+    const reply = await waitForReply(child, work, AbortSignal.any(signal ? [signal, deadline] : [deadline]))
     if (reply.ok) return reply.result
-    throw asThrown(reply, memoryBytes)
+    throw toError(reply, memoryBytes)
   } catch (error) {
     signal?.throwIfAborted()
-    if (deadline.aborted) throw new ChildEnded('time', `it took longer than ${timeoutMs / 1000} s`)
-    if (error instanceof Died) throw error.ended(memoryBytes)
+    if (deadline.aborted) throw new ChildProcessError('time', `it took longer than ${timeoutMs / 1000} s`)
+    if (error instanceof UnexpectedExit) throw error.toChildError(memoryBytes)
     throw error
   } finally {
     child.kill('SIGKILL')
-    await gone
+    await closed
   }
 }
 
-async function replyOf(child: ChildProcess, work: unknown, signal: AbortSignal): Promise<Reply> {
-  let said = ''
+async function waitForReply(child: ChildProcess, work: unknown, signal: AbortSignal): Promise<Reply> {
+  let output = ''
   child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-    said += text.slice(0, SAID_CHARACTERS - said.length)
+    output += text.slice(0, MAX_STDERR_CHARS - output.length)
   })
   // A child that failed to spawn has no IPC channel. It emits an 'error' event, which `once` turns into a rejection.
   if (child.connected) child.send({ work }, () => undefined)
@@ -85,7 +85,7 @@ async function replyOf(child: ChildProcess, work: unknown, signal: AbortSignal):
       once(child, 'message', until).then(([reply]) => reply as Reply),
       // 'close' fires after stderr is drained. A child that has replied does not exit on its own.
       once(child, 'close', until).then(([code, name]) => {
-        throw new Died(String(name ?? `status ${code}`), said)
+        throw new UnexpectedExit(String(name ?? `status ${code}`), output)
       }),
     ])
   } finally {
@@ -93,42 +93,51 @@ async function replyOf(child: ChildProcess, work: unknown, signal: AbortSignal):
   }
 }
 
-function asThrown({ name, message, code }: Reply & { ok: false }, memoryBytes: number): Error {
-  if (OUT_OF_MEMORY.test(message)) return tooLarge(memoryBytes, message)
+function toError({ name, message, code }: Reply & { ok: false }, memoryBytes: number): Error {
+  if (OUT_OF_MEMORY.test(message)) return outOfMemoryError(memoryBytes, message)
   return Object.assign(new Error(message), { name, ...(code !== undefined && { code }) })
 }
 
-class Died extends Error {
-  readonly #how: string
-  readonly #said: string
+class UnexpectedExit extends Error {
+  readonly #exitCause: string
+  readonly #output: string
 
-  constructor(how: string, said: string) {
-    super(how)
-    this.#how = how
-    this.#said = said
+  constructor(exitCause: string, output: string) {
+    super(exitCause)
+    this.#exitCause = exitCause
+    this.#output = output
   }
 
-  ended(memoryBytes: number): ChildEnded {
-    if (OUT_OF_MEMORY.test(this.#said)) return tooLarge(memoryBytes, this.#said)
+  toChildError(memoryBytes: number): ChildProcessError {
+    if (OUT_OF_MEMORY.test(this.#output)) return outOfMemoryError(memoryBytes, this.#output)
     // The OOM killer sends SIGKILL and leaves no message.
-    if (this.#how === 'SIGKILL') {
-      const message = `it was killed, probably by the OOM killer; its memory limit is ${inMebibytes(memoryBytes)}`
-      return new ChildEnded('memory', message, true)
+    if (this.#exitCause === 'SIGKILL') {
+      const message = `it was killed, probably by the OOM killer; its memory limit is ${formatMebibytes(memoryBytes)}`
+      return new ChildProcessError('memory', message, true)
     }
-    const message = `its process exited with ${this.#how}: ${this.#said.trim().slice(0, 500)}`
-    return new ChildEnded('crash', message, false, ['SIGTERM', 'SIGINT', 'SIGHUP'].includes(this.#how))
+    const message = `its process exited with ${this.#exitCause}: ${this.#output.trim().slice(0, 500)}`
+    return new ChildProcessError(
+      'crash',
+      message,
+      false,
+      ['SIGTERM', 'SIGINT', 'SIGHUP'].includes(this.#exitCause),
+    )
   }
 }
 
 /** Includes the size of the failed allocation and the ONNX node, if the output reports them. */
-function tooLarge(memoryBytes: number, said: string): ChildEnded {
-  const wanted = /requested buffer of size (\d+)/.exec(said)?.[1]
-  const node = /node "[^"]*" \(\w+\)/.exec(said)?.[0]
-  const size = inMebibytes(Number(wanted))
-  const atOnce = wanted === undefined ? '' : `: ${node === undefined ? '' : `${node} takes `}${size} at once`
-  return new ChildEnded('memory', `it needs more memory than the ${inMebibytes(memoryBytes)} limit${atOnce}`)
+function outOfMemoryError(memoryBytes: number, output: string): ChildProcessError {
+  const requested = /requested buffer of size (\d+)/.exec(output)?.[1]
+  const node = /node "[^"]*" \(\w+\)/.exec(output)?.[0]
+  const size = formatMebibytes(Number(requested))
+  const atOnce =
+    requested === undefined ? '' : `: ${node === undefined ? '' : `${node} takes `}${size} at once`
+  return new ChildProcessError(
+    'memory',
+    `it needs more memory than the ${formatMebibytes(memoryBytes)} limit${atOnce}`,
+  )
 }
 
-function inMebibytes(bytes: number): string {
+function formatMebibytes(bytes: number): string {
   return `${Math.ceil(bytes / MIB)} MiB`
 }

@@ -7,15 +7,15 @@ import { z } from 'zod'
 import { formatVersion } from '../format-version.ts'
 import { SerialQueue } from '../serial-queue.ts'
 import { listDirectory, readRecord, writeRecord } from '../coordinator/store/files.ts'
-import { digestHex, digestOf } from '../wire/digest.ts'
+import { digestHex, computeDigest } from '../wire/digest.ts'
 
-const DEATHS_ALLOWED = 2
+const MAX_CRASHES = 2
 /** A single crash expires after this time, because it may have an unrelated cause such as node memory pressure. */
-const COUNTED_MS = 86_400_000
+const CRASH_WINDOW_MS = 86_400_000
 /** Quarantine entries expire eventually, because their keys are unlikely to recur. */
-const KEPT_MS = 365 * COUNTED_MS
+const QUARANTINE_MS = 365 * CRASH_WINDOW_MS
 
-const Note = z.object({
+const Entry = z.object({
   formatVersion,
   key: z.string(),
   deaths: z.int().min(0),
@@ -27,11 +27,11 @@ const Note = z.object({
   /** The node's OOM kill count when the task started, if tracked. */
   memoryKills: z.number().optional(),
 })
-type Note = z.infer<typeof Note>
+type Entry = z.infer<typeof Entry>
 type MemoryKills = () => Promise<number | undefined>
 
 /** The task was not started because it has crashed the process too often. */
-export class SetAside extends Error {
+export class QuarantinedError extends Error {
   override name = 'QuarantinedError'
   readonly deaths: number
 
@@ -41,12 +41,12 @@ export class SetAside extends Error {
   }
 }
 
-export class Journal {
+export class CrashJournal {
   readonly #folder: string
   readonly #now: () => number
   readonly #boot: string
   readonly #memoryKills: MemoryKills
-  readonly #notes = new Map<string, Note>()
+  readonly #entries = new Map<string, Entry>()
   readonly #interrupted = new Set<string>()
   readonly #suspects = new SerialQueue()
   readonly #changes = new SerialQueue()
@@ -68,8 +68,8 @@ export class Journal {
     folder: string,
     now: () => number,
     memoryKills: MemoryKills = async () => Promise.resolve(undefined),
-  ): Promise<Journal> {
-    const journal = new Journal(folder, now, await bootOfMachine(), memoryKills)
+  ): Promise<CrashJournal> {
+    const journal = new CrashJournal(folder, now, await readBootId(), memoryKills)
     for (const name of await listDirectory(folder).catch(() => [])) await journal.#load(join(folder, name))
     return journal
   }
@@ -81,10 +81,10 @@ export class Journal {
    * version, and the pod, so that users can force a retry by deleting it
    */
   async run<T>(key: string, work: () => Promise<T>): Promise<T> {
-    const deaths = this.#deathsOf(this.#notes.get(key))
-    if (deaths >= DEATHS_ALLOWED) throw new SetAside(deaths)
-    if (deaths === 0) return this.#noted(key, work)
-    return this.#suspects.run(async () => this.#noted(key, work))
+    const deaths = this.#countCrashes(this.#entries.get(key))
+    if (deaths >= MAX_CRASHES) throw new QuarantinedError(deaths)
+    if (deaths === 0) return this.#runTracked(key, work)
+    return this.#suspects.run(async () => this.#runTracked(key, work))
   }
 
   /** True if the previous process exited during this task, for any reason, and the task has not succeeded since. */
@@ -94,66 +94,66 @@ export class Journal {
 
   /** Lifts the task's quarantine. */
   async forget(key: string): Promise<void> {
-    const note = this.#notes.get(key)
-    if (note && !note.isRunning) await this.#end({ ...note, deaths: 0 })
+    const entry = this.#entries.get(key)
+    if (entry && !entry.isRunning) await this.#end({ ...entry, deaths: 0 })
   }
 
   /** Call on clean shutdown, so that running tasks are not counted as crashes. */
   async close(): Promise<void> {
     this.#isClosed = true
-    for (const note of [...this.#notes.values()]) if (note.isRunning) await this.#end(note)
+    for (const entry of [...this.#entries.values()]) if (entry.isRunning) await this.#end(entry)
   }
 
   async #load(path: string): Promise<void> {
-    const note = await readRecord(path, Note).catch(() => undefined)
-    if (!note) {
+    const entry = await readRecord(path, Entry).catch(() => undefined)
+    if (!entry) {
       await this.#change(async () => rm(path, { recursive: true, force: true }))
       return
     }
-    if (note.isRunning) this.#interrupted.add(note.key)
-    const deaths = this.#deathsOf(note)
-    const isToBlame = note.isRunning && note.boot === this.#boot && (await this.#mayHaveTakenMemory(note))
-    await this.#end(isToBlame ? { ...note, deaths: deaths + 1, diedMs: this.#now() } : { ...note, deaths })
+    if (entry.isRunning) this.#interrupted.add(entry.key)
+    const deaths = this.#countCrashes(entry)
+    const isToBlame = entry.isRunning && entry.boot === this.#boot && (await this.#mayHaveCausedOom(entry))
+    await this.#end(isToBlame ? { ...entry, deaths: deaths + 1, diedMs: this.#now() } : { ...entry, deaths })
   }
 
-  async #mayHaveTakenMemory({ memoryKills }: Note): Promise<boolean> {
+  async #mayHaveCausedOom({ memoryKills }: Entry): Promise<boolean> {
     return memoryKills === undefined || memoryKills !== (await this.#memoryKills())
   }
 
   /** The number of unexpired crashes. A single crash is ignored if the clock has moved back before it. */
-  #deathsOf(note: Note | undefined): number {
-    if (!note) return 0
-    const age = this.#now() - note.diedMs
-    const isCounted = note.deaths >= DEATHS_ALLOWED ? age < KEPT_MS : age >= 0 && age < COUNTED_MS
-    return isCounted ? note.deaths : 0
+  #countCrashes(entry: Entry | undefined): number {
+    if (!entry) return 0
+    const age = this.#now() - entry.diedMs
+    const isCounted = entry.deaths >= MAX_CRASHES ? age < QUARANTINE_MS : age >= 0 && age < CRASH_WINDOW_MS
+    return isCounted ? entry.deaths : 0
   }
 
-  async #noted<T>(key: string, work: () => Promise<T>): Promise<T> {
-    const before = this.#notes.get(key)
-    const note = { key, deaths: this.#deathsOf(before), diedMs: before?.diedMs ?? 0, boot: this.#boot }
+  async #runTracked<T>(key: string, work: () => Promise<T>): Promise<T> {
+    const before = this.#entries.get(key)
+    const entry = { key, deaths: this.#countCrashes(before), diedMs: before?.diedMs ?? 0, boot: this.#boot }
     const memoryKills = await this.#memoryKills()
-    if (!this.#isClosed) await this.#write({ ...note, isRunning: true, memoryKills })
+    if (!this.#isClosed) await this.#write({ ...entry, isRunning: true, memoryKills })
     try {
       const outcome = await work()
       this.#interrupted.delete(key)
       return outcome
     } finally {
-      if (!this.#isClosed) await this.#end({ ...note, deaths: 0 })
+      if (!this.#isClosed) await this.#end({ ...entry, deaths: 0 })
     }
   }
 
-  async #end(note: Omit<Note, 'isRunning'>): Promise<void> {
-    if (note.deaths > 0) {
-      await this.#write({ ...note, isRunning: false })
+  async #end(entry: Omit<Entry, 'isRunning'>): Promise<void> {
+    if (entry.deaths > 0) {
+      await this.#write({ ...entry, isRunning: false })
       return
     }
-    this.#notes.delete(note.key)
-    await this.#change(async () => rm(this.#path(note.key), { force: true }))
+    this.#entries.delete(entry.key)
+    await this.#change(async () => rm(this.#path(entry.key), { force: true }))
   }
 
-  async #write(note: Note): Promise<void> {
-    this.#notes.set(note.key, note)
-    await this.#change(async () => writeRecord(this.#path(note.key), note))
+  async #write(entry: Entry): Promise<void> {
+    this.#entries.set(entry.key, entry)
+    await this.#change(async () => writeRecord(this.#path(entry.key), entry))
   }
 
   /** Serializes writes so that the last one wins. Disk errors are ignored and never block a task. */
@@ -162,11 +162,11 @@ export class Journal {
   }
 
   #path(key: string): string {
-    return join(this.#folder, `${digestHex(digestOf(Buffer.from(key)))}.json`)
+    return join(this.#folder, `${digestHex(computeDigest(Buffer.from(key)))}.json`)
   }
 }
 
 /** Returns the kernel's boot ID, which changes on every reboot. */
-export async function bootOfMachine(): Promise<string> {
+export async function readBootId(): Promise<string> {
   return readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => '')
 }

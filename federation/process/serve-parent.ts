@@ -11,14 +11,14 @@ export type Reply =
 export async function serveParent(perform: (work: unknown) => Promise<unknown>): Promise<void> {
   const [bytes, parent] = process.argv.slice(4).map(Number)
   limitMemory(Number(bytes) + WATCH_BYTES)
-  endWithParent(Number(parent))
+  exitWithParent(Number(parent))
   // Exit if the parent is no longer waiting for the result.
   process.once('disconnect', () => process.exit(0))
   const { work } = await new Promise<{ work: unknown }>((resolve) => process.once('message', resolve))
-  process.send?.(await answer(perform, work))
+  process.send?.(await runTask(perform, work))
 }
 
-async function answer(perform: (work: unknown) => Promise<unknown>, work: unknown): Promise<Reply> {
+async function runTask(perform: (work: unknown) => Promise<unknown>, work: unknown): Promise<Reply> {
   try {
     return { ok: true, result: await perform(work) }
   } catch (error) {
@@ -35,7 +35,7 @@ const WATCH_BYTES = 20 * 1024 * 1024
  * Kills this process within a second of the parent's exit, even if the event loop is blocked. Compares the parent PID,
  * because an orphan may be adopted by any process. The watchdog thread costs 40 ms of CPU and 10 MB.
  */
-function endWithParent(parent: number): void {
+function exitWithParent(parent: number): void {
   const watch = `setInterval(() => {
     if (process.ppid !== ${parent}) process.kill(process.pid, 'SIGKILL')
   }, 1000)`

@@ -7,7 +7,7 @@ const FRACTION = (1n << 52n) - 1n
 const view = new DataView(new ArrayBuffer(8))
 
 /** @param value finite */
-export function exact(value: number): bigint {
+export function toFixedPoint(value: number): bigint {
   view.setFloat64(0, value)
   const bits = view.getBigUint64(0)
   const exponent = (bits >> 52n) & 0x7ffn
@@ -19,11 +19,11 @@ export function exact(value: number): bigint {
 /** Returns numerator / denominator as a double, accurate to one ulp. */
 export function ratio(numerator: bigint, denominator: bigint): number {
   if (numerator === 0n) return 0
-  const shift = BigInt(64 - bitsOf(numerator) + bitsOf(denominator))
+  const shift = BigInt(64 - bitLength(numerator) + bitLength(denominator))
   const quotient = shift >= 0n ? (numerator << shift) / denominator : numerator / (denominator << -shift)
   return Number(quotient) * 2 ** -Number(shift)
 }
 
-function bitsOf(value: bigint): number {
+function bitLength(value: bigint): number {
   return (value < 0n ? -value : value).toString(2).length
 }

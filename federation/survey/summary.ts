@@ -18,7 +18,7 @@ export interface Summary {
   readonly classes: number[]
 }
 
-export interface Surveyed {
+export interface SurveySamples {
   /** Row-major, samples × values. NaN marks a missing value. */
   readonly x: Float32Array
   readonly y: Float32Array | Int32Array
@@ -35,7 +35,7 @@ export interface SurveyOptions {
   readonly classes: number
 }
 
-const NOTHING: ColumnSummary = { count: 0, mean: 0, squares: 0, missing: 0 }
+const EMPTY_COLUMN: ColumnSummary = { count: 0, mean: 0, squares: 0, missing: 0 }
 
 interface Sums {
   /** Number of values, including missing ones. */
@@ -45,38 +45,38 @@ interface Sums {
   squares: number
 }
 
-export function summarise({ x, y, count }: Surveyed, options: SurveyOptions): Summary {
+export function summarize({ x, y, count }: SurveySamples, options: SurveyOptions): Summary {
   const { minimum, columns, columnOf, classes } = options
   if (count < minimum) return { samples: 0, columns: [], classes: [] }
   const sums = Array.from({ length: columns }, (): Sums => ({ all: 0, count: 0, sum: 0, squares: 0 }))
   const places = Array.from({ length: x.length / count }, (_, value) => sums[columnOf(value)])
   for (const column of places) if (column) column.all += count
-  eachValue(x, places, (column, value) => {
+  forEachValue(x, places, (column, value) => {
     column.count += 1
     column.sum += value
   })
   // Use two passes, because the one-pass variance formula loses precision for large values.
-  eachValue(x, places, (column, value) => {
+  forEachValue(x, places, (column, value) => {
     column.squares += (value - column.sum / column.count) ** 2
   })
   return {
     samples: count,
-    columns: sums.map((column) => (column.count < minimum ? NOTHING : toldOf(column))),
+    columns: sums.map((column) => (column.count < minimum ? EMPTY_COLUMN : toColumnSummary(column))),
     classes: classes === 0 ? [] : countClasses(y, classes),
   }
 }
 
-function toldOf({ all, count, sum, squares }: Sums): ColumnSummary {
+function toColumnSummary({ all, count, sum, squares }: Sums): ColumnSummary {
   return { count, mean: sum / count, squares, missing: all - count }
 }
 
-function countClasses(labels: Surveyed['y'], classes: number): number[] {
+function countClasses(labels: SurveySamples['y'], classes: number): number[] {
   const counts = new Map<number, number>()
   for (const label of labels) counts.set(label, (counts.get(label) ?? 0) + 1)
   return Array.from({ length: classes }, (_, number) => counts.get(number) ?? 0)
 }
 
-function eachValue(
+function forEachValue(
   x: Float32Array,
   places: readonly (Sums | undefined)[],
   visit: (column: Sums, value: number) => void,

@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest'
 
 import { Random } from '#training/runtime/random.ts'
 
-import { exact, ratio, SCALE_BITS } from './exact.ts'
-import { summarise, type Summary } from './summary.ts'
-import { Total } from './total.ts'
+import { toFixedPoint, ratio, SCALE_BITS } from './exact.ts'
+import { summarize, type Summary } from './summary.ts'
+import { SurveyAggregator } from './total.ts'
 
 const PLAIN = { minimum: 2, columns: 2, columnOf: (value: number) => value, classes: 2 }
 
-function surveyed(rows: readonly (readonly [number, number, number])[]) {
+function toSamples(rows: readonly (readonly [number, number, number])[]) {
   return {
     x: Float32Array.from(rows.flatMap(([a, b]) => [a, b])),
     y: Int32Array.from(rows, ([, , label]) => label),
@@ -23,7 +23,7 @@ describe('data survey', () => {
       [3, NaN, 1],
       [5, 30, 1],
     ] as const
-    expect(summarise(surveyed(rows), PLAIN)).toEqual({
+    expect(summarize(toSamples(rows), PLAIN)).toEqual({
       samples: 3,
       columns: [
         { count: 3, mean: 3, squares: 8, missing: 0 },
@@ -38,12 +38,17 @@ describe('data survey', () => {
       [1, 10, 0],
       [3, NaN, 1],
     ] as const
-    expect(summarise(surveyed(rows), { ...PLAIN, minimum: 3 })).toEqual({
+    expect(summarize(toSamples(rows), { ...PLAIN, minimum: 3 })).toEqual({
       samples: 0,
       columns: [],
       classes: [],
     })
-    expect(summarise(surveyed(rows), PLAIN).columns[1]).toEqual({ count: 0, mean: 0, squares: 0, missing: 0 })
+    expect(summarize(toSamples(rows), PLAIN).columns[1]).toEqual({
+      count: 0,
+      mean: 0,
+      squares: 0,
+      missing: 0,
+    })
   })
 
   it('pools all values that map to the same column', () => {
@@ -52,7 +57,9 @@ describe('data survey', () => {
       [1, 2, 0],
       [3, 4, 0],
     ] as const
-    expect(summarise(surveyed(rows), both).columns).toEqual([{ count: 4, mean: 2.5, squares: 5, missing: 0 }])
+    expect(summarize(toSamples(rows), both).columns).toEqual([
+      { count: 4, mean: 2.5, squares: 5, missing: 0 },
+    ])
   })
 
   it('matches centralized statistics and is bit-identical for any node order', () => {
@@ -66,43 +73,43 @@ describe('data survey', () => {
       ] as const
     })
     const parts = [rows.slice(0, 20), rows.slice(20, 90), rows.slice(90)]
-    const summaries = parts.map((part) => summarise(surveyed(part), PLAIN))
-    const total = totalOf(summaries)
-    expect(totalOf([2, 0, 1].map((place) => summaries[place]!))).toEqual(total)
-    const whole = totalOf([summarise(surveyed(rows), PLAIN)])
+    const summaries = parts.map((part) => summarize(toSamples(part), PLAIN))
+    const total = aggregate(summaries)
+    expect(aggregate([2, 0, 1].map((place) => summaries[place]!))).toEqual(total)
+    const whole = aggregate([summarize(toSamples(rows), PLAIN)])
     expect(total.classes).toEqual(whole.classes)
     for (const [index, { count, mean, deviation }] of total.columns.entries()) {
-      const wanted = whole.columns[index]!
+      const expected = whole.columns[index]!
       expect(count).toBe(300)
-      expect(Math.abs(mean / wanted.mean - 1)).toBeLessThan(1e-14)
-      expect(Math.abs(deviation / wanted.deviation - 1)).toBeLessThan(1e-9)
+      expect(Math.abs(mean / expected.mean - 1)).toBeLessThan(1e-14)
+      expect(Math.abs(deviation / expected.deviation - 1)).toBeLessThan(1e-9)
     }
   })
 
   it('rejects impossible summaries', () => {
-    const total = new Total(1, 0)
-    const told = (column: Partial<Summary['columns'][number]>): Summary => ({
+    const total = new SurveyAggregator(1, 0)
+    const summaryWith = (column: Partial<Summary['columns'][number]>): Summary => ({
       samples: 5,
       columns: [{ count: 5, mean: 0, squares: 1, missing: 0, ...column }],
       classes: [],
     })
-    expect(total.problemOf(told({}))).toBeUndefined()
-    expect(total.problemOf({ samples: 0, columns: [], classes: [] })).toBeUndefined()
+    expect(total.validate(summaryWith({}))).toBeUndefined()
+    expect(total.validate({ samples: 0, columns: [], classes: [] })).toBeUndefined()
     for (const column of [{ mean: NaN }, { mean: 1e39 }, { squares: -1 }, { squares: Infinity }])
-      expect(total.problemOf(told(column))).toBe('it reports invalid statistics for column 1')
-    expect(total.problemOf({ ...told({}), columns: [] })).toContain('0 columns')
-    expect(total.problemOf({ ...told({}), classes: [5] })).toContain('1 classes')
+      expect(total.validate(summaryWith(column))).toBe('it reports invalid statistics for column 1')
+    expect(total.validate({ ...summaryWith({}), columns: [] })).toContain('0 columns')
+    expect(total.validate({ ...summaryWith({}), classes: [5] })).toContain('1 classes')
   })
 })
 
 describe('toFixedPoint', () => {
   it.each([1, -2.5, 0.1, 1e-200, 3.4e38, -7e-45])('round-trips %d', (value) => {
-    expect(ratio(exact(value), 1n << SCALE_BITS)).toBe(value)
+    expect(ratio(toFixedPoint(value), 1n << SCALE_BITS)).toBe(value)
   })
 })
 
-function totalOf(summaries: readonly Summary[]) {
-  const total = new Total(2, 2)
+function aggregate(summaries: readonly Summary[]) {
+  const total = new SurveyAggregator(2, 2)
   for (const summary of summaries) total.add(summary)
   return total.statistics()
 }

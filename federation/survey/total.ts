@@ -1,7 +1,7 @@
 // Aggregates the nodes' data summaries in constant memory. The result is bit-identical for any order of nodes.
 import type { ColumnStatistics } from '#training/data/learnt-scales.ts'
 
-import { exact, ratio, SCALE_BITS } from './exact.ts'
+import { toFixedPoint, ratio, SCALE_BITS } from './exact.ts'
 import type { Summary } from './summary.ts'
 
 export interface Statistics {
@@ -21,9 +21,9 @@ interface Sums {
 }
 
 /** An upper bound on float32 magnitudes. */
-const LARGEST = 3.5e38
+const MAX_FLOAT32 = 3.5e38
 
-export class Total {
+export class SurveyAggregator {
   readonly #columns: Sums[]
   #classes: readonly number[]
   #nodes = 0
@@ -40,19 +40,19 @@ export class Total {
   }
 
   /** Returns an error message if the summary is invalid. */
-  problemOf({ samples, columns, classes }: Summary): string | undefined {
+  validate({ samples, columns, classes }: Summary): string | undefined {
     if (samples === 0) return undefined
     if (columns.length !== this.#columns.length)
       return `it reports ${columns.length} columns; the model has ${this.#columns.length}`
     if (classes.length !== this.#classes.length)
       return `it reports ${classes.length} classes; the model has ${this.#classes.length}`
-    const isSound = ({ count, mean, squares, missing }: Summary['columns'][number]) =>
+    const isValid = ({ count, mean, squares, missing }: Summary['columns'][number]) =>
       count >= 0 &&
       missing >= 0 &&
-      Math.abs(mean) <= LARGEST &&
+      Math.abs(mean) <= MAX_FLOAT32 &&
       squares >= 0 &&
-      squares <= LARGEST ** 2 * count
-    const wrong = columns.findIndex((column) => !isSound(column))
+      squares <= MAX_FLOAT32 ** 2 * count
+    const wrong = columns.findIndex((column) => !isValid(column))
     return wrong < 0 ? undefined : `it reports invalid statistics for column ${wrong + 1}`
   }
 
@@ -63,11 +63,11 @@ export class Total {
     for (const [index, { count, mean, squares, missing }] of columns.entries()) {
       const sums = this.#columns[index]
       if (!sums) continue
-      const [number, middle] = [BigInt(count), exact(mean)]
+      const [number, middle] = [BigInt(count), toFixedPoint(mean)]
       sums.count += number
       sums.missing += missing
       sums.values += number * middle
-      sums.squares += (exact(squares) << SCALE_BITS) + number * middle * middle
+      sums.squares += (toFixedPoint(squares) << SCALE_BITS) + number * middle * middle
     }
     this.#classes = this.#classes.map((sum, index) => sum + (classes[index] ?? 0))
   }
@@ -76,13 +76,13 @@ export class Total {
     return {
       nodes: this.#nodes,
       samples: this.#samples,
-      columns: this.#columns.map(statisticsOf),
+      columns: this.#columns.map(toStatistics),
       classes: [...this.#classes],
     }
   }
 }
 
-function statisticsOf({ count, values, squares, missing }: Sums): ColumnStatistics {
+function toStatistics({ count, values, squares, missing }: Sums): ColumnStatistics {
   if (count === 0n) return { count: 0, mean: 0, deviation: 0, missing }
   const variance = ratio(squares * count - values * values, (count * count) << (2n * SCALE_BITS))
   return {

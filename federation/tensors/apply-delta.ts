@@ -1,5 +1,5 @@
 // Applies a parameter delta on a node, detecting whether it is lossless or quantized.
-import { kindOf } from './container-reader.ts'
+import { readKind } from './container-reader.ts'
 import type { Layout } from './layout.ts'
 import { applyParameterDelta } from './parameter-delta.ts'
 import { applyQuantizedDelta } from './publication.ts'
@@ -15,6 +15,6 @@ export async function applyDelta(
   delta: ByteSource,
   layout: Layout,
 ): Promise<Float32Array> {
-  const isQuantized = (await kindOf(delta)) === QUANTIZED_KIND
+  const isQuantized = (await readKind(delta)) === QUANTIZED_KIND
   return await (isQuantized ? applyQuantizedDelta : applyParameterDelta)(base, delta, layout)
 }

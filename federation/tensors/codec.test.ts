@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest'
 import { encodeUpdate, encodeWithFeedback, openUpdate, updateSizeBound } from './codec.ts'
 import type { UploadCodec } from './configuration.ts'
 import { EncodingError } from './errors.ts'
-import { EXACT, layoutOf } from './layout.ts'
+import { EXACT, buildLayout } from './layout.ts'
 import { decodeAll } from './reader.ts'
 import { bytesSource } from './source.ts'
-import { anUpdate, layout, relativeError } from './testing/updates.ts'
+import { randomUpdate, layout, relativeError } from './testing/updates.ts'
 
 const codecs: UploadCodec[] = [
   { type: 'Float32' },
@@ -19,7 +19,7 @@ const codecs: UploadCodec[] = [
   { type: 'SparseTernary', fraction: 0.01 },
 ]
 const named = codecs.map((codec) => ({ name: JSON.stringify(codec), codec }))
-const values = anUpdate(1)
+const values = randomUpdate(1)
 
 async function decode(bytes: Uint8Array, codec: UploadCodec, of = layout): Promise<Float32Array> {
   return decodeAll(await openUpdate(bytesSource(bytes), of, codec))
@@ -52,7 +52,7 @@ describe.each(named)('$name', ({ codec }) => {
       fc.asyncProperty(slices, async ([start, length]) => {
         const into = new Float32Array(Math.min(length, layout.length - start))
         await reader.read(start, into)
-        expect(Buffer.compare(bytesOf(into), bytesOf(whole.subarray(start, start + into.length)))).toBe(0)
+        expect(Buffer.compare(toBytes(into), toBytes(whole.subarray(start, start + into.length)))).toBe(0)
       }),
       { numRuns: 60, seed: 1 },
     )
@@ -77,7 +77,7 @@ describe.each(named)('$name', ({ codec }) => {
       minLength: 1,
       maxLength: 4,
     })
-    let refused = 0
+    let rejected = 0
     await fc.assert(
       fc.asyncProperty(flips, fc.boolean(), async (list, early) => {
         const damaged = bytes.slice()
@@ -90,12 +90,12 @@ describe.each(named)('$name', ({ codec }) => {
           if (codec.type !== 'Float32') expect(got.every((value) => Number.isFinite(value))).toBe(true)
         } catch (error) {
           expect(error).toBeInstanceOf(EncodingError)
-          refused++
+          rejected++
         }
       }),
       { numRuns: 150, seed: 5 },
     )
-    if (codec.type.startsWith('Int')) expect(refused).toBeGreaterThan(100)
+    if (codec.type.startsWith('Int')) expect(rejected).toBeGreaterThan(100)
   })
 
   it('rejects random bytes', async () => {
@@ -110,22 +110,22 @@ describe.each(named)('$name', ({ codec }) => {
 
   it.each([NaN, Infinity, -Infinity])('rejects %s when encoding', (bad) => {
     if (codec.type === 'Float32') return
-    const spoilt = values.slice()
-    spoilt[40_000] = bad
-    expect(() => encodeUpdate(spoilt, layout, codec, 1)).toThrow('value 40000 is')
+    const invalid = values.slice()
+    invalid[40_000] = bad
+    expect(() => encodeUpdate(invalid, layout, codec, 1)).toThrow('value 40000 is')
   })
 
   it('round-trips an all-zero update', async () => {
     const zeros = new Float32Array(layout.length)
     const got = await decode(encodeUpdate(zeros, layout, codec, 1), codec)
-    expect(Buffer.compare(bytesOf(got), bytesOf(zeros))).toBe(0)
+    expect(Buffer.compare(toBytes(got), toBytes(zeros))).toBe(0)
   })
 
   it('handles short updates with values of any magnitude', async () => {
     const finite = fc.float({ noNaN: true, noDefaultInfinity: true, min: -6e4, max: 6e4 })
     await fc.assert(
       fc.asyncProperty(fc.array(finite, { minLength: 1, maxLength: 50 }), fc.nat(), async (list, seed) => {
-        const small = layoutOf([{ shape: [list.length], group: 0 }])
+        const small = buildLayout([{ shape: [list.length], group: 0 }])
         const encoded = encodeUpdate(Float32Array.from(list), small, codec, seed)
         const got = await decode(encoded, codec, small)
         const largest = Math.max(...list.map(Math.abs))
@@ -152,7 +152,7 @@ describe('encoding error', () => {
 
   it('has a maximum error of half a step with Int8', async () => {
     for (const seed of [1, 2, 3]) {
-      const update = anUpdate(seed)
+      const update = randomUpdate(seed)
       const codec = { type: 'Int8', rank: 16 } as const
       const got = await decode(encodeUpdate(update, layout, codec, seed), codec)
       const trained = layout.matrices.filter(({ group }) => group === 0)
@@ -172,8 +172,8 @@ describe('encoding error', () => {
 
   it('keeps exactly the largest values with TopK, to a relative 2^-11', async () => {
     const codec = { type: 'TopK', fraction: 0.01 } as const
-    const one = layoutOf([{ shape: [1000], group: 0 }])
-    const update = anUpdate(4, one)
+    const one = buildLayout([{ shape: [1000], group: 0 }])
+    const update = randomUpdate(4, one)
     const got = await decode(encodeUpdate(update, one, codec, 0), codec, one)
     const want = [...update.keys()].sort((a, b) => Math.abs(update[b]!) - Math.abs(update[a]!)).slice(0, 10)
     const kept = [...got.keys()].filter((index) => got[index] !== 0)
@@ -185,7 +185,7 @@ describe('encoding error', () => {
 
   it('keeps signs and the mean magnitude with SparseTernary', async () => {
     const codec = { type: 'SparseTernary', fraction: 0.4 } as const
-    const one = layoutOf([{ shape: [5], group: 0 }])
+    const one = buildLayout([{ shape: [5], group: 0 }])
     const got = await decode(encodeUpdate(Float32Array.of(-3, 0.1, 1, -0.2, 0.9), one, codec, 0), codec, one)
     expect(got).toEqual(Float32Array.of(-2, 0, 2, 0, 0))
   })
@@ -196,8 +196,8 @@ describe('quantization', () => {
     // Each value's error is uniform over one step, so its mean over n seeds has standard deviation step / sqrt(12 n).
     // All 9,000 means stay within 6 deviations with probability 1 - 2e-5. Fixed seeds make the test deterministic.
     const codec = { type, rank: 4 } as const
-    const one = layoutOf([{ shape: [90, 100], group: 0 }])
-    const update = anUpdate(2, one)
+    const one = buildLayout([{ shape: [90, 100], group: 0 }])
+    const update = randomUpdate(2, one)
     const seeds = 200
     const sums = new Float64Array(one.length)
     for (let seed = 0; seed < seeds; seed++) {
@@ -224,7 +224,7 @@ describe('error feedback', () => {
       const sent = new Float64Array(layout.length)
       const wanted = new Float64Array(layout.length)
       for (let round = 0; round < 5; round++) {
-        const update = anUpdate(20 + round)
+        const update = randomUpdate(20 + round)
         const step = await encodeWithFeedback(update, residual, { layout, codec, seed: round })
         const got = await decode(step.encoded, codec)
         for (const [index, value] of update.entries()) {
@@ -247,12 +247,12 @@ describe('error feedback', () => {
 })
 
 it('rejects values outside the Float16 range', () => {
-  const one = layoutOf([{ shape: [2], group: 0 }])
+  const one = buildLayout([{ shape: [2], group: 0 }])
   expect(() => encodeUpdate(Float32Array.of(1, 65_520), one, { type: 'Float16' }, 0)).toThrow(
     'value 1 is 65520; the float16 maximum is 65504',
   )
 })
 
-function bytesOf(array: Float32Array): Uint8Array {
+function toBytes(array: Float32Array): Uint8Array {
   return new Uint8Array(array.buffer, array.byteOffset, array.byteLength)
 }

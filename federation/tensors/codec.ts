@@ -17,7 +17,7 @@ const INT8_STEP = 0.0505
 const INT4_STEP = 0.325
 
 /** Quantization settings for Int8 and Int4, shared by uploads and downloads. */
-export function quantizationOf(type: 'Int8' | 'Int4', rank: number): Quantization {
+export function getQuantization(type: 'Int8' | 'Int4', rank: number): Quantization {
   return { step: type === 'Int8' ? INT8_STEP : INT4_STEP, rank }
 }
 
@@ -35,7 +35,7 @@ interface Codec<Parameters> {
 
 const quantized: Codec<Extract<UploadCodec, { type: 'Int8' | 'Int4' }>> = {
   encode: (values, layout, { type, rank }, seed) =>
-    encodeQuantized(values, layout, quantizationOf(type, rank), seed),
+    encodeQuantized(values, layout, getQuantization(type, rank), seed),
   sizeBound: quantizedSizeBound,
   open: (source, layout, _parameters, kernels) => openQuantized(source, layout, kernels),
 }
@@ -58,7 +58,7 @@ const codecs: { readonly [Type in UploadCodec['type']]: Codec<Extract<UploadCode
   SparseTernary: sparse,
 }
 
-const codecOf = ({ type }: UploadCodec): Codec<UploadCodec> => codecs[type]
+const getCodec = ({ type }: UploadCodec): Codec<UploadCodec> => codecs[type]
 
 /**
  * Encodes an update. For Float32 the result shares memory with `values`.
@@ -71,12 +71,12 @@ export function encodeUpdate(
   codec: UploadCodec,
   seed: number,
 ): Uint8Array {
-  return codecOf(codec).encode(values, layout, codec, seed)
+  return getCodec(codec).encode(values, layout, codec, seed)
 }
 
 /** Upper bound on the encoded size in bytes. Receivers can reject larger updates without reading them. */
 export function updateSizeBound(layout: Layout, codec: UploadCodec): number {
-  return codecOf(codec).sizeBound(layout, codec)
+  return getCodec(codec).sizeBound(layout, codec)
 }
 
 /**
@@ -90,7 +90,7 @@ export async function openUpdate(
   kernels?: Decoders,
 ): Promise<UpdateReader> {
   try {
-    return await codecOf(codec).open(source, layout, codec, kernels)
+    return await getCodec(codec).open(source, layout, codec, kernels)
   } catch (error) {
     await source.close()
     throw error
@@ -116,8 +116,8 @@ export async function encodeWithFeedback(
     throw new RangeError(`the residual has ${residual.length} values; the update has ${values.length}`)
   }
   const { layout, codec, seed } = settings
-  const wanted = values.map((value, index) => value + (residual?.[index] ?? 0))
-  const encoded = encodeUpdate(wanted, layout, codec, seed)
+  const corrected = values.map((value, index) => value + (residual?.[index] ?? 0))
+  const encoded = encodeUpdate(corrected, layout, codec, seed)
   const sent = await decodeAll(await openUpdate(bytesSource(encoded), layout, codec))
-  return { encoded, residual: wanted.map((value, index) => value - (sent[index] as number)) }
+  return { encoded, residual: corrected.map((value, index) => value - (sent[index] as number)) }
 }

@@ -5,17 +5,17 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { SPARE_BYTES } from '#kernels/kernels.ts'
 import { ensureAddon } from '#kernels/native/build.ts'
-import { compiledKernels, type CompiledKernels } from '#kernels/native-kernels.ts'
+import { loadCompiledKernels, type CompiledKernels } from '#kernels/native-kernels.ts'
 import { encodeUpdate, openUpdate } from './codec.ts'
 import type { UploadCodec } from './configuration.ts'
 import { PREFIX_BYTES } from './container.ts'
 import type { Decoders } from './container-reader.ts'
-import { encodeBlock, frequenciesOf, TokenCounter } from './integers.ts'
-import { type Layout, layoutOf } from './layout.ts'
-import { lowRankWorthwhile } from './low-rank-choice.ts'
+import { encodeBlock, flattenFrequencies, TokenCounter } from './integers.ts'
+import { type Layout, buildLayout } from './layout.ts'
+import { chooseLowRank } from './low-rank-choice.ts'
 import { decodeAll } from './reader.ts'
 import { bytesSource } from './source.ts'
-import { anUpdate, layout } from './testing/updates.ts'
+import { randomUpdate, layout } from './testing/updates.ts'
 
 await ensureAddon()
 const codecs: UploadCodec[] = [
@@ -23,16 +23,16 @@ const codecs: UploadCodec[] = [
   { type: 'Int8', rank: 16 },
   { type: 'Int4', rank: 32 },
 ]
-const cases = compiledKernels().flatMap((kernels) =>
+const cases = loadCompiledKernels().flatMap((kernels) =>
   codecs.map((codec) => ({ kernels, codec, name: `${kernels.variant}, ${JSON.stringify(codec)}` })),
 )
 
 interface Outcome {
   readonly bits?: Buffer
-  readonly refusal?: string
+  readonly error?: string
 }
 
-async function outcome(
+async function tryDecode(
   bytes: Uint8Array,
   { codec, of, kernels }: { codec: UploadCodec; of: Layout; kernels?: Decoders },
 ): Promise<Outcome> {
@@ -41,22 +41,22 @@ async function outcome(
     return { bits: Buffer.from(values.buffer) }
   } catch (error) {
     expect(error).toMatchObject({ name: 'EncodingError' })
-    return { refusal: (error as Error).message }
+    return { error: (error as Error).message }
   }
 }
 
 /** Wraps the kernels to record whether they accepted all input. */
-function listening(kernels: CompiledKernels): { kernels: Decoders; said: { valid: boolean } } {
-  const said = { valid: true }
-  const noted = async (verdict: Promise<boolean>): Promise<boolean> => {
-    said.valid = (await verdict) && said.valid
+function spyOnKernels(kernels: CompiledKernels): { kernels: Decoders; result: { valid: boolean } } {
+  const result = { valid: true }
+  const record = async (verdict: Promise<boolean>): Promise<boolean> => {
+    result.valid = (await verdict) && result.valid
     return verdict
   }
   return {
-    said,
+    result,
     kernels: {
-      decodeValues: async (...given) => noted(kernels.decodeValues(...given)),
-      decodeIntegers: async (...given) => noted(kernels.decodeIntegers(...given)),
+      decodeValues: async (...given) => record(kernels.decodeValues(...given)),
+      decodeIntegers: async (...given) => record(kernels.decodeIntegers(...given)),
     },
   }
 }
@@ -65,12 +65,12 @@ async function expectTheSame(
   bytes: Uint8Array,
   { kernels, codec, of = layout }: { kernels: CompiledKernels; codec: UploadCodec; of?: Layout },
 ): Promise<Outcome> {
-  const heard = listening(kernels)
-  const want = await outcome(bytes, { codec, of })
-  const got = await outcome(bytes, { codec, of, kernels: heard.kernels })
-  expect(got.refusal).toBe(want.refusal)
+  const spied = spyOnKernels(kernels)
+  const want = await tryDecode(bytes, { codec, of })
+  const got = await tryDecode(bytes, { codec, of, kernels: spied.kernels })
+  expect(got.error).toBe(want.error)
   expect(want.bits === undefined || got.bits?.equals(want.bits)).toBe(true)
-  if (want.bits) expect(heard.said.valid).toBe(true)
+  if (want.bits) expect(spied.result.valid).toBe(true)
   return want
 }
 
@@ -79,21 +79,21 @@ const changes = fc.array(fc.tuple(fc.double({ min: 0, max: 0.999, noNaN: true })
   minLength: 1,
   maxLength: 4,
 })
-function changed(bytes: Uint8Array, list: readonly (readonly [number, number])[]): Uint8Array {
+function applyChanges(bytes: Uint8Array, list: readonly (readonly [number, number])[]): Uint8Array {
   const copy = Uint8Array.from(bytes)
   for (const [where, byte] of list) copy[Math.floor(where * copy.length)] = byte
   return copy
 }
 
 describe.each(cases)('native decoder: $name', ({ kernels, codec }) => {
-  const encoded = encodeUpdate(anUpdate(1), layout, codec, 0xdead_beef)
+  const encoded = encodeUpdate(randomUpdate(1), layout, codec, 0xdead_beef)
   const headerEnd = PREFIX_BYTES + new DataView(encoded.buffer, encoded.byteOffset).getUint32(8, true)
   const header = zstdDecompressSync(encoded.subarray(PREFIX_BYTES, headerEnd))
 
   it('matches TypeScript bit for bit for any slice offset and length', async () => {
     const { bits } = await expectTheSame(encoded, { kernels, codec })
-    const heard = listening(kernels)
-    const reader = await openUpdate(bytesSource(encoded), layout, codec, heard.kernels)
+    const spied = spyOnKernels(kernels)
+    const reader = await openUpdate(bytesSource(encoded), layout, codec, spied.kernels)
     await fc.assert(
       fc.asyncProperty(fc.nat(layout.length), fc.nat(60_000), async (start, length) => {
         const into = new Float32Array(Math.min(length, layout.length - start))
@@ -103,22 +103,22 @@ describe.each(cases)('native decoder: $name', ({ kernels, codec }) => {
       }),
       { numRuns: 60, seed: 1 },
     )
-    expect(heard.said.valid).toBe(true)
+    expect(spied.result.valid).toBe(true)
   })
 
   it('rejects the same corrupt blocks as TypeScript', async () => {
-    let refused = 0
+    let rejected = 0
     await fc.assert(
       fc.asyncProperty(changes, async (list) => {
         const damaged = Buffer.concat([
           encoded.subarray(0, headerEnd),
-          changed(encoded.subarray(headerEnd), list),
+          applyChanges(encoded.subarray(headerEnd), list),
         ])
-        if ((await expectTheSame(damaged, { kernels, codec })).refusal !== undefined) refused++
+        if ((await expectTheSame(damaged, { kernels, codec })).error !== undefined) rejected++
       }),
       { numRuns: 80, seed: 2 },
     )
-    expect(refused).toBeGreaterThan(70)
+    expect(rejected).toBeGreaterThan(70)
   })
 
   it('agrees with TypeScript on corrupt headers', async () => {
@@ -127,12 +127,12 @@ describe.each(cases)('native decoder: $name', ({ kernels, codec }) => {
       fc.asyncProperty(changes, fc.boolean(), async (list, atTheBeginning) => {
         // The header starts with steps, scales and running state; changing those can still give a valid update.
         const first = atTheBeginning ? 100 : header.length
-        const other = Buffer.concat([changed(header.subarray(0, first), list), header.subarray(first)])
+        const other = Buffer.concat([applyChanges(header.subarray(0, first), list), header.subarray(first)])
         const frame = zstdCompressSync(other)
         const prefix = Buffer.from(encoded.subarray(0, PREFIX_BYTES))
         prefix.writeUInt32LE(frame.length, 8)
         const bytes = Buffer.concat([prefix, frame, encoded.subarray(headerEnd)])
-        outcomes.add((await expectTheSame(bytes, { kernels, codec })).refusal === undefined)
+        outcomes.add((await expectTheSame(bytes, { kernels, codec })).error === undefined)
       }),
       { numRuns: 50, seed: 3 },
     )
@@ -141,17 +141,17 @@ describe.each(cases)('native decoder: $name', ({ kernels, codec }) => {
 })
 
 it.each([0, 2])('matches TypeScript when block boundaries fall inside rows, with rank %i', async (rank) => {
-  const of = layoutOf([[3], [50, 17_000], [50_000]].map((shape) => ({ shape, group: 0 })))
-  const values = anUpdate(3, of)
-  expect(lowRankWorthwhile(of.matrices[1]!, values, rank)?.rank ?? 0).toBe(rank)
+  const of = buildLayout([[3], [50, 17_000], [50_000]].map((shape) => ({ shape, group: 0 })))
+  const values = randomUpdate(3, of)
+  expect(chooseLowRank(of.matrices[1]!, values, rank)?.rank ?? 0).toBe(rank)
   const codec = { type: 'Int8', rank } as const
   const encoded = encodeUpdate(values, of, codec, 1)
-  for (const kernels of compiledKernels()) {
+  for (const kernels of loadCompiledKernels()) {
     expect(await expectTheSame(encoded, { kernels, codec, of })).toHaveProperty('bits')
   }
 })
 
-describe.each(compiledKernels())('native decoder: $variant', (kernels) => {
+describe.each(loadCompiledKernels())('native decoder: $variant', (kernels) => {
   it('decodes any integer in any class and rejects a wrong length', async () => {
     const integer = fc.oneof(fc.integer(), fc.integer({ min: -3, max: 3 }), fc.constant(-(2 ** 31)))
     await fc.assert(
@@ -163,7 +163,7 @@ describe.each(compiledKernels())('native decoder: $variant', (kernels) => {
           const classes = new Uint8Array(list.length).fill(level)
           const counter = new TokenCounter()
           counter.add(classes, integers)
-          const frequencies = frequenciesOf(counter.tables())
+          const frequencies = flattenFrequencies(counter.tables())
           const block = encodeBlock(counter.tables(), classes, integers)
           const bytes = new Uint8Array(block.length + SPARE_BYTES)
           bytes.set(block)
@@ -183,14 +183,14 @@ describe.each(compiledKernels())('native decoder: $variant', (kernels) => {
   })
 
   it('rejects inconsistent matrix descriptors and block bounds', async () => {
-    const small = layoutOf([{ shape: [40, 50], group: 0 }])
+    const small = buildLayout([{ shape: [40, 50], group: 0 }])
     const given: Parameters<CompiledKernels['decodeValues']>[] = []
     const spy = async (...call: Parameters<CompiledKernels['decodeValues']>): Promise<boolean> => {
       given.push(call)
       return kernels.decodeValues(...call)
     }
     const codec = { type: 'Int8', rank: 0 } as const
-    const encoded = encodeUpdate(anUpdate(2, small), small, codec, 1)
+    const encoded = encodeUpdate(randomUpdate(2, small), small, codec, 1)
     await decodeAll(await openUpdate(bytesSource(encoded), small, codec, { decodeValues: spy }))
     const [into, update, blocks] = given[0]!
     expect(await kernels.decodeValues(into, update, blocks)).toBe(true)

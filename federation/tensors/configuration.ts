@@ -3,7 +3,7 @@
  * configuration is supported.
  */
 import { z } from 'zod'
-import { configurationOf, type Row, ruled } from '#training/choice.ts'
+import { choiceSchema, type Row, withRule } from '#training/choice.ts'
 import { EncodingError } from './errors.ts'
 
 const rank = z
@@ -14,7 +14,7 @@ const rank = z
   .describe(
     'Maximum rank of the low-rank approximation that is encoded separately for each matrix. 0 disables it.',
   )
-const fraction = ruled(z.number().gt(0).lt(1).default(0.01), {
+const fraction = withRule(z.number().gt(0).lt(1).default(0.01), {
   cel: 'self >= 0.00001 && self <= 0.5',
   holds: (value: number) => value >= 0.00001 && value <= 0.5,
   message: 'must be from 0.00001 to 0.5',
@@ -43,7 +43,7 @@ export const BIASED = Object.entries<CodecRow>(CODECS).flatMap(([type, row]) =>
   row.needsFeedback ? [type] : [],
 )
 
-export const UploadCodec = configurationOf(CODECS)
+export const UploadCodec = choiceSchema(CODECS)
 export type UploadCodec = z.infer<typeof UploadCodec>
 
 const upload = z
@@ -72,7 +72,7 @@ export const Download = z.strictObject({
 
 export type DownloadType = z.infer<typeof Download>['type']
 
-export function isRounded(type: DownloadType): type is 'Int8' | 'Int4' {
+export function isQuantized(type: DownloadType): type is 'Int8' | 'Int4' {
   return type === 'Int8' || type === 'Int4'
 }
 

@@ -3,7 +3,7 @@
 import { SPARE_BYTES, type CodedBlocks, type Kernels } from '#kernels/kernels.ts'
 import {
   BLOCK_LENGTH,
-  blocksOf,
+  countBlocks,
   Classifier,
   containerSizeBound,
   FACTOR_CLASS,
@@ -15,12 +15,12 @@ import {
 } from './container.ts'
 import { ByteReader } from './cursor.ts'
 import { EncodingError } from './errors.ts'
-import { decodeBlock, frequenciesOf, readTables, type Tables } from './integers.ts'
+import { decodeBlock, flattenFrequencies, readTables, type Tables } from './integers.ts'
 import type { Layout, Matrix } from './layout.ts'
-import { type Product, productOf } from './low-rank.ts'
+import { type Product, dequantizeFactors } from './low-rank.ts'
 import { Magnitudes, magnitudesSize } from './magnitudes.ts'
 import type { ByteSource } from './source.ts'
-import { unpack } from './unpack.ts'
+import { decompress } from './unpack.ts'
 
 /** Native decoders that run off the event loop. TypeScript re-decodes rejected input for a precise error. */
 export type Decoders = Pick<Kernels, 'decodeIntegers' | 'decodeValues'>
@@ -69,12 +69,12 @@ export class Container {
     const bytes = new Uint8Array(stored)
     await source.read(PREFIX_BYTES, bytes)
     const limit = headerBound(layout, expected.fieldsSize)
-    const reader = new ByteReader(unpack(bytes, limit, 'the header'), 'the header')
+    const reader = new ByteReader(decompress(bytes, limit, 'the header'), 'the header')
     const fields = reader.bytes(expected.fieldsSize).slice()
     const scales = layout.matrices.map((matrix) => readScales(reader, matrix))
     const levels = new Int8Array(reader.bytes(magnitudesSize(layout)).slice().buffer)
     const tables = readTables(reader)
-    const offsets = readOffsets(reader, PREFIX_BYTES + stored, blocksOf(layout))
+    const offsets = readOffsets(reader, PREFIX_BYTES + stored, countBlocks(layout))
     reader.end()
     const end = offsets.at(-1) as number
     if (end !== source.size) throw new EncodingError(`the blocks end at byte ${end} of ${source.size}`)
@@ -96,7 +96,7 @@ export class Container {
   }
 
   /** Reads the raw blocks that cover `length` values starting at `block`, for the native decoder. */
-  async encoded(block: number, length: number): Promise<CodedBlocks> {
+  async readEncoded(block: number, length: number): Promise<CodedBlocks> {
     const count = Math.ceil(length / BLOCK_LENGTH)
     const first = block + 1
     const bytes = await readBlocks(this.#source, this.#offsets, { first, count, integers: BLOCK_LENGTH })
@@ -121,7 +121,7 @@ interface Header {
 }
 
 /** Returns the container's kind, or undefined if the source is shorter than the prefix. */
-export async function kindOf(source: ByteSource): Promise<number | undefined> {
+export async function readKind(source: ByteSource): Promise<number | undefined> {
   if (source.size < PREFIX_BYTES) return undefined
   const bytes = new Uint8Array(PREFIX_BYTES)
   await source.read(0, bytes)
@@ -182,7 +182,7 @@ async function readFactors(
   )
   const integers = new Int32Array(sizes.reduce((sum, size) => sum + size, 0))
   const bytes = await readBlocks(source, offsets, { first: 0, count: 1, integers: integers.length })
-  if (!(await kernels.decodeIntegers?.(integers, frequenciesOf(tables), FACTOR_CLASS, bytes))) {
+  if (!(await kernels.decodeIntegers?.(integers, flattenFrequencies(tables), FACTOR_CLASS, bytes))) {
     const classes = new Uint8Array(integers.length).fill(FACTOR_CLASS)
     decodeBlock(tables, bytes.subarray(0, -SPARE_BYTES), classes, integers)
   }
@@ -196,7 +196,7 @@ async function readFactors(
     at += sizes[index] as number
     const left = { scales: own.subarray(0, rank), integers: integers.subarray(start, start + rows * rank) }
     const right = { scales: own.subarray(rank), integers: integers.subarray(start + rows * rank, at) }
-    return productOf([left, right], factors.subarray(start, at))
+    return dequantizeFactors([left, right], factors.subarray(start, at))
   })
   return { lowRanks, factors }
 }
@@ -207,10 +207,11 @@ async function readBlocks(
   offsets: Float64Array,
   { first, count, integers }: { first: number; count: number; integers: number },
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const most = 16 + 8 * Math.max(BLOCK_LENGTH, integers)
+  const maxBytes = 16 + 8 * Math.max(BLOCK_LENGTH, integers)
   for (let block = first; block < first + count; block++) {
     const length = (offsets[block + 1] as number) - (offsets[block] as number)
-    if (length > most) throw new EncodingError(`block ${block} has ${length} bytes; the maximum is ${most}`)
+    if (length > maxBytes)
+      throw new EncodingError(`block ${block} has ${length} bytes; the maximum is ${maxBytes}`)
   }
   const start = offsets[first] as number
   const bytes = new Uint8Array((offsets[first + count] as number) - start + SPARE_BYTES)

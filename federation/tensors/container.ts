@@ -5,7 +5,7 @@ import { constants, zstdCompressSync } from 'node:zlib'
 import { ByteWriter } from './cursor.ts'
 import { encodeBlock, type Tables, TokenCounter, UNIT_CLASS, writeTables } from './integers.ts'
 import type { Layout, Matrix } from './layout.ts'
-import { type LowRank, STEPS_A_DEVIATION } from './low-rank.ts'
+import { type LowRank, STEPS_PER_STDDEV } from './low-rank.ts'
 import { Magnitudes, magnitudesSize } from './magnitudes.ts'
 
 /** Number of values per block. */
@@ -21,7 +21,7 @@ const ZSTD_LEVEL = 9
  */
 export const MAXIMUM_WINDOW_LOG = 23
 /** The magnitude class of factor integers, whose standard deviation is 128. */
-export const FACTOR_CLASS = UNIT_CLASS + 2 * Math.log2(STEPS_A_DEVIATION)
+export const FACTOR_CLASS = UNIT_CLASS + 2 * Math.log2(STEPS_PER_STDDEV)
 const TABLES_BOUND = 16 * (2 + 80 * 2)
 export interface Contents {
   /** Identifies the payload: a quantized update or a lossless delta. */
@@ -56,12 +56,12 @@ export function writeContainer(contents: Contents): Uint8Array {
     const classes = coder.classes(start, contents.units)
     blocks.push(encodeBlock(tables, classes, integers.subarray(start, start + BLOCK_LENGTH)))
   }
-  const header = headerOf(contents, tables, blocks)
+  const header = encodeHeader(contents, tables, blocks)
   const prefix = new ByteWriter().uint32(MAGIC).uint32(contents.kind).uint32(header.length)
   return new Uint8Array(Buffer.concat([prefix.finish(), header, ...blocks]))
 }
 
-function headerOf(contents: Contents, tables: Tables, blocks: readonly Uint8Array[]): Uint8Array {
+function encodeHeader(contents: Contents, tables: Tables, blocks: readonly Uint8Array[]): Uint8Array {
   const header = new ByteWriter().bytes(contents.fields)
   for (const lowRank of contents.lowRanks) {
     header.uint8(lowRank?.rank ?? 0)
@@ -91,15 +91,15 @@ export function containerSizeBound(layout: Layout, fieldsSize: number): number {
   const factors = layout.matrices.reduce((sum, { rows, columns }) => sum + rows + columns, 0) * MAXIMUM_RANK
   const integers = layout.length + factors
   const header = headerBound(layout, fieldsSize)
-  return PREFIX_BYTES + header + 64 + (header >> 7) + integers * 8 + 16 * (2 + blocksOf(layout))
+  return PREFIX_BYTES + header + 64 + (header >> 7) + integers * 8 + 16 * (2 + countBlocks(layout))
 }
 
 export function headerBound(layout: Layout, fieldsSize: number): number {
   const ranks = layout.matrices.length * (1 + 2 * 4 * MAXIMUM_RANK)
-  return fieldsSize + ranks + magnitudesSize(layout) + TABLES_BOUND + 5 * (1 + blocksOf(layout))
+  return fieldsSize + ranks + magnitudesSize(layout) + TABLES_BOUND + 5 * (1 + countBlocks(layout))
 }
 
-export function blocksOf(layout: Layout): number {
+export function countBlocks(layout: Layout): number {
   return Math.ceil(layout.length / BLOCK_LENGTH)
 }
 
@@ -119,7 +119,7 @@ export class Classifier {
   classes(start: number, units?: Units): Uint8Array {
     const length = Math.min(BLOCK_LENGTH, this.#layout.length - start)
     units?.(start, this.#units.subarray(0, length))
-    for (const part of partsOf(this.#layout, start, length)) {
+    for (const part of splitByMatrix(this.#layout, start, length)) {
       const { matrix, index, from, at, count } = part
       const unit = units && this.#units.subarray(at, at + count)
       this.#magnitudes.classes(matrix, index, { from, into: this.#classes.subarray(at, at + count) }, unit)
@@ -140,7 +140,7 @@ export interface Part {
 }
 
 /** Splits the range [start, start + length) at matrix boundaries. */
-export function* partsOf(layout: Layout, start: number, length: number): Generator<Part> {
+export function* splitByMatrix(layout: Layout, start: number, length: number): Generator<Part> {
   for (const [index, matrix] of layout.matrices.entries()) {
     const first = Math.max(start, matrix.offset)
     const end = Math.min(start + length, matrix.offset + matrix.length)

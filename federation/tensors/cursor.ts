@@ -46,7 +46,7 @@ export class ByteWriter {
 export class ByteReader {
   readonly #bytes: Uint8Array
   readonly #view: DataView
-  readonly #what: string
+  readonly #label: string
   #at = 0
 
   /** @param what names the input in error messages */
@@ -54,7 +54,7 @@ export class ByteReader {
     // Convert to a plain Uint8Array, because Buffer.slice returns a view instead of a copy.
     this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    this.#what = what
+    this.#label = what
   }
 
   uint8(): number {
@@ -72,7 +72,7 @@ export class ByteReader {
     const value = this.#view.getFloat32(this.#at - 4, true)
     if (Number.isFinite(value) && value >= 0) return value
     throw new EncodingError(
-      `${this.#what}: the scale at byte ${this.#at - 4} is ${value}; it must be finite and not negative`,
+      `${this.#label}: the scale at byte ${this.#at - 4} is ${value}; it must be finite and not negative`,
     )
   }
 
@@ -87,13 +87,13 @@ export class ByteReader {
       value += (byte & 0x7f) * factor
       if (byte < 0x80 && value < 2 ** 32) return value
     }
-    throw new EncodingError(`${this.#what}: the number before byte ${this.#at} has more than 32 bits`)
+    throw new EncodingError(`${this.#label}: the number before byte ${this.#at} has more than 32 bits`)
   }
 
   bytes(length: number): Uint8Array {
     if (this.#at + length > this.#bytes.length) {
       throw new EncodingError(
-        `${this.#what} ends at byte ${this.#bytes.length}; ${this.#at + length} are needed`,
+        `${this.#label} ends at byte ${this.#bytes.length}; ${this.#at + length} are needed`,
       )
     }
     this.#at += length
@@ -106,6 +106,6 @@ export class ByteReader {
 
   end(): void {
     if (this.#at === this.#bytes.length) return
-    throw new EncodingError(`${this.#what} has ${this.#bytes.length - this.#at} trailing bytes`)
+    throw new EncodingError(`${this.#label} has ${this.#bytes.length - this.#at} trailing bytes`)
   }
 }

@@ -4,8 +4,8 @@ import { BitReader, BitWriter } from './bits.ts'
 import { ByteReader, ByteWriter } from './cursor.ts'
 import { EncodingError } from './errors.ts'
 import { decodeBlock, encodeBlock, readTables, TokenCounter, writeTables, ZERO_CLASS } from './integers.ts'
-import { largest } from './largest.ts'
-import { layoutOf } from './layout.ts'
+import { selectTopK } from './largest.ts'
+import { buildLayout } from './layout.ts'
 import { FrequencyTable, RansDecoder, RansEncoder } from './rans.ts'
 
 const integer = fc.oneof(
@@ -140,7 +140,7 @@ describe('bit fields', () => {
 })
 
 describe('selectTopK', () => {
-  const two = layoutOf([
+  const two = buildLayout([
     { shape: [6], group: 0 },
     { shape: [2], group: -1 },
     { shape: [3], group: 1 },
@@ -161,7 +161,7 @@ describe('selectTopK', () => {
     },
     { name: 'never selects a zero', values: [0, 0, 0, 0, 0, 0, 9, 9, 0, -5, 0], fraction: 1, want: [9] },
   ])('$name', ({ values, fraction, want }) => {
-    expect([...largest(Float32Array.from(values), two, fraction)]).toEqual(want)
+    expect([...selectTopK(Float32Array.from(values), two, fraction)]).toEqual(want)
   })
 
   it('selects the same values as a full sort', () => {
@@ -169,11 +169,11 @@ describe('selectTopK', () => {
     fc.assert(
       fc.property(lists, fc.integer({ min: 1, max: 100 }), (list, percent) => {
         const values = Float32Array.from(list)
-        const one = layoutOf([{ shape: [list.length], group: 0 }])
+        const one = buildLayout([{ shape: [list.length], group: 0 }])
         const count = Math.ceil((list.length * percent) / 100)
         const sorted = [...values.keys()].sort((a, b) => Math.abs(values[b]!) - Math.abs(values[a]!) || a - b)
         const want = sorted.slice(0, count).filter((index) => values[index] !== 0)
-        expect([...largest(values, one, percent / 100)]).toEqual(want.toSorted((a, b) => a - b))
+        expect([...selectTopK(values, one, percent / 100)]).toEqual(want.toSorted((a, b) => a - b))
       }),
       { numRuns: 300, seed: 4 },
     )

@@ -23,10 +23,10 @@ export function clampClass(value: number): number {
   return value < 0 ? 0 : value >= CLASSES ? CLASSES - 1 : value
 }
 
-const tableOf = Uint8Array.from({ length: CLASSES }, (_, index) =>
+const classTable = Uint8Array.from({ length: CLASSES }, (_, index) =>
   index < FIRST_SHIFTED_CLASS ? index : FIRST_SHIFTED_CLASS + (index & 1),
 )
-const shiftOf = Uint8Array.from({ length: CLASSES }, (_, index) =>
+const classShift = Uint8Array.from({ length: CLASSES }, (_, index) =>
   index < FIRST_SHIFTED_CLASS ? 0 : (index - FIRST_SHIFTED_CLASS + 2) >> 1,
 )
 
@@ -40,8 +40,8 @@ export class TokenCounter {
     for (let i = 0; i < values.length; i++) {
       const level = classes[i] as number
       if (level === ZERO_CLASS) continue
-      const counts = this.#counts[tableOf[level] as number] as Uint32Array
-      const token = tokenOf(zigzag(values[i] as number) >>> (shiftOf[level] as number))
+      const counts = this.#counts[classTable[level] as number] as Uint32Array
+      const token = toToken(zigzag(values[i] as number) >>> (classShift[level] as number))
       counts[token] = (counts[token] as number) + 1
     }
   }
@@ -56,13 +56,13 @@ export function encodeBlock(tables: Tables, classes: Uint8Array, values: Int32Ar
   const bits = new BitWriter(values.length * 8)
   for (let i = 0; i < values.length; i++) {
     const level = classes[i] as number
-    if (level !== ZERO_CLASS) putLowBits(bits, zigzag(values[i] as number), shiftOf[level] as number)
+    if (level !== ZERO_CLASS) putLowBits(bits, zigzag(values[i] as number), classShift[level] as number)
   }
   for (let i = values.length - 1; i >= 0; i--) {
     const level = classes[i] as number
     if (level === ZERO_CLASS) continue
-    const high = zigzag(values[i] as number) >>> (shiftOf[level] as number)
-    tokens.put(tables[tableOf[level] as number] as FrequencyTable, tokenOf(high))
+    const high = zigzag(values[i] as number) >>> (classShift[level] as number)
+    tokens.put(tables[classTable[level] as number] as FrequencyTable, toToken(high))
   }
   const coded = tokens.finish()
   return new ByteWriter().varint(coded.length).bytes(coded).bytes(bits.finish()).finish()
@@ -79,9 +79,9 @@ export function decodeBlock(tables: Tables, bytes: Uint8Array, classes: Uint8Arr
       into[i] = 0
       continue
     }
-    const shift = shiftOf[level] as number
-    let high = tokens.take(tables[tableOf[level] as number] as FrequencyTable)
-    if (high >= DIRECT) high = escaped(high - DIRECT, bits)
+    const shift = classShift[level] as number
+    let high = tokens.take(tables[classTable[level] as number] as FrequencyTable)
+    if (high >= DIRECT) high = readEscaped(high - DIRECT, bits)
     const value = shift === 0 ? high : (high << shift) | bits.take(shift)
     into[i] = (value >>> 1) ^ -(value & 1)
   }
@@ -113,7 +113,7 @@ export function readTables(reader: ByteReader): Tables {
 }
 
 /** Concatenates the frequencies of all tables. */
-export function frequenciesOf(tables: Tables): Uint16Array {
+export function flattenFrequencies(tables: Tables): Uint16Array {
   const all = new Uint16Array(TABLES * TOKENS)
   for (const [index, { frequencies }] of tables.entries()) all.set(frequencies, index * TOKENS)
   return all
@@ -128,11 +128,11 @@ function putLowBits(bits: BitWriter, value: number, shift: number): void {
   if (shift > 0) bits.put(value, shift)
 }
 
-function escaped(length: number, bits: BitReader): number {
+function readEscaped(length: number, bits: BitReader): number {
   return (bits.take(length) + 2 ** length + DIRECT - 1) >>> 0
 }
 
-function tokenOf(high: number): number {
+function toToken(high: number): number {
   return high < DIRECT ? high : DIRECT + 31 - Math.clz32(high - DIRECT + 1)
 }
 

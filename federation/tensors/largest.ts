@@ -8,13 +8,13 @@ const HALF = 1 << 16
  * Returns the ascending indices of the largest `fraction` of each group's values (rounded up, at least 1). Ties go to
  * the lower index. Zeros and EXACT tensors are never selected.
  */
-export function largest(values: Float32Array, layout: Layout, fraction: number): Uint32Array {
+export function selectTopK(values: Float32Array, layout: Layout, fraction: number): Uint32Array {
   const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
   const positions: Uint32Array[] = []
   for (let group = 0; group < layout.groups; group++) {
     const matrices = layout.matrices.filter((matrix) => matrix.group === group)
     const length = matrices.reduce((sum, matrix) => sum + matrix.length, 0)
-    positions.push(largestOf(bits, matrices, Math.max(1, Math.ceil(length * fraction))))
+    positions.push(selectInGroup(bits, matrices, Math.max(1, Math.ceil(length * fraction))))
   }
   const all = new Uint32Array(positions.reduce((sum, { length }) => sum + length, 0))
   let at = 0
@@ -25,9 +25,9 @@ export function largest(values: Float32Array, layout: Layout, fraction: number):
   return all.sort()
 }
 
-function largestOf(bits: Int32Array, matrices: Layout['matrices'], count: number): Uint32Array {
-  const upper = threshold(bits, matrices, { wanted: count, keyOf: (size) => size >>> 16 })
-  const lower = threshold(bits, matrices, {
+function selectInGroup(bits: Int32Array, matrices: Layout['matrices'], count: number): Uint32Array {
+  const upper = findThreshold(bits, matrices, { wanted: count, keyOf: (size) => size >>> 16 })
+  const lower = findThreshold(bits, matrices, {
     wanted: count - upper.above,
     keyOf: (size) => (size >>> 16 === upper.key ? size & (HALF - 1) : -1),
   })
@@ -51,7 +51,7 @@ interface Threshold {
 }
 
 /** Finds the largest key with at least `wanted` values at or above it, and counts the values strictly above it. */
-function threshold(
+function findThreshold(
   bits: Int32Array,
   matrices: Layout['matrices'],
   { wanted, keyOf }: Threshold,

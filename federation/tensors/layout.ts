@@ -30,7 +30,7 @@ export interface Layout {
 }
 
 /** Per-row and per-column scales pay off only with at least this many values per scale. */
-const FEWEST_VALUES_A_SCALE = 16
+const MIN_VALUES_PER_SCALE = 16
 
 /**
  * The layout of an update: parameters in graph descriptor order, then the strategy's extra sections. Trainable tensors
@@ -52,11 +52,11 @@ export function updateLayout(
     const shapes = length === trainedLength ? trained.map(({ shape }) => shape) : [[length]]
     tensors.push(...shapes.map((shape) => ({ shape, group })))
   }
-  return layoutOf(tensors)
+  return buildLayout(tensors)
 }
 
 /** Builds the layout of consecutive tensors. */
-export function layoutOf(tensors: readonly Tensor[]): Layout {
+export function buildLayout(tensors: readonly Tensor[]): Layout {
   let offset = 0
   const matrices = tensors.map(({ shape, group }): Matrix => {
     const length = count(shape)
@@ -104,7 +104,7 @@ export function restoreExact(
 function matrixShape(shape: readonly number[], length: number): { rows: number; columns: number } {
   const rows = shape.length > 1 ? (shape[0] as number) : 1
   const columns = rows === 0 ? 0 : length / rows
-  const pays = length >= FEWEST_VALUES_A_SCALE * (rows + columns)
+  const pays = length >= MIN_VALUES_PER_SCALE * (rows + columns)
   return pays ? { rows, columns } : { rows: 1, columns: length }
 }
 

@@ -4,24 +4,24 @@ import { EXACT, type Matrix } from './layout.ts'
 import { approximate, fillProduct, type LowRank } from './low-rank.ts'
 
 /** Caps the rank so that the matrix has at least this many elements per factor entry. */
-const FEWEST_ELEMENTS_A_FACTOR = 24
+const MIN_ELEMENTS_PER_FACTOR = 24
 /** Estimated encoded size of a factor entry, in bits. */
-const BITS_A_FACTOR = 10
+const BITS_PER_FACTOR = 10
 
 /** Returns an approximation only if it saves more bits on the residual than its factors cost. */
-export function lowRankWorthwhile(
+export function chooseLowRank(
   matrix: Matrix,
   values: Float32Array,
   maximumRank: number,
 ): LowRank | undefined {
   const { rows, columns, length } = matrix
   const factors = rows + columns
-  const rank = Math.min(maximumRank, MAXIMUM_RANK, Math.floor(length / factors / FEWEST_ELEMENTS_A_FACTOR))
+  const rank = Math.min(maximumRank, MAXIMUM_RANK, Math.floor(length / factors / MIN_ELEMENTS_PER_FACTOR))
   if (rows === 1 || rank === 0 || matrix.group === EXACT) return undefined
   const lowRank = approximate(matrix, values, rank)
   const [all, left] = energies(matrix, values, lowRank)
   const savedBits = left > 0 ? 0.5 * Math.log2(all / left) * length : 0
-  return savedBits > rank * factors * BITS_A_FACTOR ? lowRank : undefined
+  return savedBits > rank * factors * BITS_PER_FACTOR ? lowRank : undefined
 }
 
 function energies(matrix: Matrix, values: Float32Array, lowRank: LowRank): [number, number] {

@@ -4,7 +4,7 @@
 import type { Matrix } from './layout.ts'
 
 /** Factor columns are quantized with this many steps per standard deviation. */
-export const STEPS_A_DEVIATION = 128
+export const STEPS_PER_STDDEV = 128
 const PASSES = 2
 
 /** rows × columns ≈ left (rows × rank) · right (rank × columns), both row-major. */
@@ -33,16 +33,16 @@ export function approximate(matrix: Matrix, values: Float32Array, rank: number):
   let left = new Float64Array(rows * rank)
   for (let pass = 0; pass < PASSES; pass++) {
     if (pass > 0) orthonormalize(right, rank)
-    left = times(elements, right, { rows, columns, rank })
+    left = multiply(elements, right, { rows, columns, rank })
     orthonormalize(left, rank)
-    right = timesTransposed(elements, left, { rows, columns, rank })
+    right = multiplyTransposed(elements, left, { rows, columns, rank })
   }
-  const factors = [rounded(left, rank), rounded(right, rank)] as const
-  return { ...productOf(factors, new Float32Array((rows + columns) * rank)), factors }
+  const factors = [quantizeFactor(left, rank), quantizeFactor(right, rank)] as const
+  return { ...dequantizeFactors(factors, new Float32Array((rows + columns) * rank)), factors }
 }
 
 /** Dequantizes the factors into `into`, left factor first. */
-export function productOf([left, right]: LowRank['factors'], into: Float32Array): Product {
+export function dequantizeFactors([left, right]: LowRank['factors'], into: Float32Array): Product {
   const rank = left.scales.length
   const rows = left.integers.length
   for (let i = 0; i < rows; i++) into[i] = (left.integers[i] as number) * (left.scales[i % rank] as number)
@@ -78,7 +78,7 @@ interface Sizes {
   readonly rank: number
 }
 
-function times(
+function multiply(
   elements: Float32Array,
   right: Float64Array,
   { rows, columns, rank }: Sizes,
@@ -96,7 +96,7 @@ function times(
   return left
 }
 
-function timesTransposed(
+function multiplyTransposed(
   elements: Float32Array,
   left: Float64Array,
   { rows, columns, rank }: Sizes,
@@ -144,14 +144,14 @@ function startingVectors(length: number, rank: number): Float64Array<ArrayBuffer
   })
 }
 
-function rounded(factor: Float64Array, rank: number): Factor {
+function quantizeFactor(factor: Float64Array, rank: number): Factor {
   const squares = new Float64Array(rank)
   for (let i = 0; i < factor.length; i++) {
     squares[i % rank] = (squares[i % rank] as number) + (factor[i] as number) ** 2
   }
   const scales = Float32Array.from(
     squares,
-    (sum) => Math.sqrt((sum * rank) / factor.length) / STEPS_A_DEVIATION,
+    (sum) => Math.sqrt((sum * rank) / factor.length) / STEPS_PER_STDDEV,
   )
   const integers = Int32Array.from(factor, (value, i) => {
     const scale = scales[i % rank] as number

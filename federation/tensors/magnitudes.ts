@@ -6,7 +6,7 @@ import type { Layout, Matrix } from './layout.ts'
 
 /** Marks an all-zero row or column. */
 const ZERO_LEVEL = -128
-const LEVELS_AN_OCTAVE = 4
+const LEVELS_PER_OCTAVE = 4
 
 interface Levels {
   readonly rows: Int8Array
@@ -25,12 +25,12 @@ export class Magnitudes {
    * @param values the elements to model
    * @param isZero whether an element counts as zero. Rows and columns of such elements are not encoded.
    */
-  static of(
+  static estimate(
     layout: Layout,
     values: ArrayLike<number>,
     isZero: (index: number, matrix: Matrix) => boolean,
   ): Magnitudes {
-    return new Magnitudes(layout.matrices.map((matrix) => levelsOf(matrix, values, isZero)))
+    return new Magnitudes(layout.matrices.map((matrix) => computeLevels(matrix, values, isZero)))
   }
 
   /** @param levels the output of `write` */
@@ -84,7 +84,7 @@ export function magnitudesSize({ matrices }: Layout): number {
   return matrices.reduce((sum, { rows, columns }) => sum + rows + (rows > 1 ? columns : 0), 0)
 }
 
-function levelsOf(
+function computeLevels(
   matrix: Matrix,
   values: ArrayLike<number>,
   isZero: (index: number, matrix: Matrix) => boolean,
@@ -117,7 +117,7 @@ function levelsOf(
 
 function levels(isZero: Uint8Array): (into: Int8Array, mean: number, index: number) => Int8Array {
   return (into, mean, index) => {
-    const level = mean > 0 ? Math.round(LEVELS_AN_OCTAVE * Math.log2(mean)) : -127
+    const level = mean > 0 ? Math.round(LEVELS_PER_OCTAVE * Math.log2(mean)) : -127
     into[index] = isZero[index] === 1 ? ZERO_LEVEL : Math.max(-127, Math.min(127, level))
     return into
   }

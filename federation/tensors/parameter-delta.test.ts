@@ -1,18 +1,18 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { quantizationOf } from './codec.ts'
+import { getQuantization } from './codec.ts'
 import { EncodingError } from './errors.ts'
-import { layoutOf, updateLayout } from './layout.ts'
+import { buildLayout, updateLayout } from './layout.ts'
 import { applyParameterDelta, encodeParameterDelta, parameterDeltaSizeBound } from './parameter-delta.ts'
-import { applyQuantizedDelta, quantizedDeltaSizeBound, quantizeForPublication } from './publication.ts'
+import { applyQuantizedDelta, quantizedDeltaSizeBound, encodeQuantizedDelta } from './publication.ts'
 import { bytesSource } from './source.ts'
-import { anUpdate, layout, relativeError } from './testing/updates.ts'
+import { randomUpdate, layout, relativeError } from './testing/updates.ts'
 
-const base = anUpdate(1).map((value) => value + Math.fround(0.02))
-const change = anUpdate(2).map((value) => value / 100)
+const base = randomUpdate(1).map((value) => value + Math.fround(0.02))
+const change = randomUpdate(2).map((value) => value / 100)
 const next = base.map((value, index) => value + change[index]!)
 
-const bitsOf = (values: Float32Array): Buffer =>
+const toBytes = (values: Float32Array): Buffer =>
   Buffer.from(values.buffer, values.byteOffset, values.byteLength)
 
 describe('lossless parameter deltas', () => {
@@ -20,7 +20,7 @@ describe('lossless parameter deltas', () => {
 
   it('reconstructs the exact bits from fewer bytes than the parameters', async () => {
     const got = await applyParameterDelta(base, bytesSource(delta), layout)
-    expect(bitsOf(got).equals(bitsOf(next))).toBe(true)
+    expect(toBytes(got).equals(toBytes(next))).toBe(true)
     expect(delta.length).toBeLessThan(0.7 * 4 * layout.length)
     expect(delta.length).toBeLessThan(parameterDeltaSizeBound(layout))
   })
@@ -32,7 +32,7 @@ describe('lossless parameter deltas', () => {
   it('encodes unchanged parameters in under 200 bytes', async () => {
     const nothing = encodeParameterDelta(base, base, layout)
     expect(nothing.length).toBeLessThan(200)
-    expect(bitsOf(await applyParameterDelta(base, bytesSource(nothing), layout)).equals(bitsOf(base))).toBe(
+    expect(toBytes(await applyParameterDelta(base, bytesSource(nothing), layout)).equals(toBytes(base))).toBe(
       true,
     )
   })
@@ -53,10 +53,10 @@ describe('lossless parameter deltas', () => {
               .buffer,
           )
         const [from, to] = [column(0), column(1)]
-        const own = layoutOf([{ shape: square ? [repeats, list.length] : [list.length], group: 0 }])
+        const own = buildLayout([{ shape: square ? [repeats, list.length] : [list.length], group: 0 }])
         const encoded = encodeParameterDelta(from, to, own)
         const got = await applyParameterDelta(from, bytesSource(encoded), own)
-        expect(bitsOf(got).equals(bitsOf(to))).toBe(true)
+        expect(toBytes(got).equals(toBytes(to))).toBe(true)
         expect(encoded.length).toBeLessThanOrEqual(parameterDeltaSizeBound(own))
       }),
       { numRuns: 300, seed: 11 },
@@ -97,7 +97,7 @@ describe('lossless parameter deltas', () => {
   })
 
   it('rejects a different layout or parameter length', async () => {
-    const other = layoutOf([{ shape: [layout.length], group: 0 }])
+    const other = buildLayout([{ shape: [layout.length], group: 0 }])
     await expect(applyParameterDelta(base, bytesSource(delta), other)).rejects.toThrow(EncodingError)
     expect(() => encodeParameterDelta(base.subarray(1), next, layout)).toThrow('base has')
     expect(() => encodeParameterDelta(base, next.subarray(1), layout)).toThrow('next has')
@@ -111,10 +111,10 @@ describe('quantized parameter deltas', () => {
   ])(
     'lets a node reproduce the published bits with $type, within the error bound',
     async ({ type, error }) => {
-      const quantization = quantizationOf(type, 16)
-      const { published, delta } = await quantizeForPublication({ base, next, layout, quantization, seed: 5 })
+      const quantization = getQuantization(type, 16)
+      const { published, delta } = await encodeQuantizedDelta({ base, next, layout, quantization, seed: 5 })
       expect(
-        bitsOf(await applyQuantizedDelta(base, bytesSource(delta), layout)).equals(bitsOf(published)),
+        toBytes(await applyQuantizedDelta(base, bytesSource(delta), layout)).equals(toBytes(published)),
       ).toBe(true)
       const got = published.map((value, index) => value - base[index]!)
       // The margin covers float32 rounding of the parameters, which is noticeable for small changes.
@@ -128,14 +128,14 @@ describe('quantized parameter deltas', () => {
       { shape: [3], trainable: true },
       { shape: [1], trainable: false },
     ])
-    const quantization = quantizationOf('Int8', 0)
+    const quantization = getQuantization('Int8', 0)
     const variance = [1000, 1 / 3, 1e-6]
     let published = Float32Array.of(1, 2, 3, 1000)
     let carry = new Float32Array(4)
     for (const [seed, value] of variance.entries()) {
-      const wanted = Float32Array.of(2, 3, 5, value)
-      const made = await quantizeForPublication({
-        ...{ base: published, next: wanted, layout: own, quantization, seed, carry },
+      const target = Float32Array.of(2, 3, 5, value)
+      const made = await encodeQuantizedDelta({
+        ...{ base: published, next: target, layout: own, quantization, seed, carry },
       })
       published = made.published
       carry = made.carry
@@ -145,23 +145,23 @@ describe('quantized parameter deltas', () => {
   })
 
   it('keeps the total error at one quantization over many versions', async () => {
-    const quantization = quantizationOf('Int4', 16)
-    let wanted: Float32Array = base
+    const quantization = getQuantization('Int4', 16)
+    let target: Float32Array = base
     let published: Float32Array = base
     let carry: Float32Array | undefined
     for (let version = 0; version < 12; version++) {
-      const step = anUpdate(30 + version).map((value) => value / 100)
+      const step = randomUpdate(30 + version).map((value) => value / 100)
       const merged = published.map((value, index) => value + step[index]!)
-      wanted = wanted.map((value, index) => value + step[index]!)
+      target = target.map((value, index) => value + step[index]!)
       const request = { base: published, next: merged, layout, quantization, seed: version }
-      const result = await quantizeForPublication({ ...request, ...(carry && { carry }) })
+      const result = await encodeQuantizedDelta({ ...request, ...(carry && { carry }) })
       published = result.published
       carry = result.carry
     }
-    const whole = wanted.map((value, index) => value - base[index]!)
+    const whole = target.map((value, index) => value - base[index]!)
     const got = published.map((value, index) => value - base[index]!)
     expect(relativeError(got, whole)).toBeLessThan(0.05)
     const restored = published.map((value, index) => value + carry![index]!)
-    expect(relativeError(restored, wanted)).toBeLessThan(1e-6)
+    expect(relativeError(restored, target)).toBeLessThan(1e-6)
   })
 })

@@ -2,10 +2,10 @@
 // the change. The residual is the distance in ulps from the prediction, entropy-coded using its row, column and
 // exponent.
 // The caller must verify the digests of the base and of the result.
-import { BLOCK_LENGTH, containerSizeBound, partsOf, writeContainer } from './container.ts'
+import { BLOCK_LENGTH, containerSizeBound, splitByMatrix, writeContainer } from './container.ts'
 import { Container } from './container-reader.ts'
 import type { Layout } from './layout.ts'
-import { lowRankWorthwhile } from './low-rank-choice.ts'
+import { chooseLowRank } from './low-rank-choice.ts'
 import { fillProduct, type Product } from './low-rank.ts'
 import { Magnitudes } from './magnitudes.ts'
 import type { ByteSource } from './source.ts'
@@ -23,12 +23,12 @@ export function encodeParameterDelta(base: Float32Array, next: Float32Array, lay
   checkLength('base', base, layout)
   checkLength('next', next, layout)
   const change = difference(next, base)
-  const lowRanks = layout.matrices.map((matrix) => lowRankWorthwhile(matrix, change, RANK))
+  const lowRanks = layout.matrices.map((matrix) => chooseLowRank(matrix, change, RANK))
   const predicted = new Float32Array(layout.length)
   predict({ base, layout, lowRanks }, 0, predicted)
-  const integers = distances(predicted, next)
+  const integers = ulpDistances(predicted, next)
   const left = difference(next, predicted)
-  const magnitudes = Magnitudes.of(layout, left, (index) => integers[index] === 0)
+  const magnitudes = Magnitudes.estimate(layout, left, (index) => integers[index] === 0)
   const units = (start: number, into: Int16Array): void => fillUnits(predicted.subarray(start), into)
   return writeContainer({
     kind: KIND,
@@ -81,7 +81,7 @@ interface Prediction {
  */
 function predict({ base, layout, lowRanks }: Prediction, start: number, into: Float32Array): void {
   into.set(base.subarray(start, start + into.length))
-  for (const { matrix, index, from, at, count } of partsOf(layout, start, into.length)) {
+  for (const { matrix, index, from, at, count } of splitByMatrix(layout, start, into.length)) {
     const lowRank = lowRanks[index]
     if (!lowRank) continue
     const change = new Float64Array(count)
@@ -99,36 +99,36 @@ function difference(next: Float32Array, from: Float32Array): Float32Array {
 }
 
 /** Signed distances in ulps, modulo 2^32. -0 and 0 are one ulp apart. */
-function distances(from: Float32Array, to: Float32Array): Int32Array {
-  const a = bitsOf(from)
-  const b = bitsOf(to)
+function ulpDistances(from: Float32Array, to: Float32Array): Int32Array {
+  const a = toBits(from)
+  const b = toBits(to)
   const distance = new Int32Array(a.length)
-  for (let i = 0; i < a.length; i++) distance[i] = (ordered(b[i] as number) - ordered(a[i] as number)) | 0
+  for (let i = 0; i < a.length; i++) distance[i] = (toOrdered(b[i] as number) - toOrdered(a[i] as number)) | 0
   return distance
 }
 
 /** The inverse of `ulpDistances`: moves each value by the given number of ulps. */
 function advance(values: Float32Array, by: Int32Array): void {
-  const bits = bitsOf(values)
+  const bits = toBits(values)
   for (let i = 0; i < bits.length; i++) {
-    bits[i] = ordered((ordered(bits[i] as number) + (by[i] as number)) | 0)
+    bits[i] = toOrdered((toOrdered(bits[i] as number) + (by[i] as number)) | 0)
   }
 }
 
 /** An order-preserving map from float bits to integers. It is its own inverse. */
-function ordered(bits: number): number {
+function toOrdered(bits: number): number {
   return bits < 0 ? bits ^ 0x7fff_ffff : bits
 }
 
 /** Writes log2 of each value's ulp. */
 function fillUnits(values: Float32Array, into: Int16Array): void {
-  const bits = bitsOf(values)
+  const bits = toBits(values)
   for (let i = 0; i < into.length; i++) {
     into[i] = Math.max(1, ((bits[i] as number) >>> 23) & 0xff) - EXPONENT_BIAS
   }
 }
 
-function bitsOf(values: Float32Array): Int32Array {
+function toBits(values: Float32Array): Int32Array {
   return new Int32Array(values.buffer, values.byteOffset, values.length)
 }
 

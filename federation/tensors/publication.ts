@@ -6,7 +6,7 @@ import { encodeQuantized, openQuantized, type Quantization, quantizedSizeBound }
 import { EXACT, type Layout } from './layout.ts'
 import { bytesSource, type ByteSource } from './source.ts'
 
-export interface PublicationRequest {
+export interface QuantizedDeltaRequest {
   /** The parameters that the nodes already have. */
   readonly base: Float32Array
   /** The merged parameters. */
@@ -19,7 +19,7 @@ export interface PublicationRequest {
   readonly carry?: Float32Array
 }
 
-export interface Publication {
+export interface QuantizedDelta {
   /** The new parameters: the base with the delta applied. */
   readonly published: Float32Array<ArrayBuffer>
   readonly delta: Uint8Array
@@ -27,23 +27,26 @@ export interface Publication {
   readonly carry: Float32Array<ArrayBuffer>
 }
 
-export async function quantizeForPublication(request: PublicationRequest): Promise<Publication> {
+export async function encodeQuantizedDelta(request: QuantizedDeltaRequest): Promise<QuantizedDelta> {
   const { base, next, layout, carry } = request
   if (base.length !== next.length || (carry && carry.length !== next.length)) {
     throw new RangeError(`base has ${base.length} values, next ${next.length}, carry ${carry?.length ?? 0}`)
   }
-  const change = lackOf(base, request)
+  const change = computeResidual(base, request)
   const delta = encodeQuantized(change, layout, request.quantization, request.seed)
   const published = await applyQuantizedDelta(base, bytesSource(delta), layout)
-  return { published, delta, carry: withoutExact(lackOf(published, request), layout) }
+  return { published, delta, carry: withoutExact(computeResidual(published, request), layout) }
 }
 
 /** Computes next + carry − given. Uses a loop because TypedArray.from with a callback takes ten times the memory. */
-function lackOf(given: Float32Array, { next, carry }: PublicationRequest): Float32Array<ArrayBuffer> {
-  const lack = new Float32Array(next.length)
-  for (let i = 0; i < lack.length; i++)
-    lack[i] = (next[i] as number) + (carry?.[i] ?? 0) - (given[i] as number)
-  return lack
+function computeResidual(
+  given: Float32Array,
+  { next, carry }: QuantizedDeltaRequest,
+): Float32Array<ArrayBuffer> {
+  const residual = new Float32Array(next.length)
+  for (let i = 0; i < residual.length; i++)
+    residual[i] = (next[i] as number) + (carry?.[i] ?? 0) - (given[i] as number)
+  return residual
 }
 
 /** Zeroes the carry for running state. It is not quantized, and a carry could make a small variance negative. */

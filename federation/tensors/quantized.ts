@@ -5,13 +5,13 @@
 // zero. Output is deterministic for a given seed.
 import type { CodedUpdate } from '#kernels/kernels.ts'
 import type { UpdateReader } from '#federation/aggregation/reader.ts'
-import { BLOCK_LENGTH, containerSizeBound, partsOf, writeContainer } from './container.ts'
+import { BLOCK_LENGTH, containerSizeBound, splitByMatrix, writeContainer } from './container.ts'
 import { Container, type Decoders } from './container-reader.ts'
 import { ByteReader, ByteWriter } from './cursor.ts'
 import { ditherAt } from './dither.ts'
-import { frequenciesOf, ZERO_CLASS } from './integers.ts'
+import { flattenFrequencies, ZERO_CLASS } from './integers.ts'
 import { EXACT, exactValues, type Layout, type Matrix, restoreExact } from './layout.ts'
-import { lowRankWorthwhile } from './low-rank-choice.ts'
+import { chooseLowRank } from './low-rank-choice.ts'
 import { fillProduct, type Product } from './low-rank.ts'
 import { Magnitudes } from './magnitudes.ts'
 import { blockReader, checkFinite } from './reader.ts'
@@ -38,8 +38,8 @@ export function encodeQuantized(
   quantization: Quantization,
   seed: number,
 ): Uint8Array {
-  const steps = stepsOf(values, layout, quantization.step)
-  const lowRanks = layout.matrices.map((matrix) => lowRankWorthwhile(matrix, values, quantization.rank))
+  const steps = computeSteps(values, layout, quantization.step)
+  const lowRanks = layout.matrices.map((matrix) => chooseLowRank(matrix, values, quantization.rank))
   const integers = new Int32Array(layout.length)
   forEachSlice({ layout, lowRanks, steps, length: layout.length }, ({ at, step, predicted }) => {
     for (let i = 0; i < predicted.length; i++) {
@@ -48,7 +48,7 @@ export function encodeQuantized(
     }
   })
   const isZero = (index: number, { group }: Matrix): boolean => group === EXACT || values[index] === 0
-  const magnitudes = Magnitudes.of(layout, integers, isZero)
+  const magnitudes = Magnitudes.estimate(layout, integers, isZero)
   const fields = new ByteWriter().uint32(seed)
   fields.float32s(steps).float32s(exactValues(layout, values))
   return writeContainer({
@@ -80,10 +80,10 @@ export async function openQuantized(
     steps: Float32Array.from({ length: layout.groups }, () => reader.scale()),
     exact: reader.float32s(layout.exactLength),
   }
-  const update = codedUpdate(container, fields)
+  const update = toCodedUpdate(container, fields)
   return blockReader(source, layout.length, BLOCK_LENGTH, async (block, into) => {
     if (kernels.decodeValues) {
-      const encoded = await container.encoded(block, into.length)
+      const encoded = await container.readEncoded(block, into.length)
       if (await kernels.decodeValues(into, update, encoded)) return
     }
     for (let done = 0; done < into.length; done += BLOCK_LENGTH) {
@@ -121,7 +121,7 @@ async function decodeValues(
 }
 
 /** Builds the descriptor that the native decoder needs. */
-function codedUpdate(container: Container, { seed, steps, exact }: Fields): CodedUpdate {
+function toCodedUpdate(container: Container, { seed, steps, exact }: Fields): CodedUpdate {
   const { layout, lowRanks, levels, factors, tables } = container
   const at = { levels: 0, factors: 0, exact: 0 }
   const matrices = layout.matrices.flatMap(({ offset, length, rows, columns, group }, index) => {
@@ -134,7 +134,7 @@ function codedUpdate(container: Container, { seed, steps, exact }: Fields): Code
     at.exact += isExact ? length : 0
     return fields
   })
-  const frequencies = frequenciesOf(tables)
+  const frequencies = flattenFrequencies(tables)
   return { frequencies, matrices: Float64Array.from(matrices), levels, factors, exact, seed }
 }
 
@@ -158,15 +158,15 @@ interface Slice {
   readonly predicted: Float64Array
 }
 
-const LONGEST_SLICE = 4096
+const MAX_SLICE = 4096
 
 function forEachSlice(slices: Slices, visit: (slice: Slice) => void): void {
   const { layout, lowRanks, steps, start = 0, length } = slices
-  const buffer = new Float64Array(LONGEST_SLICE)
-  for (const { matrix, index, from, at, count } of partsOf(layout, start, length)) {
+  const buffer = new Float64Array(MAX_SLICE)
+  for (const { matrix, index, from, at, count } of splitByMatrix(layout, start, length)) {
     const lowRank = lowRanks[index]
-    for (let done = 0; done < count; done += LONGEST_SLICE) {
-      const predicted = buffer.subarray(0, Math.min(LONGEST_SLICE, count - done))
+    for (let done = 0; done < count; done += MAX_SLICE) {
+      const predicted = buffer.subarray(0, Math.min(MAX_SLICE, count - done))
       if (lowRank) fillProduct(lowRank, matrix.columns, from + done, predicted)
       else predicted.fill(0)
       visit({ at: start + at + done, step: steps[matrix.group] ?? 0, predicted })
@@ -174,7 +174,7 @@ function forEachSlice(slices: Slices, visit: (slice: Slice) => void): void {
   }
 }
 
-function stepsOf(values: Float32Array, layout: Layout, share: number): Float32Array {
+function computeSteps(values: Float32Array, layout: Layout, share: number): Float32Array {
   if (values.length !== layout.length) {
     throw new RangeError(`there are ${values.length} values; the layout has ${layout.length}`)
   }

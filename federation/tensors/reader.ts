@@ -20,14 +20,14 @@ export function float32Reader(source: ByteSource, length: number): UpdateReader 
     length,
     read: async (start, into) => {
       checkRange(start, into.length, length)
-      await source.read(start * BYTES_PER_VALUE, bytesOf(into))
+      await source.read(start * BYTES_PER_VALUE, toBytes(into))
     },
     close: async () => source.close(),
   }
 }
 
 /** Maximum number of blocks decoded per call, enough to amortize the cost of reading them. */
-const BLOCKS_TOGETHER = 8
+const MAX_BLOCKS_PER_CALL = 8
 
 /**
  * A reader for block-based encodings. It decodes whole blocks directly into the output and caches the last partially
@@ -40,20 +40,20 @@ export function blockReader(
   blockLength: number,
   decode: (block: number, into: Float32Array) => Promise<void>,
 ): UpdateReader {
-  let kept = { block: -1, values: new Float32Array(0) }
+  let cached = { block: -1, values: new Float32Array(0) }
   const load = async (block: number): Promise<Float32Array> => {
-    if (block === kept.block) return kept.values
+    if (block === cached.block) return cached.values
     const count = Math.min(blockLength, length - block * blockLength)
-    const values = kept.values.length === count ? kept.values : new Float32Array(count)
-    kept = { block: -1, values }
+    const values = cached.values.length === count ? cached.values : new Float32Array(count)
+    cached = { block: -1, values }
     await decode(block, values)
-    kept = { block, values }
+    cached = { block, values }
     return values
   }
   /** How many of the `count` values at `start` can be decoded as whole blocks. */
   const inBlocks = (start: number, count: number): number => {
     if (start % blockLength !== 0) return 0
-    const most = Math.min(count, BLOCKS_TOGETHER * blockLength)
+    const most = Math.min(count, MAX_BLOCKS_PER_CALL * blockLength)
     return start + most === length ? most : most - (most % blockLength)
   }
   return {
@@ -96,7 +96,7 @@ export function checkRange(start: number, count: number, length: number): void {
 }
 
 /** Uses native byte order. Every Node.js platform except s390x is little-endian. */
-function bytesOf(values: Float32Array): Uint8Array {
+function toBytes(values: Float32Array): Uint8Array {
   return new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
 }
 

@@ -31,7 +31,7 @@ export function bytesSource(bytes: Uint8Array): ByteSource {
   return {
     size: bytes.length,
     read: async (offset, into) => {
-      if (offset + into.length > bytes.length) throw endsEarly(bytes.length, offset + into.length)
+      if (offset + into.length > bytes.length) throw shortReadError(bytes.length, offset + into.length)
       into.set(bytes.subarray(offset, offset + into.length))
       return Promise.resolve()
     },
@@ -43,11 +43,11 @@ async function readFully(file: FileHandle, offset: number, into: Uint8Array): Pr
   let done = 0
   while (done < into.length) {
     const { bytesRead } = await file.read(into, done, into.length - done, offset + done)
-    if (bytesRead === 0) throw endsEarly(offset + done, offset + into.length)
+    if (bytesRead === 0) throw shortReadError(offset + done, offset + into.length)
     done += bytesRead
   }
 }
 
-function endsEarly(size: number, wanted: number): Error {
+function shortReadError(size: number, wanted: number): Error {
   return new Error(`the bytes end at ${size}; ${wanted} are needed`)
 }

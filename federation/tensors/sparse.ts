@@ -7,7 +7,7 @@ import { BitReader, BitWriter } from './bits.ts'
 import { ByteReader, ByteWriter } from './cursor.ts'
 import { EncodingError } from './errors.ts'
 import { EXACT, exactValues, type Layout, restoreExact } from './layout.ts'
-import { largest } from './largest.ts'
+import { selectTopK } from './largest.ts'
 import { blockReader, checkFinite } from './reader.ts'
 import type { ByteSource } from './source.ts'
 
@@ -27,9 +27,9 @@ export function encodeSparse(values: Float32Array, layout: Layout, sparsity: Spa
   }
   const index = values.findIndex((value) => !Number.isFinite(value))
   if (index >= 0) throw new RangeError(`value ${index} is ${values[index]}; every value must be finite`)
-  const kept = largest(values, layout, sparsity.fraction)
-  const scales = scalesOf(values, layout, kept, sparsity)
-  const groups = groupsOf(layout)
+  const kept = selectTopK(values, layout, sparsity.fraction)
+  const scales = computeScales(values, layout, kept, sparsity)
+  const groups = createGroupLookup(layout)
   const blocks: Uint8Array[] = []
   const head = new ByteWriter().float32s(scales).float32s(exactValues(layout, values))
   for (let start = 0, at = 0; start < layout.length; start += BLOCK_LENGTH) {
@@ -47,7 +47,7 @@ export function encodeSparse(values: Float32Array, layout: Layout, sparsity: Spa
 export function sparseSizeBound(layout: Layout, { type, fraction }: Sparsity): number {
   const kept = Math.min(layout.length, Math.ceil(layout.length * fraction) + layout.groups)
   const bits = kept * (VALUE_BITS[type] + riceBits(fraction) + 1) + (layout.length >> riceBits(fraction))
-  return headSize(layout) + Math.ceil(bits / 8) + blocksOf(layout)
+  return headerSize(layout) + Math.ceil(bits / 8) + countBlocks(layout)
 }
 
 /** The reader takes ownership of the source. It holds the header and one decoded block in memory. */
@@ -60,8 +60,8 @@ export async function openSparse(
   if (source.size > bound) {
     throw new EncodingError(`the update has ${source.size} bytes; the maximum is ${bound}`)
   }
-  const { scales, exact, counts, offsets } = await readHead(source, layout)
-  const groups = groupsOf(layout)
+  const { scales, exact, counts, offsets } = await readHeader(source, layout)
+  const groups = createGroupLookup(layout)
   return blockReader(source, layout.length, BLOCK_LENGTH, async (block, into) => {
     const first = offsets[block] as number
     const end = offsets[block + Math.ceil(into.length / BLOCK_LENGTH)] as number
@@ -78,11 +78,11 @@ export async function openSparse(
   })
 }
 
-async function readHead(
+async function readHeader(
   source: ByteSource,
   layout: Layout,
 ): Promise<{ scales: Float32Array; exact: Float32Array; counts: Float64Array; offsets: Float64Array }> {
-  const size = headSize(layout)
+  const size = headerSize(layout)
   if (source.size < size) {
     throw new EncodingError(`the update has ${source.size} bytes; its header alone takes ${size}`)
   }
@@ -91,8 +91,8 @@ async function readHead(
   const head = new ByteReader(bytes, 'the header')
   const scales = Float32Array.from({ length: layout.groups }, () => head.scale())
   const exact = head.float32s(layout.exactLength)
-  const counts = new Float64Array(blocksOf(layout))
-  const offsets = new Float64Array(blocksOf(layout) + 1).fill(size)
+  const counts = new Float64Array(countBlocks(layout))
+  const offsets = new Float64Array(countBlocks(layout) + 1).fill(size)
   for (let block = 0; block < counts.length; block++) {
     counts[block] = head.uint32()
     offsets[block + 1] = (offsets[block] as number) + head.uint32()
@@ -151,8 +151,13 @@ function decodeBlock(block: Block, count: number, bytes: Uint8Array): void {
 }
 
 /** Per group. TopK: the power of two that maps the largest value to [1, 2). SparseTernary: the mean magnitude. */
-function scalesOf(values: Float32Array, layout: Layout, kept: Uint32Array, { type }: Sparsity): Float32Array {
-  const groups = groupsOf(layout)
+function computeScales(
+  values: Float32Array,
+  layout: Layout,
+  kept: Uint32Array,
+  { type }: Sparsity,
+): Float32Array {
+  const groups = createGroupLookup(layout)
   const sums = new Float64Array(layout.groups)
   const counts = new Float64Array(layout.groups)
   const maxima = new Float64Array(layout.groups)
@@ -175,16 +180,16 @@ function riceBits(fraction: number): number {
   return Math.min(14, Math.max(0, Math.floor(Math.log2(Math.LN2 / fraction))))
 }
 
-function headSize(layout: Layout): number {
-  return 4 * layout.groups + 4 * layout.exactLength + 8 * blocksOf(layout)
+function headerSize(layout: Layout): number {
+  return 4 * layout.groups + 4 * layout.exactLength + 8 * countBlocks(layout)
 }
 
-function blocksOf({ length }: Layout): number {
+function countBlocks({ length }: Layout): number {
   return Math.ceil(length / BLOCK_LENGTH)
 }
 
 /** Returns a lookup from value index to group, optimized for ascending indices. */
-function groupsOf({ matrices }: Layout): (index: number) => number {
+function createGroupLookup({ matrices }: Layout): (index: number) => number {
   let current = 0
   return (index) => {
     const isWithin = (at: number): boolean => {

@@ -4,7 +4,7 @@ import { MAXIMUM_WINDOW_LOG } from './container.ts'
 import { EncodingError } from './errors.ts'
 
 /** @param what names the input in error messages */
-export function unpack(bytes: Uint8Array, limit: number, what: string): Uint8Array {
+export function decompress(bytes: Uint8Array, limit: number, what: string): Uint8Array {
   try {
     return zstdDecompressSync(bytes, {
       maxOutputLength: limit,

@@ -44,8 +44,8 @@ export class Backoff {
 
   /** Returns the next delay in ms. @param error may carry a server-requested delay, which takes precedence */
   next(error?: Error): number {
-    const askedMs = error && pushbackMs(error, this.#random())
-    if (askedMs !== undefined) return askedMs
+    const requestedMs = error && pushbackMs(error, this.#random())
+    if (requestedMs !== undefined) return requestedMs
     const { initialMs, maximumMs, early } = this.#options
     const isEarly = early !== undefined && this.#waitedMs < early.forMs
     const steps = { initialMs, maximumMs: isEarly ? early.maximumMs : maximumMs }

@@ -7,11 +7,11 @@ import { finished, type Readable } from 'node:stream'
 /** Batch size. About two batches per body are in memory at once. */
 const BATCH_BYTES = 1024 * 1024
 /** Maximum number of chunks per batch. */
-const BATCH_PIECES = 256
+const BATCH_CHUNKS = 256
 /** A background fsync starts each time this many bytes have been written. */
 const FLUSH_BYTES = 4 * BATCH_BYTES
 /** A partial batch is written after this delay, so that progress on a slow link is not lost. */
-const LONGEST_WAIT_MS = 100
+const MAX_WAIT_MS = 100
 
 /** A streaming validator that sees the file's bytes in order from the start. */
 export interface BodyCheck {
@@ -37,16 +37,16 @@ export type BodyEnd = 'whole' | 'interrupted' | 'tooLong'
  * to zero. Does not destroy the body stream.
  */
 export async function receiveBody(body: Readable, target: BodyTarget): Promise<BodyEnd> {
-  const batches = new Batches(body, target)
-  const flushes = new Flushes(target.file)
+  const batches = new BatchReader(body, target)
+  const flushes = new BackgroundFlusher(target.file)
   try {
     for (let batch = await batches.next(); batch.length > 0; batch = await batches.next()) {
       const written = writeFully(target.file, batch, target.check.size)
       // Avoids an unhandled rejection if the check throws before the write is awaited.
       written.catch(() => undefined)
-      for (const piece of batch) target.check.push(piece)
+      for (const chunk of batch) target.check.push(chunk)
       await written
-      for (const piece of batch) release(piece)
+      for (const chunk of batch) release(chunk)
       flushes.wrote(target.check.size)
     }
   } finally {
@@ -58,7 +58,7 @@ export async function receiveBody(body: Readable, target: BodyTarget): Promise<B
 }
 
 /** Replays the file's bytes [check.size, end) into the check, to resume a transfer that it has not seen. */
-export async function catchUp(check: BodyCheck, file: FileHandle, end: number): Promise<void> {
+export async function replayIntoCheck(check: BodyCheck, file: FileHandle, end: number): Promise<void> {
   const buffer = Buffer.allocUnsafe(Math.min(BATCH_BYTES, Math.max(0, end - check.size)))
   while (check.size < end) {
     const wanted = Math.min(buffer.length, end - check.size)
@@ -72,7 +72,7 @@ export async function catchUp(check: BodyCheck, file: FileHandle, end: number): 
  * Fsyncs in the background so that the final fsync before the acknowledgment is fast. On failure it truncates the file
  * and throws, because the kernel reports a write error only once.
  */
-class Flushes {
+class BackgroundFlusher {
   readonly #file: FileHandle
   #running: Promise<void> | undefined
   #next = FLUSH_BYTES
@@ -110,12 +110,12 @@ class Flushes {
 }
 
 /** Groups a body's chunks into batches. */
-class Batches {
+class BatchReader {
   readonly #body: Readable
   readonly #target: BodyTarget
-  readonly #onData = (piece: Buffer): void => this.#take(piece)
-  readonly #forget: () => void
-  #pieces: Buffer[] = []
+  readonly #onData = (chunk: Buffer): void => this.#take(chunk)
+  readonly #unsubscribe: () => void
+  #chunks: Buffer[] = []
   #bytes = 0
   #received = 0
   #wake: (() => void) | undefined
@@ -126,7 +126,7 @@ class Batches {
   constructor(body: Readable, target: BodyTarget) {
     this.#body = body
     this.#target = target
-    this.#forget = finished(body, { writable: false }, (error) =>
+    this.#unsubscribe = finished(body, { writable: false }, (error) =>
       this.#finish(error ? 'interrupted' : 'whole'),
     )
     body.on('data', this.#onData)
@@ -139,8 +139,8 @@ class Batches {
       await new Promise<void>((resolve) => (this.#wake = resolve))
     }
     clearTimeout(this.#due)
-    const batch = this.#pieces
-    this.#pieces = []
+    const batch = this.#chunks
+    this.#chunks = []
     this.#bytes = 0
     if (this.end === undefined) this.#body.resume()
     return batch
@@ -150,28 +150,28 @@ class Batches {
   release(): void {
     clearTimeout(this.#due)
     this.#body.off('data', this.#onData)
-    this.#forget()
+    this.#unsubscribe()
   }
 
-  #take(piece: Buffer): void {
+  #take(chunk: Buffer): void {
     if (this.end !== undefined) return
-    this.#received += piece.byteLength
+    this.#received += chunk.byteLength
     if (this.#received > this.#target.room) {
       this.#finish('tooLong')
       return
     }
-    this.#target.onBytes?.(piece.byteLength)
-    this.#pieces.push(piece)
-    this.#bytes += piece.byteLength
+    this.#target.onBytes?.(chunk.byteLength)
+    this.#chunks.push(chunk)
+    this.#bytes += chunk.byteLength
     if (this.#isFull()) {
       this.#body.pause()
       this.#wake?.()
-    } else if (this.#bytes === piece.byteLength) this.#wakeSoon()
+    } else if (this.#bytes === chunk.byteLength) this.#wakeSoon()
   }
 
   #wakeSoon(): void {
     clearTimeout(this.#due)
-    this.#due = setTimeout(() => this.#wake?.(), LONGEST_WAIT_MS)
+    this.#due = setTimeout(() => this.#wake?.(), MAX_WAIT_MS)
   }
 
   #finish(end: BodyEnd): void {
@@ -180,7 +180,7 @@ class Batches {
   }
 
   #isFull(): boolean {
-    return this.#bytes >= BATCH_BYTES || this.#pieces.length >= BATCH_PIECES
+    return this.#bytes >= BATCH_BYTES || this.#chunks.length >= BATCH_CHUNKS
   }
 }
 
@@ -195,24 +195,24 @@ function release({ buffer, byteLength }: Buffer): void {
 /** Writes all chunks at `position`, retrying short writes. */
 export async function writeFully(
   file: FileHandle,
-  pieces: readonly Uint8Array[],
+  chunks: readonly Uint8Array[],
   position: number,
 ): Promise<void> {
-  let rest = [...pieces]
+  let rest = [...chunks]
   let at = position
   while (rest.length > 0) {
     const { bytesWritten } = await file.writev(rest, at)
     at += bytesWritten
-    rest = after(rest, bytesWritten)
+    rest = dropBytes(rest, bytesWritten)
   }
 }
 
 /** Drops the first `count` bytes from a list of chunks. */
-function after(pieces: readonly Uint8Array[], count: number): Uint8Array[] {
+function dropBytes(chunks: readonly Uint8Array[], count: number): Uint8Array[] {
   let left = count
-  return pieces.flatMap((piece) => {
-    const skipped = Math.min(left, piece.byteLength)
+  return chunks.flatMap((chunk) => {
+    const skipped = Math.min(left, chunk.byteLength)
     left -= skipped
-    return skipped === piece.byteLength ? [] : [piece.subarray(skipped)]
+    return skipped === chunk.byteLength ? [] : [chunk.subarray(skipped)]
   })
 }

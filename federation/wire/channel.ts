@@ -42,8 +42,8 @@ export function createHubClient<Client>(
   const address = hub.proxy ? proxyAddress(hub.proxy) : formatHubAddress(hub)
   return new Client(address, withToken(transport, hub), {
     ...CHANNEL_OPTIONS,
-    ...(hub.proxy && throughProxy(hub, hub.proxy)),
-    interceptors: [sayingRefusals(hub)],
+    ...(hub.proxy && proxyOptions(hub, hub.proxy)),
+    interceptors: [authFailureInterceptor(hub)],
     'grpc.ssl_target_name_override': servername,
     'grpc.default_authority': servername,
     'grpc.keepalive_time_ms': timeMs,
@@ -64,7 +64,7 @@ const CHANNEL_OPTIONS: ClientOptions = {
 }
 
 /** The options that gRPC would set for a proxy configured in the environment. */
-function throughProxy(hub: HubEndpoint, { username, password }: URL): ClientOptions {
+function proxyOptions(hub: HubEndpoint, { username, password }: URL): ClientOptions {
   return {
     'grpc.http_connect_target': `dns:${formatHubAddress(hub)}`,
     ...(username !== '' && { 'grpc.http_connect_creds': decodeURIComponent(`${username}:${password}`) }),
@@ -72,16 +72,16 @@ function throughProxy(hub: HubEndpoint, { username, password }: URL): ClientOpti
 }
 
 /** The hub returns PERMISSION_DENIED for a token that belongs to another pod. */
-const REFUSALS = new Set([status.UNAUTHENTICATED, status.PERMISSION_DENIED])
+const AUTH_FAILURES = new Set([status.UNAUTHENTICATED, status.PERMISSION_DENIED])
 
 /** Notifies the endpoint when a call's token is rejected. */
-function sayingRefusals({ onRefused }: HubEndpoint): Interceptor {
+function authFailureInterceptor({ onTokenRejected: onRefused }: HubEndpoint): Interceptor {
   return (options, nextCall) =>
     new InterceptingCall(nextCall(options), {
       start: (metadata, _listener, next) => {
         next(metadata, {
           onReceiveStatus: (outcome, pass) => {
-            if (REFUSALS.has(outcome.code)) onRefused?.()
+            if (AUTH_FAILURES.has(outcome.code)) onRefused?.()
             pass(outcome)
           },
         })
@@ -106,7 +106,7 @@ function withToken(transport: ChannelCredentials, hub: HubEndpoint): ChannelCred
 }
 
 /** Returns the reason from a gRPC error's trailer, if present. */
-export function reasonOf(error: unknown): string | undefined {
+export function getErrorReason(error: unknown): string | undefined {
   const { metadata } = error as Partial<{ metadata: { get: (key: string) => unknown[] } }>
   const reason = metadata?.get(REASON_TRAILER)[0]
   return typeof reason === 'string' ? reason : undefined

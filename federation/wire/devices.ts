@@ -2,11 +2,11 @@
 // restricted.
 import { z } from 'zod'
 
-const LONGEST_MESSAGE = 512
+const MAX_MESSAGE_LENGTH = 512
 
-export const DeviceUse = z.object({
+export const AcceleratorUse = z.object({
   device: z.enum(['CPU', 'GPU']),
   reason: z.enum(['Requested', 'Faster', 'NoGpu', 'GpuFailed']),
-  message: z.string().transform((text) => text.slice(0, LONGEST_MESSAGE).toWellFormed()),
+  message: z.string().transform((text) => text.slice(0, MAX_MESSAGE_LENGTH).toWellFormed()),
 })
-export type DeviceUse = z.infer<typeof DeviceUse>
+export type AcceleratorUse = z.infer<typeof AcceleratorUse>

@@ -19,7 +19,7 @@ export function digestHex(digest: string): string {
   return digest.slice('sha256:'.length)
 }
 
-export function digestOf(bytes: Uint8Array): string {
+export function computeDigest(bytes: Uint8Array): string {
   return `sha256:${createHash('sha256').update(bytes).digest('hex')}`
 }
 
@@ -44,7 +44,7 @@ export class RunningDigest {
   }
 }
 
-export async function digestOfFile(path: string): Promise<string> {
+export async function computeFileDigest(path: string): Promise<string> {
   const hash = createHash('sha256')
   await pipeline(createReadStream(path, { highWaterMark: 1024 * 1024 }), hash)
   return `sha256:${hash.digest('hex')}`

@@ -76,7 +76,7 @@ describe('downloadBlob', () => {
   it('resumes after a disconnect at any byte', async () => {
     const cuts = Array.from({ length: 12 }, () => Math.floor(Math.random() * 60_000))
     hub.faults = cuts.map((cutResponseAfter) => ({ cutResponseAfter }))
-    const path = await downloadBlob(blob, folder, options({ maximumFruitlessAttempts: 100 }))
+    const path = await downloadBlob(blob, folder, options({ maxStalledAttempts: 100 }))
     expect((await readFile(path)).equals(BYTES), `cuts at ${cuts.join(', ')}`).toBe(true)
     const starts = hub.requests.map(({ range }) => Number(/\d+/.exec(range ?? '0')?.[0]))
     expect(starts).toEqual([...starts].sort((a, b) => a - b))
@@ -197,7 +197,7 @@ describe('downloadBlob', () => {
 
   it('fails after the maximum number of attempts without progress', async () => {
     hub.faults = Array.from({ length: 9 }, () => ({ status: 503, title: 'Busy' }))
-    const attempt = downloadBlob(blob, folder, options({ maximumFruitlessAttempts: 3 }))
+    const attempt = downloadBlob(blob, folder, options({ maxStalledAttempts: 3 }))
     await expect(attempt).rejects.toThrow('the hub answered 503 Busy')
     expect(hub.requests).toHaveLength(3)
   })
@@ -236,7 +236,7 @@ describe('download TLS', () => {
     http.destroy()
     const { authority } = await testCertificate()
     http = new HubHttp({ ...hub.endpoint, authority })
-    const attempt = downloadBlob(blob, folder, options({ maximumFruitlessAttempts: 1 }))
+    const attempt = downloadBlob(blob, folder, options({ maxStalledAttempts: 1 }))
     await expect(attempt).rejects.toThrow(/certificate/)
     expect(hub.requests).toEqual([])
   })

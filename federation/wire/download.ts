@@ -7,13 +7,13 @@ import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises
 import { join } from 'node:path'
 
 import { isDiskUnusable } from '../disk-errors.ts'
-import { sync, syncOrEmpty } from '../durable.ts'
+import { fsyncPath, syncOrTruncate } from '../durable.ts'
 import { Backoff, type BackoffOptions, sleep } from './backoff.ts'
-import { catchUp, receiveBody } from './body.ts'
-import { RunningDigest, digestHex, digestOfFile } from './digest.ts'
-import { type Pace, type Sender, byteCountHeader, readProblem } from './http.ts'
+import { replayIntoCheck, receiveBody } from './body.ts'
+import { RunningDigest, digestHex, computeFileDigest } from './digest.ts'
+import { type MinThroughput, type Sender, byteCountHeader, readProblem } from './http.ts'
 import { MAXIMUM_BLOB_BYTES, blobPath } from './names.ts'
-import { errorOfAnswer } from './pushback.ts'
+import { toRetryableError } from './pushback.ts'
 import type { VerifiedFiles } from './verified-files.ts'
 
 export interface BlobReference {
@@ -30,15 +30,15 @@ export interface DownloadOptions {
   /** Called before each backoff delay. */
   readonly onRetry?: (error: Error, waitMs: number) => void
   /** Maximum number of consecutive attempts without progress. */
-  readonly maximumFruitlessAttempts?: number
+  readonly maxStalledAttempts?: number
   readonly backoff?: BackoffOptions
-  readonly pace?: Pace
+  readonly pace?: MinThroughput
   /** Cache of verified files, to avoid hashing them again. */
   readonly verified?: VerifiedFiles
 }
 
 /** A non-retryable download failure. `reason` is a CamelCase code. */
-export class DownloadRefused extends Error {
+export class DownloadError extends Error {
   override readonly name = 'DownloadError'
   readonly reason: string
 
@@ -48,11 +48,11 @@ export class DownloadRefused extends Error {
   }
 }
 
-const DEFAULT_FRUITLESS_ATTEMPTS = 8
+const DEFAULT_STALLED_ATTEMPTS = 8
 /** Maximum number of completed downloads with a digest mismatch. */
 const MAXIMUM_CORRUPT = 3
 /** Retryable 4xx statuses: token rotation, timeout, overload. */
-const PASSING_STATUSES = new Set([401, 408, 425, 429])
+const RETRYABLE_STATUSES = new Set([401, 408, 425, 429])
 
 /** @returns the path of the complete, verified file in `folder` */
 export async function downloadBlob(
@@ -61,28 +61,28 @@ export async function downloadBlob(
   options: DownloadOptions,
 ): Promise<string> {
   const path = blobFile(folder, blob)
-  const partial = new Partial(partialFile(path))
+  const partial = new PartialDownload(partialFile(path))
   await mkdir(folder, { recursive: true })
-  if (await isWhole(path, blob, options.verified)) return path
-  const patience = new Patience(options)
+  if (await isBlobComplete(path, blob, options.verified)) return path
+  const retries = new RetryPolicy(options)
   for (;;) {
-    const before = await sizeOf(partial.path)
+    const before = await fileSize(partial.path)
     try {
       await fetchRest(blob, partial, options)
       await rename(partial.path, path)
-      await sync(folder)
+      await fsyncPath(folder)
       await options.verified?.add(path)
       return path
     } catch (error) {
       options.signal.throwIfAborted()
-      const progress = (await sizeOf(partial.path)) > before
-      await patience.afterFailure(error, progress)
+      const progress = (await fileSize(partial.path)) > before
+      await retries.afterFailure(error, progress)
     }
   }
 }
 
 /** A partial download. Its running digest is cached between attempts to avoid re-reading the file. */
-class Partial {
+class PartialDownload {
   readonly path: string
   #digest: RunningDigest | undefined
 
@@ -93,11 +93,11 @@ class Partial {
   /** Returns the digest of the file's current contents. The caller owns it until it calls `keep`. */
   async take(file: FileHandle): Promise<RunningDigest> {
     const { size } = await file.stat()
-    const kept = this.#digest
+    const cached = this.#digest
     this.#digest = undefined
-    if (kept?.size === size) return kept
+    if (cached?.size === size) return cached
     const digest = new RunningDigest()
-    await catchUp(digest, file, size)
+    await replayIntoCheck(digest, file, size)
     return digest
   }
 
@@ -108,10 +108,10 @@ class Partial {
 }
 
 /** Decides whether to retry a failed attempt, and waits out the backoff. */
-class Patience {
+class RetryPolicy {
   readonly #options: DownloadOptions
   readonly #backoff: Backoff
-  #fruitless = 0
+  #stalled = 0
   #corrupt = 0
 
   constructor(options: DownloadOptions) {
@@ -120,32 +120,31 @@ class Patience {
   }
 
   async afterFailure(error: unknown, progress: boolean): Promise<void> {
-    const passing = passingError(error)
+    const retryable = requireRetryable(error)
     if (progress) this.#backoff.reset()
-    this.#fruitless = progress ? 0 : this.#fruitless + 1
-    if (passing instanceof BlobCorrupt) this.#corrupt += 1
-    if (this.#corrupt >= MAXIMUM_CORRUPT) throw new DownloadRefused('BlobCorrupt', passing.message)
-    if (this.#fruitless >= (this.#options.maximumFruitlessAttempts ?? DEFAULT_FRUITLESS_ATTEMPTS))
-      throw passing
-    const waitMs = this.#backoff.next(passing)
-    this.#options.onRetry?.(passing, waitMs)
+    this.#stalled = progress ? 0 : this.#stalled + 1
+    if (retryable instanceof BlobCorruptError) this.#corrupt += 1
+    if (this.#corrupt >= MAXIMUM_CORRUPT) throw new DownloadError('BlobCorrupt', retryable.message)
+    if (this.#stalled >= (this.#options.maxStalledAttempts ?? DEFAULT_STALLED_ATTEMPTS)) throw retryable
+    const waitMs = this.#backoff.next(retryable)
+    this.#options.onRetry?.(retryable, waitMs)
     await sleep(waitMs, this.#options.signal)
   }
 }
 
 /** Returns the error if it is retryable, and throws otherwise. */
-function passingError(error: unknown): Error {
-  if (!(error instanceof Error) || error instanceof DownloadRefused) throw error
+function requireRetryable(error: unknown): Error {
+  if (!(error instanceof Error) || error instanceof DownloadError) throw error
   if (!isDiskUnusable(error)) return error
-  throw new DownloadRefused('DiskUnusable', error.message, { cause: error })
+  throw new DownloadError('DiskUnusable', error.message, { cause: error })
 }
 
-class BlobCorrupt extends Error {}
+class BlobCorruptError extends Error {}
 
 /** Returns a blob's local path. Throws if its declared size is out of range. */
 export function blobFile(folder: string, blob: BlobReference): string {
   if (!Number.isSafeInteger(blob.size) || blob.size < 0 || blob.size > MAXIMUM_BLOB_BYTES) {
-    throw new DownloadRefused(
+    throw new DownloadError(
       'BlobTooLarge',
       `blob ${blob.digest} declares ${blob.size} bytes; expected 0 to ${MAXIMUM_BLOB_BYTES}`,
     )
@@ -159,16 +158,24 @@ export function partialFile(path: string): string {
 }
 
 /** Whether the file matches the blob's size and digest. Skips hashing if it is in the verified cache. */
-export async function isWhole(path: string, blob: BlobReference, verified?: VerifiedFiles): Promise<boolean> {
+export async function isBlobComplete(
+  path: string,
+  blob: BlobReference,
+  verified?: VerifiedFiles,
+): Promise<boolean> {
   if (await verified?.has(path)) return true
-  if ((await sizeOf(path)) !== blob.size) return false
-  if ((await digestOfFile(path).catch(() => '')) !== blob.digest) return false
+  if ((await fileSize(path)) !== blob.size) return false
+  if ((await computeFileDigest(path).catch(() => '')) !== blob.digest) return false
   await verified?.add(path)
   return true
 }
 
 /** Downloads the remaining bytes. On success the partial file is complete, verified and fsynced. */
-async function fetchRest(blob: BlobReference, partial: Partial, options: DownloadOptions): Promise<void> {
+async function fetchRest(
+  blob: BlobReference,
+  partial: PartialDownload,
+  options: DownloadOptions,
+): Promise<void> {
   await using file = await open(partial.path, constants.O_RDWR | constants.O_CREAT)
   if ((await file.stat()).size > blob.size) await file.truncate(0)
   let digest = await partial.take(file)
@@ -178,17 +185,17 @@ async function fetchRest(blob: BlobReference, partial: Partial, options: Downloa
     const request = { method: 'GET', path: blobPath(blob.digest), headers, signal } as const
     const response = await http.send(pace ? { ...request, pace } : request)
     try {
-      digest = await atStartOfBody(response, file, { blob, digest })
+      digest = await alignWithResponse(response, file, { blob, digest })
       await receive(response, file, { blob, digest })
     } finally {
       response.destroy()
       if ((await file.stat()).size === digest.size) partial.keep(digest)
     }
   }
-  await syncOrEmpty(file)
+  await syncOrTruncate(file)
   if (digest.value() === blob.digest) return
   await rm(partial.path, { force: true })
-  throw new BlobCorrupt(`blob ${blob.digest}: the bytes received have the digest ${digest.value()}`)
+  throw new BlobCorruptError(`blob ${blob.digest}: the bytes received have the digest ${digest.value()}`)
 }
 
 interface Position {
@@ -202,13 +209,14 @@ async function receive(
   file: FileHandle,
   { blob, digest }: Position,
 ): Promise<void> {
-  const room = blob.size - digest.size
+  const remaining = blob.size - digest.size
   const announced = byteCountHeader(response.headers, 'content-length')
-  if (announced !== undefined && announced !== room) throw tooLong(blob, digest.size + announced)
-  const end = await receiveBody(response, { file, check: digest, room })
+  if (announced !== undefined && announced !== remaining)
+    throw sizeMismatchError(blob, digest.size + announced)
+  const end = await receiveBody(response, { file, check: digest, room: remaining })
   if (end === 'tooLong') {
     await file.truncate(0)
-    throw tooLong(blob)
+    throw sizeMismatchError(blob)
   }
   if (digest.size < blob.size) {
     const cause = response.errored?.message ?? 'the connection ended'
@@ -217,7 +225,7 @@ async function receive(
 }
 
 /** Checks the status and aligns the file with the start of the response body. Returns the file's digest. */
-async function atStartOfBody(
+async function alignWithResponse(
   response: IncomingMessage,
   file: FileHandle,
   { blob, digest }: Position,
@@ -238,26 +246,26 @@ async function atStartOfBody(
       await file.truncate(0)
       throw new Error(`blob ${blob.digest}: the hub rejected the range starting at byte ${digest.size}`)
     default:
-      throw await failure(response, blob)
+      throw await toResponseError(response, blob)
   }
 }
 
-async function failure(response: IncomingMessage, blob: BlobReference): Promise<Error> {
+async function toResponseError(response: IncomingMessage, blob: BlobReference): Promise<Error> {
   const status = response.statusCode ?? 0
   const { title, detail } = await readProblem(response)
   const message = `blob ${blob.digest}: the hub answered ${status} ${title}: ${detail}`
-  const passing = status >= 500 || PASSING_STATUSES.has(status)
-  return passing ? errorOfAnswer(message, response) : new DownloadRefused(title, message)
+  const retryable = status >= 500 || RETRYABLE_STATUSES.has(status)
+  return retryable ? toRetryableError(message, response) : new DownloadError(title, message)
 }
 
-function tooLong(blob: BlobReference, bytes?: number): DownloadRefused {
-  return new DownloadRefused(
+function sizeMismatchError(blob: BlobReference, bytes?: number): DownloadError {
+  return new DownloadError(
     'BlobSizeMismatch',
     `blob ${blob.digest}: expected ${blob.size} bytes, but the hub sent ${bytes ?? 'more'}`,
   )
 }
 
-async function sizeOf(path: string): Promise<number> {
+async function fileSize(path: string): Promise<number> {
   try {
     return (await stat(path)).size
   } catch {

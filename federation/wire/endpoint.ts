@@ -20,7 +20,7 @@ export interface HubEndpoint {
   /** Called for every request, because tokens rotate. */
   readonly readToken: () => Promise<string>
   /** Called when the server rejects the token. */
-  readonly onRefused?: () => void
+  readonly onTokenRejected?: () => void
   /** An optional HTTP proxy. */
   readonly proxy?: URL | undefined
 }
@@ -49,12 +49,12 @@ export interface ServerIdentity {
 /** Returns the TLS options that authenticate this endpoint's server. */
 export function serverIdentity({ authority, serverName, pinned }: HubEndpoint): ServerIdentity {
   const servername = serverName ?? HUB_SERVER_NAME
-  const only = pinned === true ? new X509Certificate(authority).raw : undefined
+  const pinnedDer = pinned === true ? new X509Certificate(authority).raw : undefined
   return {
     ca: authority,
     servername,
     checkServerIdentity: (_host, certificate) => {
-      if (only && !only.equals(certificate.raw))
+      if (pinnedDer && !pinnedDer.equals(certificate.raw))
         return new Error('the server certificate does not match the pinned certificate')
       return checkServerIdentity(servername, certificate)
     },

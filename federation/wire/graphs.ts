@@ -2,7 +2,7 @@
 import type { Blob, CompiledGraphs } from './generated/tributary.ts'
 
 /** Returns the blobs that are set, keyed by field name. */
-export function presentGraphs(graphs: CompiledGraphs | undefined): Record<string, Blob> {
+export function listGraphBlobs(graphs: CompiledGraphs | undefined): Record<string, Blob> {
   const fields: Record<string, Blob | undefined> = { ...graphs }
   return Object.fromEntries(Object.entries(fields).flatMap(([field, blob]) => (blob ? [[field, blob]] : [])))
 }

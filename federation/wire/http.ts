@@ -14,15 +14,15 @@ import type { Pacer } from './pacer.ts'
 const MAXIMUM_PROBLEM_BYTES = 64 * 1024
 
 /** Minimum throughput. A connection is aborted if it transfers less than `minimumBytes` in any window. */
-export interface Pace {
+export interface MinThroughput {
   readonly windowMs: number
   readonly minimumBytes: number
 }
 
 /** Including the check interval, a dead connection is detected within 28 s. */
-export const DEFAULT_PACE: Pace = { windowMs: 24_000, minimumBytes: 1024 }
+export const DEFAULT_MIN_THROUGHPUT: MinThroughput = { windowMs: 24_000, minimumBytes: 1024 }
 /** Number of throughput checks per window. */
-export const LOOKS_IN_A_WINDOW = 6
+export const CHECKS_PER_WINDOW = 6
 /** TCP keepalive delay for idle pooled connections, so that requests rarely start on a dead one. */
 const PROBE_IDLE_MS = 15_000
 
@@ -33,7 +33,7 @@ export interface HubRequest {
   /** Writes the body at the pacer's rate. The headers must include `content-length`. */
   readonly body?: (outgoing: Writable, pacer: Pacer | undefined) => Promise<void>
   readonly signal: AbortSignal
-  readonly pace?: Pace
+  readonly pace?: MinThroughput
 }
 
 /** The problem details of an error response (RFC 9457). */
@@ -90,10 +90,10 @@ export class HubHttp {
         authorization: `Bearer ${token}`,
       },
     })
-    watchPace(outgoing, hubRequest.pace ?? DEFAULT_PACE)
+    abortOnStall(outgoing, hubRequest.pace ?? DEFAULT_MIN_THROUGHPUT)
     const { body } = hubRequest
     const response = await exchange(outgoing, body && (async () => body(outgoing, this.#pacer)))
-    if (response.statusCode === 401) this.#hub.onRefused?.()
+    if (response.statusCode === 401) this.#hub.onTokenRejected?.()
     return response
   }
 
@@ -126,21 +126,21 @@ export async function exchange(
   return response
 }
 
-export function watchPace(outgoing: ClientRequest, pace: Pace): void {
-  const moved = () => (outgoing.socket ? outgoing.socket.bytesRead + outgoing.socket.bytesWritten : 0)
+export function abortOnStall(outgoing: ClientRequest, pace: MinThroughput): void {
+  const transferred = () => (outgoing.socket ? outgoing.socket.bytesRead + outgoing.socket.bytesWritten : 0)
   /** Byte counts at each check in the window, oldest first. */
-  let looks = [0]
+  let samples = [0]
   outgoing.once('socket', () => {
-    looks = looks.map(moved)
+    samples = samples.map(transferred)
   })
   const timer = setInterval(() => {
-    looks.push(moved())
-    if (looks.length <= LOOKS_IN_A_WINDOW) return
-    const [before = 0] = looks.splice(0, 1)
-    if (moved() - before >= pace.minimumBytes) return
+    samples.push(transferred())
+    if (samples.length <= CHECKS_PER_WINDOW) return
+    const [before = 0] = samples.splice(0, 1)
+    if (transferred() - before >= pace.minimumBytes) return
     const limit = `${pace.minimumBytes} bytes in ${pace.windowMs / 1000} s`
     outgoing.destroy(new Error(`the connection stalled: fewer than ${limit} moved`))
-  }, pace.windowMs / LOOKS_IN_A_WINDOW)
+  }, pace.windowMs / CHECKS_PER_WINDOW)
   outgoing.once('close', () => {
     clearInterval(timer)
   })

@@ -18,7 +18,7 @@ export const CONTROLLER_SERVER_NAME = 'tributary-controller'
  * Idle reasons that do not cancel work: training continues, and the update waits until the parent requests it. Any
  * other reason makes the training pod abandon its current task.
  */
-export const PATIENT_IDLE_REASONS: ReadonlySet<string> = new Set([
+export const WAITING_IDLE_REASONS: ReadonlySet<string> = new Set([
   'WaitingForRound',
   'CompilingTraining',
   'WaitingForController',

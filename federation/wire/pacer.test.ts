@@ -45,10 +45,10 @@ describe('Pacer at 1000 bytes per second', () => {
     const pacer = new Pacer(1000)
     let [now, total] = [0, 0]
     while (now < 20_000) {
-      total += pacer.pieceBytes
-      now += pacer.waitMs(pacer.pieceBytes, now)
+      total += pacer.chunkBytes
+      now += pacer.waitMs(pacer.chunkBytes, now)
     }
-    expect(total).toBeLessThanOrEqual(1000 * 20 + 100 + pacer.pieceBytes)
-    expect(total).toBeGreaterThanOrEqual(1000 * 20 - pacer.pieceBytes)
+    expect(total).toBeLessThanOrEqual(1000 * 20 + 100 + pacer.chunkBytes)
+    expect(total).toBeGreaterThanOrEqual(1000 * 20 - pacer.chunkBytes)
   })
 })

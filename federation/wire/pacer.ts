@@ -2,11 +2,11 @@
 // receiver) may catch up on at most 100 ms, so the rate is barely exceeded in any one second.
 
 /** A lower rate would be indistinguishable from a stalled connection. */
-export const LEAST_BYTES_PER_SECOND = 1024
+export const MIN_BYTES_PER_SECOND = 1024
 
-const MAKE_UP_MS = 100
+const MAX_CATCH_UP_MS = 100
 /** Keeps the delays between chunks short. */
-const PIECES_A_SECOND = 8
+const CHUNKS_PER_SECOND = 8
 
 export class Pacer {
   readonly bytesPerSecond: number
@@ -18,13 +18,13 @@ export class Pacer {
   }
 
   /** Maximum number of bytes to send between two delays. */
-  get pieceBytes(): number {
-    return Math.ceil(this.bytesPerSecond / PIECES_A_SECOND)
+  get chunkBytes(): number {
+    return Math.ceil(this.bytesPerSecond / CHUNKS_PER_SECOND)
   }
 
   /** Returns the delay after sending `bytes`. @param nowMs from a monotonic clock */
   waitMs(bytes: number, nowMs: number): number {
-    this.#dueMs = Math.max(this.#dueMs, nowMs - MAKE_UP_MS) + (1000 * bytes) / this.bytesPerSecond
+    this.#dueMs = Math.max(this.#dueMs, nowMs - MAX_CATCH_UP_MS) + (1000 * bytes) / this.bytesPerSecond
     return Math.max(0, this.#dueMs - nowMs)
   }
 }

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { Piece } from './generated/tributary.ts'
-import { joined, MAXIMUM_JOINED_BYTES, piecesOf } from './pieces.ts'
+import { joinPieces, MAXIMUM_JOINED_BYTES, splitIntoPieces } from './pieces.ts'
 
 const KIB = 1024
 
-async function* streamOf(pieces: readonly Piece[]): AsyncGenerator<Piece> {
+async function* toStream(pieces: readonly Piece[]): AsyncGenerator<Piece> {
   yield* pieces
 }
 
@@ -16,17 +16,17 @@ it.each([
   { bytes: 3_000 * KIB, pieces: 12 },
 ])('splits a message of $bytes bytes into $pieces pieces and reassembles it', async ({ bytes, pieces }) => {
   const message = Buffer.from(Uint8Array.from({ length: bytes }, (_, index) => index % 251))
-  const sent = piecesOf(message)
+  const sent = splitIntoPieces(message)
   expect(sent).toHaveLength(pieces)
   for (const piece of sent) expect(Piece.encode(piece).finish().byteLength).toBeLessThan(257 * KIB)
-  expect((await joined(streamOf(sent))).equals(message)).toBe(true)
+  expect((await joinPieces(toStream(sent))).equals(message)).toBe(true)
 })
 
 it.each([
-  { what: 'whose last piece is missing', sent: piecesOf(Buffer.alloc(600 * KIB)).slice(0, -1) },
+  { what: 'whose last piece is missing', sent: splitIntoPieces(Buffer.alloc(600 * KIB)).slice(0, -1) },
   { what: 'with no pieces', sent: [] },
 ])('rejects a message $what', async ({ sent }) => {
-  await expect(joined(streamOf(sent))).rejects.toThrow('the message is incomplete')
+  await expect(joinPieces(toStream(sent))).rejects.toThrow('the message is incomplete')
 })
 
 it('rejects an oversized message at its first piece', async () => {
@@ -38,6 +38,6 @@ it('rejects an oversized message at its first piece', async () => {
       yield await Promise.resolve(piece)
     }
   }
-  await expect(joined(pieces())).rejects.toThrow('8388618 bytes is too large: at most 8388608')
+  await expect(joinPieces(pieces())).rejects.toThrow('8388618 bytes is too large: at most 8388608')
   expect(taken).toHaveLength(1)
 })

@@ -6,7 +6,7 @@ const PIECE_BYTES = 256 * 1024
 /** Enough for 50,000 nodes. A plan of this size still fits in a record on the hub's disk. */
 export const MAXIMUM_JOINED_BYTES = 8 * 1024 * 1024
 
-export function piecesOf(message: Uint8Array): Piece[] {
+export function splitIntoPieces(message: Uint8Array): Piece[] {
   const whole = Buffer.from(message.buffer, message.byteOffset, message.byteLength)
   const count = Math.max(1, Math.ceil(whole.byteLength / PIECE_BYTES))
   return Array.from({ length: count }, (_, index) => {
@@ -16,7 +16,7 @@ export function piecesOf(message: Uint8Array): Piece[] {
 }
 
 /** Reassembles a message. Rejects if it is too large or incomplete. */
-export async function joined(pieces: AsyncIterable<Piece>): Promise<Buffer> {
+export async function joinPieces(pieces: AsyncIterable<Piece>): Promise<Buffer> {
   const parts: Buffer[] = []
   let [bytes, left] = [0, 1]
   for await (const piece of pieces) {

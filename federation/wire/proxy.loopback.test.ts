@@ -42,7 +42,7 @@ it("tunnels gRPC calls through the proxy and verifies the hub's certificate", as
     stream.on('data', ({ kind }: Assignment) => resolve(kind?.$case ?? 'nothing'))
     stream.on('error', (error) => resolve(error.message))
   })
-  expect([answer, proxy.asked, proxy.credentials]).toEqual(['idle', ['localhost:1'], ['edge:p@ss']])
+  expect([answer, proxy.targets, proxy.credentials]).toEqual(['idle', ['localhost:1'], ['edge:p@ss']])
 })
 
 it('tunnels HTTP requests over one proxy connection and still detects stalls', async () => {
@@ -57,7 +57,7 @@ it('tunnels HTTP requests over one proxy connection and still detects stalls', a
     const response = await http.send({ method: 'GET', path, signal })
     expect(Buffer.concat((await response.toArray()) as Buffer[]).equals(bytes)).toBe(true)
   }
-  expect([proxy.asked, proxy.credentials]).toEqual([['localhost:1'], ['edge:p@ss']])
+  expect([proxy.targets, proxy.credentials]).toEqual([['localhost:1'], ['edge:p@ss']])
   hub.faults = [{ silent: true }]
   await expect(http.send({ method: 'GET', path, signal, pace })).rejects.toThrow('stalled')
 })

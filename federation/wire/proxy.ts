@@ -11,9 +11,9 @@ interface Target {
 
 /** Returns undefined for a direct connection. Throws unless the proxy has the form `http://host:port`. */
 export function proxyFor(target: Target, environment: Environment): URL | undefined {
-  const [name, text] = first(environment, 'https_proxy', 'HTTPS_PROXY')
-  const [, exceptions] = first(environment, 'no_proxy', 'NO_PROXY')
-  if (text === '' || exceptions.split(/[\s,]+/).some((exception) => isMeant(target, exception)))
+  const [name, text] = readVariable(environment, 'https_proxy', 'HTTPS_PROXY')
+  const [, exceptions] = readVariable(environment, 'no_proxy', 'NO_PROXY')
+  if (text === '' || exceptions.split(/[\s,]+/).some((exception) => matchesNoProxy(target, exception)))
     return undefined
   const proxy = URL.parse(text.includes('://') ? text : `http://${text}`)
   if (proxy?.protocol === 'http:' && proxy.hostname !== '') return proxy
@@ -26,23 +26,23 @@ export function proxyAddress({ hostname, port }: URL): string {
   return `${hostname}:${port === '' ? '80' : port}`
 }
 
-function first(environment: Environment, ...names: readonly [string, string]): [string, string] {
+function readVariable(environment: Environment, ...names: readonly [string, string]): [string, string] {
   const name = names.find((one) => environment[one]) ?? names[0]
   return [name, environment[name]?.trim() ?? '']
 }
 
 /** Matches a NO_PROXY entry: `*`, an IP, a CIDR range, or a domain and subdomains. All but ranges allow a port. */
-function isMeant({ host, port }: Target, exception: string): boolean {
+function matchesNoProxy({ host, port }: Target, exception: string): boolean {
   if (exception === '') return false
   const [, name = exception, onlyPort] = isIP(exception) ? [] : (/^(.*):(\d+)$/.exec(exception) ?? [])
   if (onlyPort !== undefined && Number(onlyPort) !== port) return false
-  const [wanted, given] = [plain(name), plain(host)]
-  if (wanted === '' || wanted === given) return true
-  return isIP(given) === 0 ? given.endsWith(`.${wanted}`) : isWithin(given, wanted)
+  const [pattern, given] = [normalizeHost(name), normalizeHost(host)]
+  if (pattern === '' || pattern === given) return true
+  return isIP(given) === 0 ? given.endsWith(`.${pattern}`) : isWithin(given, pattern)
 }
 
 /** Lowercases a name and strips brackets, a leading `*.` or `.`, and a trailing dot. */
-function plain(name: string): string {
+function normalizeHost(name: string): string {
   return name
     .toLowerCase()
     .replace(/^\[(.*)\]$/, '$1')
@@ -52,9 +52,9 @@ function plain(name: string): string {
 
 function isWithin(address: string, range: string): boolean {
   const [network = '', length] = range.split('/')
-  const most = { 0: -1, 4: 32, 6: 128 }[isIP(network)] ?? -1
-  if (length === undefined || !/^\d{1,3}$/.test(length) || Number(length) > most) return false
+  const maxPrefix = { 0: -1, 4: 32, 6: 128 }[isIP(network)] ?? -1
+  if (length === undefined || !/^\d{1,3}$/.test(length) || Number(length) > maxPrefix) return false
   const list = new BlockList()
-  list.addSubnet(network, Number(length), most === 32 ? 'ipv4' : 'ipv6')
+  list.addSubnet(network, Number(length), maxPrefix === 32 ? 'ipv4' : 'ipv6')
   return list.check(address, isIP(address) === 4 ? 'ipv4' : 'ipv6')
 }

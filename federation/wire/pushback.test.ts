@@ -3,25 +3,25 @@ import { expect, it } from 'vitest'
 
 import { Backoff } from './backoff.ts'
 import { PUSHBACK_TRAILER } from './names.ts'
-import { errorOfAnswer } from './pushback.ts'
+import { toRetryableError } from './pushback.ts'
 
-function refusedCall(value: string): Error {
+function rejectedCall(value: string): Error {
   const metadata = new Metadata()
   metadata.set(PUSHBACK_TRAILER, value)
   return Object.assign(new Error('full'), { metadata })
 }
 
-const refusedRequest = (value: string | undefined): Error =>
-  errorOfAnswer('full', { headers: { 'retry-after': value } })
+const rejectedRequest = (value: string | undefined): Error =>
+  toRetryableError('full', { headers: { 'retry-after': value } })
 
 it.each([
-  ['a gRPC pushback trailer', refusedCall('30000'), 0, 30_000],
-  ['a gRPC pushback trailer, with jitter', refusedCall('30000'), 0.5, 37_500],
-  ['a Retry-After header', refusedRequest('30'), 0.5, 37_500],
-  ['an excessive Retry-After', refusedRequest('999999'), 0, 600_000],
-  ['a Retry-After date, which is ignored', refusedRequest('Wed, 21 Oct 2026 07:28:00 GMT'), 0, 250],
-  ['a negative pushback, which is ignored', refusedCall('-1'), 0, 250],
-  ['a response without Retry-After', refusedRequest(undefined), 0, 250],
+  ['a gRPC pushback trailer', rejectedCall('30000'), 0, 30_000],
+  ['a gRPC pushback trailer, with jitter', rejectedCall('30000'), 0.5, 37_500],
+  ['a Retry-After header', rejectedRequest('30'), 0.5, 37_500],
+  ['an excessive Retry-After', rejectedRequest('999999'), 0, 600_000],
+  ['a Retry-After date, which is ignored', rejectedRequest('Wed, 21 Oct 2026 07:28:00 GMT'), 0, 250],
+  ['a negative pushback, which is ignored', rejectedCall('-1'), 0, 250],
+  ['a response without Retry-After', rejectedRequest(undefined), 0, 250],
   ['an unrelated error', new Error('reset'), 0, 250],
 ])('chooses the retry delay after %s', (_what, error, random, waitMs) => {
   expect(new Backoff(() => random).next(error)).toBe(waitMs)

@@ -5,10 +5,10 @@ import type { IncomingMessage } from 'node:http'
 import { PUSHBACK_TRAILER } from './names.ts'
 
 /** Caps the delay that a server can request. */
-const LONGEST_MS = 10 * 60_000
+const MAX_PUSHBACK_MS = 10 * 60_000
 
 /** An HTTP error response with a Retry-After header. */
-export class TurnedAway extends Error {
+export class RetryAfterError extends Error {
   override readonly name = 'RetryAfterError'
   readonly waitMs: number
 
@@ -19,10 +19,10 @@ export class TurnedAway extends Error {
 }
 
 /** Builds the error for a retryable response. */
-export function errorOfAnswer(message: string, { headers }: Pick<IncomingMessage, 'headers'>): Error {
+export function toRetryableError(message: string, { headers }: Pick<IncomingMessage, 'headers'>): Error {
   const seconds = headers['retry-after']
   return seconds !== undefined && /^\d{1,6}$/.test(seconds)
-    ? new TurnedAway(message, Number(seconds) * 1000)
+    ? new RetryAfterError(message, Number(seconds) * 1000)
     : new Error(message)
 }
 
@@ -31,8 +31,10 @@ export function errorOfAnswer(message: string, { headers }: Pick<IncomingMessage
  * @param random uniform in [0, 1)
  */
 export function pushbackMs(error: Error, random: number): number | undefined {
-  const asked = error instanceof TurnedAway ? error.waitMs : trailerMs(error)
-  return asked === undefined ? undefined : Math.ceil(Math.min(asked, LONGEST_MS) * (1 + random / 2))
+  const requested = error instanceof RetryAfterError ? error.waitMs : trailerMs(error)
+  return requested === undefined
+    ? undefined
+    : Math.ceil(Math.min(requested, MAX_PUSHBACK_MS) * (1 + random / 2))
 }
 
 function trailerMs(error: Error): number | undefined {

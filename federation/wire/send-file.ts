@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 import type { Pacer } from './pacer.ts'
 
-const PIECE_BYTES = 256 * 1024
+const CHUNK_BYTES = 256 * 1024
 
 /** The half-open range [start, end). */
 export interface ByteRange {
@@ -31,15 +31,15 @@ export async function sendFile(
   outgoing: Writable,
   { onSent, pacer }: SendOptions = {},
 ): Promise<void> {
-  const pieceBytes = Math.min(PIECE_BYTES, end - start, pacer?.pieceBytes ?? Infinity)
-  let [current, other] = [Buffer.allocUnsafeSlow(pieceBytes), Buffer.allocUnsafeSlow(pieceBytes)]
+  const chunkBytes = Math.min(CHUNK_BYTES, end - start, pacer?.chunkBytes ?? Infinity)
+  let [current, other] = [Buffer.allocUnsafeSlow(chunkBytes), Buffer.allocUnsafeSlow(chunkBytes)]
   let sent: Promise<void> = Promise.resolve()
   for (let at = start; at < end;) {
-    const piece = current.subarray(0, Math.min(pieceBytes, end - at))
-    const { bytesRead } = await file.read(piece, 0, piece.length, at)
+    const chunk = current.subarray(0, Math.min(chunkBytes, end - at))
+    const { bytesRead } = await file.read(chunk, 0, chunk.length, at)
     if (bytesRead === 0) throw new Error(`the file ends at byte ${at}, not at ${end}`)
     await sent
-    sent = write(outgoing, piece.subarray(0, bytesRead)).then(() => onSent?.(bytesRead))
+    sent = write(outgoing, chunk.subarray(0, bytesRead)).then(() => onSent?.(bytesRead))
     // Avoids an unhandled rejection while the loop is still reading the next chunk.
     sent.catch(() => undefined)
     at += bytesRead
@@ -52,10 +52,10 @@ export async function sendFile(
 /** Resolves when the buffer can be reused. Also watches 'close', because the write callback may never fire. */
 async function write(outgoing: Writable, bytes: Uint8Array): Promise<void> {
   await new Promise<void>((resolve, reject) => {
-    const gone = (): void => reject(new Error('the connection ended before everything was sent'))
-    outgoing.once('close', gone)
+    const onClose = (): void => reject(new Error('the connection ended before everything was sent'))
+    outgoing.once('close', onClose)
     outgoing.write(bytes, (error) => {
-      outgoing.off('close', gone)
+      outgoing.off('close', onClose)
       if (error) reject(error)
       else resolve()
     })

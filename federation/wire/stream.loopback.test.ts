@@ -49,43 +49,43 @@ afterEach(async () => {
   hub.close()
 })
 
-interface Kept {
+interface StreamLog {
   readonly messages: Assignment[]
   readonly errors: string[]
   send: (message: ParticipantMessage) => void
 }
 
-function keep(
+function openStream(
   endpoint: HubEndpoint,
   changes: Partial<StreamOptions<ParticipantMessage, Assignment>> = {},
-): Kept {
-  const kept: Kept = { messages: [], errors: [], send: () => {} }
+): StreamLog {
+  const observed: StreamLog = { messages: [], errors: [], send: () => {} }
   const stream = keepStreamOpen<ParticipantMessage, Assignment>({
     open: () => {
       const client = createHubClient(ParticipationClient, endpoint)
       return { call: client.participate(), close: () => client.close() }
     },
     onOpen: (send) => {
-      kept.send = send
+      observed.send = send
       send(hello)
     },
-    onMessage: (message) => kept.messages.push(message),
-    onRetry: (error) => kept.errors.push(error.message),
+    onMessage: (message) => observed.messages.push(message),
+    onRetry: (error) => observed.errors.push(error.message),
     random: () => 0,
     signal: stop.signal,
     backoff: { initialMs: 20, maximumMs: 40 },
     ...changes,
   })
   running.push(stream)
-  return kept
+  return observed
 }
 
 describe('keepStreamOpen', () => {
   it('sends a hello with the current token on every new stream', async () => {
     let count = 0
-    const kept = keep({ ...hub.endpoint, readToken: async () => `token-${++count}` })
+    const observed = openStream({ ...hub.endpoint, readToken: async () => `token-${++count}` })
     for (const streams of [1, 2, 3]) {
-      await expect.poll(() => kept.messages.length).toBe(streams)
+      await expect.poll(() => observed.messages.length).toBe(streams)
       await expect.poll(() => received.length).toBe(streams)
       hub.cutConnections()
     }
@@ -101,9 +101,9 @@ describe('keepStreamOpen', () => {
       call.write(idle('WaitingForRound'))
       call.end()
     }
-    const kept = keep(hub.endpoint)
-    await expect.poll(() => kept.messages.length).toBeGreaterThan(2)
-    expect(kept.errors[0]).toBe('the hub ended the stream')
+    const observed = openStream(hub.endpoint)
+    await expect.poll(() => observed.messages.length).toBeGreaterThan(2)
+    expect(observed.errors[0]).toBe('the hub ended the stream')
   })
 
   it('reconnects after the hub returns an error', async () => {
@@ -111,18 +111,18 @@ describe('keepStreamOpen', () => {
       if (metadata.length < 3) call.emit('error', { code: 7, details: 'NotThisPod' })
       else call.write(idle('WaitingForRound'))
     }
-    const kept = keep(hub.endpoint)
-    await expect.poll(() => kept.messages.length).toBe(1)
-    expect(kept.errors).toEqual(['7 PERMISSION_DENIED: NotThisPod', '7 PERMISSION_DENIED: NotThisPod'])
+    const observed = openStream(hub.endpoint)
+    await expect.poll(() => observed.messages.length).toBe(1)
+    expect(observed.errors).toEqual(['7 PERMISSION_DENIED: NotThisPod', '7 PERMISSION_DENIED: NotThisPod'])
   })
 
   it('reconnects when the first message times out', async () => {
     onCall = (call) => {
       if (metadata.length > 1) call.write(idle('WaitingForRound'))
     }
-    const kept = keep(hub.endpoint, { firstMessageMs: 300 })
-    await expect.poll(() => kept.messages.length).toBe(1)
-    expect(kept.errors).toContain('the hub sent nothing after the stream was opened')
+    const observed = openStream(hub.endpoint, { firstMessageMs: 300 })
+    await expect.poll(() => observed.messages.length).toBe(1)
+    expect(observed.errors).toContain('the hub sent nothing after the stream was opened')
   })
 
   it('reconnects when the link silently drops packets', async () => {
@@ -132,30 +132,30 @@ describe('keepStreamOpen', () => {
       const client = createHubClient(ParticipationClient, endpoint, { timeMs: 100, timeoutMs: 400 })
       return { call: client.participate(), close: () => client.close() }
     }
-    const kept = keep(endpoint, { open })
-    await expect.poll(() => kept.messages.length).toBe(1)
+    const observed = openStream(endpoint, { open })
+    await expect.poll(() => observed.messages.length).toBe(1)
     link.silence()
-    await expect.poll(() => kept.messages.length).toBe(2)
+    await expect.poll(() => observed.messages.length).toBe(2)
     link.close()
   })
 
   it('keeps retrying while the server is down', async () => {
-    const kept = keep({ ...hub.endpoint, port: 1 })
-    await expect.poll(() => kept.errors.length).toBeGreaterThan(3)
-    expect(kept.errors[0]).toContain('UNAVAILABLE')
+    const observed = openStream({ ...hub.endpoint, port: 1 })
+    await expect.poll(() => observed.errors.length).toBeGreaterThan(3)
+    expect(observed.errors[0]).toContain('UNAVAILABLE')
   })
 
   it('rejects a server certificate from a different CA', async () => {
     const { authority } = await testCertificate()
-    const kept = keep({ ...hub.endpoint, authority })
-    await expect.poll(() => kept.errors.length).toBeGreaterThan(0)
+    const observed = openStream({ ...hub.endpoint, authority })
+    await expect.poll(() => observed.errors.length).toBeGreaterThan(0)
     expect(metadata).toEqual([])
   })
 
   it('hints at a TLS-terminating proxy when certificate verification fails', async () => {
     const { certificate } = await createSelfSigned('elsewhere', Date.now())
-    const kept = keep({ ...hub.endpoint, authority: certificate })
-    await expect.poll(() => kept.errors[0]).toContain('must pass TCP through and not end TLS')
+    const observed = openStream({ ...hub.endpoint, authority: certificate })
+    await expect.poll(() => observed.errors[0]).toContain('must pass TCP through and not end TLS')
   })
 
   it('retries while the token is unreadable and connects once it can be read', async () => {
@@ -164,19 +164,19 @@ describe('keepStreamOpen', () => {
       if (!readable) throw new Error('no such file')
       return 'token'
     }
-    const kept = keep({ ...hub.endpoint, readToken })
-    await expect.poll(() => kept.errors.length).toBeGreaterThan(0)
+    const observed = openStream({ ...hub.endpoint, readToken })
+    await expect.poll(() => observed.errors.length).toBeGreaterThan(0)
     expect(metadata).toEqual([])
     readable = true
-    await expect.poll(() => kept.messages.length).toBe(1)
+    await expect.poll(() => observed.messages.length).toBe(1)
   })
 
   it("rejects with the signal's reason on abort and sends nothing more", async () => {
-    const kept = keep(hub.endpoint)
+    const observed = openStream(hub.endpoint)
     await expect.poll(() => received.length).toBe(1)
     stop.abort(new Error('stopped'))
     await expect(running[0]).rejects.toThrow('stopped')
-    kept.send(hello)
+    observed.send(hello)
     expect(received).toHaveLength(1)
   })
 })

@@ -3,7 +3,7 @@
 import type { ClientDuplexStream } from '@grpc/grpc-js'
 
 import { Backoff, type BackoffOptions, sleep } from './backoff.ts'
-import { withRemedy } from './foreign-certificate.ts'
+import { addTlsHint } from './foreign-certificate.ts'
 
 /** A newly opened call and its cleanup function. */
 export interface OpenCall<Request, Response> {
@@ -27,7 +27,7 @@ export interface StreamOptions<Request, Response> {
 
 export const FIRST_MESSAGE_MS = 30_000
 /** A stream that stays open this long resets the backoff. */
-export const GOOD_STREAM_MS = 10_000
+export const STABLE_STREAM_MS = 10_000
 
 /** Rejects only on abort, with the signal's reason. */
 export async function keepStreamOpen<Request, Response>(
@@ -36,11 +36,11 @@ export async function keepStreamOpen<Request, Response>(
   const backoff = new Backoff(options.random, options.backoff)
   for (;;) {
     options.signal.throwIfAborted()
-    const good = setTimeout(() => {
+    const stableTimer = setTimeout(() => {
       backoff.reset()
-    }, GOOD_STREAM_MS)
-    const error = await oneStream(options)
-    clearTimeout(good)
+    }, STABLE_STREAM_MS)
+    const error = await runStream(options)
+    clearTimeout(stableTimer)
     options.signal.throwIfAborted()
     const waitMs = backoff.next(error)
     options.onRetry(error, waitMs)
@@ -49,9 +49,9 @@ export async function keepStreamOpen<Request, Response>(
 }
 
 /** Runs one stream and resolves with the error that ended it. */
-async function oneStream<Request, Response>(options: StreamOptions<Request, Response>): Promise<Error> {
+async function runStream<Request, Response>(options: StreamOptions<Request, Response>): Promise<Error> {
   const { call, close } = options.open()
-  let over = false
+  let closed = false
   const abort = () => {
     call.cancel()
   }
@@ -64,22 +64,22 @@ async function oneStream<Request, Response>(options: StreamOptions<Request, Resp
       }, options.firstMessageMs ?? FIRST_MESSAGE_MS)
       call.on('data', (message: Response) => {
         clearTimeout(silence)
-        if (!over) options.onMessage(message)
+        if (!closed) options.onMessage(message)
       })
       const end = (error: Error) => {
         clearTimeout(silence)
-        resolve(withRemedy(error))
+        resolve(addTlsHint(error))
       }
       call.on('error', end)
       call.on('end', () => {
         end(new Error('the hub ended the stream'))
       })
       options.onOpen((message) => {
-        if (!over) call.write(message)
+        if (!closed) call.write(message)
       })
     })
   } finally {
-    over = true
+    closed = true
     options.signal.removeEventListener('abort', abort)
     call.cancel()
     close()

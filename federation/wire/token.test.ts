@@ -53,7 +53,7 @@ interface Changes {
 }
 
 /** An unsigned token with the claims that the API server issues. */
-function tokenOf({
+function createToken({
   audience = 'tributary-hub',
   pod = 'own',
   issued = 0,
@@ -87,13 +87,17 @@ describe('PodToken', () => {
     })
   })
 
-  const good = tokenOf()
+  const good = createToken()
   it.each([
-    { name: 'a newer token', next: tokenOf({ issued: 10 }), replaces: true },
-    { name: 'a token for another audience', next: tokenOf({ audience: 'api', issued: 10 }), replaces: false },
+    { name: 'a newer token', next: createToken({ issued: 10 }), replaces: true },
+    {
+      name: 'a token for another audience',
+      next: createToken({ audience: 'api', issued: 10 }),
+      replaces: false,
+    },
     { name: 'a token without an audience', next: withoutAudience, replaces: false },
-    { name: "another pod's token", next: tokenOf({ pod: 'other', issued: 10 }), replaces: false },
-    { name: 'an expired token', next: tokenOf({ issued: -2 * HOUR }), replaces: false },
+    { name: "another pod's token", next: createToken({ pod: 'other', issued: 10 }), replaces: false },
+    { name: 'an expired token', next: createToken({ issued: -2 * HOUR }), replaces: false },
     { name: 'a non-JWT token', next: 'a-word', replaces: false },
   ])('decides whether $name replaces a valid token: $replaces', async ({ next, replaces }) => {
     await writeFile(path, good)
@@ -120,11 +124,11 @@ describe('PodToken', () => {
   it('requests an exit only while the token is expired and not renewed', async () => {
     await writeFile(path, good)
     await token.read()
-    expect(await token.reasonToEnd()).toBeUndefined()
+    expect(await token.reasonToExit()).toBeUndefined()
     passed = HOUR
-    expect(await token.reasonToEnd()).toContain('expired at 2027-01-15T09:00:00.000Z and was not renewed')
-    await writeFile(path, tokenOf({ issued: HOUR }))
-    expect(await token.reasonToEnd()).toBeUndefined()
+    expect(await token.reasonToExit()).toContain('expired at 2027-01-15T09:00:00.000Z and was not renewed')
+    await writeFile(path, createToken({ issued: HOUR }))
+    expect(await token.reasonToExit()).toBeUndefined()
   })
 
   it('detects expiry from elapsed time when the wall clock is behind', async () => {
@@ -132,14 +136,14 @@ describe('PodToken', () => {
     await writeFile(path, good)
     await token.read()
     passed = HOUR
-    expect(await token.reasonToEnd()).toContain('expired')
+    expect(await token.reasonToExit()).toContain('expired')
   })
 
   it.each([
-    { name: 'an expired token', text: tokenOf({ issued: -2 * HOUR }), want: 'expired' },
+    { name: 'an expired token', text: createToken({ issued: -2 * HOUR }), want: 'expired' },
     {
       name: "another pod's token",
-      text: tokenOf({ pod: 'other', lives: 24 * HOUR }),
+      text: createToken({ pod: 'other', lives: 24 * HOUR }),
       want: 'not issued to this pod',
     },
     { name: 'a token without an audience', text: withoutAudience, want: 'not issued to this pod' },
@@ -147,9 +151,9 @@ describe('PodToken', () => {
   ])('requests no exit in the first hour after starting with $name', async ({ text, want }) => {
     await writeFile(path, text)
     await token.read()
-    expect(await token.reasonToEnd()).toBeUndefined()
+    expect(await token.reasonToExit()).toBeUndefined()
     passed = HOUR
-    const reason = await token.reasonToEnd()
+    const reason = await token.reasonToExit()
     if (want === undefined) expect(reason).toBeUndefined()
     else expect(reason).toContain(want)
   })

@@ -9,7 +9,7 @@ import { TOKEN_AUDIENCE } from './names.ts'
 
 const MAXIMUM_TOKEN_BYTES = 64 * 1024
 /** If the process started without a valid token, restarting did not help, so wait this long before restarting again. */
-const PATIENCE_MS = 3_600_000
+const RESTART_DELAY_MS = 3_600_000
 
 const Claims = z.object({
   aud: z.union([z.string(), z.array(z.string())]).default([]),
@@ -41,8 +41,8 @@ export class PodToken {
   readonly #now: () => number
   readonly #steadyNow: () => number
   readonly #startedMs: number
-  #kept: Token | undefined
-  #patienceMs: number | undefined
+  #cached: Token | undefined
+  #restartDelayMs: number | undefined
 
   constructor(path: string, options: PodTokenOptions = {}) {
     const { podUid, now = Date.now, steadyNow = () => performance.now() } = options
@@ -54,23 +54,24 @@ export class PodToken {
   }
 
   async read(): Promise<string> {
-    const found = await this.#find().catch((error: unknown) => {
-      if (this.#kept) return this.#kept
+    const found = await this.#readFile().catch((error: unknown) => {
+      if (this.#cached) return this.#cached
       throw error
     })
-    if (found.text !== this.#kept?.text && this.#isBetter(found)) this.#kept = found
-    this.#patienceMs ??= this.#kept && !this.#hasExpired(this.#kept) ? 0 : PATIENCE_MS
-    return (this.#kept ?? found).text
+    if (found.text !== this.#cached?.text && this.#isBetter(found)) this.#cached = found
+    this.#restartDelayMs ??= this.#cached && !this.#hasExpired(this.#cached) ? 0 : RESTART_DELAY_MS
+    return (this.#cached ?? found).text
   }
 
   /**
    * Call this after the hub rejects the token. Returns a reason to exit if the token is expired or belongs to another
    * pod and the file offers no replacement.
    */
-  async reasonToEnd(): Promise<string | undefined> {
+  async reasonToExit(): Promise<string | undefined> {
     await this.read()
     const fault = this.#fault()
-    if (fault === undefined || this.#steadyNow() - this.#startedMs < (this.#patienceMs ?? 0)) return undefined
+    if (fault === undefined || this.#steadyNow() - this.#startedMs < (this.#restartDelayMs ?? 0))
+      return undefined
     return (
       `the token for the hub in ${this.#path} ${fault}, and the hub rejects it; exiting so that the restarted container ` +
       'gets a current token'
@@ -79,19 +80,19 @@ export class PodToken {
 
   /** Describes a problem that a new token would fix, if there is one. */
   #fault(): string | undefined {
-    if (!this.#kept) return 'was not issued to this pod for the hub'
-    const { claims } = this.#kept
-    if (!claims || !this.#hasExpired(this.#kept)) return undefined
+    if (!this.#cached) return 'was not issued to this pod for the hub'
+    const { claims } = this.#cached
+    if (!claims || !this.#hasExpired(this.#cached)) return undefined
     return `expired at ${new Date(claims.exp * 1000).toISOString()} and was not renewed`
   }
 
   #isBetter(found: Token): boolean {
-    const kept = this.#kept
-    if (!found.claims) return !kept?.claims
+    const cached = this.#cached
+    if (!found.claims) return !cached?.claims
     const { aud, 'kubernetes.io': kubernetes } = found.claims
     const uid = kubernetes?.pod?.uid
     const isOurs = [aud].flat().includes(TOKEN_AUDIENCE) && (uid ?? this.#podUid) === (this.#podUid ?? uid)
-    return isOurs && (!kept || this.#hasExpired(kept) || !this.#hasExpired(found))
+    return isOurs && (!cached || this.#hasExpired(cached) || !this.#hasExpired(found))
   }
 
   /** Checks both the wall clock and the elapsed lifetime, so that a slow clock cannot hide expiry. */
@@ -101,12 +102,12 @@ export class PodToken {
     return this.#now() >= exp * 1000 || this.#steadyNow() - seenMs >= (exp - iat) * 1000
   }
 
-  async #find(): Promise<Token> {
+  async #readFile(): Promise<Token> {
     const text = (await readStart(this.#path, MAXIMUM_TOKEN_BYTES)).toString('utf8').trim()
     if (!/^[\x21-\x7e]+$/.test(text)) {
       throw new Error(`token file ${this.#path}: expected one bearer token of printable characters`)
     }
-    return { text, claims: claimsOf(text), seenMs: this.#steadyNow() }
+    return { text, claims: decodeClaims(text), seenMs: this.#steadyNow() }
   }
 }
 
@@ -117,7 +118,7 @@ export function tokenFromFile(path: string): () => Promise<string> {
 }
 
 /** Decodes the claims without verifying them; the hub does that. */
-function claimsOf(token: string): Token['claims'] {
+function decodeClaims(token: string): Token['claims'] {
   try {
     return Claims.parse(decodeJwt(token))
   } catch {

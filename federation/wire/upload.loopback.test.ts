@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 
-import { digestOf } from './digest.ts'
+import { computeDigest } from './digest.ts'
 import { HubHttp } from './http.ts'
 import { updatePath } from './names.ts'
 import { Pacer } from './pacer.ts'
@@ -33,11 +33,11 @@ beforeEach(async () => {
     participant: 'node-a',
     path,
     size: BYTES.length,
-    digest: digestOf(BYTES),
+    digest: computeDigest(BYTES),
     samples: 120,
     steps: 12,
     loss: 0.25,
-    parameters: digestOf(Buffer.from('global parameters')),
+    parameters: computeDigest(Buffer.from('global parameters')),
   }
 })
 
@@ -82,7 +82,7 @@ describe('uploadUpdate', () => {
 
   it('sends the offer digest instead of training metadata for a partial sum', async () => {
     const { samples: _samples, steps: _steps, loss: _loss, ...file } = update
-    const members = digestOf(Buffer.from('the members'))
+    const members = computeDigest(Buffer.from('the members'))
     expect(await uploadUpdate({ ...file, members }, options())).toEqual({ kind: 'accepted' })
     const { headers } = hub.uploads.get(PATH)!
     expect(headers).toMatchObject({ 'update-members': members, 'update-parameters': update.parameters })
@@ -161,10 +161,10 @@ describe('uploadUpdate', () => {
   it.each([401, 429, 500, 503, 507])('retries after status %i', async (status) => {
     hub.faults = [{}, { status }]
     const onRefused = vi.fn()
-    const asked = new HubHttp({ ...hub.endpoint, onRefused })
-    expect(await uploadUpdate(update, options({ http: asked }))).toEqual({ kind: 'accepted' })
+    const client = new HubHttp({ ...hub.endpoint, onTokenRejected: onRefused })
+    expect(await uploadUpdate(update, options({ http: client }))).toEqual({ kind: 'accepted' })
     expect(onRefused).toHaveBeenCalledTimes(status === 401 ? 1 : 0)
-    asked.destroy()
+    client.destroy()
   })
 
   it('reports the update as late when the round is closed', async () => {

@@ -5,10 +5,10 @@ import { open } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
 
 import { Backoff, type BackoffOptions, sleep } from './backoff.ts'
-import { type Pace, type Sender, byteCountHeader, readProblem } from './http.ts'
+import { type MinThroughput, type Sender, byteCountHeader, readProblem } from './http.ts'
 import { MAXIMUM_BLOB_BYTES, MAXIMUM_CHUNK_BYTES, UPLOAD_HEADERS, updatePath } from './names.ts'
 import type { Pacer } from './pacer.ts'
-import { errorOfAnswer } from './pushback.ts'
+import { toRetryableError } from './pushback.ts'
 import { type ByteRange, sendFile } from './send-file.ts'
 
 interface UpdateFile {
@@ -57,7 +57,7 @@ export interface UploadOptions {
   /** Maximum body size per request. */
   readonly chunkBytes?: number
   readonly backoff?: BackoffOptions | undefined
-  readonly pace?: Pace
+  readonly pace?: MinThroughput
 }
 
 /** The result of one request: a final outcome, or the number of bytes that the hub has persisted. */
@@ -72,24 +72,28 @@ export async function uploadUpdate(update: AnyUpdate, options: UploadOptions): P
   }
   let start: Step | undefined = update.neverSent === true ? { offset: 0 } : undefined
   const attempt = async () => {
-    const step = start ?? (await ask(update, options))
+    const step = start ?? (await queryOffset(update, options))
     start = undefined
     return await sendRest(step, update, options, onOffset)
   }
-  return await untilAnswered(attempt, options, backoff)
+  return await retryUntilAborted(attempt, options, backoff)
 }
 
 /** Identifies an update by its idempotency key and digest. */
-export type UpdateName = Pick<Update, 'campaign' | 'round' | 'participant' | 'digest'> &
+export type UpdateId = Pick<Update, 'campaign' | 'round' | 'participant' | 'digest'> &
   Partial<Pick<IntermediateUpdate, 'members'>>
 
 /** Whether the hub has accepted exactly this update. Retries until the hub responds; an unknown update gives false. */
-export async function isAccepted(update: UpdateName, options: UploadOptions): Promise<boolean> {
+export async function isAccepted(update: UpdateId, options: UploadOptions): Promise<boolean> {
   const backoff = new Backoff(options.random, options.backoff)
-  return await untilAnswered(async () => 'outcome' in (await ask(update, options)), options, backoff)
+  return await retryUntilAborted(
+    async () => 'outcome' in (await queryOffset(update, options)),
+    options,
+    backoff,
+  )
 }
 
-async function untilAnswered<Answer>(
+async function retryUntilAborted<Answer>(
   attempt: () => Promise<Answer>,
   options: UploadOptions,
   backoff: Backoff,
@@ -123,10 +127,10 @@ async function sendRest(
 }
 
 /** Queries the hub's persisted offset. */
-async function ask(update: UpdateName & { size?: number }, options: UploadOptions): Promise<Step> {
+async function queryOffset(update: UpdateId & { size?: number }, options: UploadOptions): Promise<Step> {
   const response = await options.http.send({
     method: 'HEAD',
-    path: pathOf(update),
+    path: toPath(update),
     headers: {
       [UPLOAD_HEADERS.digest]: update.digest,
       ...(update.members !== undefined && { [UPLOAD_HEADERS.members]: update.members }),
@@ -140,7 +144,7 @@ async function ask(update: UpdateName & { size?: number }, options: UploadOption
   }
   // A HEAD response has no body with the error, so continue with a PATCH to get the reason.
   if (isFinal(response.statusCode ?? 0)) return { offset: 0 }
-  throw errorOfAnswer(
+  throw toRetryableError(
     `failed to query the upload offset: the hub answered ${response.statusCode ?? 0}`,
     response,
   )
@@ -151,9 +155,9 @@ async function sendFrom(offset: number, update: AnyUpdate, options: UploadOption
   const range = { start: offset, end: offset + length }
   const response = await options.http.send({
     method: 'PATCH',
-    path: pathOf(update),
+    path: toPath(update),
     headers: {
-      ...describe(update),
+      ...updateHeaders(update),
       [UPLOAD_HEADERS.offset]: String(offset),
       'content-length': String(length),
     },
@@ -163,7 +167,7 @@ async function sendFrom(offset: number, update: AnyUpdate, options: UploadOption
     signal: options.signal,
     ...(options.pace && { pace: options.pace }),
   })
-  return await verdict(response, update, offset)
+  return await parseResponse(response, update, offset)
 }
 
 async function sendPart(
@@ -176,17 +180,17 @@ async function sendPart(
   await sendFile(file, range, outgoing, { pacer })
 }
 
-function describe(update: AnyUpdate): Record<string, string> {
+function updateHeaders(update: AnyUpdate): Record<string, string> {
   return {
     [UPLOAD_HEADERS.length]: String(update.size),
     [UPLOAD_HEADERS.digest]: update.digest,
     [UPLOAD_HEADERS.parameters]: update.parameters,
-    ...('members' in update ? { [UPLOAD_HEADERS.members]: update.members } : factsOf(update)),
+    ...('members' in update ? { [UPLOAD_HEADERS.members]: update.members } : trainingHeaders(update)),
     'content-type': 'application/octet-stream',
   }
 }
 
-function factsOf({ samples, steps, loss, initialLoss }: Update): Record<string, string> {
+function trainingHeaders({ samples, steps, loss, initialLoss }: Update): Record<string, string> {
   return {
     [UPLOAD_HEADERS.samples]: String(samples),
     [UPLOAD_HEADERS.steps]: String(steps),
@@ -195,7 +199,7 @@ function factsOf({ samples, steps, loss, initialLoss }: Update): Record<string, 
   }
 }
 
-async function verdict(response: IncomingMessage, update: AnyUpdate, sentFrom: number): Promise<Step> {
+async function parseResponse(response: IncomingMessage, update: AnyUpdate, sentFrom: number): Promise<Step> {
   const status = response.statusCode ?? 0
   if (status === 201 || status === 204) {
     response.resume()
@@ -205,7 +209,7 @@ async function verdict(response: IncomingMessage, update: AnyUpdate, sentFrom: n
   if (status === 409 && title === 'OffsetMismatch') return nextOffset(response.headers, update, sentFrom)
   if (status === 410) return { outcome: { kind: 'late', detail } }
   if (isFinal(status)) return { outcome: { kind: 'refused', reason: title, detail } }
-  throw errorOfAnswer(
+  throw toRetryableError(
     `failed to upload the update from byte ${sentFrom}: the hub answered ${status} ${title}: ${detail}`,
     response,
   )
@@ -237,7 +241,7 @@ function isFinal(status: number): boolean {
   return status >= 400 && status < 500 && ![401, 408, 425, 429].includes(status)
 }
 
-function pathOf(update: UpdateName): string {
+function toPath(update: UpdateId): string {
   return updatePath(update.campaign, update.round, update.participant)
 }
 

@@ -5,8 +5,8 @@ import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 
-const sourceFolder = import.meta.dirname
-const headers = path.resolve(sourceFolder, '../../node_modules/node-api-headers/include')
+const sourceDir = import.meta.dirname
+const headers = path.resolve(sourceDir, '../../node_modules/node-api-headers/include')
 const timeout = 120_000
 
 /** Values of `process.arch`. */
@@ -18,7 +18,7 @@ export function addonName(architecture: Architecture): string {
 }
 
 // -ffp-contract=off disables fused multiply-add, which keeps sums bit-identical to the TypeScript kernels.
-const always = [
+const commonFlags = [
   '-std=c11',
   '-O3',
   '-ffp-contract=off',
@@ -75,8 +75,8 @@ export async function buildAddon(
     const compile = async (source: string, name: string, flags: readonly string[] = []): Promise<void> => {
       const object = path.join(folder, `${name}.o`)
       objects.push(object)
-      const file = path.join(sourceFolder, source)
-      await run(compiler, [...always, ...flags, `-I${headers}`, '-c', file, '-o', object])
+      const file = path.join(sourceDir, source)
+      await run(compiler, [...commonFlags, ...flags, `-I${headers}`, '-c', file, '-o', object])
     }
     for (const source of common) await compile(`${source}.c`, source)
     for (const { name, flags } of variants[architecture]) {
@@ -95,15 +95,15 @@ export async function buildAddon(
 export async function ensureAddon(): Promise<void> {
   const architecture = process.arch
   if (process.platform !== 'linux' || (architecture !== 'x64' && architecture !== 'arm64')) return
-  const names = (await readdir(sourceFolder)).filter((name) => /\.[ch]$/.test(name))
-  const inputs = [...names.map((name) => path.join(sourceFolder, name)), import.meta.filename]
-  const own = path.join(sourceFolder, addonName(architecture))
-  const built = await modified(own)
-  const newest = Math.max(...(await Promise.all(inputs.map(modified))))
+  const names = (await readdir(sourceDir)).filter((name) => /\.[ch]$/.test(name))
+  const inputs = [...names.map((name) => path.join(sourceDir, name)), import.meta.filename]
+  const own = path.join(sourceDir, addonName(architecture))
+  const built = await getModifiedTime(own)
+  const newest = Math.max(...(await Promise.all(inputs.map(getModifiedTime))))
   if (built < newest) await buildAddon('cc', architecture, own)
 }
 
-async function modified(file: string): Promise<number> {
+async function getModifiedTime(file: string): Promise<number> {
   return stat(file).then(
     ({ mtimeMs }) => mtimeMs,
     () => 0,

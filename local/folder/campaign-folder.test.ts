@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { readCampaignFolder, type CampaignFolder } from './campaign-folder.ts'
-import { FolderRefused } from './refused.ts'
+import { InvalidFolderError } from './refused.ts'
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/digits', import.meta.url))
 
@@ -24,12 +24,12 @@ const write = (name: string, text: string | Buffer): void => {
 const change = (name: string, text: string, by: string): void => {
   write(name, readFileSync(join(folder, name), 'utf8').replace(text, by))
 }
-const refused = async (): Promise<readonly string[]> => {
+const readErrors = async (): Promise<readonly string[]> => {
   const error: unknown = await readCampaignFolder(folder).catch((reason: unknown) => reason)
-  expect(error).toBeInstanceOf(FolderRefused)
-  return (error as FolderRefused).lines
+  expect(error).toBeInstanceOf(InvalidFolderError)
+  return (error as InvalidFolderError).lines
 }
-const labelsOf = ({ nodes }: CampaignFolder): unknown =>
+const getNodeLabels = ({ nodes }: CampaignFolder): unknown =>
   nodes.map(({ metadata }) => [metadata.name, metadata.labels])
 
 describe('readCampaignFolder', () => {
@@ -43,7 +43,7 @@ describe('readCampaignFolder', () => {
       ['b', join(folder, 'data/b')],
     ])
     const edge = { 'node-role.kubernetes.io/edge': '' }
-    expect(labelsOf(campaign)).toEqual([
+    expect(getNodeLabels(campaign)).toEqual([
       ['a', { 'kubernetes.io/hostname': 'a', ...edge }],
       ['b', { 'kubernetes.io/hostname': 'b', ...edge }],
     ])
@@ -69,12 +69,12 @@ describe('readCampaignFolder', () => {
     ]
     write('manifests/more.yaml', objects.map((object) => JSON.stringify(object)).join('\n---\n'))
     const campaign = await readCampaignFolder(folder)
-    expect(labelsOf(campaign)).toEqual([
+    expect(getNodeLabels(campaign)).toEqual([
       ['a', { zone: 'north' }],
       ['b', expect.objectContaining({ 'kubernetes.io/hostname': 'b' })],
     ])
     expect(campaign.configMaps.map(({ binaryData }) => binaryData)).toEqual([{}])
-    expect(campaign.leftOut).toEqual(['Deployment "mine"'])
+    expect(campaign.ignored).toEqual(['Deployment "mine"'])
   })
 
   it('maps an HTTPS model URL to the local model file', async () => {
@@ -198,7 +198,7 @@ describe('readCampaignFolder validation', () => {
     },
   ])('rejects the folder if $because', async ({ of, says }) => {
     of()
-    const lines = (await refused()).join('\n')
-    for (const words of says) expect(lines).toContain(words)
+    const lines = (await readErrors()).join('\n')
+    for (const text of says) expect(lines).toContain(text)
   })
 })

@@ -8,14 +8,14 @@ import type { DeviceProfileSpec } from '#crds/device-profile.ts'
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import type { Fields } from '#crds/judge/schema.ts'
-import { attempt } from '#federation/files.ts'
+import { withFileErrors } from '#federation/files.ts'
 import type { ConfigMap, Node } from '#operator/kube/resources.ts'
-import { keyOf, type KubeObject } from '#operator/kube/types.ts'
-import { readJudged, titleOf } from './manifests.ts'
-import { configMapsOf, downloadsOf } from './model-files.ts'
-import { isServedBy, nodesOf } from './nodes.ts'
-import { referenceFaults } from './references.ts'
-import { FolderRefused } from './refused.ts'
+import { toKey, type KubeObject } from '#operator/kube/types.ts'
+import { readAndValidate, formatKindAndName } from './manifests.ts'
+import { buildModelConfigMaps, findLocalDownloads } from './model-files.ts'
+import { isServedBy, buildNodes } from './nodes.ts'
+import { validateReferences } from './references.ts'
+import { InvalidFolderError } from './refused.ts'
 
 export interface Manifest<Spec> extends KubeObject {
   spec: Spec
@@ -36,16 +36,16 @@ export interface CampaignFolder {
   /** Each device's data directory, by node name. */
   readonly data: ReadonlyMap<string, string>
   /** Kind and name of each manifest that a local run ignores. */
-  readonly leftOut: readonly string[]
+  readonly ignored: readonly string[]
   /** Warnings about manifests that are valid but cannot work. */
   readonly warnings: readonly string[]
 }
 
 /** Configures the virtual devices of a simulation. Not a manifest. */
 export const FLEET_FILE = 'fleet.yaml'
-const DATA_FOLDER = 'data'
-const MANIFESTS_FOLDER = 'manifests'
-export const NO_LABELS_SUIT =
+const DATA_DIR = 'data'
+const MANIFESTS_DIR = 'manifests'
+export const SELECTOR_CONFLICT_MESSAGE =
   'cannot generate labels that match every nodeSelector in these manifests; add a Node manifest with metadata.name and metadata.labels for each device'
 
 /** The device that serves the models if the folder has no campaign and no devices. */
@@ -64,11 +64,11 @@ export async function readCampaignFolder(
   { virtual, serve = false }: FolderOptions = {},
 ): Promise<CampaignFolder> {
   const { place, others, duplicates, found, warnings } = await readFolderManifests(folder)
-  const faults = [...duplicates, ...referenceFaults(folder, found, serve)]
-  if (faults.length > 0) throw new FolderRefused(faults)
-  const data = dataFolders(folder)
-  const own = virtual ? [] : (others.filter(({ kind }) => kind === 'Node') as unknown as Node[])
-  const nodes = devicesOf(folder, own, virtual ?? [...data.keys()], found)
+  const errors = [...duplicates, ...validateReferences(folder, found, serve)]
+  if (errors.length > 0) throw new InvalidFolderError(errors)
+  const data = listDataDirs(folder)
+  const nodeManifests = virtual ? [] : (others.filter(({ kind }) => kind === 'Node') as unknown as Node[])
+  const nodes = resolveNodes(folder, nodeManifests, virtual ?? [...data.keys()], found)
   return {
     ...found,
     path: folder,
@@ -77,7 +77,9 @@ export async function readCampaignFolder(
     nodes,
     data,
     ...(await readModelSources(found.models, others, [place, folder])),
-    leftOut: others.filter(({ kind }) => kind !== 'ConfigMap' && (kind !== 'Node' || virtual)).map(titleOf),
+    ignored: others
+      .filter(({ kind }) => kind !== 'ConfigMap' && (kind !== 'Node' || virtual))
+      .map(formatKindAndName),
   }
 }
 
@@ -87,10 +89,10 @@ export async function readModelSources(
   others: readonly Fields[],
   places: readonly string[],
 ): Promise<Pick<CampaignFolder, 'configMaps' | 'downloads'>> {
-  const given = others.filter(({ kind }) => kind === 'ConfigMap').map(inNamespace) as ConfigMap[]
+  const given = others.filter(({ kind }) => kind === 'ConfigMap').map(withDefaultNamespace) as ConfigMap[]
   return {
-    configMaps: [...given, ...(await configMapsOf(models, given, places))],
-    downloads: downloadsOf(models, places),
+    configMaps: [...given, ...(await buildModelConfigMaps(models, given, places))],
+    downloads: findLocalDownloads(models, places),
   }
 }
 
@@ -106,85 +108,85 @@ export interface FolderManifests extends Pick<CampaignFolder, 'warnings'> {
 
 /** Validates each manifest, but not the references between them. Throws InvalidFolderError or FileError. */
 export async function readFolderManifests(folder: string): Promise<FolderManifests> {
-  const names = await attempt(folder, 'read', async () => await Promise.resolve(readdirSync(folder)))
-  const place = names.includes(MANIFESTS_FOLDER) ? join(folder, MANIFESTS_FOLDER) : folder
-  const judged = await Promise.all(manifestFiles(place).map(readJudged))
-  const wrong = judged.flatMap(({ lines }) => lines)
-  if (wrong.length > 0) throw new FolderRefused(wrong)
-  const right = judged.flatMap((file) => file.right).map(inNamespace)
-  const others = judged.flatMap((file) => file.others)
+  const names = await withFileErrors(folder, 'read', async () => await Promise.resolve(readdirSync(folder)))
+  const place = names.includes(MANIFESTS_DIR) ? join(folder, MANIFESTS_DIR) : folder
+  const results = await Promise.all(listManifestFiles(place).map(readAndValidate))
+  const invalid = results.flatMap(({ errors: lines }) => lines)
+  if (invalid.length > 0) throw new InvalidFolderError(invalid)
+  const valid = results.flatMap((file) => file.valid).map(withDefaultNamespace)
+  const others = results.flatMap((file) => file.others)
   const ofKind = <Spec>(kind: string): Manifest<Spec>[] =>
-    right.filter((manifest) => manifest.kind === kind) as Manifest<Spec>[]
+    valid.filter((manifest) => manifest.kind === kind) as Manifest<Spec>[]
   const found = {
     profiles: ofKind<DeviceProfileSpec>('DeviceProfile'),
     models: ofKind<EdgeModelSpec>('EdgeModel'),
     rounds: ofKind<FederatedRoundSpec>('FederatedRound'),
   }
-  const duplicates = twice([...right, ...others.map(inNamespace)])
-  return { place, found, others, duplicates, warnings: judged.flatMap(({ warnings }) => warnings) }
+  const duplicates = findDuplicates([...valid, ...others.map(withDefaultNamespace)])
+  return { place, found, others, duplicates, warnings: results.flatMap(({ warnings }) => warnings) }
 }
 
-function devicesOf(
+function resolveNodes(
   folder: string,
-  own: readonly Node[],
+  nodeManifests: readonly Node[],
   names: readonly string[],
   found: Pick<CampaignFolder, 'profiles' | 'models' | 'rounds'>,
 ): Node[] {
   const onlyServes = found.rounds.length === 0
-  const isUnnamed = own.length + names.length === 0
-  const nodes = nodesOf(own, onlyServes && isUnnamed ? [DEFAULT_DEVICE] : names, found)
-  if (!nodes) throw new FolderRefused([NO_LABELS_SUIT])
+  const isUnnamed = nodeManifests.length + names.length === 0
+  const nodes = buildNodes(nodeManifests, onlyServes && isUnnamed ? [DEFAULT_DEVICE] : names, found)
+  if (!nodes) throw new InvalidFolderError([SELECTOR_CONFLICT_MESSAGE])
   if (nodes.length === 0) {
-    throw new FolderRefused([
-      `${join(folder, DATA_FOLDER)}: no devices found; expected one directory of data per device`,
+    throw new InvalidFolderError([
+      `${join(folder, DATA_DIR)}: no devices found; expected one directory of data per device`,
     ])
   }
   if (onlyServes && !nodes.some((node) => found.models.some((model) => isServedBy(model, node)))) {
-    throw new FolderRefused([
+    throw new InvalidFolderError([
       `${folder}: no Node matches spec.serving.nodeSelector of any EdgeModel; change the selector or the Node labels`,
     ])
   }
   return nodes
 }
 
-function manifestFiles(place: string): string[] {
+function listManifestFiles(place: string): string[] {
   const files = readdirSync(place).filter((name) => /\.(ya?ml|json)$/.test(name) && name !== FLEET_FILE)
   if (files.length === 0) {
-    throw new FolderRefused([`${place}: no manifests found; expected .yaml files`])
+    throw new InvalidFolderError([`${place}: no manifests found; expected .yaml files`])
   }
   return files.sort().map((name) => join(place, name))
 }
 
-function inNamespace(manifest: Fields): KubeObject {
+function withDefaultNamespace(manifest: Fields): KubeObject {
   const object = manifest as unknown as KubeObject
   if (object.kind === 'Node') return object
   return { ...object, metadata: { ...object.metadata, namespace: object.metadata.namespace ?? 'default' } }
 }
 
-function twice(objects: readonly KubeObject[]): string[] {
+function findDuplicates(objects: readonly KubeObject[]): string[] {
   const seen = new Set<string>()
   return objects.flatMap((object) => {
-    const key = `${object.kind} ${keyOf(object.metadata)}`
+    const key = `${object.kind} ${toKey(object.metadata)}`
     if (!seen.has(key)) {
       seen.add(key)
       return []
     }
-    return [`${titleOf(object as never)} is defined twice; rename one of them`]
+    return [`${formatKindAndName(object as never)} is defined twice; rename one of them`]
   })
 }
 
-export function dataFolders(folder: string): Map<string, string> {
-  const place = join(folder, DATA_FOLDER)
+export function listDataDirs(folder: string): Map<string, string> {
+  const place = join(folder, DATA_DIR)
   if (!existsSync(place)) return new Map()
   const entries = readdirSync(place, { withFileTypes: true })
   // Accept symlinks, so that users need not copy their data.
   const names = entries
     .filter((entry) => entry.isDirectory() || entry.isSymbolicLink())
     .map(({ name }) => name)
-  const wrong = names.filter((name) => !/^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$/.test(name))
-  if (wrong.length > 0) {
-    throw new FolderRefused(
-      wrong.map(
+  const invalid = names.filter((name) => !/^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$/.test(name))
+  if (invalid.length > 0) {
+    throw new InvalidFolderError(
+      invalid.map(
         (name) =>
           `${join(place, name)}: the directory name is not a valid device name; expected at most 63 lowercase letters, digits, - and .`,
       ),

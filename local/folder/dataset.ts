@@ -1,15 +1,19 @@
 // Resolves the data set configuration that a campaign's nodes receive: its location and the model's columns.
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { dataProfileOf } from '#operator/views.ts'
-import { type DatasetPart, datasetPart, modelPart } from '#operator/federated-round/model-part.ts'
+import { toDataProfile } from '#operator/views.ts'
+import {
+  type NodeDataset,
+  buildNodeDataset,
+  getModelDataConfig,
+} from '#operator/federated-round/model-part.ts'
 import type { CampaignFolder, Manifest } from './campaign-folder.ts'
-import { modelOf } from './model-of.ts'
+import { getCampaignModel } from './model-of.ts'
 
 /** Uses the first profile that defines the data set. Folder validation guarantees that one exists. */
-export function datasetOf(
+export function resolveDataset(
   folder: Pick<CampaignFolder, 'profiles' | 'models'>,
   round: Manifest<FederatedRoundSpec>,
-): DatasetPart {
+): NodeDataset {
   const { metadata, spec } = round
   const [datasets] = spec.participants.profiles
     .flatMap((name) =>
@@ -17,9 +21,9 @@ export function datasetOf(
         (profile) => profile.metadata.name === name && profile.metadata.namespace === metadata.namespace,
       ),
     )
-    .map((profile) => dataProfileOf(profile).spec.datasets)
-    .filter((held) => held.some(({ name }) => name === spec.dataset))
+    .map((profile) => toDataProfile(profile).spec.datasets)
+    .filter((profileDatasets) => profileDatasets.some(({ name }) => name === spec.dataset))
   const found = datasets?.find(({ name }) => name === spec.dataset)
   if (!found) throw new Error(`no profile has data set ${spec.dataset}`)
-  return datasetPart(found, modelPart(modelOf(folder, round).spec), datasets)
+  return buildNodeDataset(found, getModelDataConfig(getCampaignModel(folder, round).spec), datasets)
 }

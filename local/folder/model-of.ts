@@ -3,7 +3,7 @@ import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import type { CampaignFolder, Manifest } from './campaign-folder.ts'
 
 /** Returns the EdgeModel that a campaign trains. Folder validation guarantees that it exists. */
-export function modelOf(
+export function getCampaignModel(
   { models }: Pick<CampaignFolder, 'models'>,
   { metadata: { namespace }, spec }: Manifest<FederatedRoundSpec>,
 ): Manifest<EdgeModelSpec> {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { LabelSelector } from '#crds/kubernetes.ts'
-import { labelsFor } from './node-labels.ts'
+import { generateLabels } from './node-labels.ts'
 
 const edge: LabelSelector = { matchExpressions: [{ key: 'edge', operator: 'Exists' }] }
 
@@ -33,6 +33,6 @@ describe('generateLabels', () => {
     },
   ])('handles selectors that require $asks', ({ selectors, labels }) => {
     const expected = labels && { 'kubernetes.io/hostname': 'device-1', ...labels }
-    expect(labelsFor('device-1', selectors)).toEqual(expected)
+    expect(generateLabels('device-1', selectors)).toEqual(expected)
   })
 })

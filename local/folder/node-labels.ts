@@ -1,12 +1,12 @@
 // Generates labels for a device that has no Node manifest, so that it matches the folder's node selectors.
 import type { LabelSelector } from '#crds/kubernetes.ts'
-import { matches } from '#operator/selector.ts'
+import { matchesSelector } from '#operator/selector.ts'
 
 /** Always set, so that selecting nodes by hostname works as on a cluster. */
 const HOST_NAME = 'kubernetes.io/hostname'
 
 /** Returns undefined if the selectors conflict. */
-export function labelsFor(
+export function generateLabels(
   device: string,
   selectors: readonly LabelSelector[],
 ): Record<string, string> | undefined {
@@ -18,5 +18,5 @@ export function labelsFor(
     if (operator === 'Exists') labels[key] ??= ''
     else if (operator === 'In') labels[key] ??= values[0] ?? ''
   }
-  return selectors.every((selector) => matches(selector, labels)) ? labels : undefined
+  return selectors.every((selector) => matchesSelector(selector, labels)) ? labels : undefined
 }

@@ -1,24 +1,24 @@
 // Builds a folder's Nodes: its Node manifests, plus a generated Node for every other data directory.
 import type { LabelSelector } from '#crds/kubernetes.ts'
 import type { Node } from '#operator/kube/resources.ts'
-import { matches } from '#operator/selector.ts'
-import { labelsFor } from './node-labels.ts'
+import { matchesSelector } from '#operator/selector.ts'
+import { generateLabels } from './node-labels.ts'
 
-interface Selecting {
+interface SelectorSources {
   readonly profiles: readonly { spec: { nodeSelector?: LabelSelector | undefined } }[]
   readonly models: readonly { spec: { serving?: { nodeSelector: LabelSelector } | undefined } }[]
   readonly rounds: readonly { spec: { participants: { nodeSelector?: LabelSelector | undefined } } }[]
 }
 
-export function isServedBy({ spec }: Selecting['models'][number], { metadata }: Node): boolean {
-  return spec.serving !== undefined && matches(spec.serving.nodeSelector, metadata.labels ?? {})
+export function isServedBy({ spec }: SelectorSources['models'][number], { metadata }: Node): boolean {
+  return spec.serving !== undefined && matchesSelector(spec.serving.nodeSelector, metadata.labels ?? {})
 }
 
 /** Returns undefined if the selectors conflict, in which case the user must write Node manifests. */
-export function nodesOf(
+export function buildNodes(
   manifests: readonly Node[],
   devices: readonly string[],
-  { profiles, models, rounds }: Selecting,
+  { profiles, models, rounds }: SelectorSources,
 ): Node[] | undefined {
   const selectors = [
     ...profiles.map(({ spec }) => spec.nodeSelector),
@@ -26,11 +26,13 @@ export function nodesOf(
     ...rounds.map(({ spec }) => spec.participants.nodeSelector),
   ].filter((selector) => selector !== undefined)
   const named = new Set(manifests.map(({ metadata }) => metadata.name))
-  const made = devices
+  const generated = devices
     .filter((device) => !named.has(device))
     .map((name) => {
-      const labels = labelsFor(name, selectors)
+      const labels = generateLabels(name, selectors)
       return labels && { apiVersion: 'v1', kind: 'Node', metadata: { name, labels } }
     })
-  return made.includes(undefined) ? undefined : [...manifests, ...made.filter((node) => node !== undefined)]
+  return generated.includes(undefined)
+    ? undefined
+    : [...manifests, ...generated.filter((node) => node !== undefined)]
 }

@@ -7,7 +7,7 @@ import type { EdgeModelSpec } from '#crds/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
 import { hasLabels } from '#operator/federated-round/undeclared.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
-import { dataProfileOf } from '#operator/views.ts'
+import { toDataProfile } from '#operator/views.ts'
 
 interface Parts {
   readonly profiles: readonly (KubeObject & { spec: DeviceProfileSpec })[]
@@ -16,78 +16,85 @@ interface Parts {
 }
 
 /** @param serve accept a folder that only serves models and has no campaign */
-export function referenceFaults(
+export function validateReferences(
   folder: string,
   { profiles, models, rounds }: Parts,
   serve: boolean,
 ): string[] {
   if (rounds.length === 0) {
-    const fault = `${folder}: no FederatedRound found, so there is nothing to train`
+    const toError = `${folder}: no FederatedRound found, so there is nothing to train`
     if (!models.some(({ spec }) => spec.serving))
-      return [serve ? `${fault}, and no EdgeModel has spec.serving, so there is nothing to serve` : fault]
-    if (!serve) return [`${fault}; use \`tributary run --serve\` to serve the models without training`]
+      return [serve ? `${toError}, and no EdgeModel has spec.serving, so there is nothing to serve` : toError]
+    if (!serve) return [`${toError}; use \`tributary run --serve\` to serve the models without training`]
   }
   return [
-    ...roundFaults(folder, { profiles, models, rounds }),
-    ...retrainingFaults(folder, { models, rounds }),
+    ...validateCampaignRefs(folder, { profiles, models, rounds }),
+    ...validateRetrainingRefs(folder, { models, rounds }),
   ]
 }
 
-function retrainingFaults(folder: string, { models, rounds }: Pick<Parts, 'models' | 'rounds'>): string[] {
+function validateRetrainingRefs(
+  folder: string,
+  { models, rounds }: Pick<Parts, 'models' | 'rounds'>,
+): string[] {
   return models.flatMap(({ metadata, spec }) => {
     const name = spec.retraining?.federatedRoundRef.name
-    const own = rounds
+    const campaignNames = rounds
       .filter((round) => round.metadata.namespace === metadata.namespace)
       .filter((round) => round.spec.modelRef.name === metadata.name)
       .map((round) => round.metadata.name)
-    if (name === undefined || own.includes(name)) return []
-    const text = `no FederatedRound ${JSON.stringify(name)} in ${folder} trains this model; ${listed(own)}`
+    if (name === undefined || campaignNames.includes(name)) return []
+    const text = `no FederatedRound ${JSON.stringify(name)} in ${folder} trains this model; ${formatAvailable(campaignNames)}`
     return [`EdgeModel ${JSON.stringify(metadata.name)}: spec.retraining.federatedRoundRef.name: ${text}`]
   })
 }
 
-export function roundFaults(folder: string, { profiles, models, rounds }: Parts): string[] {
+export function validateCampaignRefs(folder: string, { profiles, models, rounds }: Parts): string[] {
   return rounds.flatMap(({ metadata, spec }) => {
-    const inReach = <Object extends KubeObject>(objects: readonly Object[]): Object[] =>
+    const inNamespace = <Object extends KubeObject>(objects: readonly Object[]): Object[] =>
       objects.filter((object) => object.metadata.namespace === metadata.namespace)
-    const fault = (field: string, text: string): string =>
+    const toError = (field: string, text: string): string =>
       `FederatedRound ${JSON.stringify(metadata.name)}: ${field}: ${text}`
-    const missing = (kind: string, name: string, there: readonly KubeObject[]): string =>
-      `${kind} ${JSON.stringify(name)} not found in ${folder}; ${listed(there.map((object) => object.metadata.name))}`
+    const missing = (kind: string, name: string, available: readonly KubeObject[]): string =>
+      `${kind} ${JSON.stringify(name)} not found in ${folder}; ${formatAvailable(available.map((object) => object.metadata.name))}`
 
-    const faults: string[] = []
-    const named = inReach(models).map(({ metadata: { name } }) => name)
+    const errors: string[] = []
+    const named = inNamespace(models).map(({ metadata: { name } }) => name)
     if (!named.includes(spec.modelRef.name))
-      faults.push(fault('spec.modelRef.name', missing('EdgeModel', spec.modelRef.name, inReach(models))))
+      errors.push(
+        toError('spec.modelRef.name', missing('EdgeModel', spec.modelRef.name, inNamespace(models))),
+      )
     const wanted = spec.participants.profiles
-    const known = inReach(profiles).filter((profile) => wanted.includes(profile.metadata.name))
+    const known = inNamespace(profiles).filter((profile) => wanted.includes(profile.metadata.name))
     for (const name of wanted) {
       if (!known.some((profile) => profile.metadata.name === name))
-        faults.push(fault('spec.participants.profiles', missing('DeviceProfile', name, inReach(profiles))))
+        errors.push(
+          toError('spec.participants.profiles', missing('DeviceProfile', name, inNamespace(profiles))),
+        )
     }
     const datasets = known.flatMap((profile) => profile.spec.datasets.map(({ name }) => name))
-    if (faults.length === 0 && !datasets.includes(spec.dataset)) {
-      const text = `none of its profiles has data set ${JSON.stringify(spec.dataset)}; ${listed(datasets)}`
-      faults.push(fault('spec.dataset', text))
+    if (errors.length === 0 && !datasets.includes(spec.dataset)) {
+      const text = `none of its profiles has data set ${JSON.stringify(spec.dataset)}; ${formatAvailable(datasets)}`
+      errors.push(toError('spec.dataset', text))
     }
-    const model = inReach(models).find((object) => object.metadata.name === spec.modelRef.name)
+    const model = inNamespace(models).find((object) => object.metadata.name === spec.modelRef.name)
     const source = model?.spec.outputs?.[0]?.later?.dataset
-    const files = known.map((profile) => dataProfileOf(profile))
-    if (faults.length === 0 && source !== undefined && !hasLabels(files, spec.dataset, source)) {
+    const files = known.map((profile) => toDataProfile(profile))
+    if (errors.length === 0 && source !== undefined && !hasLabels(files, spec.dataset, source)) {
       const text = `labels come from data set ${JSON.stringify(source)}; one profile must define both data sets, each with a sensor`
-      faults.push(fault('spec.dataset', text))
+      errors.push(toError('spec.dataset', text))
     }
-    return faults
+    return errors
   })
 }
 
 /** Rejects a suspended campaign: a local run cannot resume it and would wait forever. */
-export function suspensionFaults({ metadata, spec }: Parts['rounds'][number]): string[] {
+export function validateNotSuspended({ metadata, spec }: Parts['rounds'][number]): string[] {
   const text = 'spec.suspend: true would prevent training; remove the field'
   return spec.suspend ? [`FederatedRound ${JSON.stringify(metadata.name)}: ${text}`] : []
 }
 
-const listed = (names: readonly string[]): string =>
+const formatAvailable = (names: readonly string[]): string =>
   names.length === 0
     ? 'available: none'
     : `available: ${names.map((name) => JSON.stringify(name)).join(', ')}`

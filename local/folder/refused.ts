@@ -1,6 +1,6 @@
 /** A campaign folder failed validation. `lines` has one message per problem. */
-export class FolderRefused extends Error {
-  override readonly name = 'FolderRefused'
+export class InvalidFolderError extends Error {
+  override readonly name = 'InvalidFolderError'
   readonly lines: readonly string[]
 
   constructor(lines: readonly string[]) {

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { installKinds, kubectlOf } from '#crds/testing/cluster.ts'
+import { installCrds, createKubectl } from '#crds/testing/cluster.ts'
 import { startApiServer } from '#e2e/cluster/api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
@@ -12,16 +12,16 @@ import { createHarness } from '#operator/kube/testing/harness.ts'
 import { createLocalKubeClient } from './client.ts'
 import { ObjectStore } from './store.ts'
 import { CASES } from './testing/contract.ts'
-import { play, WRITES } from './testing/random-writes.ts'
+import { replayWrites, WRITES } from './testing/random-writes.ts'
 
 describe('API contract against a real API server', () => {
   let server: ApiServer
   let client: KubeClient
-  let made = 0
+  let namespaceCount = 0
 
   beforeAll(async () => {
     server = await startApiServer()
-    await installKinds(kubectlOf(server))
+    await installCrds(createKubectl(server))
     client = createKubeClient(loadKubeConfig(server.kubeconfig), { metrics: createHarness().metrics })
   })
   afterAll(async () => {
@@ -30,8 +30,8 @@ describe('API contract against a real API server', () => {
   })
 
   const newNamespace = async (): Promise<string> => {
-    made += 1
-    const name = `contract-${made}`
+    namespaceCount += 1
+    const name = `contract-${namespaceCount}`
     await client.create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
     return name
   }
@@ -44,8 +44,8 @@ describe('API contract against a real API server', () => {
     await fc.assert(
       fc.asyncProperty(WRITES, async (writes) => {
         const namespace = await newNamespace()
-        const answers = await play(client, namespace, writes)
-        expect(await play(local, namespace, writes)).toEqual(answers)
+        const responses = await replayWrites(client, namespace, writes)
+        expect(await replayWrites(local, namespace, writes)).toEqual(responses)
       }),
       { numRuns: 20, seed: 1 },
     )

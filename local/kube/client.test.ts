@@ -8,17 +8,17 @@ import { createLocalKubeClient } from './client.ts'
 import { ObjectStore } from './store.ts'
 import { CASES, HISTORY } from './testing/contract.ts'
 
-function aClient(): KubeClient {
+function createClient(): KubeClient {
   const { clock } = createHarness()
   return createLocalKubeClient(new ObjectStore({ clock, newUid: () => randomUUID(), history: HISTORY }))
 }
 
 describe('API contract against the in-memory API server', () => {
-  it.each(CASES)('$name', ({ run }) => run(aClient(), 'default'))
+  it.each(CASES)('$name', ({ run }) => run(createClient(), 'default'))
 })
 
 describe('unsupported features of the in-memory API server', () => {
-  const client = aClient()
+  const client = createClient()
   const namespace = 'default'
   const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace } }
 
@@ -38,7 +38,7 @@ describe('unsupported features of the in-memory API server', () => {
       attempt: () => client.delete(configMaps, map.metadata, { propagationPolicy: 'Orphan' }),
     },
     { name: 'token review', attempt: () => client.reviewToken('token', []) },
-    { name: 'token issuer discovery', attempt: () => client.tokenIssuer() },
+    { name: 'token issuer discovery', attempt: () => client.getTokenIssuer() },
   ])('throws an error that names the feature: $name', async ({ name, attempt }) => {
     await expect(attempt()).rejects.toThrow(
       new RegExp(`^${name}.*: not supported by the in-memory API server`),
@@ -47,7 +47,7 @@ describe('unsupported features of the in-memory API server', () => {
 })
 
 it('rejects writes after the client loses leadership', async () => {
-  const client = aClient()
+  const client = createClient()
   const lost = new ApiError({ status: 0, reason: 'NotLeader', message: 'lost' })
   const assertHeld = (): void => {
     throw lost

@@ -11,11 +11,11 @@ import type {
 } from '#operator/kube/api.ts'
 import type { KubeObject, ObjectMeta, ObjectRef, ResourceType } from '#operator/kube/types.ts'
 import type { WatchStream } from '#operator/kube/watch-stream.ts'
-import { applied, merge, written } from './fields.ts'
+import { applyFields, merge, recordWrite } from './fields.ts'
 import type { Fields, Owned } from './fields.ts'
 import { openWatch } from './history.ts'
 import { conflict, invalid, unsupported } from './refusals.ts'
-import { filterOf } from './selection.ts'
+import { createFilter } from './selection.ts'
 import type { ObjectStore } from './store.ts'
 
 type Type = ResourceType<KubeObject>
@@ -24,8 +24,8 @@ const PAGE_SIZE = 500
 
 export function createLocalKubeClient(store: ObjectStore, guard?: WriteGuard): KubeClient {
   const client: KubeClient = {
-    ...readsOf(store),
-    ...writesOf(store, guard),
+    ...createReadMethods(store),
+    ...createWriteMethods(store, guard),
     guardedBy: (held) => createLocalKubeClient(store, held),
     // Calls complete immediately, so timeouts do not apply.
     withTimeout: () => client,
@@ -34,36 +34,36 @@ export function createLocalKubeClient(store: ObjectStore, guard?: WriteGuard): K
   return client
 }
 
-function readsOf(
+function createReadMethods(
   store: ObjectStore,
-): Pick<KubeClient, 'get' | 'list' | 'listAll' | 'watch' | 'tokenIssuer' | 'reviewToken'> {
+): Pick<KubeClient, 'get' | 'list' | 'listAll' | 'watch' | 'getTokenIssuer' | 'reviewToken'> {
   return {
     get: <T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef) =>
-      answer(() => store.get(type, ref) as T | undefined),
+      toPromise(() => store.get(type, ref) as T | undefined),
     list: <T extends KubeObject>(type: ResourceType<T>, options: ListOptions = {}) =>
-      answer(() => listPage(store, type, options) as ListPage<T>),
+      toPromise(() => listPage(store, type, options) as ListPage<T>),
     listAll: <T extends KubeObject>(type: ResourceType<T>, options: ListOptions = {}) =>
-      answer(() => listPage(store, type, { ...options, limit: Infinity }).items as T[]),
+      toPromise(() => listPage(store, type, { ...options, limit: Infinity }).items as T[]),
     watch: <T extends KubeObject>(type: ResourceType<T>, options: WatchOptions) =>
-      answer(() => openWatch(store.history, type, options, store.clock) as WatchStream<T>),
-    tokenIssuer: () => answer(() => refuse('token issuer discovery')),
-    reviewToken: () => answer(() => refuse('token review')),
+      toPromise(() => openWatch(store.history, type, options, store.clock) as WatchStream<T>),
+    getTokenIssuer: () => toPromise(() => throwUnsupported('token issuer discovery')),
+    reviewToken: () => toPromise(() => throwUnsupported('token review')),
   }
 }
 
-function writesOf(
+function createWriteMethods(
   store: ObjectStore,
   guard: WriteGuard | undefined,
 ): Pick<KubeClient, 'create' | 'replace' | 'apply' | 'applyStatus' | 'mergePatch' | 'delete'> {
   const write = <T>(work: () => unknown): Promise<T> =>
-    answer(() => {
+    toPromise(() => {
       guard?.assertHeld()
       guard?.signal.throwIfAborted()
       return work() as T
     })
   return {
     create: (type, object) =>
-      write(() => store.create(type, object.metadata, written(firstFields(type, object)))),
+      write(() => store.create(type, object.metadata, recordWrite(getInitialFields(type, object)))),
     replace: (type, object) => write(() => replace(store, type, object)),
     apply: (type, object, options) => write(() => apply(store, type, object, options)),
     applyStatus: (type, object, options) => write(() => applyStatus(store, type, object, options)),
@@ -73,13 +73,13 @@ function writesOf(
 }
 
 /** Runs synchronous work and turns an exception into a rejected promise, like a remote call. */
-function answer<T>(work: () => T): Promise<T> {
+function toPromise<T>(work: () => T): Promise<T> {
   return new Promise((resolve) => {
     resolve(work())
   })
 }
 
-function refuse(what: string): never {
+function throwUnsupported(what: string): never {
   throw unsupported(what)
 }
 
@@ -89,22 +89,22 @@ function refuse(what: string): never {
  */
 function listPage(store: ObjectStore, type: Type, options: ListOptions): ListPage<KubeObject> {
   const [version = '', last = ''] = options.continueToken?.split(' ') ?? [String(store.history.version)]
-  const filter = filterOf(options)
-  const left = store.entriesOf(type).filter(([path, object]) => path > last && filter(object))
-  const page = left.slice(0, options.limit ?? PAGE_SIZE)
+  const filter = createFilter(options)
+  const remaining = store.entriesOf(type).filter(([path, object]) => path > last && filter(object))
+  const page = remaining.slice(0, options.limit ?? PAGE_SIZE)
   const items = page.map(([, object]) => structuredClone(object))
   const end = page.at(-1)
   return {
     items,
     resourceVersion: version,
-    ...(end && page.length < left.length && { continueToken: `${version} ${end[0]}` }),
+    ...(end && page.length < remaining.length && { continueToken: `${version} ${end[0]}` }),
   }
 }
 
 function replace(store: ObjectStore, type: Type, object: KubeObject): KubeObject {
   if (!object.metadata.resourceVersion) throw unsupported('replace without metadata.resourceVersion')
   return store.update(type, object.metadata, (before) => {
-    return written(withStatusOf(before.fields, fieldsOf(object)), before)
+    return recordWrite(preserveStatus(before.fields, extractFields(object)), before)
   })
 }
 
@@ -114,68 +114,68 @@ function mergePatch(store: ObjectStore, type: Type, ref: ObjectRef, patch: objec
   return store.update(type, { ...ref, resourceVersion }, (before) => {
     if (uid !== undefined && uid !== before.object.metadata.uid)
       throw invalid(type, ref.name, `metadata.uid: Invalid value: "${uid}": field is immutable`)
-    const patched = merge(before.fields, given(patch))
-    return written(withStatusOf(before.fields, tidy(patched)), before)
+    const patched = merge(before.fields, pickClientFields(patch))
+    return recordWrite(preserveStatus(before.fields, dropEmptyMetadata(patched)), before)
   })
 }
 
 function apply(store: ObjectStore, type: Type, object: KubeObject, options?: ApplyOptions): KubeObject {
-  refuseUnforced(options)
+  assertForced(options)
   const { metadata } = object
-  const wanted = withStatusOf({}, fieldsOf(object))
-  const change = (before: Owned): Owned => applied(wanted, before, 'object')
+  const desired = preserveStatus({}, extractFields(object))
+  const change = (before: Owned): Owned => applyFields(desired, before, 'object')
   if (store.get(type, metadata)) return store.update(type, metadata, change)
   if (metadata.uid) {
-    const why = `uid mismatch: the provided object specified uid ${metadata.uid}, and no existing object was found`
-    throw conflict(type, metadata.name, why)
+    const message = `uid mismatch: the provided object specified uid ${metadata.uid}, and no existing object was found`
+    throw conflict(type, metadata.name, message)
   }
-  return store.create(type, metadata, change(written(firstStatus(type))))
+  return store.create(type, metadata, change(recordWrite(getInitialStatus(type))))
 }
 
 function applyStatus(store: ObjectStore, type: Type, object: KubeObject, options?: ApplyOptions): KubeObject {
-  refuseUnforced(options)
-  const { status = {} } = fieldsOf(object)
+  assertForced(options)
+  const { status = {} } = extractFields(object)
   const { name, namespace, uid, resourceVersion } = object.metadata
   // The API server ignores the UID when applying the status of a custom resource.
   const target = { name, namespace, resourceVersion, ...(type.apiVersion !== API_VERSION && { uid }) }
-  return store.update(type, target, (before) => applied({ status }, before, 'status'))
+  return store.update(type, target, (before) => applyFields({ status }, before, 'status'))
 }
 
-function refuseUnforced(options?: ApplyOptions): void {
+function assertForced(options?: ApplyOptions): void {
   if (options?.force === false) throw unsupported('apply without force')
 }
 
-function fieldsOf(object: object): Fields {
-  return tidy(given(object))
+function extractFields(object: object): Fields {
+  return dropEmptyMetadata(pickClientFields(object))
 }
 
 /** Returns the fields that clients may set, after a JSON round trip. */
-function given(object: object): Fields {
+function pickClientFields(object: object): Fields {
   const { apiVersion: _v, kind: _k, metadata = {}, ...rest } = object as Partial<KubeObject>
   const { labels, annotations, finalizers, ownerReferences } = metadata as Partial<ObjectMeta>
-  const decided = { ...rest, metadata: { labels, annotations, finalizers, ownerReferences } }
-  return JSON.parse(JSON.stringify(decided)) as Fields
+  const clientFields = { ...rest, metadata: { labels, annotations, finalizers, ownerReferences } }
+  return JSON.parse(JSON.stringify(clientFields)) as Fields
 }
 
 /** Drops empty metadata fields, as the API server does. */
-function tidy(fields: Fields): Fields {
+function dropEmptyMetadata(fields: Fields): Fields {
   const metadata = Object.entries((fields['metadata'] ?? {}) as Fields)
   const filled = metadata.filter(([, value]) => Object.keys(value as object).length > 0)
   return { ...fields, metadata: Object.fromEntries(filled) }
 }
 
 /** Keeps the previous status, because only `applyStatus` may change it. */
-function withStatusOf(before: Fields, after: Fields): Fields {
+function preserveStatus(before: Fields, after: Fields): Fields {
   const { status: _ignored, ...rest } = after
   return before['status'] === undefined ? rest : { ...rest, status: before['status'] }
 }
 
 /** Only a Node may be created with a status, as the kubelet does when it registers. */
-function firstFields(type: Type, object: object): Fields {
-  const fields = fieldsOf(object)
-  return type.kind === 'Node' ? fields : withStatusOf(firstStatus(type), fields)
+function getInitialFields(type: Type, object: object): Fields {
+  const fields = extractFields(object)
+  return type.kind === 'Node' ? fields : preserveStatus(getInitialStatus(type), fields)
 }
 
-function firstStatus({ kind }: Type): Fields {
+function getInitialStatus({ kind }: Type): Fields {
   return kind === 'Pod' ? { status: { phase: 'Pending' } } : {}
 }

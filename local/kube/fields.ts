@@ -19,7 +19,7 @@ export interface Owned {
   owners: Owners
 }
 
-const NOBODY: Paths = new Set()
+const NO_PATHS: Paths = new Set()
 
 /** Applies a JSON merge patch (RFC 7396): null removes a field, and lists are replaced. */
 export function merge(target: Fields, patch: Fields): Fields {
@@ -33,39 +33,39 @@ export function merge(target: Fields, patch: Fields): Fields {
 }
 
 /** Records a write other than an apply. It takes ownership of every field that it changes. */
-export function written(fields: Fields, before?: Owned): Owned {
-  const old = valuesOf(before?.fields ?? {})
-  const values = valuesOf(fields)
+export function recordWrite(fields: Fields, before?: Owned): Owned {
+  const old = flattenFields(before?.fields ?? {})
+  const values = flattenFields(fields)
   const changed = new Set([...values.keys()].filter((path) => values.get(path) !== old.get(path)))
-  const { applied, written: others } = before?.owners ?? { applied: NOBODY, written: NOBODY }
+  const { applied: applyFields, written: others } = before?.owners ?? { applied: NO_PATHS, written: NO_PATHS }
   return {
     fields,
     owners: {
-      applied: applied.intersection(values).difference(changed),
+      applied: applyFields.intersection(values).difference(changed),
       written: others.intersection(values).union(changed),
     },
   }
 }
 
 /** Force-applies the desired fields to either the status or the rest of the object, taking over conflicting fields. */
-export function applied(wanted: Fields, before: Owned, part: 'status' | 'object'): Owned {
+export function applyFields(desired: Fields, before: Owned, part: 'status' | 'object'): Owned {
   const { fields, owners } = before
-  const wantedValues = valuesOf(wanted)
+  const desiredValues = flattenFields(desired)
   const inPart = [...owners.applied].filter((path) => path.startsWith('["status"') === (part === 'status'))
-  const dropped = inPart.filter((path) => !wantedValues.has(path) && !owners.written.has(path))
-  const remaining = dropped.reduce((left, path) => without(left, JSON.parse(path) as string[]), fields)
-  const old = valuesOf(fields)
-  const taken = new Set([...wantedValues.keys()].filter((path) => wantedValues.get(path) !== old.get(path)))
+  const dropped = inPart.filter((path) => !desiredValues.has(path) && !owners.written.has(path))
+  const remaining = dropped.reduce((left, path) => removePath(left, JSON.parse(path) as string[]), fields)
+  const old = flattenFields(fields)
+  const taken = new Set([...desiredValues.keys()].filter((path) => desiredValues.get(path) !== old.get(path)))
   return {
-    fields: merge(remaining, wanted),
+    fields: merge(remaining, desired),
     owners: {
-      applied: owners.applied.difference(new Set(inPart)).union(wantedValues),
+      applied: owners.applied.difference(new Set(inPart)).union(desiredValues),
       written: owners.written.difference(taken),
     },
   }
 }
 
-export function sameOwners(a: Owners, b: Owners): boolean {
+export function hasSameOwners(a: Owners, b: Owners): boolean {
   return isSame(a.applied, b.applied) && isSame(a.written, b.written)
 }
 
@@ -74,25 +74,25 @@ function isSame(a: Paths, b: Paths): boolean {
 }
 
 /** Flattens the fields into a map from path to leaf value (a scalar, list or empty object). */
-function valuesOf(fields: Fields, parent: readonly string[] = []): Map<string, string> {
+function flattenFields(fields: Fields, parent: readonly string[] = []): Map<string, string> {
   const values = new Map<string, string>()
   for (const [name, value] of Object.entries(fields)) {
     const path = [...parent, name]
-    if (!isFilled(value)) values.set(JSON.stringify(path), canonicalJson(value))
-    else for (const [inner, text] of valuesOf(value, path)) values.set(inner, text)
+    if (!isNonEmptyRecord(value)) values.set(JSON.stringify(path), canonicalJson(value))
+    else for (const [inner, text] of flattenFields(value, path)) values.set(inner, text)
   }
   return values
 }
 
 /** Removes the field at the path, along with any parent object that becomes empty. */
-function without(fields: Fields, [name = '', ...inner]: readonly string[]): Fields {
+function removePath(fields: Fields, [name = '', ...inner]: readonly string[]): Fields {
   const value = fields[name]
-  const left = inner.length > 0 && isRecord(value) ? without(value, inner) : value
-  if (isFilled(left)) return { ...fields, [name]: left }
+  const left = inner.length > 0 && isRecord(value) ? removePath(value, inner) : value
+  if (isNonEmptyRecord(left)) return { ...fields, [name]: left }
   return Object.fromEntries(Object.entries(fields).filter(([other]) => other !== name))
 }
 
-function isFilled(value: unknown): value is Fields {
+function isNonEmptyRecord(value: unknown): value is Fields {
   return isRecord(value) && Object.keys(value).length > 0
 }
 

@@ -6,7 +6,7 @@ import { ApiError } from '#operator/kube/errors.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import type { WatchEvent, WatchStream } from '#operator/kube/watch-stream.ts'
 import { expired, unsupported } from './refusals.ts'
-import { filterOf } from './selection.ts'
+import { createFilter } from './selection.ts'
 import type { Filter } from './selection.ts'
 
 type Type = ResourceType<KubeObject>
@@ -21,7 +21,7 @@ interface Change {
 export class History {
   readonly #limit: number
   readonly #changes: Change[] = []
-  readonly #waiting = new Set<() => void>()
+  readonly #subscribers = new Set<() => void>()
   #version = 1
 
   constructor(limit: number) {
@@ -41,7 +41,7 @@ export class History {
     this.#version += 1
     this.#changes.push({ type, version: this.#version, before, after })
     if (this.#changes.length > this.#limit) this.#changes.shift()
-    for (const wake of this.#waiting) wake()
+    for (const wake of this.#subscribers) wake()
   }
 
   /** Returns the first change after the version, or undefined if there is none yet. */
@@ -53,8 +53,8 @@ export class History {
 
   /** Calls `wake` on every change. Returns a function that unsubscribes. */
   subscribe(wake: () => void): () => void {
-    this.#waiting.add(wake)
-    return () => this.#waiting.delete(wake)
+    this.#subscribers.add(wake)
+    return () => this.#subscribers.delete(wake)
   }
 }
 
@@ -68,7 +68,7 @@ export function openWatch(
   const { resourceVersion, serverTimeoutSeconds, signal } = options
   if (!/^[1-9]\d*$/.test(resourceVersion))
     throw unsupported(`watch from resourceVersion "${resourceVersion}"`)
-  const filter = filterOf(options)
+  const filter = createFilter(options)
   let seen = Number(resourceVersion)
   let phase: 'open' | 'timedOut' | 'closed' = 'open'
   let wake = (): void => undefined
@@ -91,11 +91,11 @@ export function openWatch(
       const change = history.after(seen)
       if (change) {
         seen = change.version
-        const event = isSameType(change.type, type) ? eventOf(change, filter) : undefined
+        const event = isSameType(change.type, type) ? toWatchEvent(change, filter) : undefined
         if (event) return structuredClone(event)
       } else if (phase === 'timedOut') {
         phase = 'closed'
-        return bookmark(type, seen)
+        return createBookmark(type, seen)
       } else {
         await new Promise<void>((resolve) => (wake = resolve))
       }
@@ -109,7 +109,10 @@ function isSameType(a: Type, b: Type): boolean {
 }
 
 /** An object that stops matching the filter is reported as DELETED, and one that starts matching as ADDED. */
-function eventOf({ version, before, after }: Change, filter: Filter): WatchEvent<KubeObject> | undefined {
+function toWatchEvent(
+  { version, before, after }: Change,
+  filter: Filter,
+): WatchEvent<KubeObject> | undefined {
   const wasSelected = before !== undefined && filter(before)
   if (after && filter(after)) return { type: wasSelected ? 'MODIFIED' : 'ADDED', object: after }
   if (!wasSelected) return undefined
@@ -118,7 +121,7 @@ function eventOf({ version, before, after }: Change, filter: Filter): WatchEvent
 }
 
 /** Reports the watch's position, so that the next watch can resume from a recent version. */
-function bookmark({ apiVersion, kind }: Type, version: number): WatchEvent<KubeObject> {
+function createBookmark({ apiVersion, kind }: Type, version: number): WatchEvent<KubeObject> {
   const metadata = { name: '', resourceVersion: String(version) }
   return { type: 'BOOKMARK', object: { apiVersion, kind, metadata } }
 }

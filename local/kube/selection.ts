@@ -6,15 +6,15 @@ import { unsupported } from './refusals.ts'
 export type Filter = (object: KubeObject) => boolean
 
 /** Supports only the selectors that the operator uses: `key=value` and `key`. All requirements must match. */
-export function filterOf({ namespace, labelSelector, fieldSelector }: Selection): Filter {
+export function createFilter({ namespace, labelSelector, fieldSelector }: Selection): Filter {
   if (fieldSelector) throw unsupported(`field selector "${fieldSelector}"`)
-  const requirements = (labelSelector ?? '').split(',').filter(Boolean).map(requirementOf)
+  const requirements = (labelSelector ?? '').split(',').filter(Boolean).map(parseRequirement)
   return ({ metadata }) =>
     (!namespace || metadata.namespace === namespace) &&
     requirements.every((isMet) => isMet(metadata.labels ?? {}))
 }
 
-function requirementOf(text: string): (labels: Record<string, string>) => boolean {
+function parseRequirement(text: string): (labels: Record<string, string>) => boolean {
   const [, key = '', value] = /^([\w./-]+)(?:=([\w.-]*))?$/.exec(text) ?? []
   if (key === '') throw unsupported(`label selector "${text}"`)
   return (labels) => (value === undefined ? key in labels : labels[key] === value)

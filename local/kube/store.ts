@@ -2,13 +2,13 @@
 // preconditions, generations, finalizers and graceful pod deletion. It does not validate schemas or require namespaces
 // to exist.
 import { API_VERSION } from '#crds/names.ts'
-import { timestamp } from '#operator/conditions.ts'
+import { formatTimestamp } from '#operator/conditions.ts'
 import type { DeleteOptions } from '#operator/kube/api.ts'
 import type { Clock } from '#operator/kube/clock.ts'
 import { equalValues } from '#operator/kube/compare.ts'
 import { objectPath } from '#operator/kube/paths.ts'
 import type { KubeObject, ObjectMeta, ObjectRef, ResourceType } from '#operator/kube/types.ts'
-import { sameOwners } from './fields.ts'
+import { hasSameOwners } from './fields.ts'
 import type { Fields, Owned } from './fields.ts'
 import { History } from './history.ts'
 import { alreadyExists, conflict, invalid, notFound, unsupported } from './refusals.ts'
@@ -59,16 +59,16 @@ export class ObjectStore {
       .sort(([a], [b]) => (a < b ? -1 : 1))
   }
 
-  create(type: Type, ref: ObjectRef, made: Owned): KubeObject {
+  create(type: Type, ref: ObjectRef, initial: Owned): KubeObject {
     if (this.#entries.has(objectPath(type, ref))) throw alreadyExists(type, ref.name)
     const metadata: ObjectMeta = {
       name: ref.name,
       namespace: ref.namespace,
       uid: this.#newUid(type, ref),
-      creationTimestamp: timestamp(this.clock.now()),
+      creationTimestamp: formatTimestamp(this.clock.now()),
       ...(hasGeneration(type) && { generation: 1 }),
     }
-    return this.#put({ type, ...made, object: assembled(type, metadata, made.fields) })
+    return this.#put({ type, ...initial, object: buildObject(type, metadata, initial.fields) })
   }
 
   /** Updates the target object. Removing the last finalizer of a terminating object deletes it. */
@@ -76,13 +76,13 @@ export class ObjectStore {
     const before = this.#find(type, target)
     if (!before) throw notFound(type, target.name)
     const after = change(before)
-    const object = assembled(type, serverFields(before.object), after.fields)
-    refuseNewFinalizers(type, before.object, object)
-    if (equalValues(object, before.object) && sameOwners(after.owners, before.owners))
+    const object = buildObject(type, getServerMetadata(before.object), after.fields)
+    assertNoNewFinalizers(type, before.object, object)
+    if (equalValues(object, before.object) && hasSameOwners(after.owners, before.owners))
       return structuredClone(object)
-    if (hasGeneration(type) && !equalValues(wishOf(after.fields), wishOf(before.fields)))
+    if (hasGeneration(type) && !equalValues(getDesiredState(after.fields), getDesiredState(before.fields)))
       object.metadata.generation = (object.metadata.generation ?? 0) + 1
-    if (isOver(object.metadata)) {
+    if (canRemove(object.metadata)) {
       this.#remove(before)
       return object
     }
@@ -97,15 +97,15 @@ export class ObjectStore {
     if (!entry || (uid !== undefined && uid !== entry.object.metadata.uid)) return false
     this.#find(type, { ...ref, resourceVersion })
     const { metadata } = entry.object
-    const grace = gracePeriodOf(entry.object, options)
+    const grace = getGracePeriod(entry.object, options)
     if (metadata.deletionTimestamp && grace >= (metadata.deletionGracePeriodSeconds ?? 0)) return true
     const deleted = {
       ...metadata,
-      deletionTimestamp: timestamp(this.clock.now() + grace * 1000),
+      deletionTimestamp: formatTimestamp(this.clock.now() + grace * 1000),
       deletionGracePeriodSeconds: grace,
       ...(metadata.generation && { generation: metadata.generation + 1 }),
     }
-    if (isOver(deleted)) this.#remove(entry)
+    if (canRemove(deleted)) this.#remove(entry)
     else this.#put({ ...entry, object: { ...entry.object, metadata: deleted } })
     return true
   }
@@ -114,8 +114,8 @@ export class ObjectStore {
     const entry = this.#entries.get(objectPath(type, target))
     const { uid, resourceVersion } = entry?.object.metadata ?? {}
     if (entry && target.uid !== undefined && target.uid !== uid) {
-      const why = `Precondition failed: UID in precondition: ${target.uid}, UID in object meta: ${uid ?? ''}`
-      throw conflict(type, target.name, why)
+      const detail = `Precondition failed: UID in precondition: ${target.uid}, UID in object meta: ${uid ?? ''}`
+      throw conflict(type, target.name, detail)
     }
     if (entry && target.resourceVersion !== undefined && target.resourceVersion !== resourceVersion)
       throw conflict(type, target.name, MODIFIED)
@@ -146,22 +146,22 @@ function hasGeneration({ apiVersion }: Type): boolean {
 }
 
 /** Returns the fields whose changes increment the generation: everything except metadata and status. */
-function wishOf(fields: Fields): Fields {
+function getDesiredState(fields: Fields): Fields {
   return { ...fields, metadata: undefined, status: undefined }
 }
 
-function assembled({ apiVersion, kind }: Type, metadata: ObjectMeta, fields: Fields): StoredObject {
+function buildObject({ apiVersion, kind }: Type, metadata: ObjectMeta, fields: Fields): StoredObject {
   const given = fields['metadata'] as Partial<ObjectMeta> | undefined
   return structuredClone({ ...fields, apiVersion, kind, metadata: { ...given, ...metadata } })
 }
 
 /** Returns the metadata that only the server sets. */
-function serverFields({ metadata }: StoredObject): ObjectMeta {
+function getServerMetadata({ metadata }: StoredObject): ObjectMeta {
   const { labels: _l, annotations: _a, finalizers: _f, ownerReferences: _o, ...rest } = metadata
   return rest
 }
 
-function refuseNewFinalizers(type: Type, before: KubeObject, after: KubeObject): void {
+function assertNoNewFinalizers(type: Type, before: KubeObject, after: KubeObject): void {
   if (!before.metadata.deletionTimestamp) return
   const known = before.metadata.finalizers ?? []
   const added = (after.metadata.finalizers ?? []).filter((finalizer) => !known.includes(finalizer))
@@ -171,7 +171,7 @@ function refuseNewFinalizers(type: Type, before: KubeObject, after: KubeObject):
   throw invalid(type, before.metadata.name, `metadata.finalizers: Forbidden: ${rule}, ${found}`)
 }
 
-function isOver({
+function canRemove({
   deletionTimestamp,
   deletionGracePeriodSeconds,
   finalizers = [],
@@ -184,12 +184,12 @@ const POD_GRACE_SECONDS = 30
 /**
  * Only a pod that runs on a node gets a grace period. The node stops it and then deletes it with a grace period of 0.
  */
-function gracePeriodOf(object: KubeObject, { gracePeriodSeconds }: DeleteOptions): number {
+function getGracePeriod(object: KubeObject, { gracePeriodSeconds }: DeleteOptions): number {
   const { kind, spec, status } = object as KubeObject & {
     spec?: { nodeName?: string; terminationGracePeriodSeconds?: number }
     status?: { phase?: string }
   }
-  const isRun = kind === 'Pod' && spec?.nodeName && !['Succeeded', 'Failed'].includes(status?.phase ?? '')
-  if (!isRun) return 0
+  const isRunning = kind === 'Pod' && spec?.nodeName && !['Succeeded', 'Failed'].includes(status?.phase ?? '')
+  if (!isRunning) return 0
   return gracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? POD_GRACE_SECONDS
 }

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { edgeControllerPod } from '#operator/federated-round/edge-controllers/manifest.ts'
-import { TOKEN_FOLDER } from '#operator/edge-pod.ts'
-import { trainingPod, WORK_FOLDER } from '#operator/federated-round/pod.ts'
-import { DATA_FOLDER } from '#operator/federated-round/profile-part.ts'
+import { buildEdgeControllerPod } from '#operator/federated-round/edge-controllers/manifest.ts'
+import { TOKEN_DIR } from '#operator/edge-pod.ts'
+import { buildTrainingPod, WORK_DIR } from '#operator/federated-round/pod.ts'
+import { DATA_DIR } from '#operator/federated-round/profile-part.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import { aCampaign } from '#operator/testing/builders.ts'
-import { commandOf } from './command.ts'
+import { buildPodCommand } from './command.ts'
 
 const SETTINGS = {
   ...{ image: 'edge-agent:1', imagePullPolicy: 'Never' as const, hubAddress: '127.0.0.1:1' },
@@ -20,8 +20,8 @@ const withUid = (pod: object): Pod => {
 describe('buildPodCommand', () => {
   it("maps a training pod's volumes to the node's disk and its token to the pod's directory", () => {
     const dataset = { hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }
-    const pod = trainingPod(aCampaign(), { name: 'digits-1', node: 'a', dataset }, SETTINGS)
-    const command = commandOf(withUid(pod), PLACE)
+    const pod = buildTrainingPod(aCampaign(), { name: 'digits-1', node: 'a', dataset }, SETTINGS)
+    const command = buildPodCommand(withUid(pod), PLACE)
     expect(command.arguments).toEqual([
       'train',
       '--token-file=/run/a/pods/1/token/token',
@@ -36,12 +36,16 @@ describe('buildPodCommand', () => {
     })
   })
 
-  it.each([DATA_FOLDER, WORK_FOLDER, TOKEN_FOLDER, '/tmp/a "b" \\ $&'])(
+  it.each([DATA_DIR, WORK_DIR, TOKEN_DIR, '/tmp/a "b" \\ $&'])(
     'rewrites the data path only once if the temporary directory is under %s',
     (root) => {
       const dataset = { hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }
-      const pod = trainingPod(aCampaign(), { name: 'digits-1', node: 'a', dataset }, SETTINGS)
-      const { environment } = commandOf(withUid(pod), { node: 'a', disk: `${root}/disk`, own: `${root}/pod` })
+      const pod = buildTrainingPod(aCampaign(), { name: 'digits-1', node: 'a', dataset }, SETTINGS)
+      const { environment } = buildPodCommand(withUid(pod), {
+        node: 'a',
+        disk: `${root}/disk`,
+        own: `${root}/pod`,
+      })
       expect(JSON.parse(environment['TRIBUTARY_DATASET'] ?? '')).toMatchObject({
         path: `${root}/disk/srv/digits/samples.csv`,
       })
@@ -51,7 +55,7 @@ describe('buildPodCommand', () => {
   it('binds an edge controller to 127.0.0.1', () => {
     const round = aCampaign({ hierarchy: { type: 'Zones', zones: { nodeLabel: 'zone' } } })
     const wanted = { name: 'digits-c', node: 'a', zone: 'north', epoch: 1 }
-    const command = commandOf(withUid(edgeControllerPod(round, wanted, SETTINGS)), PLACE)
+    const command = buildPodCommand(withUid(buildEdgeControllerPod(round, wanted, SETTINGS)), PLACE)
     expect(command.arguments).toEqual([
       'aggregate',
       '--host=127.0.0.1',

@@ -1,13 +1,13 @@
 // Translates a Pod manifest into a process command line. A process has no mounts, so volume paths are passed as flags.
 // Each hostPath maps to a path under the node's disk directory.
 import { join } from 'node:path'
-import { TOKEN_FOLDER } from '#operator/edge-pod.ts'
-import { STATE_FOLDER } from '#operator/federated-round/edge-controllers/manifest.ts'
-import { WORK_FOLDER } from '#operator/federated-round/pod.ts'
-import { DATA_FOLDER } from '#operator/federated-round/profile-part.ts'
+import { TOKEN_DIR } from '#operator/edge-pod.ts'
+import { STATE_DIR } from '#operator/federated-round/edge-controllers/manifest.ts'
+import { WORK_DIR } from '#operator/federated-round/pod.ts'
+import { DATA_DIR } from '#operator/federated-round/profile-part.ts'
 import type { Container, Pod, Volume } from '#operator/kube/resources.ts'
 
-export interface Place {
+export interface PodLocation {
   /** Node name. */
   readonly node: string
   /** Directory that stands in for the node's disk. */
@@ -32,10 +32,10 @@ interface Mount {
 
 /** Maps a container mount path to the flag that passes the real directory to the edge program. */
 const FLAGS: Readonly<Record<string, (folder: string) => string>> = {
-  [TOKEN_FOLDER]: (folder) => `--token-file=${join(folder, 'token')}`,
-  [DATA_FOLDER]: (folder) => `--data-folder=${folder}`,
-  [WORK_FOLDER]: (folder) => `--work-folder=${folder}`,
-  [STATE_FOLDER]: (folder) => `--state-folder=${folder}`,
+  [TOKEN_DIR]: (folder) => `--token-file=${join(folder, 'token')}`,
+  [DATA_DIR]: (folder) => `--data-folder=${folder}`,
+  [WORK_DIR]: (folder) => `--work-folder=${folder}`,
+  [STATE_DIR]: (folder) => `--state-folder=${folder}`,
 }
 
 const ADDRESS = '127.0.0.1'
@@ -44,13 +44,13 @@ const ADDRESS = '127.0.0.1'
  * Builds the command of the pod's only container. Init containers only prepare directories as root, so they are
  * skipped.
  */
-export function commandOf(pod: Pod, place: Place): Command {
+export function buildPodCommand(pod: Pod, location: PodLocation): Command {
   const [container] = pod.spec?.containers ?? []
   if (!container) throw new Error(`Pod ${pod.metadata.name} has no container`)
   const volumes = new Map((pod.spec?.volumes ?? []).map((volume) => [volume.name, volume]))
   const mounts = (container.volumeMounts ?? []).flatMap(({ name, mountPath }) => {
     const volume = volumes.get(name)
-    return volume ? [{ mountPath, volume, folder: folderOf(volume, place) }] : []
+    return volume ? [{ mountPath, volume, folder: getVolumeDir(volume, location) }] : []
   })
   const token = mounts.find(({ volume }) => volume.projected !== undefined)
   const { args = [] } = container
@@ -61,20 +61,20 @@ export function commandOf(pod: Pod, place: Place): Command {
       ...(args[0] === 'aggregate' ? [`--host=${ADDRESS}`] : []),
       ...mounts.flatMap(({ mountPath, folder }) => FLAGS[mountPath]?.(folder) ?? []),
     ],
-    environment: environmentOf(container, pod, place, mounts),
+    environment: buildEnvironment(container, pod, location, mounts),
     folders: mounts.map(({ folder }) => folder),
     tokenFile: token && join(token.folder, 'token'),
   }
 }
 
-function folderOf({ name, hostPath }: Volume, { disk, own }: Place): string {
+function getVolumeDir({ name, hostPath }: Volume, { disk, own }: PodLocation): string {
   return hostPath ? join(disk, hostPath.path) : join(own, name)
 }
 
-function environmentOf(
+function buildEnvironment(
   { env = [] }: Container,
   { metadata }: Pod,
-  { node }: Place,
+  { node }: PodLocation,
   mounts: readonly Mount[],
 ): Record<string, string> {
   const fields: Readonly<Record<string, string | undefined>> = {

@@ -6,22 +6,22 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { createTokenIssuer } from '#federation/coordinator/server/token-issuer.ts'
-import { reviewByKeys } from '#federation/coordinator/server/token-keys.ts'
-import { onlyOn } from '#operator/federated-round/pod.ts'
+import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
+import { pinToNode } from '#operator/federated-round/pod.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { createClock } from '#operator/kube/clock.ts'
 import { pods, type Pod } from '#operator/kube/resources.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
-import { podView } from '#operator/views.ts'
+import { toPodView } from '#operator/views.ts'
 import { createLocalKubeClient } from '../kube/client.ts'
 import { ObjectStore } from '../kube/store.ts'
-import { diskOf, LocalNodes } from './nodes.ts'
+import { getDiskDir, LocalNodes } from './nodes.ts'
 
 const PROGRAM = fileURLToPath(new URL('../testing/scripted-pod.mjs', import.meta.url))
 const REF = { namespace: 'default', name: 'train-a' }
 
 /** Returns a clock whose timers fire immediately and record their requested delays. */
-function hurried(delays: number[]) {
+function createInstantClock(delays: number[]) {
   const clock = createClock({ now: Date.now, monotonic: () => performance.now() })
   const after = (delayMs: number, callback: () => void): (() => void) => {
     delays.push(delayMs)
@@ -39,7 +39,7 @@ const issuer = await createTokenIssuer()
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'tributary-pods-'))
-  work = join(diskOf(root, 'a'), 'campaigns/1')
+  work = join(getDiskDir(root, 'a'), 'campaigns/1')
   mkdirSync(work, { recursive: true })
   waited = []
   const harness = createHarness()
@@ -49,7 +49,7 @@ beforeEach(() => {
   // Only the restart backoff is accelerated; the watch uses the normal clock.
   local = new LocalNodes({
     ...{ ...harness, client, issuer, root, program, environment: {} },
-    restartClock: hurried(waited),
+    restartClock: createInstantClock(waited),
   })
 })
 afterEach(async () => {
@@ -61,7 +61,7 @@ async function create(restartPolicy: 'OnFailure' | 'Always' = 'OnFailure'): Prom
   await client.create(pods, {
     ...{ apiVersion: 'v1', kind: 'Pod', metadata: REF },
     spec: {
-      ...{ restartPolicy, affinity: onlyOn('a') },
+      ...{ restartPolicy, affinity: pinToNode('a') },
       containers: [
         {
           ...{ name: 'train', image: '' },
@@ -84,8 +84,8 @@ describe('LocalNodes', () => {
   it('runs a pod on its target node with a token bound to that pod and node', async () => {
     await create()
     await expect.poll(() => existsSync(join(work, 'running'))).toBe(true)
-    expect(podView((await current())!)).toMatchObject({ node: 'a', isBound: true, phase: 'Running' })
-    const review = reviewByKeys(() => issuer.keys, { now: Date.now })
+    expect(toPodView((await current())!)).toMatchObject({ node: 'a', isBound: true, phase: 'Running' })
+    const review = createKeyReviewer(() => issuer.keys, { now: Date.now })
     const identity = await review(readFileSync(join(work, 'running'), 'utf8'))
     expect(identity).toMatchObject({ namespace: 'default', podName: 'train-a', nodeName: 'a' })
   })

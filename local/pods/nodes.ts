@@ -8,9 +8,9 @@ import type { Clock } from '#operator/kube/clock.ts'
 import { startInformer, type Informer } from '#operator/kube/informer.ts'
 import type { KubeMetrics } from '#operator/kube/metrics.ts'
 import { pods, type Pod } from '#operator/kube/resources.ts'
-import { keyOf, type Logger, type Random } from '#operator/kube/types.ts'
-import { podView } from '#operator/views.ts'
-import { commandOf } from './command.ts'
+import { toKey, type Logger, type Random } from '#operator/kube/types.ts'
+import { toPodView } from '#operator/views.ts'
+import { buildPodCommand } from './command.ts'
 import { PodProcess } from './pod-process.ts'
 
 export interface LocalNodesOptions {
@@ -31,7 +31,7 @@ export interface LocalNodesOptions {
 }
 
 /** Returns the directory that stands in for a node's disk. */
-export const diskOf = (root: string, node: string): string => join(root, node, 'disk')
+export const getDiskDir = (root: string, node: string): string => join(root, node, 'disk')
 
 export class LocalNodes {
   readonly #options: LocalNodesOptions
@@ -46,7 +46,7 @@ export class LocalNodes {
     this.#options = options
     this.#informer = startInformer({ ...options, type: pods })
     this.#unsubscribe = this.#informer.cache.subscribe(({ type, object }) => {
-      if (type !== 'deleted') this.#follow(object)
+      if (type !== 'deleted') this.#syncPod(object)
     })
   }
 
@@ -59,7 +59,7 @@ export class LocalNodes {
     await Promise.all(running.map(async (each) => each.status === 'fulfilled' && (await each.value.stop())))
   }
 
-  #follow(pod: Pod): void {
+  #syncPod(pod: Pod): void {
     const { uid = '', deletionTimestamp } = pod.metadata
     const known = this.#running.get(uid)
     const work =
@@ -68,7 +68,7 @@ export class LocalNodes {
         : (known ?? this.#running.set(uid, this.#start(pod)).get(uid))
     work?.catch((error: unknown) => {
       this.#options.log.error(
-        { pod: keyOf(pod.metadata), error: String(error) },
+        { pod: toKey(pod.metadata), error: String(error) },
         'failed to start or stop pod',
       )
     })
@@ -77,10 +77,10 @@ export class LocalNodes {
   async #start(pod: Pod): Promise<PodProcess> {
     const { client, issuer, root, program, environment, clock, restartClock = clock } = this.#options
     const { name, namespace = '', uid = '' } = pod.metadata
-    const { node } = podView(pod)
+    const { node } = toPodView(pod)
     await client.mergePatch(pods, { namespace, name }, { metadata: { uid }, spec: { nodeName: node } })
-    const own = join(root, node, 'pods', `${name}-${uid}`)
-    const command = commandOf(pod, { node, own, disk: diskOf(root, node) })
+    const podDir = join(root, node, 'pods', `${name}-${uid}`)
+    const command = buildPodCommand(pod, { node, own: podDir, disk: getDiskDir(root, node) })
     if (command.tokenFile !== undefined) {
       const serviceAccount = pod.spec?.serviceAccountName ?? 'default'
       const token = await issuer.issue({ namespace, serviceAccount, pod: { name, uid, node } })
@@ -93,9 +93,9 @@ export class LocalNodes {
       command,
       program,
       environment,
-      own,
+      own: podDir,
       clock: restartClock,
-      tell: async (status) => {
+      updateStatus: async (status) => {
         if (this.#isStopping) return
         await client.applyStatus(pods, { apiVersion: 'v1', kind: 'Pod', metadata, status })
       },

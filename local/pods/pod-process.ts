@@ -6,7 +6,7 @@ import type { Clock } from '#operator/kube/clock.ts'
 import { sleep } from '#operator/kube/clock.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import type { Command } from './command.ts'
-import { podStatus, type Ended } from './status.ts'
+import { buildPodStatus, type ProcessExit } from './status.ts'
 
 export interface PodProcessOptions {
   readonly pod: Pod
@@ -18,7 +18,7 @@ export interface PodProcessOptions {
   /** The pod's private directory. */
   readonly own: string
   readonly clock: Clock
-  readonly tell: (status: NonNullable<Pod['status']>) => Promise<void>
+  readonly updateStatus: (status: NonNullable<Pod['status']>) => Promise<void>
 }
 
 const RESTART_DELAYS_MS = [0, 10_000, 20_000, 40_000, 80_000, 160_000, 300_000]
@@ -35,7 +35,7 @@ export class PodProcess {
 
   constructor(options: PodProcessOptions) {
     this.#options = options
-    this.#done = this.#live()
+    this.#done = this.#runWithRestarts()
   }
 
   /** Resolves when the process has exited. */
@@ -49,38 +49,38 @@ export class PodProcess {
     cancel()
   }
 
-  async #live(): Promise<void> {
-    const { pod, clock, tell } = this.#options
+  async #runWithRestarts(): Promise<void> {
+    const { pod, clock, updateStatus: tell } = this.#options
     const { signal } = this.#stopping
     const isStopping = (): boolean => signal.aborted
     const container = pod.spec?.containers[0]?.name ?? ''
-    let ended: Ended | undefined
+    let ended: ProcessExit | undefined
     for (let restarts = 0; !isStopping(); restarts++) {
-      const running = this.#run()
-      await tell(podStatus({ container, restarts, state: 'running', ended }, false))
+      const running = this.#runOnce()
+      await tell(buildPodStatus({ container, restarts, state: 'running', ended }, false))
       ended = await running
       if (isStopping()) return
-      if (isOver(pod, ended)) {
-        await tell(podStatus({ container, restarts, state: 'ended', ended }, true))
+      if (isFinalExit(pod, ended)) {
+        await tell(buildPodStatus({ container, restarts, state: 'ended', ended }, true))
         return
       }
       const delayMs = RESTART_DELAYS_MS[restarts] ?? Math.max(...RESTART_DELAYS_MS)
       const state = delayMs === 0 ? 'ended' : 'waiting'
-      await tell(podStatus({ container, restarts, state, ended, delayMs }, false))
+      await tell(buildPodStatus({ container, restarts, state, ended, delayMs }, false))
       await sleep(clock, delayMs, signal)
     }
   }
 
-  async #run(): Promise<Ended> {
+  async #runOnce(): Promise<ProcessExit> {
     const { command, program, own, clock, environment } = this.#options
     for (const folder of [own, ...command.folders]) mkdirSync(folder, { recursive: true })
-    const lastWords = join(own, 'termination-log')
-    writeFileSync(lastWords, '')
+    const terminationLog = join(own, 'termination-log')
+    writeFileSync(terminationLog, '')
     const log = openSync(join(own, LOG), 'a')
     const [executable = '', ...first] = program
     const child = spawn(
       executable,
-      [...first, ...command.arguments, `--termination-log=${lastWords}`],
+      [...first, ...command.arguments, `--termination-log=${terminationLog}`],
       // The child uses the IPC channel to detect that this process has exited.
       { env: { ...environment, ...command.environment }, stdio: ['ignore', log, log, 'ipc'] },
     )
@@ -94,11 +94,11 @@ export class PodProcess {
       })
     })
     closeSync(log)
-    return { exitCode, message: readFileSync(lastWords, 'utf8'), atMs: clock.now() }
+    return { exitCode, message: readFileSync(terminationLog, 'utf8'), atMs: clock.now() }
   }
 }
 
-function isOver({ spec }: Pod, { exitCode }: Ended): boolean {
+function isFinalExit({ spec }: Pod, { exitCode }: ProcessExit): boolean {
   const policy = spec?.restartPolicy ?? 'Always'
   return policy === 'Never' || (policy === 'OnFailure' && exitCode === 0)
 }

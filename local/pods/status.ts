@@ -1,32 +1,32 @@
 // Builds the status of a local pod as the kubelet would, so that the operator reads it as on a cluster.
-import { timestamp } from '#operator/conditions.ts'
+import { formatTimestamp } from '#operator/conditions.ts'
 import type { ContainerState, Pod } from '#operator/kube/resources.ts'
 
 type PodStatus = NonNullable<Pod['status']>
 
-export interface Ended {
+export interface ProcessExit {
   readonly exitCode: number
   /** Contents of the termination log. */
   readonly message: string
   readonly atMs: number
 }
 
-export interface Run {
+export interface ContainerRun {
   readonly container: string
   readonly restarts: number
   readonly state: 'running' | 'ended' | 'waiting'
   /** Exit of the previous process, or of the current one if it has terminated. */
-  readonly ended?: Ended | undefined
+  readonly ended?: ProcessExit | undefined
   /** Delay before the next restart. */
   readonly delayMs?: number | undefined
 }
 
 /** @param isFinal true if the pod will not be restarted */
-export function podStatus(
-  { container, restarts, state, ended, delayMs = 0 }: Run,
+export function buildPodStatus(
+  { container, restarts, state, ended, delayMs = 0 }: ContainerRun,
   isFinal: boolean,
 ): PodStatus {
-  const terminated = ended && terminatedState(ended)
+  const terminated = ended && toTerminatedState(ended)
   const waiting: ContainerState = {
     waiting: {
       reason: 'CrashLoopBackOff',
@@ -49,13 +49,13 @@ export function podStatus(
   }
 }
 
-function terminatedState({ exitCode, message, atMs }: Ended): ContainerState {
+function toTerminatedState({ exitCode, message, atMs }: ProcessExit): ContainerState {
   const reason = exitCode === 0 ? 'Completed' : 'Error'
   return {
     terminated: {
       exitCode,
       reason,
-      finishedAt: timestamp(atMs),
+      finishedAt: formatTimestamp(atMs),
       ...(message !== '' && { message }),
     },
   }

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createSelfSigned } from '#federation/wire/self-signed.ts'
 import { createHubCertificates } from './certificates.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tributary-certificates-'))
-const file = (name: string): string => join(folder, name)
+const dir = mkdtempSync(join(tmpdir(), 'tributary-certificates-'))
+const file = (name: string): string => join(dir, name)
 
 /** Other TLS clients are stricter than Node.js about required certificate extensions. */
 const verify = (authority: string, certificate: string): string =>
@@ -23,7 +23,7 @@ beforeAll(async () => {
   writeFileSync(file('controller.crt'), (await createSelfSigned('controller', Date.now())).certificate)
 })
 
-afterAll(() => rmSync(folder, { recursive: true }))
+afterAll(() => rmSync(dir, { recursive: true }))
 
 describe('openssl verify -x509_strict', () => {
   it("accepts the hub's certificate", () => {

@@ -21,7 +21,7 @@ const BACKDATED_MS = 24 * 3600 * 1000
 export async function createHubCertificates(now: number): Promise<HubCertificates> {
   x509.cryptoProvider.set(webcrypto as never)
   const validity = { notBefore: new Date(now - BACKDATED_MS), notAfter: new Date(now + TEN_YEARS_MS) }
-  const authorityKeys = await newKeys()
+  const authorityKeys = await generateKeys()
   const authority = await x509.X509CertificateGenerator.createSelfSigned({
     ...validity,
     name: 'CN=tributary-hub-ca',
@@ -33,7 +33,7 @@ export async function createHubCertificates(now: number): Promise<HubCertificate
       await x509.SubjectKeyIdentifierExtension.create(authorityKeys.publicKey),
     ],
   })
-  const keys = await newKeys()
+  const keys = await generateKeys()
   const certificate = await x509.X509CertificateGenerator.create({
     ...validity,
     subject: `CN=${HUB_SERVER_NAME}`,
@@ -58,6 +58,6 @@ export async function createHubCertificates(now: number): Promise<HubCertificate
   }
 }
 
-function newKeys(): Promise<webcrypto.CryptoKeyPair> {
+function generateKeys(): Promise<webcrypto.CryptoKeyPair> {
   return webcrypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, ['sign', 'verify'])
 }

@@ -33,10 +33,14 @@ export interface TrustOptions {
 
 /** Reads the existing objects and creates the missing ones. Never replaces a key. */
 export async function ensureTrust(options: TrustOptions): Promise<Trust> {
-  const owner = await ownerOf(options)
+  const owner = await fetchOwnerReferences(options)
   const tls = await ensureSecret(options, owner, HUB_TLS_SECRET, async () => {
-    const made = await createHubCertificates(options.now)
-    return { 'ca.crt': made.authority, 'tls.crt': made.certificate, 'tls.key': made.key }
+    const certificates = await createHubCertificates(options.now)
+    return {
+      'ca.crt': certificates.authority,
+      'tls.crt': certificates.certificate,
+      'tls.key': certificates.key,
+    }
   })
   const signing = await ensureSecret(options, owner, SIGNING_SECRET, () => {
     const pair = generateKeyPairSync('ed25519', {
@@ -45,12 +49,20 @@ export async function ensureTrust(options: TrustOptions): Promise<Trust> {
     })
     return Promise.resolve({ 'signing.key': pair.privateKey, 'signing.pub': pair.publicKey })
   })
-  const trust = { hubAuthority: entry(tls, 'ca.crt'), signingPublicKey: entry(signing, 'signing.pub'), owner }
+  const trust = {
+    hubAuthority: readSecretEntry(tls, 'ca.crt'),
+    signingPublicKey: readSecretEntry(signing, 'signing.pub'),
+    owner,
+  }
   await ensureTrustConfigMap(options, owner, trust)
   return trust
 }
 
-async function ownerOf({ client, namespace, deployment }: TrustOptions): Promise<OwnerReference[]> {
+async function fetchOwnerReferences({
+  client,
+  namespace,
+  deployment,
+}: TrustOptions): Promise<OwnerReference[]> {
   const found = await client.get(deployments, { namespace, name: deployment })
   if (!found?.metadata.uid) return []
   return [{ apiVersion: 'apps/v1', kind: 'Deployment', name: deployment, uid: found.metadata.uid }]
@@ -60,12 +72,12 @@ async function ensureSecret(
   { client, namespace }: TrustOptions,
   ownerReferences: OwnerReference[],
   name: string,
-  make: () => Promise<Record<string, string>>,
+  generate: () => Promise<Record<string, string>>,
 ): Promise<Secret> {
   const existing = await client.get(secrets, { namespace, name })
   if (existing) return existing
   const data = Object.fromEntries(
-    Object.entries(await make()).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
+    Object.entries(await generate()).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
   )
   try {
     return await client.create(secrets, {
@@ -91,7 +103,8 @@ async function ensureTrustConfigMap(
   const { client, namespace } = options
   const data = { 'ca.crt': trust.hubAuthority, 'signing.pub': trust.signingPublicKey }
   const existing = await client.get(configMaps, { namespace, name: TRUST_CONFIG_MAP })
-  if (existing && JSON.stringify(sorted(existing.data ?? {})) === JSON.stringify(sorted(data))) return
+  if (existing && JSON.stringify(sortEntries(existing.data ?? {})) === JSON.stringify(sortEntries(data)))
+    return
   await client.apply(configMaps, {
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -100,11 +113,11 @@ async function ensureTrustConfigMap(
   })
 }
 
-function sorted(data: Record<string, string>): [string, string][] {
+function sortEntries(data: Record<string, string>): [string, string][] {
   return Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1))
 }
 
-function entry(secret: Secret, key: string): string {
+function readSecretEntry(secret: Secret, key: string): string {
   const value = secret.data?.[key]
   if (value === undefined) {
     throw new Error(

@@ -39,7 +39,7 @@ export class AgentAccess {
   readonly #options: Options
   /** The last applied Secret, by namespace. */
   readonly #written = new Map<string, { content: string; atMs: number }>()
-  #last: Promise<unknown> = Promise.resolve()
+  #queueTail: Promise<unknown> = Promise.resolve()
 
   constructor(options: Options) {
     this.#options = options
@@ -47,14 +47,14 @@ export class AgentAccess {
 
   /** Creates, updates or deletes the namespace's Secret. Calls are serialized because profiles share the Secret. */
   sync(namespace: string): Promise<void> {
-    const done = this.#last.then(() => this.#sync(namespace))
-    this.#last = done.catch(() => undefined)
+    const done = this.#queueTail.then(() => this.#sync(namespace))
+    this.#queueTail = done.catch(() => undefined)
     return done
   }
 
   async #sync(namespace: string): Promise<void> {
     const { client, now } = this.#options
-    const desired = await this.#desired(namespace)
+    const desired = await this.#buildSecret(namespace)
     const content = JSON.stringify(desired ?? null)
     const written = this.#written.get(namespace)
     if (written?.content === content && (!desired || now() - written.atMs < REAPPLY_MS)) return
@@ -64,7 +64,7 @@ export class AgentAccess {
     this.#written.set(namespace, { content, atMs: now() })
   }
 
-  async #desired(namespace: string): Promise<Applied<Secret> | undefined> {
+  async #buildSecret(namespace: string): Promise<Applied<Secret> | undefined> {
     const { profiles, protection } = this.#options
     const ownerReferences = profiles
       .list((profile) => profile.metadata.namespace === namespace && callsAgent(profile))
@@ -77,28 +77,34 @@ export class AgentAccess {
     if (ownerReferences.length === 0) return undefined
     const labels = { [LABELS.managedBy]: 'tributary', [LABELS.component]: COMPONENTS.collector }
     const metadata = { name: AGENT_ACCESS_SECRET, namespace, labels, ownerReferences }
-    return { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data: await readData(protection) }
+    return {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata,
+      type: 'Opaque',
+      data: await readSecretData(protection),
+    }
   }
 }
 
-async function readData({ tlsFolder, tokensFolder }: AgentProtection): Promise<Record<string, string>> {
+async function readSecretData({ tlsFolder, tokensFolder }: AgentProtection): Promise<Record<string, string>> {
   // Copy only certificate blocks: some tools put the private key in the same file.
   const certificates = async (name: string) =>
-    [...(await read(tlsFolder, name)).matchAll(CERTIFICATE)].map(([pem]) => `${pem}\n`).join('')
+    [...(await readSecretKey(tlsFolder, name)).matchAll(CERTIFICATE)].map(([pem]) => `${pem}\n`).join('')
   const files = {
     'tls.crt': await certificates('tls.crt'),
     'ca.crt': await certificates('ca.crt'),
-    inference: await read(tokensFolder, 'inference'),
+    inference: await readSecretKey(tokensFolder, 'inference'),
   }
   const present = Object.entries(files).filter(([, text]) => text !== '')
   return Object.fromEntries(present.map(([name, text]) => [name, Buffer.from(text).toString('base64')]))
 }
 
 /** Returns an empty string if the Secret has no such key. */
-async function read(folder: string | undefined, name: string): Promise<string> {
-  if (folder === undefined) return ''
+async function readSecretKey(dir: string | undefined, name: string): Promise<string> {
+  if (dir === undefined) return ''
   try {
-    return await readFile(join(folder, name), 'utf8')
+    return await readFile(join(dir, name), 'utf8')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return ''
     throw error

@@ -2,16 +2,16 @@
 import type { Reason } from '#crds/reasons.ts'
 import type { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { hubUnreachable } from '#operator/conditions.ts'
-import type { Verdict } from '#operator/conditions.ts'
+import type { ConditionState } from '#operator/conditions.ts'
 import type { DeviceProfile, NodeView } from '#operator/objects.ts'
 import { tolerates } from '#operator/taints.ts'
-import { sensorOf, startTrouble, textOfCollection } from './collection.ts'
+import { findSensor, findConfigError, buildCollectorConfig } from './collection.ts'
 import type { Models } from './collection.ts'
-import { nameOfDaemonSet } from './daemon-set.ts'
-import type { Collection } from './observe.ts'
+import { getDaemonSetName } from './daemon-set.ts'
+import type { CollectionView } from './observe.ts'
 
 /** Reasons that collectors report; must match the collector's PROBLEMS list. */
-const REPORTED = [
+const REPORTED_REASONS = [
   'SourceUnreachable',
   'SecretNotFound',
   'MessagesRefused',
@@ -26,23 +26,27 @@ const REPORTED = [
 ] as const satisfies readonly Reason[]
 
 /** @param nodes the nodes that the profile selects */
-export function collecting(
+export function evaluateCollecting(
   profile: DeviceProfile,
   nodes: readonly NodeView[],
-  collection: Collection,
-): Verdict {
-  if (nodes.length === 0) return no('NoNodesMatched', 'no node matches spec.nodeSelector')
-  const text = textOfCollection(profile, collection.models, collection.settings.agentProtection)
-  const unfit = startTrouble(profile, text)
-  if (unfit !== undefined) return no('CollectorsFailing', unfit)
+  collection: CollectionView,
+): ConditionState {
+  if (nodes.length === 0) return falseVerdict('NoNodesMatched', 'no node matches spec.nodeSelector')
+  const text = buildCollectorConfig(profile, collection.models, collection.settings.agentProtection)
+  const configError = findConfigError(profile, text)
+  if (configError !== undefined) return falseVerdict('CollectorsFailing', configError)
   return (
-    actuatorTrouble(profile, collection.models) ??
-    podTrouble(nodes, collection) ??
-    whatTheySay(profile, nodes, collection)
+    checkActuators(profile, collection.models) ??
+    checkPods(nodes, collection) ??
+    evaluateReports(profile, nodes, collection)
   )
 }
 
-function whatTheySay(profile: DeviceProfile, nodes: readonly NodeView[], collection: Collection): Verdict {
+function evaluateReports(
+  profile: DeviceProfile,
+  nodes: readonly NodeView[],
+  collection: CollectionView,
+): ConditionState {
   const { hub, settings } = collection
   if (hub?.kind !== 'known') return hubUnreachable(hub?.message ?? '')
   const { state } = hub
@@ -50,69 +54,78 @@ function whatTheySay(profile: DeviceProfile, nodes: readonly NodeView[], collect
     const message = 'the hub runs an older release that does not support collector reports'
     return { status: 'Unknown', reason: 'HubOutdated', message }
   }
-  const trouble = reportedTrouble(state)
-  if (trouble) return trouble
+  const problem = checkReportedProblems(state)
+  if (problem) return problem
   const { tolerations } = settings.collector
   const expected = nodes.filter(
     ({ ready, taints }) => ready === 'True' && taints.every((taint) => tolerates(tolerations, taint)),
   ).length
   if (state.collectors < expected || state.collectors === 0) {
-    const message = `${state.collectors} of ${expected} collectors have connected to the hub; see DaemonSet ${nameOfDaemonSet(profile)}`
+    const message = `${state.collectors} of ${expected} collectors have connected to the hub; see DaemonSet ${getDaemonSetName(profile)}`
     return { status: 'Unknown', reason: 'CollectorsStarting', message }
   }
-  if (state.devices === 0) return no('NoReadings', 'no device has sent readings recently')
+  if (state.devices === 0) return falseVerdict('NoReadings', 'no device has sent readings recently')
   return { status: 'True', reason: 'Collecting', message: 'receiving readings from devices' }
 }
 
-const no = (reason: Reason, message: string): Verdict => ({ status: 'False', reason, message })
+const falseVerdict = (reason: Reason, message: string): ConditionState => ({
+  status: 'False',
+  reason,
+  message,
+})
 
-function actuatorTrouble({ namespace, spec }: DeviceProfile, models: Models): Verdict | undefined {
+function checkActuators({ namespace, spec }: DeviceProfile, models: Models): ConditionState | undefined {
   for (const actuator of spec.actuators ?? []) {
     const { name, model } = actuator
     const found = models.get(model)
     if (!found) {
       const message = `actuator ${name}: EdgeModel ${model} not found in namespace ${namespace}`
-      return no('ModelNotFound', message)
+      return falseVerdict('ModelNotFound', message)
     }
     const [input] = found.inputs ?? []
-    if (!input) return no('ModelMismatch', `actuator ${name}: EdgeModel ${model} has no inputs`)
-    const sensor = sensorOf(actuator, spec)
+    if (!input) return falseVerdict('ModelMismatch', `actuator ${name}: EdgeModel ${model} has no inputs`)
+    const sensor = findSensor(actuator, spec)
     const known = new Set(sensor?.properties.map((property) => property.name))
     const missing = input.columns.filter((column) => !known.has(column.name)).map((column) => column.name)
     if (missing.length > 0) {
-      const message = `actuator ${name}: EdgeModel ${model} needs ${listed(missing)}, which sensor ${sensor?.name ?? ''} does not provide`
-      return no('ModelMismatch', message)
+      const message = `actuator ${name}: EdgeModel ${model} needs ${formatList(missing)}, which sensor ${sensor?.name ?? ''} does not provide`
+      return falseVerdict('ModelMismatch', message)
     }
   }
   return undefined
 }
 
 /** Ignores pods on nodes that are not Ready, where no pod is expected to run. */
-function podTrouble(nodes: readonly NodeView[], { pods }: Collection): Verdict | undefined {
+function checkPods(nodes: readonly NodeView[], { pods }: CollectionView): ConditionState | undefined {
   const ready = new Set(nodes.filter((node) => node.ready === 'True').map(({ name }) => name))
   const failing = pods.filter(({ node, reason, deleting }) => ready.has(node) && reason !== '' && !deleting)
   if (failing.length === 0) return undefined
-  const told = failing.map(({ node, reason, message }) => `${node}: ${reason}: ${message}`).sort()
-  return no('CollectorsFailing', listed(told, '; '))
+  const details = failing.map(({ node, reason, message }) => `${node}: ${reason}: ${message}`).sort()
+  return falseVerdict('CollectorsFailing', formatList(details, '; '))
 }
 
 /** Uses the most frequently reported reason as the condition's reason. */
-function reportedTrouble({ problems, troubled, collectors }: CollectionState): Verdict | undefined {
+function checkReportedProblems({
+  problems,
+  troubled,
+  collectors,
+}: CollectionState): ConditionState | undefined {
   const [first] = problems
   if (!first) return undefined
   const counts = Map.groupBy(problems, ({ reason }) => reason)
-  const [most = first.reason] = [...counts].sort(([, one], [, other]) => other.length - one.length)[0] ?? []
-  const told = problems
-    .filter(({ reason }) => reason === most)
+  const [topReason = first.reason] =
+    [...counts].sort(([, one], [, other]) => other.length - one.length)[0] ?? []
+  const details = problems
+    .filter(({ reason }) => reason === topReason)
     .map(({ node, source, message }) => `${node}: ${source}: ${message}`)
-  const known = REPORTED.find((reason) => reason === most)
-  const text = `${troubled} of ${collectors} collectors: ${listed(told, '; ')}`
-  return no(known ?? 'CollectorsFailing', known ? text : `${most}: ${text}`)
+  const known = REPORTED_REASONS.find((reason) => reason === topReason)
+  const text = `${troubled} of ${collectors} collectors: ${formatList(details, '; ')}`
+  return falseVerdict(known ?? 'CollectorsFailing', known ? text : `${topReason}: ${text}`)
 }
 
-const SHOWN = 3
+const MAX_LISTED = 3
 
-function listed(all: readonly string[], between = ', '): string {
-  const more = all.length > SHOWN ? `${between}and ${all.length - SHOWN} more` : ''
-  return `${all.slice(0, SHOWN).join(between)}${more}`
+function formatList(all: readonly string[], separator = ', '): string {
+  const more = all.length > MAX_LISTED ? `${separator}and ${all.length - MAX_LISTED} more` : ''
+  return `${all.slice(0, MAX_LISTED).join(separator)}${more}`
 }

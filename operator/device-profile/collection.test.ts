@@ -1,18 +1,18 @@
 // Checks that the collector's schema parses the configuration that the operator writes.
 import { describe, expect, it } from 'vitest'
 import { CollectionConfiguration } from '#edge-agent/collect/configuration.ts'
-import { startTrouble, textOfCollection } from './collection.ts'
-import { listeningProfile } from '#crds/testing/manifests.ts'
-import { aListeningProfile, modelOf } from './testing/listening.ts'
+import { findConfigError, buildCollectorConfig } from './collection.ts'
+import { profileWithSensor } from '#crds/testing/manifests.ts'
+import { aSensorProfile, aModelSpec } from './testing/listening.ts'
 
-const models = new Map([['traffic', modelOf('speed', 'service')]])
+const models = new Map([['traffic', aModelSpec('speed', 'service')]])
 
-const told = (spec: Record<string, unknown> = {}, known = models): CollectionConfiguration =>
-  CollectionConfiguration.parse(JSON.parse(textOfCollection(aListeningProfile(spec), known)))
+const parseConfig = (spec: Record<string, unknown> = {}, known = models): CollectionConfiguration =>
+  CollectionConfiguration.parse(JSON.parse(buildCollectorConfig(aSensorProfile(spec), known)))
 
 describe('collector configuration', () => {
   it("includes each sensor's address, properties and retention", () => {
-    expect(told().sensors).toMatchObject([
+    expect(parseConfig().sensors).toMatchObject([
       {
         name: 'segments',
         mqtt: { address: 'mqtts://10.0.0.5:8883', topic: 'traffic/{device}/minute', secret: 'broker' },
@@ -25,7 +25,7 @@ describe('collector configuration', () => {
   })
 
   it("includes each actuator's model input and switching rules", () => {
-    expect(told().actuators).toEqual([
+    expect(parseConfig().actuators).toEqual([
       {
         name: 'signals',
         mqtt: { address: 'mqtts://10.0.0.5:8883', topic: 'signals/{device}/plan', secret: 'broker' },
@@ -42,24 +42,29 @@ describe('collector configuration', () => {
   })
 
   it('includes the set point and repeat interval', () => {
-    const [actuator] = listeningProfile().spec['actuators'] as object[]
+    const [actuator] = profileWithSensor().spec['actuators'] as object[]
     const fields = { setPoint: { maximum: 30 }, repeatSeconds: 0 }
     const noSwitch = { switchOn: undefined, switchOff: undefined, holdSeconds: undefined }
-    expect(told({ actuators: [{ ...actuator, ...noSwitch, ...fields }] }).actuators).toMatchObject([fields])
+    expect(parseConfig({ actuators: [{ ...actuator, ...noSwitch, ...fields }] }).actuators).toMatchObject([
+      fields,
+    ])
   })
 
   it('includes only the name of a model that does not exist yet', () => {
-    const [actuator] = told({}, new Map()).actuators
+    const [actuator] = parseConfig({}, new Map()).actuators
     expect([actuator?.model, actuator?.input]).toEqual(['city.traffic', undefined])
   })
 
   it('includes the OPC UA connections of sensors and actuators', () => {
     const opcua = { address: 'opc.tcp://10.0.0.9:4840/plant' }
     const sensors = [{ name: 'segments', opcua, properties: [{ name: 'speed', field: 'ns=2;s=Speed' }] }]
-    const [actuator] = listeningProfile().spec['actuators'] as object[]
+    const [actuator] = profileWithSensor().spec['actuators'] as object[]
     const target = { opcua: { ...opcua, nodeId: 'ns=2;s=Valve' }, mqtt: undefined }
-    const { sensors: heard, actuators } = told({ sensors, actuators: [{ ...actuator, ...target }] })
-    expect(heard[0]?.opcua).toEqual({ ...opcua, security: 'SignAndEncrypt' })
+    const { sensors: parsedSensors, actuators } = parseConfig({
+      sensors,
+      actuators: [{ ...actuator, ...target }],
+    })
+    expect(parsedSensors[0]?.opcua).toEqual({ ...opcua, security: 'SignAndEncrypt' })
     expect(actuators[0]?.opcua).toEqual({ ...opcua, security: 'SignAndEncrypt', nodeId: 'ns=2;s=Valve' })
   })
 })
@@ -72,8 +77,8 @@ it.each([
   },
 ])('rejects property names only if they differ just in case: $names', ({ names, trouble }) => {
   const mqtt = { address: 'mqtt://127.0.0.1', topic: 'traffic/{device}' }
-  const profile = aListeningProfile({
+  const profile = aSensorProfile({
     sensors: [{ name: 'segments', mqtt, properties: names.map((name) => ({ name })) }],
   })
-  expect(startTrouble(profile, textOfCollection(profile, models))).toEqual(trouble)
+  expect(findConfigError(profile, buildCollectorConfig(profile, models))).toEqual(trouble)
 })

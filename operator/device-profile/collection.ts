@@ -11,46 +11,47 @@ import type { AgentProtection } from './agent-access.ts'
 export type Models = ReadonlyMap<string, Pick<EdgeModelSpec, 'inputs'>>
 
 /** Linux fails to start a process if a single environment variable exceeds 128 KiB. */
-const MOST_BYTES = 130_000
+const MAX_CONFIG_BYTES = 130_000
 
 /** Returns why collectors could not start with this configuration, or undefined if it is valid. */
-export function startTrouble({ spec }: DeviceProfile, text: string): string | undefined {
+export function findConfigError({ spec }: DeviceProfile, text: string): string | undefined {
   const bytes = Buffer.byteLength(text)
-  if (bytes <= MOST_BYTES) return spec.sensors?.map(columnTrouble).find((trouble) => trouble !== undefined)
-  return `the sensor and actuator configuration is ${bytes} bytes, above the limit of ${MOST_BYTES} per pod: split it across several DeviceProfiles`
+  if (bytes <= MAX_CONFIG_BYTES)
+    return spec.sensors?.map(findColumnConflict).find((error) => error !== undefined)
+  return `the sensor and actuator configuration is ${bytes} bytes, above the limit of ${MAX_CONFIG_BYTES} per pod: split it across several DeviceProfiles`
 }
 
 /** SQLite column names are case-insensitive. Checked here because a pairwise CEL rule exceeds the cost limit. */
-function columnTrouble({ name, properties }: Sensor): string | undefined {
+function findColumnConflict({ name, properties }: Sensor): string | undefined {
   const columns = Map.groupBy(
     properties.map((property) => property.name),
     (column) => column.toLowerCase(),
   )
-  const alike = [...columns.values()].find(({ length }) => length > 1)
+  const conflicting = [...columns.values()].find(({ length }) => length > 1)
   return (
-    alike &&
-    `sensor ${name}: properties ${alike.join(' and ')} differ only in case: rename one, and set its "field" to the name used in the message`
+    conflicting &&
+    `sensor ${name}: properties ${conflicting.join(' and ')} differ only in case: rename one, and set its "field" to the name used in the message`
   )
 }
 
 /** The output must be deterministic, because any change to it restarts all collectors. */
-export function textOfCollection(
+export function buildCollectorConfig(
   { namespace, spec }: DeviceProfile,
   models: Models,
   protection?: AgentProtection,
 ): string {
   const { sensors = [], actuators = [], datasets } = spec
-  const told = actuators.map((actuator) => {
-    const sensor = sensorOf(actuator, { sensors, datasets })
-    return actuatorPart(actuator, { namespace, sensor, model: models.get(actuator.model) })
+  const actuatorConfigs = actuators.map((actuator) => {
+    const sensor = findSensor(actuator, { sensors, datasets })
+    return toActuatorConfig(actuator, { namespace, sensor, model: models.get(actuator.model) })
   })
   const access = protection && { secret: AGENT_ACCESS_SECRET, tls: protection.tlsFolder !== undefined }
   const agent = callsAgent({ spec }) ? access : undefined
-  return JSON.stringify({ sensors: sensors.map(sensorPart), actuators: told, agent })
+  return JSON.stringify({ sensors: sensors.map(toSensorConfig), actuators: actuatorConfigs, agent })
 }
 
 /** Finds the sensor whose readings are the actuator's model input. */
-export function sensorOf(
+export function findSensor(
   { dataset }: Actuator,
   { sensors, datasets }: Pick<DeviceProfile['spec'], 'sensors' | 'datasets'>,
 ): Sensor | undefined {
@@ -58,25 +59,25 @@ export function sensorOf(
   return sensors?.find(({ name }) => name === sensor)
 }
 
-function sensorPart({ mqtt, opcua, maximumSize, ...others }: Sensor): object {
-  return { ...others, ...connectionPart({ mqtt, opcua }), maximumBytes: parseQuantity(maximumSize) }
+function toSensorConfig({ mqtt, opcua, maximumSize, ...others }: Sensor): object {
+  return { ...others, ...toConnectionConfig({ mqtt, opcua }), maximumBytes: parseQuantity(maximumSize) }
 }
 
-interface Surroundings {
+interface ActuatorContext {
   readonly namespace: string
   readonly sensor: Sensor | undefined
   readonly model: Pick<EdgeModelSpec, 'inputs'> | undefined
 }
 
-function actuatorPart(actuator: Actuator, { namespace, sensor, model }: Surroundings): object {
+function toActuatorConfig(actuator: Actuator, { namespace, sensor, model }: ActuatorContext): object {
   const { name, mqtt, opcua, switchOn, switchOff, setPoint, holdSeconds, repeatSeconds, failSafe } = actuator
   const [input] = model?.inputs ?? []
   return {
     name,
-    ...connectionPart({ mqtt, opcua }),
+    ...toConnectionConfig({ mqtt, opcua }),
     model: `${namespace}.${actuator.model}`,
     sensor: sensor?.name,
-    input: input && inputPart(input, sensor?.stepSeconds),
+    input: input && toInputConfig(input, sensor?.stepSeconds),
     on: switchOn && { level: switchOn.atLeast, payload: switchOn.payload },
     off: switchOff && { level: switchOff.below, payload: switchOff.payload },
     setPoint,
@@ -87,7 +88,7 @@ function actuatorPart(actuator: Actuator, { namespace, sensor, model }: Surround
 }
 
 /** Must match how training pods build sample windows. */
-function inputPart(
+function toInputConfig(
   { columns, window }: NonNullable<EdgeModelSpec['inputs']>[number],
   stepSeconds: number | undefined,
 ): object {
@@ -97,17 +98,20 @@ function inputPart(
   }
 }
 
-interface Secured {
+interface WithSecretRef {
   readonly secretRef?: { readonly name: string } | undefined
 }
 
-function connectionPart({
+function toConnectionConfig({
   mqtt,
   opcua,
 }: {
-  mqtt?: Secured | undefined
-  opcua?: Secured | undefined
+  mqtt?: WithSecretRef | undefined
+  opcua?: WithSecretRef | undefined
 }): object {
-  const part = ({ secretRef, ...connection }: Secured): object => ({ ...connection, secret: secretRef?.name })
+  const part = ({ secretRef, ...connection }: WithSecretRef): object => ({
+    ...connection,
+    secret: secretRef?.name,
+  })
   return { mqtt: mqtt && part(mqtt), opcua: opcua && part(opcua) }
 }

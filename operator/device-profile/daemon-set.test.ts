@@ -2,19 +2,19 @@ import { describe, expect, it } from 'vitest'
 import { CollectSettings, readSettings } from '#edge-agent/environment.ts'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import type { PodSpec } from '#operator/kube/resources.ts'
-import { daemonSet } from './daemon-set.ts'
-import type { CollectorPods } from './daemon-set.ts'
-import { aListeningProfile, settings } from './testing/listening.ts'
+import { buildDaemonSet } from './daemon-set.ts'
+import type { CollectorPodSettings } from './daemon-set.ts'
+import { aSensorProfile, settings } from './testing/listening.ts'
 
-function podOf(spec: Record<string, unknown> = {}, changes: Partial<CollectorPods> = {}): PodSpec {
-  const { spec: made } = daemonSet(aListeningProfile(spec), '{}', { ...settings, ...changes })
-  return made?.template?.spec as PodSpec
+function buildPod(spec: Record<string, unknown> = {}, changes: Partial<CollectorPodSettings> = {}): PodSpec {
+  const { spec: built } = buildDaemonSet(aSensorProfile(spec), '{}', { ...settings, ...changes })
+  return built?.template?.spec as PodSpec
 }
 
 describe('collector pod', () => {
   it("sets environment variables that the collector's settings schema accepts", async () => {
     const { authority } = await testCertificate()
-    const { containers } = podOf({}, { pods: { ...settings.pods, hubCertificateAuthority: authority } })
+    const { containers } = buildPod({}, { pods: { ...settings.pods, hubCertificateAuthority: authority } })
     const fields: Record<string, string> = { 'status.hostIP': '192.0.2.7', 'spec.nodeName': 'edge-a' }
     const environment = Object.fromEntries(
       (containers[0]?.env ?? []).map(({ name, value, valueFrom }) => [
@@ -30,7 +30,7 @@ describe('collector pod', () => {
   })
 
   it("writes only to /tmp and its profile's directory, which an init container prepares", () => {
-    const { initContainers, volumes, containers } = podOf()
+    const { initContainers, volumes, containers } = buildPod()
     const path = '/var/lib/tributary-readings/city_gateway'
     expect(volumes).toContainEqual({ name: 'readings', hostPath: { path, type: 'DirectoryOrCreate' } })
     expect(initContainers?.[0]).toMatchObject({
@@ -45,8 +45,8 @@ describe('collector pod', () => {
   it('stores the OPC UA key in a directory that training pods do not mount', () => {
     const opcua = { address: 'opc.tcp://10.0.0.9:4840' }
     const properties = [{ name: 'speed', field: 'ns=2;s=Speed' }]
-    const sensors = [...(aListeningProfile().spec.sensors ?? []), { name: 'press', opcua, properties }]
-    const { initContainers, volumes, containers } = podOf({ sensors })
+    const sensors = [...(aSensorProfile().spec.sensors ?? []), { name: 'press', opcua, properties }]
+    const { initContainers, volumes, containers } = buildPod({ sensors })
     const path = '/var/lib/tributary-readings/city_gateway_certificates'
     expect(volumes).toContainEqual({ name: 'certificates', hostPath: { path, type: 'DirectoryOrCreate' } })
     expect(initContainers?.map(({ name, args }) => [name, args?.at(-1)])).toEqual([
@@ -57,9 +57,9 @@ describe('collector pod', () => {
   })
 
   it('mounts each Secret once, as an optional volume', () => {
-    const [sensor] = aListeningProfile().spec.sensors ?? []
+    const [sensor] = aSensorProfile().spec.sensors ?? []
     const other = { ...sensor, name: 'other', mqtt: { ...sensor?.mqtt, secretRef: { name: 'site' } } }
-    const { volumes, containers } = podOf({ sensors: [sensor, other] })
+    const { volumes, containers } = buildPod({ sensors: [sensor, other] })
     expect(volumes?.flatMap(({ secret }) => secret ?? [])).toEqual([
       { secretName: 'broker', optional: true },
       { secretName: 'site', optional: true },
@@ -91,7 +91,7 @@ describe('collector pod', () => {
       want: required({ key: 'edge', operator: 'In', values: [''] }, { key: 'old', operator: 'DoesNotExist' }),
     },
   ])("converts the profile's node selector to node affinity: $name", ({ selector, want }) => {
-    expect(podOf({ nodeSelector: selector }).affinity).toEqual(want)
+    expect(buildPod({ nodeSelector: selector }).affinity).toEqual(want)
   })
 })
 
@@ -102,7 +102,7 @@ it.each([
   'applies the priorityClassName setting "$priorityClassName" to collector pods',
   ({ priorityClassName, want }) => {
     const collector = { ...settings.collector, priorityClassName }
-    const { spec } = daemonSet(aListeningProfile(), '{}', { ...settings, collector })
+    const { spec } = buildDaemonSet(aSensorProfile(), '{}', { ...settings, collector })
     expect(spec?.template?.spec?.priorityClassName).toBe(want)
   },
 )

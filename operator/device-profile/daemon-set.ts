@@ -2,15 +2,15 @@
 // training pods, open no port, and write to one host directory (two with OPC UA). The kubelet mounts their Secrets.
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/names.ts'
 import type { LabelSelector } from '#crds/kubernetes.ts'
-import { folderOfProfile } from '#crds/readings.ts'
+import { getProfileDir } from '#crds/readings.ts'
 import type { CollectorSettings } from '#operator/collector-settings.ts'
 import {
   containerSecurity,
-  hubEnvironment,
+  buildHubEnv,
   podSecurity,
-  preparation,
-  TOKEN_FOLDER,
-  tokenVolume,
+  buildInitContainer,
+  TOKEN_DIR,
+  buildTokenVolume,
 } from '#operator/edge-pod.ts'
 import type { EdgePodSettings } from '#operator/edge-pod.ts'
 import type { Container, DaemonSet, PodSpec, Volume } from '#operator/kube/resources.ts'
@@ -19,7 +19,7 @@ import type { DeviceProfile } from '#operator/objects.ts'
 import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
 import type { AgentProtection } from './agent-access.ts'
 
-export interface CollectorPods {
+export interface CollectorPodSettings {
   readonly pods: EdgePodSettings
   readonly collector: CollectorSettings
   /** The port on which the agent listens on each node. */
@@ -32,13 +32,13 @@ const READINGS = { name: 'readings', mountPath: '/readings' }
 const CERTIFICATES = { name: 'certificates', mountPath: '/certificates' }
 const SECRETS = '/secrets'
 
-export const nameOfDaemonSet = ({ name }: { name: string }): string => `${name}-collector`
+export const getDaemonSetName = ({ name }: { name: string }): string => `${name}-collector`
 
 /** @param collection the collector configuration as JSON */
-export function daemonSet(
+export function buildDaemonSet(
   profile: DeviceProfile,
   collection: string,
-  settings: CollectorPods,
+  settings: CollectorPodSettings,
 ): Applied<DaemonSet> {
   const { namespace, name, uid } = profile
   const labels = {
@@ -51,7 +51,7 @@ export function daemonSet(
     apiVersion: 'apps/v1',
     kind: 'DaemonSet',
     metadata: {
-      name: nameOfDaemonSet(profile),
+      name: getDaemonSetName(profile),
       namespace,
       labels,
       ownerReferences: [{ ...owner, controller: true, blockOwnerDeletion: false }],
@@ -60,16 +60,16 @@ export function daemonSet(
       selector: { matchLabels: { [LABELS.deviceProfile]: uid } },
       // Collectors are independent of each other, so all can be replaced at once.
       updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%' } },
-      template: { metadata: { labels }, spec: podSpec(profile, collection, settings) },
+      template: { metadata: { labels }, spec: buildPodSpec(profile, collection, settings) },
     },
   }
 }
 
-function podSpec(profile: DeviceProfile, collection: string, settings: CollectorPods): PodSpec {
+function buildPodSpec(profile: DeviceProfile, collection: string, settings: CollectorPodSettings): PodSpec {
   const { hostNetwork, imagePullSecrets, priorityClassName, resources, storePath, tolerations } =
     settings.collector
-  const secrets = secretVolumes(profile, settings)
-  const folders = foldersOf(profile, storePath)
+  const secrets = buildSecretVolumes(profile, settings)
+  const hostDirs = listHostDirs(profile, storePath)
   return {
     serviceAccountName: 'default',
     automountServiceAccountToken: false,
@@ -77,23 +77,23 @@ function podSpec(profile: DeviceProfile, collection: string, settings: Collector
     ...(hostNetwork && { hostNetwork }),
     dnsPolicy: 'Default',
     terminationGracePeriodSeconds: 30,
-    ...affinityOf(profile.spec.nodeSelector),
+    ...toAffinity(profile.spec.nodeSelector),
     tolerations,
     ...(priorityClassName !== '' && { priorityClassName }),
     ...(imagePullSecrets.length > 0 && { imagePullSecrets }),
     securityContext: podSecurity,
-    initContainers: folders.map(({ mount }, place) => ({
-      ...preparation(settings.pods, {
+    initContainers: hostDirs.map(({ mount }, index) => ({
+      ...buildInitContainer(settings.pods, {
         ...{ args: [`--folder=${mount.mountPath}`], resources, volumeMounts: [mount] },
       }),
-      ...(place > 0 && { name: `prepare-${mount.name}` }),
+      ...(index > 0 && { name: `prepare-${mount.name}` }),
     })),
     containers: [
       {
-        ...container(profile, collection, settings),
+        ...buildContainer(profile, collection, settings),
         volumeMounts: [
-          { name: 'token', mountPath: TOKEN_FOLDER, readOnly: true },
-          ...folders.map(({ mount }) => mount),
+          { name: 'token', mountPath: TOKEN_DIR, readOnly: true },
+          ...hostDirs.map(({ mount }) => mount),
           { name: 'tmp', mountPath: '/tmp' },
           ...secrets.map(({ name, secret }) => ({
             ...{ name, mountPath: `${SECRETS}/${secret?.secretName ?? ''}`, readOnly: true },
@@ -102,8 +102,8 @@ function podSpec(profile: DeviceProfile, collection: string, settings: Collector
       },
     ],
     volumes: [
-      tokenVolume(),
-      ...folders.map(({ mount, path }) => ({
+      buildTokenVolume(),
+      ...hostDirs.map(({ mount, path }) => ({
         ...{ name: mount.name, hostPath: { path, type: 'DirectoryOrCreate' } },
       })),
       // Temporary files for SQLite sorts.
@@ -114,21 +114,21 @@ function podSpec(profile: DeviceProfile, collection: string, settings: Collector
 }
 
 /** The OPC UA key gets its own directory, because training pods mount the readings and run as the same user. */
-function foldersOf(profile: DeviceProfile, storePath: string) {
-  const path = folderOfProfile(storePath, profile)
-  const hasKey = partsOf(profile).some(({ opcua }) => opcua !== undefined)
+function listHostDirs(profile: DeviceProfile, storePath: string) {
+  const path = getProfileDir(storePath, profile)
+  const hasKey = listEndpoints(profile).some(({ opcua }) => opcua !== undefined)
   return [
     { mount: READINGS, path },
     ...(hasKey ? [{ mount: CERTIFICATES, path: `${path}_certificates` }] : []),
   ]
 }
 
-const partsOf = ({ spec }: DeviceProfile) => [...(spec.sensors ?? []), ...(spec.actuators ?? [])]
+const listEndpoints = ({ spec }: DeviceProfile) => [...(spec.sensors ?? []), ...(spec.actuators ?? [])]
 
-function container(
+function buildContainer(
   { uid }: DeviceProfile,
   collection: string,
-  { pods, collector, agentPort }: CollectorPods,
+  { pods, collector, agentPort }: CollectorPodSettings,
 ): Container {
   return {
     name: 'collect',
@@ -136,7 +136,7 @@ function container(
     imagePullPolicy: pods.imagePullPolicy,
     args: ['collect'],
     env: [
-      ...hubEnvironment({ name: 'TRIBUTARY_PROFILE', value: uid }, pods),
+      ...buildHubEnv({ name: 'TRIBUTARY_PROFILE', value: uid }, pods),
       { name: 'TRIBUTARY_NODE_ADDRESS', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
       { name: 'TRIBUTARY_AGENT_PORT', value: String(agentPort) },
       { name: 'TRIBUTARY_COLLECTION', value: collection },
@@ -151,16 +151,16 @@ function container(
 }
 
 /** Optional volumes: a missing Secret must not block the pod or other sensors. The collector reports its name. */
-function secretVolumes(profile: DeviceProfile, { agentProtection }: CollectorPods): Volume[] {
-  const names = partsOf(profile).flatMap(({ mqtt, opcua }) => (mqtt ?? opcua)?.secretRef?.name ?? [])
+function buildSecretVolumes(profile: DeviceProfile, { agentProtection }: CollectorPodSettings): Volume[] {
+  const names = listEndpoints(profile).flatMap(({ mqtt, opcua }) => (mqtt ?? opcua)?.secretRef?.name ?? [])
   if (agentProtection && callsAgent(profile)) names.push(AGENT_ACCESS_SECRET)
-  return [...new Set(names)].map((secretName, place) => ({
-    ...{ name: `secret-${place}`, secret: { secretName, optional: true } },
+  return [...new Set(names)].map((secretName, index) => ({
+    ...{ name: `secret-${index}`, secret: { secretName, optional: true } },
   }))
 }
 
 /** An empty selector matches every node but an empty affinity matches none, so omit the affinity in that case. */
-function affinityOf({ matchLabels = {}, matchExpressions = [] }: LabelSelector): Pick<PodSpec, 'affinity'> {
+function toAffinity({ matchLabels = {}, matchExpressions = [] }: LabelSelector): Pick<PodSpec, 'affinity'> {
   const equal = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] }))
   const expressions = [...equal, ...matchExpressions]
   if (expressions.length === 0) return {}

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { readCollection } from '#edge-agent/collect/configuration.ts'
+import { parseCollectorConfig } from '#edge-agent/collect/configuration.ts'
 import { PROBLEMS } from '#edge-agent/collect/problems.ts'
 import type { CollectorProblem } from '#federation/wire/generated/tributary.ts'
 import type { DaemonSet } from '#operator/kube/resources.ts'
 import { aNode, aPod, aProfile, SECOND, T0 } from '#operator/testing/builders.ts'
 import type { AgentProtection } from './agent-access.ts'
-import { decide, transitions } from './decide.ts'
+import { decide, deriveEvents } from './decide.ts'
 import type { Observation } from './observe.ts'
-import { aCollection, aListeningProfile, modelOf, settings } from './testing/listening.ts'
+import { aCollection, aSensorProfile, aModelSpec, settings } from './testing/listening.ts'
 
 describe('DeviceProfile decide', () => {
   it('counts matching nodes and Ready nodes', () => {
@@ -25,19 +25,19 @@ describe('DeviceProfile decide', () => {
   it('reports NoNodesMatched and emits a warning if no node matches', () => {
     const { status } = decide({ now: T0, profile: aProfile(), nodes: [] })
     expect(status.conditions).toMatchObject([{ status: 'False', reason: 'NoNodesMatched' }])
-    expect(transitions(undefined, status)).toMatchObject([{ type: 'Warning', reason: 'NoNodesMatched' }])
+    expect(deriveEvents(undefined, status)).toMatchObject([{ type: 'Warning', reason: 'NoNodesMatched' }])
   })
 
   it('reports Misconfigured until the spec is corrected, and still runs collectors', () => {
     const mqtt = { address: 'mqtt://127.0.0.1:99999', topic: 'traffic/{device}' }
     const sensors = [{ name: 'segments', mqtt, properties: [{ name: 'speed' }, { name: 'service' }] }]
     const seen = { now: T0, nodes: [aNode('a')], collection: aCollection() }
-    const { status, actions } = decide({ ...seen, profile: aListeningProfile({ sensors }) })
+    const { status, actions } = decide({ ...seen, profile: aSensorProfile({ sensors }) })
     const note = expect.stringMatching(/^spec\.sensors\[0\]\.mqtt\.address: /) as string
     expect(status.conditions?.at(-1)).toMatchObject({ type: 'Misconfigured', status: 'True', message: note })
-    expect(transitions(undefined, status)).toContainEqual({ type: 'Warning', reason: 'SpecWarnings', note })
+    expect(deriveEvents(undefined, status)).toContainEqual({ type: 'Warning', reason: 'SpecWarnings', note })
     expect(actions).toMatchObject([{ kind: 'apply' }])
-    const corrected = decide({ ...seen, profile: aListeningProfile({}, { status }) }).status
+    const corrected = decide({ ...seen, profile: aSensorProfile({}, { status }) }).status
     expect(corrected.conditions?.map(({ type }) => type)).toEqual(['Ready', 'Collecting'])
   })
 
@@ -54,16 +54,16 @@ describe('DeviceProfile decide', () => {
 
 describe('DeviceProfile collectors', () => {
   const seen = (changes: Partial<Observation> = {}): Observation => ({
-    ...{ now: T0, profile: aListeningProfile(), nodes: [aNode('a')], collection: aCollection() },
+    ...{ now: T0, profile: aSensorProfile(), nodes: [aNode('a')], collection: aCollection() },
     ...changes,
   })
-  const known = (owner: string): DaemonSet => {
+  const ownedDaemonSet = (owner: string): DaemonSet => {
     const ownerReferences = [{ apiVersion: 'x', kind: 'DeviceProfile', name: 'gateway', uid: owner }]
     const metadata = { name: 'gateway-collector', uid: 'uid-set', ownerReferences }
     return { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata }
   }
-  const withSet = (owner: string) => aCollection({}, { daemonSet: known(owner) })
-  const gone = { kind: 'delete', name: 'gateway-collector', uid: 'uid-set' }
+  const withSet = (owner: string) => aCollection({}, { daemonSet: ownedDaemonSet(owner) })
+  const deleteAction = { kind: 'delete', name: 'gateway-collector', uid: 'uid-set' }
 
   it.each<{ name: string; change: Partial<Observation>; want: object[] }>([
     { name: 'made', change: {}, want: [{ kind: 'apply', desired: { kind: 'DaemonSet' } }] },
@@ -71,12 +71,12 @@ describe('DeviceProfile collectors', () => {
     {
       name: 'deleted first if they belong to an earlier profile of the same name',
       change: { collection: withSet('old') },
-      want: [gone],
+      want: [deleteAction],
     },
     {
       name: 'deleted when the sensors are removed',
       change: { profile: aProfile(), collection: withSet('uid-profile') },
-      want: [gone],
+      want: [deleteAction],
     },
     { name: 'not created for a profile without sensors', change: { profile: aProfile() }, want: [] },
     { name: 'not created when collection is disabled', change: { collection: undefined }, want: [] },
@@ -100,7 +100,9 @@ describe('DeviceProfile collectors', () => {
       want: ['False', 'ModelNotFound', 'actuator signals: EdgeModel traffic not found in namespace city'],
     },
     {
-      change: { collection: aCollection({}, { models: new Map([['traffic', modelOf('speed', 'lane')]]) }) },
+      change: {
+        collection: aCollection({}, { models: new Map([['traffic', aModelSpec('speed', 'lane')]]) }),
+      },
       want: ['False', 'ModelMismatch', 'needs lane, which sensor segments does not provide'],
     },
     {
@@ -167,7 +169,7 @@ describe('DeviceProfile collectors', () => {
     const properties = Array.from({ length: 256 }, (_, place) => ({ name: `${'n'.repeat(60)}${place}` }))
     const mqtt = { address: 'mqtt://127.0.0.1', topic: 'a' }
     const sensors = Array.from({ length: 6 }, (_, place) => ({ name: `sensor-${place}`, mqtt, properties }))
-    const profile = aListeningProfile({ sensors, datasets: [], actuators: [] })
+    const profile = aSensorProfile({ sensors, datasets: [], actuators: [] })
     const { actions, status } = decide(seen({ profile }))
     expect(actions).toEqual([])
     expect(status.conditions?.[1]?.message).toContain('split it across several DeviceProfiles')
@@ -181,8 +183,8 @@ describe('DeviceProfile collectors', () => {
       failSafeDevices: 2,
     }
     const { status } = decide(seen({ collection: aCollection(counts) }))
-    const silent = aCollection({}, { hub: { kind: 'unreachable', message: 'UNAVAILABLE' } })
-    const later = decide(seen({ profile: aListeningProfile({}, { status }), collection: silent }))
+    const unreachable = aCollection({}, { hub: { kind: 'unreachable', message: 'UNAVAILABLE' } })
+    const later = decide(seen({ profile: aSensorProfile({}, { status }), collection: unreachable }))
     expect([status, later.status]).toMatchObject([counts, counts])
     expect(decide(seen()).status).not.toHaveProperty('skipped')
   })
@@ -190,8 +192,8 @@ describe('DeviceProfile collectors', () => {
   it('reports collector and device counts, and keeps them while the hub is unreachable', () => {
     const { status } = decide(seen())
     expect(status).toMatchObject({ collectors: 1, devices: 3 })
-    const silent = aCollection({}, { hub: { kind: 'unreachable', message: 'UNAVAILABLE' } })
-    const later = decide(seen({ profile: aListeningProfile({}, { status }), collection: silent }))
+    const unreachable = aCollection({}, { hub: { kind: 'unreachable', message: 'UNAVAILABLE' } })
+    const later = decide(seen({ profile: aSensorProfile({}, { status }), collection: unreachable }))
     expect(later.status).toMatchObject({ collectors: 1, devices: 3 })
   })
 })
@@ -199,11 +201,11 @@ describe('DeviceProfile collectors', () => {
 describe('with a protected agent', () => {
   const decideWith = (agentProtection: AgentProtection | undefined, spec = {}) => {
     const collection = aCollection({}, { settings: { ...settings, agentProtection } })
-    const profile = aListeningProfile(spec)
+    const profile = aSensorProfile(spec)
     const { actions, requeueAfterMs } = decide({ now: T0, profile, nodes: [aNode('a')], collection })
     const pod = actions.find((action) => action.kind === 'apply')?.desired.spec?.template?.spec
-    const told = pod?.containers?.[0]?.env?.find(({ name }) => name === 'TRIBUTARY_COLLECTION')?.value
-    const { agent } = readCollection(told ?? '')
+    const config = pod?.containers?.[0]?.env?.find(({ name }) => name === 'TRIBUTARY_COLLECTION')?.value
+    const { agent } = parseCollectorConfig(config ?? '')
     return { kinds: actions.map(({ kind }) => kind), requeueAfterMs, pod, agent }
   }
 

@@ -1,19 +1,19 @@
 // Decides a DeviceProfile's status and which collector DaemonSet it needs. Pure.
 import type { DeviceProfileStatus } from '#crds/device-profile.ts'
 import { profileWarnings } from '#crds/profile-warnings.ts'
-import { commonStatus, type ConditionFacts, type Verdict } from '#operator/conditions.ts'
-import type { EventFact } from '#operator/events.ts'
+import { buildCommonStatus, type ConditionInput, type ConditionState } from '#operator/conditions.ts'
+import type { StatusEvent } from '#operator/events.ts'
 import { conditionEvents } from '#operator/events.ts'
 import type { DaemonSet } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
-import { selectedNodes } from '#operator/nodes.ts'
+import { selectNodes } from '#operator/nodes.ts'
 import { isReady } from '#operator/objects.ts'
 import type { DeviceProfile, NodeView } from '#operator/objects.ts'
 import { callsAgent } from './agent-access.ts'
-import { collecting } from './collecting.ts'
-import { startTrouble, textOfCollection } from './collection.ts'
-import { daemonSet } from './daemon-set.ts'
-import type { Collection, Observation } from './observe.ts'
+import { evaluateCollecting } from './collecting.ts'
+import { findConfigError, buildCollectorConfig } from './collection.ts'
+import { buildDaemonSet } from './daemon-set.ts'
+import type { CollectionView, Observation } from './observe.ts'
 
 export type Action =
   | { kind: 'apply'; desired: Applied<DaemonSet> }
@@ -29,33 +29,33 @@ export interface Decision {
 /** Polled because no event fires when the kubelet updates the agents' Secrets mounted in the operator's pod. */
 const ROTATION_POLL_MS = 30_000
 
-export function decide(seen: Observation): Decision {
-  const { now, profile, nodes } = seen
-  const matching = selectedNodes(profile.spec.nodeSelector, nodes)
-  const wanted = wantedCollection(seen)
-  const conditions: ConditionFacts[] = [{ type: 'Ready', ...matched(matching) }]
-  if (wanted) conditions.push({ type: 'Collecting', ...collecting(profile, matching, wanted) })
-  conditions.push(...misconfigured(profile))
-  const isProtected = seen.collection?.settings.agentProtection !== undefined
+export function decide(observed: Observation): Decision {
+  const { now, profile, nodes } = observed
+  const matching = selectNodes(profile.spec.nodeSelector, nodes)
+  const desired = getDesiredCollection(observed)
+  const conditions: ConditionInput[] = [{ type: 'Ready', ...evaluateNodeMatch(matching) }]
+  if (desired) conditions.push({ type: 'Collecting', ...evaluateCollecting(profile, matching, desired) })
+  conditions.push(...buildWarningConditions(profile))
+  const isProtected = observed.collection?.settings.agentProtection !== undefined
   return {
     status: {
-      ...commonStatus(profile, conditions, now),
+      ...buildCommonStatus(profile, conditions, now),
       matchedNodes: matching.length,
       readyNodes: matching.filter(isReady).length,
-      ...(wanted && heard(profile, wanted)),
+      ...(desired && buildCollectorStatus(profile, desired)),
     },
     // Sync the Secret first, so that new pods start with it.
-    actions: isProtected ? [{ kind: 'syncAgentAccess' }, ...actionsFor(seen)] : actionsFor(seen),
+    actions: isProtected ? [{ kind: 'syncAgentAccess' }, ...planActions(observed)] : planActions(observed),
     ...(isProtected && callsAgent(profile) && { requeueAfterMs: ROTATION_POLL_MS }),
   }
 }
 
 /** Returns undefined if the profile has no sensors or collectors are disabled. */
-function wantedCollection({ profile, collection }: Observation): Collection | undefined {
+function getDesiredCollection({ profile, collection }: Observation): CollectionView | undefined {
   return profile.spec.sensors?.length ? collection : undefined
 }
 
-function matched({ length }: readonly NodeView[]): Verdict {
+function evaluateNodeMatch({ length }: readonly NodeView[]): ConditionState {
   return length > 0
     ? { status: 'True', reason: 'NodesMatched', message: `${length} nodes match` }
     : {
@@ -65,13 +65,13 @@ function matched({ length }: readonly NodeView[]): Verdict {
       }
 }
 
-function misconfigured({ spec }: DeviceProfile): ConditionFacts[] {
+function buildWarningConditions({ spec }: DeviceProfile): ConditionInput[] {
   const message = profileWarnings(spec).join('; ')
   return message === '' ? [] : [{ type: 'Misconfigured', status: 'True', reason: 'SpecWarnings', message }]
 }
 
 /** Keeps the previous counts while the hub is unreachable. */
-function heard({ status }: DeviceProfile, { hub }: Collection): DeviceProfileStatus {
+function buildCollectorStatus({ status }: DeviceProfile, { hub }: CollectionView): DeviceProfileStatus {
   const {
     collectors,
     devices,
@@ -91,31 +91,31 @@ function heard({ status }: DeviceProfile, { hub }: Collection): DeviceProfileSta
   }
 }
 
-function actionsFor(seen: Observation): Action[] {
-  const { profile, collection } = seen
-  const known = collection?.daemonSet
-  const isOwn = known?.metadata.ownerReferences?.some(({ uid }) => uid === profile.uid)
-  const wanted = wantedCollection(seen)
+function planActions(observed: Observation): Action[] {
+  const { profile, collection } = observed
+  const existing = collection?.daemonSet
+  const isOwn = existing?.metadata.ownerReferences?.some(({ uid }) => uid === profile.uid)
+  const desired = getDesiredCollection(observed)
   // Also removes the DaemonSet of a deleted profile with the same name; the deletion requeues this profile.
-  if (known && !(isOwn && wanted)) {
-    const { name, uid } = known.metadata
+  if (existing && !(isOwn && desired)) {
+    const { name, uid } = existing.metadata
     return [{ kind: 'delete', name, uid }]
   }
-  if (!wanted) return []
-  const collected = textOfCollection(profile, wanted.models, wanted.settings.agentProtection)
+  if (!desired) return []
+  const config = buildCollectorConfig(profile, desired.models, desired.settings.agentProtection)
   // Leave the running collectors alone if the new configuration is invalid.
-  if (startTrouble(profile, collected) !== undefined) return []
-  return [{ kind: 'apply', desired: daemonSet(profile, collected, wanted.settings) }]
+  if (findConfigError(profile, config) !== undefined) return []
+  return [{ kind: 'apply', desired: buildDaemonSet(profile, config, desired.settings) }]
 }
 
-export function transitions(
+export function deriveEvents(
   before: DeviceProfileStatus | undefined,
   after: DeviceProfileStatus,
-): EventFact[] {
+): StatusEvent[] {
   const rules = {
     warnWhenFalse: ['Ready', 'Collecting'],
     warnWhenTrue: ['Misconfigured'],
-    sayWhenTrue: ['Collecting'],
+    normalWhenTrue: ['Collecting'],
   }
   return conditionEvents(before?.conditions, after.conditions, rules)
 }

@@ -6,8 +6,8 @@ import { daemonSets } from '#operator/kube/resources.ts'
 import type { Reconciler } from '#operator/reconcile.ts'
 import { deviceProfiles } from '#operator/resources.ts'
 import { AgentAccess } from './agent-access.ts'
-import type { CollectorPods } from './daemon-set.ts'
-import { decide, transitions } from './decide.ts'
+import type { CollectorPodSettings } from './daemon-set.ts'
+import { decide, deriveEvents } from './decide.ts'
 import type { Action } from './decide.ts'
 import { observe } from './observe.ts'
 import type { Observation, Sources } from './observe.ts'
@@ -15,7 +15,7 @@ import type { Observation, Sources } from './observe.ts'
 export interface ActContext {
   client: KubeClient
   /** Absent when collectors are disabled. */
-  collectors?: CollectorPods | undefined
+  collectors?: CollectorPodSettings | undefined
 }
 
 export function deviceProfileReconciler(
@@ -27,9 +27,9 @@ export function deviceProfileReconciler(
   return {
     type: deviceProfiles,
     observe: (ref) => observe(sources, collectors, ref),
-    subject: (seen) => seen.profile,
+    subject: (observed) => observed.profile,
     decide,
-    transitions,
+    transitions: deriveEvents,
     // Collectors must still be deployed if a quota rejects the Secret.
     isOptional: ({ kind }) => kind === 'syncAgentAccess',
     act: async (action, { profile: { namespace }, collection }) => {

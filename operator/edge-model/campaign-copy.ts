@@ -8,21 +8,21 @@ import type { FederatedRoundResource } from '#operator/resources.ts'
 import type { CampaignView } from './decision.ts'
 
 /** The maximum length of a FederatedRound name, minus a suffix such as `-20261222-0200`. */
-const LONGEST_NAME = 63 - 14
+const MAX_PREFIX_LENGTH = 63 - 14
 
 /** Uses UTC because a local time can occur twice when daylight saving time ends. */
-export function copyName(original: string, dueMs: number): string {
+export function getCopyName(original: string, dueMs: number): string {
   const time = new Date(dueMs).toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, 13)
-  return `${shortened(original)}-${time}`
+  return `${shortenName(original)}-${time}`
 }
 
-function shortened(name: string): string {
-  return name.length <= LONGEST_NAME
+function shortenName(name: string): string {
+  return name.length <= MAX_PREFIX_LENGTH
     ? name
-    : `${name.slice(0, LONGEST_NAME - 9).replace(/[-.]+$/, '')}-${hash('sha256', name).slice(0, 8)}`
+    : `${name.slice(0, MAX_PREFIX_LENGTH - 9).replace(/[-.]+$/, '')}-${hash('sha256', name).slice(0, 8)}`
 }
 
-export function copyOf(
+export function buildCampaignCopy(
   { name: original, spec }: CampaignView,
   model: EdgeModel,
   { name, reason }: { name: string; reason: string },

@@ -2,49 +2,53 @@
 // running. Pure.
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { RECOVERY_REASONS } from '#crds/recovery.ts'
-import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
-import { hubUnreachable, waitingFacts } from '#operator/conditions.ts'
+import type { ConditionInput, ConditionState } from '#operator/conditions.ts'
+import { hubUnreachable, buildKstatusConditions } from '#operator/conditions.ts'
 import type { Observation } from './decision.ts'
-import { publishedFact } from './published.ts'
-import { recoveryVerdict } from './recovery.ts'
-import type { Attention, Rollout } from './rollout.ts'
-import { gatesFact, isOutdated, stagedFact, stagedOf } from './staged.ts'
+import { buildPublishedConditions } from './published.ts'
+import { evaluateRecovery } from './recovery.ts'
+import type { AgentIssue, AgentSummary } from './rollout.ts'
+import { buildGateConditions, isHubOutdated, evaluateStagedRollout, getStagedRollout } from './staged.ts'
 
 /** Maximum number of entries in status.agents. */
-export const MAXIMUM_AGENTS = 50
+export const MAX_AGENTS = 50
 
-const OFFLINE = ['NodeNotReady', 'NodeUnreachable']
+const OFFLINE_REASONS = ['NodeNotReady', 'NodeUnreachable']
 
 /** Agent reasons that resolve on their own and need no warning event. */
-export const NO_WARNING = [...OFFLINE, 'NotLoadedYet', 'NotConnected', 'Held']
+export const BENIGN_REASONS = [...OFFLINE_REASONS, 'NotLoadedYet', 'NotConnected', 'Held']
 
-export function conditionFacts(seen: Observation, rollout: Rollout | undefined): ConditionFacts[] {
-  const recovery = recoveryVerdict(seen)
-  const admitted = recovery ?? admittedFact(seen)
-  const rolledOut = recovery ?? rolledOutFact(seen, rollout)
-  const ready = admitted.status === 'True' ? withUnlisted(readyFact(rolledOut, rollout), rollout) : admitted
+export function buildConditions(observed: Observation, rollout: AgentSummary | undefined): ConditionInput[] {
+  const recovery = evaluateRecovery(observed)
+  const admitted = recovery ?? evaluateAdmitted(observed)
+  const rolledOut = recovery ?? evaluateRolledOut(observed, rollout)
+  const ready =
+    admitted.status === 'True' ? appendUnlistedCounts(evaluateReady(rolledOut, rollout), rollout) : admitted
   return [
     { ...ready, type: 'Ready' },
     { ...admitted, type: 'Admitted' },
-    { ...withUnlisted(rolledOut, rollout), type: 'RolledOut' },
-    ...gatesFact(stagedOf(seen)?.gates ?? []),
-    ...publishedFact(seen),
-    ...waitingFacts(ready, ['ModelRefused', 'VersionNotFound', ...RECOVERY_REASONS].includes(ready.reason)),
+    { ...appendUnlistedCounts(rolledOut, rollout), type: 'RolledOut' },
+    ...buildGateConditions(getStagedRollout(observed)?.gates ?? []),
+    ...buildPublishedConditions(observed),
+    ...buildKstatusConditions(
+      ready,
+      ['ModelRefused', 'VersionNotFound', ...RECOVERY_REASONS].includes(ready.reason),
+    ),
   ]
 }
 
 /** Appends counts, by reason, of the agents that do not fit in status.agents. */
-function withUnlisted(verdict: Verdict, rollout: Rollout | undefined): Verdict {
-  const unlisted = rollout ? [...rollout.behind, ...rollout.silent].slice(MAXIMUM_AGENTS) : []
+function appendUnlistedCounts(verdict: ConditionState, rollout: AgentSummary | undefined): ConditionState {
+  const unlisted = rollout ? [...rollout.behind, ...rollout.disconnected].slice(MAX_AGENTS) : []
   if (unlisted.length === 0) return verdict
   const counts = new Map<string, number>()
   for (const { reason } of unlisted) counts.set(reason, (counts.get(reason) ?? 0) + 1)
-  const most = [...counts].sort(([a, many], [b, more]) => more - many || (a < b ? -1 : 1))
-  const reasons = most.map(([reason, count]) => `${count} ${reason}`).join(', ')
+  const byFrequency = [...counts].sort(([a, many], [b, more]) => more - many || (a < b ? -1 : 1))
+  const reasons = byFrequency.map(([reason, count]) => `${count} ${reason}`).join(', ')
   return { ...verdict, message: `${verdict.message}; ${unlisted.length} not in status.agents: ${reasons}` }
 }
 
-function admittedFact({ hub }: Observation): Verdict {
+function evaluateAdmitted({ hub }: Observation): ConditionState {
   if (hub.kind === 'unreachable') return hubUnreachable(hub.message)
   const { phase, reason, message } = hub.state
   switch (phase) {
@@ -67,28 +71,28 @@ function admittedFact({ hub }: Observation): Verdict {
   }
 }
 
-function rolledOutFact(seen: Observation, rollout: Rollout | undefined): Verdict {
-  const { hub, model } = seen
+function evaluateRolledOut(observed: Observation, rollout: AgentSummary | undefined): ConditionState {
+  const { hub, model } = observed
   if (hub.kind === 'unreachable') return hubUnreachable(hub.message)
   if (!rollout?.latest)
     return { status: 'False', reason: 'Admitting', message: 'no version has been published yet' }
   if (!model.spec.serving) return { status: 'True', reason: 'NotServed', message: 'spec.serving is not set' }
-  const staged = stagedOf(seen)
-  if (staged) return stagedFact(staged)
-  if (isOutdated(seen)) return HUB_OUTDATED
+  const staged = getStagedRollout(observed)
+  if (staged) return evaluateStagedRollout(staged)
+  if (isHubOutdated(observed)) return HUB_OUTDATED
   const { behind, serving, latest } = rollout
   const count = `${serving.length - behind.length} of ${serving.length} agents have loaded version ${latest.version}`
   if (behind.length === 0) return { status: 'True', reason: 'AllAgentsUpdated', message: count }
-  const waitingOnly = (reasons: string[]) => behind.every((agent) => reasons.includes(agent.reason))
-  if (waitingOnly(OFFLINE))
+  const hasOnlyReasons = (reasons: string[]) => behind.every((agent) => reasons.includes(agent.reason))
+  if (hasOnlyReasons(OFFLINE_REASONS))
     return {
       status: 'False',
       reason: 'NodesNotReady',
       message: `${count}; the remaining nodes are not Ready`,
     }
-  if (waitingOnly([...OFFLINE, 'NotConnected']))
-    return { status: 'False', reason: 'AgentsNotConnected', message: `${count}; ${UNHEARD}` }
-  if (waitingOnly([...NO_WARNING, 'NoAgent']))
+  if (hasOnlyReasons([...OFFLINE_REASONS, 'NotConnected']))
+    return { status: 'False', reason: 'AgentsNotConnected', message: `${count}; ${NOT_CONNECTED_HINT}` }
+  if (hasOnlyReasons([...BENIGN_REASONS, 'NoAgent']))
     return { status: 'False', reason: 'RollingOut', message: count }
   return {
     status: 'False',
@@ -97,32 +101,32 @@ function rolledOutFact(seen: Observation, rollout: Rollout | undefined): Verdict
   }
 }
 
-const HUB_OUTDATED: Verdict = {
+const HUB_OUTDATED: ConditionState = {
   status: 'Unknown',
   reason: 'HubOutdated',
   message:
     'the hub runs an older release that does not support spec.rollout: upgrade it; no version is published until then',
 }
 
-const UNHEARD = 'the others are not connected to the hub, see status.agents'
+const NOT_CONNECTED_HINT = 'the others are not connected to the hub, see status.agents'
 
 /** Agents keep serving offline. A disconnected agent on a Ready node may have crashed, though, so report Unknown. */
-function readyFact(fact: Verdict, rollout: Rollout | undefined): Verdict {
+function evaluateReady(fact: ConditionState, rollout: AgentSummary | undefined): ConditionState {
   // After a rollback the fleet serves the previous version, so the model is Ready.
-  const rolledOut: Verdict = fact.reason === 'RolledBack' ? { ...fact, status: 'True' } : fact
-  if (rolledOut.status !== 'True' || !rollout || rollout.silent.length === 0) return rolledOut
-  const { silent, serving, updated, latest, behind } = rollout
+  const rolledOut: ConditionState = fact.reason === 'RolledBack' ? { ...fact, status: 'True' } : fact
+  if (rolledOut.status !== 'True' || !rollout || rollout.disconnected.length === 0) return rolledOut
+  const { disconnected: silent, serving, updated, latest, behind } = rollout
   const count = `${updated} of ${serving.length} agents serve version ${latest?.version ?? 0}`
   const has = (matches: (reason: string) => boolean) =>
-    silent.some(({ reason }: Attention) => matches(reason))
-  if (has((reason) => ![...OFFLINE, 'NotConnected'].includes(reason)))
+    silent.some(({ reason }: AgentIssue) => matches(reason))
+  if (has((reason) => ![...OFFLINE_REASONS, 'NotConnected'].includes(reason)))
     return {
       status: 'False',
       reason: 'AgentsFailing',
       message: `${count}; see status.agents for the failures`,
     }
   if (has((reason) => reason === 'NotConnected'))
-    return { status: 'Unknown', reason: 'AgentsNotConnected', message: `${count}; ${UNHEARD}` }
+    return { status: 'Unknown', reason: 'AgentsNotConnected', message: `${count}; ${NOT_CONNECTED_HINT}` }
   // In a staged rollout, offline nodes may not have the version yet.
   if (behind.length > 0) return rolledOut
   const offline = updated === 0 ? 'all nodes' : 'the other nodes'
@@ -130,7 +134,7 @@ function readyFact(fact: Verdict, rollout: Rollout | undefined): Verdict {
 }
 
 /** Summarizes the Ready condition as status.phase. */
-export function phaseOf(facts: ConditionFacts[]): string {
+export function derivePhase(facts: ConditionInput[]): string {
   const ready = facts.find((fact) => fact.type === 'Ready')
   if (ready?.status === 'True') return ready.reason === 'RolledBack' ? 'RolledBack' : 'Ready'
   const phases: Record<string, string> = {

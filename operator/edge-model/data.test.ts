@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { EdgeModelSpec } from '#crds/edge-model.ts'
-import { dataOf } from './data.ts'
+import { serializeDataSpec } from './data.ts'
 
 const source = { storageUri: 'configmap://model/model.onnx' }
 
@@ -51,5 +51,5 @@ it.each([
     data: '{"classes":["free","jammed"]}',
   },
 ])('serializes a spec that declares $what to stable JSON', ({ spec, data }) => {
-  expect(dataOf(EdgeModelSpec.parse({ source, ...spec }))).toBe(data)
+  expect(serializeDataSpec(EdgeModelSpec.parse({ source, ...spec }))).toBe(data)
 })

@@ -1,24 +1,24 @@
 // Serializes an EdgeModel's inputs and outputs for the hub. The value is immutable once applied, so the same spec must
 // produce the same JSON in every release.
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
-import { isLearnt } from '#crds/model-inputs.ts'
+import { needsSurvey } from '#crds/model-inputs.ts'
 import type { PlannedData } from '#training/data/described-model.ts'
 
 type Input = NonNullable<EdgeModelSpec['inputs']>[number]
 
 /** Returns an empty string if the spec has no inputs or outputs; the hub then stores the model file unchanged. */
-export function dataOf({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): string {
+export function serializeDataSpec({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): string {
   if (!inputs && !outputs) return ''
   const [input] = inputs ?? []
   const [output] = outputs ?? []
   const data: PlannedData = {
-    ...(input && inputPart(input)),
+    ...(input && toPlannedInput(input)),
     ...(output?.classes && { classes: output.classes }),
   }
   return JSON.stringify(data)
 }
 
-function inputPart({ columns, window }: Input): PlannedData {
+function toPlannedInput({ columns, window }: Input): PlannedData {
   return {
     columns: columns.map(({ name, categories, scale, missing }) => ({
       name,
@@ -27,7 +27,7 @@ function inputPart({ columns, window }: Input): PlannedData {
       ...(missing && missing.type !== 'Refuse' && { optional: true }),
       ...(missing?.fixed && { substitute: missing.fixed.value }),
       ...(missing?.type === 'Mean' && { substitute: 0 }),
-      ...(isLearnt({ scale, missing }) && {
+      ...(needsSurvey({ scale, missing }) && {
         learnt: { scale: scale?.type === 'Standard', substitute: missing?.type === 'Mean' },
       }),
     })),

@@ -11,7 +11,7 @@ import type { EdgeModel } from '#operator/objects.ts'
 import { aNode, SECOND, T0 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './decision.ts'
-import { transitions } from './status.ts'
+import { deriveEvents } from './status.ts'
 
 const V1 = ModelVersion.fromPartial({ version: 1, digest: 'sha256:1', createdUnixMs: T0 })
 const V2 = ModelVersion.fromPartial({
@@ -50,7 +50,10 @@ function aModel(
   }
 }
 
-function aSight(state: Partial<ModelState> | 'silent', changes: Partial<Observation> = {}): Observation {
+function anObservation(
+  state: Partial<ModelState> | 'silent',
+  changes: Partial<Observation> = {},
+): Observation {
   return {
     now: T0 + SECOND,
     model: aModel(),
@@ -140,7 +143,7 @@ describe('EdgeModel decide', () => {
       want: 'RollingOut RollingOut',
     },
   ])('$name', ({ state, want }) => {
-    const { status } = decide(aSight(state))
+    const { status } = decide(anObservation(state))
     const ready = status?.conditions?.find((condition) => condition.type === 'Ready')
     expect(`${status?.phase ?? ''} ${ready?.reason ?? ''}`).toBe(want)
   })
@@ -148,7 +151,7 @@ describe('EdgeModel decide', () => {
   it('reports NodeUnreachable for a disconnected agent on an unreachable node', () => {
     const nodes = [aNode('a'), aNode('b', { ready: 'Unknown' })]
     const agents = [loaded('a', V2), { ...loaded('b', V1), connected: false }]
-    const { status } = decide(aSight({ phase: Phase.READY, versions: [V2], agents }, { nodes }))
+    const { status } = decide(anObservation({ phase: Phase.READY, versions: [V2], agents }, { nodes }))
     expect(status?.agents).toEqual([
       {
         node: 'b',
@@ -165,7 +168,7 @@ describe('EdgeModel decide', () => {
 
   it('sends the hub the sorted list of serving nodes', () => {
     const nodes = [aNode('b'), aNode('a'), aNode('elsewhere', { labels: {} })]
-    const { actions } = decide(aSight({ phase: Phase.READY, versions: [V1] }, { nodes }))
+    const { actions } = decide(anObservation({ phase: Phase.READY, versions: [V1] }, { nodes }))
     expect(actions).toMatchObject([
       { kind: 'applyModel', plan: { uid: 'uid-model', servingNodes: ['a', 'b'] } },
     ])
@@ -173,14 +176,14 @@ describe('EdgeModel decide', () => {
 
   it('is Ready without spec.serving', () => {
     const { status, requeueAfterMs } = decide(
-      aSight({ phase: Phase.READY, versions: [V1] }, { model: aModel({}, 'nowhere') }),
+      anObservation({ phase: Phase.READY, versions: [V1] }, { model: aModel({}, 'nowhere') }),
     )
     expect(status).toMatchObject({ phase: 'Ready', latestVersion: 'v1', updated: '0/0' })
     expect(requeueAfterMs).toBeUndefined()
   })
 
   it('reports the latest version and its metric in the status', () => {
-    const { status } = decide(aSight({ phase: Phase.READY, versions: [V2, V1], agents: [] }))
+    const { status } = decide(anObservation({ phase: Phase.READY, versions: [V2, V1], agents: [] }))
     expect(status).toMatchObject({ latestVersion: 'v2', metric: '0.942', updated: '0/2' })
     expect(status?.versions?.[0]).toMatchObject({ version: 2, parentDigest: 'sha256:1', participants: 4 })
     expect(status?.versions?.[1]).toEqual({
@@ -192,22 +195,22 @@ describe('EdgeModel decide', () => {
 
   it('keeps the last known status while the hub is unreachable', () => {
     const before = decide(
-      aSight({ phase: Phase.READY, versions: [V2, V1], agents: [loaded('a', V2), loaded('b', V2)] }),
+      anObservation({ phase: Phase.READY, versions: [V2, V1], agents: [loaded('a', V2), loaded('b', V2)] }),
     ).status
-    const silent = decide(aSight('silent', { model: aModel({ status: before }) })).status
-    expect(silent).toMatchObject({ latestVersion: 'v2', updated: '2/2', phase: 'Waiting' })
+    const unreachable = decide(anObservation('silent', { model: aModel({ status: before }) })).status
+    expect(unreachable).toMatchObject({ latestVersion: 'v2', updated: '2/2', phase: 'Waiting' })
   })
 
   it('returns the same status when nothing has changed', () => {
-    const seen = aSight({ phase: Phase.READY, versions: [V2, V1], agents: [loaded('a', V1)] })
-    const first = decide(seen).status
-    expect(decide({ ...seen, now: seen.now + 60 * SECOND, model: aModel({ status: first }) }).status).toEqual(
-      first,
-    )
+    const observed = anObservation({ phase: Phase.READY, versions: [V2, V1], agents: [loaded('a', V1)] })
+    const first = decide(observed).status
+    expect(
+      decide({ ...observed, now: observed.now + 60 * SECOND, model: aModel({ status: first }) }).status,
+    ).toEqual(first)
   })
 
   it("deletes the model's data from the hub before removing the finalizer", () => {
-    const { actions, status } = decide(aSight({}, { model: aModel({ deleting: true }) }))
+    const { actions, status } = decide(anObservation({}, { model: aModel({ deleting: true }) }))
     expect(actions.map((action) => action.kind)).toEqual(['deleteModel', 'removeFinalizer'])
     expect(status).toBeUndefined()
   })
@@ -215,28 +218,28 @@ describe('EdgeModel decide', () => {
 
 describe('EdgeModel events', () => {
   it('emits publish, admission and rollout events once each', () => {
-    const admitting = decide(aSight({ phase: Phase.ADMITTING })).status
+    const admitting = decide(anObservation({ phase: Phase.ADMITTING })).status
     const ready = decide(
-      aSight(
+      anObservation(
         { phase: Phase.READY, versions: [V1], agents: [loaded('a', V1), loaded('b', V1)] },
         { model: aModel({ status: admitting }) },
       ),
     ).status
     if (!ready) throw new Error('no status')
-    expect(transitions(admitting, ready).map((event) => event.reason)).toEqual([
+    expect(deriveEvents(admitting, ready).map((event) => event.reason)).toEqual([
       'VersionPublished',
       'Admitted',
       'AllAgentsUpdated',
     ])
-    expect(transitions(ready, ready)).toEqual([])
+    expect(deriveEvents(ready, ready)).toEqual([])
   })
 
   it('emits a warning for a rejected model', () => {
     const refused = decide(
-      aSight({ phase: Phase.REFUSED, reason: 'OperatorUnsupported', message: 'TopK' }),
+      anObservation({ phase: Phase.REFUSED, reason: 'OperatorUnsupported', message: 'TopK' }),
     ).status
     if (!refused) throw new Error('no status')
-    expect(transitions(undefined, refused)).toEqual([
+    expect(deriveEvents(undefined, refused)).toEqual([
       { type: 'Warning', reason: 'ModelRefused', note: 'OperatorUnsupported: TopK' },
     ])
   })

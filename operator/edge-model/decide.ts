@@ -3,59 +3,64 @@
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import { FINALIZER } from '#crds/names.ts'
 import type { ModelPlan } from '#federation/wire/generated/tributary.ts'
-import { selectedNodes } from '#operator/nodes.ts'
+import { selectNodes } from '#operator/nodes.ts'
 import type { EdgeModel, NodeView } from '#operator/objects.ts'
-import { dataOf } from './data.ts'
+import { serializeDataSpec } from './data.ts'
 import type { Decision, Observation } from './decision.ts'
-import { isPublishingUnanswered, publishingPlan } from './published.ts'
-import { isHubUnconfirmed, planHistory } from './recovery.ts'
-import { retrainingOf } from './retraining.ts'
-import { rolloutPlan } from './rollout-plan.ts'
-import { mayFallSilent } from './rollout.ts'
-import { isUnanswered } from './staged.ts'
-import { statusOf } from './status.ts'
+import { isExportUnacknowledged, buildExportPlan } from './published.ts'
+import { isHubUnconfirmed, serializeHistory } from './recovery.ts'
+import { planRetraining } from './retraining.ts'
+import { buildRolloutPlan } from './rollout-plan.ts'
+import { hasAgentInGracePeriod } from './rollout.ts'
+import { isRolloutUnreported } from './staged.ts'
+import { buildStatus } from './status.ts'
 
 /** Phases that need no polling: only an external change can end them. */
-const AT_REST = ['Ready', 'Refused', 'RolledBack']
+const SETTLED_PHASES = ['Ready', 'Refused', 'RolledBack']
 
 /** Polling interval while work is pending; the hub's change stream usually triggers a reconcile sooner. */
-const LOOK_AGAIN_MS = 15_000
+const REQUEUE_MS = 15_000
 
-export function decide(seen: Observation): Decision {
-  const { model } = seen
-  const held = model.finalizers.includes(FINALIZER)
+export function decide(observed: Observation): Decision {
+  const { model } = observed
+  const hasFinalizer = model.finalizers.includes(FINALIZER)
   if (model.deleting) {
-    return { actions: held ? [{ kind: 'deleteModel', uid: model.uid }, { kind: 'removeFinalizer' }] : [] }
+    return {
+      actions: hasFinalizer ? [{ kind: 'deleteModel', uid: model.uid }, { kind: 'removeFinalizer' }] : [],
+    }
   }
-  const serving = servingNodes(model, seen.nodes)
-  const retraining = retrainingOf(seen, serving.length)
-  const status = statusOf(seen, serving, retraining)
-  const isChanging = seen.hub.kind === 'known' && mayFallSilent(seen.hub.state, serving, seen)
-  const isUnheard = [isUnanswered, isPublishingUnanswered, isHubUnconfirmed].some((isOpen) => isOpen(seen))
-  const settled = !isChanging && !isUnheard && AT_REST.includes(status.phase ?? '')
-  const againMs = Math.min(settled ? Infinity : LOOK_AGAIN_MS, retraining?.againMs ?? Infinity)
+  const serving = selectServingNodes(model, observed.nodes)
+  const retraining = planRetraining(observed, serving.length)
+  const status = buildStatus(observed, serving, retraining)
+  const isChanging =
+    observed.hub.kind === 'known' && hasAgentInGracePeriod(observed.hub.state, serving, observed)
+  const isAwaitingHub = [isRolloutUnreported, isExportUnacknowledged, isHubUnconfirmed].some((isPending) =>
+    isPending(observed),
+  )
+  const settled = !isChanging && !isAwaitingHub && SETTLED_PHASES.includes(status.phase ?? '')
+  const requeueMs = Math.min(settled ? Infinity : REQUEUE_MS, retraining?.requeueMs ?? Infinity)
   return {
     actions: [
-      ...(held ? [] : [{ kind: 'addFinalizer' as const }]),
+      ...(hasFinalizer ? [] : [{ kind: 'addFinalizer' as const }]),
       // Skip the plan if the hub was unreachable during observe: this call would fail too.
-      ...(seen.hub.kind === 'known'
-        ? [{ kind: 'applyModel' as const, plan: modelPlan(model, serving, status) }]
+      ...(observed.hub.kind === 'known'
+        ? [{ kind: 'applyModel' as const, plan: buildModelPlan(model, serving, status) }]
         : []),
       ...(retraining?.actions ?? []),
     ],
     status,
-    ...(againMs < Infinity && { requeueAfterMs: againMs }),
+    ...(requeueMs < Infinity && { requeueAfterMs: requeueMs }),
   }
 }
 
 /** Returns the nodes that should serve the model, sorted by name; empty without spec.serving. */
-function servingNodes({ spec }: EdgeModel, nodes: readonly NodeView[]): readonly NodeView[] {
-  return spec.serving ? selectedNodes(spec.serving.nodeSelector, nodes) : []
+function selectServingNodes({ spec }: EdgeModel, nodes: readonly NodeView[]): readonly NodeView[] {
+  return spec.serving ? selectNodes(spec.serving.nodeSelector, nodes) : []
 }
 
-function modelPlan(model: EdgeModel, serving: readonly NodeView[], status: EdgeModelStatus): ModelPlan {
-  const rollout = rolloutPlan(model, serving)
-  const publishing = publishingPlan(model, status)
+function buildModelPlan(model: EdgeModel, serving: readonly NodeView[], status: EdgeModelStatus): ModelPlan {
+  const rollout = buildRolloutPlan(model, serving)
+  const publishing = buildExportPlan(model, status)
   return {
     uid: model.uid,
     namespace: model.namespace,
@@ -63,8 +68,8 @@ function modelPlan(model: EdgeModel, serving: readonly NodeView[], status: EdgeM
     storageUri: model.spec.source.storageUri,
     digest: model.spec.source.digest ?? '',
     servingNodes: serving.map((node) => node.name),
-    data: dataOf(model.spec),
-    history: planHistory(model, status),
+    data: serializeDataSpec(model.spec),
+    history: serializeHistory(model, status),
     ...(rollout && { rollout }),
     ...(publishing && { publishing }),
   }

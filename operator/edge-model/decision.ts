@@ -1,7 +1,7 @@
 // Types shared by the EdgeModel's observe, decide and act steps.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { ModelPlan, ModelState } from '#federation/wire/generated/tributary.ts'
-import type { FromHub } from '#operator/hub-client/from-hub.ts'
+import type { HubResult } from '#operator/hub-client/from-hub.ts'
 import type { AgentPods } from '#operator/installation.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { EdgeModel, FederatedRound, NodeView } from '#operator/objects.ts'
@@ -23,9 +23,9 @@ export interface Observation {
   /** Campaigns in the model's namespace; empty without spec.retraining. */
   campaigns: readonly CampaignView[]
   /** Other EdgeModels whose serving name collides with this model's short or qualified name. */
-  namesakes?: readonly EdgeModel[]
+  conflictingModels?: readonly EdgeModel[]
   agentPods: AgentPods
-  hub: FromHub<ModelState>
+  hub: HubResult<ModelState>
 }
 
 export type Action =

@@ -1,31 +1,38 @@
 // Computes the Drifted condition: whether predictions have drifted from the version's first day on at least
 // spec.retraining.drift.nodesPercent of the nodes. The hub counts the drifted nodes. Pure.
 import type { DriftState } from '#federation/wire/generated/tributary.ts'
-import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
+import type { ConditionInput, ConditionState } from '#operator/conditions.ts'
 import { hubUnreachable } from '#operator/conditions.ts'
 import type { Observation } from './decision.ts'
 
 export interface Drift {
-  fact: ConditionFacts
+  fact: ConditionInput
   /** Number of drifted nodes; undefined until the hub reports it. */
   nodes: number | undefined
 }
 
 /** Returns undefined without spec.retraining.drift. @param serving number of nodes that should serve the model */
-export function driftOf({ model, hub }: Observation, serving: number): Drift | undefined {
-  const wanted = model.spec.retraining?.drift
-  if (!wanted) return undefined
-  const told = (verdict: Verdict, nodes?: number): Drift => ({ fact: { type: 'Drifted', ...verdict }, nodes })
-  if (hub.kind === 'unreachable') return told(hubUnreachable(hub.message))
+export function evaluateDrift({ model, hub }: Observation, serving: number): Drift | undefined {
+  const driftSpec = model.spec.retraining?.drift
+  if (!driftSpec) return undefined
+  const toDrift = (verdict: ConditionState, nodes?: number): Drift => ({
+    fact: { type: 'Drifted', ...verdict },
+    nodes,
+  })
+  if (hub.kind === 'unreachable') return toDrift(hubUnreachable(hub.message))
   const { drift } = hub.state
   if (!drift || drift.judged === 0) {
     const message = "no node has made enough predictions yet on both the version's first day and a later day"
-    return told({ status: 'Unknown', reason: 'NotEnoughData', message }, drift?.drifted)
+    return toDrift({ status: 'Unknown', reason: 'NotEnoughData', message }, drift?.drifted)
   }
-  return told(verdictOf(drift, serving, wanted.nodesPercent), drift.drifted)
+  return toDrift(compareWithThreshold(drift, serving, driftSpec.nodesPercent), drift.drifted)
 }
 
-function verdictOf({ drifted, version }: DriftState, serving: number, percent: number): Verdict {
+function compareWithThreshold(
+  { drifted, version }: DriftState,
+  serving: number,
+  percent: number,
+): ConditionState {
   const message = `predictions on ${drifted} of ${serving} nodes have drifted since the first day of version ${version}`
   return drifted > 0 && drifted * 100 >= percent * serving
     ? { status: 'True', reason: 'Drifted', message }

@@ -1,32 +1,32 @@
 // Detects serving-name conflicts. Agents serve a model as `<namespace>.<name>` and, if unambiguous on the node, as
 // `<name>`, so one team's new model can break another team's clients. Both models get a condition. Pure.
 import { type NamedModel, qualifiedName } from '#federation/model-name.ts'
-import type { ConditionFacts } from '#operator/conditions.ts'
-import { selectedNodes } from '#operator/nodes.ts'
+import type { ConditionInput } from '#operator/conditions.ts'
+import { selectNodes } from '#operator/nodes.ts'
 import type { NodeView } from '#operator/objects.ts'
 import type { Observation } from './decision.ts'
 
-const MAXIMUM_NAMED = 5
+const MAX_LISTED = 5
 
-export function isNamesake(one: NamedModel, other: NamedModel): boolean {
+export function hasNameConflict(one: NamedModel, other: NamedModel): boolean {
   if (one.name === other.name) return one.namespace !== other.namespace
   return one.name === qualifiedName(other) || qualifiedName(one) === other.name
 }
 
 /** The condition is omitted unless it is True. */
-export function nameConflictFacts(
-  { model, nodes, namesakes = [] }: Observation,
+export function buildNameConflictConditions(
+  { model, nodes, conflictingModels: namesakes = [] }: Observation,
   serving: readonly NodeView[],
-): ConditionFacts[] {
+): ConditionInput[] {
   if (namesakes.length === 0) return []
   const own = new Set(serving.map(({ name }) => name))
   const others = namesakes.filter(
     ({ spec }) =>
-      spec.serving && selectedNodes(spec.serving.nodeSelector, nodes).some(({ name }) => own.has(name)),
+      spec.serving && selectNodes(spec.serving.nodeSelector, nodes).some(({ name }) => own.has(name)),
   )
   if (others.length === 0) return []
   const names = others.map(qualifiedName).sort()
-  const more = names.length > MAXIMUM_NAMED ? ` and ${names.length - MAXIMUM_NAMED} more` : ''
-  const message = `nodes of this model also serve ${names.slice(0, MAXIMUM_NAMED).join(', ')}${more}; clients must use qualified names, here ${qualifiedName(model)}`
+  const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''
+  const message = `nodes of this model also serve ${names.slice(0, MAX_LISTED).join(', ')}${more}; clients must use qualified names, here ${qualifiedName(model)}`
   return [{ type: 'ShortNameAmbiguous', status: 'True', reason: 'NameConflict', message }]
 }

@@ -1,16 +1,16 @@
 // Gathers the input for an EdgeModel decision from the caches and the hub.
 import { REASON_ANNOTATION } from '#crds/names.ts'
-import { ask } from '#operator/hub-client/from-hub.ts'
+import { tryHubCall } from '#operator/hub-client/from-hub.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'
-import { agentPodsOf } from '#operator/installation.ts'
+import { indexAgentPods } from '#operator/installation.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
-import { hasEnded, nodeViews, observedOf } from '#operator/views.ts'
+import { hasEnded, toNodeViews, toObserved } from '#operator/views.ts'
 import type { EdgeModel } from '#operator/objects.ts'
 import type { CampaignView, Observation } from './decision.ts'
-import { isNamesake } from './name-conflict.ts'
+import { hasNameConflict } from './name-conflict.ts'
 
 export interface Sources {
   models: ReadonlyCache<EdgeModelResource>
@@ -24,26 +24,26 @@ export interface Sources {
 export async function observe(sources: Sources, ref: ObjectRef): Promise<Observation | undefined> {
   const resource = sources.models.get(ref)
   if (!resource) return undefined
-  const model = observedOf(resource)
-  const nodes = nodeViews(sources.nodes.list())
+  const model = toObserved(resource)
+  const nodes = toNodeViews(sources.nodes.list())
   // Read campaigns first, so that the hub's state includes the version of every campaign seen as finished.
-  const campaigns = campaignsOf(sources, model)
-  const hub = await ask(() => sources.hub.getModel(model.uid))
+  const campaigns = listCampaigns(sources, model)
+  const hub = await tryHubCall(() => sources.hub.getModel(model.uid))
   const namesakes = [...sources.models.values()]
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined && isNamesake(model, metadata))
-    .map((each) => observedOf(each))
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined && hasNameConflict(model, metadata))
+    .map((each) => toObserved(each))
   return {
     now: sources.now(),
     model,
     nodes,
     campaigns,
-    namesakes,
-    agentPods: agentPodsOf(sources.ownPods),
+    conflictingModels: namesakes,
+    agentPods: indexAgentPods(sources.ownPods),
     hub,
   }
 }
 
-function campaignsOf({ campaigns }: Sources, model: EdgeModel): CampaignView[] {
+function listCampaigns({ campaigns }: Sources, model: EdgeModel): CampaignView[] {
   if (!model.spec.retraining) return []
   return [...campaigns.values()]
     .filter(({ metadata }) => metadata.namespace === model.namespace)
@@ -51,7 +51,7 @@ function campaignsOf({ campaigns }: Sources, model: EdgeModel): CampaignView[] {
       const { ownerReferences = [], annotations = {} } = campaign.metadata
       const isCopy = ownerReferences.some(({ uid }) => uid === model.uid)
       return {
-        ...observedOf(campaign),
+        ...toObserved(campaign),
         hasEnded: hasEnded(campaign),
         copiedFor: isCopy ? (annotations[REASON_ANNOTATION] ?? '') : undefined,
       }

@@ -11,7 +11,7 @@ import type { EdgeModel } from '#operator/objects.ts'
 import { SECOND, T0 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './decision.ts'
-import { transitions } from './status.ts'
+import { deriveEvents } from './status.ts'
 
 const REGISTRY = 'oci://registry.example/models'
 const BUCKET = 's3://models'
@@ -29,7 +29,7 @@ function aModel(places: string[], status?: EdgeModelStatus): EdgeModel {
 }
 
 /** No node serves this model, so every version counts as rolled out. */
-function aSight(model: EdgeModel, places: Partial<PlaceState>[], versions = [3]): Observation {
+function anObservation(model: EdgeModel, places: Partial<PlaceState>[], versions = [3]): Observation {
   const state = ModelState.fromPartial({
     phase: Phase.READY,
     versions: versions.map((version) => ModelVersion.fromPartial({ version, digest: 'sha256:x' })),
@@ -40,25 +40,28 @@ function aSight(model: EdgeModel, places: Partial<PlaceState>[], versions = [3])
   return { now: T0 + SECOND, model, nodes: [], campaigns: [], agentPods, hub }
 }
 
-const published = (status: EdgeModelStatus | undefined) =>
+const findPublished = (status: EdgeModelStatus | undefined) =>
   status?.conditions?.find(({ type }) => type === 'Published')
 
-function planOf(seen: Observation) {
-  const [action] = decide(seen).actions
+function getPlan(observed: Observation) {
+  const [action] = decide(observed).actions
   return action?.kind === 'applyModel' ? action.plan : undefined
 }
 
 describe('spec.publishTo', () => {
   it('sends the hub the rolled-out version, or 0 if there is none', () => {
     const model = aModel([REGISTRY, BUCKET])
-    expect(planOf(aSight(model, []))?.publishing).toEqual({ storageUris: [REGISTRY, BUCKET], rolledOut: 3 })
-    expect(planOf(aSight(model, [], []))?.publishing?.rolledOut).toBe(0)
+    expect(getPlan(anObservation(model, []))?.publishing).toEqual({
+      storageUris: [REGISTRY, BUCKET],
+      rolledOut: 3,
+    })
+    expect(getPlan(anObservation(model, [], []))?.publishing?.rolledOut).toBe(0)
   })
 
   it('adds no export plan or Published condition when unset', () => {
-    const seen = aSight(aModel([]), [])
-    expect(planOf(seen)).not.toHaveProperty('publishing')
-    expect(published(decide(seen).status)).toBeUndefined()
+    const observed = anObservation(aModel([]), [])
+    expect(getPlan(observed)).not.toHaveProperty('publishing')
+    expect(findPublished(decide(observed).status)).toBeUndefined()
   })
 
   it.each<{ name: string; places: Partial<PlaceState>[]; want: string }>([
@@ -93,28 +96,28 @@ describe('spec.publishTo', () => {
       want: 'False Publishing: sending spec.publishTo to the hub',
     },
   ])('$name', ({ places, want }) => {
-    const told = places.map((place) => PlaceState.fromPartial({ storageUri: REGISTRY, ...place }))
-    const { status } = decide(aSight(aModel([REGISTRY]), told))
-    const { status: truth, reason, message } = published(status) ?? {}
-    expect(`${truth ?? ''} ${reason ?? ''}: ${message ?? ''}`).toBe(want)
+    const states = places.map((place) => PlaceState.fromPartial({ storageUri: REGISTRY, ...place }))
+    const { status } = decide(anObservation(aModel([REGISTRY]), states))
+    const { status: conditionStatus, reason, message } = findPublished(status) ?? {}
+    expect(`${conditionStatus ?? ''} ${reason ?? ''}: ${message ?? ''}`).toBe(want)
     expect(status?.phase).toBe('Ready')
   })
 
   it('reports HubOutdated if the hub ignores the export plan', () => {
-    const before = decide(aSight(aModel([REGISTRY]), []))
+    const before = decide(anObservation(aModel([REGISTRY]), []))
     expect(before.requeueAfterMs).toBeGreaterThan(0)
-    const { status } = decide(aSight(aModel([REGISTRY], before.status), []))
-    expect(published(status)).toMatchObject({ status: 'Unknown', reason: 'HubOutdated' })
+    const { status } = decide(anObservation(aModel([REGISTRY], before.status), []))
+    expect(findPublished(status)).toMatchObject({ status: 'Unknown', reason: 'HubOutdated' })
   })
 
   it('emits an event when an export fails and when it succeeds', () => {
     const failed = [PlaceState.fromPartial({ storageUri: REGISTRY, next: 3, reason: 'VersionTaken' })]
     const done = [PlaceState.fromPartial({ storageUri: REGISTRY, version: 3, address: 'x:v3' })]
-    const first = decide(aSight(aModel([REGISTRY]), failed)).status ?? { conditions: [] }
-    const then = decide(aSight(aModel([REGISTRY], first), done)).status ?? { conditions: [] }
-    expect(transitions({ conditions: [] }, first)).toContainEqual(
+    const first = decide(anObservation(aModel([REGISTRY]), failed)).status ?? { conditions: [] }
+    const then = decide(anObservation(aModel([REGISTRY], first), done)).status ?? { conditions: [] }
+    expect(deriveEvents({ conditions: [] }, first)).toContainEqual(
       expect.objectContaining({ type: 'Warning', reason: 'VersionTaken' }),
     )
-    expect(transitions(first, then)).toEqual([{ type: 'Normal', reason: 'Published', note: 'x:v3' }])
+    expect(deriveEvents(first, then)).toEqual([{ type: 'Normal', reason: 'Published', note: 'x:v3' }])
   })
 })

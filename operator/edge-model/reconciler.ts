@@ -9,7 +9,7 @@ import { decide } from './decide.ts'
 import type { Action, Observation } from './decision.ts'
 import { observe } from './observe.ts'
 import type { Sources } from './observe.ts'
-import { transitions } from './status.ts'
+import { deriveEvents } from './status.ts'
 
 export function edgeModelReconciler(
   sources: Sources,
@@ -18,9 +18,9 @@ export function edgeModelReconciler(
   return {
     type: edgeModels,
     observe: (ref) => observe(sources, ref),
-    subject: (seen) => seen.model,
+    subject: (observed) => observed.model,
     decide,
-    transitions,
-    act: (action, seen) => act(context, action, seen),
+    transitions: deriveEvents,
+    act: (action, observed) => act(context, action, observed),
   }
 }

@@ -11,9 +11,9 @@ import type { EdgeModel } from '#operator/objects.ts'
 import { aNode, T0 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './decision.ts'
-import { isNamesake } from './name-conflict.ts'
-import { planHistory } from './recovery.ts'
-import { transitions } from './status.ts'
+import { hasNameConflict } from './name-conflict.ts'
+import { serializeHistory } from './recovery.ts'
+import { deriveEvents } from './status.ts'
 
 function aModel(namespace: string, site: string, status?: EdgeModelStatus): EdgeModel {
   const spec = {
@@ -69,7 +69,7 @@ describe('EdgeModel status after the hub lost data', () => {
     const { status, actions } = decide(observe(state, BEFORE))
     expect(status).toMatchObject({ phase: 'Recovering', versions: BEFORE.versions, history: BEFORE.history })
     expect(condition(status, 'Stalled')).toMatchObject({ status: 'True', reason })
-    expect(transitions(BEFORE, status!)).toMatchObject([{ type: 'Warning', reason }])
+    expect(deriveEvents(BEFORE, status!)).toMatchObject([{ type: 'Warning', reason }])
     const [plan] = actions.flatMap((action) => (action.kind === 'applyModel' ? [action.plan] : []))
     expect(JSON.parse(plan?.history ?? '')).toMatchObject({
       uid: 'uid',
@@ -80,7 +80,7 @@ describe('EdgeModel status after the hub lost data', () => {
 
   it('sends the hub the stable, previous and rejected versions', () => {
     const rollout = { stableVersion: 6, previousVersion: 4, refusedVersions: [5], heldNodes: 0 }
-    const history: unknown = JSON.parse(planHistory(aModel('city', 'north'), { ...BEFORE, rollout }))
+    const history: unknown = JSON.parse(serializeHistory(aModel('city', 'north'), { ...BEFORE, rollout }))
     expect(history).toMatchObject({ stable: 6, previous: 4, refused: [5] })
   })
 
@@ -91,12 +91,12 @@ describe('EdgeModel status after the hub lost data', () => {
   it('does not warn about agents that have not reconnected when recovery ends', () => {
     const recovering = decide(observe({ phase: Phase.UNKNOWN }, BEFORE)).status
     expect(BEFORE.agents).toMatchObject([{ reason: 'NoAgent' }])
-    expect(transitions(recovering, BEFORE).map(({ reason }) => reason)).not.toContain('NoAgent')
+    expect(deriveEvents(recovering, BEFORE).map(({ reason }) => reason)).not.toContain('NoAgent')
   })
 
   it('emits VersionsAdopted for an adoption, but not for the first status after an upgrade', () => {
     const { history: _history, ...upgraded } = BEFORE
-    const reasons = (before?: EdgeModelStatus) => transitions(before, BEFORE).map(({ reason }) => reason)
+    const reasons = (before?: EdgeModelStatus) => deriveEvents(before, BEFORE).map(({ reason }) => reason)
     expect(reasons()).toContain('VersionsAdopted')
     expect(reasons(upgraded)).not.toContain('VersionsAdopted')
   })
@@ -104,8 +104,8 @@ describe('EdgeModel status after the hub lost data', () => {
   it('lists unrecovered versions and warns once', () => {
     const { status } = decide(observe(hubWith(6, { lostVersions: [4, 3] }), BEFORE))
     expect(status?.history?.lostVersions).toEqual([4, 3])
-    expect(transitions(BEFORE, status!)).toMatchObject([{ type: 'Warning', reason: 'VersionsLost' }])
-    expect(transitions(status, status!)).toEqual([])
+    expect(deriveEvents(BEFORE, status!)).toMatchObject([{ type: 'Warning', reason: 'VersionsLost' }])
+    expect(deriveEvents(status, status!)).toEqual([])
   })
 })
 
@@ -117,16 +117,16 @@ describe('EdgeModel name conflicts', () => {
     ['plant', 'traffic', false],
   ])('%s/%s conflicts with city/digits: %s', (namespace, name, expected) => {
     const [one, other] = [{ namespace, name }, aModel('city', 'north')]
-    expect([isNamesake(one, other), isNamesake(other, one)]).toEqual([expected, expected])
+    expect([hasNameConflict(one, other), hasNameConflict(other, one)]).toEqual([expected, expected])
   })
 
   it('reports ShortNameAmbiguous with the qualified names only if the models share a node', () => {
-    const withNamesake = (site: string) =>
+    const conditionWithConflict = (site: string) =>
       condition(
-        decide({ ...observe(hubWith(1)), namesakes: [aModel('plant', site)] }).status,
+        decide({ ...observe(hubWith(1)), conflictingModels: [aModel('plant', site)] }).status,
         'ShortNameAmbiguous',
       )
-    expect(withNamesake('north')?.message).toMatch(/plant\.digits.*city\.digits/)
-    expect(withNamesake('south')).toBeUndefined()
+    expect(conditionWithConflict('north')?.message).toMatch(/plant\.digits.*city\.digits/)
+    expect(conditionWithConflict('south')).toBeUndefined()
   })
 })

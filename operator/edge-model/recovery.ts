@@ -2,20 +2,20 @@
 // recover the hub, so it must never be overwritten from a hub that may have lost data. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import { RECOVERY_REASONS } from '#crds/recovery.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import {
   type HistoryState,
   type ModelState,
   ModelState_Phase as Phase,
 } from '#federation/wire/generated/tributary.ts'
 import type { ModelHistory } from '#federation/wire/model-history.ts'
-import type { Verdict } from '#operator/conditions.ts'
+import type { ConditionState } from '#operator/conditions.ts'
 import type { EdgeModel } from '#operator/objects.ts'
 import { toSortedJson } from '#operator/sorted-json.ts'
 import type { Observation } from './decision.ts'
 
 /** Builds the JSON for ModelPlan.history. */
-export function planHistory({ spec }: EdgeModel, status: EdgeModelStatus): string {
+export function serializeHistory({ spec }: EdgeModel, status: EdgeModelStatus): string {
   const { history, versions = [], rollout, parameterCount = 0 } = status
   const { adopt, discard, skipVersions = [] } = spec.recovery ?? {}
   const planned: ModelHistory = {
@@ -31,7 +31,7 @@ export function planHistory({ spec }: EdgeModel, status: EdgeModelStatus): strin
     stable: rollout?.stableVersion,
     previous: rollout?.previousVersion,
     refused: rollout?.refusedVersions ?? [],
-    dataDigest: digestOf(Buffer.from(toSortedJson([spec.inputs, spec.outputs]))),
+    dataDigest: computeDigest(Buffer.from(toSortedJson([spec.inputs, spec.outputs]))),
     adopt,
     discard,
     skipVersions,
@@ -40,13 +40,13 @@ export function planHistory({ spec }: EdgeModel, status: EdgeModelStatus): strin
 }
 
 /** Returns undefined unless the model is waiting for a recovery, or for the user to decide on one. */
-export function recoveryVerdict({ hub, model }: Observation): Verdict | undefined {
+export function evaluateRecovery({ hub, model }: Observation): ConditionState | undefined {
   if (hub.kind !== 'known') return undefined
   const { history } = hub.state
   const reason = RECOVERY_REASONS.find((each) => each === history?.reason)
   if (reason && history) return { status: 'False', reason, message: history.message }
   const newest = model.status?.versions?.[0]?.version
-  if (newest === undefined || !isBehind(hub.state, model.status)) return undefined
+  if (newest === undefined || !isHubBehind(hub.state, model.status)) return undefined
   const finding =
     hub.state.phase === Phase.UNKNOWN
       ? 'has no record of this EdgeModel'
@@ -56,7 +56,7 @@ export function recoveryVerdict({ hub, model }: Observation): Verdict | undefine
 }
 
 /** Only needed until the hub receives the plan; from then on the hub reports missing data itself. */
-function isBehind({ phase, history }: ModelState, status: EdgeModelStatus | undefined): boolean {
+function isHubBehind({ phase, history }: ModelState, status: EdgeModelStatus | undefined): boolean {
   if (phase === Phase.UNKNOWN) return true
   if (!history?.awaitsPlan) return false
   const { revision = 0, highestVersion = status?.versions?.[0]?.version ?? 0 } = status?.history ?? {}
@@ -68,7 +68,7 @@ export function isHubUnconfirmed({ hub }: Observation): boolean {
   return hub.kind === 'known' && hub.state.history?.awaitsPlan === true
 }
 
-export function historyStatus(history: HistoryState | undefined): Pick<EdgeModelStatus, 'history'> {
+export function buildHistoryStatus(history: HistoryState | undefined): Pick<EdgeModelStatus, 'history'> {
   if (!history || history.uid === '') return {}
   const { uid, revision, highestVersion, lostVersions } = history
   return { history: { uid, revision, highestVersion, ...(lostVersions.length > 0 && { lostVersions }) } }

@@ -5,10 +5,10 @@ import { minimalModel, minimalRound } from '#crds/testing/manifests.ts'
 import { ModelState, ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { DriftState } from '#federation/wire/generated/tributary.ts'
 import { aCampaign, aNode, T0 } from '#operator/testing/builders.ts'
-import { copyName } from './campaign-copy.ts'
+import { getCopyName } from './campaign-copy.ts'
 import { decide } from './decide.ts'
 import type { Action, CampaignView, Observation } from './decision.ts'
-import { transitions } from './status.ts'
+import { deriveEvents } from './status.ts'
 
 const HOUR = 3_600_000
 const at = (text: string): number => Date.parse(text)
@@ -20,13 +20,13 @@ const campaign = (name: string, changes: Partial<CampaignView> = {}): CampaignVi
 })
 
 /** Observes an EdgeModel that retrains daily at 02:00, with the given retraining status. */
-function sight(
+function anObservation(
   now: string,
   changes: { retraining?: object; campaigns?: CampaignView[]; status?: object } = {},
 ) {
   const { retraining, campaigns = [campaign('digits')], status } = changes
   const spec = { federatedRoundRef: { name: 'digits' }, schedule: '0 2 * * *', ...retraining }
-  const seen: Observation = {
+  const observed: Observation = {
     now: at(now),
     model: {
       ...aCampaign(),
@@ -41,24 +41,24 @@ function sight(
       state: ModelState.fromPartial({ phase: Phase.READY, versions: [{ version: 1 }] }),
     },
   }
-  return seen
+  return observed
 }
 
-const AWAITED = { nextTime: '2026-01-10T02:00:00Z' }
+const SCHEDULED = { nextTime: '2026-01-10T02:00:00Z' }
 const LATE = '2026-01-10T02:00:05Z'
 const COPY = 'digits-20260110-0200'
 const REASON = 'schedule "0 2 * * *" in UTC'
 
-const made = (actions: Action[]) =>
+const createdCampaigns = (actions: Action[]) =>
   actions.flatMap((action) => (action.kind === 'createCampaign' ? [action.campaign] : []))
-const deleted = (actions: Action[]) =>
+const deletedCampaigns = (actions: Action[]) =>
   actions.flatMap((action) => (action.kind === 'deleteCampaign' ? [action.name] : []))
 
 describe('scheduled retraining', () => {
   it('waits for the next scheduled time, regardless of how old the model is', () => {
-    const { actions, status, requeueAfterMs } = decide(sight('2026-01-10T01:30:00Z'))
-    expect(made(actions)).toEqual([])
-    expect(status?.retraining).toEqual(AWAITED)
+    const { actions, status, requeueAfterMs } = decide(anObservation('2026-01-10T01:30:00Z'))
+    expect(createdCampaigns(actions)).toEqual([])
+    expect(status?.retraining).toEqual(SCHEDULED)
     expect(requeueAfterMs).toBe(HOUR / 2)
   })
 
@@ -66,8 +66,8 @@ describe('scheduled retraining', () => {
     const original = campaign('digits', {
       spec: FederatedRoundSpec.parse(minimalRound({ rounds: 7, suspend: true }).spec),
     })
-    const { actions, status } = decide(sight(LATE, { status: AWAITED, campaigns: [original] }))
-    expect(made(actions)).toEqual([
+    const { actions, status } = decide(anObservation(LATE, { status: SCHEDULED, campaigns: [original] }))
+    expect(createdCampaigns(actions)).toEqual([
       {
         apiVersion: 'tributary.dev/v1alpha1',
         kind: 'FederatedRound',
@@ -86,26 +86,26 @@ describe('scheduled retraining', () => {
         spec: { ...original.spec, suspend: false },
       },
     ])
-    expect(status?.retraining).toEqual(AWAITED)
+    expect(status?.retraining).toEqual(SCHEDULED)
   })
 
   it('advances nextTime once the copy exists, and emits RetrainingStarted once', () => {
     const copy = campaign(COPY, { createdAt: at(LATE), hasEnded: false, copiedFor: REASON })
-    const seen = sight(LATE, { status: AWAITED, campaigns: [campaign('digits'), copy] })
-    const { actions, status } = decide(seen)
+    const observed = anObservation(LATE, { status: SCHEDULED, campaigns: [campaign('digits'), copy] })
+    const { actions, status } = decide(observed)
     const retraining = {
       nextTime: '2026-01-11T02:00:00Z',
       last: { time: LATE, federatedRound: COPY, message: REASON },
     }
-    expect(made(actions)).toEqual([])
+    expect(createdCampaigns(actions)).toEqual([])
     expect(status?.retraining).toEqual(retraining)
-    const events = transitions(seen.model.status, status!)
+    const events = deriveEvents(observed.model.status, status!)
     expect(events).toContainEqual({
       ...{ type: 'Normal', reason: 'RetrainingStarted', note: `${COPY}: ${REASON}` },
     })
-    const again = decide({ ...seen, model: { ...seen.model, status } })
+    const again = decide({ ...observed, model: { ...observed.model, status } })
     expect(again.status?.retraining).toEqual(retraining)
-    expect(transitions(status, again.status!)).toEqual([])
+    expect(deriveEvents(status, again.status!)).toEqual([])
   })
 
   it.each([
@@ -114,17 +114,17 @@ describe('scheduled retraining', () => {
     { name: 'another campaign of the model', running: campaign('by-hand', { hasEnded: false }) },
   ])('skips the scheduled run and emits an event while $name is unfinished', ({ running }) => {
     const campaigns = [running, campaign('digits')]
-    const seen = sight(LATE, { status: AWAITED, campaigns })
-    const { actions, status } = decide(seen)
-    expect(made(actions)).toEqual([])
+    const observed = anObservation(LATE, { status: SCHEDULED, campaigns })
+    const { actions, status } = decide(observed)
+    expect(createdCampaigns(actions)).toEqual([])
     const message = `FederatedRound "${running.name}" has not finished`
     expect(status?.retraining).toEqual({
       nextTime: '2026-01-11T02:00:00Z',
-      last: { time: AWAITED.nextTime, message },
+      last: { time: SCHEDULED.nextTime, message },
     })
-    expect(transitions(seen.model.status, status!)).toContainEqual({
+    expect(deriveEvents(observed.model.status, status!)).toContainEqual({
       ...{ type: 'Normal', reason: 'RetrainingSkipped' },
-      note: `skipped retraining at ${AWAITED.nextTime}: ${message}`,
+      note: `skipped retraining at ${SCHEDULED.nextTime}: ${message}`,
     })
   })
 
@@ -138,28 +138,30 @@ describe('scheduled retraining', () => {
       other: campaign('other', { ...aCampaign({ modelRef: { name: 'other' } }), name: 'x', hasEnded: false }),
     },
   ])('does not wait for $name', ({ other }) => {
-    const { actions } = decide(sight(LATE, { status: AWAITED, campaigns: [campaign('digits'), other] }))
-    expect(made(actions)).toHaveLength(1)
+    const { actions } = decide(
+      anObservation(LATE, { status: SCHEDULED, campaigns: [campaign('digits'), other] }),
+    )
+    expect(createdCampaigns(actions)).toHaveLength(1)
   })
 
   it('creates a single copy for several missed schedule times', () => {
-    const first = sight('2026-01-20T12:00:00Z', { status: AWAITED })
-    const [copy] = made(decide(first).actions)
+    const first = anObservation('2026-01-20T12:00:00Z', { status: SCHEDULED })
+    const [copy] = createdCampaigns(decide(first).actions)
     expect(copy?.metadata.name).toBe(COPY)
     const campaigns = [campaign('digits'), campaign(COPY, { copiedFor: REASON })]
     expect(decide({ ...first, campaigns }).status?.retraining?.nextTime).toBe('2026-01-21T02:00:00Z')
   })
 
   it('discards the stored time when the schedule changes', () => {
-    const seen = sight(LATE, { status: AWAITED, retraining: { schedule: '0 5 * * *' } })
-    const { actions, status } = decide(seen)
-    expect(made(actions)).toEqual([])
+    const observed = anObservation(LATE, { status: SCHEDULED, retraining: { schedule: '0 5 * * *' } })
+    const { actions, status } = decide(observed)
+    expect(createdCampaigns(actions)).toEqual([])
     expect(status?.retraining?.nextTime).toBe('2026-01-10T05:00:00Z')
   })
 
   it('evaluates the schedule in the configured time zone', () => {
-    const seen = sight('2026-01-10T00:30:00Z', { retraining: { timeZone: 'Europe/Vienna' } })
-    expect(decide(seen).status?.retraining?.nextTime).toBe('2026-01-10T01:00:00Z')
+    const observed = anObservation('2026-01-10T00:30:00Z', { retraining: { timeZone: 'Europe/Vienna' } })
+    expect(decide(observed).status?.retraining?.nextTime).toBe('2026-01-10T01:00:00Z')
   })
 
   it('deletes all but the three newest finished copies, and never the source campaign', () => {
@@ -170,9 +172,13 @@ describe('scheduled retraining', () => {
       }),
     )
     const campaigns = [campaign('digits'), campaign('by-hand', { createdAt: 0 }), ...copies]
-    expect(deleted(decide(sight('2026-01-10T00:30:00Z', { campaigns })).actions)).toEqual(['copy-2'])
+    expect(deletedCampaigns(decide(anObservation('2026-01-10T00:30:00Z', { campaigns })).actions)).toEqual([
+      'copy-2',
+    ])
     const retraining = { federatedRoundRef: { name: 'copy-2' } }
-    expect(deleted(decide(sight('2026-01-10T00:30:00Z', { campaigns, retraining })).actions)).toEqual([])
+    expect(
+      deletedCampaigns(decide(anObservation('2026-01-10T00:30:00Z', { campaigns, retraining })).actions),
+    ).toEqual([])
   })
 
   it.each([
@@ -199,11 +205,11 @@ describe('scheduled retraining', () => {
       says: 'ScheduleUnusable: schedule "0 2 * * *" in time zone "Europe/Vienne"',
     },
   ])('reports an error for $name and creates no copy', ({ changes, says }) => {
-    const { actions, status } = decide(sight(LATE, { status: AWAITED, ...changes }))
-    const told = status?.conditions?.find(({ type }) => type === 'RetrainingReady')
-    expect(`${told?.reason ?? ''}: ${told?.message ?? ''}`).toContain(says)
-    expect(told?.status).toBe('False')
-    expect(made(actions)).toEqual([])
+    const { actions, status } = decide(anObservation(LATE, { status: SCHEDULED, ...changes }))
+    const condition = status?.conditions?.find(({ type }) => type === 'RetrainingReady')
+    expect(`${condition?.reason ?? ''}: ${condition?.message ?? ''}`).toContain(says)
+    expect(condition?.status).toBe('False')
+    expect(createdCampaigns(actions)).toEqual([])
   })
 })
 
@@ -211,15 +217,15 @@ describe('drift-triggered retraining', () => {
   const retraining = { schedule: undefined, drift: { nodesPercent: 20 } }
   const NOON = '2026-01-10T12:00:00Z'
   const TODAY = 'digits-20260110-0000'
-  const TOLD = 'predictions on 2 of 10 nodes have drifted since the first day of version 5'
+  const DRIFT_MESSAGE = 'predictions on 2 of 10 nodes have drifted since the first day of version 5'
 
   /** Observes a model with ten serving nodes. */
   function drifting(drift: DriftState | 'silent' | undefined, campaigns?: CampaignView[]): Observation {
-    const seen = sight(NOON, { retraining, ...(campaigns && { campaigns }) })
+    const observed = anObservation(NOON, { retraining, ...(campaigns && { campaigns }) })
     const serving = { nodeSelector: { matchLabels: { site: 'north' } } }
     return {
-      ...seen,
-      model: { ...seen.model, spec: { ...seen.model.spec, serving } },
+      ...observed,
+      model: { ...observed.model, spec: { ...observed.model.spec, serving } },
       nodes: Array.from({ length: 10 }, (_, index) => aNode(`node-${index}`)),
       hub:
         drift === 'silent'
@@ -230,7 +236,7 @@ describe('drift-triggered retraining', () => {
   const enough = { version: 5, judged: 4, drifted: 2 }
 
   it.each([
-    { drift: enough, want: `True Drifted: ${TOLD}`, copies: 1 },
+    { drift: enough, want: `True Drifted: ${DRIFT_MESSAGE}`, copies: 1 },
     {
       drift: { ...enough, drifted: 1 },
       want: 'False NotDrifted: predictions on 1 of 10 nodes have drifted since the first day of version 5',
@@ -241,41 +247,52 @@ describe('drift-triggered retraining', () => {
     { drift: 'silent' as const, want: 'Unknown HubUnreachable: the hub does not', copies: 0 },
   ])('sets the Drifted condition to $want', ({ drift, want, copies }) => {
     const { actions, status } = decide(drifting(drift))
-    const told = status?.conditions?.find(({ type }) => type === 'Drifted')
-    expect(`${told?.status ?? ''} ${told?.reason ?? ''}: ${told?.message ?? ''}`).toContain(want)
-    expect(made(actions)).toHaveLength(copies)
+    const condition = status?.conditions?.find(({ type }) => type === 'Drifted')
+    expect(`${condition?.status ?? ''} ${condition?.reason ?? ''}: ${condition?.message ?? ''}`).toContain(
+      want,
+    )
+    expect(createdCampaigns(actions)).toHaveLength(copies)
   })
 
   it('records the drifted node count on the copy, in an event and in the status', () => {
-    const [copy] = made(decide(drifting(enough)).actions)
-    expect(copy?.metadata).toMatchObject({ name: TODAY, annotations: { 'tributary.dev/reason': TOLD } })
-    const there = campaign(TODAY, { createdAt: at(NOON), copiedFor: TOLD })
-    const seen = drifting(enough, [campaign('digits'), there])
-    const { status } = decide(seen)
+    const [copy] = createdCampaigns(decide(drifting(enough)).actions)
+    expect(copy?.metadata).toMatchObject({
+      name: TODAY,
+      annotations: { 'tributary.dev/reason': DRIFT_MESSAGE },
+    })
+    const existing = campaign(TODAY, { createdAt: at(NOON), copiedFor: DRIFT_MESSAGE })
+    const observed = drifting(enough, [campaign('digits'), existing])
+    const { status } = decide(observed)
     expect(status?.retraining).toEqual({
       driftedNodes: 2,
-      last: { time: NOON, federatedRound: TODAY, message: TOLD },
+      last: { time: NOON, federatedRound: TODAY, message: DRIFT_MESSAGE },
     })
-    expect(transitions(seen.model.status, status!)).toContainEqual({
-      ...{ type: 'Normal', reason: 'RetrainingStarted', note: `${TODAY}: ${TOLD}` },
+    expect(deriveEvents(observed.model.status, status!)).toContainEqual({
+      ...{ type: 'Normal', reason: 'RetrainingStarted', note: `${TODAY}: ${DRIFT_MESSAGE}` },
     })
   })
 
   it.each([
-    { name: 'if a copy was already created today', other: campaign(TODAY, { copiedFor: TOLD }), copies: 0 },
+    {
+      name: 'if a copy was already created today',
+      other: campaign(TODAY, { copiedFor: DRIFT_MESSAGE }),
+      copies: 0,
+    },
     { name: 'while another campaign is running', other: campaign('by-hand', { hasEnded: false }), copies: 0 },
     {
       name: 'if the last copy is from yesterday',
-      other: campaign('digits-20260109-0000', { copiedFor: TOLD }),
+      other: campaign('digits-20260109-0000', { copiedFor: DRIFT_MESSAGE }),
       copies: 1,
     },
   ])('starts $copies campaigns $name', ({ other, copies }) => {
-    expect(made(decide(drifting(enough, [campaign('digits'), other])).actions)).toHaveLength(copies)
+    expect(createdCampaigns(decide(drifting(enough, [campaign('digits'), other])).actions)).toHaveLength(
+      copies,
+    )
   })
 })
 
 it('keeps copy names within 63 characters and distinct for long original names', () => {
-  const names = ['a', 'b'].map((last) => copyName(`${'long-'.repeat(12)}${last}`, T0))
+  const names = ['a', 'b'].map((last) => getCopyName(`${'long-'.repeat(12)}${last}`, T0))
   for (const name of names) expect(name).toMatch(/^(long-)+[0-9a-f]{8}-20260101-0000$/)
   expect(new Set(names.map((name) => name.length <= 63 && name)).size).toBe(2)
 })

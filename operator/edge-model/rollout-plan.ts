@@ -2,26 +2,26 @@
 // selects and which nodes are held. Pure.
 import { HOLD_LABEL } from '#crds/names.ts'
 import type { RolloutPlan } from '#federation/wire/generated/tributary.ts'
-import { selectedNodes } from '#operator/nodes.ts'
+import { selectNodes } from '#operator/nodes.ts'
 import type { EdgeModel, NodeView } from '#operator/objects.ts'
 
 /** Returns undefined without spec.rollout; versions then go to all nodes at once. */
-export function rolloutPlan(model: EdgeModel, serving: readonly NodeView[]): RolloutPlan | undefined {
+export function buildRolloutPlan(model: EdgeModel, serving: readonly NodeView[]): RolloutPlan | undefined {
   const { rollout } = model.spec
   if (!rollout) return undefined
   return {
     rollout: JSON.stringify(rollout),
     steps: rollout.steps.flatMap(({ nodeSelector }, step) =>
-      nodeSelector ? [{ step, nodes: namesOf(selectedNodes(nodeSelector, serving)) }] : [],
+      nodeSelector ? [{ step, nodes: toNames(selectNodes(nodeSelector, serving)) }] : [],
     ),
-    heldNodes: labelledNodes(model, serving),
+    heldNodes: listHeldNodes(model, serving),
   }
 }
 
 /** Lists the nodes with the hold label. The label has no effect on models without spec.rollout. */
-export function labelledNodes({ spec }: EdgeModel, serving: readonly NodeView[]): string[] {
+export function listHeldNodes({ spec }: EdgeModel, serving: readonly NodeView[]): string[] {
   if (!spec.rollout) return []
-  return namesOf(serving.filter(({ labels }) => (labels[HOLD_LABEL] ?? 'false') !== 'false'))
+  return toNames(serving.filter(({ labels }) => (labels[HOLD_LABEL] ?? 'false') !== 'false'))
 }
 
-const namesOf = (nodes: readonly NodeView[]): string[] => nodes.map(({ name }) => name)
+const toNames = (nodes: readonly NodeView[]): string[] => nodes.map(({ name }) => name)

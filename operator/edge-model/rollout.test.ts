@@ -7,11 +7,11 @@ import {
   ModelState_Phase as Phase,
   ModelVersion,
 } from '#federation/wire/generated/tributary.ts'
-import { timestamp } from '#operator/conditions.ts'
+import { formatTimestamp } from '#operator/conditions.ts'
 import type { AgentPods } from '#operator/installation.ts'
 import type { EdgeModel } from '#operator/objects.ts'
 import { aNode, aPod, SECOND, T0 } from '#operator/testing/builders.ts'
-import { kstatusOf } from '#operator/testing/kstatus.ts'
+import { computeKstatus } from '#operator/testing/kstatus.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './decision.ts'
 
@@ -29,23 +29,23 @@ const model: EdgeModel = {
 
 const NONE: AgentPods = { serving: new Map(), fetching: new Map() }
 
-const heard = (node: string) =>
+const connectedAgent = (node: string) =>
   AgentState.fromPartial({ node, version: 2, digest: 'sha256:2', connected: true })
-const silent = (node: string, changes: Partial<AgentState> = {}): AgentState => ({
-  ...heard(node),
+const disconnectedAgent = (node: string, changes: Partial<AgentState> = {}): AgentState => ({
+  ...connectedAgent(node),
   ...{ connected: false, silentSinceUnixMs: T0 },
   ...changes,
 })
 
 /** Runs decide ten minutes after T0, with nodes a and b. */
-function judged(agents: AgentState[], changes: Partial<Observation> = {}) {
+function summarize(agents: AgentState[], changes: Partial<Observation> = {}) {
   const state = ModelState.fromPartial({ uid: 'uid-model', phase: Phase.READY, versions: [V2], agents })
-  const seen: Observation = {
+  const observed: Observation = {
     ...{ now: T0 + 10 * MINUTE, model, nodes: [aNode('a'), aNode('b')], campaigns: [], agentPods: NONE },
     hub: { kind: 'known', state },
     ...changes,
   }
-  const { status, requeueAfterMs } = decide(seen)
+  const { status, requeueAfterMs } = decide(observed)
   const ready = status?.conditions?.find(({ type }) => type === 'Ready')
   return {
     row: `${status?.phase ?? ''} ${status?.updated ?? ''} ${ready?.status ?? ''} ${ready?.reason ?? ''}`,
@@ -57,7 +57,7 @@ function judged(agents: AgentState[], changes: Partial<Observation> = {}) {
 
 describe('disconnected agent', () => {
   it('stops counting as serving after the grace period, even if its node is Ready', () => {
-    expect(judged([heard('a'), silent('b')])).toEqual({
+    expect(summarize([connectedAgent('a'), disconnectedAgent('b')])).toEqual({
       row: 'NotConnected 1/2 Unknown AgentsNotConnected',
       message: '1 of 2 agents serve version 2; the others are not connected to the hub, see status.agents',
       agents: [
@@ -69,7 +69,10 @@ describe('disconnected agent', () => {
 
   it('is reported as NotConnected with the disconnect time, rather than with its earlier failure reason', () => {
     const failure = { failureReason: 'DownloadFailed', failureMessage: '401', failedVersion: 2 }
-    const { row, agents } = judged([heard('a'), silent('b', { version: 1, digest: 'sha256:1', ...failure })])
+    const { row, agents } = summarize([
+      connectedAgent('a'),
+      disconnectedAgent('b', { version: 1, digest: 'sha256:1', ...failure }),
+    ])
     expect(row).toBe('NotConnected 1/2 False AgentsNotConnected')
     expect(agents).toEqual([
       'b NotConnected: the agent has been disconnected from the hub since 2026-01-01T00:00:00Z; last reported DownloadFailed: 401',
@@ -78,15 +81,15 @@ describe('disconnected agent', () => {
 
   it('counts as serving during a two-minute grace period, and causes a requeue', () => {
     const now = T0 + MINUTE
-    expect(judged([heard('a'), silent('b')], { now })).toMatchObject({
+    expect(summarize([connectedAgent('a'), disconnectedAgent('b')], { now })).toMatchObject({
       row: 'Ready 2/2 True AllAgentsUpdated',
       looksAgain: true,
     })
-    expect(judged([heard('a'), heard('b')])).toMatchObject({ looksAgain: false })
+    expect(summarize([connectedAgent('a'), connectedAgent('b')])).toMatchObject({ looksAgain: false })
   })
 
   it('counts as serving if an older hub reports no disconnect time', () => {
-    expect(judged([heard('a'), silent('b', { silentSinceUnixMs: 0 })]).row).toBe(
+    expect(summarize([connectedAgent('a'), disconnectedAgent('b', { silentSinceUnixMs: 0 })]).row).toBe(
       'Ready 2/2 True AllAgentsUpdated',
     )
   })
@@ -96,7 +99,7 @@ describe('offline node', () => {
   const nodes = [aNode('a'), aNode('b', { ready: 'Unknown' })]
 
   it('keeps the model Ready if the offline node had loaded the version', () => {
-    expect(judged([heard('a'), silent('b')], { nodes })).toMatchObject({
+    expect(summarize([connectedAgent('a'), disconnectedAgent('b')], { nodes })).toMatchObject({
       row: 'Ready 1/2 True AllAgentsUpdated',
       message: '1 of 2 agents serve version 2; the other nodes have loaded it and are offline',
       agents: [
@@ -107,7 +110,7 @@ describe('offline node', () => {
 
   it('keeps the model Ready even if all nodes are offline', () => {
     const all = nodes.map((node) => ({ ...node, ready: 'Unknown' as const }))
-    expect(judged([silent('a'), silent('b')], { nodes: all })).toMatchObject({
+    expect(summarize([disconnectedAgent('a'), disconnectedAgent('b')], { nodes: all })).toMatchObject({
       row: 'Ready 0/2 True AllAgentsUpdated',
       message: '0 of 2 agents serve version 2; all nodes have loaded it and are offline',
     })
@@ -115,18 +118,20 @@ describe('offline node', () => {
 
   it('gives the agent two minutes to reconnect after the node becomes Ready', () => {
     const back = (minutesAgo: number) => ({
-      nodes: [aNode('a'), aNode('b', { readySince: timestamp(T0 + (10 - minutesAgo) * MINUTE) })],
+      nodes: [aNode('a'), aNode('b', { readySince: formatTimestamp(T0 + (10 - minutesAgo) * MINUTE) })],
     })
-    const agents = [heard('a'), silent('b')]
-    expect(judged(agents, back(1))).toMatchObject({
+    const agents = [connectedAgent('a'), disconnectedAgent('b')]
+    expect(summarize(agents, back(1))).toMatchObject({
       row: 'Ready 2/2 True AllAgentsUpdated',
       looksAgain: true,
     })
-    expect(judged(agents, back(2)).row).toBe('NotConnected 1/2 Unknown AgentsNotConnected')
+    expect(summarize(agents, back(2)).row).toBe('NotConnected 1/2 Unknown AgentsNotConnected')
   })
 
   it('counts an unreachable node as serving while its agent is connected to the hub', () => {
-    expect(judged([heard('a'), heard('b')], { nodes }).row).toBe('Ready 2/2 True AllAgentsUpdated')
+    expect(summarize([connectedAgent('a'), connectedAgent('b')], { nodes }).row).toBe(
+      'Ready 2/2 True AllAgentsUpdated',
+    )
   })
 })
 
@@ -134,7 +139,9 @@ describe('agent pod that is not running', () => {
   it("is reported as failing with the pod's reason, even while the fetcher is connected", () => {
     const pod = aPod('b', { name: 'tributary-agent-x', reason: 'CrashLoopBackOff', message: 'exit code 137' })
     expect(
-      judged([heard('a'), heard('b')], { agentPods: { ...NONE, serving: new Map([['b', pod]]) } }),
+      summarize([connectedAgent('a'), connectedAgent('b')], {
+        agentPods: { ...NONE, serving: new Map([['b', pod]]) },
+      }),
     ).toMatchObject({
       row: 'Degraded 1/2 False AgentsFailing',
       agents: ['b CrashLoopBackOff: agent pod tributary-agent-x is not running: exit code 137'],
@@ -146,8 +153,10 @@ describe('fetcher pod that is not running', () => {
   it('is reported only as the cause of a disconnected agent', () => {
     const pod = aPod('b', { name: 'tributary-agent-fetcher-x', reason: 'ImagePullBackOff' })
     const agentPods = { ...NONE, fetching: new Map([['b', pod]]) }
-    expect(judged([heard('a'), heard('b')], { agentPods }).row).toBe('Ready 2/2 True AllAgentsUpdated')
-    expect(judged([heard('a'), silent('b')], { agentPods }).agents).toEqual([
+    expect(summarize([connectedAgent('a'), connectedAgent('b')], { agentPods }).row).toBe(
+      'Ready 2/2 True AllAgentsUpdated',
+    )
+    expect(summarize([connectedAgent('a'), disconnectedAgent('b')], { agentPods }).agents).toEqual([
       'b NotConnected: the agent has been disconnected from the hub since 2026-01-01T00:00:00Z; fetcher pod tributary-agent-fetcher-x is not running: ImagePullBackOff',
     ])
   })
@@ -158,9 +167,11 @@ describe('many failing agents', () => {
     const names = Array.from({ length: 100 }, (_, i) => `node-${100 + i}`)
     const failure = { failureReason: 'ModelNotLoadable', failureMessage: 'x', failedVersion: 2 }
     const agents = names.map((node, i) =>
-      i < 90 ? { ...heard(node), version: 1, digest: 'sha256:1', ...failure } : silent(node, { version: 1 }),
+      i < 90
+        ? { ...connectedAgent(node), version: 1, digest: 'sha256:1', ...failure }
+        : disconnectedAgent(node, { version: 1 }),
     )
-    const { message, agents: listed } = judged(agents, { nodes: names.map((name) => aNode(name)) })
+    const { message, agents: listed } = summarize(agents, { nodes: names.map((name) => aNode(name)) })
     expect(listed).toHaveLength(50)
     expect(message).toBe(
       '0 of 100 agents have loaded version 2; see status.agents for the failures; 50 not in status.agents: 40 ' +
@@ -176,11 +187,11 @@ describe('kstatus', () => {
     { name: 'an unreachable source', phase: Phase.UNREACHABLE, want: 'InProgress' },
     { name: 'a model that is served', phase: Phase.READY, want: 'Current' },
   ])('classifies $name as $want', ({ phase, want }) => {
-    const state = ModelState.fromPartial({ phase, versions: [V2], agents: [heard('a')] })
+    const state = ModelState.fromPartial({ phase, versions: [V2], agents: [connectedAgent('a')] })
     const { status } = decide({
       ...{ now: T0, model, nodes: [aNode('a')], campaigns: [], agentPods: NONE },
       hub: { kind: 'known', state },
     })
-    expect(kstatusOf({ ...model, status })).toBe(want)
+    expect(computeKstatus({ ...model, status })).toBe(want)
   })
 })

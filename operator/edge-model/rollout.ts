@@ -3,48 +3,52 @@
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import { HOLD_LABEL } from '#crds/names.ts'
 import type { AgentState, ModelState, ModelVersion } from '#federation/wire/generated/tributary.ts'
-import { timestamp, truncate } from '#operator/conditions.ts'
+import { formatTimestamp, truncate } from '#operator/conditions.ts'
 import type { AgentPods } from '#operator/installation.ts'
 import { nodesByName } from '#operator/nodes.ts'
 import type { NodeView } from '#operator/objects.ts'
 
-export type Attention = NonNullable<EdgeModelStatus['agents']>[number]
+export type AgentIssue = NonNullable<EdgeModelStatus['agents']>[number]
 
-export interface Rollout {
+export interface AgentSummary {
   /** The target version: the latest one, unless spec.rollout selects another. */
   latest: ModelVersion | undefined
   serving: readonly NodeView[]
   /** Number of connected agents that have loaded the target version. */
   updated: number
   /** Agents that have not loaded the target version and need attention. */
-  behind: Attention[]
+  behind: AgentIssue[]
   /** Agents that have loaded the target version but are disconnected or not running. */
-  silent: Attention[]
+  disconnected: AgentIssue[]
   /** Number of nodes held at their current version by the hold label or a local override. */
   held: number
 }
 
-export interface Sight {
+export interface AgentContext {
   now: number
   agentPods: AgentPods
 }
 
-export interface Wanted {
+export interface RolloutTarget {
   /** Versions that a node may serve; the first is the target version. */
   versions: readonly ModelVersion[]
   serving: readonly NodeView[]
   /** Names of the nodes with the hold label. */
-  labelled: readonly string[]
+  heldByLabel: readonly string[]
 }
 
 /** How long an agent may be disconnected before it is reported, to allow for a hub or node restart. */
-const SILENCE_MS = 120_000
+const DISCONNECT_GRACE_MS = 120_000
 
-export function rolloutOf(state: ModelState, { versions, serving, labelled }: Wanted, sight: Sight): Rollout {
+export function summarizeAgents(
+  state: ModelState,
+  { versions, serving, heldByLabel: labelled }: RolloutTarget,
+  context: AgentContext,
+): AgentSummary {
   const [latest] = versions
   const agents = new Map(state.agents.map((agent) => [agent.node, agent]))
-  const behind: Attention[] = []
-  const silent: Attention[] = []
+  const behind: AgentIssue[] = []
+  const disconnected: AgentIssue[] = []
   const byLabel = new Set(labelled)
   let [updated, held] = [0, 0]
   for (const node of serving) {
@@ -52,31 +56,40 @@ export function rolloutOf(state: ModelState, { versions, serving, labelled }: Wa
     if (agent?.heldSinceUnixMs || byLabel.has(node.name)) held++
     const cause =
       latest &&
-      causeOf({ ...{ node, agent, latest, versions, ...sight }, isLabelled: byLabel.has(node.name) })
+      diagnoseAgent({
+        ...{ node, agent, latest, versions, ...context },
+        hasHoldLabel: byLabel.has(node.name),
+      })
     if (!cause) {
       if (hasLoaded(agent, latest)) updated++
       continue
     }
     const message = truncate(cause.message, 512)
-    const attention = { node: node.name, version: agent?.version ?? 0, reason: cause.reason, message }
-    if (hasLoaded(agent, latest)) silent.push(attention)
-    else behind.push(attention)
+    const issue = { node: node.name, version: agent?.version ?? 0, reason: cause.reason, message }
+    if (hasLoaded(agent, latest)) disconnected.push(issue)
+    else behind.push(issue)
   }
-  return { latest, serving, updated, behind, silent, held }
+  return { latest, serving, updated, behind, disconnected, held }
 }
 
 /** Whether a disconnected agent is still within its grace period, which requires a later reconcile. */
-export function mayFallSilent(state: ModelState, nodes: readonly NodeView[], { now }: Sight): boolean {
+export function hasAgentInGracePeriod(
+  state: ModelState,
+  nodes: readonly NodeView[],
+  { now }: AgentContext,
+): boolean {
   const byName = nodesByName(nodes)
-  return state.agents.some((agent) => !agent.connected && !isSilent(agent, byName.get(agent.node), now))
+  return state.agents.some(
+    (agent) => !agent.connected && !isPastGracePeriod(agent, byName.get(agent.node), now),
+  )
 }
 
-interface Judged extends Sight {
+interface AgentInput extends AgentContext {
   node: NodeView
   agent: AgentState | undefined
   latest: ModelVersion
   versions: readonly ModelVersion[]
-  isLabelled: boolean
+  hasHoldLabel: boolean
 }
 
 interface Cause {
@@ -84,33 +97,36 @@ interface Cause {
   message: string
 }
 
-function causeOf(judged: Judged): Cause | undefined {
-  const { node, agent, latest, now, agentPods } = judged
+function diagnoseAgent(input: AgentInput): Cause | undefined {
+  const { node, agent, latest, now, agentPods } = input
   // Kubernetes may mark a node as not Ready while its agent is still connected to the hub.
-  if (node.ready !== 'True' && !agent?.connected) return offline(node, agent)
+  if (node.ready !== 'True' && !agent?.connected) return diagnoseOfflineNode(node, agent)
   const pod = agentPods.serving.get(node.name)
   if (pod) return { reason: pod.reason, message: `agent pod ${pod.name} is not running: ${pod.message}` }
   const fetcher = agentPods.fetching.get(node.name)
-  const why = fetcher ? `; fetcher pod ${fetcher.name} is not running: ${fetcher.reason}` : ''
-  if (!agent) return { reason: 'NoAgent', message: `no agent has reported from this node${why}` }
-  if (isSilent(agent, node, now)) {
-    const since = timestamp(agent.silentSinceUnixMs)
+  const fetcherNote = fetcher ? `; fetcher pod ${fetcher.name} is not running: ${fetcher.reason}` : ''
+  if (!agent) return { reason: 'NoAgent', message: `no agent has reported from this node${fetcherNote}` }
+  if (isPastGracePeriod(agent, node, now)) {
+    const since = formatTimestamp(agent.silentSinceUnixMs)
     return {
       reason: 'NotConnected',
-      message: `the agent has been disconnected from the hub since ${since}${why || lastWord(agent, latest)}`,
+      message: `the agent has been disconnected from the hub since ${since}${fetcherNote || formatLastReport(agent, latest)}`,
     }
   }
-  return hasLoaded(agent, latest) ? undefined : versionCause(judged, agent)
+  return hasLoaded(agent, latest) ? undefined : diagnoseVersion(input, agent)
 }
 
 /** Explains why a connected agent lacks the target version; undefined if its version is allowed. */
-function versionCause({ latest, versions, isLabelled }: Judged, agent: AgentState): Cause | undefined {
+function diagnoseVersion(
+  { latest, versions, hasHoldLabel: isLabelled }: AgentInput,
+  agent: AgentState,
+): Cause | undefined {
   if (agent.failureReason !== '' && agent.failedVersion === latest.version)
     return { reason: agent.failureReason, message: agent.failureMessage }
   if (agent.heldSinceUnixMs)
     return {
       reason: 'Held',
-      message: `held by a local override since ${timestamp(agent.heldSinceUnixMs)}; serving version ${agent.version}`,
+      message: `held by a local override since ${formatTimestamp(agent.heldSinceUnixMs)}; serving version ${agent.version}`,
     }
   if (isLabelled)
     return { reason: 'Held', message: `held by the label ${HOLD_LABEL}; serving version ${agent.version}` }
@@ -121,17 +137,17 @@ function versionCause({ latest, versions, isLabelled }: Judged, agent: AgentStat
   }
 }
 
-function offline(node: NodeView, agent: AgentState | undefined): Cause {
-  const answered = agent?.version ? `; last seen serving version ${agent.version}` : ''
+function diagnoseOfflineNode(node: NodeView, agent: AgentState | undefined): Cause {
+  const lastServed = agent?.version ? `; last seen serving version ${agent.version}` : ''
   return node.ready === 'Unknown'
     ? {
         reason: 'NodeUnreachable',
-        message: `the node has been unreachable since ${node.readySince}${answered}`,
+        message: `the node has been unreachable since ${node.readySince}${lastServed}`,
       }
-    : { reason: 'NodeNotReady', message: `the node has not been Ready since ${node.readySince}${answered}` }
+    : { reason: 'NodeNotReady', message: `the node has not been Ready since ${node.readySince}${lastServed}` }
 }
 
-function lastWord(agent: AgentState, latest: ModelVersion): string {
+function formatLastReport(agent: AgentState, latest: ModelVersion): string {
   if (agent.failureReason !== '' && agent.failedVersion === latest.version)
     return `; last reported ${agent.failureReason}: ${agent.failureMessage}`
   return agent.version > 0 ? `; last seen serving version ${agent.version}` : ''
@@ -144,13 +160,14 @@ function hasLoaded(agent: AgentState | undefined, latest: ModelVersion | undefin
 }
 
 /** An older hub does not report the disconnect time; silentSinceUnixMs is then 0. */
-function isSilent(
+function isPastGracePeriod(
   { connected, silentSinceUnixMs }: AgentState,
   node: NodeView | undefined,
   now: number,
 ): boolean {
-  const isAway = !connected && silentSinceUnixMs > 0 && now - silentSinceUnixMs >= SILENCE_MS
+  const isExpired = !connected && silentSinceUnixMs > 0 && now - silentSinceUnixMs >= DISCONNECT_GRACE_MS
   // Use the absolute difference, because the node's clock may be far ahead.
-  const isBack = (): boolean => Math.abs(now - Date.parse(node?.readySince ?? '')) < SILENCE_MS
-  return isAway && !isBack()
+  const hasNodeJustReturned = (): boolean =>
+    Math.abs(now - Date.parse(node?.readySince ?? '')) < DISCONNECT_GRACE_MS
+  return isExpired && !hasNodeJustReturned()
 }

@@ -9,12 +9,12 @@ import {
   RolloutState,
 } from '#federation/wire/generated/tributary.ts'
 import type { EdgeModel } from '#operator/objects.ts'
-import { digestOfRollout } from '#operator/rollout-digest.ts'
+import { hashRollout } from '#operator/rollout-digest.ts'
 import { aNode, SECOND, T0 } from '#operator/testing/builders.ts'
-import { kstatusOf } from '#operator/testing/kstatus.ts'
+import { computeKstatus } from '#operator/testing/kstatus.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './decision.ts'
-import { transitions } from './status.ts'
+import { deriveEvents } from './status.ts'
 
 const [V4, V5] = [4, 5].map((version) =>
   ModelVersion.fromPartial({
@@ -53,7 +53,10 @@ const MEASURING = {
 }
 
 /** Observes nodes a to d, where a and b serve version 5. */
-function sight(rollout: Partial<RolloutState> | undefined, changes: Partial<Observation> = {}): Observation {
+function anObservation(
+  rollout: Partial<RolloutState> | undefined,
+  changes: Partial<Observation> = {},
+): Observation {
   const agents = [agent('a', V5), agent('b', V5), agent('c', V4), agent('d', V4)]
   const state = ModelState.fromPartial({
     ...{ uid: 'uid-model', phase: Phase.READY, versions: [V5, V4], agents },
@@ -68,8 +71,8 @@ function sight(rollout: Partial<RolloutState> | undefined, changes: Partial<Obse
   }
 }
 
-function shown(seen: Observation) {
-  const { status, requeueAfterMs } = decide(seen)
+function summarize(observed: Observation) {
+  const { status, requeueAfterMs } = decide(observed)
   const condition = (type: string) => status?.conditions?.find((each) => each.type === type)
   const [ready, rolledOut, gates] = ['Ready', 'RolledOut', 'GatesPassed'].map(condition)
   const { latestVersion = '', phase = '', updated = '', metric = '', rollout } = status ?? {}
@@ -83,8 +86,8 @@ function shown(seen: Observation) {
   }
 }
 
-const planOf = (seen: Observation) =>
-  decide(seen).actions.flatMap((action) => (action.kind === 'applyModel' ? [action.plan] : []))[0]
+const getPlan = (observed: Observation) =>
+  decide(observed).actions.flatMap((action) => (action.kind === 'applyModel' ? [action.plan] : []))[0]
 
 describe('rollout plan', () => {
   it('includes spec.rollout, the nodes that each step selects, and the held nodes', () => {
@@ -94,9 +97,9 @@ describe('rollout plan', () => {
       aNode('c', { labels: { ...EDGE, 'tributary.dev/hold': 'false' } }),
       aNode('elsewhere', { labels: { canary: 'yes', 'tributary.dev/hold': 'yes' } }),
     ]
-    const seen = sight(MEASURING, { nodes })
-    expect(planOf(seen)?.rollout).toEqual({
-      rollout: JSON.stringify(seen.model.spec.rollout),
+    const observed = anObservation(MEASURING, { nodes })
+    expect(getPlan(observed)?.rollout).toEqual({
+      rollout: JSON.stringify(observed.model.spec.rollout),
       steps: [{ step: 0, nodes: ['a'] }],
       heldNodes: ['b'],
     })
@@ -104,15 +107,15 @@ describe('rollout plan', () => {
 
   it('is omitted for a model without spec.rollout', () => {
     const nodes = [aNode('a', { labels: HELD })]
-    expect(Object.keys(planOf(sight(undefined, { model: modelWith(undefined), nodes })) ?? {})).toEqual([
-      ...['uid', 'namespace', 'name', 'storageUri', 'digest', 'servingNodes', 'data', 'history'],
-    ])
+    expect(
+      Object.keys(getPlan(anObservation(undefined, { model: modelWith(undefined), nodes })) ?? {}),
+    ).toEqual([...['uid', 'namespace', 'name', 'storageUri', 'digest', 'servingNodes', 'data', 'history']])
   })
 })
 
 describe('staged rollout status', () => {
   it('shows the candidate version, the step and the number of updated nodes', () => {
-    expect(shown(sight(MEASURING))).toEqual({
+    expect(summarize(anObservation(MEASURING))).toEqual({
       ...{ row: 'v5 RollingOut 2/4 0.500 2/2 Measuring', ready: 'False' },
       ...{ rolledOut: 'False Measuring: two gates have not decided', gates: undefined },
       ...{ agents: [], looksAgain: true },
@@ -128,7 +131,7 @@ describe('staged rollout status', () => {
     ['DiskFull', 'Waiting'],
     ['AReasonOfALaterHub', 'RollingOut'],
   ])('is not Ready and maps hub reason %s to phase %s', (reason, phase) => {
-    const { row, ready } = shown(sight({ ...MEASURING, reason }))
+    const { row, ready } = summarize(anObservation({ ...MEASURING, reason }))
     expect({ phase: row.split(' ')[1], ready }).toEqual({ phase, ready: 'False' })
   })
 
@@ -141,45 +144,49 @@ describe('staged rollout status', () => {
       row: 'v4 RolledBack 2/4 0.400  RolledBack',
     },
   ])('is Ready and stops polling when the hub reports $reason', ({ reason, rollout, row }) => {
-    expect(shown(sight({ ...rollout, reason }))).toMatchObject({ row, ready: 'True', looksAgain: false })
+    expect(summarize(anObservation({ ...rollout, reason }))).toMatchObject({
+      row,
+      ready: 'True',
+      looksAgain: false,
+    })
   })
 
   it('lists held nodes with the cause, and counts them', () => {
-    const seen = sight(MEASURING, {
+    const observed = anObservation(MEASURING, {
       nodes: ['a', 'b', 'c', 'd'].map((name) => aNode(name, { labels: name === 'd' ? HELD : EDGE })),
     })
-    if (seen.hub.kind === 'known') {
-      seen.hub.state.agents = [
+    if (observed.hub.kind === 'known') {
+      observed.hub.state.agents = [
         ...[agent('a', V5, { heldSinceUnixMs: T0 }), agent('b', V5)],
         ...[agent('c', V4, { heldSinceUnixMs: T0 }), agent('d', V4)],
       ]
     }
-    expect(shown(seen).agents).toEqual([
+    expect(summarize(observed).agents).toEqual([
       'c Held: held by a local override since 2026-01-01T00:00:00Z; serving version 4',
       'd Held: held by the label tributary.dev/hold; serving version 4',
     ])
-    expect(decide(seen).status?.rollout?.heldNodes).toBe(3)
+    expect(decide(observed).status?.rollout?.heldNodes).toBe(3)
   })
 
   it('lists agents that fail to load the candidate or have neither the candidate nor the stable version', () => {
-    const seen = sight(MEASURING)
-    if (seen.hub.kind === 'known') {
+    const observed = anObservation(MEASURING)
+    if (observed.hub.kind === 'known') {
       const failure = { failureReason: 'ModelNotLoadable', failureMessage: 'x', failedVersion: 5 }
-      seen.hub.state.agents = [
+      observed.hub.state.agents = [
         ...[agent('a', V5), agent('b', V4, failure), agent('c', V4)],
         agent('d', { ...V4, version: 3 }),
       ]
     }
-    expect(shown(seen).agents).toEqual([
+    expect(summarize(observed).agents).toEqual([
       'b ModelNotLoadable: x',
       'd NotLoadedYet: has loaded version 3; waiting for version 5',
     ])
   })
 
   it('rebuilds the same status after it was wiped', () => {
-    const seen = sight({ ...MEASURING, gates: [aGate('Passed')] })
-    const before = decide(seen).status
-    const wiped = { ...seen, model: modelWith({ steps: STEPS }, { status: { observedGeneration: -1 } }) }
+    const observed = anObservation({ ...MEASURING, gates: [aGate('Passed')] })
+    const before = decide(observed).status
+    const wiped = { ...observed, model: modelWith({ steps: STEPS }, { status: { observedGeneration: -1 } }) }
     expect(decide(wiped).status).toEqual(before)
   })
 })
@@ -208,12 +215,12 @@ describe('rollout gates', () => {
       says: 'Unknown NotEnoughData: too few predictions to evaluate errorRate',
     },
   ])('sets the GatesPassed condition to $says', ({ gates, says }) => {
-    expect(shown(sight({ ...MEASURING, gates })).gates).toBe(says)
+    expect(summarize(anObservation({ ...MEASURING, gates })).gates).toBe(says)
   })
 
   it('rounds gate figures so that small changes leave the status unchanged', () => {
     const statusWith = (low: number) =>
-      decide(sight({ ...MEASURING, gates: [{ ...aGate('Passed', low * 1e6), low }] })).status
+      decide(anObservation({ ...MEASURING, gates: [{ ...aGate('Passed', low * 1e6), low }] })).status
     expect(statusWith(0.012345)?.rollout?.gates).toEqual([
       { metric: 'errorRate', verdict: 'Passed', low: 0.012, high: 0.046, count: 12_300 },
     ])
@@ -224,11 +231,11 @@ describe('rollout gates', () => {
 describe('hub that reports no rollout state', () => {
   it('is reported as HubOutdated only after the plan was sent', () => {
     const fresh = modelWith({ steps: STEPS }, { generation: 2 })
-    expect(shown(sight(undefined, { model: fresh }))).toMatchObject({
+    expect(summarize(anObservation(undefined, { model: fresh }))).toMatchObject({
       row: 'v5 RollingOut 2/4 0.500  RollingOut',
       looksAgain: true,
     })
-    expect(shown(sight(undefined))).toMatchObject({
+    expect(summarize(anObservation(undefined))).toMatchObject({
       row: 'v5 Waiting 2/4 0.500  HubOutdated',
       ready: 'Unknown',
       looksAgain: true,
@@ -237,17 +244,19 @@ describe('hub that reports no rollout state', () => {
 })
 
 it('keeps the status unchanged until a restarted hub has evaluated the fleet', () => {
-  const before = decide(sight(MEASURING)).status
-  const seen = sight({}, { model: modelWith({ steps: STEPS }, { status: before }) })
-  expect(decide(seen)).toMatchObject({ status: before, requeueAfterMs: 15_000 })
+  const before = decide(anObservation(MEASURING)).status
+  const observed = anObservation({}, { model: modelWith({ steps: STEPS }, { status: before }) })
+  expect(decide(observed)).toMatchObject({ status: before, requeueAfterMs: 15_000 })
 })
 
 it('emits an event when user action is needed, and a warning when a rollout fails', () => {
   const events = (reason: string) => {
     const [before, after] = [MEASURING, { ...MEASURING, reason, message: 'why' }].map(
-      (rollout) => decide(sight(rollout)).status,
+      (rollout) => decide(anObservation(rollout)).status,
     )
-    return transitions(before, after ?? {}).map(({ type, reason: said, note }) => `${type} ${said}: ${note}`)
+    return deriveEvents(before, after ?? {}).map(
+      ({ type, reason: eventReason, note }) => `${type} ${eventReason}: ${note}`,
+    )
   }
   expect(events('Soaking')).toEqual([])
   expect(events('AwaitingPin')).toEqual(['Normal AwaitingPin: why'])
@@ -260,39 +269,39 @@ it.each([
   ['VersionNotFound', 'Failed'],
   ['RolledBack', 'Current'],
 ])('kstatus classifies a rollout with reason %s as %s', (reason, want) => {
-  const seen = sight({ ...MEASURING, reason })
-  expect(kstatusOf({ ...seen.model, status: decide(seen).status })).toBe(want)
+  const observed = anObservation({ ...MEASURING, reason })
+  expect(computeKstatus({ ...observed.model, status: decide(observed).status })).toBe(want)
 })
 
 describe('spec.rollout requests', () => {
   const model = modelWith({ steps: STEPS, abort: { version: 5 } })
-  const specDigest = digestOfRollout(JSON.stringify(model.spec.rollout))
+  const specDigest = hashRollout(JSON.stringify(model.spec.rollout))
 
   it('reports HubOutdated if the hub is too old to support the request', () => {
-    expect(shown(sight(MEASURING, { model })).rolledOut).toMatch(
+    expect(summarize(anObservation(MEASURING, { model })).rolledOut).toMatch(
       /^False HubOutdated: .* ignores spec.rollout.abort/,
     )
   })
 
   it('sets specPending until the hub has evaluated the request', () => {
     const isPending = (digest: string) =>
-      decide(sight({ ...MEASURING, specDigest: digest }, { model })).status?.rollout?.specPending
+      decide(anObservation({ ...MEASURING, specDigest: digest }, { model })).status?.rollout?.specPending
     expect(['earlier', specDigest].map(isPending)).toEqual([true, undefined])
   })
 
   it("appends the hub's warning to the condition if the request has no effect", () => {
-    const seen = sight({ ...MEASURING, specDigest, warnings: ['no such version'] }, { model })
-    expect(shown(seen).rolledOut).toBe('False Measuring: two gates have not decided; no such version')
+    const observed = anObservation({ ...MEASURING, specDigest, warnings: ['no such version'] }, { model })
+    expect(summarize(observed).rolledOut).toBe('False Measuring: two gates have not decided; no such version')
   })
 })
 
 it('keeps the rejection cause after the next rollout has started, and warns once', () => {
   const lastRejection = 'version 3 failed accuracy on a'
-  const before = decide(sight(MEASURING)).status
-  const after = decide(sight({ ...MEASURING, refused: [3], lastRejection })).status!
+  const before = decide(anObservation(MEASURING)).status
+  const after = decide(anObservation({ ...MEASURING, refused: [3], lastRejection })).status!
   expect(after.rollout).toMatchObject({ candidateVersion: 5, lastRejection })
-  expect(transitions(before, after)).toEqual([
+  expect(deriveEvents(before, after)).toEqual([
     { type: 'Warning', reason: 'VersionRejected', note: lastRejection },
   ])
-  expect(transitions(after, after)).toEqual([])
+  expect(deriveEvents(after, after)).toEqual([])
 })

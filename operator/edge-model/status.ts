@@ -1,52 +1,55 @@
 // Builds an EdgeModel's status (admission result, versions, rollout progress) and the events for its changes.
 import type { EdgeModelStatus } from '#crds/edge-model.ts'
 import type { ModelState, ModelVersion, RolloutState } from '#federation/wire/generated/tributary.ts'
-import { commonStatus, timestamp } from '#operator/conditions.ts'
-import type { EventFact } from '#operator/events.ts'
+import { buildCommonStatus, formatTimestamp } from '#operator/conditions.ts'
+import type { StatusEvent } from '#operator/events.ts'
 import { conditionEvents, nodeEvents } from '#operator/events.ts'
 import type { NodeView } from '#operator/objects.ts'
-import { shownMetrics } from '#operator/shown-metrics.ts'
-import { conditionFacts, MAXIMUM_AGENTS, NO_WARNING, phaseOf } from './condition-facts.ts'
+import { toStatusMetrics } from '#operator/shown-metrics.ts'
+import { buildConditions, MAX_AGENTS, BENIGN_REASONS, derivePhase } from './condition-facts.ts'
 import type { Observation } from './decision.ts'
-import { nameConflictFacts } from './name-conflict.ts'
-import { historyStatus, isHubUnconfirmed, recoveryVerdict } from './recovery.ts'
+import { buildNameConflictConditions } from './name-conflict.ts'
+import { buildHistoryStatus, isHubUnconfirmed, evaluateRecovery } from './recovery.ts'
 import { retrainingEvents } from './retraining.ts'
 import type { Retraining } from './retraining.ts'
-import { labelledNodes } from './rollout-plan.ts'
-import { rolloutOf } from './rollout.ts'
-import type { Rollout, Wanted } from './rollout.ts'
-import { isStarting, rolloutStatus, stagedOf, wantedVersions } from './staged.ts'
+import { listHeldNodes } from './rollout-plan.ts'
+import { summarizeAgents } from './rollout.ts'
+import type { AgentSummary, RolloutTarget } from './rollout.ts'
+import { isRolloutStarting, buildRolloutStatus, getStagedRollout, listAllowedVersions } from './staged.ts'
 
-export function statusOf(
-  seen: Observation,
+export function buildStatus(
+  observed: Observation,
   serving: readonly NodeView[],
   retraining?: Retraining,
 ): EdgeModelStatus {
-  const { model, hub, now } = seen
-  const isRecovering = recoveryVerdict(seen) !== undefined
-  if (!isRecovering && isHubStarting(seen) && model.status?.latestVersion !== undefined) return model.status
+  const { model, hub, now } = observed
+  const isRecovering = evaluateRecovery(observed) !== undefined
+  if (!isRecovering && isHubStarting(observed) && model.status?.latestVersion !== undefined)
+    return model.status
   const state = hub.kind === 'known' && !isRecovering ? hub.state : undefined
-  const rollout = state && rolloutOf(state, wanted(seen, state, serving), seen)
+  const rollout = state && summarizeAgents(state, getRolloutTarget(observed, state, serving), observed)
   const facts = [
-    ...conditionFacts(seen, rollout),
-    ...nameConflictFacts(seen, serving),
+    ...buildConditions(observed, rollout),
+    ...buildNameConflictConditions(observed, serving),
     ...(retraining?.facts ?? []),
   ]
   return {
-    ...(state && rollout ? facets(state, rollout, stagedOf(seen)) : lastKnown(model.status)),
-    ...(isRecovering && whileRecovering(seen, serving)),
+    ...(state && rollout
+      ? buildHubFields(state, rollout, getStagedRollout(observed))
+      : keepHubFields(model.status)),
+    ...(isRecovering && buildRecoveryStatus(observed, serving)),
     ...(retraining && { retraining: retraining.status }),
-    ...commonStatus(model, facts, now),
-    phase: phaseOf(facts),
+    ...buildCommonStatus(model, facts, now),
+    phase: derivePhase(facts),
   }
 }
 
-function isHubStarting(seen: Observation): boolean {
-  return isStarting(seen) || isHubUnconfirmed(seen)
+function isHubStarting(observed: Observation): boolean {
+  return isRolloutStarting(observed) || isHubUnconfirmed(observed)
 }
 
 /** During recovery the version list is frozen, but the UPDATED column still reflects agent reports. */
-function whileRecovering(
+function buildRecoveryStatus(
   { model, hub }: Observation,
   serving: readonly NodeView[],
 ): Partial<EdgeModelStatus> {
@@ -57,17 +60,21 @@ function whileRecovering(
   return { updated: `${updated.length}/${serving.length}`, agents: [] }
 }
 
-function wanted(seen: Observation, state: ModelState, serving: readonly NodeView[]): Wanted {
+function getRolloutTarget(
+  observed: Observation,
+  state: ModelState,
+  serving: readonly NodeView[],
+): RolloutTarget {
   return {
-    versions: wantedVersions(state, stagedOf(seen)),
+    versions: listAllowedVersions(state, getStagedRollout(observed)),
     serving,
-    labelled: labelledNodes(seen.model, serving),
+    heldByLabel: listHeldNodes(observed.model, serving),
   }
 }
 
-export function transitions(before: EdgeModelStatus | undefined, after: EdgeModelStatus): EventFact[] {
+export function deriveEvents(before: EdgeModelStatus | undefined, after: EdgeModelStatus): StatusEvent[] {
   const latest = after.versions?.[0]?.version
-  const version: EventFact[] =
+  const version: StatusEvent[] =
     latest !== undefined && before?.versions?.[0]?.version !== latest
       ? [{ type: 'Normal', reason: 'VersionPublished', note: `latest version is v${latest}` }]
       : []
@@ -81,11 +88,11 @@ export function transitions(before: EdgeModelStatus | undefined, after: EdgeMode
     ...nodeEvents(
       before?.agents,
       after.agents,
-      before?.phase === 'Recovering' ? [...NO_WARNING, 'NoAgent'] : NO_WARNING,
+      before?.phase === 'Recovering' ? [...BENIGN_REASONS, 'NoAgent'] : BENIGN_REASONS,
     ),
     ...conditionEvents(before?.conditions, after.conditions, {
-      sayWhenTrue: ['Admitted', 'RolledOut', 'Published'],
-      sayReasons: { RolledOut: ['AwaitingConfirmation', 'AwaitingPin', 'Paused'] },
+      normalWhenTrue: ['Admitted', 'RolledOut', 'Published'],
+      normalReasons: { RolledOut: ['AwaitingConfirmation', 'AwaitingPin', 'Paused'] },
       warnReasons: {
         RolledOut: [
           'ProgressDeadlineExceeded',
@@ -115,7 +122,7 @@ export function transitions(before: EdgeModelStatus | undefined, after: EdgeMode
 }
 
 /** Detects an adoption: trained versions appear together with a new history UID. */
-function adoptionEvents(before: EdgeModelStatus | undefined, after: EdgeModelStatus): EventFact[] {
+function adoptionEvents(before: EdgeModelStatus | undefined, after: EdgeModelStatus): StatusEvent[] {
   const isTrained = (status?: EdgeModelStatus): boolean => (status?.versions?.[0]?.version ?? 0) > 1
   const uid = after.history?.uid
   if (uid === undefined || uid === before?.history?.uid || isTrained(before) || !isTrained(after)) return []
@@ -129,14 +136,14 @@ function adoptionEvents(before: EdgeModelStatus | undefined, after: EdgeModelSta
 }
 
 /** Needed because no condition shows a rejection if the next rollout starts immediately. */
-function rejectionEvents(before: EdgeModelStatus | undefined, { rollout }: EdgeModelStatus): EventFact[] {
+function rejectionEvents(before: EdgeModelStatus | undefined, { rollout }: EdgeModelStatus): StatusEvent[] {
   const { lastRejection, candidateVersion, refusedVersions = [] } = rollout ?? {}
   const isNew = refusedVersions.some((version) => !before?.rollout?.refusedVersions?.includes(version))
   if (!isNew || lastRejection === undefined || candidateVersion === undefined) return []
   return [{ type: 'Warning', reason: 'VersionRejected', note: lastRejection }]
 }
 
-function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeModelStatus): EventFact[] {
+function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeModelStatus): StatusEvent[] {
   const lost =
     history?.lostVersions?.filter((version) => !before?.history?.lostVersions?.includes(version)) ?? []
   if (lost.length === 0) return []
@@ -144,32 +151,32 @@ function recoveryEvents(before: EdgeModelStatus | undefined, { history }: EdgeMo
   return [{ type: 'Warning', reason: 'VersionsLost', note }]
 }
 
-function facets(
+function buildHubFields(
   state: ModelState,
-  rollout: Rollout,
+  rollout: AgentSummary,
   staged: RolloutState | undefined,
 ): Partial<EdgeModelStatus> {
-  const { latest, serving, updated, behind, silent, held } = rollout
+  const { latest, serving, updated, behind, disconnected: silent, held } = rollout
   const metric = latest && (latest.metrics['accuracy'] ?? latest.metrics['loss'])
   return {
     ...(latest ? { latestVersion: `v${latest.version}` } : {}),
     updated: `${updated}/${serving.length}`,
     ...(metric === undefined ? {} : { metric: metric.toFixed(3) }),
     ...(state.parameterCount > 0 ? { parameterCount: state.parameterCount } : {}),
-    versions: state.versions.slice(0, 10).map(versionOf),
-    agents: [...behind, ...silent].slice(0, MAXIMUM_AGENTS),
-    ...historyStatus(state.history),
-    ...(staged && { rollout: rolloutStatus(staged, held) }),
+    versions: state.versions.slice(0, 10).map(toVersionStatus),
+    agents: [...behind, ...silent].slice(0, MAX_AGENTS),
+    ...buildHistoryStatus(state.history),
+    ...(staged && { rollout: buildRolloutStatus(staged, held) }),
   }
 }
 
-function versionOf(version: ModelVersion): NonNullable<EdgeModelStatus['versions']>[number] {
+function toVersionStatus(version: ModelVersion): NonNullable<EdgeModelStatus['versions']>[number] {
   const trained = version.campaign !== ''
   return {
     version: version.version,
     digest: version.digest,
     ...(version.parentDigest === '' ? {} : { parentDigest: version.parentDigest }),
-    createdAt: timestamp(version.createdUnixMs),
+    createdAt: formatTimestamp(version.createdUnixMs),
     ...(trained
       ? {
           federatedRound: version.campaign,
@@ -180,14 +187,14 @@ function versionOf(version: ModelVersion): NonNullable<EdgeModelStatus['versions
       : {}),
     ...(trained
       ? {
-          metrics: shownMetrics(version.metrics),
+          metrics: toStatusMetrics(version.metrics),
         }
       : {}),
   }
 }
 
 /** Keeps the fields of the previous status that come from the hub. */
-function lastKnown(status: EdgeModelStatus | undefined): Partial<EdgeModelStatus> {
+function keepHubFields(status: EdgeModelStatus | undefined): Partial<EdgeModelStatus> {
   if (!status) return {}
   const { conditions: _conditions, retraining: _retraining, ...kept } = status
   return kept

@@ -9,9 +9,9 @@ import { setFinalizer } from '#operator/finalizers.ts'
 import { federatedRounds } from '#operator/resources.ts'
 import { LABELS } from '#crds/names.ts'
 import type { FederatedRound } from '#operator/objects.ts'
-import { edgeControllerPod } from './edge-controllers/manifest.ts'
+import { buildEdgeControllerPod } from './edge-controllers/manifest.ts'
 import type { Action, Observation } from './decision.ts'
-import { trainingPod } from './pod.ts'
+import { buildTrainingPod } from './pod.ts'
 import type { PodSettings } from './pod.ts'
 
 export interface ActContext {
@@ -33,13 +33,17 @@ export async function act(
       return setFinalizer(client, federatedRounds, campaign, action.kind === 'addFinalizer')
     case 'createPod':
       // Create instead of apply, so that the API server rejects a second pod with the same name.
-      await ensureCreated(client, pods, trainingPod(campaign, action.pod, await podSettings(context)))
+      await ensureCreated(
+        client,
+        pods,
+        buildTrainingPod(campaign, action.pod, await loadPodSettings(context)),
+      )
       return
     case 'createEdgeController':
       await ensureCreated(
         client,
         pods,
-        edgeControllerPod(campaign, action.edgeController, await podSettings(context)),
+        buildEdgeControllerPod(campaign, action.edgeController, await loadPodSettings(context)),
       )
       return
     case 'deletePod':
@@ -61,7 +65,7 @@ export async function act(
   }
 }
 
-async function podSettings({ pods: settings, deleted }: ActContext): Promise<PodSettings> {
+async function loadPodSettings({ pods: settings, deleted }: ActContext): Promise<PodSettings> {
   return { ...settings, deletedCampaigns: await deleted.uids() }
 }
 

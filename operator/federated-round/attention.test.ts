@@ -1,12 +1,20 @@
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase, type RoundState } from '#federation/wire/generated/tributary.ts'
-import { aHubState, aNode, aParticipant, aPod, aRoundState, aSight, T0 } from '#operator/testing/builders.ts'
+import {
+  aHubState,
+  aNode,
+  aParticipant,
+  aPod,
+  aRoundState,
+  anObservation,
+  T0,
+} from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './decision.ts'
 
 describe('status.participants', () => {
-  const causes = (seen: Observation) =>
-    decide(seen).status?.participants?.map(({ node, reason }) => `${node} ${reason}`)
+  const causes = (observed: Observation) =>
+    decide(observed).status?.participants?.map(({ node, reason }) => `${node} ${reason}`)
 
   it('reports an unreachable node rather than its disconnected pod', () => {
     const nodes = [aNode('a', { ready: 'Unknown' }), aNode('b'), aNode('c')]
@@ -14,7 +22,7 @@ describe('status.participants', () => {
       current: aRoundState(),
       participants: [aParticipant('b', { updateAccepted: true }), aParticipant('c')],
     })
-    expect(causes(aSight({ nodes, hub, pods: [aPod('a'), aPod('b'), aPod('c')] }))).toEqual([
+    expect(causes(anObservation({ nodes, hub, pods: [aPod('a'), aPod('b'), aPod('c')] }))).toEqual([
       'a NodeUnreachable',
     ])
   })
@@ -64,7 +72,7 @@ describe('status.participants', () => {
       current: aRoundState({ participants: ['a'] }),
       participants: [aParticipant('a', state)],
     })
-    expect(causes(aSight({ hub, pods, ...rest }))).toEqual(want)
+    expect(causes(anObservation({ hub, pods, ...rest }))).toEqual(want)
   })
 
   it('reports counted and dropped late updates only for rounds that had any', () => {
@@ -75,7 +83,7 @@ describe('status.participants', () => {
       done(2, { late: { counted: 0, dropped: 4 } }),
       done(1, { late: { counted: 0, dropped: 0 } }),
     ]
-    const { status } = decide(aSight({ hub: aHubState({ current, history }) }))
+    const { status } = decide(anObservation({ hub: aHubState({ current, history }) }))
     expect(status?.updates).toEqual({ received: 2, wanted: 3, late: { counted: 1, dropped: 0 } })
     expect(status?.history?.map(({ late }) => late)).toEqual([{ counted: 0, dropped: 4 }, undefined])
   })
@@ -85,11 +93,11 @@ describe('status.participants', () => {
       current: aRoundState({ phase: Phase.EVALUATING, participants: ['a', 'b'] }),
       participants: [aParticipant('a', { updateAccepted: true }), aParticipant('b')],
     })
-    expect(causes(aSight({ hub, pods: [aPod('a'), aPod('b')] }))).toEqual(['b Late'])
+    expect(causes(anObservation({ hub, pods: [aPod('a'), aPod('b')] }))).toEqual(['b Late'])
   })
 
   it('lists at most 50 entries for 10,000 nodes', () => {
     const nodes = Array.from({ length: 10_000 }, (_, index) => aNode(`n${index}`, { ready: 'Unknown' }))
-    expect(decide(aSight({ nodes })).status?.participants).toHaveLength(50)
+    expect(decide(anObservation({ nodes })).status?.participants).toHaveLength(50)
   })
 })

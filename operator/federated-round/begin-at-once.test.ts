@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { aCampaign, aHubState, aNode, aPod, aRoundState, aSight } from '#operator/testing/builders.ts'
+import { aCampaign, aHubState, aNode, aPod, aRoundState, anObservation } from '#operator/testing/builders.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './decision.ts'
@@ -38,7 +38,7 @@ describe('action order at the start of a round', () => {
     },
     {
       name: 'creates pods first if the only running pod must be replaced',
-      given: { hub: next, pods: [aPod('b', { madeOf: 'another file' })] },
+      given: { hub: next, pods: [aPod('b', { configKey: 'another file' })] },
       want: ['deletePod', 'createPod', 'createPod', 'applyCampaign'],
     },
     {
@@ -47,6 +47,6 @@ describe('action order at the start of a round', () => {
       want: ['createEdgeController', 'applyCampaign', 'createPod', 'createPod'],
     },
   ])('$name', ({ given, want }) => {
-    expect(decide(aSight(given)).actions.map(({ kind }) => kind)).toEqual(want)
+    expect(decide(anObservation(given)).actions.map(({ kind }) => kind)).toEqual(want)
   })
 })

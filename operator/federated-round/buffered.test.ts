@@ -8,7 +8,7 @@ import {
   aPod,
   aCampaign,
   aRoundState,
-  aSight,
+  anObservation,
   SECOND,
   T0,
 } from '#operator/testing/builders.ts'
@@ -22,8 +22,8 @@ const buffered = (perRound: number) =>
     rounds: 50,
   })
 
-function drawn(seen: Observation): string[] | undefined {
-  const action = decide(seen).actions.find(({ kind }) => kind === 'applyCampaign')
+function getParticipants(observed: Observation): string[] | undefined {
+  const action = decide(observed).actions.find(({ kind }) => kind === 'applyCampaign')
   return action?.kind === 'applyCampaign' ? action.plan.round?.participants : undefined
 }
 
@@ -35,7 +35,7 @@ describe('FedBuff participant selection', () => {
     roundNumber: number,
     changes: Partial<Observation> = {},
   ) =>
-    aSight({
+    anObservation({
       campaign: buffered(3),
       nodes,
       hub: aHubState({
@@ -50,7 +50,7 @@ describe('FedBuff participant selection', () => {
   it.each([1, 2, 3, 4, 5, 6])(
     'keeps nodes that are still training after round %i, and fills the remaining slots',
     (roundNumber) => {
-      const participants = drawn(after({ d: 1, e: roundNumber }, roundNumber))
+      const participants = getParticipants(after({ d: 1, e: roundNumber }, roundNumber))
       expect(participants).toEqual(expect.arrayContaining(['d', 'e']))
       expect(participants).toHaveLength(3)
     },
@@ -58,7 +58,7 @@ describe('FedBuff participant selection', () => {
 
   it('gives the slot of a node that is not Ready to another node', () => {
     const unreachable = nodes.map((node) => (node.name === 'd' ? aNode('d', { ready: 'Unknown' }) : node))
-    const participants = drawn(after({ d: 1, e: 1 }, 1, { nodes: unreachable }))
+    const participants = getParticipants(after({ d: 1, e: 1 }, 1, { nodes: unreachable }))
     expect(participants).toContain('e')
     expect(participants).not.toContain('d')
     expect(participants).toHaveLength(3)
@@ -69,7 +69,11 @@ describe('FedBuff participant selection', () => {
       aParticipant(name, { trainsFrom: Number('cdef'.includes(name)), connected: name !== 'd' }),
     )
     const current = aRoundState({ phase, closedUnixMs: T0 - 60 * SECOND })
-    expect(drawn(after({}, 1, { hub: aHubState({ current, participants }) }))).toEqual(['c', 'e', 'f'])
+    expect(getParticipants(after({}, 1, { hub: aHubState({ current, participants }) }))).toEqual([
+      'c',
+      'e',
+      'f',
+    ])
   })
 
   it('continues with too few Ready nodes if buffered updates complete the quorum', () => {
@@ -79,12 +83,12 @@ describe('FedBuff participant selection', () => {
         current: aRoundState({ phase: Phase.DONE, closedUnixMs: T0 }),
         participants: [aParticipant('a'), aParticipant('b', { countsNext, connected: false })],
       })
-    expect(drawn(after({}, 1, { nodes: two, hub: campaign(true) }))).toEqual(['a', 'b'])
-    expect(drawn(after({}, 1, { nodes: two, hub: campaign(false) }))).toBeUndefined()
+    expect(getParticipants(after({}, 1, { nodes: two, hub: campaign(true) }))).toEqual(['a', 'b'])
+    expect(getParticipants(after({}, 1, { nodes: two, hub: campaign(false) }))).toBeUndefined()
   })
 
   it('drops a node that no longer matches', () => {
-    expect(drawn(after({ gone: 1, e: 1 }, 1))).not.toContain('gone')
+    expect(getParticipants(after({ gone: 1, e: 1 }, 1))).not.toContain('gone')
   })
 })
 
@@ -100,7 +104,9 @@ describe('FedBuff status', () => {
   const pods = [aPod('a'), aPod('b'), aPod('c')]
 
   it('does not report a node that is still training as late', () => {
-    expect(decide(aSight({ campaign: buffered(3), hub: evaluating, pods })).status?.participants).toEqual([])
+    expect(
+      decide(anObservation({ campaign: buffered(3), hub: evaluating, pods })).status?.participants,
+    ).toEqual([])
   })
 
   it('still reports disconnected nodes', () => {
@@ -109,13 +115,13 @@ describe('FedBuff status', () => {
       one.node === 'c' ? { ...one, connected: false } : one,
     )
     const hub = aHubState({ ...state, participants })
-    const { status } = decide(aSight({ campaign: buffered(3), hub, pods }))
+    const { status } = decide(anObservation({ campaign: buffered(3), hub, pods }))
     expect(status?.participants?.map(({ node, reason }) => [node, reason])).toEqual([['c', 'NotConnected']])
   })
 
   it('reports how many updates close the round', () => {
     const hub = aHubState({ current: aRoundState({ wanted: 2, minimumUpdates: 1 }) })
-    const { status } = decide(aSight({ now: T0 + SECOND, campaign: buffered(3), hub, pods }))
+    const { status } = decide(anObservation({ now: T0 + SECOND, campaign: buffered(3), hub, pods }))
     expect(status?.updatesProgress).toBe('0/2')
     expect(status?.conditions?.find(({ type }) => type === 'Progressing')?.message).toBe(
       'round 1, attempt 1: 3 nodes training; the round closes after 2 updates, or at 2026-01-01T00:01:00Z with at least 1',

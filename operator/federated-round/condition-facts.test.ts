@@ -1,5 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { aCampaign, aHubState, aNode, aRoundState, aSight, SECOND, T0 } from '#operator/testing/builders.ts'
+import {
+  aCampaign,
+  aHubState,
+  aNode,
+  aRoundState,
+  anObservation,
+  SECOND,
+  T0,
+} from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 
 const conditionIn = (status: ReturnType<typeof decide>['status'], type: string) =>
@@ -7,7 +15,7 @@ const conditionIn = (status: ReturnType<typeof decide>['status'], type: string) 
 
 describe('FederatedRound conditions', () => {
   it('reports what the campaign is waiting for, and the deadline', () => {
-    const { status } = decide(aSight({ nodes: [aNode('a')] }))
+    const { status } = decide(anObservation({ nodes: [aNode('a')] }))
     expect(conditionIn(status, 'ParticipantsAvailable')).toMatchObject({
       status: 'False',
       reason: 'NotEnoughNodes',
@@ -18,10 +26,10 @@ describe('FederatedRound conditions', () => {
   })
 
   it("keeps lastTransitionTime while a condition's status is unchanged", () => {
-    const first = decide(aSight()).status
+    const first = decide(anObservation()).status
     const campaign = aCampaign({}, { status: first })
     const hub = aHubState({ current: aRoundState() })
-    const later = decide(aSight({ now: T0 + 500 * SECOND, campaign, hub })).status
+    const later = decide(anObservation({ now: T0 + 500 * SECOND, campaign, hub })).status
     const [before, after] = [first, later].map((status) => conditionIn(status, 'Progressing'))
     expect(before?.lastTransitionTime).toBeDefined()
     expect(after?.lastTransitionTime).toBe(before?.lastTransitionTime)

@@ -1,50 +1,57 @@
 // Computes a FederatedRound's conditions from the observation and the assessed situation. Pure.
-import { isReasonOf, type Reason } from '#crds/reasons.ts'
+import { isValidReason, type Reason } from '#crds/reasons.ts'
 import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
-import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
-import { hubUnreachable, timestamp, waitingFacts } from '#operator/conditions.ts'
+import type { ConditionInput, ConditionState } from '#operator/conditions.ts'
+import { hubUnreachable, formatTimestamp, buildKstatusConditions } from '#operator/conditions.ts'
 import type { Observation } from './decision.ts'
 import { isBuffered } from './plan.ts'
-import { because, countNodes } from './situation.ts'
+import { formatBlocker, countNodes } from './situation.ts'
 import type { Situation } from './situation.ts'
-import { edgeControllersFact } from './edge-controllers/status.ts'
+import { buildControllerConditions } from './edge-controllers/status.ts'
 import type { Placement } from './edge-controllers/placement.ts'
-import { whatIsUndeclared } from './undeclared.ts'
+import { findProfileError } from './undeclared.ts'
 
-export function conditionFacts(
-  seen: Observation,
+export function buildConditions(
+  observed: Observation,
   situation: Situation,
-  placed: Placement[],
+  placements: Placement[],
   rejection?: string,
-): ConditionFacts[] {
-  const unhindered = progressingFact(seen, situation)
-  const progressing: Verdict =
-    rejection !== undefined && unhindered.status === 'True'
+): ConditionInput[] {
+  const baseVerdict = evaluateProgressing(observed, situation)
+  const progressing: ConditionState =
+    rejection !== undefined && baseVerdict.status === 'True'
       ? { status: 'False', reason: 'PodsRejected', message: rejection }
-      : unhindered
-  const ready = readyFact(situation, progressing)
+      : baseVerdict
+  const ready = evaluateReady(situation, progressing)
   return [
     { type: 'Ready', ...ready },
-    ...prerequisiteFacts(seen, situation, placed),
+    ...buildPrerequisiteConditions(observed, situation, placements),
     { type: 'Progressing', ...progressing },
-    { type: 'Complete', ...endFact(situation, 'Complete', 'InProgress', 'the campaign is not complete') },
-    { type: 'Failed', ...endFact(situation, 'Failed', 'NotFailed', 'the campaign has not failed') },
+    {
+      type: 'Complete',
+      ...evaluateOutcome(situation, 'Complete', 'InProgress', 'the campaign is not complete'),
+    },
+    { type: 'Failed', ...evaluateOutcome(situation, 'Failed', 'NotFailed', 'the campaign has not failed') },
     // A suspended campaign is neither reconciling nor stalled.
-    ...(situation.kind === 'suspended' ? [] : waitingFacts(ready, situation.kind === 'ended')),
+    ...(situation.kind === 'suspended' ? [] : buildKstatusConditions(ready, situation.kind === 'ended')),
   ]
 }
 
 /** Omitted for a campaign that completed before a restore: its final status could freeze a stale ModelNotFound. */
-function prerequisiteFacts(seen: Observation, situation: Situation, placed: Placement[]): ConditionFacts[] {
+function buildPrerequisiteConditions(
+  observed: Observation,
+  situation: Situation,
+  placements: Placement[],
+): ConditionInput[] {
   if (situation.kind === 'ended' && situation.restored) return []
   return [
-    { type: 'ModelReady', ...modelFact(seen, situation) },
-    { type: 'ParticipantsAvailable', ...participantsFact(seen, situation) },
-    ...edgeControllersFact(seen, placed),
+    { type: 'ModelReady', ...evaluateModelReady(observed, situation) },
+    { type: 'ParticipantsAvailable', ...evaluateParticipants(observed, situation) },
+    ...buildControllerConditions(observed, placements),
   ]
 }
 
-function progressingFact({ campaign: { spec }, hub }: Observation, situation: Situation): Verdict {
+function evaluateProgressing({ campaign: { spec }, hub }: Observation, situation: Situation): ConditionState {
   switch (situation.kind) {
     case 'ended': {
       const reason =
@@ -58,7 +65,7 @@ function progressingFact({ campaign: { spec }, hub }: Observation, situation: Si
     case 'hubUnreachable':
       return hubUnreachable(situation.message)
     case 'waiting': {
-      const reason = isReasonOf('ModelReady', situation.reason) ? 'WaitingForModel' : 'WaitingForNodes'
+      const reason = isValidReason('ModelReady', situation.reason) ? 'WaitingForModel' : 'WaitingForNodes'
       return { status: 'False', reason, message: situation.message }
     }
     case 'suspended':
@@ -72,17 +79,21 @@ function progressingFact({ campaign: { spec }, hub }: Observation, situation: Si
       return {
         status: 'True',
         reason: 'RetryingRound',
-        message: `round ${round.round}, attempt ${round.attempt} received ${round.received} of ${round.minimumUpdates} required updates${because(round)}; retrying at ${timestamp(until)}`,
+        message: `round ${round.round}, attempt ${round.attempt} received ${round.received} of ${round.minimumUpdates} required updates${formatBlocker(round)}; retrying at ${formatTimestamp(until)}`,
       }
     }
     case 'running':
-      if (situation.round.reason === 'DiskFull') return diskIsFull(situation.round)
-      return { status: 'True', reason: 'RoundRunning', message: describe(situation.round, isBuffered(spec)) }
+      if (situation.round.reason === 'DiskFull') return toDiskFullVerdict(situation.round)
+      return {
+        status: 'True',
+        reason: 'RoundRunning',
+        message: describeRound(situation.round, isBuffered(spec)),
+      }
     case 'publishing':
       return {
         status: 'True',
         reason: 'RoundRunning',
-        message: `round ${situation.round.round} is being published${because(situation.round)}`,
+        message: `round ${situation.round.round} is being published${formatBlocker(situation.round)}`,
       }
     case 'hubOutdated':
       return {
@@ -97,36 +108,36 @@ function progressingFact({ campaign: { spec }, hub }: Observation, situation: Si
 
 function describePlan({ round, attempt, participants }: RoundPlan, hub: Observation['hub']): string {
   const problem = hub.kind === 'known' ? hub.state.problem : ''
-  const asking = `round ${round}, attempt ${attempt}: starting with ${participants.length} nodes`
-  return problem === '' ? asking : `${asking}; the hub cannot open the round yet: ${problem}`
+  const summary = `round ${round}, attempt ${attempt}: starting with ${participants.length} nodes`
+  return problem === '' ? summary : `${summary}; the hub cannot open the round yet: ${problem}`
 }
 
-function diskIsFull({ round, message }: RoundState): Verdict {
-  const goesOn = 'accepted updates are kept; free up disk space to resume the round'
-  return { status: 'False', reason: 'DiskFull', message: `round ${round}: ${message}; ${goesOn}` }
+function toDiskFullVerdict({ round, message }: RoundState): ConditionState {
+  const remedy = 'accepted updates are kept; free up disk space to resume the round'
+  return { status: 'False', reason: 'DiskFull', message: `round ${round}: ${message}; ${remedy}` }
 }
 
 /** Omits the running update count, which would change the message with every update. */
-function describe(round: RoundState, buffered: boolean): string {
+function describeRound(round: RoundState, buffered: boolean): string {
   switch (round.phase) {
     case 'COLLECTING':
-      return `round ${round.round}, attempt ${round.attempt}: ${collecting(round, buffered)}`
+      return `round ${round.round}, attempt ${round.attempt}: ${describeCollecting(round, buffered)}`
     case 'MERGING':
-      return `round ${round.round}: merging ${round.received} updates${because(round)}`
+      return `round ${round.round}: merging ${round.received} updates${formatBlocker(round)}`
     default:
       return `round ${round.round}: waiting for nodes to evaluate the merged model`
   }
 }
 
-function collecting(round: RoundState, buffered: boolean): string {
+function describeCollecting(round: RoundState, buffered: boolean): string {
   const { wanted, participants, minimumUpdates } = round
-  const deadline = timestamp(round.deadlineUnixMs)
+  const deadline = formatTimestamp(round.deadlineUnixMs)
   return buffered
     ? `${participants.length} nodes training; the round closes after ${wanted} updates, or at ${deadline} with at least ${minimumUpdates}`
     : `${wanted} nodes training; the round closes when all updates arrive, or at ${deadline} with at least ${minimumUpdates}`
 }
 
-function readyFact(situation: Situation, progressing: Verdict): Verdict {
+function evaluateReady(situation: Situation, progressing: ConditionState): ConditionState {
   if (situation.kind === 'ended' && situation.outcome === 'Complete')
     return { ...progressing, status: 'True', reason: situation.reason }
   if (situation.kind === 'ended')
@@ -136,45 +147,45 @@ function readyFact(situation: Situation, progressing: Verdict): Verdict {
   return progressing
 }
 
-function modelFact(seen: Observation, situation: Situation): Verdict {
-  const name = seen.campaign.spec.modelRef.name
-  if (situation.kind === 'ended' && isReasonOf('ModelReady', situation.reason)) {
+function evaluateModelReady(observed: Observation, situation: Situation): ConditionState {
+  const name = observed.campaign.spec.modelRef.name
+  if (situation.kind === 'ended' && isValidReason('ModelReady', situation.reason)) {
     return { status: 'False', reason: situation.reason, message: situation.message }
   }
-  if (seen.model && seen.hub.kind === 'unreachable') return hubUnreachable(seen.hub.message)
-  if (!seen.model)
+  if (observed.model && observed.hub.kind === 'unreachable') return hubUnreachable(observed.hub.message)
+  if (!observed.model)
     return {
       status: 'False',
       reason: 'ModelNotFound',
       message: `EdgeModel ${name} not found in this namespace`,
     }
-  if (seen.model.admitted !== 'Yes') {
-    const reason = seen.model.admitted === 'Refused' ? 'ModelRefused' : 'ModelNotReady'
-    return { status: 'False', reason, message: seen.model.message }
+  if (observed.model.admitted !== 'Yes') {
+    const reason = observed.model.admitted === 'Refused' ? 'ModelRefused' : 'ModelNotReady'
+    return { status: 'False', reason, message: observed.model.message }
   }
   return { status: 'True', reason: 'ModelReady', message: `EdgeModel ${name} is admitted` }
 }
 
-function participantsFact(seen: Observation, situation: Situation): Verdict {
+function evaluateParticipants(observed: Observation, situation: Situation): ConditionState {
   const isStopped = situation.kind === 'waiting' || situation.kind === 'ended'
-  if (isStopped && isReasonOf('ParticipantsAvailable', situation.reason)) {
+  if (isStopped && isValidReason('ParticipantsAvailable', situation.reason)) {
     return { status: 'False', reason: situation.reason, message: situation.message }
   }
-  const undeclared = whatIsUndeclared(seen)
-  if (undeclared) return { status: 'False', ...undeclared }
-  const { isEnough, message } = countNodes(seen)
+  const profileError = findProfileError(observed)
+  if (profileError) return { status: 'False', ...profileError }
+  const { isEnough, message } = countNodes(observed)
   return isEnough
     ? { status: 'True', reason: 'EnoughNodes', message }
     : { status: 'False', reason: 'NotEnoughNodes', message }
 }
 
-function endFact(
+function evaluateOutcome(
   situation: Situation,
   outcome: 'Complete' | 'Failed',
-  otherwise: Reason,
+  fallbackReason: Reason,
   message: string,
-): Verdict {
+): ConditionState {
   if (situation.kind !== 'ended' || situation.outcome !== outcome)
-    return { status: 'False', reason: otherwise, message }
+    return { status: 'False', reason: fallbackReason, message }
   return { status: 'True', reason: situation.reason, message: situation.message }
 }

@@ -7,13 +7,13 @@ import {
   aProfile,
   aCampaign,
   aRoundState,
-  aSight,
+  anObservation,
   SECOND,
   T0,
 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 import type { Action, Observation } from './decision.ts'
-import { wouldBeMadeOf } from './profile-part.ts'
+import { desiredConfigKey } from './profile-part.ts'
 
 const DATASET = { hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }
 const done = (roundNumber: number, changes = {}) =>
@@ -30,12 +30,12 @@ function kinds(actions: Action[]): string[] {
   return actions.map((action) => action.kind)
 }
 
-function condition(seen: Observation, type: string) {
-  return decide(seen).status?.conditions?.find((entry) => entry.type === type)
+function condition(observed: Observation, type: string) {
+  return decide(observed).status?.conditions?.find((entry) => entry.type === type)
 }
 
-function plan(seen: Observation) {
-  const action = decide(seen).actions.find((entry) => entry.kind === 'applyCampaign')
+function plan(observed: Observation) {
+  const action = decide(observed).actions.find((entry) => entry.kind === 'applyCampaign')
   return action?.kind === 'applyCampaign' ? action.plan : undefined
 }
 
@@ -138,9 +138,9 @@ const ROWS: Row[] = [
       hub: aHubState({ current: aRoundState() }),
       pods: [
         aPod('a', {
-          madeOf: wouldBeMadeOf({ dataset: { hostPath: '/wrong.csv', labelColumns: ['label'] } }),
+          configKey: desiredConfigKey({ dataset: { hostPath: '/wrong.csv', labelColumns: ['label'] } }),
         }),
-        aPod('b', { madeOf: wouldBeMadeOf({ dataset: DATASET }) }),
+        aPod('b', { configKey: desiredConfigKey({ dataset: DATASET }) }),
         aPod('c'),
       ],
     },
@@ -327,28 +327,28 @@ const ROWS: Row[] = [
 
 describe('FederatedRound decide', () => {
   it.each(ROWS)('$name', ({ given, wantPhase, wantReason, wantActions }) => {
-    const seen = aSight(given)
-    const { actions, status } = decide(seen)
+    const observed = anObservation(given)
+    const { actions, status } = decide(observed)
     expect(status?.phase).toBe(wantPhase)
     expect(status?.conditions?.find((entry) => entry.type === 'Progressing')?.reason).toBe(wantReason)
     expect(kinds(actions)).toEqual(wantActions)
   })
 
   it.each(ROWS)('returns the same status on a repeated reconcile: $name', ({ given }) => {
-    const seen = aSight(given)
-    const first = decide(seen).status
+    const observed = anObservation(given)
+    const first = decide(observed).status
     const again = decide({
-      ...seen,
-      now: seen.now + 1000,
-      campaign: { ...seen.campaign, status: first },
+      ...observed,
+      now: observed.now + 1000,
+      campaign: { ...observed.campaign, status: first },
     }).status
     expect(again).toEqual(first)
   })
 
   it('stays Failed after the cause is removed', () => {
-    const failed = decide(aSight({ campaign: aCampaign({ activeDeadlineSeconds: 10 }) })).status
+    const failed = decide(anObservation({ campaign: aCampaign({ activeDeadlineSeconds: 10 }) })).status
     const later = decide(
-      aSight({ campaign: aCampaign({}, { status: failed }), hub: aHubState({ current: done(1) }) }),
+      anObservation({ campaign: aCampaign({}, { status: failed }), hub: aHubState({ current: done(1) }) }),
     )
     expect(later.status?.phase).toBe('Failed')
     expect(later.actions).toEqual([])
@@ -359,7 +359,7 @@ describe('FederatedRound decide', () => {
     "reports the hub's failure reason %s in the Failed condition",
     (failureReason) => {
       const hub = aHubState({ failureReason, failureMessage: 'failure details', current: done(1) })
-      const { status } = decide(aSight({ hub }))
+      const { status } = decide(anObservation({ hub }))
       expect(status?.conditions?.find(({ type }) => type === 'Failed')).toMatchObject({
         status: 'True',
         reason: failureReason,
@@ -370,70 +370,73 @@ describe('FederatedRound decide', () => {
 
   it('fails once startDeadlineSeconds have passed since waitingSince', () => {
     const short = { nodes: [aNode('a')], round: aCampaign({ startDeadlineSeconds: 100 }) }
-    const first = decide(aSight(short))
+    const first = decide(anObservation(short))
     expect(first.status?.waitingSince).toBe('2026-01-01T00:00:10Z')
     expect(first.requeueAfterMs).toBe(15 * SECOND)
     const waiting = aCampaign({ startDeadlineSeconds: 100 }, { status: first.status })
-    const justBefore = decide(aSight({ ...short, campaign: waiting, now: T0 + 109.5 * SECOND }))
+    const justBefore = decide(anObservation({ ...short, campaign: waiting, now: T0 + 109.5 * SECOND }))
     expect(justBefore.status?.phase).toBe('Waiting')
     expect(justBefore.requeueAfterMs).toBe(500)
-    expect(decide(aSight({ ...short, campaign: waiting, now: T0 + 110 * SECOND })).status?.phase).toBe(
+    expect(decide(anObservation({ ...short, campaign: waiting, now: T0 + 110 * SECOND })).status?.phase).toBe(
       'Failed',
     )
   })
 
   it('keeps waitingSince while the hub is unreachable', () => {
-    const first = decide(aSight({ nodes: [aNode('a')] })).status
+    const first = decide(anObservation({ nodes: [aNode('a')] })).status
     const hub = { kind: 'unreachable', message: 'x' } as const
-    const silent = decide(aSight({ campaign: aCampaign({}, { status: first }), hub })).status
-    expect(silent?.waitingSince).toBe(first?.waitingSince)
+    const unreachable = decide(anObservation({ campaign: aCampaign({}, { status: first }), hub })).status
+    expect(unreachable?.waitingSince).toBe(first?.waitingSince)
   })
 
   it('keeps the last known round history while the hub is unreachable', () => {
-    const before = decide(aSight({ hub: aHubState({ current: done(2), history: [done(1)] }) })).status
-    const silent = decide(
-      aSight({ campaign: aCampaign({}, { status: before }), hub: { kind: 'unreachable', message: 'x' } }),
+    const before = decide(anObservation({ hub: aHubState({ current: done(2), history: [done(1)] }) })).status
+    const unreachable = decide(
+      anObservation({
+        campaign: aCampaign({}, { status: before }),
+        hub: { kind: 'unreachable', message: 'x' },
+      }),
     ).status
-    expect(silent?.round).toBe(2)
-    expect(silent?.history).toEqual(before?.history)
-    expect(silent?.metric).toBe('0.500')
+    expect(unreachable?.round).toBe(2)
+    expect(unreachable?.history).toEqual(before?.history)
+    expect(unreachable?.metric).toBe('0.500')
   })
 })
 
 describe('campaign that cannot continue', () => {
-  const failedFor = (seen: Observation) => condition(seen, 'Failed')
+  const getFailedCondition = (observed: Observation) => condition(observed, 'Failed')
 
   it('fails instead of restarting when the hub has lost its data', () => {
-    const status = decide(aSight({ hub: aHubState({ current: done(2) }) })).status
-    const seen = aSight({ campaign: aCampaign({}, { status }), hub: aHubState({ known: false }) })
-    expect(failedFor(seen)).toMatchObject({ status: 'True', reason: 'HubDataLost' })
+    const status = decide(anObservation({ hub: aHubState({ current: done(2) }) })).status
+    const observed = anObservation({ campaign: aCampaign({}, { status }), hub: aHubState({ known: false }) })
+    expect(getFailedCondition(observed)).toMatchObject({ status: 'True', reason: 'HubDataLost' })
   })
 
   it('fails when its model was deleted and recreated', () => {
-    const seen = aSight({
+    const observed = anObservation({
       hub: aHubState({ modelUid: 'uid-of-the-first', current: aRoundState() }),
       pods: [aPod('a')],
     })
-    expect(failedFor(seen)).toMatchObject({ status: 'True', reason: 'ModelReplaced' })
-    expect(kinds(decide(seen).actions)).toContain('deletePod')
+    expect(getFailedCondition(observed)).toMatchObject({ status: 'True', reason: 'ModelReplaced' })
+    expect(kinds(decide(observed).actions)).toContain('deletePod')
   })
 
   it('deletes its pods when it ends, even if the model no longer exists', () => {
-    const status = decide(aSight({ campaign: aCampaign({ activeDeadlineSeconds: 10 }) })).status
-    const seen = aSight({
+    const status = decide(anObservation({ campaign: aCampaign({ activeDeadlineSeconds: 10 }) })).status
+    const observed = anObservation({
       campaign: aCampaign({}, { status }),
       model: undefined,
       pods: [aPod('a')],
       hub: aHubState(),
     })
-    expect(kinds(decide(seen).actions)).toEqual(['deletePod'])
+    expect(kinds(decide(observed).actions)).toEqual(['deletePod'])
   })
 
   it('keeps its final status regardless of later changes to nodes, model or hub', () => {
     const ended = decide(
-      aSight({ campaign: aCampaign({ publish: 'Never' }), hub: aHubState({ current: done(3) }) }),
+      anObservation({ campaign: aCampaign({ publish: 'Never' }), hub: aHubState({ current: done(3) }) }),
     ).status
-    const later = aSight({
+    const later = anObservation({
       campaign: aCampaign({}, { status: ended }),
       nodes: [],
       model: undefined,
@@ -443,14 +446,14 @@ describe('campaign that cannot continue', () => {
   })
 
   it('is Suspended rather than Waiting if suspended before its model exists', () => {
-    const seen = aSight({ campaign: aCampaign({ suspend: true }), model: undefined })
-    expect(decide(seen).status?.phase).toBe('Suspended')
+    const observed = anObservation({ campaign: aCampaign({ suspend: true }), model: undefined })
+    expect(decide(observed).status?.phase).toBe('Suspended')
   })
 })
 
 describe('campaign plan', () => {
   it('includes the round and every training pod that may connect', () => {
-    expect(plan(aSight())).toMatchObject({
+    expect(plan(anObservation())).toMatchObject({
       uid: 'uid-round',
       modelUid: 'uid-model',
       participants: [{ node: 'a' }, { node: 'b' }, { node: 'c' }],
@@ -469,12 +472,12 @@ describe('campaign plan', () => {
 
   it("keeps a running round's participants when nodes join or leave", () => {
     const current = aRoundState({ participants: ['a', 'b'] })
-    const seen = aSight({
+    const observed = anObservation({
       nodes: [aNode('b'), aNode('c'), aNode('d')],
       hub: aHubState({ current }),
       pods: [aPod('b')],
     })
-    expect(plan(seen)?.round?.participants).toEqual(['a', 'b'])
+    expect(plan(observed)?.round?.participants).toEqual(['a', 'b'])
   })
 
   it('samples perRound nodes deterministically, varying them between rounds', () => {
@@ -483,11 +486,13 @@ describe('campaign plan', () => {
     const nodes = names.map((name) => aNode(name))
     const draws = Array.from({ length: 30 }, (_, index) => {
       const hub = index === 0 ? aHubState() : aHubState({ current: done(index) })
-      return plan(aSight({ campaign, nodes, hub }))?.round?.participants ?? []
+      return plan(anObservation({ campaign, nodes, hub }))?.round?.participants ?? []
     })
     expect(draws.every((draw) => draw.length === 5)).toBe(true)
     expect(new Set(draws.flat()).size).toBe(20)
-    expect(plan(aSight({ campaign, nodes: nodes.toReversed() }))?.round?.participants).toEqual(draws[0])
+    expect(plan(anObservation({ campaign, nodes: nodes.toReversed() }))?.round?.participants).toEqual(
+      draws[0],
+    )
   })
 
   it('uses the data set of the first listed profile that declares it', () => {
@@ -496,7 +501,7 @@ describe('campaign plan', () => {
       spec: { nodeSelector: {}, datasets: [{ name: 'digits', hostPath: '/x/y.csv', labelColumns: ['l'] }] },
     })
     const campaign = aCampaign({ participants: { profiles: ['other', 'gateway'] } })
-    const { actions } = decide(aSight({ campaign, profiles: [aProfile(), other] }))
+    const { actions } = decide(anObservation({ campaign, profiles: [aProfile(), other] }))
     expect(actions.find((action) => action.kind === 'createPod')).toMatchObject({
       pod: { dataset: { hostPath: '/x/y.csv' } },
     })

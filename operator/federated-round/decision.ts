@@ -7,9 +7,9 @@ import type {
   PublishRequest,
   SurveyPlan,
 } from '#federation/wire/generated/tributary.ts'
-import type { FromHub } from '#operator/hub-client/from-hub.ts'
+import type { HubResult } from '#operator/hub-client/from-hub.ts'
 import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '#operator/objects.ts'
-import type { DatasetPart, ModelPart } from './model-part.ts'
+import type { NodeDataset, ModelDataConfig } from './model-part.ts'
 import type { CampaignRecord } from './record.ts'
 
 export interface ModelView {
@@ -20,7 +20,7 @@ export interface ModelView {
   agents: AgentState[] | undefined
   /** The hub is an older release that would ignore spec.rollout and send a new version to all nodes at once. */
   ignoresRollout?: boolean
-  data?: ModelPart
+  data?: ModelDataConfig
   /** The number of columns and classes to survey. */
   survey?: Pick<SurveyPlan, 'columns' | 'classes'>
 }
@@ -36,7 +36,7 @@ export interface Observation {
   pods: PodView[]
   /** Edge controller pods, including those of earlier epochs. */
   edgeControllers: EdgeControllerView[]
-  hub: FromHub<CampaignState>
+  hub: HubResult<CampaignState>
   /** The hub's record for this namespace, name and spec; absent if the hub is unreachable or keeps no records. */
   recorded?: {
     text: string
@@ -67,7 +67,7 @@ export type Action =
 export interface TrainingPod {
   name: string
   node: string
-  dataset: DatasetPart
+  dataset: NodeDataset
   /** Bandwidth limit for transfers; unlimited if absent. */
   bytesPerSecond?: number
 }

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import type { Observation } from './decision.ts'
-import { aNode, aPod, aCampaign, aSight, SECOND, T0 } from '#operator/testing/builders.ts'
+import { aNode, aPod, aCampaign, anObservation, SECOND, T0 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
-import { transitions } from './transitions.ts'
+import { deriveEvents } from './transitions.ts'
 
 const DELETED = T0 + 100 * SECOND
 const unreachable = aNode('a', { ready: 'Unknown', readySince: '2026-01-01T00:00:07Z' })
 
-function seen(changes: Partial<Observation> = {}): Observation {
+function observe(changes: Partial<Observation> = {}): Observation {
   const campaign = aCampaign({ maxOfflineSeconds: 600 }, { deleting: true, deletedAt: DELETED })
-  return aSight({
+  return anObservation({
     campaign,
     now: DELETED + 10 * SECOND,
     nodes: [unreachable, aNode('b'), aNode('c')],
@@ -71,11 +71,11 @@ describe('FederatedRound deletion', () => {
     },
   ])('$name', ({ pods, now, hub, want }) => {
     const changes = { ...(now !== undefined && { now }), ...(hub && { hub }) }
-    expect(kinds(seen({ pods, ...changes }))).toEqual(want)
+    expect(kinds(observe({ pods, ...changes }))).toEqual(want)
   })
 
   it('reports the remaining pods, their nodes, since when those are unreachable, and the deadline', () => {
-    const given = seen({ pods: [aPod('b'), aPod('a')] })
+    const given = observe({ pods: [aPod('b'), aPod('a')] })
     const [a, b] = ['a', 'b'].map((node) => aPod(node).name)
     expect(decide(given).status?.phase).toBe('Deleting')
     expect(progressing(given)).toMatchObject({
@@ -89,7 +89,7 @@ describe('FederatedRound deletion', () => {
   })
 
   it('reports HubUnreachable when it waits only for the hub', () => {
-    const given = seen({ pods: [], hub: { kind: 'unreachable', message: 'no answer' } })
+    const given = observe({ pods: [], hub: { kind: 'unreachable', message: 'no answer' } })
     expect(progressing(given)).toMatchObject({
       reason: 'HubUnreachable',
       message: 'deleting; waiting up to 60 s for the hub: no answer',
@@ -97,8 +97,8 @@ describe('FederatedRound deletion', () => {
   })
 
   it('keeps the existing conditions and status fields', () => {
-    const running = decide(aSight()).status
-    const given = seen({ pods: [aPod('a')] })
+    const running = decide(anObservation()).status
+    const given = observe({ pods: [aPod('a')] })
     const { status } = decide({ ...given, campaign: { ...given.campaign, status: running } })
     expect(status?.conditions?.map(({ type }) => type).sort()).toEqual(
       running?.conditions?.map(({ type }) => type).sort(),
@@ -107,7 +107,7 @@ describe('FederatedRound deletion', () => {
   })
 
   it('returns the same status when nothing has changed', () => {
-    const given = seen({ pods: [aPod('a', { deleting: true })] })
+    const given = observe({ pods: [aPod('a', { deleting: true })] })
     const { status } = decide(given)
     const later = { ...given, now: given.now + 1000, campaign: { ...given.campaign, status } }
     expect(decide(later).status).toEqual(status)
@@ -115,15 +115,15 @@ describe('FederatedRound deletion', () => {
 
   it('lists ten pods and counts the rest', () => {
     const pods = Array.from({ length: 12 }, (_, i) => aPod(`n${i}`, { deleting: true }))
-    expect(progressing(seen({ pods }))?.message).toMatch(
+    expect(progressing(observe({ pods }))?.message).toMatch(
       /(\S+ \(node n\d+\), ){9}\S+ \(node n\d+\) and 2 more$/,
     )
   })
 
   it('emits a warning when it stops waiting for pods', () => {
-    const given = seen({ pods: [aPod('a', { deleting: true })], now: DELETED + 600 * SECOND })
+    const given = observe({ pods: [aPod('a', { deleting: true })], now: DELETED + 600 * SECOND })
     const { status } = decide(given)
-    expect(transitions(undefined, status!)).toContainEqual({
+    expect(deriveEvents(undefined, status!)).toContainEqual({
       type: 'Warning',
       reason: 'PodsGivenUp',
       note: expect.stringContaining('these pods may still be running: ') as string,
@@ -132,6 +132,6 @@ describe('FederatedRound deletion', () => {
 
   it("does nothing if the operator's finalizer is absent", () => {
     const campaign = aCampaign({}, { deleting: true, finalizers: ['other/finalizer'] })
-    expect(decide(seen({ campaign, pods: [aPod('a')] }))).toEqual({ actions: [] })
+    expect(decide(observe({ campaign, pods: [aPod('a')] }))).toEqual({ actions: [] })
   })
 })

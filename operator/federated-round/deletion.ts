@@ -3,51 +3,54 @@
 // because orphan cleanup removes campaigns without an object once the hub is back.
 import { FINALIZER } from '#crds/names.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
-import { commonStatus, timestamp } from '#operator/conditions.ts'
-import type { ConditionFacts } from '#operator/conditions.ts'
+import { buildCommonStatus, formatTimestamp } from '#operator/conditions.ts'
+import type { ConditionInput } from '#operator/conditions.ts'
 import type { PodView } from '#operator/objects.ts'
 import type { Action, Decision, Observation } from './decision.ts'
-import { nodeNamed } from './pool.ts'
+import { findNode } from './pool.ts'
 
 /** Maximum interval between reconciles. */
-const LOOK_AGAIN_MS = 15_000
+const REQUEUE_MS = 15_000
 /** How long after the deletion to wait for an unreachable hub. Longer than a hub restart takes. */
-const HUB_AWAITED_MS = 60_000
+const HUB_TIMEOUT_MS = 60_000
 /** Maximum number of pods listed in a message. */
-const MOST_NAMED = 10
+const MAX_LISTED_PODS = 10
 
-export function deletion(seen: Observation): Decision {
-  const { campaign, now } = seen
+export function decideDeletion(observed: Observation): Decision {
+  const { campaign, now } = observed
   if (!campaign.finalizers.includes(FINALIZER)) return { actions: [] }
-  const actions = end(seen)
+  const actions = planCleanup(observed)
   const deletedAt = campaign.deletedAt ?? now
-  if (allPods(seen).length === 0) {
-    const left = deletedAt + HUB_AWAITED_MS - now
-    if (seen.hub.kind === 'unreachable' && left > 0) {
-      const status = statusOf(seen, awaitingHub(seen.hub.message))
-      return { actions: [], status, requeueAfterMs: Math.min(LOOK_AGAIN_MS, left) }
+  if (listAllPods(observed).length === 0) {
+    const remainingMs = deletedAt + HUB_TIMEOUT_MS - now
+    if (observed.hub.kind === 'unreachable' && remainingMs > 0) {
+      const status = buildDeletingStatus(observed, awaitingHubCondition(observed.hub.message))
+      return { actions: [], status, requeueAfterMs: Math.min(REQUEUE_MS, remainingMs) }
     }
-    return { actions: [{ kind: 'expectNoPods' }, ...actions, ...letGo(seen)] }
+    return { actions: [{ kind: 'expectNoPods' }, ...actions, ...planFinalize(observed)] }
   }
   const until = deletedAt + campaign.spec.maxOfflineSeconds * 1000
   if (now >= until) {
-    return { actions: [...actions, ...letGo(seen)], status: statusOf(seen, givenUp(seen)) }
+    return {
+      actions: [...actions, ...planFinalize(observed)],
+      status: buildDeletingStatus(observed, timedOutCondition(observed)),
+    }
   }
   return {
     actions,
-    status: statusOf(seen, awaiting(seen, until)),
-    requeueAfterMs: Math.min(LOOK_AGAIN_MS, until - now),
+    status: buildDeletingStatus(observed, awaitingPodsCondition(observed, until)),
+    requeueAfterMs: Math.min(REQUEUE_MS, until - now),
   }
 }
 
 /** Deletes the campaign in the hub first, so that the hub tells the pods to clean up their directories. */
-function end(seen: Observation): Action[] {
+function planCleanup(observed: Observation): Action[] {
   const campaign: Action[] =
-    seen.hub.kind === 'known' ? [{ kind: 'deleteCampaign', uid: seen.campaign.uid }] : []
-  return [...campaign, ...deleteAllPods(seen)]
+    observed.hub.kind === 'known' ? [{ kind: 'deleteCampaign', uid: observed.campaign.uid }] : []
+  return [...campaign, ...deleteAllPods(observed)]
 }
 
-const letGo = ({ campaign: { uid } }: Observation): Action[] => [
+const planFinalize = ({ campaign: { uid } }: Observation): Action[] => [
   { kind: 'rememberDeletion', uid },
   { kind: 'removeFinalizer' },
 ]
@@ -58,57 +61,57 @@ export function deletePods(pods: PodView[], when: (pod: PodView) => boolean = ()
     .map((pod) => ({ kind: 'deletePod', name: pod.name, uid: pod.uid }))
 }
 
-export function deleteAllPods(seen: Observation): Action[] {
-  return deletePods(allPods(seen))
+export function deleteAllPods(observed: Observation): Action[] {
+  return deletePods(listAllPods(observed))
 }
 
-function allPods({ pods, edgeControllers }: Observation): PodView[] {
+function listAllPods({ pods, edgeControllers }: Observation): PodView[] {
   return [...pods, ...edgeControllers]
 }
 
-function awaiting(seen: Observation, until: number): ConditionFacts {
+function awaitingPodsCondition(observed: Observation, until: number): ConditionInput {
   return {
     type: 'Progressing',
     status: 'False',
     reason: 'AwaitingPods',
-    message: `deleting; waiting until ${timestamp(until)} for these pods to terminate: ${awaited(seen)}`,
+    message: `deleting; waiting until ${formatTimestamp(until)} for these pods to terminate: ${formatPods(observed)}`,
   }
 }
 
-function awaitingHub(message: string): ConditionFacts {
+function awaitingHubCondition(message: string): ConditionInput {
   return {
     type: 'Progressing',
     status: 'False',
     reason: 'HubUnreachable',
-    message: `deleting; waiting up to ${HUB_AWAITED_MS / 1000} s for the hub: ${message}`,
+    message: `deleting; waiting up to ${HUB_TIMEOUT_MS / 1000} s for the hub: ${message}`,
   }
 }
 
-function givenUp(seen: Observation): ConditionFacts {
+function timedOutCondition(observed: Observation): ConditionInput {
   return {
     type: 'Progressing',
     status: 'False',
     reason: 'PodsGivenUp',
-    message: `deletion timed out after ${seen.campaign.spec.maxOfflineSeconds} s (maxOfflineSeconds); these pods may still be running: ${awaited(seen)}`,
+    message: `deletion timed out after ${observed.campaign.spec.maxOfflineSeconds} s (maxOfflineSeconds); these pods may still be running: ${formatPods(observed)}`,
   }
 }
 
-function awaited(seen: Observation): string {
-  const names = allPods(seen)
+function formatPods(observed: Observation): string {
+  const names = listAllPods(observed)
     .sort((a, b) => (a.node < b.node ? -1 : 1))
     .map((pod) => {
-      const node = nodeNamed(seen, pod.node)
+      const node = findNode(observed, pod.node)
       const where = node && node.ready !== 'True' ? `, unreachable since ${node.readySince}` : ''
       return `${pod.name} (node ${pod.node}${where})`
     })
-  const rest = names.length - MOST_NAMED
-  return names.slice(0, MOST_NAMED).join(', ') + (rest > 0 ? ` and ${rest} more` : '')
+  const rest = names.length - MAX_LISTED_PODS
+  return names.slice(0, MAX_LISTED_PODS).join(', ') + (rest > 0 ? ` and ${rest} more` : '')
 }
 
 /** Keeps the last status and marks the campaign as Deleting. */
-function statusOf({ campaign, now }: Observation, fact: ConditionFacts): FederatedRoundStatus {
+function buildDeletingStatus({ campaign, now }: Observation, fact: ConditionInput): FederatedRoundStatus {
   const facts = [fact, { ...fact, type: 'Ready' }]
-  const { observedGeneration, conditions } = commonStatus(campaign, facts, now)
+  const { observedGeneration, conditions } = buildCommonStatus(campaign, facts, now)
   const others = campaign.status?.conditions?.filter(({ type }) => !facts.some((each) => each.type === type))
   return {
     ...campaign.status,

@@ -2,15 +2,15 @@
 import { describe, expect, it } from 'vitest'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import { aHubState, aRoundState, aSight } from '#operator/testing/builders.ts'
+import { aHubState, aRoundState, anObservation } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
-import { transitions } from './transitions.ts'
+import { deriveEvents } from './transitions.ts'
 
 const message = 'the disk has 1.0 MiB free; an update of 2.0 MiB must leave 9.0 MiB for records and merging'
 
 function statusIn(phase: Phase, full = true): FederatedRoundStatus {
   const current = aRoundState({ phase, ...(full && { reason: 'DiskFull', message }) })
-  const { status } = decide(aSight({ hub: aHubState({ current }) }))
+  const { status } = decide(anObservation({ hub: aHubState({ current }) }))
   if (!status) throw new Error('unreachable: a round that is not deleted has a status')
   return status
 }
@@ -27,25 +27,25 @@ describe.each([Phase.COLLECTING, Phase.MERGING, Phase.EVALUATING])('full hub dis
   })
 
   it('warns once, and clears the condition when space is freed', () => {
-    const [full, roomy] = [statusIn(phase), statusIn(phase, false)]
-    const warned = transitions(roomy, full).filter(({ reason }) => reason === 'DiskFull')
+    const [full, healthy] = [statusIn(phase), statusIn(phase, false)]
+    const warned = deriveEvents(healthy, full).filter(({ reason }) => reason === 'DiskFull')
     expect(warned).toMatchObject([{ type: 'Warning' }])
-    expect(transitions(full, full)).toEqual([])
-    const progressing = roomy.conditions?.find(({ type }) => type === 'Progressing')
+    expect(deriveEvents(full, full)).toEqual([])
+    const progressing = healthy.conditions?.find(({ type }) => type === 'Progressing')
     expect(progressing).toMatchObject({ status: 'True', reason: 'RoundRunning' })
   })
 })
 
 it('reports why the hub cannot publish a version yet', () => {
   const current = aRoundState({ round: 3, phase: Phase.DONE, message: 'it needs more memory' })
-  const { status } = decide(aSight({ hub: aHubState({ current }) }))
+  const { status } = decide(anObservation({ hub: aHubState({ current }) }))
   expect(status?.conditions?.find(({ type }) => type === 'Progressing')?.message).toBe(
     'round 3 is being published: it needs more memory',
   )
 })
 
 it('reports why the hub cannot open the first round yet', () => {
-  const { status } = decide(aSight({ hub: aHubState({ problem: 'the disk has 0 bytes free' }) }))
+  const { status } = decide(anObservation({ hub: aHubState({ problem: 'the disk has 0 bytes free' }) }))
   expect(status?.conditions?.find(({ type }) => type === 'Progressing')?.message).toBe(
     'round 1, attempt 1: starting with 3 nodes; the hub cannot open the round yet: the disk has 0 bytes free',
   )

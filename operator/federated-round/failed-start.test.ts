@@ -10,14 +10,14 @@ import {
   aPod,
   aCampaign,
   aRoundState,
-  aSight,
+  anObservation,
   aZoneStatus,
   SECOND,
   T0,
 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './decision.ts'
-import { transitions } from './transitions.ts'
+import { deriveEvents } from './transitions.ts'
 
 const DAY = 86_400 * SECOND
 const at = (name: string, changes: Partial<NodeView> = {}): NodeView =>
@@ -41,13 +41,13 @@ interface Given {
 }
 
 /** Observes a controller with the given pod. It is in epoch 1 on node a, unless `status` overrides that. */
-function sight({ seconds = 0, nodes = [at('a'), at('b')], pod = noImage, ...given }: Given): Observation {
+function observe({ seconds = 0, nodes = [at('a'), at('b')], pod = noImage, ...given }: Given): Observation {
   const tier = aZoneStatus('a', { placedAt: new Date(T0).toISOString() })
   const status = given.status ?? { tiers: [tier] }
   const { node, epoch } = status.tiers?.[0] ?? tier
   const hierarchy = { type: 'Zones', zones: { controller: given.controller ?? {} } }
   const states = given.state ? [TierState.fromPartial({ name: 'north', epoch, ...given.state })] : []
-  return aSight({
+  return anObservation({
     now: T0 + seconds * SECOND,
     campaign: aCampaign({ hierarchy }, { status }),
     nodes,
@@ -57,9 +57,9 @@ function sight({ seconds = 0, nodes = [at('a'), at('b')], pod = noImage, ...give
   })
 }
 
-const statusAfter = (seen: Observation): FederatedRoundStatus => decide(seen).status ?? {}
-const zone = (seen: Observation) => statusAfter(seen).tiers?.[0]
-const place = (seen: Observation) => [zone(seen)?.node, zone(seen)?.epoch]
+const statusAfter = (observed: Observation): FederatedRoundStatus => decide(observed).status ?? {}
+const zone = (observed: Observation) => statusAfter(observed).tiers?.[0]
+const getNodeAndEpoch = (observed: Observation) => [zone(observed)?.node, zone(observed)?.epoch]
 
 describe('edge controller whose pod fails to start', () => {
   it.each<{ name: string; given: Given; want: [string, number] }>([
@@ -121,26 +121,26 @@ describe('edge controller whose pod fails to start', () => {
       want: ['a', 1],
     },
   ])('$name', ({ given, want }) => {
-    expect(place(sight(given))).toEqual(want)
+    expect(getNodeAndEpoch(observe(given))).toEqual(want)
   })
 
   it("is reported as Starting with the pod's reason, then as NotConnected with a warning", () => {
-    const [early, late] = [59, 60].map((seconds) => sight({ seconds, nodes: [at('a')] })) as [
+    const [early, late] = [59, 60].map((seconds) => observe({ seconds, nodes: [at('a')] })) as [
       Observation,
       Observation,
     ]
     const message = 'ImagePullBackOff: no such image'
     expect(zone(early)).toMatchObject({ state: 'Starting', message })
     expect(zone(late)).toMatchObject({ state: 'NotConnected', message })
-    const events = transitions(statusAfter(early), statusAfter(late))
+    const events = deriveEvents(statusAfter(early), statusAfter(late))
     expect(events).toMatchObject([{ type: 'Warning', reason: 'ControllersMissing' }])
   })
 
   it('emits ControllerReplaced when it moves', () => {
-    const seen = sight({ seconds: 60 })
+    const observed = observe({ seconds: 60 })
     const note =
       'zone north: edge controller replaced; epoch 2 is on node b: the pod failed to run on node a: ImagePullBackOff: no such image'
-    expect(transitions(seen.campaign.status, statusAfter(seen))).toContainEqual({
+    expect(deriveEvents(observed.campaign.status, statusAfter(observed))).toContainEqual({
       type: 'Warning',
       reason: 'ControllerReplaced',
       note,
@@ -150,24 +150,24 @@ describe('edge controller whose pod fails to start', () => {
   it('cycles through all nodes of the zone with exponential backoff if none can run it', () => {
     const nodes = ['a', 'b', 'c', 'd'].map((name) => at(name))
     let status: FederatedRoundStatus | undefined
-    const places: string[] = []
+    const visitedNodes: string[] = []
     for (let seconds = 0; seconds * SECOND < DAY; seconds += 300) {
       const before = status?.tiers?.[0]?.epoch
-      status = statusAfter(sight({ status, seconds, nodes }))
+      status = statusAfter(observe({ status, seconds, nodes }))
       const { node = '', epoch } = status.tiers?.[0] ?? {}
-      if (epoch !== before) places.push(node)
+      if (epoch !== before) visitedNodes.push(node)
     }
-    expect(places.slice(0, 4).sort()).toEqual(['a', 'b', 'c', 'd'])
-    expect(places.length).toBeLessThan(32)
+    expect(visitedNodes.slice(0, 4).sort()).toEqual(['a', 'b', 'c', 'd'])
+    expect(visitedNodes.length).toBeLessThan(32)
   })
 })
 
 describe('edge controller placement on tainted nodes', () => {
   const taints = [{ key: 'dedicated', value: 'video', effect: 'NoSchedule' }]
   const placed = (tainted: NodeView[], spec: object = {}) => {
-    const seen = sight({ status: {}, nodes: tainted })
-    const campaign = aCampaign({ ...seen.campaign.spec, ...spec })
-    return zone({ ...seen, campaign, edgeControllers: [] })
+    const observed = observe({ status: {}, nodes: tainted })
+    const campaign = aCampaign({ ...observed.campaign.spec, ...spec })
+    return zone({ ...observed, campaign, edgeControllers: [] })
   }
 
   it('skips a node whose taint is not tolerated', () => {

@@ -7,22 +7,22 @@ import {
   aParticipant,
   aCampaign,
   aRoundState,
-  aSight,
+  anObservation,
   SECOND,
   T0,
 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './decision.ts'
 
-function plan(seen: Observation) {
-  const action = decide(seen).actions.find((entry) => entry.kind === 'applyCampaign')
+function plan(observed: Observation) {
+  const action = decide(observed).actions.find((entry) => entry.kind === 'applyCampaign')
   return action?.kind === 'applyCampaign' ? action.plan : undefined
 }
 
 describe('round retry', () => {
   it('keeps nodes whose update was accepted', () => {
     const current = aRoundState({ phase: Phase.SHORT, received: 1, participants: ['a', 'b'] })
-    const seen = aSight({
+    const observed = anObservation({
       campaign: aCampaign({ participants: { profiles: ['gateway'], perRound: 2 } }),
       nodes: [aNode('b'), aNode('c', { ready: 'False' }), aNode('d')],
       hub: aHubState({
@@ -30,10 +30,10 @@ describe('round retry', () => {
         participants: [aParticipant('a', { updateAccepted: true }), aParticipant('b')],
       }),
     })
-    expect(plan(seen)?.round?.attempt).toBe(2)
-    expect(plan(seen)?.round?.participants).toContain('a')
-    expect(plan(seen)?.round?.participants).toHaveLength(2)
-    expect(plan(seen)?.round?.participants).not.toContain('c')
+    expect(plan(observed)?.round?.attempt).toBe(2)
+    expect(plan(observed)?.round?.participants).toContain('a')
+    expect(plan(observed)?.round?.participants).toHaveLength(2)
+    expect(plan(observed)?.round?.participants).not.toContain('c')
   })
 
   it('lets other nodes take the slots of nodes that are still training', () => {
@@ -45,7 +45,8 @@ describe('round retry', () => {
       const current = aRoundState({ phase: Phase.SHORT, attempt, closedUnixMs: T0 - 600 * SECOND })
       const hub = aHubState({ current, participants })
       return (
-        plan(aSight({ campaign, nodes: names.map((name) => aNode(name)), hub }))?.round?.participants ?? []
+        plan(anObservation({ campaign, nodes: names.map((name) => aNode(name)), hub }))?.round
+          ?.participants ?? []
       )
     }
     const drawn = Array.from({ length: 10 }, (_, attempt) => drawnAfter(attempt + 1))
@@ -61,7 +62,7 @@ describe('round retry', () => {
     (row) => {
       const { attempt, received, want } = row
       const current = aRoundState({ phase: Phase.SHORT, attempt, received })
-      expect(decide(aSight({ hub: aHubState({ current }) })).status?.phase).toBe(want)
+      expect(decide(anObservation({ hub: aHubState({ current }) })).status?.phase).toBe(want)
     },
   )
 
@@ -71,7 +72,7 @@ describe('round retry', () => {
       current: aRoundState({ phase: Phase.SHORT, attempt: 3, participants: ['a', 'b'] }),
       participants: [aParticipant('a'), aParticipant('b', failure)],
     })
-    const failed = decide(aSight({ hub })).status?.conditions?.find(({ type }) => type === 'Failed')
+    const failed = decide(anObservation({ hub })).status?.conditions?.find(({ type }) => type === 'Failed')
     expect(failed).toMatchObject({ status: 'True', reason: 'QuorumNotReached' })
     expect(failed?.message).toMatch(/after 3 attempts; b TrainingDiverged: the loss is not finite$/)
   })

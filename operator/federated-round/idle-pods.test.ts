@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import { aCampaign, aHubState, aParticipant, aPod, aRoundState, aSight } from '#operator/testing/builders.ts'
+import {
+  aCampaign,
+  aHubState,
+  aParticipant,
+  aPod,
+  aRoundState,
+  anObservation,
+} from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 
 interface Given {
@@ -15,7 +22,7 @@ interface Given {
 /** Returns the decided actions: the pod UID for a deletion, otherwise the action kind. */
 function actions({ state = {}, round = 10, phase = Phase.COLLECTING, spec = {} }: Given): string[] {
   const current = aRoundState({ round, phase, participants: ['b', 'c'] })
-  const seen = aSight({
+  const observed = anObservation({
     campaign: aCampaign({ rounds: 20, publish: 'Never', ...spec }),
     pods: ['a', 'b', 'c'].map((node) => aPod(node)),
     hub: aHubState({
@@ -27,7 +34,7 @@ function actions({ state = {}, round = 10, phase = Phase.COLLECTING, spec = {} }
       ],
     }),
   })
-  return decide(seen).actions.map((action) => (action.kind === 'deletePod' ? action.uid : action.kind))
+  return decide(observed).actions.map((action) => (action.kind === 'deletePod' ? action.uid : action.kind))
 }
 
 const zones = { hierarchy: { type: 'Zones' } }

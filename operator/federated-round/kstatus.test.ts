@@ -2,28 +2,36 @@
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { FederatedRound } from '#operator/objects.ts'
-import { aHubState, aNode, aCampaign, aRoundState, aSight, SECOND, T0 } from '#operator/testing/builders.ts'
-import { kstatusOf } from '#operator/testing/kstatus.ts'
-import type { Verdict } from '#operator/testing/kstatus.ts'
+import {
+  aHubState,
+  aNode,
+  aCampaign,
+  aRoundState,
+  anObservation,
+  SECOND,
+  T0,
+} from '#operator/testing/builders.ts'
+import { computeKstatus } from '#operator/testing/kstatus.ts'
+import type { Kstatus } from '#operator/testing/kstatus.ts'
 import { decide } from './decide.ts'
 import type { ModelView, Observation } from './decision.ts'
 
-const short = (attempt: number, closedUnixMs: number) =>
+const belowQuorum = (attempt: number, closedUnixMs: number) =>
   aHubState({ current: aRoundState({ phase: Phase.SHORT, attempt, received: 1, closedUnixMs }) })
 
 const refused: ModelView = { uid: 'uid-model', admitted: 'Refused', message: 'operator TopK', agents: [] }
 
-const judged = (campaign: FederatedRound, changes: Partial<Observation> = {}): Verdict => {
-  const { status } = decide(aSight({ campaign, ...changes }))
-  return kstatusOf({ ...campaign, status })
+const classify = (campaign: FederatedRound, changes: Partial<Observation> = {}): Kstatus => {
+  const { status } = decide(anObservation({ campaign, ...changes }))
+  return computeKstatus({ ...campaign, status })
 }
 
 describe('kstatus', () => {
-  it.each<{ name: string; given: Partial<Observation>; want: Verdict }>([
+  it.each<{ name: string; given: Partial<Observation>; want: Kstatus }>([
     { name: 'that is training', given: { hub: aHubState({ current: aRoundState() }) }, want: 'Current' },
     {
       name: 'that is backing off between attempts',
-      given: { hub: short(1, T0 + 5 * SECOND) },
+      given: { hub: belowQuorum(1, T0 + 5 * SECOND) },
       want: 'Current',
     },
     { name: 'without a model', given: { model: undefined }, want: 'InProgress' },
@@ -35,7 +43,7 @@ describe('kstatus', () => {
     },
     { name: 'that is suspended', given: { campaign: aCampaign({ suspend: true }) }, want: 'InProgress' },
     { name: 'whose model was rejected', given: { model: refused }, want: 'Failed' },
-    { name: 'whose attempts are exhausted', given: { hub: short(3, T0) }, want: 'Failed' },
+    { name: 'whose attempts are exhausted', given: { hub: belowQuorum(3, T0) }, want: 'Failed' },
     {
       name: 'that is complete',
       given: {
@@ -50,25 +58,25 @@ describe('kstatus', () => {
       want: 'Terminating',
     },
   ])('classifies a campaign $name as $want', ({ given, want }) => {
-    expect(judged(given.campaign ?? aCampaign(), given)).toBe(want)
+    expect(classify(given.campaign ?? aCampaign(), given)).toBe(want)
   })
 
   it('classifies a generation that has not been reconciled as InProgress', () => {
-    const campaign = aCampaign({}, { status: decide(aSight()).status })
-    expect(kstatusOf({ ...campaign, generation: 2 })).toBe('InProgress')
-    expect(judged({ ...campaign, generation: 2 })).toBe('Current')
+    const campaign = aCampaign({}, { status: decide(anObservation()).status })
+    expect(computeKstatus({ ...campaign, generation: 2 })).toBe('InProgress')
+    expect(classify({ ...campaign, generation: 2 })).toBe('Current')
   })
 
   it('classifies a campaign that failed under an older release as Failed', () => {
-    const now = decide(aSight({ model: refused })).status
+    const now = decide(anObservation({ model: refused })).status
     const conditions = now?.conditions?.filter(({ type }) => type !== 'Stalled')
     const campaign = aCampaign({}, { status: { ...now, conditions }, generation: 2 })
-    expect(kstatusOf({ ...campaign, generation: 1 })).toBe('InProgress')
-    expect(judged(campaign)).toBe('Failed')
+    expect(computeKstatus({ ...campaign, generation: 1 })).toBe('InProgress')
+    expect(classify(campaign)).toBe('Failed')
   })
 
   it('sets no Reconciling condition on a suspended campaign', () => {
-    const { status } = decide(aSight({ campaign: aCampaign({ suspend: true }) }))
+    const { status } = decide(anObservation({ campaign: aCampaign({ suspend: true }) }))
     expect(status?.conditions?.map(({ type }) => type)).not.toContain('Reconciling')
   })
 })

@@ -2,10 +2,10 @@ import { expect, it } from 'vitest'
 import { DeviceProfileSpec } from '#crds/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model.ts'
 import { withFiles } from '#crds/readings.ts'
-import { datasetPart, modelPart } from './model-part.ts'
+import { buildNodeDataset, getModelDataConfig } from './model-part.ts'
 
 const source = { storageUri: 'configmap://model/model.onnx' }
-const partOf = (spec: object) => modelPart(EdgeModelSpec.parse({ source, ...spec }))
+const toConfig = (spec: object) => getModelDataConfig(EdgeModelSpec.parse({ source, ...spec }))
 const dataset = { name: 'roads', hostPath: '/srv/roads.csv' }
 
 it('derives the window, label and class thresholds from the EdgeModel', () => {
@@ -14,7 +14,7 @@ it('derives the window, label and class thresholds from the EdgeModel', () => {
     inputs: [{ columns: [{ name: 'speed' }], window }],
     outputs: [{ column: 'service', ahead: 12, below: [0.67, 0.4], classes: ['free', 'slow', 'jammed'] }],
   }
-  expect(partOf(spec)).toEqual({
+  expect(toConfig(spec)).toEqual({
     featureColumns: ['speed'],
     window,
     labelColumns: ['service'],
@@ -34,7 +34,7 @@ it.each([
   { name: 'neither names it', labelColumns: undefined, outputs: undefined, want: [] },
 ])('resolves the label column when $name', ({ labelColumns, outputs, want }) => {
   const described = labelColumns ? { ...dataset, labelColumns } : dataset
-  expect(datasetPart(described, partOf({ outputs }))).toMatchObject({ labelColumns: want })
+  expect(buildNodeDataset(described, toConfig({ outputs }))).toMatchObject({ labelColumns: want })
 })
 
 it('points nodes to the delayed-label file and marks sensor data as collected', () => {
@@ -52,7 +52,9 @@ it('points nodes to the delayed-label file and marks sensor data as collected', 
   })
   const { datasets } = withFiles({ namespace: 'plant', name: 'presses', spec })
   const later = { dataset: 'findings', withinSeconds: 28_800, otherwise: '0' }
-  expect(datasetPart(datasets[0]!, partOf({ outputs: [{ column: 'fault', later }] }), datasets)).toEqual({
+  expect(
+    buildNodeDataset(datasets[0]!, toConfig({ outputs: [{ column: 'fault', later }] }), datasets),
+  ).toEqual({
     hostPath: '/var/lib/tributary-readings/plant_presses/vibration.sqlite',
     sqlite: { table: 'readings' },
     time: { column: 'time', format: 'Milliseconds', timeZone: 'UTC' },

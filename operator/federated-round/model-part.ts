@@ -2,13 +2,13 @@
 import { basename } from 'node:path'
 import type { FileDataset } from '#crds/readings.ts'
 import type { EdgeModelSpec } from '#crds/edge-model.ts'
-import { isLearnt } from '#crds/model-inputs.ts'
+import { needsSurvey } from '#crds/model-inputs.ts'
 import type { SurveyPlan } from '#federation/wire/generated/tributary.ts'
-import { once } from '#operator/once.ts'
+import { memoize } from '#operator/once.ts'
 
 type Output = NonNullable<EdgeModelSpec['outputs']>[number]
 
-export interface ModelPart {
+export interface ModelDataConfig {
   /** Input columns in order. If absent, all columns except the labels are used, in file order. */
   featureColumns?: readonly string[]
   /** Input columns that may have missing values, which the model imputes. */
@@ -29,25 +29,27 @@ export interface ModelPart {
   window?: NonNullable<EdgeModelSpec['inputs']>[number]['window']
 }
 
-export const modelPart = once(({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): ModelPart => {
-  const columns = inputs?.flatMap((input) => input.columns)
-  const optional = columns?.filter(({ missing }) => missing && missing.type !== 'Refuse') ?? []
-  const [window] = inputs?.map((input) => input.window) ?? []
-  const [output] = outputs ?? []
-  const listed =
-    columns?.flatMap(({ name, categories }) => (categories ? [[name, categories] as const] : [])) ?? []
-  return {
-    ...(columns && { featureColumns: columns.map(({ name }) => name) }),
-    ...(optional.length > 0 && { optionalColumns: optional.map(({ name }) => name) }),
-    ...(listed.length > 0 && { featureCategories: Object.fromEntries(listed) }),
-    ...(window && { window }),
-    ...(output && labelPart(output)),
-  }
-})
+export const getModelDataConfig = memoize(
+  ({ inputs, outputs }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): ModelDataConfig => {
+    const columns = inputs?.flatMap((input) => input.columns)
+    const optional = columns?.filter(({ missing }) => missing && missing.type !== 'Refuse') ?? []
+    const [window] = inputs?.map((input) => input.window) ?? []
+    const [output] = outputs ?? []
+    const categorical =
+      columns?.flatMap(({ name, categories }) => (categories ? [[name, categories] as const] : [])) ?? []
+    return {
+      ...(columns && { featureColumns: columns.map(({ name }) => name) }),
+      ...(optional.length > 0 && { optionalColumns: optional.map(({ name }) => name) }),
+      ...(categorical.length > 0 && { featureCategories: Object.fromEntries(categorical) }),
+      ...(window && { window }),
+      ...(output && toLabelConfig(output)),
+    }
+  },
+)
 
 /** The data set configuration sent to a node: the DeviceProfile's description merged with the model's needs. */
-export type DatasetPart = Omit<FileDataset, 'name' | 'labelColumns'> &
-  Omit<ModelPart, 'later'> & { labelColumns: string[]; labelsFrom?: LabelsFrom }
+export type NodeDataset = Omit<FileDataset, 'name' | 'labelColumns'> &
+  Omit<ModelDataConfig, 'later'> & { labelColumns: string[]; labelsFrom?: LabelsFrom }
 
 /** A file next to the data set that holds the delayed labels. */
 interface LabelsFrom {
@@ -57,27 +59,27 @@ interface LabelsFrom {
 }
 
 /** If neither the profile nor the model names a label column, the node reports the error. */
-export function datasetPart(
+export function buildNodeDataset(
   { name: _name, labelColumns = [], ...described }: FileDataset,
-  { later, ...model }: ModelPart,
+  { later, ...model }: ModelDataConfig,
   datasets: readonly FileDataset[] = [],
-): DatasetPart {
+): NodeDataset {
   return {
     // Keep the key order: see serializeDataset in profile-config.ts.
     ...{ ...described, labelColumns, ...model },
-    ...(later && labelsFrom(later, datasets)),
+    ...(later && resolveLabelFile(later, datasets)),
   }
 }
 
-function labelsFrom(
-  { dataset, ...others }: NonNullable<ModelPart['later']>,
+function resolveLabelFile(
+  { dataset, ...others }: NonNullable<ModelDataConfig['later']>,
   datasets: readonly FileDataset[],
-): Pick<DatasetPart, 'labelsFrom'> {
+): Pick<NodeDataset, 'labelsFrom'> {
   const found = datasets.find(({ name }) => name === dataset)
   return found ? { labelsFrom: { file: basename(found.hostPath), ...others } } : {}
 }
 
-function labelPart({ column, ahead, classes, below, later }: Output): ModelPart {
+function toLabelConfig({ column, ahead, classes, below, later }: Output): ModelDataConfig {
   return {
     ...(column !== undefined && { labelColumns: [column] }),
     ...(ahead !== undefined && { ahead }),
@@ -88,14 +90,14 @@ function labelPart({ column, ahead, classes, below, later }: Output): ModelPart 
 }
 
 /** Counts the classes and columns to survey. Columns are surveyed only if the model needs their statistics. */
-export function surveyOf({
+export function getSurveyShape({
   inputs = [],
   outputs = [],
 }: Pick<EdgeModelSpec, 'inputs' | 'outputs'>): Pick<SurveyPlan, 'columns' | 'classes'> {
   const columns = inputs.flatMap((input) => input.columns)
   const [{ classes, below } = {}] = outputs
   return {
-    columns: columns.some(isLearnt) ? columns.length : 0,
+    columns: columns.some(needsSurvey) ? columns.length : 0,
     classes: below ? below.length + 1 : (classes?.length ?? 0),
   }
 }

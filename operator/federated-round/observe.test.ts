@@ -34,7 +34,7 @@ function controller(name: string): Pod {
 }
 
 /** @returns the names of the observed controllers, and the number of API server queries */
-async function controllersSeen(cached: Pod[], live: Pod[]): Promise<{ names: string[]; asked: number }> {
+async function observeControllers(cached: Pod[], live: Pod[]): Promise<{ names: string[]; asked: number }> {
   const cacheOf = <T extends KubeObject>(...objects: T[]): Cache<T> => {
     const cache = new Cache<T>((error) => {
       throw error
@@ -52,8 +52,8 @@ async function controllersSeen(cached: Pod[], live: Pod[]): Promise<{ names: str
       return Promise.resolve(live)
     },
   }
-  const seen = await observe(sources, ref)
-  return { names: seen?.edgeControllers.map(({ name }) => name) ?? [], asked }
+  const observed = await observe(sources, ref)
+  return { names: observed?.edgeControllers.map(({ name }) => name) ?? [], asked }
 }
 
 describe('observing edge controller pods', () => {
@@ -71,6 +71,6 @@ describe('observing edge controller pods', () => {
       ...{ cached: ['digits-1'], live: [], wanted: { names: ['digits-1'], asked: 1 } },
     },
   ])('$what', async ({ cached, live, wanted }) => {
-    expect(await controllersSeen(cached.map(controller), live.map(controller))).toEqual(wanted)
+    expect(await observeControllers(cached.map(controller), live.map(controller))).toEqual(wanted)
   })
 })

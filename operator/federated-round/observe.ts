@@ -1,7 +1,7 @@
 // Gathers the input for a FederatedRound decision from the caches and the hub into one value. Missing objects are
 // undefined, and an unreachable hub is reported as a value instead of an exception.
 import { RECOVERY_REASONS } from '#crds/recovery.ts'
-import { ask } from '#operator/hub-client/from-hub.ts'
+import { tryHubCall } from '#operator/hub-client/from-hub.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
 import type { Selection } from '#operator/kube/api.ts'
@@ -11,10 +11,16 @@ import { COMPONENTS, LABELS } from '#crds/names.ts'
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
 import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
-import { dataProfileOf, edgeControllerView, nodeViews, observedOf, trainingPodView } from '#operator/views.ts'
+import {
+  toDataProfile,
+  toEdgeControllerView,
+  toNodeViews,
+  toObserved,
+  toTrainingPodView,
+} from '#operator/views.ts'
 import type { FederatedRound } from '#operator/objects.ts'
 import type { ModelView, Observation } from './decision.ts'
-import { modelPart, surveyOf } from './model-part.ts'
+import { getModelDataConfig, getSurveyShape } from './model-part.ts'
 import { identifyCampaign, parseRecord } from './record.ts'
 
 export interface Sources {
@@ -36,8 +42,8 @@ export interface Sources {
 export async function observe(sources: Sources, ref: ObjectRef): Promise<Observation | undefined> {
   const resource = sources.campaigns.get(ref)
   if (!resource) return undefined
-  const campaign = observedOf(resource)
-  const named = campaign.spec.participants.profiles.map((name) => ({
+  const campaign = toObserved(resource)
+  const namedProfiles = campaign.spec.participants.profiles.map((name) => ({
     name,
     profile: sources.profiles.get({ namespace: campaign.namespace, name }),
   }))
@@ -45,32 +51,34 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   const isEdgeController = ({ metadata }: Pod): boolean =>
     metadata.labels?.[LABELS.component] === COMPONENTS.controller
   const controllers = pods.filter(isEdgeController)
-  const others = await unseenEdgeControllers(sources, campaign, controllers)
+  const others = await fetchUncachedControllers(sources, campaign, controllers)
   const model = sources.models.get({ namespace: campaign.namespace, name: campaign.spec.modelRef.name })
-  const seen: Observation = {
+  const observed: Observation = {
     now: sources.now(),
     campaign,
-    model: model && !model.metadata.deletionTimestamp ? await modelView(sources.hub, model) : undefined,
-    profiles: named.flatMap(({ profile }) =>
-      profile ? [dataProfileOf(profile, sources.readingsFolder)] : [],
+    model: model && !model.metadata.deletionTimestamp ? await fetchModelView(sources.hub, model) : undefined,
+    profiles: namedProfiles.flatMap(({ profile }) =>
+      profile ? [toDataProfile(profile, sources.readingsFolder)] : [],
     ),
-    missingProfiles: named.filter(({ profile }) => !profile).map(({ name }) => name),
-    nodes: nodeViews(sources.nodes.list()),
-    pods: pods.filter((pod) => !isEdgeController(pod)).map(trainingPodView),
-    edgeControllers: [...controllers, ...others].map(edgeControllerView),
-    hub: await ask(() => sources.hub.getCampaign(campaign.uid)),
+    missingProfiles: namedProfiles.filter(({ profile }) => !profile).map(({ name }) => name),
+    nodes: toNodeViews(sources.nodes.list()),
+    pods: pods.filter((pod) => !isEdgeController(pod)).map(toTrainingPodView),
+    edgeControllers: [...controllers, ...others].map(toEdgeControllerView),
+    hub: await tryHubCall(() => sources.hub.getCampaign(campaign.uid)),
   }
-  return seen.hub.kind === 'known' ? { ...seen, ...(await readRecord(sources, campaign)) } : seen
+  return observed.hub.kind === 'known'
+    ? { ...observed, ...(await fetchCampaignRecord(sources, campaign)) }
+    : observed
 }
 
 /** Treats a failed lookup as an unreachable hub: a campaign that may already be complete must not start. */
-async function readRecord(
+async function fetchCampaignRecord(
   { hub, deletedCampaigns }: Sources,
   campaign: FederatedRound,
 ): Promise<Partial<Observation>> {
-  const answer = await ask(async () => hub.getCompletion(identifyCampaign(campaign)))
-  if (answer.kind === 'unreachable') return { hub: answer }
-  const text = answer.state
+  const response = await tryHubCall(async () => hub.getCompletion(identifyCampaign(campaign)))
+  if (response.kind === 'unreachable') return { hub: response }
+  const text = response.state
   if (text === undefined) return {}
   const record = parseRecord(text)
   // The record can outlive its campaign if the hub was down during the deletion or restored from an older backup.
@@ -83,31 +91,31 @@ async function readRecord(
  * Fetches edge controller pods that the status lists but the cache lacks. The pod watch can lag behind the
  * FederatedRound watch, and without this lookup a running controller would be replaced as deleted.
  */
-async function unseenEdgeControllers(
+async function fetchUncachedControllers(
   { listPods }: Sources,
   { namespace, uid, status }: FederatedRound,
-  shown: readonly Pod[],
+  cached: readonly Pod[],
 ): Promise<Pod[]> {
-  const names = new Set(shown.map(({ metadata }) => metadata.name))
-  const unseen = (status?.tiers ?? []).filter(({ pod, podUid }) => podUid !== undefined && !names.has(pod))
-  if (unseen.length === 0) return []
-  const wanted = new Set(unseen.map(({ pod }) => pod))
+  const names = new Set(cached.map(({ metadata }) => metadata.name))
+  const uncached = (status?.tiers ?? []).filter(({ pod, podUid }) => podUid !== undefined && !names.has(pod))
+  if (uncached.length === 0) return []
+  const wanted = new Set(uncached.map(({ pod }) => pod))
   const found = await listPods({ namespace, labelSelector: `${LABELS.federatedRound}=${uid}` })
   return found.filter(({ metadata }) => wanted.has(metadata.name))
 }
 
-async function modelView(hub: HubClient, model: EdgeModelResource): Promise<ModelView> {
+async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise<ModelView> {
   const uid = model.metadata.uid ?? ''
-  const shared = { uid, data: modelPart(model.spec), survey: surveyOf(model.spec) }
-  const answer = await ask(() => hub.getModel(uid))
-  if (answer.kind === 'unreachable')
-    return { ...shared, admitted: 'NotYet', message: answer.message, agents: undefined }
-  const { state } = answer
+  const shared = { uid, data: getModelDataConfig(model.spec), survey: getSurveyShape(model.spec) }
+  const response = await tryHubCall(() => hub.getModel(uid))
+  if (response.kind === 'unreachable')
+    return { ...shared, admitted: 'NotYet', message: response.message, agents: undefined }
+  const { state } = response
   const recovery = describeRecovery(model, state)
   if (recovery !== undefined)
     return { ...shared, admitted: 'NotYet', message: recovery, agents: state.agents }
   return {
-    ...{ ...shared, admitted: admittedOf(state), message: messageOf(state), agents: state.agents },
+    ...{ ...shared, admitted: toAdmission(state), message: describeAdmission(state), agents: state.agents },
     ignoresRollout: model.spec.rollout !== undefined && state.rollout === undefined,
   }
 }
@@ -122,11 +130,11 @@ function describeRecovery({ status }: EdgeModelResource, { history }: ModelState
   return history?.awaitsPlan ? 'the hub has restarted and is checking its versions' : undefined
 }
 
-function admittedOf(state: ModelState): ModelView['admitted'] {
+function toAdmission(state: ModelState): ModelView['admitted'] {
   if (state.phase === Phase.READY) return 'Yes'
   return state.phase === Phase.REFUSED ? 'Refused' : 'NotYet'
 }
 
-function messageOf(state: ModelState): string {
+function describeAdmission(state: ModelState): string {
   return state.message === '' ? 'the hub is reading the model file' : `${state.reason}: ${state.message}`
 }

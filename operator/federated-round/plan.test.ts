@@ -5,13 +5,13 @@ import { readStrategyConfiguration } from '#federation/aggregation/configuration
 import { LearningRateSchedule } from '#training/runtime/schedule.ts'
 import { Personalization, TrainingConfiguration } from '#training/configuration.ts'
 import { LateUpdates } from '#federation/wire/generated/tributary.ts'
-import { aCampaign, aSight } from '#operator/testing/builders.ts'
-import { campaignPlan } from './plan.ts'
+import { aCampaign, anObservation } from '#operator/testing/builders.ts'
+import { buildCampaignPlan } from './plan.ts'
 
 const regression = { loss: { type: 'MeanSquaredError' } }
 
-function planOf(spec: object) {
-  const plan = campaignPlan(aSight({ campaign: aCampaign(spec) }), {
+function buildPlan(spec: object) {
+  const plan = buildCampaignPlan(anObservation({ campaign: aCampaign(spec) }), {
     round: undefined,
     nodes: [],
     tiers: [],
@@ -50,7 +50,7 @@ describe('plan aggregation strategy', () => {
       objective: { type: 'Plain' },
     },
   ])('passes $want.type with its local objective', ({ strategy, want, objective }) => {
-    const plan = planOf({ aggregation: { strategy } })
+    const plan = buildPlan({ aggregation: { strategy } })
     expect(readStrategyConfiguration(JSON.parse(plan.strategy))).toEqual(want)
     expect(plan.training.objective).toEqual(objective)
   })
@@ -61,7 +61,7 @@ it.each([
   { spec: { lateUpdates: 'Carry' }, want: LateUpdates.CARRY },
   { spec: { lateUpdates: 'Discount' }, want: LateUpdates.DISCOUNT },
 ])('maps the lateUpdates setting of $spec to $want', ({ spec, want }) => {
-  const { lateUpdates } = campaignPlan(aSight({ campaign: aCampaign(spec) }), {
+  const { lateUpdates } = buildCampaignPlan(anObservation({ campaign: aCampaign(spec) }), {
     round: undefined,
     nodes: [],
     tiers: [],
@@ -81,7 +81,7 @@ describe('plan transfer settings', () => {
       want: { codec: { type: 'TopK', fraction: 0.1 }, errorFeedback: true },
     },
   ])('encodes updates as $want.codec.type', ({ upload, want }) => {
-    const plan = planOf({ transfer: { upload } })
+    const plan = buildPlan({ transfer: { upload } })
     expect(readTransferConfiguration(JSON.parse(plan.transfer)).upload).toEqual(want)
   })
 })
@@ -94,16 +94,16 @@ describe('plan personalization', () => {
     },
     { personalization: { type: 'Ditto', ditto: { lambda: 0.1 } }, want: { type: 'Ditto', lambda: 0.1 } },
   ])('passes $want.type with its parameters', ({ personalization, want }) => {
-    const plan = planOf({ personalization })
+    const plan = buildPlan({ personalization })
     expect(Personalization.parse(JSON.parse(plan.personalization ?? ''))).toEqual(want)
   })
 
   it('is omitted when the manifest does not set it', () => {
-    expect(planOf({}).personalization).toBeUndefined()
+    expect(buildPlan({}).personalization).toBeUndefined()
   })
 
   it("keeps the strategy's objective for the global model", () => {
-    const plan = planOf({
+    const plan = buildPlan({
       aggregation: { strategy: { type: 'FedDyn', fedDyn: { alpha: 0.2 } } },
       personalization: { type: 'Ditto', ditto: { lambda: 0.1 } },
     })
@@ -120,7 +120,7 @@ describe('plan learning rate schedule', () => {
     },
     { schedule: { type: 'Cosine' }, want: { type: 'Cosine', warmupRounds: 0, minimumFactor: 0 } },
   ])('passes $want.type with its parameters', ({ schedule, want }) => {
-    const plan = planOf({ training: { ...regression, schedule } })
+    const plan = buildPlan({ training: { ...regression, schedule } })
     expect(LearningRateSchedule.parse(JSON.parse(plan.schedule))).toEqual(want)
   })
 })
@@ -165,12 +165,16 @@ describe('plan training configuration', () => {
     { name: 'the thread count', training: { threads: 4 }, want: { threads: 4 } },
     { name: 'the batch size', training: { batchSize: 7 }, want: { batchSize: 7 } },
   ])('includes $name', ({ training, want }) => {
-    expect(planOf({ training: { ...regression, ...training } }).training).toMatchObject(want)
+    expect(buildPlan({ training: { ...regression, ...training } }).training).toMatchObject(want)
   })
 
   it('omits the thread count when it is 1, as older releases did', () => {
     const campaign = aCampaign({ training: { ...regression, threads: 1 } })
-    const { training } = campaignPlan(aSight({ campaign }), { round: undefined, nodes: [], tiers: [] })
+    const { training } = buildCampaignPlan(anObservation({ campaign }), {
+      round: undefined,
+      nodes: [],
+      tiers: [],
+    })
     expect(training?.training).not.toContain('threads')
   })
 })

@@ -1,6 +1,6 @@
 // Builds the campaign plan for the hub. The plan is deterministic, so resending it is idempotent.
 import type { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { flat } from '#crds/members.ts'
+import { flattenUnion } from '#crds/members.ts'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import type {
   CampaignPlan,
@@ -11,9 +11,9 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { HoldoutSplit, LateUpdates } from '#federation/wire/generated/tributary.ts'
 import { parseQuantity } from '#crds/quantity.ts'
-import { localObjectiveOf } from '#federation/aggregation/strategies.ts'
+import { getLocalObjective } from '#federation/aggregation/strategies.ts'
 import type { Observation } from './decision.ts'
-import { podName } from './participants.ts'
+import { getPodName } from './participants.ts'
 
 export interface PlanParts {
   round: RoundPlan | undefined
@@ -27,15 +27,15 @@ export interface PlanParts {
   controllersStay?: boolean
 }
 
-export function campaignPlan(seen: Observation, parts: PlanParts): CampaignPlan {
-  const { campaign } = seen
+export function buildCampaignPlan(observed: Observation, parts: PlanParts): CampaignPlan {
+  const { campaign } = observed
   return {
     uid: campaign.uid,
     namespace: campaign.namespace,
     name: campaign.name,
-    modelUid: seen.model?.uid ?? '',
-    training: { ...trainingPlan(campaign.spec), ...surveyPlan(seen) },
-    participants: parts.nodes.map((node) => ({ node, pod: podName(campaign, node) })),
+    modelUid: observed.model?.uid ?? '',
+    training: { ...buildTrainingPlan(campaign.spec), ...buildSurveyPlan(observed) },
+    participants: parts.nodes.map((node) => ({ node, pod: getPodName(campaign, node) })),
     round: parts.round,
     finished: parts.finished !== undefined,
     finishedReason: parts.finished ?? '',
@@ -53,14 +53,14 @@ const LATE_UPDATES = {
 } as const satisfies Record<FederatedRoundSpec['lateUpdates'], LateUpdates>
 
 /** Rebuilds the plan of a round that the hub is already running, with its original participants. */
-export function planOfRunning(seen: Observation, round: RoundState, pool: number): RoundPlan {
+export function rebuildRoundPlan(observed: Observation, round: RoundState, pool: number): RoundPlan {
   return {
     round: round.round,
     attempt: round.attempt,
     participants: round.participants,
     minimumUpdates: round.minimumUpdates,
-    deadlineSeconds: seen.campaign.spec.completion.deadlineSeconds,
-    rounds: seen.campaign.spec.rounds,
+    deadlineSeconds: observed.campaign.spec.completion.deadlineSeconds,
+    rounds: observed.campaign.spec.rounds,
     population: Math.max(pool, round.participants.length),
   }
 }
@@ -71,18 +71,18 @@ export function isBuffered({ aggregation }: FederatedRoundSpec): boolean {
 }
 
 /** Omitted unless needed, so that the plan stays identical to that of older releases. */
-function surveyPlan({ model, campaign }: Observation): Pick<TrainingPlan, 'survey'> {
+function buildSurveyPlan({ model, campaign }: Observation): Pick<TrainingPlan, 'survey'> {
   const { training, survey } = campaign.spec
-  const wanted = model?.survey ?? { columns: 0, classes: 0 }
-  if (wanted.columns === 0 && training.classWeights !== 'Balanced') return {}
-  return { survey: { minimumSamples: survey.minSamples, ...wanted } }
+  const shape = model?.survey ?? { columns: 0, classes: 0 }
+  if (shape.columns === 0 && training.classWeights !== 'Balanced') return {}
+  return { survey: { minimumSamples: survey.minSamples, ...shape } }
 }
 
-function trainingPlan(spec: FederatedRoundSpec): TrainingPlan {
+function buildTrainingPlan(spec: FederatedRoundSpec): TrainingPlan {
   const { optimizer, epochs, seed, schedule } = spec.training
   const { upload, download } = spec.transfer
   return {
-    training: JSON.stringify(trainingConfiguration(spec)),
+    training: JSON.stringify(buildTrainingConfig(spec)),
     local: {
       epochs,
       learningRate: optimizer.learningRate,
@@ -90,25 +90,25 @@ function trainingPlan(spec: FederatedRoundSpec): TrainingPlan {
       holdoutFraction: spec.evaluation.holdoutFraction,
       holdoutSplit: spec.evaluation.split === 'Tail' ? HoldoutSplit.TAIL : HoldoutSplit.RANDOM,
     },
-    schedule: JSON.stringify({ ...flat(schedule), warmupRounds: schedule.warmupRounds }),
-    strategy: JSON.stringify(flat(spec.aggregation.strategy)),
-    transfer: JSON.stringify({ upload: { ...upload, codec: flat(upload.codec) }, download }),
-    ...(spec.personalization && { personalization: JSON.stringify(flat(spec.personalization)) }),
+    schedule: JSON.stringify({ ...flattenUnion(schedule), warmupRounds: schedule.warmupRounds }),
+    strategy: JSON.stringify(flattenUnion(spec.aggregation.strategy)),
+    transfer: JSON.stringify({ upload: { ...upload, codec: flattenUnion(upload.codec) }, download }),
+    ...(spec.personalization && { personalization: JSON.stringify(flattenUnion(spec.personalization)) }),
   }
 }
 
 /** Converts the spec to the compiler's training configuration, which has the same defaults. */
-export function trainingConfiguration({ training, aggregation }: FederatedRoundSpec): object {
+export function buildTrainingConfig({ training, aggregation }: FederatedRoundSpec): object {
   const { loss, optimizer, batchSize, threads, gradientClipping, output, frozenParameters } = training
   const isBalanced = training.classWeights === 'Balanced'
   const memoryLimit = parseQuantity(training.memoryLimit)
   return {
-    loss: flat(loss),
-    optimizer: flat(optimizer),
+    loss: flattenUnion(loss),
+    optimizer: flattenUnion(optimizer),
     batchSize,
     // Omitted for one thread, so that the plan stays identical to that of older releases.
     ...(threads > 1 && { threads }),
-    objective: localObjectiveOf(readStrategyConfiguration(flat(aggregation.strategy))),
+    objective: getLocalObjective(readStrategyConfiguration(flattenUnion(aggregation.strategy))),
     ...(isBalanced && { classWeights: 'Balanced' }),
     ...(gradientClipping && { gradientClipping }),
     ...(output !== undefined && { output }),

@@ -1,13 +1,13 @@
 // Tests the training pod manifest: offline tolerations, volumes, security context and environment.
 import { describe, expect, it } from 'vitest'
 import type { Pod } from '#operator/kube/resources.ts'
-import { aNode, aProfile, aCampaign, aSight } from '#operator/testing/builders.ts'
-import { smallPod } from '#operator/views.ts'
+import { aNode, aProfile, aCampaign, anObservation } from '#operator/testing/builders.ts'
+import { trimPod } from '#operator/views.ts'
 import { decide } from './decide.ts'
 import type { TrainingPod } from './decision.ts'
-import { candidates } from './participants.ts'
-import { trainingPod } from './pod.ts'
-import { madeOf, wouldBeMadeOf } from './profile-part.ts'
+import { findCandidates } from './participants.ts'
+import { buildTrainingPod } from './pod.ts'
+import { actualConfigKey, desiredConfigKey } from './profile-part.ts'
 
 const SETTINGS = {
   image: 'edge-agent:1',
@@ -22,25 +22,25 @@ const POD: TrainingPod = {
   dataset: { hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] },
 }
 
-function podOf(spec: object = {}, changes: Partial<TrainingPod> = {}) {
-  const { spec: pod } = trainingPod(aCampaign(spec), { ...POD, ...changes }, SETTINGS)
+function buildPodSpec(spec: object = {}, changes: Partial<TrainingPod> = {}) {
+  const { spec: pod } = buildTrainingPod(aCampaign(spec), { ...POD, ...changes }, SETTINGS)
   if (!pod) throw new Error('unreachable: a pod has a spec')
   return pod
 }
 
-function environmentOf(changes: Partial<TrainingPod>): Record<string, string | undefined> {
-  const [container] = podOf({}, changes).containers ?? []
+function getEnv(changes: Partial<TrainingPod>): Record<string, string | undefined> {
+  const [container] = buildPodSpec({}, changes).containers ?? []
   const entries = (container?.env ?? []).map(({ name = '', value }) => [name, value] as const)
   return Object.fromEntries(entries)
 }
 
 it('sets HTTPS_PROXY only if a proxy is configured', () => {
-  const proxiesOf = (proxy?: string) => {
-    const { spec } = trainingPod(aCampaign(), POD, { ...SETTINGS, proxy })
+  const getProxyEnv = (proxy?: string) => {
+    const { spec } = buildTrainingPod(aCampaign(), POD, { ...SETTINGS, proxy })
     return spec?.containers?.[0]?.env?.filter(({ name }) => name === 'HTTPS_PROXY')
   }
-  expect(proxiesOf('http://site:3128')).toEqual([{ name: 'HTTPS_PROXY', value: 'http://site:3128' }])
-  expect([proxiesOf(''), proxiesOf()]).toEqual([[], []])
+  expect(getProxyEnv('http://site:3128')).toEqual([{ name: 'HTTPS_PROXY', value: 'http://site:3128' }])
+  expect([getProxyEnv(''), getProxyEnv()]).toEqual([[], []])
 })
 
 describe('training pod on an unreachable node', () => {
@@ -48,7 +48,7 @@ describe('training pod on an unreachable node', () => {
     { spec: {}, seconds: 86_400 },
     { spec: { maxOfflineSeconds: 600 }, seconds: 600 },
   ])('is evicted after $seconds s', ({ spec, seconds }) => {
-    const kept = (podOf(spec).tolerations ?? []).filter(({ effect }) => effect === 'NoExecute')
+    const kept = (buildPodSpec(spec).tolerations ?? []).filter(({ effect }) => effect === 'NoExecute')
     expect(kept).toEqual(
       ['node.kubernetes.io/unreachable', 'node.kubernetes.io/not-ready'].map((key) => ({
         key,
@@ -63,7 +63,7 @@ describe('training pod on an unreachable node', () => {
     { name: 'at least a week', maxOfflineSeconds: 60, want: 604_800 },
     { name: 'a day longer than maxOfflineSeconds', maxOfflineSeconds: 604_800, want: 691_200 },
   ])('has a token that is valid for $name', ({ maxOfflineSeconds, want }) => {
-    const token = podOf({ maxOfflineSeconds }).volumes?.find(({ name }) => name === 'token')
+    const token = buildPodSpec({ maxOfflineSeconds }).volumes?.find(({ name }) => name === 'token')
     expect(token?.projected?.sources?.[0]?.serviceAccountToken?.expirationSeconds).toBe(want)
     // The kubelet renews a token after 80% of its lifetime or after a day, whichever comes first.
     expect(Math.max(want / 5, want - 86_400)).toBeGreaterThanOrEqual(maxOfflineSeconds)
@@ -71,13 +71,13 @@ describe('training pod on an unreachable node', () => {
 })
 
 describe('training pod storage', () => {
-  const { volumes, initContainers, containers, securityContext } = podOf()
+  const { volumes, initContainers, containers, securityContext } = buildPodSpec()
 
   it('keeps log output out of the pod status', () => {
     // The other policy copies the log tail into the pod status if a container fails without a termination message.
-    expect(podOf().containers?.map(({ terminationMessagePolicy }) => terminationMessagePolicy)).toEqual([
-      'File',
-    ])
+    expect(
+      buildPodSpec().containers?.map(({ terminationMessagePolicy }) => terminationMessagePolicy),
+    ).toEqual(['File'])
   })
 
   it('mounts a campaign directory on the host that outlives the pod', () => {
@@ -105,7 +105,7 @@ describe('training pod storage', () => {
 
   it('passes the UIDs of deleted campaigns to the init container for cleanup', () => {
     const settings = { ...SETTINGS, deletedCampaigns: ['uid-1', 'uid-2'] }
-    const [preparation] = trainingPod(aCampaign(), POD, settings).spec?.initContainers ?? []
+    const [preparation] = buildTrainingPod(aCampaign(), POD, settings).spec?.initContainers ?? []
     expect(preparation?.env).toContainEqual({ name: 'TRIBUTARY_DELETED_CAMPAIGNS', value: 'uid-1,uid-2' })
     expect(initContainers?.[0]?.env?.map(({ name }) => name)).toEqual(['TRIBUTARY_CAMPAIGN'])
   })
@@ -124,13 +124,13 @@ describe('training pod storage', () => {
 
 describe('training pod priority', () => {
   it.each([{ priorityClassName: 'batch' }, {}])('uses the priorityClassName of template %j', (template) => {
-    expect(podOf({ template }).priorityClassName).toBe(template.priorityClassName)
+    expect(buildPodSpec({ template }).priorityClassName).toBe(template.priorityClassName)
   })
 })
 
 describe('training pod runtime', () => {
   it.each([{ runtimeClassName: 'nvidia' }, {}])('uses the runtimeClassName of template %j', (template) => {
-    expect(podOf({ template }).runtimeClassName).toBe(template.runtimeClassName)
+    expect(buildPodSpec({ template }).runtimeClassName).toBe(template.runtimeClassName)
   })
 })
 
@@ -138,42 +138,42 @@ describe('training pod environment', () => {
   it.each([{}, { bytesPerSecond: 250_000 }])(
     'yields a config key that changes with the profile: %j',
     (rate) => {
-      const made = madeOf(smallPod(trainingPod(aCampaign(), { ...POD, ...rate }, SETTINGS) as Pod))
-      expect(made).toBe(wouldBeMadeOf({ ...POD, ...rate }))
+      const actualKey = actualConfigKey(
+        trimPod(buildTrainingPod(aCampaign(), { ...POD, ...rate }, SETTINGS) as Pod),
+      )
+      expect(actualKey).toBe(desiredConfigKey({ ...POD, ...rate }))
       const { dataset } = POD
       const others = [
         { ...POD, ...rate, bytesPerSecond: 1024 },
         { ...rate, dataset: { ...dataset, labelColumns: ['other'] } },
         { ...rate, dataset: { ...dataset, hostPath: '/srv/other/samples.csv' } },
       ]
-      for (const other of others) expect(wouldBeMadeOf(other)).not.toBe(made)
+      for (const other of others) expect(desiredConfigKey(other)).not.toBe(actualKey)
     },
   )
 
   it('includes the data set path', () => {
     // The text must match exactly: any difference would replace the pods that an older operator created.
-    expect(environmentOf({})['TRIBUTARY_DATASET']).toBe(
-      '{"labelColumns":["label"],"path":"/data/samples.csv"}',
-    )
+    expect(getEnv({})['TRIBUTARY_DATASET']).toBe('{"labelColumns":["label"],"path":"/data/samples.csv"}')
   })
 
   it('includes the file pattern, and mounts only the data set directory', () => {
     const dataset = { ...POD.dataset, hostPath: '/srv/digits', files: 'day-*.csv' }
-    expect(JSON.parse(environmentOf({ dataset })['TRIBUTARY_DATASET'] ?? '')).toEqual({
+    expect(JSON.parse(getEnv({ dataset })['TRIBUTARY_DATASET'] ?? '')).toEqual({
       labelColumns: ['label'],
       path: '/data/day-*.csv',
     })
-    const volume = podOf({}, { dataset }).volumes?.find(({ name }) => name === 'data')
+    const volume = buildPodSpec({}, { dataset }).volumes?.find(({ name }) => name === 'data')
     expect(volume?.hostPath?.path).toBe('/srv/digits')
   })
 
   it('includes the columns that the model declares', () => {
-    const [candidate] = candidates(aCampaign(), [aProfile()], [aNode('a')], {
+    const [candidate] = findCandidates(aCampaign(), [aProfile()], [aNode('a')], {
       featureColumns: ['speed', 'density'],
       labelClasses: ['free', 'jammed'],
     })
     const { dataset } = candidate!
-    expect(JSON.parse(environmentOf({ dataset })['TRIBUTARY_DATASET'] ?? '')).toMatchObject({
+    expect(JSON.parse(getEnv({ dataset })['TRIBUTARY_DATASET'] ?? '')).toMatchObject({
       labelColumns: ['label'],
       featureColumns: ['speed', 'density'],
       labelClasses: ['free', 'jammed'],
@@ -181,8 +181,8 @@ describe('training pod environment', () => {
   })
 
   it('includes the bandwidth limit only if one is set', () => {
-    expect(environmentOf({ bytesPerSecond: 125_000 })['TRIBUTARY_BYTES_PER_SECOND']).toBe('125000')
-    expect(environmentOf({})).not.toHaveProperty('TRIBUTARY_BYTES_PER_SECOND')
+    expect(getEnv({ bytesPerSecond: 125_000 })['TRIBUTARY_BYTES_PER_SECOND']).toBe('125000')
+    expect(getEnv({})).not.toHaveProperty('TRIBUTARY_BYTES_PER_SECOND')
   })
 })
 
@@ -200,13 +200,13 @@ describe('transfer.linkFraction', () => {
     'limits bandwidth $bandwidth at fraction $linkFraction to $want bytes per second',
     ({ bandwidth, linkFraction, want }) => {
       const profiles = [profile('gateway', { link: { bandwidth } })]
-      const [candidate] = candidates(limited(linkFraction), profiles, [aNode('a')])
+      const [candidate] = findCandidates(limited(linkFraction), profiles, [aNode('a')])
       expect(candidate?.bytesPerSecond).toBe(want)
     },
   )
 
   it('sets no bandwidth limit when unset', () => {
-    const [candidate] = candidates(
+    const [candidate] = findCandidates(
       aCampaign(),
       [profile('gateway', { link: { bandwidth: '1Mi' } })],
       [aNode('a')],
@@ -215,7 +215,7 @@ describe('transfer.linkFraction', () => {
   })
 
   it('makes the campaign wait with LinkUnknown if the profile declares no bandwidth', () => {
-    const decision = decide(aSight({ campaign: limited(0.2) }))
+    const decision = decide(anObservation({ campaign: limited(0.2) }))
     expect(decision.actions).toEqual([])
     expect(decision.status?.conditions).toContainEqual(
       expect.objectContaining({

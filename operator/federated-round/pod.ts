@@ -5,18 +5,18 @@ import { API_VERSION, COMPONENTS, LABELS } from '#crds/names.ts'
 import { EDGE_TOKEN_SECONDS } from '#federation/wire/names.ts'
 import {
   containerSecurity,
-  hubEnvironment,
+  buildHubEnv,
   podSecurity,
-  preparation,
-  TOKEN_FOLDER,
-  tokenVolume,
+  buildInitContainer,
+  TOKEN_DIR,
+  buildTokenVolume,
 } from '#operator/edge-pod.ts'
 import type { EdgePodSettings } from '#operator/edge-pod.ts'
 import type { FederatedRound } from '#operator/objects.ts'
 import type { Container, EnvironmentVariable, Pod, Toleration, Volume } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { TrainingPod } from './decision.ts'
-import { DATA_FOLDER, DATA_VOLUME, dataFolder, profileEnvironment } from './profile-part.ts'
+import { DATA_DIR, DATA_VOLUME, getDataDir, buildProfileEnv } from './profile-part.ts'
 
 export interface PodSettings extends EdgePodSettings {
   /** Directory on edge nodes that holds one subdirectory per campaign. */
@@ -25,15 +25,19 @@ export interface PodSettings extends EdgePodSettings {
   deletedCampaigns?: string[]
 }
 
-export const WORK_FOLDER = '/work'
-const CAMPAIGNS_FOLDER = '/campaigns'
+export const WORK_DIR = '/work'
+const CAMPAIGNS_DIR = '/campaigns'
 
-export function trainingPod(campaign: FederatedRound, pod: TrainingPod, settings: PodSettings): Applied<Pod> {
+export function buildTrainingPod(
+  campaign: FederatedRound,
+  pod: TrainingPod,
+  settings: PodSettings,
+): Applied<Pod> {
   const { tolerations, imagePullSecrets, priorityClassName, runtimeClassName } = campaign.spec.template
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: metadataOf(campaign, pod.name, COMPONENTS.training),
+    metadata: buildPodMetadata(campaign, pod.name, COMPONENTS.training),
     spec: {
       restartPolicy: 'OnFailure',
       serviceAccountName: 'default',
@@ -41,26 +45,26 @@ export function trainingPod(campaign: FederatedRound, pod: TrainingPod, settings
       enableServiceLinks: false,
       dnsPolicy: 'Default',
       terminationGracePeriodSeconds: 10,
-      affinity: onlyOn(pod.node),
-      tolerations: [...tolerations, ...stay(campaign.spec.maxOfflineSeconds)],
+      affinity: pinToNode(pod.node),
+      tolerations: [...tolerations, ...tolerateOffline(campaign.spec.maxOfflineSeconds)],
       ...(imagePullSecrets ? { imagePullSecrets } : {}),
       ...(priorityClassName === undefined ? {} : { priorityClassName }),
       ...(runtimeClassName === undefined ? {} : { runtimeClassName }),
       securityContext: podSecurity,
       initContainers: [campaignPreparation(campaign, settings)],
       containers: [
-        container(
+        buildContainer(
           campaign,
-          [...campaignEnvironment(campaign, settings), ...profileEnvironment(pod)],
+          [...buildCampaignEnv(campaign, settings), ...buildProfileEnv(pod)],
           settings,
         ),
       ],
-      volumes: volumes(campaign, dataFolder(pod), settings),
+      volumes: buildVolumes(campaign, getDataDir(pod), settings),
     },
   }
 }
 
-export function metadataOf(campaign: FederatedRound, name: string, component: string): Pod['metadata'] {
+export function buildPodMetadata(campaign: FederatedRound, name: string, component: string): Pod['metadata'] {
   const owner = { apiVersion: API_VERSION, kind: 'FederatedRound', name: campaign.name, uid: campaign.uid }
   return {
     name,
@@ -74,7 +78,11 @@ export function metadataOf(campaign: FederatedRound, name: string, component: st
   }
 }
 
-function container(campaign: FederatedRound, env: EnvironmentVariable[], settings: PodSettings): Container {
+function buildContainer(
+  campaign: FederatedRound,
+  env: EnvironmentVariable[],
+  settings: PodSettings,
+): Container {
   return {
     name: 'train',
     image: settings.image,
@@ -86,9 +94,9 @@ function container(campaign: FederatedRound, env: EnvironmentVariable[], setting
     terminationMessagePolicy: 'File',
     securityContext: containerSecurity,
     volumeMounts: [
-      { name: 'token', mountPath: TOKEN_FOLDER, readOnly: true },
-      { name: DATA_VOLUME, mountPath: DATA_FOLDER, readOnly: true },
-      { name: 'work', mountPath: WORK_FOLDER },
+      { name: 'token', mountPath: TOKEN_DIR, readOnly: true },
+      { name: DATA_VOLUME, mountPath: DATA_DIR, readOnly: true },
+      { name: 'work', mountPath: WORK_DIR },
     ],
   }
 }
@@ -96,32 +104,32 @@ function container(campaign: FederatedRound, env: EnvironmentVariable[], setting
 /** Prepares the campaign directory and removes those of deleted campaigns. Does not mount the data set. */
 export function campaignPreparation(campaign: FederatedRound, settings: PodSettings): Container {
   const { deletedCampaigns: deleted = [] } = settings
-  return preparation(settings, {
+  return buildInitContainer(settings, {
     env: [
       campaignVariable(campaign),
       ...(deleted.length === 0 ? [] : [{ name: 'TRIBUTARY_DELETED_CAMPAIGNS', value: deleted.join(',') }]),
     ],
     resources: campaign.spec.template.resources,
-    volumeMounts: [{ name: 'campaigns', mountPath: CAMPAIGNS_FOLDER }],
+    volumeMounts: [{ name: 'campaigns', mountPath: CAMPAIGNS_DIR }],
   })
 }
 
 export function campaignToken({ spec }: FederatedRound): Volume {
-  return tokenVolume(tokenSeconds(spec.maxOfflineSeconds))
+  return buildTokenVolume(getTokenSeconds(spec.maxOfflineSeconds))
 }
 
-function volumes(campaign: FederatedRound, folder: string, { campaignsFolder }: PodSettings): Volume[] {
+function buildVolumes(campaign: FederatedRound, dataDir: string, { campaignsFolder }: PodSettings): Volume[] {
   return [
     campaignToken(campaign),
     // With DirectoryOrCreate a missing directory yields DatasetUnreadable instead of a pod stuck in ContainerCreating.
-    { name: DATA_VOLUME, hostPath: { path: folder, type: 'DirectoryOrCreate' } },
+    { name: DATA_VOLUME, hostPath: { path: dataDir, type: 'DirectoryOrCreate' } },
     { name: 'campaigns', hostPath: { path: campaignsFolder, type: 'DirectoryOrCreate' } },
     { name: 'work', hostPath: { path: `${campaignsFolder}/${campaign.uid}`, type: 'DirectoryOrCreate' } },
   ]
 }
 
 /** Tolerates an unreachable or not-ready node for the given time, or indefinitely if omitted. */
-export const stay = (tolerationSeconds?: number): Toleration[] =>
+export const tolerateOffline = (tolerationSeconds?: number): Toleration[] =>
   ['node.kubernetes.io/unreachable', 'node.kubernetes.io/not-ready'].map((key) => ({
     key,
     operator: 'Exists',
@@ -130,11 +138,11 @@ export const stay = (tolerationSeconds?: number): Toleration[] =>
   }))
 
 /** The kubelet renews tokens at least daily, so one extra day keeps the token valid for maxOfflineSeconds offline. */
-function tokenSeconds(maxOfflineSeconds: number): number {
+function getTokenSeconds(maxOfflineSeconds: number): number {
   return Math.max(EDGE_TOKEN_SECONDS, maxOfflineSeconds + 86_400)
 }
 
-export function onlyOn(node: string): object {
+export function pinToNode(node: string): object {
   return {
     nodeAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution: {
@@ -148,6 +156,6 @@ const campaignVariable = ({ uid }: FederatedRound): EnvironmentVariable => ({
   ...{ name: 'TRIBUTARY_CAMPAIGN', value: uid },
 })
 
-export function campaignEnvironment(campaign: FederatedRound, settings: PodSettings): EnvironmentVariable[] {
-  return hubEnvironment(campaignVariable(campaign), settings)
+export function buildCampaignEnv(campaign: FederatedRound, settings: PodSettings): EnvironmentVariable[] {
+  return buildHubEnv(campaignVariable(campaign), settings)
 }

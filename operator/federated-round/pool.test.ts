@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
-import { aCampaign, aNode, aPod, aProfile, aSight } from '#operator/testing/builders.ts'
+import { aCampaign, aNode, aPod, aProfile, anObservation } from '#operator/testing/builders.ts'
 import type { Observation } from './decision.ts'
-import { hinderedOf, poolOf, usableOf } from './pool.ts'
+import { getBlockedNodes, getPool, getUsableNodes } from './pool.ts'
 
-const first = aSight({
+const first = anObservation({
   nodes: [aNode('c'), aNode('b', { ready: 'False' }), aNode('x', { labels: {} }), aNode('a')],
 })
 
 describe('candidate pool', () => {
   it('sorts matching nodes and splits them into usable and blocked', () => {
-    const names = [poolOf(first), usableOf(first), hinderedOf(first)].map((pool) =>
+    const names = [getPool(first), getUsableNodes(first), getBlockedNodes(first)].map((pool) =>
       pool.map(({ node }) => node.name),
     )
     expect(names).toEqual([['a', 'b', 'c'], ['a', 'c'], ['b']])
@@ -26,7 +26,7 @@ describe('candidate pool', () => {
     { name: 'a profile changes', change: { profiles: [aProfile()] }, isSame: false },
     { name: 'the spec changes', change: { campaign: aCampaign() }, isSame: false },
   ])('reuses the cached pool ($isSame) when $name', ({ change, isSame }) => {
-    const before = poolOf(first)
-    expect(poolOf({ ...first, ...change }) === before).toBe(isSame)
+    const before = getPool(first)
+    expect(getPool({ ...first, ...change }) === before).toBe(isSame)
   })
 })

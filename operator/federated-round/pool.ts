@@ -2,41 +2,43 @@
 // lists, and the pool is reused across reconciles until nodes, profiles or specs change.
 import type { NodeView } from '#operator/objects.ts'
 import { nodesByName } from '#operator/nodes.ts'
-import { once, whileSame } from '#operator/once.ts'
+import { memoize, memoizeLast } from '#operator/once.ts'
 import type { Observation } from './decision.ts'
-import { candidates } from './participants.ts'
+import { findCandidates } from './participants.ts'
 import type { Candidate } from './participants.ts'
-import { obstaclesIn } from './usable.ts'
+import { getBlockerFinder } from './usable.ts'
 
-const keepPool = whileSame<readonly Candidate[]>()
+const cachePool = memoizeLast<readonly Candidate[]>()
 
 /** Returns the campaign's candidates, sorted by name. */
-export const poolOf = once(({ campaign, profiles, nodes, model }: Observation): readonly Candidate[] => {
+export const getPool = memoize(({ campaign, profiles, nodes, model }: Observation): readonly Candidate[] => {
   const inputs = [nodes, model?.data, ...profiles.flatMap(({ name, spec }) => [name, spec])]
-  return keepPool(campaign.spec, inputs, () => candidates(campaign, profiles, nodes, model?.data))
+  return cachePool(campaign.spec, inputs, () => findCandidates(campaign, profiles, nodes, model?.data))
 })
 
-const byName = once((pool: readonly Candidate[]) => new Map(pool.map((each) => [each.node.name, each])))
+const indexByName = memoize(
+  (pool: readonly Candidate[]) => new Map(pool.map((each) => [each.node.name, each])),
+)
 
-export function poolByName(seen: Observation): ReadonlyMap<string, Candidate> {
-  return byName(poolOf(seen))
+export function getPoolByName(observed: Observation): ReadonlyMap<string, Candidate> {
+  return indexByName(getPool(observed))
 }
 
 /** Looks up any node in the cluster, not only candidates. */
-export function nodeNamed({ nodes }: Pick<Observation, 'nodes'>, name: string): NodeView | undefined {
+export function findNode({ nodes }: Pick<Observation, 'nodes'>, name: string): NodeView | undefined {
   return nodesByName(nodes).get(name)
 }
 
-const judge = once((seen: Observation) => {
-  const obstacleTo = obstaclesIn(seen)
-  return Object.groupBy(poolOf(seen), ({ node }) => (obstacleTo(node) ? 'hindered' : 'usable'))
+const partitionPool = memoize((observed: Observation) => {
+  const findBlocker = getBlockerFinder(observed)
+  return Object.groupBy(getPool(observed), ({ node }) => (findBlocker(node) ? 'hindered' : 'usable'))
 })
 
-export function usableOf(seen: Observation): readonly Candidate[] {
-  return judge(seen).usable ?? []
+export function getUsableNodes(observed: Observation): readonly Candidate[] {
+  return partitionPool(observed).usable ?? []
 }
 
 /** Returns the candidates that cannot train. */
-export function hinderedOf(seen: Observation): readonly Candidate[] {
-  return judge(seen).hindered ?? []
+export function getBlockedNodes(observed: Observation): readonly Candidate[] {
+  return partitionPool(observed).hindered ?? []
 }

@@ -1,6 +1,6 @@
 // Wires the FederatedRound's observe, decide, act and event steps into the shared reconcile loop.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
-import { keyOf } from '#operator/kube/types.ts'
+import { toKey } from '#operator/kube/types.ts'
 import type { Reconciler } from '#operator/reconcile.ts'
 import { federatedRounds } from '#operator/resources.ts'
 import { act } from './act.ts'
@@ -9,8 +9,8 @@ import { decide } from './decide.ts'
 import type { Action, Observation } from './decision.ts'
 import { observe } from './observe.ts'
 import type { Sources } from './observe.ts'
-import { createdPod, RejectedPods } from './rejected-pods.ts'
-import { transitions } from './transitions.ts'
+import { getCreatedPodName, RejectedPods } from './rejected-pods.ts'
+import { deriveEvents } from './transitions.ts'
 
 export function federatedRoundReconciler(
   sources: Sources,
@@ -20,19 +20,19 @@ export function federatedRoundReconciler(
   return {
     type: federatedRounds,
     observe: async (ref) => {
-      const seen = await observe(sources, ref)
-      const isOver = !seen || ['Completed', 'Failed'].includes(seen.campaign.status?.phase ?? '')
-      if (isOver) rejected.forget(keyOf(ref))
-      return seen && { ...seen, rejectedPods: rejected.get(keyOf(ref)) }
+      const observed = await observe(sources, ref)
+      const isOver = !observed || ['Completed', 'Failed'].includes(observed.campaign.status?.phase ?? '')
+      if (isOver) rejected.forget(toKey(ref))
+      return observed && { ...observed, rejectedPods: rejected.get(toKey(ref)) }
     },
-    subject: (seen) => seen.campaign,
+    subject: (observed) => observed.campaign,
     decide,
-    transitions,
-    act: (action, seen) => {
-      const acting = act(context, action, seen)
-      const pod = createdPod(action)
+    transitions: deriveEvents,
+    act: (action, observed) => {
+      const acting = act(context, action, observed)
+      const pod = getCreatedPodName(action)
       if (pod === undefined) return acting
-      return rejected.track({ campaign: keyOf(seen.campaign), pod, now: seen.now }, acting)
+      return rejected.track({ campaign: toKey(observed.campaign), pod, now: observed.now }, acting)
     },
     // If the API server rejects one node's pod (quota, Pod Security), the other nodes still train.
     isIndependent: ({ kind }) => ['createPod', 'createEdgeController', 'deletePod'].includes(kind),

@@ -2,10 +2,10 @@
 // and, once complete, its result. It is derived from the status alone, so it can be rewritten if the hub loses it.
 import { z } from 'zod'
 import { FederatedRoundStatus } from '#crds/federated-round.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import type { CampaignIdentity } from '#federation/wire/generated/tributary.ts'
 import type { FederatedRound } from '#operator/objects.ts'
-import { once } from '#operator/once.ts'
+import { memoize } from '#operator/once.ts'
 import { toSortedJson } from '#operator/sorted-json.ts'
 
 /** Excludes fields that list nodes or grow with the data, because records have a size limit. */
@@ -20,8 +20,8 @@ const CampaignRecord = z.object({ uid: z.string(), result: Result.catch({}).opti
 export type CampaignRecord = z.output<typeof CampaignRecord>
 
 /** Excludes `suspend`, which users toggle and which does not affect what is trained. */
-const digestSpec = once((spec: FederatedRound['spec']): string =>
-  digestOf(Buffer.from(toSortedJson({ ...spec, suspend: undefined }))),
+const digestSpec = memoize((spec: FederatedRound['spec']): string =>
+  computeDigest(Buffer.from(toSortedJson({ ...spec, suspend: undefined }))),
 )
 
 export function identifyCampaign({ namespace, name, spec }: FederatedRound): CampaignIdentity {

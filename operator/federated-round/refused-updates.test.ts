@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest'
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { Conflict } from '#federation/wire/generated/tributary.ts'
-import { aHubState, aRoundState, aSight } from '#operator/testing/builders.ts'
+import { aHubState, aRoundState, anObservation } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
-import { transitions } from './transitions.ts'
+import { deriveEvents } from './transitions.ts'
 
 const digest = (of: string): string => `sha256:${of.repeat(64)}`
 const conflict = (node: string, roundNumber = 1): Conflict => ({
@@ -12,13 +12,13 @@ const conflict = (node: string, roundNumber = 1): Conflict => ({
 })
 
 function statusWith(...conflicts: Conflict[]): FederatedRoundStatus {
-  const { status } = decide(aSight({ hub: aHubState({ current: aRoundState(), conflicts }) }))
+  const { status } = decide(anObservation({ hub: aHubState({ current: aRoundState(), conflicts }) }))
   if (!status) throw new Error('unreachable: a round that is not deleted has a status')
   return status
 }
 
-const eventsOf = (before: FederatedRoundStatus, after: FederatedRoundStatus): string[] =>
-  transitions(before, after).flatMap(({ type, reason, note }) =>
+const listConflictEvents = (before: FederatedRoundStatus, after: FederatedRoundStatus): string[] =>
+  deriveEvents(before, after).flatMap(({ type, reason, note }) =>
     reason === 'OtherBytesRefused' ? [`${type} ${note}`] : [],
   )
 
@@ -27,11 +27,11 @@ it('reports a conflicting update with both digests, once per node and round', ()
   const later = statusWith(conflict('y'), conflict('x', 2), conflict('x'))
   expect(none.refusedUpdates).toBeUndefined()
   expect(first.refusedUpdates).toEqual([conflict('x')])
-  expect(eventsOf(none, first)).toEqual([
+  expect(listConflictEvents(none, first)).toEqual([
     `Warning x: update for round 1 was already accepted with ${digest('a')}; rejected ${digest('b')}`,
   ])
-  expect(eventsOf(first, first)).toEqual([])
-  expect(eventsOf(first, later).map((note) => note.slice(0, 31))).toEqual([
+  expect(listConflictEvents(first, first)).toEqual([])
+  expect(listConflictEvents(first, later).map((note) => note.slice(0, 31))).toEqual([
     'Warning y: update for round 1 w',
     'Warning x: update for round 2 w',
   ])

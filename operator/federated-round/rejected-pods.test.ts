@@ -1,26 +1,35 @@
 import { describe, expect, it } from 'vitest'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { ApiError } from '#operator/kube/errors.ts'
-import { aCampaign, aHubState, aNode, aPod, aRoundState, aSight, T0 } from '#operator/testing/builders.ts'
+import {
+  aCampaign,
+  aHubState,
+  aNode,
+  aPod,
+  aRoundState,
+  anObservation,
+  T0,
+} from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 import type { Observation } from './decision.ts'
-import { createdPod, RejectedPods } from './rejected-pods.ts'
+import { getCreatedPodName, RejectedPods } from './rejected-pods.ts'
 
-const ready = (seen: Observation) => decide(seen).status?.conditions?.find(({ type }) => type === 'Ready')
+const ready = (observed: Observation) =>
+  decide(observed).status?.conditions?.find(({ type }) => type === 'Ready')
 
 /** Returns the next observation, after every pod creation was rejected. */
-function rejectAll(seen: Observation): Observation {
-  const names = decide(seen).actions.flatMap((action) => createdPod(action) ?? [])
+function rejectAll(observed: Observation): Observation {
+  const names = decide(observed).actions.flatMap((action) => getCreatedPodName(action) ?? [])
   return {
-    ...seen,
+    ...observed,
     rejectedPods: new Map(names.map((name) => [name, { message: 'exceeded quota', atMs: 0 }])),
   }
 }
 
 describe('campaign with rejected pods', () => {
-  const open = aSight({ hub: aHubState({ current: aRoundState() }), pods: [aPod('a')] })
+  const open = anObservation({ hub: aHubState({ current: aRoundState() }), pods: [aPod('a')] })
   const campaign = aCampaign({}, { status: decide(rejectAll(open)).status })
-  const short = (attempt: number) =>
+  const belowQuorum = (attempt: number) =>
     aHubState({ current: aRoundState({ phase: Phase.SHORT, attempt, closedUnixMs: T0 + 9000 }) })
   const all = ['a', 'b', 'c'].map((node) => aPod(node))
   const zoned = {
@@ -36,15 +45,19 @@ describe('campaign with rejected pods', () => {
       reason: 'PodsRejected',
     },
     { name: 'after a restart of the operator', seen: { ...open, campaign }, reason: 'PodsRejected' },
-    { name: 'between two attempts', seen: { ...open, campaign, hub: short(1) }, reason: 'PodsRejected' },
+    {
+      name: 'between two attempts',
+      seen: { ...open, campaign, hub: belowQuorum(1) },
+      reason: 'PodsRejected',
+    },
     {
       name: 'after the last attempt',
-      seen: { ...open, campaign, hub: short(3) },
+      seen: { ...open, campaign, hub: belowQuorum(3) },
       reason: 'QuorumNotReached',
     },
-  ])("is not Ready and includes the API server's message $name", ({ seen, reason }) => {
-    expect(ready(seen)).toMatchObject({ status: 'False', reason })
-    expect(ready(seen)?.message).toContain('exceeded quota')
+  ])("is not Ready and includes the API server's message $name", ({ seen: observed, reason }) => {
+    expect(ready(observed)).toMatchObject({ status: 'False', reason })
+    expect(ready(observed)?.message).toContain('exceeded quota')
   })
 
   it('is Waiting, not Training', () => {

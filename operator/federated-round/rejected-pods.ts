@@ -4,7 +4,7 @@ import { ApiError } from '#operator/kube/errors.ts'
 import type { Action, Observation, Rejection } from './decision.ts'
 
 /** Keep a message this long: if it changed on every attempt, each status write would trigger an immediate retry. */
-const MESSAGE_KEPT_MS = 60_000
+const MESSAGE_TTL_MS = 60_000
 
 export class RejectedPods {
   /** Rejections by campaign key and pod name. */
@@ -31,7 +31,7 @@ export class RejectedPods {
       if (!isRejection(error)) throw error
       const pods = this.#campaigns.get(campaign) ?? new Map<string, Rejection>()
       this.#campaigns.set(campaign, pods)
-      const isFresh = now - (pods.get(pod)?.atMs ?? -Infinity) < MESSAGE_KEPT_MS
+      const isFresh = now - (pods.get(pod)?.atMs ?? -Infinity) < MESSAGE_TTL_MS
       if (!isFresh) pods.set(pod, { message: error.message, atMs: now })
       throw error
     }
@@ -45,22 +45,22 @@ function isRejection(error: unknown): error is ApiError {
 }
 
 /** Returns the name of the pod that the action creates, if any. */
-export function createdPod(action: Action): string | undefined {
+export function getCreatedPodName(action: Action): string | undefined {
   if (action.kind === 'createPod') return action.pod.name
   return action.kind === 'createEdgeController' ? action.edgeController.name : undefined
 }
 
 /** Returns the PodsRejected message, or undefined if no missing pod was rejected. */
-export function describeRejection(seen: Observation, actions: readonly Action[]): string | undefined {
-  const missing = actions.flatMap((action) => createdPod(action) ?? [])
+export function describeRejection(observed: Observation, actions: readonly Action[]): string | undefined {
+  const missing = actions.flatMap((action) => getCreatedPodName(action) ?? [])
   if (missing.length === 0) return undefined
-  const rejection = missing.map((pod) => seen.rejectedPods?.get(pod)).find((found) => found !== undefined)
+  const rejection = missing.map((pod) => observed.rejectedPods?.get(pod)).find((found) => found !== undefined)
   return rejection
     ? `the API server rejected the campaign's pods: ${rejection.message}`
-    : shownRejection(seen)
+    : getReportedRejection(observed)
 }
 
 /** Returns the PodsRejected message in the current status. */
-export function shownRejection({ campaign }: Observation): string | undefined {
+export function getReportedRejection({ campaign }: Observation): string | undefined {
   return campaign.status?.conditions?.find(({ reason }) => reason === 'PodsRejected')?.message
 }

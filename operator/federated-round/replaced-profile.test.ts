@@ -8,7 +8,7 @@ import {
   aPod,
   aCampaign,
   aRoundState,
-  aSight,
+  anObservation,
   aZoneStatus,
   T0,
 } from '#operator/testing/builders.ts'
@@ -20,7 +20,7 @@ const nodes = ['a', 'b', 'c'].map((name) =>
 
 const without = (profile: object, phase: Phase, tier = aZoneStatus('a')) =>
   decide(
-    aSight({
+    anObservation({
       campaign: aCampaign({ hierarchy: { type: 'Zones', zones: {} } }, { status: { tiers: [tier] } }),
       nodes,
       pods: nodes.map(({ name }) => aPod(name)),

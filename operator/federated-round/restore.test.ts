@@ -3,11 +3,11 @@ import { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
 import type { FederatedRound } from '#operator/objects.ts'
-import { aCampaign, aHubState, aRoundState, aSight, SECOND, T0 } from '#operator/testing/builders.ts'
+import { aCampaign, aHubState, aRoundState, anObservation, SECOND, T0 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
 import type { Decision, Observation } from './decision.ts'
 import { identifyCampaign, parseRecord } from './record.ts'
-import { transitions } from './transitions.ts'
+import { deriveEvents } from './transitions.ts'
 
 const done = (round: number) =>
   aRoundState({ round, phase: Phase.DONE, received: 3, metrics: { accuracy: 0.9 }, closedUnixMs: T0 })
@@ -15,19 +15,21 @@ const hubAt = (state: Partial<CampaignState>) => aHubState({ modelUid: 'uid-mode
 const recorded = (text: string) => ({ text, record: parseRecord(text) })
 const kinds = ({ actions }: Decision) => actions.map(({ kind }) => kind)
 const ready = ({ status }: Decision) => status?.conditions?.find(({ type }) => type === 'Ready')
-const recordOf = ({ actions }: Decision): string =>
+const getRecord = ({ actions }: Decision): string =>
   actions.flatMap((action) => (action.kind === 'recordCampaign' ? action.plan.completion : [])).join()
 
 const published = { publishedRound: 3, publishedVersion: 2 }
-const completed = decide(aSight({ hub: hubAt({ current: done(3), ...published }), recorded: recorded('') }))
+const completed = decide(
+  anObservation({ hub: hubAt({ current: done(3), ...published }), recorded: recorded('') }),
+)
 const inRound3 = hubAt({ current: aRoundState({ round: 3 }), history: [done(2), done(1)] })
-const running = decide(aSight({ hub: inRound3, recorded: recorded('') }))
+const running = decide(anObservation({ hub: inRound3, recorded: recorded('') }))
 
 /** The same manifest with a new UID, an hour later. */
 function restored(record: string, campaign: Partial<FederatedRound> = {}): Observation {
   const createdAt = T0 + 3600 * SECOND
   const changes = { uid: 'uid-new', createdAt, ...campaign }
-  return aSight({ now: createdAt, campaign: aCampaign({}, changes), recorded: recorded(record) })
+  return anObservation({ now: createdAt, campaign: aCampaign({}, changes), recorded: recorded(record) })
 }
 
 describe('completed campaign restored with a new UID', () => {
@@ -35,21 +37,21 @@ describe('completed campaign restored with a new UID', () => {
     { name: 'without a status', status: undefined },
     { name: 'with the status of an earlier round', status: running.status },
   ])('stays completed $name, even before its model is restored', ({ status }) => {
-    const decision = decide({ ...restored(recordOf(completed), { status }), model: undefined })
+    const decision = decide({ ...restored(getRecord(completed), { status }), model: undefined })
     expect(ready(decision)).toMatchObject({ status: 'True', reason: 'Restored' })
     const { history } = completed.status ?? {}
     const result = { phase: 'Completed', roundProgress: '3/3', metric: '0.900', modelVersion: 'v2', history }
     expect(FederatedRoundStatus.parse(decision.status)).toMatchObject(result)
     expect(decision.status).not.toHaveProperty('restarted')
     expect(kinds(decision)).toEqual(['recordCampaign'])
-    expect(transitions(status, decision.status ?? {}).map(({ reason }) => reason)).toEqual(['Restored'])
+    expect(deriveEvents(status, decision.status ?? {}).map(({ reason }) => reason)).toEqual(['Restored'])
   })
 
   it('has the same status after a second restore, and then writes nothing', () => {
-    const first = decide(restored(recordOf(completed)))
-    const second = decide(restored(recordOf(first), { uid: 'uid-third' }))
+    const first = decide(restored(getRecord(completed)))
+    const second = decide(restored(getRecord(first), { uid: 'uid-third' }))
     expect(second.status).toEqual({ ...first.status, observedUid: 'uid-third' })
-    expect(kinds(decide(restored(recordOf(first), { status: first.status })))).toEqual([])
+    expect(kinds(decide(restored(getRecord(first), { status: first.status })))).toEqual([])
   })
 
   it('stays completed if this release cannot parse its result', () => {
@@ -59,8 +61,8 @@ describe('completed campaign restored with a new UID', () => {
 })
 
 describe('completed campaign with no record in the hub', () => {
-  const { observedUid: _, ...ofRelease2 } = completed.status ?? {}
-  const campaign = aCampaign({}, { status: ofRelease2 })
+  const { observedUid: _, ...legacyStatus } = completed.status ?? {}
+  const campaign = aCampaign({}, { status: legacyStatus })
 
   it.each([
     { name: 'after an upgrade', hub: hubAt({ current: done(3), ...published }), first: [] },
@@ -71,26 +73,28 @@ describe('completed campaign with no record in the hub', () => {
       first: ['applyCampaign'],
     },
   ])('keeps its status and is recorded $name', ({ hub, first }) => {
-    const decision = decide(aSight({ campaign, hub, recorded: recorded('') }))
-    expect(decision.status).toEqual(ofRelease2)
+    const decision = decide(anObservation({ campaign, hub, recorded: recorded('') }))
+    expect(decision.status).toEqual(legacyStatus)
     expect(kinds(decision)).toEqual([...first, 'recordCampaign'])
-    expect(recordOf(decision)).toBe(recordOf(completed))
+    expect(getRecord(decision)).toBe(getRecord(completed))
   })
 
   it('sends no record to an older hub, and requeues if the hub is unreachable', () => {
-    expect(kinds(decide(aSight({ campaign })))).toEqual([])
-    const silent = decide(aSight({ campaign, hub: { kind: 'unreachable', message: 'no answer' } }))
-    expect(silent.requeueAfterMs).toBeGreaterThan(0)
+    expect(kinds(decide(anObservation({ campaign })))).toEqual([])
+    const unreachable = decide(
+      anObservation({ campaign, hub: { kind: 'unreachable', message: 'no answer' } }),
+    )
+    expect(unreachable.requeueAfterMs).toBeGreaterThan(0)
   })
 })
 
 describe('running campaign restored with a new UID', () => {
-  const { observedUid: _, ...ofRelease2 } = { ...running.status, modelVersion: 'v3' }
+  const { observedUid: _, ...legacyStatus } = { ...running.status, modelVersion: 'v3' }
 
   it.each([
-    { name: 'without a status', record: recordOf(running), status: undefined, when: 'before it completed' },
+    { name: 'without a status', record: getRecord(running), status: undefined, when: 'before it completed' },
     { name: 'with its status', record: '', status: running.status, when: 'in round 3' },
-    { name: 'with a status from release 0.2.0', record: '', status: ofRelease2, when: 'in round 3' },
+    { name: 'with a status from release 0.2.0', record: '', status: legacyStatus, when: 'in round 3' },
   ])('restarts from round 1 $name, and reports the restart once', ({ record, status, when }) => {
     const decision = decide(restored(record, { status }))
     const after = decision.status ?? {}
@@ -100,13 +104,13 @@ describe('running campaign restored with a new UID', () => {
     expect(decision.actions.find(({ kind }) => kind === 'applyCampaign')).toMatchObject({
       plan: { uid: 'uid-new', round: { round: 1 } },
     })
-    expect(transitions(status, after).map(({ reason }) => reason)).toContain('CampaignRestarted')
-    expect(decide(restored(recordOf(decision), { status: after })).status).toEqual(after)
+    expect(deriveEvents(status, after).map(({ reason }) => reason)).toContain('CampaignRestarted')
+    expect(decide(restored(getRecord(decision), { status: after })).status).toEqual(after)
   })
 })
 
 describe('running campaign whose hub was restored from a backup', () => {
-  const allDone = decide(aSight({ hub: hubAt({ current: done(3) }) }))
+  const allDone = decide(anObservation({ hub: hubAt({ current: done(3) }) }))
 
   it.each([
     { name: 'before round 1', before: running, current: undefined },
@@ -117,7 +121,7 @@ describe('running campaign whose hub was restored from a backup', () => {
     'fails, keeps its history and publishes nothing if the backup was taken $name',
     ({ before, current }) => {
       const campaign = aCampaign({ publish: 'EveryRound' }, { status: before.status })
-      const decision = decide(aSight({ campaign, hub: hubAt({ current }) }))
+      const decision = decide(anObservation({ campaign, hub: hubAt({ current }) }))
       expect(ready(decision)).toMatchObject({ status: 'False', reason: 'HubDataLost' })
       expect(decision.status).toMatchObject({ phase: 'Failed', round: 3, history: before.status?.history })
       expect(decision.actions).toMatchObject([{ kind: 'applyCampaign', plan: { finished: true } }])
@@ -126,7 +130,7 @@ describe('running campaign whose hub was restored from a backup', () => {
 
   it('continues and keeps its published version if the backup was taken in the open round', () => {
     const campaign = aCampaign({}, { status: { ...running.status, modelVersion: 'v3' } })
-    const { status } = decide(aSight({ campaign, hub: inRound3 }))
+    const { status } = decide(anObservation({ campaign, hub: inRound3 }))
     expect(status).toMatchObject({ phase: 'Training', modelVersion: 'v3' })
   })
 })

@@ -1,6 +1,6 @@
 // Detects that a FederatedRound or the hub was restored from a backup. Pure.
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import { isTrue } from '#operator/conditions.ts'
+import { isConditionTrue } from '#operator/conditions.ts'
 import type { FederatedRound } from '#operator/objects.ts'
 import type { Observation } from './decision.ts'
 import type { CampaignResult } from './record.ts'
@@ -12,16 +12,17 @@ const CLOCK_SKEW_MS = 60_000
  * An unfinished campaign restored with a new UID must restart, because the hub and the nodes store their work by UID.
  * The restored status describes the old work, so it is hidden from the decision.
  */
-export function discardRestoredProgress(seen: Observation): Observation {
-  const { campaign, recorded } = seen
+export function discardRestoredProgress(observed: Observation): Observation {
+  const { campaign, recorded } = observed
   const { status } = campaign
-  if (isTrue(status?.conditions, 'Complete') || isTrue(status?.conditions, 'Failed')) return seen
+  if (isConditionTrue(status?.conditions, 'Complete') || isConditionTrue(status?.conditions, 'Failed'))
+    return observed
   const hasPredecessor = recorded?.record !== undefined && recorded.record.uid !== campaign.uid
   const isForeign = hasForeignStatus(campaign)
-  if (!isForeign && (!hasPredecessor || status?.restarted !== undefined)) return seen
+  if (!isForeign && (!hasPredecessor || status?.restarted !== undefined)) return observed
   const when = isForeign && status?.round ? `in round ${status.round}` : 'before it completed'
   const restarted = `restored with a new UID ${when}: the campaign restarts from round 1`
-  return { ...seen, campaign: { ...campaign, status: { ...(!isForeign && status), restarted } } }
+  return { ...observed, campaign: { ...campaign, status: { ...(!isForeign && status), restarted } } }
 }
 
 function hasForeignStatus({ uid, createdAt, status }: FederatedRound): boolean {
@@ -39,11 +40,12 @@ export function describeRestored({ round, modelVersion }: CampaignResult): strin
 
 /** Describes progress that the status shows but the hub has lost. The hub persists rounds before reporting them. */
 export function findLostProgress({ hub, campaign: { status = {} } }: Observation): string | undefined {
-  const { round: begun = 0, history = [] } = status
-  if (hub.kind !== 'known' || begun === 0) return undefined
-  if (!hub.state.known) return `the hub has lost its data for this campaign, which was at round ${begun}`
+  const { round: statusRound = 0, history = [] } = status
+  if (hub.kind !== 'known' || statusRound === 0) return undefined
+  if (!hub.state.known)
+    return `the hub has lost its data for this campaign, which was at round ${statusRound}`
   const { round = 0, phase } = hub.state.current ?? {}
   const done = phase === Phase.DONE ? round : round - 1
-  if (round >= begun && history.every((shown) => shown.round <= done)) return undefined
-  return `the hub was restored to round ${round} of this campaign and has lost its progress up to round ${begun}: recreate the FederatedRound`
+  if (round >= statusRound && history.every((entry) => entry.round <= done)) return undefined
+  return `the hub was restored to round ${round} of this campaign and has lost its progress up to round ${statusRound}: recreate the FederatedRound`
 }

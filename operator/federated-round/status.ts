@@ -2,82 +2,92 @@
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import { commonStatus, isTrue, timestamp } from '#operator/conditions.ts'
-import { shownMetrics } from '#operator/shown-metrics.ts'
-import { attention, withTold } from './attention.ts'
-import { conditionFacts } from './condition-facts.ts'
+import { buildCommonStatus, isConditionTrue, formatTimestamp } from '#operator/conditions.ts'
+import { toStatusMetrics } from '#operator/shown-metrics.ts'
+import { listParticipantIssues, mergePreviousIssues } from './attention.ts'
+import { buildConditions } from './condition-facts.ts'
 import type { Observation } from './decision.ts'
-import { lastDone, publishedVersion } from './progress.ts'
+import { findLastDoneRound, getPublishedVersion } from './progress.ts'
 import { findLostProgress } from './restore.ts'
 import type { Situation } from './situation.ts'
-import { surveyStatus } from './survey-status.ts'
-import { zonesStatus } from './edge-controllers/status.ts'
+import { buildSurveyStatus } from './survey-status.ts'
+import { buildZonesStatus } from './edge-controllers/status.ts'
 import type { Placement } from './edge-controllers/placement.ts'
 
 /** Number of rounds kept in the status; the hub has the older ones. */
-const HISTORY = 10
+const MAX_HISTORY = 10
 
-export function statusOf(
-  seen: Observation,
+export function buildStatus(
+  observed: Observation,
   situation: Situation,
-  placed: Placement[],
+  placements: Placement[],
   rejection?: string,
 ): FederatedRoundStatus {
-  const { campaign, now } = seen
+  const { campaign, now } = observed
   if (situation.kind === 'ended' && hasEnded(campaign.status))
-    return asTold(campaign.status, campaign.generation)
+    return keepFinalStatus(campaign.status, campaign.generation)
   const common = {
-    ...commonStatus(campaign, conditionFacts(seen, situation, placed, rejection), now),
+    ...buildCommonStatus(campaign, buildConditions(observed, situation, placements, rejection), now),
     observedUid: campaign.uid,
-    phase: rejection !== undefined && phaseOf(situation) === 'Training' ? 'Waiting' : phaseOf(situation),
+    phase:
+      rejection !== undefined && derivePhase(situation) === 'Training' ? 'Waiting' : derivePhase(situation),
     rounds: campaign.spec.rounds,
   }
   if (situation.kind === 'ended' && situation.restored) return { ...situation.restored, ...common }
   return withoutUndefined({
-    ...(isHubMute(seen)
-      ? lastKnown(campaign.status)
-      : { ...progress(seen), ...zonesStatus(seen, placed, situation.kind === 'ended') }),
+    ...(isHubStateMissing(observed)
+      ? keepHubFields(campaign.status)
+      : {
+          ...buildProgress(observed),
+          ...buildZonesStatus(observed, placements, situation.kind === 'ended'),
+        }),
     ...common,
     restarted: campaign.status?.restarted,
-    waitingSince: waitingSince(situation, campaign.status),
-    participants: participantsOf(seen, situation),
+    waitingSince: getWaitingSince(situation, campaign.status),
+    participants: buildParticipants(observed, situation),
   })
 }
 
 /** Whether the hub is unreachable or has lost the campaign's data. */
-function isHubMute(seen: Observation): boolean {
-  return seen.hub.kind === 'unreachable' || findLostProgress(seen) !== undefined
+function isHubStateMissing(observed: Observation): boolean {
+  return observed.hub.kind === 'unreachable' || findLostProgress(observed) !== undefined
 }
 
 /** A failed campaign shows its nodes' last reports, which often explain the failure. */
-function participantsOf(seen: Observation, situation: Situation): FederatedRoundStatus['participants'] {
-  const told = seen.campaign.status?.participants
-  if (situation.kind === 'ended' && situation.outcome === 'Complete') return told
-  const found = attention(seen)
-  return isHubMute(seen) ? withTold(found, told ?? []) : found
+function buildParticipants(
+  observed: Observation,
+  situation: Situation,
+): FederatedRoundStatus['participants'] {
+  const previous = observed.campaign.status?.participants
+  if (situation.kind === 'ended' && situation.outcome === 'Complete') return previous
+  const found = listParticipantIssues(observed)
+  return isHubStateMissing(observed) ? mergePreviousIssues(found, previous ?? []) : found
 }
 
 /** The start deadline keeps running while the hub is unreachable. */
-function waitingSince(situation: Situation, told: FederatedRoundStatus | undefined): string | undefined {
-  if (situation.kind === 'hubUnreachable') return told?.waitingSince
-  return situation.kind === 'waiting' ? timestamp(situation.since) : undefined
+function getWaitingSince(
+  situation: Situation,
+  previous: FederatedRoundStatus | undefined,
+): string | undefined {
+  if (situation.kind === 'hubUnreachable') return previous?.waitingSince
+  return situation.kind === 'waiting' ? formatTimestamp(situation.since) : undefined
 }
 
 /** A finished campaign's status is final, regardless of later changes to nodes or model. */
-function asTold(status: FederatedRoundStatus, generation: number): FederatedRoundStatus {
-  const told = status.conditions ?? []
+function keepFinalStatus(status: FederatedRoundStatus, generation: number): FederatedRoundStatus {
+  const previous = status.conditions ?? []
   // Backfill Stalled for campaigns that failed under an older release.
-  const stalled = isTrue(told, 'Stalled')
+  const stalled = isConditionTrue(previous, 'Stalled')
     ? []
-    : told.filter(({ type }) => type === 'Failed' && isTrue(told, type))
-  const conditions = [...told, ...stalled.map((failure) => ({ ...failure, type: 'Stalled' }))].map(
+    : previous.filter(({ type }) => type === 'Failed' && isConditionTrue(previous, type))
+  const conditions = [...previous, ...stalled.map((failure) => ({ ...failure, type: 'Stalled' }))].map(
     (condition) => ({ ...condition, observedGeneration: generation }),
   )
   return withoutUndefined({ ...status, observedGeneration: generation, conditions })
 }
 
 function hasEnded(status: FederatedRoundStatus | undefined): status is FederatedRoundStatus {
-  return isTrue(status?.conditions, 'Complete') || isTrue(status?.conditions, 'Failed')
+  return isConditionTrue(status?.conditions, 'Complete') || isConditionTrue(status?.conditions, 'Failed')
 }
 
 const PHASES = {
@@ -88,7 +98,7 @@ const PHASES = {
 }
 
 /** Summarizes the situation as status.phase. */
-export function phaseOf(situation: Situation): string {
+export function derivePhase(situation: Situation): string {
   switch (situation.kind) {
     case 'ended':
       return situation.outcome === 'Complete' ? 'Completed' : 'Failed'
@@ -109,41 +119,41 @@ export function phaseOf(situation: Situation): string {
 }
 
 /** Keeps the last known values of the fields that come from the hub. */
-function lastKnown(status: FederatedRoundStatus | undefined): Partial<FederatedRoundStatus> {
+function keepHubFields(status: FederatedRoundStatus | undefined): Partial<FederatedRoundStatus> {
   if (!status) return {}
   const { conditions: _conditions, participants: _participants, waitingSince: _since, ...kept } = status
   return kept
 }
 
-function progress(seen: Observation): Partial<FederatedRoundStatus> {
-  if (seen.hub.kind !== 'known') return {}
-  const { current, history, baseVersion, conflicts } = seen.hub.state
-  const done = lastDone(seen)
-  const shown = current ?? done
-  const rounds = seen.campaign.spec.rounds
+function buildProgress(observed: Observation): Partial<FederatedRoundStatus> {
+  if (observed.hub.kind !== 'known') return {}
+  const { current, history, baseVersion, conflicts } = observed.hub.state
+  const done = findLastDoneRound(observed)
+  const reported = current ?? done
+  const rounds = observed.campaign.spec.rounds
   return {
-    round: shown?.round ?? 0,
-    roundProgress: `${shown?.round ?? 0}/${rounds}`,
+    round: reported?.round ?? 0,
+    roundProgress: `${reported?.round ?? 0}/${rounds}`,
     ...(baseVersion > 0 ? { baseVersion } : {}),
-    ...(shown ? currentRound(shown) : {}),
-    ...metricOf(seen, done),
-    ...modelVersionOf(seen),
-    ...surveyStatus(seen.hub.state.survey, seen.model?.data),
-    ...dataStatus(seen.hub.state),
-    ...trainedOnStatus(seen.hub.state),
-    history: summaries(current, history),
-    ...(conflicts.length > 0 && { refusedUpdates: conflicts.slice(0, HISTORY) }),
+    ...(reported ? buildRoundStatus(reported) : {}),
+    ...buildMetricStatus(observed, done),
+    ...buildVersionStatus(observed),
+    ...buildSurveyStatus(observed.hub.state.survey, observed.model?.data),
+    ...buildDataStatus(observed.hub.state),
+    ...buildTrainedOnStatus(observed.hub.state),
+    history: buildHistory(current, history),
+    ...(conflicts.length > 0 && { refusedUpdates: conflicts.slice(0, MAX_HISTORY) }),
   }
 }
 
 /** Never decreases: a published version stays in the status even if the hub has lost it. */
-function modelVersionOf(seen: Observation): Partial<FederatedRoundStatus> {
-  const shown = Number(seen.campaign.status?.modelVersion?.slice(1) ?? 0)
-  const version = Math.max(publishedVersion(seen) ?? 0, shown)
+function buildVersionStatus(observed: Observation): Partial<FederatedRoundStatus> {
+  const reported = Number(observed.campaign.status?.modelVersion?.slice(1) ?? 0)
+  const version = Math.max(getPublishedVersion(observed) ?? 0, reported)
   return version > 0 ? { modelVersion: `v${version}` } : {}
 }
 
-function dataStatus({ data }: CampaignState): Partial<FederatedRoundStatus> {
+function buildDataStatus({ data }: CampaignState): Partial<FederatedRoundStatus> {
   if (!data) return {}
   const { skipped, notes, droppingNodes, dropping, ...totals } = data
   return {
@@ -156,30 +166,33 @@ function dataStatus({ data }: CampaignState): Partial<FederatedRoundStatus> {
   }
 }
 
-function trainedOnStatus({ trainedOn }: CampaignState): Partial<FederatedRoundStatus> {
+function buildTrainedOnStatus({ trainedOn }: CampaignState): Partial<FederatedRoundStatus> {
   return trainedOn ? { trainedOn: trainedOn.groups } : {}
 }
 
-function currentRound(round: RoundState): Partial<FederatedRoundStatus> {
+function buildRoundStatus(round: RoundState): Partial<FederatedRoundStatus> {
   const isOpen = round.phase === Phase.COLLECTING || round.phase === Phase.SURVEYING
   return {
     attempt: round.attempt,
-    updates: { received: round.received, wanted: round.wanted, ...lateOf(round) },
+    updates: { received: round.received, wanted: round.wanted, ...buildLateStatus(round) },
     updatesProgress: `${round.received}/${round.wanted}`,
-    ...(isOpen && round.deadlineUnixMs > 0 ? { roundDeadline: timestamp(round.deadlineUnixMs) } : {}),
+    ...(isOpen && round.deadlineUnixMs > 0 ? { roundDeadline: formatTimestamp(round.deadlineUnixMs) } : {}),
   }
 }
 
-function metricOf(seen: Observation, done: RoundState | undefined): Partial<FederatedRoundStatus> {
+function buildMetricStatus(
+  observed: Observation,
+  done: RoundState | undefined,
+): Partial<FederatedRoundStatus> {
   if (!done) return {}
-  const wanted = [seen.campaign.spec.until?.metric, 'accuracy', 'loss'].find(
+  const wanted = [observed.campaign.spec.until?.metric, 'accuracy', 'loss'].find(
     (name) => name !== undefined && done.metrics[name] !== undefined,
   )
   if (wanted === undefined) return {}
   return { metric: (done.metrics[wanted] ?? 0).toFixed(3), metricName: wanted }
 }
 
-function summaries(
+function buildHistory(
   current: RoundState | undefined,
   history: RoundState[],
 ): NonNullable<FederatedRoundStatus['history']> {
@@ -187,20 +200,20 @@ function summaries(
   const byRound = new Map(finished.map((round) => [round.round, round]))
   return [...byRound.values()]
     .sort((a, b) => b.round - a.round)
-    .slice(0, HISTORY)
+    .slice(0, MAX_HISTORY)
     .map((round) => ({
       round: round.round,
       updates: round.received,
       wanted: round.wanted,
       samples: round.samples,
       evaluations: round.evaluations,
-      metrics: shownMetrics(round.metrics),
-      ...lateOf(round),
-      completedAt: timestamp(round.closedUnixMs),
+      metrics: toStatusMetrics(round.metrics),
+      ...buildLateStatus(round),
+      completedAt: formatTimestamp(round.closedUnixMs),
     }))
 }
 
-function lateOf({ late }: RoundState): Pick<NonNullable<FederatedRoundStatus['updates']>, 'late'> {
+function buildLateStatus({ late }: RoundState): Pick<NonNullable<FederatedRoundStatus['updates']>, 'late'> {
   const { counted, dropped } = late ?? { counted: 0, dropped: 0 }
   return counted + dropped === 0 ? {} : { late: { counted, dropped } }
 }

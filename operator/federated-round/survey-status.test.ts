@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { aHubState, aParticipant, aRoundState, aSight } from '#operator/testing/builders.ts'
+import { aHubState, aParticipant, aRoundState, anObservation } from '#operator/testing/builders.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { decide } from './decide.ts'
 
@@ -15,7 +15,7 @@ const model = {
 
 it('reports the Surveying phase and includes the survey in the plan', () => {
   const current = aRoundState({ phase: Phase.SURVEYING, received: 1 })
-  const { status, actions } = decide(aSight({ model, hub: aHubState({ current }) }))
+  const { status, actions } = decide(anObservation({ model, hub: aHubState({ current }) }))
   expect(status).toMatchObject({ phase: 'Surveying', updatesProgress: '1/3' })
   const plan = actions.find((action) => action.kind === 'applyCampaign')?.plan
   expect(plan?.training?.survey).toEqual({ minimumSamples: 20, columns: 2, classes: 2 })
@@ -29,7 +29,7 @@ it("reports survey statistics under the EdgeModel's column and class names", () 
       { count: 270, mean: 13.888_889, deviation: 2.000_01, missing: 30 },
     ],
   }
-  const { status } = decide(aSight({ model, hub: aHubState({ survey, current: aRoundState() }) }))
+  const { status } = decide(anObservation({ model, hub: aHubState({ survey, current: aRoundState() }) }))
   expect(status?.survey).toEqual({
     ...{ nodes: 3, samples: 300 },
     columns: [{ name: 'speed', mean: 13.89, deviation: 2, missing: '10.0 %' }],
@@ -45,6 +45,6 @@ it('reports ColumnsDiffer for a node with different columns, even if its update 
     aParticipant(node, { updateAccepted: true, otherColumns: node === 'b' }),
   )
   const hub = aHubState({ current: aRoundState(), participants })
-  const { status } = decide(aSight({ hub }))
+  const { status } = decide(anObservation({ hub }))
   expect(status?.participants?.map(({ node, reason }) => [node, reason])).toEqual([['b', 'ColumnsDiffer']])
 })

@@ -1,48 +1,56 @@
 // Derives a FederatedRound's events from two consecutive statuses. A crash may lose an event, but not its condition.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
-import type { EventFact } from '#operator/events.ts'
+import type { StatusEvent } from '#operator/events.ts'
 import { conditionEvents, nodeEvents } from '#operator/events.ts'
 
-export function transitions(
+export function deriveEvents(
   before: FederatedRoundStatus | undefined,
   after: FederatedRoundStatus,
-): EventFact[] {
+): StatusEvent[] {
   // A restored campaign's rounds and version are old, so emit no events for them.
   const isRestored = after.conditions?.some(({ reason }) => reason === 'Restored')
   return [
-    ...restarted(before, after),
-    ...(isRestored ? [] : [roundStarted, roundsDone, published].flatMap((find) => find(before, after))),
+    ...restartEvents(before, after),
+    ...(isRestored
+      ? []
+      : [roundStartedEvents, roundDoneEvents, publishEvents].flatMap((find) => find(before, after))),
     // These reasons are normal while a pod starts, so emit no events for them.
     ...nodeEvents(before?.participants, after.participants, ['PodPending', 'NotConnected']),
-    ...newlyRefused(before, after),
-    ...newlyDropping(before, after),
-    ...newEpochs(before, after),
+    ...conflictEvents(before, after),
+    ...dataDroppedEvents(before, after),
+    ...controllerReplacedEvents(before, after),
     ...conditionEvents(before?.conditions, after.conditions, {
       warnWhenFalse: ['ParticipantsAvailable', 'ControllersAvailable'],
-      sayWhenTrue: ['Complete'],
+      normalWhenTrue: ['Complete'],
       warnWhenTrue: ['Failed'],
       warnReasons: {
         Progressing: ['HubUnreachable', 'PodsGivenUp', 'DiskFull', 'PodsRejected'],
         ModelReady: ['ModelNotFound'],
       },
-      sayReasons: { Progressing: ['Suspended'] },
+      normalReasons: { Progressing: ['Suspended'] },
     }),
   ]
 }
 
-function restarted(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {
+function restartEvents(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): StatusEvent[] {
   if (after.restarted === undefined || before?.restarted === after.restarted) return []
   return [{ type: 'Warning', reason: 'CampaignRestarted', note: after.restarted }]
 }
 
 /** Emits one event per node, even though the dropped share changes as the node's data grows. */
-function newlyDropping(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {
+function dataDroppedEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
   const toCauses = (status: FederatedRoundStatus | undefined) =>
     status?.data?.dropping?.map((entry) => ({ ...entry, reason: 'DataDropped' }))
   return nodeEvents(toCauses(before), toCauses(after), [])
 }
 
-function roundStarted(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {
+function roundStartedEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
   const roundNumber = after.round ?? 0
   const attempt = after.attempt ?? 0
   if (roundNumber === 0 || (before?.round === roundNumber && before.attempt === attempt)) return []
@@ -62,7 +70,10 @@ function roundStarted(before: FederatedRoundStatus | undefined, after: Federated
   ]
 }
 
-function roundsDone(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {
+function roundDoneEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
   const last = before?.history?.[0]?.round ?? 0
   return (after.history ?? [])
     .filter((round) => round.round > last)
@@ -70,17 +81,17 @@ function roundsDone(before: FederatedRoundStatus | undefined, after: FederatedRo
     .map((round) => ({
       type: 'Normal',
       reason: 'RoundDone',
-      note: `round ${round.round}: merged ${round.updates} of ${round.wanted} updates; ${metricsText(round.metrics)}`,
+      note: `round ${round.round}: merged ${round.updates} of ${round.wanted} updates; ${formatMetrics(round.metrics)}`,
     }))
 }
 
-function metricsText(metrics: Record<string, number>): string {
+function formatMetrics(metrics: Record<string, number>): string {
   return Object.entries(metrics)
     .map(([name, value]) => `${name} ${value.toFixed(4)}`)
     .join(', ')
 }
 
-function published(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {
+function publishEvents(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): StatusEvent[] {
   if (after.modelVersion === undefined || before?.modelVersion === after.modelVersion) return []
   return [
     {
@@ -92,21 +103,27 @@ function published(before: FederatedRoundStatus | undefined, after: FederatedRou
 }
 
 /** Emits an event when an edge controller is replaced, but not for a zone's first controller. */
-function newEpochs(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {
+function controllerReplacedEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
   const epochs = new Map((before?.tiers ?? []).map((tier) => [tier.zone, tier]))
   return (after.tiers ?? [])
-    .flatMap(({ zone, epoch, node, message }): EventFact[] => {
+    .flatMap(({ zone, epoch, node, message }): StatusEvent[] => {
       const previous = epochs.get(zone)
       if (!previous || previous.epoch === 0 || previous.epoch >= epoch) return []
-      const why = message === undefined ? '' : `: ${message}`
-      const note = `zone ${zone}: edge controller replaced; epoch ${epoch} is on node ${node}${why}`
+      const cause = message === undefined ? '' : `: ${message}`
+      const note = `zone ${zone}: edge controller replaced; epoch ${epoch} is on node ${node}${cause}`
       return [{ type: 'Warning', reason: 'ControllerReplaced', note }]
     })
     .slice(0, 10)
 }
 
 /** A node that resends an accepted update with different content is faulty or is being impersonated. */
-function newlyRefused(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): EventFact[] {
+function conflictEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
   const known = new Set((before?.refusedUpdates ?? []).map(({ round, node }) => `${round}/${node}`))
   return (after.refusedUpdates ?? [])
     .filter(({ round, node }) => !known.has(`${round}/${node}`))

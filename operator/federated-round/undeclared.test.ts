@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { withFiles } from '#crds/readings.ts'
-import { aListeningProfile } from '#operator/device-profile/testing/listening.ts'
-import { aCampaign, aProfile, aSight } from '#operator/testing/builders.ts'
-import { whatIsUndeclared } from './undeclared.ts'
+import { aSensorProfile } from '#operator/device-profile/testing/listening.ts'
+import { aCampaign, aProfile, anObservation } from '#operator/testing/builders.ts'
+import { findProfileError } from './undeclared.ts'
 
 const [vibration, inspections] = ['vibration', 'inspections'].map((name) => ({
   ...{ name, properties: [{ name: 'value' }], mqtt: { address: 'mqtt://127.0.0.1', topic: `press/${name}` } },
@@ -27,13 +27,13 @@ describe('findProfileError with delayed labels', () => {
     },
   ])('checks labels from $name: $want.reason', ({ found, want }) => {
     const sensors = [vibration, inspections]
-    const profile = aListeningProfile({ sensors, datasets: [bearing, found], actuators: [] })
+    const profile = aSensorProfile({ sensors, datasets: [bearing, found], actuators: [] })
     const later = { dataset: 'findings', withinSeconds: 3600 }
-    const sight = aSight({
+    const observed = anObservation({
       campaign: aCampaign({ dataset: 'bearing' }),
       profiles: [{ ...aProfile(), spec: withFiles(profile) }],
     })
-    const model = sight.model && { ...sight.model, data: { labelColumns: ['fault'], later } }
-    expect(whatIsUndeclared({ ...sight, model })).toEqual(want)
+    const model = observed.model && { ...observed.model, data: { labelColumns: ['fault'], later } }
+    expect(findProfileError({ ...observed, model })).toEqual(want)
   })
 })

@@ -4,7 +4,7 @@ import type { DataProfile } from '#operator/objects.ts'
 import type { Observation } from './decision.ts'
 import { isLinkUnknown } from './participants.ts'
 
-export function whatIsUndeclared({
+export function findProfileError({
   campaign,
   model,
   profiles,

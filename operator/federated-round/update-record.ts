@@ -1,7 +1,7 @@
 // Keeps the hub's campaign record (record.ts) in sync with the status. Pure.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
 import { CampaignPlan } from '#federation/wire/generated/tributary.ts'
-import { isTrue } from '#operator/conditions.ts'
+import { isConditionTrue } from '#operator/conditions.ts'
 import { toSortedJson } from '#operator/sorted-json.ts'
 import type { Action, Observation } from './decision.ts'
 import { identifyCampaign, Result } from './record.ts'
@@ -9,7 +9,7 @@ import { identifyCampaign, Result } from './record.ts'
 /** Updates the record if it differs from the status. An unfinished campaign also overwrites its predecessor's. */
 export function updateRecord({ campaign, recorded }: Observation, status: FederatedRoundStatus): Action[] {
   if (!recorded) return []
-  const result = isTrue(status.conditions, 'Complete') ? Result.catch({}).parse(status) : undefined
+  const result = isConditionTrue(status.conditions, 'Complete') ? Result.catch({}).parse(status) : undefined
   const completion = toSortedJson({ uid: campaign.uid, result })
   if (completion === recorded.text) return []
   const plan = CampaignPlan.fromPartial({ uid: campaign.uid, ...identifyCampaign(campaign), completion })

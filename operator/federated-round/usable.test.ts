@@ -9,7 +9,7 @@ import {
   aPod,
   aCampaign,
   aRoundState,
-  aSight,
+  anObservation,
   SECOND,
   T0,
 } from '#operator/testing/builders.ts'
@@ -24,8 +24,8 @@ interface Given {
 }
 
 /** Round 1 is done; node a has the given state, and nodes b and c are healthy. */
-function sight({ node, pod, connected = false, template = {} }: Given): Observation {
-  return aSight({
+function observe({ node, pod, connected = false, template = {} }: Given): Observation {
+  return anObservation({
     campaign: aCampaign({ template, completion: { minUpdates: 3 } }),
     nodes: [aNode('a', node), aNode('b'), aNode('c')],
     pods: [...(pod ? [aPod('a', pod)] : []), aPod('b'), aPod('c')],
@@ -85,7 +85,7 @@ describe('node availability', () => {
     { name: 'whose pod is new', given: { pod: pending } },
     { name: 'without enough memory for its pod', given: { pod: noMemory }, why: 'PodPending' },
   ])('selects a node $name, or excludes it with reason: $why', ({ given, why }) => {
-    const { actions, status } = decide(sight(given))
+    const { actions, status } = decide(observe(given))
     const plan = actions.find((action) => action.kind === 'applyCampaign')?.plan
     expect(plan?.round?.participants).toEqual(why === undefined ? ['a', 'b', 'c'] : undefined)
     expect(status?.phase).toBe(why === undefined ? 'Training' : 'Waiting')
@@ -97,25 +97,25 @@ describe('node availability', () => {
 })
 
 describe('pod rejected by its node', () => {
-  const refused: Partial<PodView> = {
+  const rejected: Partial<PodView> = {
     phase: 'Failed',
     reason: 'OutOfmemory',
     message: 'Pod was rejected: not enough memory',
   }
   const after = (seconds: number, pod: Partial<PodView>) =>
     decide(
-      aSight({
+      anObservation({
         now: T0 + seconds * SECOND,
         pods: [aPod('a', pod), aPod('b'), aPod('c')],
         hub: aHubState({ current: aRoundState() }),
       }),
     )
-  const isReplaced = (seconds: number, pod = refused): boolean =>
+  const isReplaced = (seconds: number, pod = rejected): boolean =>
     after(seconds, pod).actions.some(({ kind }) => kind === 'deletePod')
 
   it('is reported as PodFailed, and replaced after a minute', () => {
     expect([0, 1, 59, 60].map((seconds) => isReplaced(seconds))).toEqual([false, false, false, true])
-    expect(after(1, refused).status?.participants).toContainEqual({
+    expect(after(1, rejected).status?.participants).toContainEqual({
       ...{ node: 'a', reason: 'PodFailed', message: 'Pod was rejected: not enough memory' },
     })
   })

@@ -1,8 +1,8 @@
 // Determines why a node cannot train in the next round. Pure. A node whose pod is connected to the hub can train even
 // if Kubernetes marks it not Ready, which can last for hours on a poor link.
 import type { NodeView, PodView } from '#operator/objects.ts'
-import { once } from '#operator/once.ts'
-import { refusalOf } from '#operator/taints.ts'
+import { memoize } from '#operator/once.ts'
+import { explainUnschedulable } from '#operator/taints.ts'
 import type { Toleration } from '#operator/kube/resources.ts'
 import type { Observation } from './decision.ts'
 
@@ -12,7 +12,7 @@ export interface Cause {
 }
 
 /** Returns a function that gives the reason why a node cannot train, or undefined if it can. */
-export const obstaclesIn = once(
+export const getBlockerFinder = memoize(
   ({ hub, pods, campaign }: Observation): ((node: NodeView) => Cause | undefined) => {
     const states = hub.kind === 'known' ? hub.state.participants : []
     const connected = new Set(states.filter((state) => state.connected).map((state) => state.node))
@@ -20,12 +20,12 @@ export const obstaclesIn = once(
     return (node) => {
       const pod = present.get(node.name)
       if (pod && connected.has(node.name)) return undefined
-      return notReady(node) ?? placeless(node, pod, campaign.spec.template.tolerations)
+      return checkReady(node) ?? checkSchedulable(node, pod, campaign.spec.template.tolerations)
     }
   },
 )
 
-function notReady({ ready, readySince }: NodeView): Cause | undefined {
+function checkReady({ ready, readySince }: NodeView): Cause | undefined {
   if (ready === 'True') return undefined
   return ready === 'Unknown'
     ? { reason: 'NodeUnreachable', message: `the node has been unreachable since ${readySince}` }
@@ -33,14 +33,18 @@ function notReady({ ready, readySince }: NodeView): Cause | undefined {
 }
 
 /** Taints block only new pods, so a pod that is already bound passes. */
-function placeless(node: NodeView, pod: PodView | undefined, tolerations: Toleration[]): Cause | undefined {
+function checkSchedulable(
+  node: NodeView,
+  pod: PodView | undefined,
+  tolerations: Toleration[],
+): Cause | undefined {
   if (pod?.isBound && pod.phase !== 'Failed') return undefined
-  const refusal = refusalOf(node, tolerations)
-  if (refusal !== undefined) return { reason: 'NodeNotReady', message: refusal }
+  const rejection = explainUnschedulable(node, tolerations)
+  if (rejection !== undefined) return { reason: 'NodeNotReady', message: rejection }
   if (!pod || pod.isBound || pod.reason === '') return undefined
-  return { reason: 'PodPending', message: whyPending(pod) }
+  return { reason: 'PodPending', message: describePending(pod) }
 }
 
-export function whyPending({ reason, message }: PodView): string {
+export function describePending({ reason, message }: PodView): string {
   return [reason, message].filter((part) => part !== '').join(': ') || 'the training pod is starting'
 }

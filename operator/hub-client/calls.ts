@@ -11,13 +11,13 @@ import {
   type PlanTaken,
   type StateRequest,
 } from '#federation/wire/generated/tributary.ts'
-import { joined, piecesOf } from '#federation/wire/pieces.ts'
+import { joinPieces, splitIntoPieces } from '#federation/wire/pieces.ts'
 
 export interface CallOptions {
   /** Per-call timeout. Default 10 s. */
   timeoutMs?: number
   /** Returns a diagnosis to append to the error when the hub is unreachable. */
-  whyAway?: () => string | undefined
+  diagnose?: () => string | undefined
 }
 
 interface Deadline {
@@ -33,7 +33,7 @@ type Send<Response> = (
   callback: Callback<Response>,
 ) => Pick<ClientUnaryCall, 'cancel'>
 
-export class Calls {
+export class HubRpc {
   readonly #client: () => ControlClient
   readonly #now: () => number
   readonly #options: CallOptions
@@ -49,7 +49,7 @@ export class Calls {
   call<Response>(send: Send<Response>): Promise<Response> {
     return new Promise((resolve, reject) => {
       send(this.#client(), new Metadata(), this.#deadline(), (error, response) => {
-        if (error) reject(new HubError(error, this.#options.whyAway))
+        if (error) reject(new HubError(error, this.#options.diagnose))
         else resolve(response)
       })
     })
@@ -57,7 +57,7 @@ export class Calls {
 
   /** Returns the changes since `request.version`. */
   async readState(request: StateRequest): Promise<StateChanges> {
-    return orAsBefore(
+    return withFallback(
       () => this.#readChanges(request),
       async () => {
         const { uid } = request
@@ -70,7 +70,7 @@ export class Calls {
   }
 
   readCollection(request: CollectionRequest): Promise<CollectionState | undefined> {
-    return orAsBefore<CollectionState | undefined>(
+    return withFallback<CollectionState | undefined>(
       () => this.call((client, ...rest) => client.readCollection(request, ...rest)),
       () => Promise.resolve(undefined),
     )
@@ -78,7 +78,7 @@ export class Calls {
 
   /** An older hub lacks this RPC and keeps the model on the nodes. */
   async orphanModel(uid: string): Promise<void> {
-    await orAsBefore<unknown>(
+    await withFallback<unknown>(
       () => this.call((client, ...rest) => client.orphanModel({ uid }, ...rest)),
       () => Promise.resolve(),
     )
@@ -86,11 +86,11 @@ export class Calls {
 
   /** @param bytes the encoded plan */
   async sendPlan(kind: NonNullable<Plan['kind']>, bytes: Uint8Array): Promise<void> {
-    await orAsBefore<unknown>(
+    await withFallback<unknown>(
       () =>
         this.call<PlanTaken>((client, ...rest) => {
           const stream = client.sendPlan(...rest)
-          for (const piece of piecesOf(bytes)) stream.write(piece)
+          for (const piece of splitIntoPieces(bytes)) stream.write(piece)
           stream.end()
           return stream
         }),
@@ -104,9 +104,9 @@ export class Calls {
   async #readChanges(request: StateRequest): Promise<StateChanges> {
     const pieces = this.#client().readState(request, new Metadata(), this.#deadline())
     try {
-      return StateChanges.decode(await joined(pieces))
+      return StateChanges.decode(await joinPieces(pieces))
     } catch (error) {
-      throw isServiceError(error) ? new HubError(error, this.#options.whyAway) : error
+      throw isServiceError(error) ? new HubError(error, this.#options.diagnose) : error
     }
   }
 
@@ -116,14 +116,14 @@ export class Calls {
 }
 
 /** Falls back on UNIMPLEMENTED. The outcome is not cached, because the hub may be upgraded at any time. */
-async function orAsBefore<Answer>(
-  ask: () => Promise<Answer>,
-  asBefore: () => Promise<Answer>,
-): Promise<Answer> {
+async function withFallback<Result>(
+  call: () => Promise<Result>,
+  fallback: () => Promise<Result>,
+): Promise<Result> {
   try {
-    return await ask()
+    return await call()
   } catch (error) {
-    if (error instanceof HubError && error.code === Code.UNIMPLEMENTED) return asBefore()
+    if (error instanceof HubError && error.code === Code.UNIMPLEMENTED) return fallback()
     throw error
   }
 }
@@ -132,22 +132,22 @@ function isServiceError(error: unknown): error is ServiceError {
   return error instanceof Error && 'code' in error && 'details' in error
 }
 
-const TIME_OF_ATTEMPT = / \(\d{4}-\d\d-\d\dT[\d:.]+Z\)/g
+const GRPC_TIMESTAMP = / \(\d{4}-\d\d-\d\dT[\d:.]+Z\)/g
 
 /** A hub call timed out or failed. */
 export class HubError extends Error {
   override readonly name = 'HubError'
   readonly code: Code
 
-  constructor(error: ServiceError, whyAway: () => string | undefined = () => undefined) {
-    const isAway = error.code === Code.UNAVAILABLE || error.code === Code.DEADLINE_EXCEEDED
-    const why = isAway ? whyAway() : undefined
+  constructor(error: ServiceError, diagnose: () => string | undefined = () => undefined) {
+    const isUnreachable = error.code === Code.UNAVAILABLE || error.code === Code.DEADLINE_EXCEEDED
+    const diagnosis = isUnreachable ? diagnose() : undefined
     // Strip gRPC's timestamps and durations; otherwise the status would change on every retry.
     const details =
       error.code === Code.DEADLINE_EXCEEDED
         ? 'timed out'
-        : error.details.replaceAll(TIME_OF_ATTEMPT, '').replace(/ Resolution note: $/, '')
-    super(`${Code[error.code]}: ${details}${why === undefined ? '' : `; ${why}`}`)
+        : error.details.replaceAll(GRPC_TIMESTAMP, '').replace(/ Resolution note: $/, '')
+    super(`${Code[error.code]}: ${details}${diagnosis === undefined ? '' : `; ${diagnosis}`}`)
     this.code = error.code
   }
 }

@@ -1,13 +1,13 @@
 // Turns a failed hub call into a value, so that reconcilers can observe an unreachable hub.
-import { messageOf } from '#operator/kube/errors.ts'
+import { errorMessage } from '#operator/kube/errors.ts'
 
 /** The hub's response, or the error message if the call failed. */
-export type FromHub<T> = { kind: 'known'; state: T } | { kind: 'unreachable'; message: string }
+export type HubResult<T> = { kind: 'known'; state: T } | { kind: 'unreachable'; message: string }
 
-export async function ask<T>(question: () => Promise<T>): Promise<FromHub<T>> {
+export async function tryHubCall<T>(call: () => Promise<T>): Promise<HubResult<T>> {
   try {
-    return { kind: 'known', state: await question() }
+    return { kind: 'known', state: await call() }
   } catch (error) {
-    return { kind: 'unreachable', message: messageOf(error) }
+    return { kind: 'unreachable', message: errorMessage(error) }
   }
 }

@@ -18,26 +18,26 @@ describe('change stream', () => {
     test = await startTestHub(options)
     const { port } = test.hub
     const readToken = () => Promise.resolve(operatorToken)
-    const troubles: string[] = []
+    const errors: string[] = []
     const client = createControlClient(
       {
         endpoint: { host: '127.0.0.1', port, authority: test.authority, readToken },
         random: () => 0,
-        onTrouble: (message) => troubles.push(message),
+        onStreamError: (message) => errors.push(message),
       },
       () => Date.now(),
     )
     const stopping = new AbortController()
-    let returns = 0
-    const news = { changed: () => undefined, returned: () => void (returns += 1) }
-    const watching = client.watch(news, stopping.signal)
+    let reconnects = 0
+    const listener = { onChange: () => undefined, onReconnect: () => void (reconnects += 1) }
+    const watching = client.watch(listener, stopping.signal)
     const streams = async () => (await test?.registry.getSingleMetricAsString('tributary_hub_streams')) ?? ''
     await until(async () => (await streams()).includes('{service="Control"} 1'))
-    expect(returns).toBe(0)
+    expect(reconnects).toBe(0)
     Object.assign(options, { port })
     await test.restart()
-    await until(() => returns === 1)
-    expect(troubles.length).toBeGreaterThan(0)
+    await until(() => reconnects === 1)
+    expect(errors.length).toBeGreaterThan(0)
     stopping.abort()
     await watching
     client.close()
@@ -57,7 +57,7 @@ describe('connect timeout', () => {
       for (const end of [socket, hub]) end.on('error', () => undefined)
     })
     await once(front.listen(0, '127.0.0.1'), 'listening')
-    const troubles: string[] = []
+    const errors: string[] = []
     const client = createControlClient(
       {
         endpoint: {
@@ -65,19 +65,19 @@ describe('connect timeout', () => {
           readToken: () => Promise.resolve(operatorToken),
         },
         random: () => 0,
-        onTrouble: (message) => troubles.push(message),
-        firstWordMs: 1_000,
+        onStreamError: (message) => errors.push(message),
+        connectTimeoutMs: 1_000,
       },
       () => Date.now(),
     )
     const stopping = new AbortController()
-    let returns = 0
+    let reconnects = 0
     const watching = client.watch(
-      { changed: () => undefined, returned: () => void (returns += 1) },
+      { onChange: () => undefined, onReconnect: () => void (reconnects += 1) },
       stopping.signal,
     )
-    await until(() => returns === 1)
-    expect(troubles[0]).toBe('no response within 1 s')
+    await until(() => reconnects === 1)
+    expect(errors[0]).toBe('no response within 1 s')
     expect(await client.getModel('x')).toMatchObject({ uid: 'x' })
     stopping.abort()
     await watching
@@ -99,8 +99,8 @@ describe('unreachable hub', () => {
           readToken: () => Promise.resolve(operatorToken),
         },
         random: () => 0,
-        onTrouble: () => undefined,
-        whyAway: () => 'its node is off',
+        onStreamError: () => undefined,
+        diagnose: () => 'its node is off',
       },
       () => Date.now(),
     )

@@ -2,7 +2,7 @@
 import { Backoff } from '#federation/wire/backoff.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import { Change_Kind, ControlClient, Plan } from '#federation/wire/generated/tributary.ts'
 import type {
   CampaignIdentity,
@@ -16,14 +16,14 @@ import type {
   ModelVersion,
   PublishRequest,
 } from '#federation/wire/generated/tributary.ts'
-import { Calls, type CallOptions } from './calls.ts'
-import { States } from './states.ts'
+import { HubRpc, type CallOptions } from './calls.ts'
+import { StateCache } from './states.ts'
 
 /** Receives notifications from the hub's change stream. */
-export interface HubNews {
-  changed(change: Change): void
+export interface HubListener {
+  onChange(change: Change): void
   /** Called when the stream reconnects after an interruption. */
-  returned(): void
+  onReconnect(): void
 }
 
 export interface HubClient {
@@ -44,7 +44,7 @@ export interface HubClient {
   /** Returns the state of a DeviceProfile's collectors, or undefined if the hub's release predates collectors. */
   readCollection(request: CollectionRequest): Promise<CollectionState | undefined>
   /** Delivers notifications until the signal aborts. Reconnects with backoff. */
-  watch(news: HubNews, signal: AbortSignal): Promise<void>
+  watch(listener: HubListener, signal: AbortSignal): Promise<void>
   close(): void
 }
 
@@ -52,42 +52,42 @@ export interface HubClientOptions extends CallOptions {
   endpoint: HubEndpoint
   /** Uniform in [0, 1). */
   random: () => number
-  onTrouble: (message: string) => void
+  onStreamError: (message: string) => void
   /** Timeout for the response headers of a change stream. Default 10 s. */
-  firstWordMs?: number
+  connectTimeoutMs?: number
 }
 
 export function createControlClient(options: HubClientOptions, now: () => number): HubClient {
   let client = createHubClient(ControlClient, options.endpoint)
   // gRPC has no connect timeout, so an attempt to reach a replaced pod would block all later calls.
-  const connectAnew = (): ControlClient => {
+  const reconnect = (): ControlClient => {
     client.close()
     client = createHubClient(ControlClient, options.endpoint)
     return client
   }
-  const calls = new Calls(() => client, now, options)
-  const states = new States((request) => calls.readState(request))
+  const rpc = new HubRpc(() => client, now, options)
+  const states = new StateCache((request) => rpc.readState(request))
   const apply = async (uid: string, kind: NonNullable<Plan['kind']>): Promise<void> => {
     const bytes = Plan.encode({ kind }).finish()
-    if (states.planOf(uid) === digestOf(bytes)) return
-    states.forgetPlan(uid)
-    await calls.sendPlan(kind, bytes)
+    if (states.getPlanDigest(uid) === computeDigest(bytes)) return
+    states.invalidatePlan(uid)
+    await rpc.sendPlan(kind, bytes)
   }
   return {
     applyModel: (plan) => apply(plan.uid, { $case: 'model', value: plan }),
     getModel: (uid) => states.model(uid),
     deleteModel: async (uid) => {
-      await calls.call((hub, ...rest) => hub.deleteModel({ uid }, ...rest))
+      await rpc.call((hub, ...rest) => hub.deleteModel({ uid }, ...rest))
       states.forget(uid)
     },
     orphanModel: async (uid) => {
-      await calls.orphanModel(uid)
+      await rpc.orphanModel(uid)
       states.forget(uid)
     },
     applyCampaign: (plan) => apply(plan.uid, { $case: 'campaign', value: plan }),
     getCampaign: (uid) => states.campaign(uid),
     getCompletion: async (identity) => {
-      const { campaign } = await calls.readState({
+      const { campaign } = await rpc.readState({
         kind: Change_Kind.CAMPAIGN,
         uid: '',
         version: '',
@@ -96,12 +96,12 @@ export function createControlClient(options: HubClientOptions, now: () => number
       return campaign?.completion
     },
     deleteCampaign: async (uid, deletion) => {
-      await calls.call((hub, ...rest) => hub.deleteCampaign({ uid, ...deletion }, ...rest))
+      await rpc.call((hub, ...rest) => hub.deleteCampaign({ uid, ...deletion }, ...rest))
       states.forget(uid)
     },
-    publishVersion: (request) => calls.call((hub, ...rest) => hub.publishVersion(request, ...rest)),
-    readCollection: (request) => calls.readCollection(request),
-    watch: (news, signal) => watchForEver(connectAnew, { news, signal, options }),
+    publishVersion: (request) => rpc.call((hub, ...rest) => hub.publishVersion(request, ...rest)),
+    readCollection: (request) => rpc.readCollection(request),
+    watch: (listener, signal) => watchWithRetry(reconnect, { listener, signal, options }),
     close: () => {
       client.close()
     },
@@ -109,46 +109,46 @@ export function createControlClient(options: HubClientOptions, now: () => number
 }
 
 interface WatchContext {
-  news: HubNews
+  listener: HubListener
   signal: AbortSignal
   options: HubClientOptions
 }
 
-async function watchForEver(
-  connectAnew: () => ControlClient,
-  { news, signal, options }: WatchContext,
+async function watchWithRetry(
+  reconnect: () => ControlClient,
+  { listener, signal, options }: WatchContext,
 ): Promise<void> {
   const backoff = new Backoff(options.random)
-  let wasAway = false
+  let wasDisconnected = false
   const opened = (): void => {
     backoff.reset()
-    if (wasAway) news.returned()
-    wasAway = false
+    if (wasDisconnected) listener.onReconnect()
+    wasDisconnected = false
   }
   const changed = (change: Change): void => {
-    news.changed(change)
+    listener.onChange(change)
   }
-  const over = (): boolean => signal.aborted
-  const firstWordMs = options.firstWordMs ?? 10_000
-  while (!over()) {
-    const trouble = await watchOnce(connectAnew(), { opened, changed, firstWordMs }, signal)
-    if (over()) return
-    wasAway = true
-    options.onTrouble(trouble)
+  const isAborted = (): boolean => signal.aborted
+  const connectTimeoutMs = options.connectTimeoutMs ?? 10_000
+  while (!isAborted()) {
+    const reason = await watchOnce(reconnect(), { opened, onChange: changed, connectTimeoutMs }, signal)
+    if (isAborted()) return
+    wasDisconnected = true
+    options.onStreamError(reason)
     await backoff.wait(signal).catch(() => undefined)
   }
 }
 
 interface StreamEvents {
   opened: () => void
-  changed: (change: Change) => void
-  firstWordMs: number
+  onChange: (change: Change) => void
+  connectTimeoutMs: number
 }
 
 /** Resolves with the reason when the stream has ended. */
 function watchOnce(
   client: ControlClient,
-  { opened, changed, firstWordMs }: StreamEvents,
+  { opened, onChange: changed, connectTimeoutMs }: StreamEvents,
   signal: AbortSignal,
 ): Promise<string> {
   return new Promise((resolve) => {
@@ -156,19 +156,19 @@ function watchOnce(
     const cancel = (): void => {
       stream.cancel()
     }
-    const silence = setTimeout(() => {
-      end(`no response within ${firstWordMs / 1000} s`)
+    const timeout = setTimeout(() => {
+      end(`no response within ${connectTimeoutMs / 1000} s`)
       cancel()
-    }, firstWordMs)
+    }, connectTimeoutMs)
     const end = (reason: string): void => {
-      clearTimeout(silence)
+      clearTimeout(timeout)
       signal.removeEventListener('abort', cancel)
       resolve(reason)
     }
     signal.addEventListener('abort', cancel, { once: true })
     // The hub sends headers immediately, even if it has no change to report.
     stream.once('metadata', () => {
-      clearTimeout(silence)
+      clearTimeout(timeout)
       opened()
     })
     stream.on('data', changed)

@@ -12,8 +12,8 @@ import {
   type ControlServer,
   type Piece,
 } from '#federation/wire/generated/tributary.ts'
-import { digestOf } from '#federation/wire/digest.ts'
-import { joined, piecesOf } from '#federation/wire/pieces.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
+import { joinPieces, splitIntoPieces } from '#federation/wire/pieces.ts'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { operatorToken } from '#operator/hub/testing/fakes.ts'
 import { startTestHub, type TestHub } from '#operator/hub/testing/harness.ts'
@@ -25,10 +25,10 @@ afterEach(async () => {
   for (const close of closing.splice(0).toReversed()) await close()
 })
 
-function clientOf(port: number, authority: string): HubClient {
+function connectClient(port: number, authority: string): HubClient {
   const readToken = () => Promise.resolve(operatorToken)
   const endpoint = { host: '127.0.0.1', port, authority, readToken }
-  const client = createControlClient({ endpoint, random: () => 0, onTrouble: () => undefined }, () =>
+  const client = createControlClient({ endpoint, random: () => 0, onStreamError: () => undefined }, () =>
     Date.now(),
   )
   closing.push(() => client.close())
@@ -38,10 +38,10 @@ function clientOf(port: number, authority: string): HubClient {
 async function startHub(): Promise<{ test: TestHub; client: HubClient }> {
   const test = await startTestHub()
   closing.push(() => test.close())
-  return { test, client: clientOf(test.hub.port, test.authority) }
+  return { test, client: connectClient(test.hub.port, test.authority) }
 }
 
-const identity = { namespace: 'city', name: 'digits', specDigest: digestOf(Buffer.from('spec')) }
+const identity = { namespace: 'city', name: 'digits', specDigest: computeDigest(Buffer.from('spec')) }
 
 describe('hub client against a real hub', () => {
   it('keeps a completion record across orphaning and a hub restart, until the campaign is deleted', async () => {
@@ -52,7 +52,7 @@ describe('hub client against a real hub', () => {
     await client.applyCampaign(campaignPlan())
     await client.deleteCampaign(CAMPAIGN, { orphaned: true })
     await test.restart()
-    const next = clientOf(test.hub.port, test.authority)
+    const next = connectClient(test.hub.port, test.authority)
     expect(await next.getCampaign(CAMPAIGN)).toMatchObject({ known: false })
     expect(await next.getCompletion(identity)).toBe('{}')
     await next.deleteCampaign(CAMPAIGN, { orphaned: false })
@@ -101,7 +101,7 @@ async function startStub(calls: Partial<ControlServer>): Promise<{ client: HubCl
     onConnectionError: () => undefined,
   })
   closing.push(() => server.close())
-  return { client: clientOf(server.port, authority), called }
+  return { client: connectClient(server.port, authority), called }
 }
 
 describe('plan deduplication', () => {
@@ -115,33 +115,33 @@ describe('plan deduplication', () => {
           plan,
           campaign: { known: true },
         })
-        for (const piece of piecesOf(StateChanges.encode(changes).finish())) call.write(piece)
+        for (const piece of splitIntoPieces(StateChanges.encode(changes).finish())) call.write(piece)
         call.end()
       },
       sendPlan: (call, callback) => {
-        joined(call as AsyncIterable<Piece>).then(
+        joinPieces(call as AsyncIterable<Piece>).then(
           (bytes) => {
-            plan = digestOf(bytes)
+            plan = computeDigest(bytes)
             callback(null, {})
           },
           (error: unknown) => callback(error as Error),
         )
       },
     })
-    const sent = async (changes: Partial<CampaignPlan> = {}): Promise<number> => {
+    const countSends = async (changes: Partial<CampaignPlan> = {}): Promise<number> => {
       called.length = 0
       await client.getCampaign(CAMPAIGN)
       await client.applyCampaign(campaignPlan(changes))
       return called.filter((name) => name === 'sendPlan').length
     }
-    expect([await sent(), await sent(), await sent()]).toEqual([1, 0, 0])
-    expect([await sent({ round: undefined }), await sent({ round: undefined })]).toEqual([1, 0])
+    expect([await countSends(), await countSends(), await countSends()]).toEqual([1, 0, 0])
+    expect([await countSends({ round: undefined }), await countSends({ round: undefined })]).toEqual([1, 0])
     // Until the next state read the hub's current plan is unknown, so even the previous plan is resent.
     await client.applyCampaign(campaignPlan())
     await client.applyCampaign(campaignPlan({ round: undefined }))
     expect(called.filter((name) => name === 'sendPlan')).toHaveLength(2)
     plan = ''
-    expect([await sent({ round: undefined }), await sent({ round: undefined })]).toEqual([1, 0])
+    expect([await countSends({ round: undefined }), await countSends({ round: undefined })]).toEqual([1, 0])
   })
 })
 

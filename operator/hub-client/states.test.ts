@@ -1,31 +1,31 @@
 import { expect, it } from 'vitest'
 import { StateChanges } from '#federation/wire/generated/tributary.ts'
-import { States } from './states.ts'
+import { StateCache } from './states.ts'
 
 it('shares one follow-up request among callers that arrive while a request is in flight', async () => {
-  const asked: PromiseWithResolvers<StateChanges>[] = []
-  const states = new States(() => {
-    const question = Promise.withResolvers<StateChanges>()
-    asked.push(question)
-    return question.promise
+  const requests: PromiseWithResolvers<StateChanges>[] = []
+  const states = new StateCache(() => {
+    const request = Promise.withResolvers<StateChanges>()
+    requests.push(request)
+    return request.promise
   })
-  const answer = (parameterCount: number): StateChanges =>
+  const response = (parameterCount: number): StateChanges =>
     StateChanges.fromPartial({ version: 'x', whole: true, model: { parameterCount } })
   const first = states.model('a')
   await Promise.resolve()
   const [second, third] = [states.model('a'), states.model('a')]
-  expect(asked).toHaveLength(1)
-  asked[0]?.resolve(answer(1))
+  expect(requests).toHaveLength(1)
+  requests[0]?.resolve(response(1))
   expect((await first).parameterCount).toBe(1)
-  await expect.poll(() => asked.length).toBe(2)
-  asked[1]?.resolve(answer(2))
+  await expect.poll(() => requests.length).toBe(2)
+  requests[1]?.resolve(response(2))
   expect((await Promise.all([second, third])).map(({ parameterCount }) => parameterCount)).toEqual([2, 2])
-  expect(asked).toHaveLength(2)
+  expect(requests).toHaveLength(2)
 })
 
 it('continues with the next request after one fails', async () => {
   let calls = 0
-  const states = new States(() => {
+  const states = new StateCache(() => {
     calls += 1
     if (calls === 1) return Promise.reject(new Error('timed out'))
     return Promise.resolve(StateChanges.fromPartial({ version: 'x', whole: true, model: { uid: 'a' } }))

@@ -10,34 +10,34 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 
 /** Cached state of one model or campaign. */
-type Known = Pick<StateChanges, 'version' | 'plan' | 'model' | 'campaign'>
+type CachedState = Pick<StateChanges, 'version' | 'plan' | 'model' | 'campaign'>
 
-const NOTHING: Known = { version: '', plan: '', model: undefined, campaign: undefined }
+const EMPTY_STATE: CachedState = { version: '', plan: '', model: undefined, campaign: undefined }
 
 class Entry {
   readonly #read: (version: string) => Promise<StateChanges>
-  readonly #questions = new SerialQueue()
-  #next: Promise<Known> | undefined
-  known = NOTHING
+  readonly #requests = new SerialQueue()
+  #next: Promise<CachedState> | undefined
+  known = EMPTY_STATE
 
   constructor(read: (version: string) => Promise<StateChanges>) {
     this.#read = read
   }
 
   /** Callers that arrive during a request share the next one, because a response must be newer than the call. */
-  latest(): Promise<Known> {
-    this.#next ??= this.#questions.run(async () => {
+  latest(): Promise<CachedState> {
+    this.#next ??= this.#requests.run(async () => {
       this.#next = undefined
       const changes = await this.#read(this.known.version)
-      const latest = withChanges(this.known, changes)
-      this.known = changes.version === '' ? { ...NOTHING, plan: changes.plan } : latest
+      const latest = applyChanges(this.known, changes)
+      this.known = changes.version === '' ? { ...EMPTY_STATE, plan: changes.plan } : latest
       return latest
     })
     return this.#next
   }
 }
 
-export class States {
+export class StateCache {
   readonly #read: (request: StateRequest) => Promise<StateChanges>
   readonly #entries = new Map<string, Entry>()
 
@@ -46,20 +46,20 @@ export class States {
   }
 
   async model(uid: string): Promise<ModelState> {
-    return answered((await this.#latest(Kind.MODEL, uid)).model)
+    return requireState((await this.#latest(Kind.MODEL, uid)).model)
   }
 
   async campaign(uid: string): Promise<CampaignState> {
-    return answered((await this.#latest(Kind.CAMPAIGN, uid)).campaign)
+    return requireState((await this.#latest(Kind.CAMPAIGN, uid)).campaign)
   }
 
   /** Digest of the hub's current plan, if the hub has reported it since the last plan was sent. */
-  planOf(uid: string): string | undefined {
+  getPlanDigest(uid: string): string | undefined {
     return this.#entries.get(uid)?.known.plan
   }
 
   /** Invalidates the cached digest before a new plan is sent. */
-  forgetPlan(uid: string): void {
+  invalidatePlan(uid: string): void {
     const entry = this.#entries.get(uid)
     if (entry) entry.known = { ...entry.known, plan: '' }
   }
@@ -68,7 +68,7 @@ export class States {
     this.#entries.delete(uid)
   }
 
-  async #latest(kind: Kind, uid: string): Promise<Known> {
+  async #latest(kind: Kind, uid: string): Promise<CachedState> {
     const entry = this.#entries.get(uid) ?? new Entry((version) => this.#read({ kind, uid, version }))
     this.#entries.set(uid, entry)
     const latest = await entry.latest()
@@ -78,28 +78,28 @@ export class States {
   }
 }
 
-function answered<State>(state: State | undefined): State {
+function requireState<State>(state: State | undefined): State {
   if (!state) throw new Error('the hub response contains no state')
   return state
 }
 
 /** Applies the changes and returns the full state, with nodes sorted by name. */
-function withChanges(known: Known, changes: StateChanges): Known {
+function applyChanges(known: CachedState, changes: StateChanges): CachedState {
   const { version, plan, whole, gone, model, campaign } = changes
-  const before = whole ? NOTHING : known
+  const before = whole ? EMPTY_STATE : known
   return {
     version,
     plan,
-    model: model && { ...model, agents: merged(before.model?.agents, model.agents, gone) },
+    model: model && { ...model, agents: mergeNodeStates(before.model?.agents, model.agents, gone) },
     campaign: campaign && {
       ...campaign,
-      participants: merged(before.campaign?.participants, campaign.participants, gone),
-      current: withAsked(campaign.current, before.campaign?.current),
+      participants: mergeNodeStates(before.campaign?.participants, campaign.participants, gone),
+      current: carryOverParticipants(campaign.current, before.campaign?.current),
     },
   }
 }
 
-function merged<State extends { node: string }>(
+function mergeNodeStates<State extends { node: string }>(
   before: State[] = [],
   changed: readonly State[],
   gone: readonly string[],
@@ -112,7 +112,7 @@ function merged<State extends { node: string }>(
 }
 
 /** The hub sends an attempt's participant list only once, so carry it over. */
-function withAsked(
+function carryOverParticipants(
   current: CampaignState['current'],
   before: CampaignState['current'],
 ): CampaignState['current'] {

@@ -2,15 +2,15 @@
 // unless the model itself is invalid. recovery/ decides whether the file becomes version 1.
 import type { Logger } from 'pino'
 import type { Clock } from '#federation/coordinator/clock.ts'
-import { ModelRefused, type ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
-import { orAborted, sleep } from '#federation/coordinator/sleep.ts'
+import { raceAbort, sleep } from '#federation/coordinator/sleep.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import { type ManifestsContext, notBefore, putManifest } from './manifests.ts'
-import { SourceUnreachable, type ModelSource } from './model-source.ts'
+import { type ManifestsContext, nextSigningTime, putManifest } from './manifests.ts'
+import { SourceUnreachableError, type ModelSource } from './model-source.ts'
 import type { Model } from './model.ts'
-import { highestVersion } from './recovery/lost-versions.ts'
+import { getHighestVersion } from './recovery/lost-versions.ts'
 
 export interface AdmissionContext extends ManifestsContext {
   readonly source: ModelSource
@@ -33,20 +33,20 @@ type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'roun
 }
 
 const FIRST_RETRY_MS = 1_000
-const LONGEST_RETRY_MS = 60_000
+const MAX_RETRY_MS = 60_000
 /** How far the unverified report of an agent can raise the next version number. */
-const MAXIMUM_VERSION_GAP = 10_000
+const MAX_VERSION_GAP = 10_000
 
 /** Retries with backoff until the model is admitted, rejected or deleted. */
-export async function admit(model: Model, context: AdmissionContext): Promise<void> {
+export async function admitModel(model: Model, context: AdmissionContext): Promise<void> {
   const { signal } = model.deleted
   const isDeleted = (): boolean => signal.aborted
-  for (let waitMs = FIRST_RETRY_MS; !isDeleted(); waitMs = Math.min(2 * waitMs, LONGEST_RETRY_MS)) {
+  for (let waitMs = FIRST_RETRY_MS; !isDeleted(); waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)) {
     try {
       await admitOnce(model, context)
     } catch (error) {
       if (isDeleted()) return
-      await noteTrouble(model, error, context).catch((failure: unknown) => {
+      await recordAdmissionError(model, error, context).catch((failure: unknown) => {
         if (!isDeleted())
           context.logger.error({ err: failure, model: model.plan.uid }, 'failed to persist admission result')
       })
@@ -63,14 +63,14 @@ export async function addVersion(
   file: BlobReference,
   { parent: parentDigest, campaign, round, metrics, participants, samples, rounding, onAgents = [] }: Origin,
 ): Promise<VersionRecord> {
-  const highest = highestVersion(model.known)
-  const plausible = onAgents.filter((each) => each <= highest + MAXIMUM_VERSION_GAP)
+  const highest = getHighestVersion(model.known)
+  const plausible = onAgents.filter((each) => each <= highest + MAX_VERSION_GAP)
   let version = plausible.reduce((most, each) => Math.max(most, each), highest) + 1
   // Avoid numbers in skipVersions (left in Git by an earlier EdgeModel): such a version could never be recovered.
   while (model.known.reported.skipVersions.includes(version)) version += 1
-  const createdMs = notBefore(model, context.clock.now())
-  const facts = { createdMs, campaign, round, metrics, participants, samples }
-  const described = { version, ...file, parentDigest, ...facts }
+  const createdMs = nextSigningTime(model, context.clock.now())
+  const metadata = { createdMs, campaign, round, metrics, participants, samples }
+  const described = { version, ...file, parentDigest, ...metadata }
   const manifest = await putManifest(context, model.identity, described)
   const record = { ...described, manifest, ...(rounding && { rounding }) }
   await model.addVersion(record)
@@ -83,9 +83,9 @@ async function admitOnce(model: Model, context: AdmissionContext): Promise<void>
   const { blobs, compiler } = context
   let release = (): void => undefined
   try {
-    const file = await fetched(model, context, (blob) => (release = blobs.keep(blob)))
+    const file = await downloadSource(model, context, (blob) => (release = blobs.pin(blob)))
     const admitting = compiler.admit(blobs.path(file.digest), signal, model.plan.data)
-    const { parameterCount, described } = await orAborted(admitting, signal)
+    const { parameterCount, described } = await raceAbort(admitting, signal)
     await blobs.hold(async () => {
       const source = described ? await blobs.put(described) : file
       await context.commit(async () => {
@@ -100,42 +100,42 @@ async function admitOnce(model: Model, context: AdmissionContext): Promise<void>
   }
 }
 
-async function fetched(
+async function downloadSource(
   { plan, deleted }: Model,
   { blobs, source }: AdmissionContext,
-  willExist: (blob: BlobReference) => void,
+  beforeCommit: (blob: BlobReference) => void,
 ): Promise<BlobReference> {
   const { storageUri, namespace, digest } = plan
   const file = await blobs.write(async (write) => {
-    const pieces = source.load({ storageUri, namespace, digest, signal: deleted.signal })
-    for await (const piece of pieces) await write(piece)
-  }, willExist)
+    const chunks = source.load({ storageUri, namespace, digest, signal: deleted.signal })
+    for await (const chunk of chunks) await write(chunk)
+  }, beforeCommit)
   if (digest === '' || file.digest === digest) return file
-  throw new ModelRefused(
+  throw new ModelRejectedError(
     'DigestMismatch',
     `the file at ${storageUri} has digest ${file.digest}; expected ${digest}, which spec.source.digest names`,
   )
 }
 
-async function noteTrouble(
+async function recordAdmissionError(
   model: Model,
   error: unknown,
   { logger, commit }: AdmissionContext,
 ): Promise<void> {
-  if (error instanceof ModelRefused) {
+  if (error instanceof ModelRejectedError) {
     const { reason, message, memoryBytes } = error
-    model.trouble = { reason, message }
+    model.admissionError = { reason, message }
     await commit(async () => {
       // Recovery may have restored versions in the meantime; they do not depend on the source.
       if (model.admission) return
       await model.saveAdmission({ outcome: 'Refused', reason, message, parameterCount: 0, memoryBytes })
     })
-  } else if (error instanceof SourceUnreachable) {
-    model.trouble = { reason: error.reason, message: error.message }
+  } else if (error instanceof SourceUnreachableError) {
+    model.admissionError = { reason: error.reason, message: error.message }
   } else {
     logger.error({ err: error, model: model.plan.uid }, 'failed to admit model; retrying')
     const { reason, message } = toRequestError(error)
-    model.trouble = { reason, message }
+    model.admissionError = { reason, message }
   }
 }
 
@@ -143,7 +143,7 @@ async function noteTrouble(
  * True if the model was rejected for lack of memory and more is available now, or by release 0.2.0, which rejected
  * untrainable models.
  */
-export function mayBeAdmittedNow({ admission, history }: Model, { memoryBytes }: ModelCompiler): boolean {
+export function shouldRetryAdmission({ admission, history }: Model, { memoryBytes }: ModelCompiler): boolean {
   if (admission?.outcome !== 'Refused') return false
   return history.record.uid === '' || (admission.memoryBytes ?? Infinity) < memoryBytes
 }

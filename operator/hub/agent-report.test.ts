@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { checkReport } from './agent-report.ts'
+import { validateAgentReport } from './agent-report.ts'
 
 const digest = `sha256:${'0'.repeat(64)}`
 const served = {
@@ -19,12 +19,12 @@ describe('validateAgentReport', () => {
     { name: 'a failure', change: { failureReason: 'DigestMismatch', failureMessage: 'other bytes' } },
   ])('accepts a report with $name', ({ change }) => {
     const report = { softwareVersion: '1', models: [{ ...served, ...change }] }
-    expect(checkReport(report)).toEqual(report)
+    expect(validateAgentReport(report)).toEqual(report)
   })
 
   it('truncates long failure messages', () => {
     const models = [{ ...served, failureReason: 'X', failureMessage: 'x'.repeat(1_000_000) }]
-    expect(checkReport({ softwareVersion: '1', models }).models[0]?.failureMessage).toHaveLength(512)
+    expect(validateAgentReport({ softwareVersion: '1', models }).models[0]?.failureMessage).toHaveLength(512)
   })
 
   it.each([
@@ -36,14 +36,14 @@ describe('validateAgentReport', () => {
     { field: 'models.0.failureReason', change: { failureReason: 'X'.repeat(65) } },
   ])('rejects a model with an invalid $field', ({ field, change }) => {
     const report = { softwareVersion: '1', models: [{ ...served, ...change }] }
-    expect(() => checkReport(report)).toThrow(`agent report: ${field}: `)
+    expect(() => validateAgentReport(report)).toThrow(`agent report: ${field}: `)
   })
 
   it.each([
     { field: 'models', change: { models: Array.from({ length: 257 }, () => served) } },
     { field: 'softwareVersion', change: { softwareVersion: 'v'.repeat(254) } },
   ])('rejects a report whose $field is too long', ({ field, change }) => {
-    expect(() => checkReport({ softwareVersion: '1', models: [], ...change })).toThrow(
+    expect(() => validateAgentReport({ softwareVersion: '1', models: [], ...change })).toThrow(
       `agent report: ${field}: `,
     )
   })

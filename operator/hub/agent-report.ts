@@ -4,15 +4,15 @@ import { z } from 'zod'
 import type { AgentReport } from '#federation/wire/generated/tributary.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
 
-const MAXIMUM_MODELS = 256
-const MAXIMUM_NAME = 253
-const MAXIMUM_REASON = 64
-const MAXIMUM_MESSAGE = 512
-const MAXIMUM_COUNTS = 8
+const MAX_MODELS = 256
+const MAX_NAME_LENGTH = 253
+const MAX_REASON_LENGTH = 64
+const MAX_MESSAGE_LENGTH = 512
+const MAX_COUNTS = 8
 
-const name = z.string().min(1).max(MAXIMUM_NAME)
+const name = z.string().min(1).max(MAX_NAME_LENGTH)
 
-const AnswerCount = z
+const PredictionCount = z
   .object({
     version: z.int().min(1),
     metric: z.string().regex(/^[a-z][A-Za-z0-9]{0,62}$/, 'is not a valid metric name'),
@@ -31,13 +31,13 @@ const ServedModel = z.object({
   failureReason: z
     .string()
     .regex(/^([A-Z][A-Za-z0-9]*)?$/, 'must be CamelCase or empty')
-    .max(MAXIMUM_REASON),
+    .max(MAX_REASON_LENGTH),
   // The message is informational, so truncate it instead of rejecting the whole report.
-  failureMessage: z.string().transform((text) => text.slice(0, MAXIMUM_MESSAGE)),
+  failureMessage: z.string().transform((text) => text.slice(0, MAX_MESSAGE_LENGTH)),
   failedVersion: z.int().min(0),
   details: z
     .object({
-      counts: z.array(AnswerCount).max(MAXIMUM_COUNTS),
+      counts: z.array(PredictionCount).max(MAX_COUNTS),
       heldSinceUnixMs: time,
       preparedVersion: z.int().min(0),
       floorUnixMs: time,
@@ -47,13 +47,13 @@ const ServedModel = z.object({
 })
 
 const Report = z.object({
-  softwareVersion: z.string().max(MAXIMUM_NAME),
-  models: z.array(ServedModel).max(MAXIMUM_MODELS),
+  softwareVersion: z.string().max(MAX_NAME_LENGTH),
+  models: z.array(ServedModel).max(MAX_MODELS),
 })
-type CheckedReport = z.infer<typeof Report>
+type ValidAgentReport = z.infer<typeof Report>
 
 /** Throws a RequestError that names the first invalid field. */
-export function checkReport(report: AgentReport): CheckedReport {
+export function validateAgentReport(report: AgentReport): ValidAgentReport {
   const result = Report.safeParse(report)
   if (result.success) return result.data
   const issue = result.error.issues[0]

@@ -8,8 +8,8 @@ const loaded = (node: string, digest = 'sha256:2') => ({
 
 it('counts drifted nodes among those that serve the given version', () => {
   const agents = new AgentStates('/nowhere')
-  const told = { a: 0.01, b: 0.2, c: 0.21, d: 3 }
-  for (const [node, drift] of Object.entries(told))
+  const driftByNode = { a: 0.01, b: 0.2, c: 0.21, d: 3 }
+  for (const [node, drift] of Object.entries(driftByNode))
     agents.report(loaded(node), ServedDetails.fromPartial({ drift }))
   agents.report(loaded('before', 'sha256:1'), ServedDetails.fromPartial({ drift: 3 }))
   agents.report(loaded('quiet'), ServedDetails.fromPartial({}))

@@ -25,7 +25,7 @@ const VERSION_FAILURES = ['ModelUnusable', 'ModelSetAside', 'ModelFailing']
 export const isVersionFailure = (reason: string): boolean => VERSION_FAILURES.includes(reason)
 
 /** Stays below the size limit of a record file. Thousands of agents with long failure messages can exceed it. */
-const MAXIMUM_FILE_BYTES = 15 * 1024 * 1024
+const MAX_FILE_BYTES = 15 * 1024 * 1024
 
 /** The hub's view of the agent on one serving node. */
 export interface AgentView {
@@ -42,14 +42,14 @@ export interface AgentView {
 }
 
 /** Drift index above which a node counts as drifted. Sampling noise over 1,000 predictions stays below 0.05. */
-const DRIFTED = 0.2
+const DRIFT_THRESHOLD = 0.2
 
-const FACTS = ['version', 'digest', 'failureReason', 'failureMessage', 'failedVersion'] as const
+const COMPARED_FIELDS = ['version', 'digest', 'failureReason', 'failureMessage', 'failedVersion'] as const
 
 export class AgentStates {
   readonly #file: string
   /** Legacy layout with one file per agent, used up to release 9a42cf6. */
-  readonly #oldFolder: string
+  readonly #legacyDir: string
   readonly #records = new Map<string, AgentRecord>()
   readonly #details = new Map<string, ServedDetails>()
   readonly #connected = new Set<string>()
@@ -62,15 +62,15 @@ export class AgentStates {
 
   constructor(modelDirectory: string) {
     this.#file = join(modelDirectory, 'agents.json')
-    this.#oldFolder = join(modelDirectory, 'agents')
+    this.#legacyDir = join(modelDirectory, 'agents')
   }
 
   /** @param nowMs the time from which the loaded agents count as disconnected */
   async load(nowMs: number, servingNodes: ReadonlySet<string>): Promise<void> {
     const records = (await readRecord(this.#file, z.array(AgentRecord))) ?? []
-    for (const name of await listDirectory(this.#oldFolder)) {
+    for (const name of await listDirectory(this.#legacyDir)) {
       this.#isSaved = false
-      const record = await readRecord(join(this.#oldFolder, name), AgentRecord)
+      const record = await readRecord(join(this.#legacyDir, name), AgentRecord)
       if (record) records.push(record)
     }
     // An older hub may have written the legacy files after agents.json, so the newest report wins.
@@ -103,14 +103,14 @@ export class AgentStates {
     const known = this.#records.get(record.node)
     const isSame = known?.version === record.version && known.digest === record.digest
     const sinceMs = isSame ? (known.sinceMs ?? known.lastReportMs) : record.lastReportMs
-    this.#records.set(record.node, { ...record, sinceMs, ...lastLoadedOf(known, record) })
+    this.#records.set(record.node, { ...record, sinceMs, ...carryLastLoaded(known, record) })
     const wasStale = !this.#reported.has(record.node)
     this.#reported.add(record.node)
     const before = this.#details.get(record.node)
     if (details) this.#details.set(record.node, details)
-    const isNews = !known || !FACTS.every((fact) => known[fact] === record[fact])
-    if (isNews) this.#isSaved = false
-    if (isNews || waitingOf(before) !== waitingOf(details)) return 'news'
+    const hasChanged = !known || !COMPARED_FIELDS.every((field) => known[field] === record[field])
+    if (hasChanged) this.#isSaved = false
+    if (hasChanged || getWaitKey(before) !== getWaitKey(details)) return 'news'
     // A retried rollout waits for the first report of a connection, even if it repeats the last one.
     return wasStale || JSON.stringify(before?.counts) !== JSON.stringify(details?.counts)
       ? 'counts'
@@ -170,7 +170,7 @@ export class AgentStates {
     const indexes = [...this.#details].flatMap(([node, { drift }]) =>
       drift !== undefined && this.#records.get(node)?.digest === digest ? [drift] : [],
     )
-    return { judged: indexes.length, drifted: indexes.filter((index) => index > DRIFTED).length }
+    return { judged: indexes.length, drifted: indexes.filter((index) => index > DRIFT_THRESHOLD).length }
   }
 
   /** Persists pending changes. The legacy directory is removed only after the new file is durable. */
@@ -178,8 +178,8 @@ export class AgentStates {
     if (this.#isSaved) return
     this.#isSaved = true
     try {
-      await writeFileDurably(this.#file, asText(this.#records.values()))
-      await removeTree(this.#oldFolder)
+      await writeFileDurably(this.#file, serializeRecords(this.#records.values()))
+      await removeTree(this.#legacyDir)
     } catch (error) {
       this.#isSaved = false
       throw error
@@ -187,26 +187,29 @@ export class AgentStates {
   }
 }
 
-function lastLoadedOf(known: AgentRecord | undefined, report: AgentRecord): Pick<AgentRecord, 'lastLoaded'> {
+function carryLastLoaded(
+  known: AgentRecord | undefined,
+  report: AgentRecord,
+): Pick<AgentRecord, 'lastLoaded'> {
   if (!known || report.version > 0 || isVersionFailure(report.failureReason)) return {}
   const { version, digest, lastLoaded } = known
   return { lastLoaded: version > 0 ? { version, digest } : lastLoaded }
 }
 
 /** Records beyond MAX_FILE_BYTES are dropped. */
-function asText(records: Iterable<AgentRecord>): string {
+function serializeRecords(records: Iterable<AgentRecord>): string {
   const texts: string[] = []
   let bytes = 0
   for (const record of records) {
     const text = JSON.stringify(record)
     bytes += Buffer.byteLength(text) + 1
-    if (bytes > MAXIMUM_FILE_BYTES) break
+    if (bytes > MAX_FILE_BYTES) break
     texts.push(text)
   }
   return `[${texts.join(',')}]\n`
 }
 
 /** Changes when a version starts or stops waiting on a node for a local override or a rollout window. */
-function waitingOf(details: ServedDetails | undefined): string {
+function getWaitKey(details: ServedDetails | undefined): string {
   return `${details?.heldSinceUnixMs ?? 0} ${details?.preparedVersion ?? 0}`
 }

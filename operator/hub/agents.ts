@@ -6,20 +6,20 @@ export interface AgentStream {
 }
 
 /** Checking a stream costs 1; sending a message costs MESSAGE_COST. */
-const IN_A_SECOND = 2_000
-const LOOKS_A_MESSAGE = 20
+const BUDGET_PER_SECOND = 2_000
+const MESSAGE_COST = 20
 
-export class Agents {
+export class AgentStreams {
   readonly #streams = new Map<string, AgentStream>()
-  readonly #concerned = new Set<string>()
+  readonly #pending = new Set<string>()
   /** Budget remaining in the current second. */
-  #left = IN_A_SECOND
-  #second: NodeJS.Timeout | undefined
+  #budget = BUDGET_PER_SECOND
+  #refillTimer: NodeJS.Timeout | undefined
 
   /** Queues an update for each of these nodes that is connected. */
   update(nodes: Iterable<string>): void {
-    for (const node of nodes) if (this.#streams.has(node)) this.#concerned.add(node)
-    this.#updateSome()
+    for (const node of nodes) if (this.#streams.has(node)) this.#pending.add(node)
+    this.#drain()
   }
 
   updateAll(): void {
@@ -38,21 +38,21 @@ export class Agents {
   }
 
   stop(): void {
-    clearTimeout(this.#second)
+    clearTimeout(this.#refillTimer)
     this.#streams.clear()
   }
 
-  #updateSome(): void {
-    for (const node of this.#concerned) {
-      if (this.#left <= 0) break
-      this.#concerned.delete(node)
-      this.#left -= this.#streams.get(node)?.update() ? LOOKS_A_MESSAGE : 1
+  #drain(): void {
+    for (const node of this.#pending) {
+      if (this.#budget <= 0) break
+      this.#pending.delete(node)
+      this.#budget -= this.#streams.get(node)?.update() ? MESSAGE_COST : 1
     }
-    if (this.#left === IN_A_SECOND) return
-    this.#second ??= setTimeout(() => {
-      this.#second = undefined
-      this.#left = IN_A_SECOND
-      this.#updateSome()
+    if (this.#budget === BUDGET_PER_SECOND) return
+    this.#refillTimer ??= setTimeout(() => {
+      this.#refillTimer = undefined
+      this.#budget = BUDGET_PER_SECOND
+      this.#drain()
     }, 1_000)
   }
 }

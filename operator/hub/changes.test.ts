@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Change_Kind, type Change } from '#federation/wire/generated/tributary.ts'
-import { Changes } from './changes.ts'
+import { ChangeNotifier } from './changes.ts'
 
-let changes: Changes
-let told: string[]
+let changes: ChangeNotifier
+let batches: string[]
 beforeEach(() => {
   vi.useFakeTimers()
-  changes = new Changes()
-  told = []
-  changes.subscribe((all) => told.push(all.map(({ name }) => name).join(' ')))
+  changes = new ChangeNotifier()
+  batches = []
+  changes.subscribe((all) => batches.push(all.map(({ name }) => name).join(' ')))
 })
 afterEach(() => {
   changes.stop()
@@ -23,12 +23,12 @@ describe('ChangeNotifier', () => {
   it('sends the first change immediately and coalesces the changes of the next second', () => {
     changes.notify(change('first'), '')
     vi.advanceTimersByTime(0)
-    expect(told).toEqual(['first'])
+    expect(batches).toEqual(['first'])
     for (const name of ['first', 'second', 'first']) changes.notify(change(name), '')
     vi.advanceTimersByTime(999)
-    expect(told).toEqual(['first'])
+    expect(batches).toEqual(['first'])
     vi.advanceTimersByTime(1)
-    expect(told).toEqual(['first', 'first second'])
+    expect(batches).toEqual(['first', 'first second'])
   })
 
   it('sends a stage change immediately, together with pending changes', () => {
@@ -37,12 +37,12 @@ describe('ChangeNotifier', () => {
     changes.notify(change('second'), '')
     changes.notify(change('first'), 'collecting')
     vi.advanceTimersByTime(0)
-    expect(told).toEqual(['first'])
+    expect(batches).toEqual(['first'])
     changes.notify(change('first'), 'done')
     vi.advanceTimersByTime(0)
-    expect(told).toEqual(['first', 'second first'])
+    expect(batches).toEqual(['first', 'second first'])
     vi.advanceTimersByTime(2_000)
-    expect(told).toEqual(['first', 'second first'])
+    expect(batches).toEqual(['first', 'second first'])
   })
 
   it('delays a throttled object until its interval has passed or its stage changes', () => {
@@ -51,13 +51,13 @@ describe('ChangeNotifier', () => {
     vi.advanceTimersByTime(0)
     changes.notify(fleet, '', 5_000)
     vi.advanceTimersByTime(4_000)
-    expect(told).toEqual(['fleet'])
+    expect(batches).toEqual(['fleet'])
     vi.advanceTimersByTime(1_000)
-    expect(told).toEqual(['fleet', 'fleet'])
+    expect(batches).toEqual(['fleet', 'fleet'])
     changes.notify(fleet, '', 5_000)
     changes.notify(fleet, 'ready', 5_000)
     vi.advanceTimersByTime(0)
-    expect(told).toEqual(['fleet', 'fleet', 'fleet'])
+    expect(batches).toEqual(['fleet', 'fleet', 'fleet'])
   })
 
   it('sends immediately again after a second without changes', () => {
@@ -65,13 +65,13 @@ describe('ChangeNotifier', () => {
     vi.advanceTimersByTime(1_000)
     changes.notify(change('second'), '')
     vi.advanceTimersByTime(0)
-    expect(told).toEqual(['first', 'second'])
+    expect(batches).toEqual(['first', 'second'])
   })
 
   it('sends nothing after it is stopped', () => {
     changes.notify(change('first'), '')
     changes.stop()
     vi.advanceTimersByTime(2_000)
-    expect(told).toEqual([])
+    expect(batches).toEqual([])
   })
 })

@@ -3,7 +3,7 @@
 // bypasses both delays.
 import type { Change } from '#federation/wire/generated/tributary.ts'
 
-const COLLECT_MS = 1_000
+const BATCH_INTERVAL_MS = 1_000
 
 interface Pending {
   readonly change: Change
@@ -11,10 +11,10 @@ interface Pending {
   readonly dueMs: number
 }
 
-export class Changes {
+export class ChangeNotifier {
   readonly #subscribers = new Set<(changes: readonly Change[]) => void>()
   readonly #pending = new Map<string, Pending>()
-  readonly #toldMs = new Map<string, number>()
+  readonly #lastSentMs = new Map<string, number>()
   readonly #stages = new Map<string, string>()
   /** Set during the one-second pause after a batch. */
   #timer: NodeJS.Timeout | undefined
@@ -30,14 +30,14 @@ export class Changes {
    * @param stage coarse state of the object, such as a round's phase; a new stage is sent immediately
    * @param throttleMs minimum interval between notifications for the object within one stage
    */
-  notify(change: Change, stage: string, restMs = 0): void {
+  notify(change: Change, stage: string, throttleMs = 0): void {
     const key = `${change.kind}/${change.uid}`
-    const isTurn = stage !== (this.#stages.get(key) ?? '')
-    const dueMs = isTurn ? 0 : (this.#toldMs.get(key) ?? -Infinity) + restMs
+    const isNewStage = stage !== (this.#stages.get(key) ?? '')
+    const dueMs = isNewStage ? 0 : (this.#lastSentMs.get(key) ?? -Infinity) + throttleMs
     this.#pending.set(key, { change, dueMs: Math.min(dueMs, this.#pending.get(key)?.dueMs ?? Infinity) })
-    if (isTurn) this.#stages.set(key, stage)
+    if (isNewStage) this.#stages.set(key, stage)
     // Deferred, so that other changes made in the same tick join the batch.
-    if (!this.#timer || isTurn) this.#scheduled ??= setImmediate(() => this.#flush())
+    if (!this.#timer || isNewStage) this.#scheduled ??= setImmediate(() => this.#flush())
   }
 
   /** @returns a function that unsubscribes */
@@ -58,13 +58,13 @@ export class Changes {
     this.#timer = undefined
     this.#scheduled = undefined
     if (this.#pending.size === 0) return
-    this.#timer = setTimeout(() => this.#flush(), COLLECT_MS)
+    this.#timer = setTimeout(() => this.#flush(), BATCH_INTERVAL_MS)
     const nowMs = performance.now()
     const due = [...this.#pending].filter(([, { dueMs }]) => dueMs <= nowMs)
     if (due.length === 0) return
     for (const [key] of due) {
       this.#pending.delete(key)
-      this.#toldMs.set(key, nowMs)
+      this.#lastSentMs.set(key, nowMs)
     }
     const changes = due.map(([, { change }]) => change)
     for (const subscriber of this.#subscribers) subscriber(changes)

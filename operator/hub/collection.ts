@@ -11,29 +11,29 @@ import { RequestError } from '#federation/coordinator/errors.ts'
 import type { CallContext } from '#federation/coordinator/server/grpc.ts'
 import { requireNode } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
-import { answerStream, type Listener } from '#federation/coordinator/server/streams.ts'
-import { checkCollectorReport } from './collector-report.ts'
+import { handleStream, type Listener } from '#federation/coordinator/server/streams.ts'
+import { validateCollectorReport } from './collector-report.ts'
 import type { Collectors, ProfileKey } from './collectors.ts'
 
 export interface CollectionContext extends CallContext {
   readonly collectors: Collectors
   readonly metrics: HubMetrics
   /** Called when a profile's state has changed enough to notify the operator. */
-  readonly onNews: (profile: ProfileKey) => void
+  readonly onChange: (profile: ProfileKey) => void
 }
 
 type Call = ServerDuplexStream<CollectorReport, CollectorReportTaken>
 
-export function collectionService(context: CollectionContext): CollectionServer {
+export function createCollectionService(context: CollectionContext): CollectionServer {
   return {
-    report: answerStream(context, (call: Call, identity) => {
+    report: handleStream(context, (call: Call, identity) => {
       const { namespace } = identity
-      return new Conversation(context, call, { namespace, node: requireNode(identity) })
+      return new CollectorStream(context, call, { namespace, node: requireNode(identity) })
     }),
   }
 }
 
-class Conversation implements Listener<CollectorReport> {
+class CollectorStream implements Listener<CollectorReport> {
   readonly #context: CollectionContext
   readonly #call: Call
   readonly #from: { readonly namespace: string; readonly node: string }
@@ -47,7 +47,7 @@ class Conversation implements Listener<CollectorReport> {
   }
 
   receive(message: CollectorReport): Promise<void> {
-    const report = checkCollectorReport(message)
+    const report = validateCollectorReport(message)
     const { namespace, node } = this.#from
     const isFirst = this.#profile === undefined
     this.#profile ??= { namespace, uid: report.profile }
@@ -55,16 +55,16 @@ class Conversation implements Listener<CollectorReport> {
       const detail = `this stream belongs to profile ${this.#profile.uid}; open a new stream for ${report.profile}`
       throw new RequestError('invalid', 'OtherProfile', detail)
     }
-    const isNews = this.#context.collectors.report(this.#profile, node, this, report)
-    if (isNews) this.#context.onNews(this.#profile)
+    const hasChanged = this.#context.collectors.report(this.#profile, node, this, report)
+    if (hasChanged) this.#context.onChange(this.#profile)
     if (isFirst) this.#call.write({})
     return Promise.resolve()
   }
 
   close(): void {
     this.#context.metrics.streams.dec({ service: 'Collection' })
-    if (this.#profile && this.#context.collectors.leave(this.#profile, this.#from.node, this))
-      this.#context.onNews(this.#profile)
+    if (this.#profile && this.#context.collectors.disconnect(this.#profile, this.#from.node, this))
+      this.#context.onChange(this.#profile)
   }
 }
 
@@ -78,7 +78,7 @@ const BY_REASON = [
   { kind: 'ignored', name: 'tributary_hub_ignored_rows', what: 'Rows not acted on' },
 ] as const
 
-export function measureCollection(registry: Registry, collectors: Collectors): void {
+export function registerCollectionMetrics(registry: Registry, collectors: Collectors): void {
   new Gauge({
     name: 'tributary_hub_collected_readings',
     help: 'Readings of the connected collectors since each of them started, by outcome',

@@ -5,21 +5,21 @@ import { RequestError } from '#federation/coordinator/errors.ts'
 import { SkipCounts } from '#federation/wire/data-report.ts'
 import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
 
-const MOST_PARTS = 16
-const MAXIMUM_MESSAGE = 512
+const MAX_SOURCES = 16
+const MAX_MESSAGE_LENGTH = 512
 
 const count = z.int().min(0)
 /** Counts that this release cannot parse are dropped; the rest of the report is still accepted. */
 const byReason = SkipCounts.catch({})
 
-const part = {
+const commonFields = {
   name: z.string().min(1).max(63),
   problemReason: z
     .string()
     .regex(/^([A-Z][A-Za-z0-9]*)?$/, 'must be CamelCase or empty')
     .max(64),
   // The message is informational, so truncate it instead of rejecting the whole report.
-  problemMessage: z.string().transform((text) => text.slice(0, MAXIMUM_MESSAGE)),
+  problemMessage: z.string().transform((text) => text.slice(0, MAX_MESSAGE_LENGTH)),
 }
 
 const Report = z.object({
@@ -27,7 +27,7 @@ const Report = z.object({
   sensors: z
     .array(
       z.object({
-        ...part,
+        ...commonFields,
         devices: count,
         rows: count,
         refused: count,
@@ -39,13 +39,15 @@ const Report = z.object({
         guessed: byReason,
       }),
     )
-    .max(MOST_PARTS),
-  actuators: z.array(z.object({ ...part, sent: count, failSafe: count, ignored: byReason })).max(MOST_PARTS),
+    .max(MAX_SOURCES),
+  actuators: z
+    .array(z.object({ ...commonFields, sent: count, failSafe: count, ignored: byReason }))
+    .max(MAX_SOURCES),
 })
-export type CheckedCollectorReport = z.infer<typeof Report>
+export type ValidCollectorReport = z.infer<typeof Report>
 
 /** Throws a RequestError that names the first invalid field. */
-export function checkCollectorReport(report: CollectorReport): CheckedCollectorReport {
+export function validateCollectorReport(report: CollectorReport): ValidCollectorReport {
   const result = Report.safeParse(report)
   if (result.success) return result.data
   const [issue] = result.error.issues

@@ -1,26 +1,29 @@
 import { describe, expect, it } from 'vitest'
 import { ActuatorReport, type CollectorReport } from '#federation/wire/generated/tributary.ts'
-import { checkCollectorReport } from './collector-report.ts'
+import { validateCollectorReport } from './collector-report.ts'
 import { Collectors } from './collectors.ts'
 import { collectorReport, PROFILE } from './testing/reports.ts'
 
 const profile = { namespace: 'city', uid: PROFILE }
-const silent = { problemReason: 'SourceUnreachable', problemMessage: 'mqtts://10.0.0.5:8883 does not answer' }
+const unreachable = {
+  problemReason: 'SourceUnreachable',
+  problemMessage: 'mqtts://10.0.0.5:8883 does not answer',
+}
 
-function listening() {
+function setUp() {
   const collectors = new Collectors()
-  const speaker = {}
-  const says = (node: string, said: CollectorReport): boolean =>
-    collectors.report(profile, node, speaker, checkCollectorReport(said))
-  return { collectors, says }
+  const connection = {}
+  const sendReport = (node: string, report: CollectorReport): boolean =>
+    collectors.report(profile, node, connection, validateCollectorReport(report))
+  return { collectors, says: sendReport }
 }
 
 describe('Collectors', () => {
   it('aggregates the latest report of each node by profile', () => {
-    const { collectors, says } = listening()
-    says('b', collectorReport({ devices: 2, ...silent }))
-    says('a', collectorReport({ devices: 3, rows: 40, late: 1 }))
-    says('a', collectorReport({ devices: 4, rows: 50, late: 1 }))
+    const { collectors, says: sendReport } = setUp()
+    sendReport('b', collectorReport({ devices: 2, ...unreachable }))
+    sendReport('a', collectorReport({ devices: 3, rows: 40, late: 1 }))
+    sendReport('a', collectorReport({ devices: 4, rows: 50, late: 1 }))
     expect(collectors.state(profile)).toEqual({
       collectors: 2,
       devices: 6,
@@ -47,22 +50,25 @@ describe('Collectors', () => {
   })
 
   it.each([
-    { name: 'more readings', next: { ...silent, rows: 9 }, want: false },
-    { name: 'a reworded problem', next: { ...silent, problemMessage: 'refused' }, want: false },
-    { name: 'a new device', next: { ...silent, devices: 1 }, want: true },
+    { name: 'more readings', next: { ...unreachable, rows: 9 }, want: false },
+    { name: 'a reworded problem', next: { ...unreachable, problemMessage: 'refused' }, want: false },
+    { name: 'a new device', next: { ...unreachable, devices: 1 }, want: true },
     { name: 'a resolved problem', next: {}, want: true },
   ])('decides whether to notify the operator of $name: $want', ({ next, want }) => {
-    const { says } = listening()
-    expect(says('a', collectorReport(silent))).toBe(true)
-    expect(says('a', collectorReport(next))).toBe(want)
+    const { says: sendReport } = setUp()
+    expect(sendReport('a', collectorReport(unreachable))).toBe(true)
+    expect(sendReport('a', collectorReport(next))).toBe(want)
   })
 
   it('sums the counts by reason', () => {
-    const { collectors, says } = listening()
+    const { collectors, says: sendReport } = setUp()
     const actuators = [ActuatorReport.fromPartial({ name: 'valve', failSafe: 2, ignored: { queued: 4 } })]
-    says('a', collectorReport({ skipped: { late: 2, invalidValue: 1 }, guessed: { carriedForward: 3 } }))
-    says('b', collectorReport({ skipped: { late: 5 } }, { actuators }))
-    says('c', collectorReport({ devices: 1, skipped: { 'not a reason': 5 } }))
+    sendReport(
+      'a',
+      collectorReport({ skipped: { late: 2, invalidValue: 1 }, guessed: { carriedForward: 3 } }),
+    )
+    sendReport('b', collectorReport({ skipped: { late: 5 } }, { actuators }))
+    sendReport('c', collectorReport({ devices: 1, skipped: { 'not a reason': 5 } }))
     const sums = {
       skipped: { invalidValue: 1, late: 7 },
       guessed: { carriedForward: 3 },
@@ -73,14 +79,14 @@ describe('Collectors', () => {
   })
 
   it('notifies the operator of a count only when it has doubled', () => {
-    const { says } = listening()
-    const news = [4, 5, 7, 8, 15].map((late) => says('a', collectorReport({ skipped: { late } })))
-    expect(news).toEqual([true, false, false, true, false])
+    const { says: sendReport } = setUp()
+    const notified = [4, 5, 7, 8, 15].map((late) => sendReport('a', collectorReport({ skipped: { late } })))
+    expect(notified).toEqual([true, false, false, true, false])
   })
 
   it('lists at most 50 problems, sorted by node', () => {
-    const { collectors, says } = listening()
-    for (let node = 99; node >= 10; node--) says(`node-${node}`, collectorReport(silent))
+    const { collectors, says: sendReport } = setUp()
+    for (let node = 99; node >= 10; node--) sendReport(`node-${node}`, collectorReport(unreachable))
     const { problems, troubled } = collectors.state(profile)
     expect([problems.length, problems[0]?.node, problems[49]?.node, troubled]).toEqual([
       ...[50, 'node-10', 'node-59', 90],
@@ -90,18 +96,18 @@ describe('Collectors', () => {
   it("keeps a node's report when its older connection closes after a newer one has opened", () => {
     const collectors = new Collectors()
     const [older, newer] = [{}, {}]
-    const said = checkCollectorReport(collectorReport({ devices: 1 }))
-    collectors.report(profile, 'a', older, said)
-    collectors.report(profile, 'a', newer, said)
-    expect([collectors.leave(profile, 'a', older), collectors.size]).toEqual([false, 1])
-    expect([collectors.leave(profile, 'a', newer), collectors.size]).toEqual([true, 0])
+    const report = validateCollectorReport(collectorReport({ devices: 1 }))
+    collectors.report(profile, 'a', older, report)
+    collectors.report(profile, 'a', newer, report)
+    expect([collectors.disconnect(profile, 'a', older), collectors.size]).toEqual([false, 1])
+    expect([collectors.disconnect(profile, 'a', newer), collectors.size]).toEqual([true, 0])
     expect(collectors.profiles()).toEqual([])
   })
 })
 
 describe('validateCollectorReport', () => {
   it('truncates long problem messages', () => {
-    const { sensors } = checkCollectorReport(collectorReport({ problemMessage: 'x'.repeat(1_000_000) }))
+    const { sensors } = validateCollectorReport(collectorReport({ problemMessage: 'x'.repeat(1_000_000) }))
     expect(sensors[0]?.problemMessage).toHaveLength(512)
   })
 
@@ -118,6 +124,6 @@ describe('validateCollectorReport', () => {
       ),
     },
   ])('rejects a report with an invalid $field', ({ field, report }) => {
-    expect(() => checkCollectorReport(report)).toThrow(`collector report: ${field}: `)
+    expect(() => validateCollectorReport(report)).toThrow(`collector report: ${field}: `)
   })
 })

@@ -1,7 +1,7 @@
 // The latest report of each collector, by DeviceProfile. In memory only: collectors resend their state on reconnect.
 import { sumCounts } from '#federation/wire/data-report.ts'
 import type { CollectionState, CollectorProblem } from '#federation/wire/generated/tributary.ts'
-import type { CheckedCollectorReport } from './collector-report.ts'
+import type { ValidCollectorReport } from './collector-report.ts'
 
 /** The namespace comes from the pod's token, so a pod cannot report on a profile in another namespace. */
 export interface ProfileKey {
@@ -14,9 +14,9 @@ type Outcome = (typeof OUTCOMES)[number]
 
 type ByReason = Pick<CollectionState, 'skipped' | 'guessed' | 'ignored'>
 
-interface Said {
+interface ReportSummary {
   /** The stream that sent the report. A newer connection from the same node replaces an older one. */
-  readonly speaker: object
+  readonly connection: object
   readonly devices: number
   readonly failSafeDevices: number
   readonly problems: readonly Omit<CollectorProblem, 'node'>[]
@@ -24,10 +24,10 @@ interface Said {
   readonly reasons: ByReason
 }
 
-const MOST_PROBLEMS = 50
+const MAX_PROBLEMS = 50
 
 export class Collectors {
-  readonly #profiles = new Map<string, Map<string, Said>>()
+  readonly #profiles = new Map<string, Map<string, ReportSummary>>()
 
   /** Number of connected collectors. */
   get size(): number {
@@ -35,21 +35,21 @@ export class Collectors {
   }
 
   /** Records a report. Returns true if the operator should be notified. */
-  report(profile: ProfileKey, node: string, speaker: object, report: CheckedCollectorReport): boolean {
-    const key = keyOf(profile)
-    const nodes = this.#profiles.get(key) ?? new Map<string, Said>()
+  report(profile: ProfileKey, node: string, connection: object, report: ValidCollectorReport): boolean {
+    const key = toKey(profile)
+    const nodes = this.#profiles.get(key) ?? new Map<string, ReportSummary>()
     this.#profiles.set(key, nodes)
     const before = nodes.get(node)
-    const said = { speaker, ...summaryOf(report) }
-    nodes.set(node, said)
-    return !before || newsIn(before) !== newsIn(said)
+    const summary = { connection: connection, ...summarizeReport(report) }
+    nodes.set(node, summary)
+    return !before || getChangeKey(before) !== getChangeKey(summary)
   }
 
   /** Returns false if a newer connection from the node has replaced this connection. */
-  leave(profile: ProfileKey, node: string, speaker: object): boolean {
-    const key = keyOf(profile)
+  disconnect(profile: ProfileKey, node: string, connection: object): boolean {
+    const key = toKey(profile)
     const nodes = this.#profiles.get(key)
-    if (nodes?.get(node)?.speaker !== speaker) return false
+    if (nodes?.get(node)?.connection !== connection) return false
     nodes.delete(node)
     if (nodes.size === 0) this.#profiles.delete(key)
     return true
@@ -64,7 +64,7 @@ export class Collectors {
   }
 
   state(profile: ProfileKey): CollectionState {
-    const nodes = [...(this.#profiles.get(keyOf(profile)) ?? [])]
+    const nodes = [...(this.#profiles.get(toKey(profile)) ?? [])]
     // Sorted, so that truncation keeps the same nodes every time.
     const troubled = nodes
       .filter(([, { problems }]) => problems.length > 0)
@@ -74,9 +74,9 @@ export class Collectors {
       devices: nodes.reduce((sum, [, { devices }]) => sum + devices, 0),
       failSafeDevices: nodes.reduce((sum, [, { failSafeDevices }]) => sum + failSafeDevices, 0),
       problems: troubled
-        .slice(0, MOST_PROBLEMS)
+        .slice(0, MAX_PROBLEMS)
         .flatMap(([node, { problems }]) => problems.map((problem) => ({ node, ...problem })))
-        .slice(0, MOST_PROBLEMS),
+        .slice(0, MAX_PROBLEMS),
       troubled: troubled.length,
       ...sumReasons(nodes.map(([, { reasons }]) => reasons)),
     }
@@ -95,14 +95,14 @@ export class Collectors {
     return sumReasons(this.#all().map(({ reasons }) => reasons))
   }
 
-  #all(): Said[] {
+  #all(): ReportSummary[] {
     return [...this.#profiles.values()].flatMap((nodes) => [...nodes.values()])
   }
 }
 
-const keyOf = ({ namespace, uid }: ProfileKey): string => `${namespace}/${uid}`
+const toKey = ({ namespace, uid }: ProfileKey): string => `${namespace}/${uid}`
 
-function summaryOf({ sensors, actuators }: CheckedCollectorReport): Omit<Said, 'speaker'> {
+function summarizeReport({ sensors, actuators }: ValidCollectorReport): Omit<ReportSummary, 'connection'> {
   const sum = (field: Outcome | 'devices'): number =>
     sensors.reduce((total, sensor) => total + sensor[field], 0)
   return {
@@ -134,7 +134,7 @@ function sumReasons(all: readonly Partial<ByReason>[]): ByReason {
  * Changes when the operator should be notified: not for message text, and for a count only when it doubles, to bound
  * status writes.
  */
-function newsIn({ devices, failSafeDevices, problems, reasons }: Said): string {
+function getChangeKey({ devices, failSafeDevices, problems, reasons }: ReportSummary): string {
   const magnitudes = Object.values(reasons).map((counts) =>
     Object.entries(counts).map(([reason, count]) => [reason, Math.floor(Math.log2(count))]),
   )

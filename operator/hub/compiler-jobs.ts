@@ -1,10 +1,10 @@
 // Messages between the hub and its compiler worker process.
 import type {
-  Admitted,
+  AdmissionResult,
   CompiledTraining,
   CompileSettings,
   DeltaParts,
-  Made,
+  CompilerOutput,
   ModelDeltaParts,
   PublishParts,
   QuantizedParameters,
@@ -12,12 +12,12 @@ import type {
 } from '#federation/coordinator/compiler.ts'
 
 export interface CompilerResults {
-  admit: Admitted
+  admit: AdmissionResult
   compile: CompiledTraining
-  publish: Made
-  delta: Made
+  publish: CompilerOutput
+  delta: CompilerOutput
   quantize: QuantizedParameters
-  modelDelta: Made | undefined
+  modelDelta: CompilerOutput | undefined
 }
 
 export type CompilerJob =

@@ -16,19 +16,19 @@ import {
 } from '#training/index.ts'
 import { encodeModelDelta } from '#federation/artefact/model-delta.ts'
 import { updateLayout } from '#federation/tensors/layout.ts'
-import { quantizationOf } from '#federation/tensors/codec.ts'
+import { getQuantization } from '#federation/tensors/codec.ts'
 import { encodeParameterDelta } from '#federation/tensors/parameter-delta.ts'
-import { quantizeForPublication } from '#federation/tensors/publication.ts'
+import { encodeQuantizedDelta } from '#federation/tensors/publication.ts'
 import { openFile } from '#federation/tensors/source.ts'
 import { descriptionIn } from '#training/data/data-description.ts'
-import { describedModel, withLearntScales } from '#training/data/described-model.ts'
+import { applyDataSettings, withLearnedScales } from '#training/data/described-model.ts'
 import { localRanges } from '#training/compiler/personalization.ts'
 import { ownRole } from '#federation/process/role.ts'
 import { serveParent } from '#federation/process/serve-parent.ts'
 import type {
   CompiledTraining,
   CompileSettings,
-  MadeFile,
+  OutputFile,
   ModelDeltaParts,
   QuantizeParts,
 } from '#federation/coordinator/compiler.ts'
@@ -36,71 +36,71 @@ import { temporaryPath } from '#federation/coordinator/store/files.ts'
 import type { CompilerJob, CompilerResults, CompilerWork } from './compiler-jobs.ts'
 
 /** Writes bytes to a new output file. */
-type Make = (bytes: Uint8Array) => Promise<MadeFile>
+type WriteOutput = (bytes: Uint8Array) => Promise<OutputFile>
 
-async function run({ job, results }: CompilerWork): Promise<CompilerResults[keyof CompilerResults]> {
-  const make: Make = async (bytes) => {
+async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[keyof CompilerResults]> {
+  const output: WriteOutput = async (bytes) => {
     const path = temporaryPath(results)
     await writeFile(path, bytes)
     return { path, byteLength: bytes.byteLength }
   }
   switch (job.kind) {
     case 'admit':
-      return admit(job, make).catch(rejectModel)
+      return admit(job, output).catch(rejectModel)
     case 'compile':
-      return compile(job, make)
+      return compile(job, output)
     case 'publish': {
       const manifest = readManifest(JSON.parse(await readFile(job.manifest, 'utf8')))
       const parameters = await readFile(job.parameters)
-      return make(await publishModel(await readFile(job.model), manifest, parameters))
+      return output(await publishModel(await readFile(job.model), manifest, parameters))
     }
     case 'delta': {
-      const parameters = [await floatsIn(job.base), await floatsIn(job.next)] as const
-      return make(encodeParameterDelta(...parameters, updateLayout(job.tensors)))
+      const parameters = [await readFloats(job.base), await readFloats(job.next)] as const
+      return output(encodeParameterDelta(...parameters, updateLayout(job.tensors)))
     }
     case 'quantize':
-      return quantize(job, make)
+      return quantize(job, output)
     case 'modelDelta':
-      return modelDelta(job, make)
+      return encodeVersionDelta(job, output)
   }
 }
 
 async function quantize(
   { type, tensors, seed, ...parts }: QuantizeParts,
-  make: Make,
+  output: WriteOutput,
 ): Promise<CompilerResults['quantize']> {
-  const { published, delta, carry } = await quantizeForPublication({
-    base: await floatsIn(parts.base),
-    next: await floatsIn(parts.next),
+  const { published, delta, carry } = await encodeQuantizedDelta({
+    base: await readFloats(parts.base),
+    next: await readFloats(parts.next),
     seed,
-    ...(parts.carry !== undefined && { carry: await floatsIn(parts.carry) }),
+    ...(parts.carry !== undefined && { carry: await readFloats(parts.carry) }),
     layout: updateLayout(tensors),
-    quantization: quantizationOf(type, PUBLICATION_RANK),
+    quantization: getQuantization(type, PUBLICATION_RANK),
   })
-  const made = { parameters: await make(bytesOf(published)), delta: await make(delta) }
-  return { ...made, carry: await make(bytesOf(carry)) }
+  const made = { parameters: await output(toBytes(published)), delta: await output(delta) }
+  return { ...made, carry: await output(toBytes(carry)) }
 }
 
-async function modelDelta(
+async function encodeVersionDelta(
   { base, next, rounding }: ModelDeltaParts,
-  make: Make,
+  output: WriteOutput,
 ): Promise<CompilerResults['modelDelta']> {
   const rounded = rounding && {
     parameters: readManifest(JSON.parse(await readFile(rounding.manifest, 'utf8'))).parameters,
     deltas: await Promise.all(rounding.deltas.map(async (path) => readFile(path))),
   }
   const delta = await encodeModelDelta(await readFile(base), await readFile(next), rounded)
-  return delta && make(delta)
+  return delta && output(delta)
 }
 
-function bytesOf({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
+function toBytes({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
   return new Uint8Array(buffer, byteOffset, byteLength)
 }
 
 /** Same as the default rank of uploads. A higher rank costs time, not bytes. */
 const PUBLICATION_RANK = 16
 
-async function floatsIn(path: string): Promise<Float32Array> {
+async function readFloats(path: string): Promise<Float32Array> {
   const file = await openFile(path)
   try {
     const values = new Float32Array(file.size / Float32Array.BYTES_PER_ELEMENT)
@@ -113,15 +113,15 @@ async function floatsIn(path: string): Promise<Float32Array> {
 
 async function admit(
   { model, data }: CompilerJob & { kind: 'admit' },
-  make: Make,
+  output: WriteOutput,
 ): Promise<CompilerResults['admit']> {
-  if (data === '') return { parameterCount: await examine(model) }
-  const described = await make(describedModel(await readFile(model), data))
-  return { parameterCount: await examine(described.path), described }
+  if (data === '') return { parameterCount: await checkServable(model) }
+  const described = await output(applyDataSettings(await readFile(model), data))
+  return { parameterCount: await checkServable(described.path), described }
 }
 
 /** Admission checks only that nodes can serve the model. Compilation reports whether a campaign can train it. */
-async function examine(path: string): Promise<number> {
+async function checkServable(path: string): Promise<number> {
   const parameterCount = await validateFile(path)
   globalThis.gc?.()
   await assertServable(path)
@@ -148,54 +148,54 @@ function rejectModel(error: unknown): never {
  * A separate function, so that the caller can garbage-collect the file's bytes. V8 does not notice native memory
  * pressure.
  */
-async function modelIn(path: string): Promise<Model> {
+async function loadModel(path: string): Promise<Model> {
   return readModel(await readFile(path))
 }
 
 /** The compiler validates the configuration against its schema and names the invalid field. */
 async function compile(
   { model: path, settings }: CompilerJob & { kind: 'compile' },
-  make: Make,
+  output: WriteOutput,
 ): Promise<CompiledTraining> {
   const { survey, ...others } = settings
-  if (!survey) return compileAsItIs(path, others, make)
-  const scaled = await make(withLearntScales(await readFile(path), survey.data, survey.columns))
-  return { ...(await compileAsItIs(scaled.path, others, make)), model: scaled }
+  if (!survey) return compileFile(path, others, output)
+  const scaled = await output(withLearnedScales(await readFile(path), survey.data, survey.columns))
+  return { ...(await compileFile(scaled.path, others, output)), model: scaled }
 }
 
-async function compileAsItIs(
+async function compileFile(
   path: string,
   { configuration, personalization }: CompileSettings,
-  make: Make,
+  output: WriteOutput,
 ): Promise<CompiledTraining> {
   const training = JSON.parse(configuration) as TrainingConfigurationInput
-  const model = await modelIn(path)
+  const model = await loadModel(path)
   globalThis.gc?.()
   const own = personalization === undefined ? undefined : Personalization.parse(JSON.parse(personalization))
   const { shared, personal } = await compilePersonalized(model, training, own)
   return {
-    manifest: await make(json(shared.manifest)),
-    trainingStep: await make(shared.trainingStep),
-    evaluation: await make(shared.evaluation),
-    ...(shared.base && { base: await make(shared.base) }),
-    ...(shared.gpuStep && { gpuStep: await make(shared.gpuStep) }),
-    parameters: await make(shared.initialParameters),
+    manifest: await output(toJsonBytes(shared.manifest)),
+    trainingStep: await output(shared.trainingStep),
+    evaluation: await output(shared.evaluation),
+    ...(shared.base && { base: await output(shared.base) }),
+    ...(shared.gpuStep && { gpuStep: await output(shared.gpuStep) }),
+    parameters: await output(shared.initialParameters),
     warnings: shared.warnings,
     trainableCount: shared.manifest.trainableCount,
     tensors: shared.manifest.parameters.map(({ shape, trainable }) => ({ shape, trainable })),
     localRanges: localRanges(shared.manifest),
     ...(personal && {
       personal: {
-        manifest: await make(json(personal.manifest)),
-        trainingStep: await make(personal.trainingStep),
-        ...(personal.gpuStep && { gpuStep: await make(personal.gpuStep) }),
+        manifest: await output(toJsonBytes(personal.manifest)),
+        trainingStep: await output(personal.trainingStep),
+        ...(personal.gpuStep && { gpuStep: await output(personal.gpuStep) }),
       },
     }),
   }
 }
 
-function json(value: object): Buffer {
+function toJsonBytes(value: object): Buffer {
   return Buffer.from(JSON.stringify(value))
 }
 
-if (ownRole() === 'compiler') await serveParent(async (work) => run(work as CompilerWork))
+if (ownRole() === 'compiler') await serveParent(async (work) => runJob(work as CompilerWork))

@@ -9,41 +9,41 @@ import { updateLayout } from '#federation/tensors/layout.ts'
 import { applyDelta } from '#federation/tensors/apply-delta.ts'
 import { applyParameterDelta } from '#federation/tensors/parameter-delta.ts'
 import { bytesSource } from '#federation/tensors/source.ts'
-import type { Made } from '#federation/coordinator/compiler.ts'
-import { giveBackWhenFull } from '#federation/coordinator/store/full-disk.ts'
+import type { CompilerOutput } from '#federation/coordinator/compiler.ts'
+import { registerReclaimer } from '#federation/coordinator/store/full-disk.ts'
 import { SmallDisk } from '#federation/coordinator/testing/small-disk.ts'
 import { readManifest, type TrainingManifest } from '#training/index.ts'
-import { SetAside } from '#federation/process/journal.ts'
+import { QuarantinedError } from '#federation/process/journal.ts'
 import { int } from '#training/model/graph.ts'
 import { MLP, modelBytes, node, weight, x } from '#training/testdata/models.ts'
 import { startModelCompiler } from './compiler-worker.ts'
 
 const MIB = 1024 * 1024
-const folder = await mkdtemp(join(tmpdir(), 'compiler-'))
-const compiler = startModelCompiler({ folder })
+const dir = await mkdtemp(join(tmpdir(), 'compiler-'))
+const compiler = startModelCompiler({ folder: dir })
 afterAll(async () => {
   await compiler.close()
-  await rm(folder, { recursive: true })
+  await rm(dir, { recursive: true })
 })
 
 let files = 0
-async function fileOf(bytes: Uint8Array | Float32Array): Promise<string> {
-  const path = join(folder, String(files++))
+async function writeTemp(bytes: Uint8Array | Float32Array): Promise<string> {
+  const path = join(dir, String(files++))
   await writeFile(path, new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength))
   return path
 }
 
-function pathOf(made: Made): string {
+function getPath(made: CompilerOutput): string {
   if ('path' in made) return made.path
   throw new Error('expected the compiler to return a file')
 }
 
-async function floatsOf(made: Made): Promise<Float32Array> {
-  return new Float32Array(new Uint8Array(await readFile(pathOf(made))).buffer)
+async function readFloats(made: CompilerOutput): Promise<Float32Array> {
+  return new Float32Array(new Uint8Array(await readFile(getPath(made))).buffer)
 }
 
-async function manifestOf(made: Made): Promise<TrainingManifest> {
-  return readManifest(JSON.parse(await readFile(pathOf(made), 'utf8')))
+async function loadManifest(made: CompilerOutput): Promise<TrainingManifest> {
+  return readManifest(JSON.parse(await readFile(getPath(made), 'utf8')))
 }
 
 const settings = { loss: { type: 'SoftmaxCrossEntropy' }, optimizer: { type: 'SGD' }, batchSize: 4 }
@@ -64,52 +64,52 @@ describe('model compiler', () => {
     expect(others).toEqual({})
     expect(parameterCount).toBeGreaterThan(0)
     const compiled = await compiler.compile(mlp, { configuration })
-    const manifest = await manifestOf(compiled.manifest)
+    const manifest = await loadManifest(compiled.manifest)
     expect(compiled.parameters.byteLength).toBe(4 * manifest.parameterCount)
-    const parts = { manifest: pathOf(compiled.manifest), parameters: pathOf(compiled.parameters) }
+    const parts = { manifest: getPath(compiled.manifest), parameters: getPath(compiled.parameters) }
     const published = await compiler.publish({ model: mlp, ...parts })
-    expect(await compiler.admit(pathOf(published))).toEqual({ parameterCount })
+    expect(await compiler.admit(getPath(published))).toEqual({ parameterCount })
   })
 
   it('embeds column scales in the model, and reports the expected column count on a mismatch', async () => {
     const data = (count: number): string =>
       JSON.stringify({ columns: Array.from({ length: count }, () => ({ name: 'x', center: 1, width: 2 })) })
-    const refusal: unknown = await compiler.admit(mlp, undefined, data(1)).catch((error: unknown) => error)
-    const wanted = /names 1 columns; the model takes (\d+) values per sample/.exec(String(refusal))?.[1]
+    const rejection: unknown = await compiler.admit(mlp, undefined, data(1)).catch((error: unknown) => error)
+    const wanted = /names 1 columns; the model takes (\d+) values per sample/.exec(String(rejection))?.[1]
     const { described } = await compiler.admit(mlp, undefined, data(Number(wanted)))
-    expect(described && (await readFile(pathOf(described))).includes('tributary.centers')).toBe(true)
+    expect(described && (await readFile(getPath(described))).includes('tributary.centers')).toBe(true)
   })
 
   it('computes a parameter delta that reproduces the parameters bit for bit', async () => {
     const [base, next] = [Float32Array.of(1, 2, 3, 4), Float32Array.of(1.5, 2, -3, 4e-40)]
     const tensors = [{ shape: [4], trainable: true }]
-    const delta = await compiler.delta({ base: await fileOf(base), next: await fileOf(next), tensors })
+    const delta = await compiler.delta({ base: await writeTemp(base), next: await writeTemp(next), tensors })
     expect(
-      await applyParameterDelta(base, bytesSource(await readFile(pathOf(delta))), updateLayout(tensors)),
+      await applyParameterDelta(base, bytesSource(await readFile(getPath(delta))), updateLayout(tensors)),
     ).toEqual(next)
   })
 
   it('computes a version delta that reproduces the file byte for byte', async () => {
     const compiled = await compiler.compile(mlp, { configuration })
-    const parameters = (await floatsOf(compiled.parameters)).map((value) => 1.01 * value)
-    const parts = { manifest: pathOf(compiled.manifest), parameters: await fileOf(parameters) }
-    const next = pathOf(await compiler.publish({ model: mlp, ...parts }))
+    const parameters = (await readFloats(compiled.parameters)).map((value) => 1.01 * value)
+    const parts = { manifest: getPath(compiled.manifest), parameters: await writeTemp(parameters) }
+    const next = getPath(await compiler.publish({ model: mlp, ...parts }))
     const delta = await compiler.modelDelta({ base: mlp, next })
     const [base, wanted] = [await readFile(mlp), await readFile(next)]
-    const rebuilt = await applyModelDelta(base, await readFile(pathOf(delta!)), wanted.length)
+    const rebuilt = await applyModelDelta(base, await readFile(getPath(delta!)), wanted.length)
     expect(wanted.equals(rebuilt)).toBe(true)
-    expect(await compiler.modelDelta({ base: next, next: await fileOf(scalar) })).toBeUndefined()
+    expect(await compiler.modelDelta({ base: next, next: await writeTemp(scalar) })).toBeUndefined()
   })
 
   it('computes a small version delta when the rounds in between were quantized', async () => {
     const { manifest, parameters, tensors } = await compiler.compile(mlp, { configuration })
-    const trained = (await floatsOf(parameters)).map((value, index) => value + Math.sin(index) / 100)
-    const between = { base: pathOf(parameters), next: await fileOf(trained), tensors }
+    const trained = (await readFloats(parameters)).map((value, index) => value + Math.sin(index) / 100)
+    const between = { base: getPath(parameters), next: await writeTemp(trained), tensors }
     const rounded = await compiler.quantize({ ...between, type: 'Int4', seed: 1 })
-    const parts = { manifest: pathOf(manifest), parameters: pathOf(rounded.parameters) }
-    const next = pathOf(await compiler.publish({ model: mlp, ...parts }))
-    const rounding = { manifest: parts.manifest, deltas: [pathOf(rounded.delta)] }
-    const delta = await readFile(pathOf((await compiler.modelDelta({ base: mlp, next, rounding }))!))
+    const parts = { manifest: getPath(manifest), parameters: getPath(rounded.parameters) }
+    const next = getPath(await compiler.publish({ model: mlp, ...parts }))
+    const rounding = { manifest: parts.manifest, deltas: [getPath(rounded.delta)] }
+    const delta = await readFile(getPath((await compiler.modelDelta({ base: mlp, next, rounding }))!))
     const wanted = await readFile(next)
     expect(delta.length).toBeLessThan(0.6 * wanted.length)
     expect(wanted.equals(await applyModelDelta(await readFile(mlp), delta, wanted.length))).toBe(true)
@@ -118,22 +118,22 @@ describe('model compiler', () => {
   it('quantizes parameters to the values that a node decodes, and returns the residual', async () => {
     const [base, next] = [Float32Array.of(1, 2, 3, 4), Float32Array.of(1.5, 2, -3, 4.25)]
     const tensors = [{ shape: [4], trainable: true }]
-    const parts = { base: await fileOf(base), next: await fileOf(next), tensors }
-    const carry = await fileOf(Float32Array.of(0, 0, 1, 0))
+    const parts = { base: await writeTemp(base), next: await writeTemp(next), tensors }
+    const carry = await writeTemp(Float32Array.of(0, 0, 1, 0))
     const made = await compiler.quantize({ ...parts, type: 'Int8', seed: 3, carry })
-    const parameters = await floatsOf(made.parameters)
-    const left = await floatsOf(made.carry)
+    const parameters = await readFloats(made.parameters)
+    const residual = await readFloats(made.carry)
     expect(
-      await applyDelta(base, bytesSource(await readFile(pathOf(made.delta))), updateLayout(tensors)),
+      await applyDelta(base, bytesSource(await readFile(getPath(made.delta))), updateLayout(tensors)),
     ).toEqual(parameters)
     for (const [index, wanted] of [1.5, 2, -2, 4.25].entries()) {
-      expect(parameters[index]! + left[index]!).toBeCloseTo(wanted, 6)
-      expect(Math.abs(left[index]!)).toBeLessThan(0.1)
+      expect(parameters[index]! + residual[index]!).toBeCloseTo(wanted, 6)
+      expect(Math.abs(residual[index]!)).toBeLessThan(0.1)
     }
   })
 
   it('permanently rejects a file that is not a model', async () => {
-    await expect(compiler.admit(await fileOf(Buffer.from('not a model')))).rejects.toMatchObject({
+    await expect(compiler.admit(await writeTemp(Buffer.from('not a model')))).rejects.toMatchObject({
       name: 'ModelRefused',
       reason: 'ModelNotServable',
     })
@@ -144,7 +144,7 @@ describe('model compiler', () => {
     { op: 'ReduceMean', attributes: { keepdims: int(0) }, why: 'a single number for the whole batch' },
   ])('admits a model that ends in $op, and rejects only its training', async ({ op, attributes, why }) => {
     const nodes = [node('MatMul', ['x', 'w'], 'z'), node(op, ['z'], 'y', attributes)]
-    const model = await fileOf(modelBytes({ nodes, initializers: { w: weight(3, 2) } }))
+    const model = await writeTemp(modelBytes({ nodes, initializers: { w: weight(3, 2) } }))
     expect(await compiler.admit(model)).toEqual({ parameterCount: 6 })
     await expect(compiler.compile(model, { configuration })).rejects.toMatchObject({
       reason: 'TrainingNotPossible',
@@ -159,7 +159,7 @@ describe('model compiler', () => {
   it('rejects a trainable model that no node could serve', async () => {
     const nodes = [...MLP.nodes, node('Nonsense', ['y'], 'second')]
     await expect(
-      compiler.admit(await fileOf(modelBytes({ ...MLP, nodes, outputs: ['y', 'second'] }))),
+      compiler.admit(await writeTemp(modelBytes({ ...MLP, nodes, outputs: ['y', 'second'] }))),
     ).rejects.toMatchObject({
       reason: 'ModelNotServable',
       message: expect.stringContaining('No Op registered for Nonsense') as string,
@@ -181,7 +181,7 @@ describe('model compiler', () => {
       personalization: JSON.stringify({ type: 'LocalParameters', names }),
     })
     const compiled = await compiler.compile(mlp, withNames('*bias'))
-    const manifest = await manifestOf(compiled.manifest)
+    const manifest = await loadManifest(compiled.manifest)
     const local = manifest.parameters.filter((parameter) => parameter.local)
     expect(local.map(({ initializer }) => initializer).every((name) => name.endsWith('bias'))).toBe(true)
     expect(compiled.localRanges?.map(({ start }) => start)).toEqual(local.map(({ offset }) => offset))
@@ -196,7 +196,7 @@ describe('model compiler', () => {
     const personalization = JSON.stringify({ type: 'Ditto', lambda: 0.5 })
     const { personal } = await compiler.compile(mlp, { configuration, personalization })
     if (!personal) throw new Error('expected a personal model')
-    const manifest = await manifestOf(personal.manifest)
+    const manifest = await loadManifest(personal.manifest)
     expect(manifest.objective).toEqual({ type: 'Proximal', mu: 0.5 })
     expect(personal.trainingStep.byteLength).toBeGreaterThan(0)
   })
@@ -209,16 +209,16 @@ describe('model compiler', () => {
       node('MatMul', ['x', 'w'], 'product'),
       node('Add', ['product', 'sum'], 'y'),
     ]
-    const model = await fileOf(modelBytes({ nodes, initializers: { sides, w: weight(3, 2) } }))
-    const modest = startModelCompiler({ folder, memoryBytes: () => 300 * MIB })
-    await expect(modest.compile(model, { configuration })).rejects.toMatchObject({
+    const model = await writeTemp(modelBytes({ nodes, initializers: { sides, w: weight(3, 2) } }))
+    const lowMemory = startModelCompiler({ folder: dir, memoryBytes: () => 300 * MIB })
+    await expect(lowMemory.compile(model, { configuration })).rejects.toMatchObject({
       reason: 'TrainingNotPossible',
       message:
         'compiling the model failed: it needs more memory than the 300 MiB that it may have: ' +
         'node "zeros" (ConstantOfShape) takes 1847 MiB at once; ' +
         'raise hub.resources.limits.memory, of which 300 MiB are available to the compiler, and recreate the FederatedRound',
     })
-    await modest.close()
+    await lowMemory.close()
   })
 
   it('cancels running and queued jobs when their signal aborts', async () => {
@@ -235,8 +235,8 @@ describe('model compiler', () => {
     const disk = await SmallDisk.mount()
     const onSmallDisk = startModelCompiler({ folder: disk.path })
     try {
-      await disk.leave(0)
-      giveBackWhenFull(async () => disk.makeRoom())
+      await disk.fillLeaving(0)
+      registerReclaimer(async () => disk.removeBallast())
       expect(await onSmallDisk.compile(mlp, { configuration })).toHaveProperty('trainableCount')
     } finally {
       await onSmallDisk.close()
@@ -246,14 +246,14 @@ describe('model compiler', () => {
 
   it('retries a job whose worker was killed, since another process may have used up the memory', async () => {
     const entry = new URL('./testing/killed-once.ts', import.meta.url)
-    const onFullMachine = startModelCompiler({ folder, entry })
-    expect(await onFullMachine.admit(join(folder, 'mark'))).toEqual({ parameterCount: 1 })
+    const onFullMachine = startModelCompiler({ folder: dir, entry })
+    expect(await onFullMachine.admit(join(dir, 'mark'))).toEqual({ parameterCount: 1 })
     await onFullMachine.close()
   })
 
   it('rejects a job that has crashed the hub twice', async () => {
-    const journal = { run: async () => Promise.reject(new SetAside(2)) }
-    const hub = startModelCompiler({ folder, journal, memoryBytes: () => 300 * MIB })
+    const journal = { run: async () => Promise.reject(new QuarantinedError(2)) }
+    const hub = startModelCompiler({ folder: dir, journal, memoryBytes: () => 300 * MIB })
     await expect(hub.admit(mlp)).rejects.toMatchObject({
       reason: 'ModelNotServable',
       message:
@@ -265,13 +265,13 @@ describe('model compiler', () => {
   })
 
   it('kills a job that times out', async () => {
-    const hasty = startModelCompiler({ timeoutMs: 1 })
-    await expect(hasty.admit(mlp)).rejects.toMatchObject({
+    const shortTimeout = startModelCompiler({ timeoutMs: 1 })
+    await expect(shortTimeout.admit(mlp)).rejects.toMatchObject({
       name: 'ModelRefused',
       message: expect.stringMatching(
         /failed: it took longer than 0.001 s; use a smaller model, .*hub\.resources\.requests\.cpu/,
       ) as string,
     })
-    await hasty.close()
+    await shortTimeout.close()
   })
 })

@@ -4,13 +4,13 @@
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
-import { ChildEnded, inChild } from '#federation/process/child.ts'
-import { type Journal, SetAside } from '#federation/process/journal.ts'
+import { ChildProcessError, runInChild } from '#federation/process/child.ts'
+import { type CrashJournal, QuarantinedError } from '#federation/process/journal.ts'
 import { SerialQueue } from '#federation/serial-queue.ts'
-import { ModelRefused, type ModelCompiler } from '#federation/coordinator/compiler.ts'
-import { orAborted } from '#federation/coordinator/sleep.ts'
+import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { raceAbort } from '#federation/coordinator/sleep.ts'
 import { listDirectory, temporaryPath } from '#federation/coordinator/store/files.ts'
-import { makingRoom } from '#federation/coordinator/store/full-disk.ts'
+import { retryOnFullDisk } from '#federation/coordinator/store/full-disk.ts'
 import type { CompilerJob, CompilerResults } from './compiler-jobs.ts'
 import { HubMemory } from './memory.ts'
 
@@ -22,7 +22,7 @@ export interface ModelCompilerOptions {
   readonly memoryBytes?: () => number
   /** Directory for job outputs. Should be on the same volume as the blobs. */
   readonly folder?: string
-  readonly journal?: Pick<Journal, 'run'>
+  readonly journal?: Pick<CrashJournal, 'run'>
   /** Receives the warnings of each compilation. */
   readonly onWarning?: ((warning: string) => void) | undefined
 }
@@ -30,13 +30,13 @@ export interface ModelCompilerOptions {
 const MIB = 1024 * 1024
 const TIMEOUT_MS = 10 * 60_000
 /** Deltas are optional, so a round waits at most this long for one while another model is being compiled. */
-const DELTA_PATIENCE_MS = 30_000
+const DELTA_QUEUE_TIMEOUT_MS = 30_000
 /** Number of worker crashes after which the model is considered the cause. */
-const CRASHES = 2
+const MAX_CRASHES = 2
 
-const FASTER = 'use a smaller model, or give the hub more CPU (hub.resources.requests.cpu)'
+const TIMEOUT_REMEDY = 'use a smaller model, or give the hub more CPU (hub.resources.requests.cpu)'
 
-const DEFECTS = {
+const JOB_FAILURES = {
   admit: { reason: 'ModelNotServable', doing: 'validating the model' },
   compile: { reason: 'TrainingNotPossible', doing: 'compiling the model' },
   publish: { reason: 'PublicationNotPossible', doing: 'writing the parameters into the model' },
@@ -46,7 +46,7 @@ const DEFECTS = {
 } as const
 
 export function startModelCompiler({ onWarning, ...options }: ModelCompilerOptions = {}): ModelCompiler {
-  const jobs = new CompilerProcesses(options)
+  const jobs = new JobRunner(options)
   return {
     get memoryBytes() {
       return jobs.memoryBytes
@@ -58,15 +58,16 @@ export function startModelCompiler({ onWarning, ...options }: ModelCompilerOptio
       return compiled
     },
     publish: async (parts, signal) => jobs.run<'publish'>({ kind: 'publish', ...parts }, signal),
-    delta: async (parts, signal) => jobs.run<'delta'>({ kind: 'delta', ...parts }, signal, DELTA_PATIENCE_MS),
+    delta: async (parts, signal) =>
+      jobs.run<'delta'>({ kind: 'delta', ...parts }, signal, DELTA_QUEUE_TIMEOUT_MS),
     quantize: async (parts, signal) =>
-      jobs.run<'quantize'>({ kind: 'quantize', ...parts }, signal, DELTA_PATIENCE_MS),
+      jobs.run<'quantize'>({ kind: 'quantize', ...parts }, signal, DELTA_QUEUE_TIMEOUT_MS),
     modelDelta: async (parts, signal) => jobs.run<'modelDelta'>({ kind: 'modelDelta', ...parts }, signal),
     close: async () => jobs.close(),
   }
 }
 
-class CompilerProcesses {
+class JobRunner {
   readonly #options: Required<Omit<ModelCompilerOptions, 'journal' | 'onWarning'>>
   readonly #journal: ModelCompilerOptions['journal']
   readonly #closed = new AbortController()
@@ -90,22 +91,23 @@ class CompilerProcesses {
   /** @param queueTimeoutMs how long the job may wait in the queue */
   async run<K extends CompilerJob['kind']>(
     job: CompilerJob & { kind: K },
-    unwanted: AbortSignal | undefined,
-    patienceMs?: number,
+    callerSignal: AbortSignal | undefined,
+    queueTimeoutMs?: number,
   ): Promise<CompilerResults[K]> {
-    const signal = AbortSignal.any([this.#closed.signal, ...(unwanted ? [unwanted] : [])])
-    const tooLate = patienceMs === undefined ? new AbortController().signal : AbortSignal.timeout(patienceMs)
-    const others = this.#queue.idle()
-    const turn = this.#queue.run(async () => {
-      tooLate.throwIfAborted()
-      return this.#noted(job, signal)
+    const signal = AbortSignal.any([this.#closed.signal, ...(callerSignal ? [callerSignal] : [])])
+    const queueTimeout =
+      queueTimeoutMs === undefined ? new AbortController().signal : AbortSignal.timeout(queueTimeoutMs)
+    const earlierJobs = this.#queue.idle()
+    const result = this.#queue.run(async () => {
+      queueTimeout.throwIfAborted()
+      return this.#runJournaled(job, signal)
     })
     try {
-      await orAborted(others, AbortSignal.any([signal, tooLate]))
-      return (await turn) as CompilerResults[K]
+      await raceAbort(earlierJobs, AbortSignal.any([signal, queueTimeout]))
+      return (await result) as CompilerResults[K]
     } catch (error) {
       signal.throwIfAborted()
-      throw this.#asRefusal(error, job.kind)
+      throw this.#toModelError(error, job.kind)
     }
   }
 
@@ -114,53 +116,58 @@ class CompilerProcesses {
     await this.#queue.idle()
   }
 
-  async #noted(job: CompilerJob, signal: AbortSignal): Promise<unknown> {
+  async #runJournaled(job: CompilerJob, signal: AbortSignal): Promise<unknown> {
     signal.throwIfAborted()
-    const work = async (): Promise<unknown> => makingRoom(async () => this.#perform(job, signal))
+    const work = async (): Promise<unknown> => retryOnFullDisk(async () => this.#runInChild(job, signal))
     // Files are named by digest, so the key identifies the input. It includes the limit, so more memory allows a retry.
     return this.#journal ? this.#journal.run(JSON.stringify([job, this.memoryBytes]), work) : work()
   }
 
-  async #perform(job: CompilerJob, signal: AbortSignal): Promise<unknown> {
+  async #runInChild(job: CompilerJob, signal: AbortSignal): Promise<unknown> {
     const { folder, entry, timeoutMs } = this.#options
     const { memoryBytes } = this
     const results = temporaryPath(join(folder, 'compiler'))
     for (let crashes = 1; ; crashes++) {
       try {
-        return await inChild({ job, results }, { entry, role: 'compiler', memoryBytes, timeoutMs, signal })
+        return await runInChild({ job, results }, { entry, role: 'compiler', memoryBytes, timeoutMs, signal })
       } catch (error) {
-        await removeAll(results)
-        const mayPass = error instanceof ChildEnded && (error.why === 'crash' || error.wasKilled)
-        if (!mayPass || crashes === CRASHES) throw error
+        await removeByPrefix(results)
+        const isRetryable =
+          error instanceof ChildProcessError && (error.failure === 'crash' || error.wasKilled)
+        if (!isRetryable || crashes === MAX_CRASHES) throw error
       }
     }
   }
 
-  #asRefusal(error: unknown, kind: CompilerJob['kind']): unknown {
-    const { reason, doing } = DEFECTS[kind]
-    if (error instanceof SetAside) {
-      return this.#tooLarge(kind, `${doing} crashed the hub ${error.deaths} times`)
+  #toModelError(error: unknown, kind: CompilerJob['kind']): unknown {
+    const { reason, doing } = JOB_FAILURES[kind]
+    if (error instanceof QuarantinedError) {
+      return this.#outOfMemoryError(kind, `${doing} crashed the hub ${error.deaths} times`)
     }
-    if (error instanceof ChildEnded) {
+    if (error instanceof ChildProcessError) {
       const message = `${doing} failed: ${error.message}`
-      if (error.why === 'memory') return this.#tooLarge(kind, message)
-      return new ModelRefused(reason, error.why === 'time' ? `${message}; ${FASTER}` : message)
+      if (error.failure === 'memory') return this.#outOfMemoryError(kind, message)
+      return new ModelRejectedError(
+        reason,
+        error.failure === 'time' ? `${message}; ${TIMEOUT_REMEDY}` : message,
+      )
     }
-    if (error instanceof Error && error.name === 'ModelError') return new ModelRefused(reason, error.message)
+    if (error instanceof Error && error.name === 'ModelError')
+      return new ModelRejectedError(reason, error.message)
     return error
   }
 
   /** The hub retries every kind of job once it has more memory, except a compilation, which fails its campaign. */
-  #tooLarge(kind: CompilerJob['kind'], message: string): ModelRefused {
+  #outOfMemoryError(kind: CompilerJob['kind'], message: string): ModelRejectedError {
     const { memoryBytes } = this
     const share = `${Math.floor(memoryBytes / MIB)} MiB are available to the compiler`
-    const then = kind === 'compile' ? ', and recreate the FederatedRound' : '; the hub then retries'
-    const remedy = `raise hub.resources.limits.memory, of which ${share}${then}`
-    return new ModelRefused(DEFECTS[kind].reason, `${message}; ${remedy}`, memoryBytes)
+    const nextStep = kind === 'compile' ? ', and recreate the FederatedRound' : '; the hub then retries'
+    const remedy = `raise hub.resources.limits.memory, of which ${share}${nextStep}`
+    return new ModelRejectedError(JOB_FAILURES[kind].reason, `${message}; ${remedy}`, memoryBytes)
   }
 }
 
-async function removeAll(prefix: string): Promise<void> {
+async function removeByPrefix(prefix: string): Promise<void> {
   for (const name of await listDirectory(dirname(prefix))) {
     if (name.startsWith(basename(prefix))) await rm(join(dirname(prefix), name), { force: true })
   }

@@ -5,17 +5,17 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { Registry } from 'prom-client'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { ModelRefused } from '#federation/coordinator/compiler.ts'
-import { checkCampaignPlan } from '#federation/coordinator/plan/plans.ts'
+import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
+import { validateCampaignPlan } from '#federation/coordinator/plan/plans.ts'
 import { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Campaigns } from '#federation/coordinator/hub/campaigns.ts'
 import { Round } from '#federation/coordinator/campaign/round.ts'
-import { Identities } from '#federation/coordinator/server/identity.ts'
+import { Authenticator } from '#federation/coordinator/server/identity.ts'
 import { hubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
-import { Changes } from './changes.ts'
+import { ChangeNotifier } from './changes.ts'
 import { Collectors } from './collectors.ts'
-import { controlService } from './control.ts'
+import { createControlService } from './control.ts'
 import type { Models } from './models.ts'
 import { OPERATOR, operatorToken, reviewTestToken } from './testing/fakes.ts'
 
@@ -28,8 +28,8 @@ beforeEach(async () => {
 afterEach(async () => rm(directory, { recursive: true }))
 
 /** Creates a campaign whose first round is done. */
-async function doneCampaign(): Promise<Campaign> {
-  const campaign = await Campaign.create(directory, checkCampaignPlan(campaignPlan()))
+async function createDoneCampaign(): Promise<Campaign> {
+  const campaign = await Campaign.create(directory, validateCampaignPlan(campaignPlan()))
   const graphs = { manifest: blob, trainingStep: blob, evaluation: blob }
   const start = { baseVersion: 1, baseDigest: blob.digest, graphs, parameters: blob }
   await campaign.saveStart({ ...start, trainableCount: 4, tensors: [], localRanges: [] })
@@ -44,7 +44,7 @@ async function doneCampaign(): Promise<Campaign> {
   return campaign
 }
 
-async function called<Response>(
+async function invoke<Response>(
   method: (call: never, callback: sendUnaryData<Response>) => void,
   request: object,
 ): Promise<Response> {
@@ -59,24 +59,24 @@ async function called<Response>(
 }
 
 it("shows a publish error in the campaign's state until publishing succeeds", async () => {
-  const campaign = await doneCampaign()
-  const refusal = new ModelRefused('PublicationNotPossible', 'it needs more memory')
+  const campaign = await createDoneCampaign()
+  const rejection = new ModelRejectedError('PublicationNotPossible', 'it needs more memory')
   const origin = { campaign: CAMPAIGN, round: 1, parentDigest: '', metrics: {}, participants: 0, samples: 0 }
   const version = { version: 2, ...blob, ...origin, createdMs: 3, manifest: blob }
-  const publish = vi.fn<Models['publish']>().mockResolvedValue(version).mockRejectedValueOnce(refusal)
+  const publish = vi.fn<Models['publish']>().mockResolvedValue(version).mockRejectedValueOnce(rejection)
   const models = { get: () => undefined, publish } as Partial<Models> as Models
   const clock = { now: () => 0 }
-  const control = controlService({
+  const control = createControlService({
     ...{ models, campaigns: { get: () => campaign } as Partial<Campaigns> as Campaigns },
-    ...{ identities: new Identities(reviewTestToken, clock), operatorUsername: OPERATOR, instance: 'a' },
-    ...{ collectors: new Collectors(), changes: new Changes(), logger: pino({ level: 'silent' }) },
+    ...{ identities: new Authenticator(reviewTestToken, clock), operatorUsername: OPERATOR, instance: 'a' },
+    ...{ collectors: new Collectors(), changes: new ChangeNotifier(), logger: pino({ level: 'silent' }) },
     metrics: hubMetrics(new Registry(), () => new Map()),
   })
   const message = async (): Promise<string | undefined> =>
-    (await called(control.getCampaign, { uid: CAMPAIGN })).current?.message
+    (await invoke(control.getCampaign, { uid: CAMPAIGN })).current?.message
   const request = { modelUid: MODEL, campaign: CAMPAIGN, round: 1 }
-  await expect(called(control.publishVersion, request)).rejects.toThrow('it needs more memory')
+  await expect(invoke(control.publishVersion, request)).rejects.toThrow('it needs more memory')
   expect(await message()).toBe('it needs more memory')
-  await called(control.publishVersion, request)
+  await invoke(control.publishVersion, request)
   expect(await message()).toBe('')
 })

@@ -12,18 +12,18 @@ import {
   type PublishRequest,
   type WatchRequest,
 } from '#federation/wire/generated/tributary.ts'
-import { piecesOf } from '#federation/wire/pieces.ts'
-import type { Changes } from './changes.ts'
+import { splitIntoPieces } from '#federation/wire/pieces.ts'
+import type { ChangeNotifier } from './changes.ts'
 import type { Collectors, ProfileKey } from './collectors.ts'
-import { StatesAndPlans } from './states-and-plans.ts'
+import { StateSync } from './states-and-plans.ts'
 import { RequestError, toRequestError } from '#federation/coordinator/errors.ts'
 import {
-  answerOnce,
-  authorizationOf,
+  handleCall,
+  getAuthorization,
   endWithError,
   isCancelled,
   logUnexpected,
-  messagesOf,
+  readMessages,
   unary,
   type CallContext,
 } from '#federation/coordinator/server/grpc.ts'
@@ -33,57 +33,57 @@ import { toModelVersion, unknownModel, type Model } from './model.ts'
 import type { Models } from './models.ts'
 import type { Publication } from './publications.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
-import { checkCompletionPlan } from '#federation/coordinator/plan/completion.ts'
-import { checkCampaignPlan, checkModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { validateCompletionPlan } from '#federation/coordinator/plan/completion.ts'
+import { validateCampaignPlan, validateModelPlan } from '#federation/coordinator/plan/plans.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Campaigns } from '#federation/coordinator/hub/campaigns.ts'
-import { campaignState, meanMetrics, unknownCampaign } from '#federation/coordinator/hub/report.ts'
-import { type Published, roundingOf } from '#federation/coordinator/merging/version-before.ts'
+import { buildCampaignState, meanMetrics, unknownCampaign } from '#federation/coordinator/hub/report.ts'
+import { type Published, findDeltaChain } from '#federation/coordinator/merging/version-before.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 
 export interface ControlContext extends CallContext {
   readonly models: Models
   readonly campaigns: Campaigns
   readonly collectors: Collectors
-  readonly changes: Changes
+  readonly changes: ChangeNotifier
   readonly metrics: HubMetrics
   readonly operatorUsername: string
   /** Unique ID of this hub process. */
   readonly instance: string
 }
 
-export function controlService(context: ControlContext): ControlServer {
+export function createControlService(context: ControlContext): ControlServer {
   const { models, campaigns } = context
   const forOperator = <Request, Response>(handler: (request: Request) => Promise<Response>) =>
     unary<Request, Response>(context, async (request, identity: ReviewedIdentity) => {
       requireUser(identity, context.operatorUsername)
       return handler(request)
     })
-  const stateOf = (campaign: Campaign): CampaignState =>
-    campaignState(campaign, models.get(campaign.plan.modelUid)?.newestOf(campaign.uid))
+  const getState = (campaign: Campaign): CampaignState =>
+    buildCampaignState(campaign, models.get(campaign.plan.modelUid)?.findNewestVersion(campaign.uid))
   const findState = (uid: string): CampaignState => {
     const campaign = campaigns.get(uid)
-    return campaign ? stateOf(campaign) : unknownCampaign(uid)
+    return campaign ? getState(campaign) : unknownCampaign(uid)
   }
-  const exchange = new StatesAndPlans({ ...context, stateOf })
+  const stateSync = new StateSync({ ...context, getState })
   return {
-    readState: streamed(context, async (call) => {
-      await identifyOperator(context, call)
-      for (const piece of piecesOf(StateChanges.encode(exchange.changes(call.request)).finish()))
+    readState: serverStream(context, async (call) => {
+      await requireOperator(context, call)
+      for (const piece of splitIntoPieces(StateChanges.encode(stateSync.getChanges(call.request)).finish()))
         call.write(piece)
       call.end()
     }),
-    sendPlan: answerOnce(context, async (call: ServerReadableStream<Piece, PlanTaken>, identity) => {
+    sendPlan: handleCall(context, async (call: ServerReadableStream<Piece, PlanTaken>, identity) => {
       requireUser(identity, context.operatorUsername)
-      await exchange.apply(messagesOf(call))
+      await stateSync.applyPlan(readMessages(call))
       return {}
     }),
     readCollection: forOperator(async ({ profile: uid, namespace }) =>
       Promise.resolve(context.collectors.state({ namespace, uid })),
     ),
     applyModel: forOperator(async (plan) => {
-      const model = await models.apply(checkModelPlan(plan))
-      exchange.forgetPlan(model)
+      const model = await models.apply(validateModelPlan(plan))
+      stateSync.forgetPlan(model)
       return model.state()
     }),
     getModel: forOperator(async ({ uid }) => Promise.resolve(models.get(uid)?.state() ?? unknownModel(uid))),
@@ -91,12 +91,12 @@ export function controlService(context: ControlContext): ControlServer {
     orphanModel: forOperator(async ({ uid }) => models.markOrphaned(uid).then(() => ({}))),
     applyCampaign: forOperator(async (plan) => {
       if (plan.completion !== undefined) {
-        await campaigns.completions.save(checkCompletionPlan(plan))
+        await campaigns.completions.save(validateCompletionPlan(plan))
         return findState(plan.uid)
       }
-      const campaign = await campaigns.apply(checkCampaignPlan(plan))
-      exchange.forgetPlan(campaign)
-      return stateOf(campaign)
+      const campaign = await campaigns.apply(validateCampaignPlan(plan))
+      stateSync.forgetPlan(campaign)
+      return getState(campaign)
     }),
     getCampaign: forOperator(async ({ uid }) => Promise.resolve(findState(uid))),
     deleteCampaign: forOperator(async ({ uid, orphaned }) => {
@@ -104,35 +104,35 @@ export function controlService(context: ControlContext): ControlServer {
       await campaigns.delete(uid)
       return {}
     }),
-    publishVersion: forOperator(async (request) => toModelVersion(await publish(context, request))),
-    watch: streamed(context, (call) => watch(context, call)),
+    publishVersion: forOperator(async (request) => toModelVersion(await publishRound(context, request))),
+    watch: serverStream(context, (call) => watch(context, call)),
   }
 }
 
-function streamed<Request, Message>(
+function serverStream<Request, Message>(
   { logger }: ControlContext,
-  answer: (call: ServerWritableStream<Request, Message>) => Promise<void>,
+  handler: (call: ServerWritableStream<Request, Message>) => Promise<void>,
 ): (call: ServerWritableStream<Request, Message>) => void {
   return (call) => {
-    answer(call).catch((error: unknown) => {
+    handler(call).catch((error: unknown) => {
       logUnexpected(logger, error, call.getPath())
       endWithError(call, error)
     })
   }
 }
 
-async function identifyOperator(
+async function requireOperator(
   { identities, operatorUsername }: ControlContext,
   { metadata }: { readonly metadata: Metadata },
 ): Promise<void> {
-  requireUser(await identities.identify(authorizationOf(metadata)), operatorUsername)
+  requireUser(await identities.identify(getAuthorization(metadata)), operatorUsername)
 }
 
 async function watch(
   context: ControlContext,
   call: ServerWritableStream<WatchRequest, Change>,
 ): Promise<void> {
-  await identifyOperator(context, call)
+  await requireOperator(context, call)
   if (isCancelled(call)) return
   const stop = context.changes.subscribe((changes) => {
     for (const change of changes) call.write(change)
@@ -144,43 +144,43 @@ async function watch(
     stop()
     context.metrics.streams.dec({ service: 'Control' })
   })
-  for (const model of context.models.all()) call.write(changeOfModel(model))
-  for (const campaign of context.campaigns.all()) call.write(changeOfCampaign(campaign))
-  for (const profile of context.collectors.profiles()) call.write(changeOfProfile(profile))
+  for (const model of context.models.all()) call.write(toModelChange(model))
+  for (const campaign of context.campaigns.all()) call.write(toCampaignChange(campaign))
+  for (const profile of context.collectors.profiles()) call.write(toProfileChange(profile))
 }
 
-export function changeOfModel({ plan: { namespace, name, uid } }: Model): Change {
+export function toModelChange({ plan: { namespace, name, uid } }: Model): Change {
   return { kind: Change_Kind.MODEL, namespace, name, uid }
 }
 
-export function changeOfCampaign({ plan: { namespace, name, uid } }: Campaign): Change {
+export function toCampaignChange({ plan: { namespace, name, uid } }: Campaign): Change {
   return { kind: Change_Kind.CAMPAIGN, namespace, name, uid }
 }
 
 /** The name is empty because collectors report only the profile's UID. */
-export function changeOfProfile({ namespace, uid }: ProfileKey): Change {
+export function toProfileChange({ namespace, uid }: ProfileKey): Change {
   return { kind: Change_Kind.PROFILE, namespace, name: '', uid }
 }
 
 /** Records a failure in the campaign's state, where the operator reads it before retrying. */
-async function publish(
+async function publishRound(
   { models, campaigns }: ControlContext,
   request: PublishRequest,
 ): Promise<VersionRecord> {
-  const published = models.get(request.modelUid)?.newestOf(request.campaign)
-  const publication = publicationOf(campaigns, request, published)
+  const published = models.get(request.modelUid)?.findNewestVersion(request.campaign)
+  const publication = buildPublication(campaigns, request, published)
   const campaign = campaigns.get(request.campaign)
   try {
     const version = await models.publish(request.modelUid, publication)
-    if (campaign) campaign.hindrances.notPublished(undefined)
+    if (campaign) campaign.blockers.setPublishFailure(undefined)
     return version
   } catch (error) {
-    if (campaign) campaign.hindrances.notPublished(toRequestError(error))
+    if (campaign) campaign.blockers.setPublishFailure(toRequestError(error))
     throw error
   }
 }
 
-function publicationOf(campaigns: Campaigns, request: PublishRequest, published: Published): Publication {
+function buildPublication(campaigns: Campaigns, request: PublishRequest, published: Published): Publication {
   const campaign = campaigns.get(request.campaign)
   if (!campaign?.start)
     throw new RequestError('missing', 'CampaignUnknown', `campaign ${request.campaign} has not started`)
@@ -207,7 +207,7 @@ function publicationOf(campaigns: Campaigns, request: PublishRequest, published:
     modelDigest: campaign.start.model?.digest ?? campaign.start.baseDigest,
     compilationDigest: campaign.start.graphs.manifest.digest,
     parametersDigest: round.result.parameters.digest,
-    rounding: roundingOf(campaign, round, published),
+    rounding: findDeltaChain(campaign, round, published),
     metrics: meanMetrics([...round.evaluations.values()]),
     participants: round.commit.updates.length,
     samples: round.commit.updates.reduce((sum, update) => sum + update.samples, 0),

@@ -16,9 +16,9 @@ import {
   type TrainingPlan,
 } from '#federation/wire/generated/tributary.ts'
 import { uploadUpdate } from '#federation/wire/upload.ts'
-import { call, clientsOf, sha256, type Endpoint } from './testing/clients.ts'
+import { call, createClients, sha256, type Endpoint } from './testing/clients.ts'
 import { operatorToken, podToken, tinyModel } from './testing/fakes.ts'
-import { MortalHub } from './testing/mortal-hub.ts'
+import { KillableHub } from './testing/mortal-hub.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { modelPlan, until } from './testing/story.ts'
 
@@ -36,7 +36,7 @@ beforeAll(async () => {
 afterAll(async () => rm(updates, { recursive: true, force: true }))
 
 /** Returns a seeded generator of uniform numbers in [0, 1). */
-function randomFrom(seed: number): () => number {
+function createRng(seed: number): () => number {
   let counter = 0
   return () => createHash('sha256').update(`${seed}/${counter++}`).digest().readUInt32LE() / 2 ** 32
 }
@@ -49,13 +49,13 @@ function updateBytes(node: string, round: number): Buffer {
   return Buffer.from(values.buffer)
 }
 
-const samplesOf = (node: string): number => 10 + node.charCodeAt(0) - 'a'.charCodeAt(0)
+const getSamples = (node: string): number => 10 + node.charCodeAt(0) - 'a'.charCodeAt(0)
 
 async function withControl<T>(
   endpoint: Endpoint,
-  work: (clients: ReturnType<typeof clientsOf>) => Promise<T>,
+  work: (clients: ReturnType<typeof createClients>) => Promise<T>,
 ): Promise<T> {
-  const clients = clientsOf(endpoint)
+  const clients = createClients(endpoint)
   try {
     return await work(clients)
   } finally {
@@ -63,7 +63,7 @@ async function withControl<T>(
   }
 }
 
-async function campaign(hub: MortalHub): Promise<CampaignState> {
+async function getCampaign(hub: KillableHub): Promise<CampaignState> {
   return withControl(hub.endpoint, async ({ control }) =>
     call(control.getCampaign.bind(control) as never, { uid: CAMPAIGN }, operatorToken),
   )
@@ -71,7 +71,7 @@ async function campaign(hub: MortalHub): Promise<CampaignState> {
 
 /** Applies the round's plan as the operator would, and waits until the round is open. */
 async function planRound(
-  hub: MortalHub,
+  hub: KillableHub,
   round: number,
   changes: Partial<CampaignPlan> = {},
 ): Promise<CampaignState> {
@@ -90,13 +90,13 @@ async function planRound(
     await call(control.applyModel.bind(control) as never, modelPlan(), operatorToken)
     await call(control.applyCampaign.bind(control) as never, plan, operatorToken)
   })
-  await until(async () => (await campaign(hub)).current?.round === round)
-  return campaign(hub)
+  await until(async () => (await getCampaign(hub)).current?.round === round)
+  return getCampaign(hub)
 }
 
 /** Uploads every node's update as a training pod would, and records the acknowledged nodes. */
 async function sendAll(
-  hub: MortalHub,
+  hub: KillableHub,
   round: number,
   base: string,
   acknowledged: Set<string>,
@@ -109,8 +109,8 @@ async function sendAll(
   )
 }
 
-async function sendUpdate(hub: MortalHub, node: string, round: number, base: string): Promise<void> {
-  const random = randomFrom(SEED + round)
+async function sendUpdate(hub: KillableHub, node: string, round: number, base: string): Promise<void> {
+  const random = createRng(SEED + round)
   const signal = AbortSignal.timeout(180_000)
   const bytes = updateBytes(node, round)
   const path = join(updates, `${round}-${node}`)
@@ -122,17 +122,17 @@ async function sendUpdate(hub: MortalHub, node: string, round: number, base: str
     authority,
     readToken: () => Promise.resolve(podToken(node)),
   })
-  const facts = {
+  const metadata = {
     path,
     size: bytes.byteLength,
     digest: sha256(bytes),
-    samples: samplesOf(node),
+    samples: getSamples(node),
     steps: 3,
     loss: 0.5,
   }
   const key = { campaign: CAMPAIGN, round, participant: node }
   const backoff = { initialMs: 20, maximumMs: 100 }
-  const update = { ...key, ...facts, parameters: base, neverSent: true }
+  const update = { ...key, ...metadata, parameters: base, neverSent: true }
   // Alternate chunked and single-request uploads. The latter reuse the file of an already merged update.
   const chunkBytes = round % 2 === 1 ? 64 * 1024 : bytes.byteLength
   const outcome = await uploadUpdate(update, { http, signal, random, backoff, chunkBytes })
@@ -141,8 +141,8 @@ async function sendUpdate(hub: MortalHub, node: string, round: number, base: str
 }
 
 /** Runs all rounds and returns the digest of the merged parameters of each. */
-async function run(
-  hub: MortalHub,
+async function runRounds(
+  hub: KillableHub,
   disturb: (round: number, acknowledged: Set<string>) => Promise<void>,
 ): Promise<string[]> {
   const digests: string[] = []
@@ -151,8 +151,8 @@ async function run(
     await planRound(hub, round)
     const acknowledged = new Set<string>()
     await Promise.all([sendAll(hub, round, base, acknowledged), disturb(round, acknowledged)])
-    await until(async () => (await campaign(hub)).current?.phase === RoundState_Phase.DONE)
-    const { current } = await campaign(hub)
+    await until(async () => (await getCampaign(hub)).current?.phase === RoundState_Phase.DONE)
+    const { current } = await getCampaign(hub)
     expect(current).toMatchObject({ round, received: NODES.length, samples: 75 })
     base = current?.parametersDigest ?? ''
     digests.push(base)
@@ -165,35 +165,35 @@ describe('repeated hub crashes', () => {
     `counts every update exactly once and merges bit-identically (seed ${SEED})`,
     async () => {
       const model = tinyModel(new Float32Array(PARAMETERS))
-      const calm = await MortalHub.create(model)
-      const want = await run(calm, () => Promise.resolve())
-      await calm.remove()
+      const baseline = await KillableHub.create(model)
+      const want = await runRounds(baseline, () => Promise.resolve())
+      await baseline.remove()
 
-      const hub = await MortalHub.create(model)
-      const random = randomFrom(SEED)
+      const hub = await KillableHub.create(model)
+      const random = createRng(SEED)
       let kills = 0
       const killAndCheck = async (acknowledged: Set<string>): Promise<void> => {
-        const sure = new Set(acknowledged)
+        const acknowledgedBefore = new Set(acknowledged)
         await hub.kill()
         kills += 1
         await hub.start()
-        const state = await campaign(hub)
+        const state = await getCampaign(hub)
         const accepted = state.participants
           .filter(({ updateAccepted }) => updateAccepted)
           .map(({ node }) => node)
-        expect(accepted).toEqual(expect.arrayContaining([...sure]))
+        expect(accepted).toEqual(expect.arrayContaining([...acknowledgedBefore]))
         expect(state.current?.received).toBe(accepted.length)
       }
-      const got = await run(hub, async (round, acknowledged) => {
-        const folder = join(hub.directory, 'campaigns', CAMPAIGN, 'rounds', String(round))
+      const got = await runRounds(hub, async (round, acknowledged) => {
+        const dir = join(hub.directory, 'campaigns', CAMPAIGN, 'rounds', String(round))
         for (let turn = 0; turn < 3; turn++) {
           await new Promise((resolve) => setTimeout(resolve, random() * 250))
           await killAndCheck(acknowledged)
         }
-        const firstUpdate = NODES.map((node) => join(folder, 'updates', node, 'update.json'))
+        const firstUpdate = NODES.map((node) => join(dir, 'updates', node, 'update.json'))
         await until(() => firstUpdate.some((path) => existsSync(path)))
         await killAndCheck(acknowledged)
-        await until(() => existsSync(join(folder, 'commit.json')))
+        await until(() => existsSync(join(dir, 'commit.json')))
         await killAndCheck(acknowledged)
       })
       await hub.remove()
@@ -211,27 +211,27 @@ describe('hub crashes with FedBuff', () => {
     const attempt = { round, attempt: 1, participants: NODES, minimumUpdates: 2, deadlineSeconds: 600 }
     return { training, round: { ...attempt, rounds: 3, population: NODES.length } }
   }
-  const done = async (hub: MortalHub): Promise<string> => {
-    await until(async () => (await campaign(hub)).current?.phase === RoundState_Phase.DONE)
-    const { current } = await campaign(hub)
+  const waitUntilDone = async (hub: KillableHub): Promise<string> => {
+    await until(async () => (await getCampaign(hub)).current?.phase === RoundState_Phase.DONE)
+    const { current } = await getCampaign(hub)
     expect(current).toMatchObject({ received: 2, wanted: 2 })
     return current?.parametersDigest ?? ''
   }
 
   /** Round 2 merges a stale update from node f (round 1) with a fresh update from node b. */
-  async function twoRounds(hub: MortalHub, disturb: () => Promise<void>): Promise<string> {
+  async function runTwoRounds(hub: KillableHub, disturb: () => Promise<void>): Promise<string> {
     const initial = sha256(Buffer.alloc(4 * PARAMETERS))
     await planRound(hub, 1, buffered(1))
     for (const node of ['a', 'b']) await sendUpdate(hub, node, 1, initial)
-    const first = await done(hub)
+    const first = await waitUntilDone(hub)
     await planRound(hub, 2, buffered(2))
     await sendUpdate(hub, 'f', 1, initial)
     await disturb()
     await sendUpdate(hub, 'f', 1, initial)
-    expect((await campaign(hub)).current).toMatchObject({ round: 2, received: 1 })
+    expect((await getCampaign(hub)).current).toMatchObject({ round: 2, received: 1 })
     const commit = join(hub.directory, 'campaigns', CAMPAIGN, 'rounds', '2', 'commit.json')
     await Promise.all([sendUpdate(hub, 'b', 2, first), until(() => existsSync(commit)).then(disturb)])
-    return done(hub)
+    return waitUntilDone(hub)
   }
 
   it(
@@ -240,9 +240,9 @@ describe('hub crashes with FedBuff', () => {
       const model = tinyModel(new Float32Array(PARAMETERS))
       const results: string[] = []
       for (const kills of [false, true]) {
-        const hub = await MortalHub.create(model)
+        const hub = await KillableHub.create(model)
         results.push(
-          await twoRounds(hub, async () => {
+          await runTwoRounds(hub, async () => {
             if (!kills) return
             await hub.kill()
             await hub.start()

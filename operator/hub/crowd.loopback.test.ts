@@ -4,19 +4,19 @@ import type { ServiceError } from '@grpc/grpc-js'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { DesiredModels } from '#federation/wire/generated/tributary.ts'
 import { PUSHBACK_TRAILER } from '#federation/wire/names.ts'
-import { bearer, call, clientsOf } from './testing/clients.ts'
+import { bearer, call, createClients } from './testing/clients.ts'
 import { agentToken, operatorToken } from './testing/fakes.ts'
-import { modelPlan, Story, until } from './testing/story.ts'
+import { modelPlan, Scenario, until } from './testing/story.ts'
 
-let story: Story
+let scenario: Scenario
 beforeEach(async () => {
-  story = await Story.begin({ memory: { mostConnections: 3, expect: () => undefined } })
+  scenario = await Scenario.start({ memory: { maxConnections: 3, setExpected: () => undefined } })
 })
-afterEach(async () => story.end())
+afterEach(async () => scenario.stop())
 
 /** Connects an agent over its own connection. */
-function agent(node: string) {
-  const clients = clientsOf(story.endpoint)
+function connectAgent(node: string) {
+  const clients = createClients(scenario.endpoint)
   const stream = clients.distribution.follow(bearer(agentToken(node)))
   stream.write({ softwareVersion: 'test', models: [] })
   const desired: DesiredModels[] = []
@@ -34,24 +34,24 @@ function agent(node: string) {
   return { answer, desired, leave }
 }
 
-async function metric(name: string): Promise<string | undefined> {
-  const text = await story.test.registry.metrics()
+async function readMetric(name: string): Promise<string | undefined> {
+  const text = await scenario.test.registry.metrics()
   return text.split('\n').find((line) => line.startsWith(name))
 }
 
 it('rejects agents at the connection limit until a slot is free, but never the operator', async () => {
-  await story.modelReady()
-  const [first, second] = [agent('a'), agent('b')]
+  await scenario.modelReady()
+  const [first, second] = [connectAgent('a'), connectAgent('b')]
   expect([await first.answer, await second.answer]).toEqual([undefined, undefined])
-  const third = agent('c')
-  const refused = await third.answer
-  expect(refused).toMatchObject({ code: 14, details: expect.stringContaining('retry in 60 s') as string })
-  expect(refused?.metadata.get(PUSHBACK_TRAILER)).toEqual(['60000'])
-  const answer = await story.blob(`sha256:${'0'.repeat(64)}`, agentToken('c'))
+  const third = connectAgent('c')
+  const rejection = await third.answer
+  expect(rejection).toMatchObject({ code: 14, details: expect.stringContaining('retry in 60 s') as string })
+  expect(rejection?.metadata.get(PUSHBACK_TRAILER)).toEqual(['60000'])
+  const answer = await scenario.blob(`sha256:${'0'.repeat(64)}`, agentToken('c'))
   expect(answer).toMatchObject({ status: 503, headers: { 'retry-after': '60' } })
-  expect(await metric('tributary_hub_connections_refused_total{reason="full"}')).toMatch(/ 2$/)
+  expect(await readMetric('tributary_hub_connections_refused_total{reason="full"}')).toMatch(/ 2$/)
 
-  const operator = clientsOf(story.endpoint)
+  const operator = createClients(scenario.endpoint)
   await call(
     operator.control.applyModel.bind(operator.control),
     modelPlan({ servingNodes: [] }),
@@ -61,7 +61,7 @@ it('rejects agents at the connection limit until a slot is free, but never the o
   await until(() => first.desired.at(-1)?.models.length === 0)
   second.leave()
   await until(async () => {
-    const next = agent('c')
+    const next = connectAgent('c')
     const error = await next.answer
     next.leave()
     return error === undefined

@@ -8,44 +8,44 @@ import type {
   DistributionServer,
   ServedModel,
 } from '#federation/wire/generated/tributary.ts'
-import { checkReport } from './agent-report.ts'
-import type { AgentStream, Agents } from './agents.ts'
+import { validateAgentReport } from './agent-report.ts'
+import type { AgentStream, AgentStreams } from './agents.ts'
 import type { Fleet } from './fleet.ts'
 import { NodeView, type NodeViewContext } from './recovery/node-view.ts'
-import { switchRules } from './rollout/wish.ts'
+import { toSwitchRules } from './rollout/wish.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import { isCancelled, type CallContext } from '#federation/coordinator/server/grpc.ts'
 import { requireNode, requireUser } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
-import { answerStream, type Listener } from '#federation/coordinator/server/streams.ts'
+import { handleStream, type Listener } from '#federation/coordinator/server/streams.ts'
 
 export interface DistributionContext extends CallContext, NodeViewContext {
   readonly fleet: Fleet
   readonly metrics: HubMetrics
   readonly agentUsername: string
-  readonly agents: Agents
+  readonly agents: AgentStreams
   readonly clock: Clock
 }
 
 type Call = ServerDuplexStream<AgentReport, DesiredModels>
 
-export function distributionService(context: DistributionContext): DistributionServer {
+export function createDistributionService(context: DistributionContext): DistributionServer {
   return {
-    follow: answerStream(context, (call: Call, identity) => {
+    follow: handleStream(context, (call: Call, identity) => {
       requireUser(identity, context.agentUsername)
-      return new Conversation(context, call, requireNode(identity))
+      return new AgentSession(context, call, requireNode(identity))
     }),
   }
 }
 
-class Conversation implements Listener<AgentReport>, AgentStream {
+class AgentSession implements Listener<AgentReport>, AgentStream {
   readonly #context: DistributionContext
   readonly #call: Call
   readonly #node: string
   readonly #view: NodeView
   /** The agent's latest report; undefined before the first. */
   #loaded: readonly ServedModel[] | undefined
-  #sent = ''
+  #lastSent = ''
   #offered: readonly unknown[] = []
   #closed = false
 
@@ -61,7 +61,7 @@ class Conversation implements Listener<AgentReport>, AgentStream {
   }
 
   receive(report: AgentReport): Promise<void> {
-    this.#loaded = checkReport(report).models
+    this.#loaded = validateAgentReport(report).models
     // A report that arrives late on a closed stream must not replace what a newer stream reported.
     if (this.#closed) return Promise.resolve()
     if (this.#view.report(this.#loaded, report.stored?.envelopes)) this.update()
@@ -77,7 +77,7 @@ class Conversation implements Listener<AgentReport>, AgentStream {
     fleet.setConnected(this.#node, true)
     if (!this.#loaded) return false
     fleet.report(this.#node, this.#loaded)
-    const models = this.#view.guard(fleet.desired(this.#node))
+    const models = this.#view.guard(fleet.getDesired(this.#node))
     if (!models) return false
     const { upload } = this.#view
     const text = JSON.stringify([models, upload], (key, value: unknown) =>
@@ -85,14 +85,14 @@ class Conversation implements Listener<AgentReport>, AgentStream {
     )
     const offered = models.flatMap(({ deltas }) => deltas.map(({ blob }) => blob?.digest))
     // A withdrawn delta offer needs no message, because the node already has the target version.
-    if (text === this.#sent && offered.every((digest) => this.#offered.includes(digest))) return false
-    this.#sent = text
+    if (text === this.#lastSent && offered.every((digest) => this.#offered.includes(digest))) return false
+    this.#lastSent = text
     this.#offered = offered
     const nowMs = this.#context.clock.now()
     this.#call.write({
       models: models.map(({ handling, ...model }) => ({
         ...model,
-        rules: handling && switchRules(handling, nowMs),
+        rules: handling && toSwitchRules(handling, nowMs),
       })),
       upload,
     })

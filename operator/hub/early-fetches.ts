@@ -3,11 +3,11 @@
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { ModelDelta, UpcomingVersion } from '#federation/wire/generated/tributary.ts'
 
-export class EarlyFetches {
+export class Prefetches {
   readonly #nodes = new WeakMap<VersionRecord, Set<string>>()
 
   /** Returns the blobs to prefetch, or undefined if the node should download only when the rollout reaches it. */
-  of(
+  getUpcoming(
     node: string,
     version: VersionRecord,
     { hasMirror, deltas }: { hasMirror: boolean; deltas: readonly ModelDelta[] },

@@ -17,7 +17,7 @@ import {
   patch,
   sha256,
   uploadHeaders,
-  type Answer,
+  type HttpResponse,
   type TestParticipant,
 } from './testing/clients.ts'
 import { updatePath } from '#federation/wire/names.ts'
@@ -25,18 +25,18 @@ import { podToken, tinyCompiler, tinyModel } from './testing/fakes.ts'
 import { MODEL_URI } from './testing/harness.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
-import { Story, until } from './testing/story.ts'
+import { Scenario, until } from './testing/story.ts'
 
 const NODES = ['a', 'b', 'c']
 const LAST = 4
 
-interface Choices extends Partial<RoundPlan> {
+interface PlanOptions extends Partial<RoundPlan> {
   readonly maxStaleness?: number
   readonly bufferSize?: number
 }
 
 /** A plan for three nodes; by default two updates trigger a merge. */
-function plan({ maxStaleness = 2, bufferSize = 2, ...round }: Choices): Partial<CampaignPlan> {
+function plan({ maxStaleness = 2, bufferSize = 2, ...round }: PlanOptions): Partial<CampaignPlan> {
   const strategy = JSON.stringify({ type: 'FedBuff', bufferSize, maxStaleness })
   const planned: RoundPlan = {
     ...{ round: 1, attempt: 1, participants: NODES, minimumUpdates: 1, deadlineSeconds: 60 },
@@ -50,230 +50,233 @@ function plan({ maxStaleness = 2, bufferSize = 2, ...round }: Choices): Partial<
   }
 }
 
-let story: Story
+let scenario: Scenario
 beforeEach(async () => {
-  story = await Story.begin()
-  await story.modelReady()
+  scenario = await Scenario.start()
+  await scenario.modelReady()
 })
-afterEach(async () => story.end())
+afterEach(async () => scenario.stop())
 
-const started = (pod: TestParticipant, round: number): Promise<TrainAssignment> => pod.told('train', round)
+const waitForTrain = (pod: TestParticipant, round: number): Promise<TrainAssignment> =>
+  pod.waitFor('train', round)
 
 /** Uploads a node's update for the given assignment. */
 async function deliver(
   node: string,
   { round, parameters }: TrainAssignment,
   value: number | readonly number[],
-): Promise<Answer> {
-  const facts = { campaign: CAMPAIGN, round, participant: node, samples: 1, steps: 3, loss: 0.5 }
+): Promise<HttpResponse> {
+  const metadata = { campaign: CAMPAIGN, round, participant: node, samples: 1, steps: 3, loss: 0.5 }
   const bytes = floats(...(typeof value === 'number' ? [value, value, value, value] : value))
-  const update = { ...facts, bytes, parameters: parameters?.digest ?? '' }
-  return patch(story.endpoint, update, { token: podToken(node) })
+  const update = { ...metadata, bytes, parameters: parameters?.digest ?? '' }
+  return patch(scenario.endpoint, update, { token: podToken(node) })
 }
 
-async function sent(node: string, pod: TestParticipant, round: number, value: number): Promise<void> {
-  expect(await deliver(node, await started(pod, round), value)).toMatchObject({ status: 201 })
+async function submit(node: string, pod: TestParticipant, round: number, value: number): Promise<void> {
+  expect(await deliver(node, await waitForTrain(pod, round), value)).toMatchObject({ status: 201 })
 }
 
 async function evaluateAll(...pods: TestParticipant[]): Promise<void> {
-  await Promise.all(pods.map(async (pod) => story.evaluate(pod, 1, { loss: 1 })))
+  await Promise.all(pods.map(async (pod) => scenario.evaluate(pod, 1, { loss: 1 })))
 }
 
-async function done(round: number): Promise<Float32Array> {
+async function waitForMerge(round: number): Promise<Float32Array> {
   await until(async () => {
-    const { current } = await story.campaign()
+    const { current } = await scenario.campaign()
     return current?.round === round && current.phase === RoundState_Phase.DONE
   })
-  const { current } = await story.campaign()
-  const { body } = await story.blob(current?.parametersDigest ?? '')
+  const { current } = await scenario.campaign()
+  const { body } = await scenario.blob(current?.parametersDigest ?? '')
   return new Float32Array(Uint8Array.from(body).buffer)
 }
 
-function trainingsOf({ assignments }: TestParticipant): TrainAssignment[] {
+function getTrainings({ assignments }: TestParticipant): TrainAssignment[] {
   return assignments.flatMap(({ kind }) => (kind?.$case === 'train' ? [kind.value] : []))
 }
 
-async function stateOf(node: string): Promise<ParticipantState | undefined> {
-  return (await story.campaign()).participants.find((state) => state.node === node)
+async function getNodeState(node: string): Promise<ParticipantState | undefined> {
+  return (await scenario.campaign()).participants.find((state) => state.node === node)
 }
 
 /** Completes round 1 without node c, which keeps training from round 1's parameters. */
-async function firstRoundWithoutC(choices: Choices = {}): Promise<Record<'a' | 'b' | 'c', TestParticipant>> {
-  await story.applyCampaign(plan(choices))
-  const [a, b, c] = [story.participant('a'), story.participant('b'), story.participant('c')]
-  await started(c, 1)
-  await sent('a', a, 1, 1)
-  await sent('b', b, 1, 3)
+async function firstRoundWithoutC(
+  options: PlanOptions = {},
+): Promise<Record<'a' | 'b' | 'c', TestParticipant>> {
+  await scenario.applyCampaign(plan(options))
+  const [a, b, c] = [scenario.participant('a'), scenario.participant('b'), scenario.participant('c')]
+  await waitForTrain(c, 1)
+  await submit('a', a, 1, 1)
+  await submit('b', b, 1, 3)
   await evaluateAll(a, b)
-  expect(await done(1)).toEqual(Float32Array.of(2, 2, 2, 2))
+  expect(await waitForMerge(1)).toEqual(Float32Array.of(2, 2, 2, 2))
   return { a, b, c }
 }
 
 describe('FedBuff round', () => {
   it('merges a full buffer without waiting, and discounts stale updates in a later round', async () => {
     const { a, b, c } = await firstRoundWithoutC()
-    expect(trainingsOf(c)).toHaveLength(1)
+    expect(getTrainings(c)).toHaveLength(1)
     expect(c.assignments.at(-1)?.kind).toMatchObject({ $case: 'train', value: { round: 1 } })
-    const { current } = await story.campaign()
+    const { current } = await scenario.campaign()
     expect(current).toMatchObject({ received: 2, wanted: 2, evaluations: 2 })
-    expect(await stateOf('c')).toMatchObject({ trainsFrom: 1, updateAccepted: false })
+    expect(await getNodeState('c')).toMatchObject({ trainsFrom: 1, updateAccepted: false })
 
-    await story.applyCampaign(plan({ round: 2 }))
-    await started(b, 2)
-    await sent('c', c, 1, 8)
+    await scenario.applyCampaign(plan({ round: 2 }))
+    await waitForTrain(b, 2)
+    await submit('c', c, 1, 8)
     // Node c is assigned the newest parameters immediately, while the round is still open.
-    await started(c, 2)
-    expect(await stateOf('c')).toMatchObject({ trainsFrom: 2, updateAccepted: true })
-    await sent('a', a, 2, 4)
+    await waitForTrain(c, 2)
+    expect(await getNodeState('c')).toMatchObject({ trainsFrom: 2, updateAccepted: true })
+    await submit('a', a, 2, 4)
     await evaluateAll(a, c)
     const merged = Math.fround(2 + (4 + 8 / Math.sqrt(2)) / 2)
-    expect(await done(2)).toEqual(Float32Array.of(merged, merged, merged, merged))
+    expect(await waitForMerge(2)).toEqual(Float32Array.of(merged, merged, merged, merged))
     expect(b.assignments.at(-1)?.kind).toMatchObject({ $case: 'train', value: { round: 2 } })
   })
 
   it('accepts a stale update during evaluation and counts it once in the next round', async () => {
-    await story.applyCampaign(plan({}))
-    const [a, b, c] = [story.participant('a'), story.participant('b'), story.participant('c')]
-    const old = await started(c, 1)
-    await sent('a', a, 1, 1)
-    await sent('b', b, 1, 3)
-    await Promise.all([a.told('evaluate'), b.told('evaluate')])
+    await scenario.applyCampaign(plan({}))
+    const [a, b, c] = [scenario.participant('a'), scenario.participant('b'), scenario.participant('c')]
+    const old = await waitForTrain(c, 1)
+    await submit('a', a, 1, 1)
+    await submit('b', b, 1, 3)
+    await Promise.all([a.waitFor('evaluate'), b.waitFor('evaluate')])
     for (let turn = 0; turn < 2; turn++) expect((await deliver('c', old, 8)).status).toBe(201)
     expect((await deliver('c', old, 9)).status).toBe(409)
-    expect((await story.campaign()).current).toMatchObject({ round: 1, received: 2 })
-    expect(await stateOf('c')).toMatchObject({ updateAccepted: false, countsNext: true })
-    expect(await stateOf('a')).toMatchObject({ updateAccepted: true, countsNext: false })
+    expect((await scenario.campaign()).current).toMatchObject({ round: 1, received: 2 })
+    expect(await getNodeState('c')).toMatchObject({ updateAccepted: false, countsNext: true })
+    expect(await getNodeState('a')).toMatchObject({ updateAccepted: true, countsNext: false })
     await evaluateAll(a, b)
-    await done(1)
-    await story.applyCampaign(plan({ round: 2 }))
-    await until(async () => (await story.campaign()).current?.round === 2)
-    expect((await story.campaign()).current).toMatchObject({ received: 1, wanted: 2 })
+    await waitForMerge(1)
+    await scenario.applyCampaign(plan({ round: 2 }))
+    await until(async () => (await scenario.campaign()).current?.round === 2)
+    expect((await scenario.campaign()).current).toMatchObject({ received: 1, wanted: 2 })
   })
 
   it("defers a node's second update to the next round", async () => {
     const { a, b, c } = await firstRoundWithoutC()
-    await story.applyCampaign(plan({ round: 2 }))
-    await sent('c', c, 1, 8)
-    await sent('c', c, 2, 16)
-    expect((await story.campaign()).current).toMatchObject({ round: 2, received: 1 })
-    await sent('a', a, 2, 4)
+    await scenario.applyCampaign(plan({ round: 2 }))
+    await submit('c', c, 1, 8)
+    await submit('c', c, 2, 16)
+    expect((await scenario.campaign()).current).toMatchObject({ round: 2, received: 1 })
+    await submit('a', a, 2, 4)
     await evaluateAll(a, c)
-    const second = await done(2)
-    await story.applyCampaign(plan({ round: 3 }))
-    await until(async () => (await story.campaign()).current?.received === 1)
-    expect(await stateOf('c')).toMatchObject({ round: 3, updateAccepted: true })
-    await sent('b', b, 2, 2)
+    const second = await waitForMerge(2)
+    await scenario.applyCampaign(plan({ round: 3 }))
+    await until(async () => (await scenario.campaign()).current?.received === 1)
+    expect(await getNodeState('c')).toMatchObject({ round: 3, updateAccepted: true })
+    await submit('b', b, 2, 2)
     await evaluateAll(b, c)
     const third = Math.fround((second[0] ?? 0) + (2 + 16) / Math.sqrt(2) / 2)
-    expect(await done(3)).toEqual(Float32Array.of(third, third, third, third))
+    expect(await waitForMerge(3)).toEqual(Float32Array.of(third, third, third, third))
   })
 
   it('drops an update beyond maxStaleness and restarts the node from the newest parameters', async () => {
     const { a, b, c } = await firstRoundWithoutC({ maxStaleness: 0 })
-    await c.told('idle')
-    const [old] = trainingsOf(c) as [TrainAssignment]
-    expect(await stateOf('c')).toMatchObject({ trainsFrom: 0 })
-    await story.applyCampaign(plan({ maxStaleness: 0, round: 2 }))
-    await started(c, 2)
+    await c.waitFor('idle')
+    const [old] = getTrainings(c) as [TrainAssignment]
+    expect(await getNodeState('c')).toMatchObject({ trainsFrom: 0 })
+    await scenario.applyCampaign(plan({ maxStaleness: 0, round: 2 }))
+    await waitForTrain(c, 2)
     const late = await deliver('c', old, 8)
     expect(late.status).toBe(410)
     expect(JSON.parse(late.body.toString())).toMatchObject({
       title: 'RoundClosed',
       detail: 'the update of c to round 1 cannot count in any round up to 1, because maxStaleness is 0',
     })
-    await sent('a', a, 2, 4)
-    await sent('b', b, 2, 4)
+    await submit('a', a, 2, 4)
+    await submit('b', b, 2, 4)
     await evaluateAll(a, b)
-    expect(await done(2)).toEqual(Float32Array.of(6, 6, 6, 6))
+    expect(await waitForMerge(2)).toEqual(Float32Array.of(6, 6, 6, 6))
   })
 
   it('accepts a stale update from a round older than the default round retention', async () => {
     const [maxStaleness, rounds] = [12, 20]
     const { a, b, c } = await firstRoundWithoutC({ maxStaleness, rounds })
     for (let round = 2; round <= 12; round++) {
-      await story.applyCampaign(plan({ maxStaleness, rounds, round }))
-      await sent('a', a, round, 0)
-      await sent('b', b, round, 0)
+      await scenario.applyCampaign(plan({ maxStaleness, rounds, round }))
+      await submit('a', a, round, 0)
+      await submit('b', b, round, 0)
       await evaluateAll(a, b)
-      await done(round)
+      await waitForMerge(round)
     }
-    await story.restart()
-    await story.applyCampaign(plan({ maxStaleness, rounds, round: 13 }))
-    const again = story.participant('c', 1)
-    await sent('c', again, 1, 8)
-    const also = story.participant('a')
-    await sent('a', also, 13, 0)
+    await scenario.restart()
+    await scenario.applyCampaign(plan({ maxStaleness, rounds, round: 13 }))
+    const again = scenario.participant('c', 1)
+    await submit('c', again, 1, 8)
+    const also = scenario.participant('a')
+    await submit('a', also, 13, 0)
     await evaluateAll(also, again)
     const merged = Math.fround(2 + 8 / Math.sqrt(13) / 2)
-    expect(await done(13)).toEqual(Float32Array.of(merged, merged, merged, merged))
+    expect(await waitForMerge(13)).toEqual(Float32Array.of(merged, merged, merged, merged))
     c.cancel()
   })
 
   it('stops all training and has every node evaluate in the last round', async () => {
     const { a, b, c } = await firstRoundWithoutC({ rounds: 2 })
-    await story.applyCampaign(plan({ round: 2, rounds: 2 }))
-    await sent('a', a, 2, 4)
-    await a.idle('UpdateAccepted')
-    await sent('b', b, 2, 4)
+    await scenario.applyCampaign(plan({ round: 2, rounds: 2 }))
+    await submit('a', a, 2, 4)
+    await a.waitForIdle('UpdateAccepted')
+    await submit('b', b, 2, 4)
     await evaluateAll(a, b, c)
-    await done(2)
-    expect((await story.campaign()).current).toMatchObject({ evaluations: 3 })
+    await waitForMerge(2)
+    expect((await scenario.campaign()).current).toMatchObject({ evaluations: 3 })
   })
 
   it('does not wait for a node whose training failed, and assigns it again in the next round', async () => {
     const { a, b, c } = await firstRoundWithoutC({ bufferSize: 2 })
-    await story.applyCampaign(plan({ round: 2 }))
-    await started(b, 2)
+    await scenario.applyCampaign(plan({ round: 2 }))
+    await waitForTrain(b, 2)
     c.send({ kind: { $case: 'failure', value: { round: 1, reason: 'TrainingDiverged', message: 'x' } } })
-    await started(c, 2)
+    await waitForTrain(c, 2)
     c.send({ kind: { $case: 'failure', value: { round: 2, reason: 'TrainingDiverged', message: 'x' } } })
-    await c.idle('FailedInThisRound')
-    expect(await stateOf('c')).toMatchObject({ trainsFrom: 0, failureReason: 'TrainingDiverged' })
-    await sent('a', a, 2, 4)
-    await sent('b', b, 2, 4)
+    await c.waitForIdle('FailedInThisRound')
+    expect(await getNodeState('c')).toMatchObject({ trainsFrom: 0, failureReason: 'TrainingDiverged' })
+    await submit('a', a, 2, 4)
+    await submit('b', b, 2, 4)
     await evaluateAll(a, b)
-    await done(2)
+    await waitForMerge(2)
   })
 })
 
 it('keeps a stale update of running statistics from making a variance negative', async () => {
-  await story.end()
+  await scenario.stop()
   const compile: ModelCompiler['compile'] = async (...given) => ({
     ...(await tinyCompiler.compile(...given)),
     trainableCount: 2,
     tensors: [true, false].map((trainable) => ({ shape: [2], trainable })),
   })
-  story = await Story.begin({ compiler: { ...tinyCompiler, compile } })
-  story.test.files.set(MODEL_URI, tinyModel(Float32Array.of(0, 0, 1, 1)))
-  await story.modelReady()
-  await story.applyCampaign(plan({}))
-  const [a, b, c] = [story.participant('a'), story.participant('b'), story.participant('c')]
-  const old = await started(c, 1)
+  scenario = await Scenario.start({ compiler: { ...tinyCompiler, compile } })
+  scenario.test.files.set(MODEL_URI, tinyModel(Float32Array.of(0, 0, 1, 1)))
+  await scenario.modelReady()
+  await scenario.applyCampaign(plan({}))
+  const [a, b, c] = [scenario.participant('a'), scenario.participant('b'), scenario.participant('c')]
+  const old = await waitForTrain(c, 1)
   // Every node measures variances of 0.25 and 0.5.
   const found = [1, 1, -0.75, -0.5]
-  await deliver('a', await started(a, 1), found)
-  await deliver('b', await started(b, 1), found)
+  await deliver('a', await waitForTrain(a, 1), found)
+  await deliver('b', await waitForTrain(b, 1), found)
   await evaluateAll(a, b)
-  expect(await done(1)).toEqual(Float32Array.of(1, 1, 0.25, 0.5))
-  await story.applyCampaign(plan({ round: 2 }))
+  expect(await waitForMerge(1)).toEqual(Float32Array.of(1, 1, 0.25, 0.5))
+  await scenario.applyCampaign(plan({ round: 2 }))
   await deliver('c', old, found)
-  await deliver('a', await started(a, 2), [0, 0, 0, 0])
+  await deliver('a', await waitForTrain(a, 2), [0, 0, 0, 0])
   await evaluateAll(a, c)
   const trained = Math.fround(1 + Math.SQRT1_2 / 2)
-  expect(await done(2)).toEqual(Float32Array.of(trained, trained, 0.25, 0.5))
+  expect(await waitForMerge(2)).toEqual(Float32Array.of(trained, trained, 0.25, 0.5))
 })
 
 describe('FedBuff after a hub restart', () => {
   it('resends the assignment of a pod that is training, and gives an idle pod the newest round', async () => {
     await firstRoundWithoutC()
-    await story.restart()
-    await story.applyCampaign(plan({ round: 2 }))
-    const c = story.participant('c', 1)
-    const old = await started(c, 1)
-    await started(story.participant('a'), 2)
+    await scenario.restart()
+    await scenario.applyCampaign(plan({ round: 2 }))
+    const c = scenario.participant('c', 1)
+    const old = await waitForTrain(c, 1)
+    await waitForTrain(scenario.participant('a'), 2)
     c.cancel()
-    await until(async () => (await stateOf('c'))?.connected === false)
-    await started(story.participant('c'), 2)
+    await until(async () => (await getNodeState('c'))?.connected === false)
+    await waitForTrain(scenario.participant('c'), 2)
     expect((await deliver('c', old, 8)).status).toBe(201)
   })
 
@@ -282,31 +285,31 @@ describe('FedBuff after a hub restart', () => {
     { name: 'a round that it has already delivered', round: 1 },
   ])('assigns the newest round to a pod that reports $name', async ({ round }) => {
     await firstRoundWithoutC()
-    await story.restart()
-    await story.applyCampaign(plan({ round: 2 }))
-    await started(story.participant('a', round), 2)
+    await scenario.restart()
+    await scenario.applyCampaign(plan({ round: 2 }))
+    await waitForTrain(scenario.participant('a', round), 2)
   })
 
   it('resumes a partial stale upload and keeps its file until it is merged', async () => {
     const { c } = await firstRoundWithoutC()
     const spool = (node: string): string =>
-      join(story.test.directory, 'campaigns', CAMPAIGN, 'rounds', '1', 'updates', node)
-    const old = await started(c, 1)
+      join(scenario.test.directory, 'campaigns', CAMPAIGN, 'rounds', '1', 'updates', node)
+    const old = await waitForTrain(c, 1)
     const bytes = floats(8, 8, 8, 8)
     const file = (node: string, content: Uint8Array): string =>
       join(spool(node), `${sha256(content).slice('sha256:'.length)}.update`)
     expect(existsSync(file('a', floats(1, 1, 1, 1)))).toBe(false)
-    const facts = { campaign: CAMPAIGN, round: 1, participant: 'c', samples: 1, steps: 3, loss: 0.5 }
-    const update = { ...facts, bytes, parameters: old.parameters?.digest ?? '' }
-    expect(await patch(story.endpoint, update, { token: podToken('c'), to: 8 })).toMatchObject({
+    const metadata = { campaign: CAMPAIGN, round: 1, participant: 'c', samples: 1, steps: 3, loss: 0.5 }
+    const update = { ...metadata, bytes, parameters: old.parameters?.digest ?? '' }
+    expect(await patch(scenario.endpoint, update, { token: podToken('c'), to: 8 })).toMatchObject({
       status: 204,
     })
-    await story.restart()
-    await story.applyCampaign(plan({ round: 2 }))
-    const rest = await patch(story.endpoint, update, { token: podToken('c'), from: 8 })
+    await scenario.restart()
+    await scenario.applyCampaign(plan({ round: 2 }))
+    const rest = await patch(scenario.endpoint, update, { token: podToken('c'), from: 8 })
     expect(rest.status).toBe(201)
-    await story.restart()
-    const head = await http(story.endpoint, {
+    await scenario.restart()
+    const head = await http(scenario.endpoint, {
       method: 'HEAD',
       path: updatePath(CAMPAIGN, 1, 'c'),
       token: podToken('c'),
@@ -314,10 +317,10 @@ describe('FedBuff after a hub restart', () => {
     })
     expect(head.headers).toMatchObject({ 'upload-complete': '?1' })
     expect(existsSync(file('c', bytes))).toBe(true)
-    const a = story.participant('a')
-    await sent('a', a, 2, 4)
-    await evaluateAll(a, story.participant('c'))
-    await done(2)
+    const a = scenario.participant('a')
+    await submit('a', a, 2, 4)
+    await evaluateAll(a, scenario.participant('c'))
+    await waitForMerge(2)
     expect(existsSync(file('c', bytes))).toBe(false)
   })
 })

@@ -4,37 +4,37 @@ import type { Logger } from 'pino'
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import type { DesiredModel, Parent, ServedModel } from '#federation/wire/generated/tributary.ts'
-import { EarlyFetches } from './early-fetches.ts'
+import { Prefetches } from './early-fetches.ts'
 import type { Model } from './model.ts'
-import type { Handling } from './rollout/wish.ts'
+import type { SwitchPolicy } from './rollout/wish.ts'
 
 /** A node's desired model, with absolute times, so that the value does not change as the clock advances. */
 export interface Desired extends Omit<DesiredModel, 'rules'> {
-  readonly handling: Handling | undefined
+  readonly handling: SwitchPolicy | undefined
 }
 
 export interface FleetContext {
   readonly clock: Clock
   readonly logger: Logger
   /** Called when an agent connects, disconnects or reports a change. The desired models are unaffected. */
-  readonly onAgentNews: (model: Model) => void
+  readonly onAgentChange: (model: Model) => void
   /** Called when an agent rejects its desired version because it already has one that was signed later. */
-  readonly onRefusal: (model: Model, node: string) => void
+  readonly onStaleManifest: (model: Model, node: string) => void
   /** Returns the edge controller from which the node can also download the model, if any. */
-  readonly mirrorOf: (modelUid: string, node: string) => Parent | undefined
+  readonly findMirror: (modelUid: string, node: string) => Parent | undefined
 }
 
-const SAVE_EVERY_MS = 10_000
+const SAVE_INTERVAL_MS = 10_000
 /** Failure reasons with which an agent rejects a manifest that is older than its own. */
-const SIGNED_TOO_EARLY = new Set(['VersionRollback', 'VersionConflict'])
+const STALE_MANIFEST_REASONS = new Set(['VersionRollback', 'VersionConflict'])
 
 export class Fleet {
   readonly #context: FleetContext
-  readonly #modelsOf = new Map<string, Set<Model>>()
+  readonly #modelsByNode = new Map<string, Set<Model>>()
   readonly #unsaved = new Set<Model>()
-  readonly #early = new EarlyFetches()
+  readonly #prefetches = new Prefetches()
   readonly #writes = new SerialQueue()
-  #soon: NodeJS.Timeout | undefined
+  #saveTimer: NodeJS.Timeout | undefined
 
   constructor(context: FleetContext) {
     this.#context = context
@@ -42,41 +42,44 @@ export class Fleet {
 
   /** Number of nodes that should serve at least one model. */
   get size(): number {
-    return this.#modelsOf.size
+    return this.#modelsByNode.size
   }
 
   /**
    * Replaces the serving nodes of a model.
    * @returns the nodes that were added or removed
    */
-  plan(model: Model, before: readonly string[], now: readonly string[]): string[] {
+  setServingNodes(model: Model, before: readonly string[], now: readonly string[]): string[] {
     const [old, current] = [new Set(before), new Set(now)]
-    const began = now.filter((node) => !old.has(node))
-    const ceased = before.filter((node) => !current.has(node))
-    for (const node of began) this.#modelsOf.set(node, new Set(this.#modelsOf.get(node)).add(model))
-    for (const node of ceased) {
-      const models = this.#modelsOf.get(node)
+    const added = now.filter((node) => !old.has(node))
+    const removed = before.filter((node) => !current.has(node))
+    for (const node of added) this.#modelsByNode.set(node, new Set(this.#modelsByNode.get(node)).add(model))
+    for (const node of removed) {
+      const models = this.#modelsByNode.get(node)
       models?.delete(model)
-      if (models?.size === 0) this.#modelsOf.delete(node)
+      if (models?.size === 0) this.#modelsByNode.delete(node)
       model.agents.forget(node)
       model.deltas?.forget(node)
     }
-    if (!model.agents.isSaved) this.#saveSoon(model)
-    return [...began, ...ceased]
+    if (!model.agents.isSaved) this.#scheduleSave(model)
+    return [...added, ...removed]
   }
 
   /** Returns the models that a node should serve now, with their mirrors and deltas. */
-  desired(node: string): Desired[] {
-    return [...this.#of(node)].flatMap((model) => {
-      const wish = model.isActive ? model.wishFor(node) : undefined
-      if (!wish) return []
+  getDesired(node: string): Desired[] {
+    return [...this.#getModels(node)].flatMap((model) => {
+      const target = model.isActive ? model.getTarget(node) : undefined
+      if (!target) return []
       const { namespace, name, uid } = model.plan
-      const { version, manifest, handling } = wish
-      const mirror = this.#context.mirrorOf(uid, node)
-      const deltas = model.deltas?.offersTo(node) ?? []
+      const { version, manifest, handling } = target
+      const mirror = this.#context.findMirror(uid, node)
+      const deltas = model.deltas?.getOffers(node) ?? []
       const desired = { namespace, name, version: version.version, manifest, mirror, deltas, handling }
-      if (!wish.upcoming || model.agents.of(node).record?.digest !== version.digest) return [desired]
-      const upcoming = this.#early.of(node, wish.upcoming, { hasMirror: mirror !== undefined, deltas })
+      if (!target.upcoming || model.agents.of(node).record?.digest !== version.digest) return [desired]
+      const upcoming = this.#prefetches.getUpcoming(node, target.upcoming, {
+        hasMirror: mirror !== undefined,
+        deltas,
+      })
       return [{ ...desired, deltas: [], upcoming }]
     })
   }
@@ -85,42 +88,42 @@ export class Fleet {
   report(node: string, served: readonly ServedModel[]): void {
     const lastReportMs = this.#context.clock.now()
     for (const { namespace, name, details, ...loaded } of served) {
-      for (const model of this.#of(node)) {
+      for (const model of this.#getModels(node)) {
         if (!model.isActive || model.plan.name !== name || model.plan.namespace !== namespace) continue
-        const isNew = model.agents.report({ node, ...loaded, lastReportMs }, details)
-        if (SIGNED_TOO_EARLY.has(loaded.failureReason)) this.#context.onRefusal(model, node)
-        if (isNew !== 'nothing') model.rollout?.poke()
-        if (isNew !== 'news') continue
-        model.deltas?.heard(node)
-        this.#saveSoon(model)
-        this.#context.onAgentNews(model)
+        const change = model.agents.report({ node, ...loaded, lastReportMs }, details)
+        if (STALE_MANIFEST_REASONS.has(loaded.failureReason)) this.#context.onStaleManifest(model, node)
+        if (change !== 'nothing') model.rollout?.queueReconcile()
+        if (change !== 'news') continue
+        model.deltas?.onReport(node)
+        this.#scheduleSave(model)
+        this.#context.onAgentChange(model)
       }
     }
   }
 
   setConnected(node: string, connected: boolean): void {
-    for (const model of this.#of(node)) {
+    for (const model of this.#getModels(node)) {
       if (!model.agents.setConnected(node, connected, this.#context.clock.now())) continue
-      model.rollout?.poke()
-      this.#context.onAgentNews(model)
+      model.rollout?.queueReconcile()
+      this.#context.onAgentChange(model)
     }
   }
 
   async stop(): Promise<void> {
     await this.#writes.run(async () => this.#save())
-    clearTimeout(this.#soon)
+    clearTimeout(this.#saveTimer)
   }
 
-  #of(node: string): Iterable<Model> {
-    return this.#modelsOf.get(node) ?? []
+  #getModels(node: string): Iterable<Model> {
+    return this.#modelsByNode.get(node) ?? []
   }
 
-  #saveSoon(model: Model): void {
+  #scheduleSave(model: Model): void {
     this.#unsaved.add(model)
-    this.#soon ??= setTimeout(() => {
-      this.#soon = undefined
+    this.#saveTimer ??= setTimeout(() => {
+      this.#saveTimer = undefined
       this.#writes.add(async () => this.#save())
-    }, SAVE_EVERY_MS)
+    }, SAVE_INTERVAL_MS)
   }
 
   async #save(): Promise<void> {
@@ -132,7 +135,7 @@ export class Fleet {
       } catch (error) {
         if (model.deleted.signal.aborted) continue
         this.#context.logger.warn({ err: error, model: model.plan.uid }, 'failed to persist agent states')
-        this.#saveSoon(model)
+        this.#scheduleSave(model)
       }
     }
   }

@@ -1,34 +1,34 @@
 // Wires the hub together: loads its volume, resumes every campaign, and serves training pods, agents and the operator
 // on one TLS port. It writes no Kubernetes objects and connects out only through injected dependencies.
 import { BlobServer } from '#federation/coordinator/server/blob-server.ts'
-import { Changes } from './changes.ts'
-import { collectionService, measureCollection } from './collection.ts'
+import { ChangeNotifier } from './changes.ts'
+import { createCollectionService, registerCollectionMetrics } from './collection.ts'
 import { Collectors, type ProfileKey } from './collectors.ts'
-import { changeOfCampaign, changeOfModel, changeOfProfile, controlService } from './control.ts'
-import { Agents } from './agents.ts'
-import { distributionService } from './distribution.ts'
+import { toCampaignChange, toModelChange, toProfileChange, createControlService } from './control.ts'
+import { AgentStreams } from './agents.ts'
+import { createDistributionService } from './distribution.ts'
 import { Fleet } from './fleet.ts'
 import { startHealthServer } from '#federation/coordinator/server/health.ts'
 import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
-import { Identities } from '#federation/coordinator/server/identity.ts'
+import { Authenticator } from '#federation/coordinator/server/identity.ts'
 import { hubMetrics, type HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { Mirrors } from './mirrors.ts'
-import { stageOfModel } from './model.ts'
+import { getModelStage } from './model.ts'
 import { Models } from './models.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
 import type { HubOptions, RunningHub } from './options.ts'
-import { recoveryService } from './recovery/upload-service.ts'
+import { createRecoveryService } from './recovery/upload-service.ts'
 import { participationService } from '#federation/coordinator/nodes/participation.ts'
-import { speaksForZone, takesPart } from '#federation/coordinator/campaign/callers.ts'
+import { isZoneController, isParticipant } from '#federation/coordinator/campaign/callers.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { Campaigns } from '#federation/coordinator/hub/campaigns.ts'
-import { phaseOf } from '#federation/coordinator/campaign/decide.ts'
-import { factsOf } from '#federation/coordinator/campaign/facts.ts'
+import { getPhase } from '#federation/coordinator/campaign/decide.ts'
+import { getRoundFacts } from '#federation/coordinator/campaign/facts.ts'
 import { HubStages } from '#federation/coordinator/hub/hub-stages.ts'
 import type { BaseVersion } from '#federation/coordinator/hub/surveying.ts'
-import { stageOf } from '#federation/coordinator/hub/stage.ts'
-import { watchedLimits } from '#federation/coordinator/server/limits.ts'
+import { getProgressKey } from '#federation/coordinator/hub/stage.ts'
+import { createConnectionLimits } from '#federation/coordinator/server/limits.ts'
 import { startMuxServer, type MuxServer } from '#federation/coordinator/server/server.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { SpareFiles } from '#federation/coordinator/store/spares.ts'
@@ -74,10 +74,10 @@ class Hub {
   readonly #options: HubOptions
   readonly #blobs: BlobStore
   readonly #spares: SpareFiles
-  readonly #changes = new Changes(() => this.#models.recovery.onOperatorConnected())
-  readonly #agents = new Agents()
+  readonly #changes = new ChangeNotifier(() => this.#models.recovery.onOperatorConnected())
+  readonly #agents = new AgentStreams()
   readonly #collectors = new Collectors()
-  readonly #identities: Identities
+  readonly #identities: Authenticator
   readonly #metrics: HubMetrics
   readonly #fleet: Fleet
   readonly #models: Models
@@ -105,25 +105,26 @@ class Hub {
     this.#options = options
     this.#blobs = new BlobStore(directory)
     this.#spares = new SpareFiles(directory)
-    this.#identities = new Identities(reviewToken, clock)
+    this.#identities = new Authenticator(reviewToken, clock)
     this.#metrics = hubMetrics(registry, () => countPhases(this.#campaigns.all()))
-    measureCollection(registry, this.#collectors)
+    registerCollectionMetrics(registry, this.#collectors)
     const sweep = (): void => this.#sweep()
     this.#fleet = new Fleet({
       clock,
       logger,
-      mirrorOf: (uid, node) => this.#mirrors.of(uid, node),
-      onAgentNews: (model) => this.#changes.notify(changeOfModel(model), stageOfModel(model), model.restMs),
-      onRefusal: (model, node) => this.#models.renewFor(model, node),
+      findMirror: (uid, node) => this.#mirrors.find(uid, node),
+      onAgentChange: (model) =>
+        this.#changes.notify(toModelChange(model), getModelStage(model), model.throttleMs),
+      onStaleManifest: (model, node) => this.#models.renewManifestFor(model, node),
     })
-    options.memory?.expect(
-      () => this.#fleet.size + this.#collectors.size + connectionsOf(this.#campaigns.all()),
+    options.memory?.setExpected(
+      () => this.#fleet.size + this.#collectors.size + countConnections(this.#campaigns.all()),
     )
     this.#models = new Models(directory, {
       blobs: this.#blobs,
       source: options.modelSource,
       compiler,
-      publisher: options.publisher,
+      exporter: options.exporter,
       signingKey: options.signingKey,
       clock,
       logger,
@@ -132,7 +133,7 @@ class Hub {
       orphanGraceMs: options.orphanGraceMs,
       updateNodes: (nodes) => (nodes ? this.#agents.update(nodes) : this.#agents.updateAll()),
       onChange: (model, nodes) => {
-        this.#changes.notify(changeOfModel(model), stageOfModel(model), model.restMs)
+        this.#changes.notify(toModelChange(model), getModelStage(model), model.throttleMs)
         this.#agents.update(nodes)
         this.#campaigns.modelChanged(model.plan.uid)
       },
@@ -146,11 +147,11 @@ class Hub {
       compiler,
       kernels,
       baseVersion,
-      published: ({ uid, plan }) => this.#models.get(plan.modelUid)?.newestOf(uid),
+      published: ({ uid, plan }) => this.#models.get(plan.modelUid)?.findNewestVersion(uid),
     })
     this.#campaigns = new Campaigns(directory, { ...shared, stages, sweep }, (campaign) => {
-      this.#changes.notify(changeOfCampaign(campaign), stageOf(campaign))
-      this.#agents.update(this.#mirrors.changedFor(campaign))
+      this.#changes.notify(toCampaignChange(campaign), getProgressKey(campaign))
+      this.#agents.update(this.#mirrors.takeChangedNodes(campaign))
     })
   }
 
@@ -165,7 +166,7 @@ class Hub {
       services: this.#services(),
       onRequest: httpListener(this.#routes(), logger),
       onConnectionError: (error) => logger.debug({ err: error }, 'connection failed'),
-      limits: watchedLimits({ logger, clock, metrics: this.#metrics }, memory?.mostConnections),
+      limits: createConnectionLimits({ logger, clock, metrics: this.#metrics }, memory?.maxConnections),
     })
   }
 
@@ -186,7 +187,7 @@ class Hub {
     const control = { ...shared, models, campaigns, collectors, changes, operatorUsername, instance }
     const collection = {
       ...{ ...shared, collectors },
-      onNews: (profile: ProfileKey): void => changes.notify(changeOfProfile(profile), ''),
+      onChange: (profile: ProfileKey): void => changes.notify(toProfileChange(profile), ''),
     }
     const distribution = {
       ...shared,
@@ -200,10 +201,10 @@ class Hub {
     const aggregation = { ...shared, campaigns, tokenKeys, agentUsername }
     return [
       { definition: AggregationService, implementation: aggregationService(aggregation) },
-      { definition: CollectionService, implementation: collectionService(collection) },
-      { definition: ControlService, implementation: controlService(control), isNeverTurnedAway: true },
-      { definition: DistributionService, implementation: distributionService(distribution) },
-      { definition: RecoveryService, implementation: recoveryService(uploads) },
+      { definition: CollectionService, implementation: createCollectionService(collection) },
+      { definition: ControlService, implementation: createControlService(control), bypassesLimit: true },
+      { definition: DistributionService, implementation: createDistributionService(distribution) },
+      { definition: RecoveryService, implementation: createRecoveryService(uploads) },
       { definition: ParticipationService, implementation: participationService({ ...shared, campaigns }) },
     ]
   }
@@ -211,7 +212,7 @@ class Hub {
   #routes(): Routes {
     const { clock, kernels, idleMs = DEFAULT_IDLE_MS } = this.#options
     const shared = { metrics: this.#metrics, idleMs }
-    const mayRead = (identity: ReviewedIdentity, digest: string): boolean => this.#mayRead(identity, digest)
+    const mayRead = (identity: ReviewedIdentity, digest: string): boolean => this.#canRead(identity, digest)
     const blobs = new BlobServer({ ...shared, blobs: this.#blobs, mayRead })
     const [campaigns, spares] = [this.#campaigns, this.#spares]
     const uploads = new Uploads({ ...shared, campaigns, clock, kernels, spares })
@@ -225,17 +226,17 @@ class Hub {
     }
   }
 
-  #mayRead(identity: ReviewedIdentity, digest: string): boolean {
+  #canRead(identity: ReviewedIdentity, digest: string): boolean {
     if (identity.username === this.#options.agentUsername) {
       return this.#models.all().some((model) => model.referencedBlobs().includes(digest))
     }
-    return this.#campaigns.all().some((campaign) => this.#mayReadOf(campaign, identity, digest))
+    return this.#campaigns.all().some((campaign) => this.#canReadCampaignBlob(campaign, identity, digest))
   }
 
   /** An edge controller may also read the model's blobs, which it mirrors for the agents of its zone. */
-  #mayReadOf(campaign: Campaign, identity: ReviewedIdentity, digest: string): boolean {
-    const isController = speaksForZone(identity, campaign)
-    if (!isController && !takesPart(identity, campaign)) return false
+  #canReadCampaignBlob(campaign: Campaign, identity: ReviewedIdentity, digest: string): boolean {
+    const isController = isZoneController(identity, campaign)
+    if (!isController && !isParticipant(identity, campaign)) return false
     if (campaign.referencedBlobs().includes(digest)) return true
     return (
       isController && (this.#models.get(campaign.plan.modelUid)?.referencedBlobs() ?? []).includes(digest)
@@ -254,7 +255,7 @@ class Hub {
 }
 
 /** Each participant of a round has two connections: a gRPC stream and an HTTP transfer. */
-function connectionsOf(campaigns: readonly Campaign[]): number {
+function countConnections(campaigns: readonly Campaign[]): number {
   return 2 * campaigns.reduce((sum, { plan }) => sum + (plan.round?.participants.length ?? 0), 0)
 }
 
@@ -263,7 +264,7 @@ function countPhases(campaigns: readonly Campaign[]): Map<string, number> {
   for (const campaign of campaigns) {
     const round = campaign.current
     if (!round) continue
-    const phase = phaseOf(factsOf(campaign, round))
+    const phase = getPhase(getRoundFacts(campaign, round))
     counts.set(phase, (counts.get(phase) ?? 0) + 1)
   }
   return counts

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { verifyManifest } from '#federation/artefact/manifest.ts'
-import { notBefore, putManifest, renewManifest, signAnew } from './manifests.ts'
+import { nextSigningTime, putManifest, renewManifest, resignManifests } from './manifests.ts'
 import { Model } from './model.ts'
-import { checkModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { validateModelPlan } from '#federation/coordinator/plan/plans.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { modelPlan } from './testing/story.ts'
 
@@ -21,11 +21,11 @@ beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'tributary-manifests-'))
   blobs = new BlobStore(directory)
   await blobs.open()
-  model = await Model.create(join(directory, 'model'), checkModelPlan(modelPlan()))
+  model = await Model.create(join(directory, 'model'), validateModelPlan(modelPlan()))
   for (const version of [1, 2]) {
     const origin = version === 1 ? { parentDigest: '', campaign: '', round: 0 } : trained
-    const facts = { createdMs: 1_700_000_000_123, metrics: { loss: 0.1 }, participants: 2, samples: 3 }
-    const record = { version, digest: `sha256:${'1'.repeat(64)}`, size: 9, ...origin, ...facts }
+    const metadata = { createdMs: 1_700_000_000_123, metrics: { loss: 0.1 }, participants: 2, samples: 3 }
+    const record = { version, digest: `sha256:${'1'.repeat(64)}`, size: 9, ...origin, ...metadata }
     const context = { blobs, signingKey: first.privateKey }
     await model.addVersion({ ...record, manifest: await putManifest(context, model.plan, record) })
   }
@@ -34,10 +34,10 @@ afterEach(async () => rm(directory, { recursive: true, force: true }))
 
 const trained = { parentDigest: `sha256:${'2'.repeat(64)}`, campaign: 'f', round: 4 }
 
-async function signedWith(signingKey: KeyObject): Promise<Model> {
+async function reloadWithKey(signingKey: KeyObject): Promise<Model> {
   const loaded = await Model.load(join(directory, 'model'), 0)
   if (!loaded) throw new Error('failed to load the model')
-  await signAnew([loaded], { blobs, signingKey, logger })
+  await resignManifests([loaded], { blobs, signingKey, logger })
   return loaded
 }
 
@@ -50,15 +50,15 @@ async function payloads(of: Model, key: KeyObject): Promise<unknown[]> {
 describe('version manifests', () => {
   it('are unchanged while the signing key stays the same', async () => {
     const before = await readdir(blobs.path('sha256:'))
-    expect((await signedWith(first.privateKey)).versions).toEqual(model.versions)
+    expect((await reloadWithKey(first.privateKey)).versions).toEqual(model.versions)
     expect(await readdir(blobs.path('sha256:'))).toEqual(before)
   })
 
   it('are re-signed once after a key rotation, with the same content', async () => {
     const content = await payloads(model, first.publicKey)
-    const renewed = await signedWith(second.privateKey)
+    const renewed = await reloadWithKey(second.privateKey)
     expect(await payloads(renewed, second.publicKey)).toEqual(content)
-    const again = await signedWith(second.privateKey)
+    const again = await reloadWithKey(second.privateKey)
     expect(again.versions).toEqual(renewed.versions)
     expect(again.referencedBlobs()).toHaveLength(4)
   })
@@ -68,7 +68,7 @@ describe('version manifests', () => {
     if (!version) throw new Error('unreachable')
     const manifest = await putManifest({ blobs, signingKey: second.privateKey }, model.plan, version)
     await model.replaceVersion({ ...version, manifest })
-    const renewed = await signedWith(second.privateKey)
+    const renewed = await reloadWithKey(second.privateKey)
     expect(await payloads(renewed, second.publicKey)).toHaveLength(2)
     expect(renewed.versions[1]?.manifest).toEqual(manifest)
   })
@@ -81,7 +81,7 @@ describe('version manifests', () => {
 
 describe('signing time', () => {
   const signedMs = 1_700_000_000_123
-  const renewing = (floorMs: number, nowMs: number) => {
+  const renew = (floorMs: number, nowMs: number) => {
     const record = model.versions[0]
     if (!record) throw new Error('unreachable')
     const context = { blobs, signingKey: first.privateKey, clock: { now: () => nowMs } }
@@ -89,8 +89,8 @@ describe('signing time', () => {
   }
 
   it('increases even if the clock goes backwards', () => {
-    expect(notBefore(model, signedMs + 5)).toBe(signedMs + 5)
-    expect(notBefore(model, 0)).toBe(signedMs + 1)
+    expect(nextSigningTime(model, signedMs + 5)).toBe(signedMs + 5)
+    expect(nextSigningTime(model, 0)).toBe(signedMs + 1)
   })
 
   it.each([
@@ -102,16 +102,16 @@ describe('signing time', () => {
       want: signedMs + 901,
     },
   ])('is $name when a version is re-signed for a rollback', async ({ floorMs, nowMs, want }) => {
-    const { manifest, renewed } = await renewing(floorMs, nowMs)
+    const { manifest, renewed } = await renew(floorMs, nowMs)
     expect(renewed?.createdMs).toBe(want)
     expect(manifest).toEqual(model.versions[0]?.manifest)
     const payload = verifyManifest(await blobs.read(renewed?.manifest.digest ?? ''), [first.publicKey])
     expect(payload).toMatchObject({ version: 1, created: new Date(want).toISOString() })
     expect(model.referencedBlobs()).toContain(renewed?.manifest.digest)
-    expect(notBefore(model, 0)).toBe(want + 1)
+    expect(nextSigningTime(model, 0)).toBe(want + 1)
     // The next agent reuses the renewed manifest, also after a restart with a new key.
-    expect(await renewing(floorMs, nowMs + 99)).toEqual(model.versions[0])
-    const again = (await signedWith(second.privateKey)).versions[0]?.renewed
+    expect(await renew(floorMs, nowMs + 99)).toEqual(model.versions[0])
+    const again = (await reloadWithKey(second.privateKey)).versions[0]?.renewed
     const signed = verifyManifest(await blobs.read(again?.manifest.digest ?? ''), [second.publicKey])
     expect(signed.created).toBe(new Date(want).toISOString())
   })
@@ -121,6 +121,6 @@ describe('signing time', () => {
     { name: 'the agent reports a time more than ten years ahead', floorMs: signedMs + 11 * 365 * 86_400_000 },
   ])('is unchanged if $name', async ({ floorMs }) => {
     const before = model.versions[0]
-    expect(await renewing(floorMs, signedMs)).toBe(before)
+    expect(await renew(floorMs, signedMs)).toBe(before)
   })
 })

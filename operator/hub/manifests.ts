@@ -12,7 +12,7 @@ import type { BlobReference, BlobStore } from '#federation/coordinator/store/blo
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 
 /** Ten years. The hub never signs further ahead, so an agent with an even later manifest rejects lower versions. */
-const FURTHEST_AHEAD_MS = 10 * 365 * 86_400_000
+const MAX_AHEAD_MS = 10 * 365 * 86_400_000
 
 export interface ManifestsContext {
   readonly blobs: BlobStore
@@ -47,7 +47,7 @@ export async function putManifest(
 }
 
 /** Returns the next signing time: now, or just after the model's latest signature if that is later. */
-export function notBefore({ versions }: Pick<Model, 'versions'>, nowMs: number): number {
+export function nextSigningTime({ versions }: Pick<Model, 'versions'>, nowMs: number): number {
   const signed = versions.flatMap(({ createdMs, renewed }) => [createdMs, renewed?.createdMs ?? 0])
   return Math.max(nowMs, ...signed.map((ms) => ms + 1))
 }
@@ -67,8 +67,8 @@ export async function renewManifest(
     const current = model.versions.find(({ version }) => version === record.version) ?? record
     if (Math.max(current.createdMs, current.renewed?.createdMs ?? 0) > floorMs) return current
     // `floorMs` is untrusted: do not let an agent push the signing time arbitrarily far into the future.
-    if (floorMs > nowMs + FURTHEST_AHEAD_MS || model.deleted.signal.aborted) return current
-    const createdMs = Math.max(notBefore(model, nowMs), floorMs + 1)
+    if (floorMs > nowMs + MAX_AHEAD_MS || model.deleted.signal.aborted) return current
+    const createdMs = Math.max(nextSigningTime(model, nowMs), floorMs + 1)
     const manifest = await putManifest(context, model.identity, { ...current, createdMs })
     const renewed = { ...current, renewed: { manifest, createdMs } }
     await model.replaceVersion(renewed)
@@ -78,7 +78,7 @@ export async function renewManifest(
 }
 
 /** Re-signs every manifest that the current key did not sign. After a crash, the next start finishes the job. */
-export async function signAnew(
+export async function resignManifests(
   models: readonly Model[],
   context: ManifestsContext & { readonly logger: Logger },
 ): Promise<void> {
@@ -89,7 +89,7 @@ export async function signAnew(
       const signed = manifests.map(async ({ digest }) => await isSignedBy(key, digest, context.blobs))
       if (!(await Promise.all(signed)).includes(false)) continue
       await context.blobs.hold(
-        async () => await model.replaceVersion(await signedAgain(context, model, record)),
+        async () => await model.replaceVersion(await resignVersion(context, model, record)),
       )
       const { namespace, name } = model.plan
       context.logger.info(
@@ -100,7 +100,7 @@ export async function signAnew(
   }
 }
 
-async function signedAgain(
+async function resignVersion(
   context: ManifestsContext,
   { identity }: Model,
   record: VersionRecord,

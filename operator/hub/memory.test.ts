@@ -13,8 +13,8 @@ it.each([
   'with a limit of $limit MiB and $nodes nodes, leaves $jobs MiB for compiler jobs',
   ({ limit, nodes, connections, jobs }) => {
     const memory = new HubMemory(limit * MIB)
-    memory.expect(() => nodes)
-    expect(memory.mostConnections).toBe(connections)
+    memory.setExpected(() => nodes)
+    expect(memory.maxConnections).toBe(connections)
     expect(memory.bytesForJobs).toBe(jobs * MIB)
   },
 )

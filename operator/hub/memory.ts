@@ -21,17 +21,17 @@ export class HubMemory {
   }
 
   /** @param nodes returns the expected number of connections */
-  expect(nodes: () => number): void {
+  setExpected(nodes: () => number): void {
     this.#nodes = nodes
   }
 
-  get mostConnections(): number {
+  get maxConnections(): number {
     return Math.floor((this.#shared - this.#limitBytes / 4) / CONNECTION_BYTES)
   }
 
   get bytesForJobs(): number {
-    const wanted = Math.floor((this.#nodes() * CONNECTION_BYTES) / STEP_BYTES) * STEP_BYTES
-    return Math.max(this.#shared - wanted, this.#limitBytes / 4)
+    const reserved = Math.floor((this.#nodes() * CONNECTION_BYTES) / STEP_BYTES) * STEP_BYTES
+    return Math.max(this.#shared - reserved, this.#limitBytes / 4)
   }
 
   get #shared(): number {

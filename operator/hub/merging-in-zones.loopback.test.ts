@@ -5,7 +5,7 @@ import {
   readStrategyConfiguration,
   type StrategyConfigurationInput,
 } from '#federation/aggregation/configuration.ts'
-import { strategyOf } from '#federation/aggregation/strategies.ts'
+import { createStrategy } from '#federation/aggregation/strategies.ts'
 import { Random } from '#training/runtime/random.ts'
 import {
   type CampaignReference,
@@ -14,22 +14,24 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { campaignPlan, tierNode } from '#federation/coordinator/testing/plans.ts'
 import { call, patch, TestParticipant } from './testing/clients.ts'
-import { bytesOf, TestEdgeController, type SentUpdate } from './testing/edge-controller.ts'
+import { encodeValues, TestEdgeController, type SentUpdate } from './testing/edge-controller.ts'
 import { operatorToken, podToken } from './testing/fakes.ts'
 import { STRATEGIES } from './testing/formulas.ts'
-import { Story, until } from './testing/story.ts'
+import { Scenario, until } from './testing/story.ts'
 
 const ZONES: Readonly<Record<string, readonly string[]>> = { east: ['a', 'b', 'c'], west: ['d', 'e'] }
 /** A node that belongs to no zone. */
-const ALONE = 'f'
-const NODES = [...Object.values(ZONES).flat(), ALONE]
+const UNZONED_NODE = 'f'
+const NODES = [...Object.values(ZONES).flat(), UNZONED_NODE]
 const ROUNDS = 2
 
-const TIERED = STRATEGIES.filter((strategy) => strategyOf(readStrategyConfiguration(strategy)).allowsTiers)
+const TIERED = STRATEGIES.filter(
+  (strategy) => createStrategy(readStrategyConfiguration(strategy)).allowsTiers,
+)
 
 type Kind = 'integers' | 'fractions'
 
-function sentBy(node: string, round: number, kind: Kind): SentUpdate {
+function buildUpdate(node: string, round: number, kind: Kind): SentUpdate {
   const index = NODES.indexOf(node)
   const drawn = new Float32Array(4)
   new Random(100 * round + index).fillUniform(drawn)
@@ -45,50 +47,52 @@ let campaigns = 0
 
 /** Runs one campaign. In a zoned run, every update of a zone goes through its controller. */
 class Run {
-  readonly #story: Story
+  readonly #scenario: Scenario
   readonly #uid = `f0000000-0000-4000-8000-${String((campaigns += 1)).padStart(12, '0')}`
   readonly #strategy: StrategyConfigurationInput
   readonly #tiered: boolean
 
-  constructor(story: Story, strategy: StrategyConfigurationInput, tiered: boolean) {
-    this.#story = story
+  constructor(scenario: Scenario, strategy: StrategyConfigurationInput, tiered: boolean) {
+    this.#scenario = scenario
     this.#strategy = strategy
     this.#tiered = tiered
   }
 
   async merged(kind: Kind): Promise<Float32Array> {
-    await this.#story.applyCampaign(this.#plan(1))
+    await this.#scenario.applyCampaign(this.#plan(1))
     const controllers = this.#tiered
-      ? Object.keys(ZONES).map((zone) => new TestEdgeController(this.#story, zone, { campaign: this.#uid }))
+      ? Object.keys(ZONES).map(
+          (zone) => new TestEdgeController(this.#scenario, zone, { campaign: this.#uid }),
+        )
       : []
     let digest = ''
     for (let round = 1; round <= ROUNDS; round++) {
-      if (round > 1) await this.#story.applyCampaign(this.#plan(round))
+      if (round > 1) await this.#scenario.applyCampaign(this.#plan(round))
       for (const controller of controllers) {
-        const updates = (ZONES[controller.zone] ?? []).map((node) => sentBy(node, round, kind))
+        const updates = (ZONES[controller.zone] ?? []).map((node) => buildUpdate(node, round, kind))
         expect((await controller.deliver(updates, round)).status).toBe(201)
       }
-      for (const node of this.#tiered ? [ALONE] : NODES) await this.#deliver(node, round, kind)
-      digest = await this.#closed(round)
+      for (const node of this.#tiered ? [UNZONED_NODE] : NODES) await this.#deliver(node, round, kind)
+      digest = await this.#waitForRound(round)
     }
     for (const controller of controllers) controller.cancel()
-    const { body } = await this.#story.blob(digest)
+    const { body } = await this.#scenario.blob(digest)
     return new Float32Array(Uint8Array.from(body).buffer)
   }
 
   async #deliver(node: string, round: number, kind: Kind): Promise<void> {
-    const { endpoint, clients } = this.#story
+    const { endpoint, clients } = this.#scenario
     const pod = new TestParticipant(clients.participation, podToken(node), this.#uid)
-    const { parameters } = await pod.told('train', round)
-    const { samples, values } = sentBy(node, round, kind)
-    const facts = { campaign: this.#uid, round, participant: node, steps: 3, loss: 0.5, samples }
-    const update = { ...facts, bytes: bytesOf({ values }), parameters: parameters?.digest ?? '' }
+    const { parameters } = await pod.waitFor('train', round)
+    const { samples, values } = buildUpdate(node, round, kind)
+    const metadata = { campaign: this.#uid, round, participant: node, steps: 3, loss: 0.5, samples }
+    const update = { ...metadata, bytes: encodeValues({ values }), parameters: parameters?.digest ?? '' }
     expect((await patch(endpoint, update, { token: podToken(node) })).status).toBe(201)
     pod.cancel()
   }
 
-  async #closed(round: number): Promise<string> {
-    const { control } = this.#story.clients
+  async #waitForRound(round: number): Promise<string> {
+    const { control } = this.#scenario.clients
     const get = control.getCampaign.bind(control)
     let digest = ''
     await until(async () => {
@@ -120,16 +124,16 @@ class Run {
   }
 }
 
-let story: Story
+let scenario: Scenario
 beforeAll(async () => {
-  story = await Story.begin()
-  await story.modelReady()
+  scenario = await Scenario.start()
+  await scenario.modelReady()
 })
-afterAll(async () => story.end())
+afterAll(async () => scenario.stop())
 
 describe.each(TIERED)('zoned campaign with $type', (strategy) => {
   const both = async (kind: Kind): Promise<{ flat: Float32Array; tiered: Float32Array }> => {
-    const runs = [false, true].map(async (isTiered) => new Run(story, strategy, isTiered).merged(kind))
+    const runs = [false, true].map(async (isTiered) => new Run(scenario, strategy, isTiered).merged(kind))
     const [flat, tiered] = await Promise.all(runs)
     return { flat: flat!, tiered: tiered! }
   }

@@ -8,18 +8,18 @@ import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 export class Mirrors {
   readonly #campaigns: () => readonly Campaign[]
   /** The controllers seen by the last `takeChangedNodes` call, by campaign and zone. */
-  readonly #told = new Map<string, ReadonlyMap<PlannedZone, string>>()
+  readonly #lastSeen = new Map<string, ReadonlyMap<PlannedZone, string>>()
 
   constructor(campaigns: () => readonly Campaign[]) {
     this.#campaigns = campaigns
   }
 
   /** Returns the edge controller of the node's zone, if one is available. */
-  of(modelUid: string, node: string): Parent | undefined {
+  find(modelUid: string, node: string): Parent | undefined {
     for (const { plan, presence } of this.#campaigns()) {
-      const zone = presence.zoneOf(node)
+      const zone = presence.getZone(node)
       if (!zone || plan.modelUid !== modelUid || !hasControllers(plan)) continue
-      const found = presence.controllers.introductionOf(zone)
+      const found = presence.controllers.getEndpoint(zone)
       if (found) return found
     }
     return undefined
@@ -28,21 +28,21 @@ export class Mirrors {
   /**
    * Returns the nodes whose zone controller changed since the last call. Campaigns change often, controllers rarely.
    */
-  changedFor({ uid, plan, presence }: Campaign): string[] {
-    const isThere = this.#campaigns().some((campaign) => campaign.uid === uid)
-    const zones = isThere && hasControllers(plan) ? plan.tiers : []
+  takeChangedNodes({ uid, plan, presence }: Campaign): string[] {
+    const exists = this.#campaigns().some((campaign) => campaign.uid === uid)
+    const zones = exists && hasControllers(plan) ? plan.tiers : []
     const now = new Map<PlannedZone, string>()
     for (const zone of zones) {
-      const controller = presence.controllers.introductionOf(zone)
+      const controller = presence.controllers.getEndpoint(zone)
       if (controller) now.set(zone, JSON.stringify(controller))
     }
-    const before = this.#told.get(uid) ?? new Map<PlannedZone, string>()
-    if (now.size > 0) this.#told.set(uid, now)
-    else this.#told.delete(uid)
-    return [...differences(before, now), ...differences(now, before)].flatMap(({ nodes }) => nodes)
+    const before = this.#lastSeen.get(uid) ?? new Map<PlannedZone, string>()
+    if (now.size > 0) this.#lastSeen.set(uid, now)
+    else this.#lastSeen.delete(uid)
+    return [...findChangedZones(before, now), ...findChangedZones(now, before)].flatMap(({ nodes }) => nodes)
   }
 }
 
-function differences<Zone>(some: ReadonlyMap<Zone, string>, others: ReadonlyMap<Zone, string>): Zone[] {
+function findChangedZones<Zone>(some: ReadonlyMap<Zone, string>, others: ReadonlyMap<Zone, string>): Zone[] {
   return [...some].flatMap(([zone, controller]) => (others.get(zone) === controller ? [] : [zone]))
 }

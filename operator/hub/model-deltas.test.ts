@@ -9,20 +9,20 @@ import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { ModelDeltas, type ModelDeltasContext, type VersionedModel } from './model-deltas.ts'
 
-const digestOf = (version: number): string => `sha256:${String(version).repeat(64)}`
+const fakeDigest = (version: number): string => `sha256:${String(version).repeat(64)}`
 
 const versions = [1, 2, 3].map((version): VersionRecord => {
-  const blob = { digest: digestOf(version), size: 100 }
-  const facts = { parentDigest: '', createdMs: 0, metrics: {}, participants: 1, samples: 1 }
-  return { version, ...blob, ...facts, campaign: 'c', round: version, manifest: blob }
+  const blob = { digest: fakeDigest(version), size: 100 }
+  const metadata = { parentDigest: '', createdMs: 0, metrics: {}, participants: 1, samples: 1 }
+  return { version, ...blob, ...metadata, campaign: 'c', round: version, manifest: blob }
 })
 
 let directory: string
 let blobs: BlobStore
 let loaded: Map<string, number>
 let wanted: number
-let made: string[]
-let told: string[]
+let computed: string[]
+let notified: string[]
 let deltas: ModelDeltas
 
 beforeEach(async () => {
@@ -31,11 +31,11 @@ beforeEach(async () => {
   await blobs.open()
   loaded = new Map()
   wanted = 3
-  made = []
-  told = []
+  computed = []
+  notified = []
   deltas = start(async ({ base, next }) => {
     const name = `${base.at(-1)}-${next.at(-1)}`
-    made.push(name)
+    computed.push(name)
     return Promise.resolve(Buffer.from(name))
   })
 })
@@ -50,21 +50,21 @@ function start(
     agents: {
       of: (node) => {
         const version = loaded.get(node)
-        const facts = { failureReason: '', failureMessage: '', failedVersion: 0, lastReportMs: 0 }
+        const metadata = { failureReason: '', failureMessage: '', failedVersion: 0, lastReportMs: 0 }
         const record =
-          version === undefined ? undefined : { node, version, digest: digestOf(version), ...facts }
+          version === undefined ? undefined : { node, version, digest: fakeDigest(version), ...metadata }
         return { record, isConnected: true, details: undefined }
       },
     },
     deleted: new AbortController(),
-    wishFor: () => {
+    getTarget: () => {
       const version = records[wanted - 1]
       return version && { version, manifest: version.manifest }
     },
   }
   const compiler: ModelDeltasContext['compiler'] = { modelDelta }
   const logger = pino({ level: 'silent' })
-  return new ModelDeltas(model, { blobs, compiler, logger, onChange: (nodes) => told.push(...nodes) })
+  return new ModelDeltas(model, { blobs, compiler, logger, onChange: (nodes) => notified.push(...nodes) })
 }
 
 it('computes one delta for all nodes on the same version and notifies them when it is ready', async () => {
@@ -74,14 +74,14 @@ it('computes one delta for all nodes on the same version and notifies them when 
     ['c', 1],
     ['d', 3],
   ])
-  expect(['a', 'b', 'c', 'd', 'new'].flatMap((node) => deltas.offersTo(node))).toEqual([])
+  expect(['a', 'b', 'c', 'd', 'new'].flatMap((node) => deltas.getOffers(node))).toEqual([])
   await deltas.stop()
-  expect(made).toEqual(['2-3', '1-3'])
-  expect(told).toEqual(['a', 'b', 'c'])
-  const [offer] = deltas.offersTo('a')
-  expect(offer?.baseDigest).toBe(digestOf(2))
+  expect(computed).toEqual(['2-3', '1-3'])
+  expect(notified).toEqual(['a', 'b', 'c'])
+  const [offer] = deltas.getOffers('a')
+  expect(offer?.baseDigest).toBe(fakeDigest(2))
   expect((await blobs.read(offer?.blob?.digest ?? '')).toString()).toBe('2-3')
-  expect(deltas.offersTo('b')).toEqual([offer])
+  expect(deltas.getOffers('b')).toEqual([offer])
 })
 
 it('caches a delta for later nodes until another version is rolled out', async () => {
@@ -91,19 +91,19 @@ it('caches a delta for later nodes until another version is rolled out', async (
     ['later', 1],
   ])
   wanted = 2
-  for (const node of ['a', 'b']) deltas.offersTo(node)
+  for (const node of ['a', 'b']) deltas.getOffers(node)
   await deltas.stop()
   expect(deltas.referencedBlobs()).toHaveLength(1)
   loaded.set('a', 2)
-  deltas.heard('a')
+  deltas.onReport('a')
   deltas.forget('b')
-  expect(deltas.offersTo('later')).toHaveLength(1)
-  expect(made).toEqual(['1-2'])
+  expect(deltas.getOffers('later')).toHaveLength(1)
+  expect(computed).toEqual(['1-2'])
   deltas.forget('later')
   wanted = 3
-  deltas.offersTo('a')
+  deltas.getOffers('a')
   await deltas.stop()
-  expect(made).toEqual(['1-2', '2-3'])
+  expect(computed).toEqual(['1-2', '2-3'])
   expect(deltas.referencedBlobs()).toHaveLength(1)
 })
 
@@ -120,7 +120,7 @@ it("uses a version's quantized deltas only from the base version that they start
     ['a', 1],
     ['b', 2],
   ])
-  for (const node of ['a', 'b']) deltas.offersTo(node)
+  for (const node of ['a', 'b']) deltas.getOffers(node)
   await deltas.stop()
   const paths = [second.digest, third.manifest.digest, first.manifest.digest]
   expect(followed).toEqual([undefined, paths.map((digest) => blobs.path(digest))])
@@ -128,23 +128,23 @@ it("uses a version's quantized deltas only from the base version that they start
 
 it('offers a cached delta to an agent that reports later', async () => {
   loaded.set('a', 2)
-  deltas.offersTo('a')
+  deltas.getOffers('a')
   await deltas.stop()
   loaded.set('late', 2)
-  deltas.heard('late')
-  deltas.heard('late')
-  expect(told).toEqual(['a', 'late'])
+  deltas.onReport('late')
+  deltas.onReport('late')
+  expect(notified).toEqual(['a', 'late'])
 })
 
 it('computes no delta for a rollback or when no node needs it anymore', async () => {
   loaded.set('a', 3)
   wanted = 2
-  expect(deltas.offersTo('a')).toEqual([])
+  expect(deltas.getOffers('a')).toEqual([])
   loaded.set('b', 1)
-  deltas.offersTo('b')
+  deltas.getOffers('b')
   deltas.forget('b')
   await deltas.stop()
-  expect(made).toEqual([])
+  expect(computed).toEqual([])
 })
 
 it.each([
@@ -158,8 +158,8 @@ it.each([
   })
   for (const node of ['a', 'b']) {
     loaded.set(node, 2)
-    expect(deltas.offersTo(node)).toEqual([])
+    expect(deltas.getOffers(node)).toEqual([])
     await deltas.stop()
   }
-  expect([tries, told]).toEqual([1, []])
+  expect([tries, notified]).toEqual([1, []])
 })

@@ -8,7 +8,7 @@ import type { BlobReference, BlobStore } from '#federation/coordinator/store/blo
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { ModelDelta } from '#federation/wire/generated/tributary.ts'
 import type { AgentStates } from './agent-states.ts'
-import type { Wish } from './rollout/wish.ts'
+import type { NodeTarget } from './rollout/wish.ts'
 
 export interface ModelDeltasContext {
   readonly blobs: BlobStore
@@ -23,15 +23,15 @@ export interface VersionedModel {
   readonly versions: readonly VersionRecord[]
   readonly agents: Pick<AgentStates, 'of'>
   readonly deleted: AbortController
-  wishFor(node: string): Wish | undefined
+  getTarget(node: string): NodeTarget | undefined
 }
 
 /**
  * Cache limit per model; each delta is about half the size of a version. Nodes without a delta download the full file.
  */
-const MOST_DIFFERENCES = 8
+const MAX_DELTAS = 8
 
-interface Difference extends Pick<VersionRecord, 'rounding'> {
+interface CachedDelta extends Pick<VersionRecord, 'rounding'> {
   readonly base: string
   readonly next: string
   /** The nodes that need this delta. */
@@ -43,8 +43,8 @@ interface Difference extends Pick<VersionRecord, 'rounding'> {
 export class ModelDeltas {
   readonly #model: VersionedModel
   readonly #context: ModelDeltasContext
-  readonly #differences = new Map<string, Difference>()
-  readonly #neededBy = new Map<string, Difference>()
+  readonly #cache = new Map<string, CachedDelta>()
+  readonly #neededBy = new Map<string, CachedDelta>()
   /** Computes one delta at a time, so that compiler jobs of campaigns can run in between. */
   readonly #queue = new SerialQueue()
 
@@ -54,32 +54,32 @@ export class ModelDeltas {
   }
 
   /** Returns the delta from the node's loaded version to its next version, if it is ready. */
-  offersTo(node: string): ModelDelta[] {
-    const difference = this.#neededOn(node)
-    if (difference !== this.#neededBy.get(node)) {
+  getOffers(node: string): ModelDelta[] {
+    const delta = this.#findNeeded(node)
+    if (delta !== this.#neededBy.get(node)) {
       this.forget(node)
-      difference?.nodes.add(node)
-      if (difference) this.#neededBy.set(node, difference)
+      delta?.nodes.add(node)
+      if (delta) this.#neededBy.set(node, delta)
     }
-    return difference?.blob ? [{ baseDigest: difference.base, blob: difference.blob }] : []
+    return delta?.blob ? [{ baseDigest: delta.base, blob: delta.blob }] : []
   }
 
   /** Call when an agent reports for the first time, or reports a different version. */
-  heard(node: string): void {
+  onReport(node: string): void {
     const before = this.#neededBy.get(node)
-    const isOffered = this.offersTo(node).length > 0
+    const isOffered = this.getOffers(node).length > 0
     if (isOffered && this.#neededBy.get(node) !== before) this.#context.onChange([node])
   }
 
   /** Marks the node as no longer needing a delta. */
   forget(node: string): void {
-    const difference = this.#neededBy.get(node)
+    const delta = this.#neededBy.get(node)
     this.#neededBy.delete(node)
-    difference?.nodes.delete(node)
+    delta?.nodes.delete(node)
   }
 
   referencedBlobs(): string[] {
-    return [...this.#differences.values()].flatMap(({ blob }) => (blob ? [blob.digest] : []))
+    return [...this.#cache.values()].flatMap(({ blob }) => (blob ? [blob.digest] : []))
   }
 
   /** Call after the model's `deleted` signal has aborted. */
@@ -88,38 +88,38 @@ export class ModelDeltas {
   }
 
   /** A rollback needs no delta, because the node still has the older version on disk. */
-  #neededOn(node: string): Difference | undefined {
+  #findNeeded(node: string): CachedDelta | undefined {
     const { agents, versions } = this.#model
     const loaded = agents.of(node).record?.digest
-    const wish = this.#model.wishFor(node)
-    const next = wish?.version.digest === loaded ? wish?.upcoming : wish?.version
+    const target = this.#model.getTarget(node)
+    const next = target?.version.digest === loaded ? target?.upcoming : target?.version
     if (loaded === undefined || !next || loaded === next.digest) return undefined
     const base = versions.find(({ digest }) => digest === loaded)
-    return base && base.version < next.version ? this.#difference(base, next) : undefined
+    return base && base.version < next.version ? this.#getOrCreate(base, next) : undefined
   }
 
-  #difference({ digest: base }: VersionRecord, version: VersionRecord): Difference | undefined {
+  #getOrCreate({ digest: base }: VersionRecord, version: VersionRecord): CachedDelta | undefined {
     const { digest: next, rounding } = version
-    const known = this.#differences.get(keyOf({ base, next }))
+    const known = this.#cache.get(toKey({ base, next }))
     if (known) return known
-    for (const [key, other] of this.#differences)
-      if (other.nodes.size === 0 && other.next !== next) this.#differences.delete(key)
-    if (this.#differences.size >= MOST_DIFFERENCES) return undefined
+    for (const [key, other] of this.#cache)
+      if (other.nodes.size === 0 && other.next !== next) this.#cache.delete(key)
+    if (this.#cache.size >= MAX_DELTAS) return undefined
     const isRounded = rounding?.baseDigest === base
-    const difference = { base, next, nodes: new Set<string>(), ...(isRounded && { rounding }) }
-    this.#differences.set(keyOf(difference), difference)
-    this.#queue.add(async () => this.#make(difference))
-    return difference
+    const delta = { base, next, nodes: new Set<string>(), ...(isRounded && { rounding }) }
+    this.#cache.set(toKey(delta), delta)
+    this.#queue.add(async () => this.#compute(delta))
+    return delta
   }
 
-  async #make(difference: Difference): Promise<void> {
+  async #compute(delta: CachedDelta): Promise<void> {
     const { blobs, compiler, logger, onChange } = this.#context
     const { signal } = this.#model.deleted
     const isDeleted = (): boolean => signal.aborted
-    const { base, next, nodes, rounding } = difference
+    const { base, next, nodes, rounding } = delta
     if (isDeleted()) return
     if (nodes.size === 0) {
-      this.#differences.delete(keyOf(difference))
+      this.#cache.delete(toKey(delta))
       return
     }
     const rounded = rounding && {
@@ -131,7 +131,7 @@ export class ModelDeltas {
       const made = await compiler.modelDelta(parts, signal)
       if (!made) return
       await blobs.hold(async () => {
-        difference.blob = await blobs.put(made)
+        delta.blob = await blobs.put(made)
       })
       onChange([...nodes])
     } catch (error) {
@@ -144,6 +144,6 @@ export class ModelDeltas {
   }
 }
 
-function keyOf({ base, next }: Pick<Difference, 'base' | 'next'>): string {
+function toKey({ base, next }: Pick<CachedDelta, 'base' | 'next'>): string {
   return `${base} ${next}`
 }

@@ -3,7 +3,7 @@ import { rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
 import { listDirectory, makeDirectory, writeRecord } from '#federation/coordinator/store/files.ts'
-import { sync } from '#federation/durable.ts'
+import { fsyncPath } from '#federation/durable.ts'
 import { Model } from './model.ts'
 
 export async function loadModels(root: string, nowMs: number): Promise<Model[]> {
@@ -29,7 +29,7 @@ export async function moveToOwnDirectory(
   const target = join(dirname(directory), plan.uid)
   await writeRecord(join(directory, 'plan.json'), plan)
   await rename(directory, target)
-  await sync(dirname(target))
+  await fsyncPath(dirname(target))
   const model = await Model.load(target, nowMs)
   if (!model) throw new Error(`${target} has no plan`)
   return model

@@ -5,20 +5,20 @@ import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { type ManifestsContext, renewManifest } from './manifests.ts'
 import { ModelDeltas } from './model-deltas.ts'
 import type { Model } from './model.ts'
-import type { Publisher } from './publishing/copied.ts'
-import { Publishing } from './publishing/publishing.ts'
+import type { Exporter } from './publishing/copied.ts'
+import { ExportQueue } from './publishing/publishing.ts'
 import { Rollout, type RolloutContext } from './rollout/rollout.ts'
 
-interface PartsContext extends ManifestsContext {
+interface TasksContext extends ManifestsContext {
   readonly compiler: ModelCompiler
-  readonly publisher?: Publisher | undefined
+  readonly exporter?: Exporter | undefined
   readonly clock: Clock
   readonly logger: Logger
   readonly onChange: RolloutContext['onChange']
 }
 
-export async function loadParts(model: Model, context: PartsContext): Promise<void> {
-  const { clock, logger, blobs, compiler, publisher, onChange } = context
+export async function startBackgroundTasks(model: Model, context: TasksContext): Promise<void> {
+  const { clock, logger, blobs, compiler, exporter, onChange } = context
   const renew: RolloutContext['renew'] = async (record, floorMs) =>
     renewManifest(context, model, { record, floorMs })
   model.rollout = await Rollout.load(model, { onChange, clock, logger, renew })
@@ -29,9 +29,9 @@ export async function loadParts(model: Model, context: PartsContext): Promise<vo
     logger,
     onChange: (nodes) => onChange(model, nodes),
   })
-  model.publishing = await Publishing.load(model, {
+  model.exportQueue = await ExportQueue.load(model, {
     blobs,
-    publisher,
+    exporter,
     clock,
     logger,
     onChange: () => onChange(model, []),
@@ -41,5 +41,5 @@ export async function loadParts(model: Model, context: PartsContext): Promise<vo
 /** A running admission is not awaited: it sees the aborted signal and writes nothing more. */
 export async function stopModel(model: Model): Promise<void> {
   model.deleted.abort()
-  await Promise.all([model.rollout?.stop(), model.deltas?.stop(), model.publishing?.stop()])
+  await Promise.all([model.rollout?.stop(), model.deltas?.stop(), model.exportQueue?.stop()])
 }

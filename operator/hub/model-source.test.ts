@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { modelSource, type ModelSourceOptions, type SourceRequest } from './model-source.ts'
+import { createModelSource, type ModelSourceOptions, type SourceRequest } from './model-source.ts'
 
 const DIGEST = `sha256:${'0'.repeat(64)}`
 
@@ -12,15 +12,15 @@ async function load(
   changes: Partial<SourceRequest>,
   options: Partial<ModelSourceOptions> = {},
 ): Promise<Uint8Array> {
-  const source = modelSource({
+  const source = createModelSource({
     readConfigMap: async (namespace, name, key) =>
       Promise.resolve(name === 'model' ? Buffer.from(`${namespace}/${name}/${key}`) : undefined),
     fetch: async () => Promise.resolve(new Response('model bytes')),
     ...options,
   })
-  const pieces: Uint8Array[] = []
-  for await (const piece of source.load(request(changes))) pieces.push(piece)
-  return Buffer.concat(pieces)
+  const chunks: Uint8Array[] = []
+  for await (const chunk of source.load(request(changes))) chunks.push(chunk)
+  return Buffer.concat(chunks)
 }
 
 const https = { storageUri: 'https://models.example/traffic.onnx', digest: DIGEST }

@@ -1,7 +1,7 @@
 // Downloads a model's source file from a ConfigMap or over HTTPS. HTTPS downloads are limited in size and time, and
 // require a digest in the manifest.
-import { configMapOf } from '#crds/edge-model.ts'
-import { ModelRefused } from '#federation/coordinator/compiler.ts'
+import { parseConfigMapUri } from '#crds/edge-model.ts'
+import { ModelRejectedError } from '#federation/coordinator/compiler.ts'
 import { DEFAULT_LIMITS } from '#training/model/model.ts'
 import type { Fetch } from './outbound.ts'
 import { ALL_SOURCES, assertSourceAllowed, SourceDeniedError } from './source-policy.ts'
@@ -20,7 +20,7 @@ export interface ModelSource {
   load(request: SourceRequest): AsyncIterable<Uint8Array>
 }
 
-export class SourceUnreachable extends Error {
+export class SourceUnreachableError extends Error {
   override name = 'SourceUnreachableError'
   readonly reason: string
 
@@ -43,16 +43,16 @@ export interface ModelSourceOptions {
 
 const TIMEOUT_MS = 10 * 60_000
 
-export function modelSource(options: ModelSourceOptions): ModelSource {
+export function createModelSource(options: ModelSourceOptions): ModelSource {
   return {
     load: async function* (request) {
-      const configMap = configMapOf(request.storageUri)
+      const configMap = parseConfigMapUri(request.storageUri)
       if (configMap) {
-        yield await fromConfigMap(options, request, configMap)
+        yield await loadFromConfigMap(options, request, configMap)
       } else if (request.storageUri.startsWith('https://')) {
-        yield* fromHttps(options, request)
+        yield* loadFromHttps(options, request)
       } else {
-        throw new ModelRefused(
+        throw new ModelRejectedError(
           'StorageUriUnsupported',
           `storageUri "${request.storageUri}" is neither configmap://<name>/<key> nor https://...`,
         )
@@ -61,7 +61,7 @@ export function modelSource(options: ModelSourceOptions): ModelSource {
   }
 }
 
-async function fromConfigMap(
+async function loadFromConfigMap(
   options: ModelSourceOptions,
   { namespace }: SourceRequest,
   { name, key }: { name: string; key: string },
@@ -70,18 +70,27 @@ async function fromConfigMap(
   try {
     bytes = await options.readConfigMap(namespace, name, key)
   } catch (error) {
-    throw new SourceUnreachable('ConfigMapUnreadable', `ConfigMap ${namespace}/${name}: ${messageOf(error)}`)
+    throw new SourceUnreachableError(
+      'ConfigMapUnreadable',
+      `ConfigMap ${namespace}/${name}: ${formatError(error)}`,
+    )
   }
   if (bytes) return bytes
-  throw new SourceUnreachable(
+  throw new SourceUnreachableError(
     'ConfigMapMissing',
     `ConfigMap ${namespace}/${name} does not exist or has no key ${key}`,
   )
 }
 
-async function* fromHttps(options: ModelSourceOptions, request: SourceRequest): AsyncIterable<Uint8Array> {
+async function* loadFromHttps(
+  options: ModelSourceOptions,
+  request: SourceRequest,
+): AsyncIterable<Uint8Array> {
   if (request.digest === '') {
-    throw new ModelRefused('DigestMissing', `an https storageUri needs a digest: sha256:<64 hex> of the file`)
+    throw new ModelRejectedError(
+      'DigestMissing',
+      `an https storageUri needs a digest: sha256:<64 hex> of the file`,
+    )
   }
   const signal = AbortSignal.any([request.signal, AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_MS)])
   try {
@@ -89,28 +98,28 @@ async function* fromHttps(options: ModelSourceOptions, request: SourceRequest): 
     // Do not follow redirects: they would let the server choose a host other than the one in the manifest.
     const response = await options.fetch(request.storageUri, { redirect: 'error', signal })
     if (!response.ok) throw new Error(`the server responded with status ${response.status}`)
-    yield* bounded(response, options.maximumBytes ?? DEFAULT_LIMITS.bytes)
+    yield* limitSize(response, options.maximumBytes ?? DEFAULT_LIMITS.bytes)
   } catch (error) {
-    if (error instanceof ModelRefused) throw error
+    if (error instanceof ModelRejectedError) throw error
     // A denial is not final: the model is admitted once the chart allows its source, or its name resolves differently.
     const reason = error instanceof SourceDeniedError ? 'SourceNotAllowed' : 'DownloadFailed'
-    throw new SourceUnreachable(reason, `${request.storageUri}: ${messageOf(error)}`)
+    throw new SourceUnreachableError(reason, `${request.storageUri}: ${formatError(error)}`)
   }
 }
 
-async function* bounded(response: Response, maximumBytes: number): AsyncIterable<Uint8Array> {
+async function* limitSize(response: Response, maximumBytes: number): AsyncIterable<Uint8Array> {
   let size = 0
   const body: AsyncIterable<Uint8Array> | null = response.body
-  for await (const piece of body ?? []) {
-    size += piece.byteLength
+  for await (const chunk of body ?? []) {
+    size += chunk.byteLength
     if (size > maximumBytes) {
-      throw new ModelRefused('ModelTooLarge', `the model is larger than ${maximumBytes} bytes`)
+      throw new ModelRejectedError('ModelTooLarge', `the model is larger than ${maximumBytes} bytes`)
     }
-    yield piece
+    yield chunk
   }
 }
 
-function messageOf(error: unknown): string {
+function formatError(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   return error.cause instanceof Error ? `${error.message}: ${error.cause.message}` : error.message
 }

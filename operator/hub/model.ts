@@ -9,19 +9,19 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import { AgentStates } from './agent-states.ts'
 import type { ModelDeltas } from './model-deltas.ts'
-import type { Publishing } from './publishing/publishing.ts'
+import type { ExportQueue } from './publishing/publishing.ts'
 import { HistoryFile } from './recovery/history-file.ts'
 import { modelKey } from './recovery/inventory.ts'
-import { highestVersion, type KnownHistory, parseHistory } from './recovery/lost-versions.ts'
-import type { RolloutOfModel, Wish } from './rollout/wish.ts'
+import { getHighestVersion, type KnownHistory, parseHistory } from './recovery/lost-versions.ts'
+import type { ModelRollout, NodeTarget } from './rollout/wish.ts'
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { ModelHistory } from '#federation/wire/model-history.ts'
-import { withFewMessages } from '#federation/coordinator/nodes/few-messages.ts'
+import { limitFailureMessages } from '#federation/coordinator/nodes/few-messages.ts'
 import { ModelPlanSchema, type CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
 import { listDirectory, readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
 import { AdmissionRecord, VersionRecord } from '#federation/coordinator/store/records.ts'
 
-const MAXIMUM_VERSIONS_SHOWN = 20
+const MAX_VERSIONS_SHOWN = 20
 
 export interface PendingRecovery {
   readonly reason: string
@@ -33,14 +33,14 @@ export class Model {
   plan: CheckedModelPlan
   admission: AdmissionRecord | undefined
   /** Why the last admission attempt failed. */
-  trouble: { reason: string; message: string } | undefined
+  admissionError: { reason: string; message: string } | undefined
   /** Oldest first. */
   readonly versions: VersionRecord[] = []
   readonly agents: AgentStates
   /** Undefined until the model's background tasks are started. */
-  rollout: RolloutOfModel | undefined
+  rollout: ModelRollout | undefined
   deltas: ModelDeltas | undefined
-  publishing: Publishing | undefined
+  exportQueue: ExportQueue | undefined
   readonly history: HistoryFile
   /** The hub may have lost data of this model. Nodes keep their version, and rollouts and campaigns are paused. */
   isFrozen = false
@@ -135,24 +135,24 @@ export class Model {
   }
 
   /** Minimum interval between passes over all nodes, proportional to their number: 5 s for 10,000 nodes. */
-  get restMs(): number {
+  get throttleMs(): number {
     return this.plan.servingNodes.length / 2
   }
 
   /** Returns the version that a node should serve; undefined before the first version exists. */
-  wishFor(node: string): Wish | undefined {
+  getTarget(node: string): NodeTarget | undefined {
     const { latest } = this
-    const wish = this.rollout
-      ? this.rollout.wishFor(node)
+    const target = this.rollout
+      ? this.rollout.getTarget(node)
       : latest && { version: latest, manifest: latest.manifest }
-    const { createdMs = 0, renewed } = wish?.version ?? {}
+    const { createdMs = 0, renewed } = target?.version ?? {}
     const floorMs = this.agents.of(node).details?.floorUnixMs ?? 0
     // The agent would reject the original manifest, because it already has one that was signed later.
-    return wish && renewed && floorMs > createdMs ? { ...wish, manifest: renewed.manifest } : wish
+    return target && renewed && floorMs > createdMs ? { ...target, manifest: renewed.manifest } : target
   }
 
   /** Returns the newest version published by a campaign, searching all versions. */
-  newestOf(campaign: string): VersionRecord | undefined {
+  findNewestVersion(campaign: string): VersionRecord | undefined {
     return this.versions.findLast((version) => version.campaign === campaign)
   }
 
@@ -166,7 +166,7 @@ export class Model {
   async saveAdmission(record: AdmissionRecord): Promise<void> {
     await writeRecord(join(this.directory, 'admission.json'), record)
     this.admission = record
-    this.trouble = undefined
+    this.admissionError = undefined
   }
 
   async addVersion(record: VersionRecord): Promise<void> {
@@ -184,23 +184,23 @@ export class Model {
   }
 
   referencedBlobs(): string[] {
-    const ofVersions = this.versions.flatMap(({ digest, manifest, renewed, rounding }) => {
+    const versionBlobs = this.versions.flatMap(({ digest, manifest, renewed, rounding }) => {
       const blobs = [manifest, renewed?.manifest, rounding?.manifest, ...(rounding?.deltas ?? [])]
       return [digest, ...blobs.flatMap((blob) => blob?.digest ?? [])]
     })
     const source = this.history.record.source?.digest ?? []
-    return [ofVersions, source, this.deltas?.referencedBlobs() ?? []].flat()
+    return [versionBlobs, source, this.deltas?.referencedBlobs() ?? []].flat()
   }
 
   state(): ModelState {
     return {
       uid: this.plan.uid,
       ...this.#phase(),
-      versions: this.versions.slice(-MAXIMUM_VERSIONS_SHOWN).reverse().map(toModelVersion),
-      agents: withFewMessages(this.agents.all().map((agent) => this.#explainIfStranded(agent))),
+      versions: this.versions.slice(-MAX_VERSIONS_SHOWN).reverse().map(toModelVersion),
+      agents: limitFailureMessages(this.agents.all().map((agent) => this.#explainIfStranded(agent))),
       parameterCount: this.admission?.parameterCount ?? 0,
       rollout: this.rollout?.state,
-      places: this.publishing?.states ?? [],
+      places: this.exportQueue?.states ?? [],
       drift: this.base && { version: this.base.version, ...this.agents.drift(this.base.digest) },
       history: this.historyState(),
     }
@@ -212,8 +212,8 @@ export class Model {
     const lostVersions = lost
       .map(({ version }) => version)
       .sort((a, b) => b - a)
-      .slice(0, MAXIMUM_VERSIONS_SHOWN)
-    const highest = highestVersion(this.known)
+      .slice(0, MAX_VERSIONS_SHOWN)
+    const highest = getHighestVersion(this.known)
     return {
       uid,
       revision,
@@ -238,18 +238,21 @@ export class Model {
   }
 
   #phase(): { phase: ModelState_Phase; reason: string; message: string } {
-    const { admission, trouble, pending } = this
+    const { admission, admissionError, pending } = this
     // An older operator shows this as SourceUnreachable, with the reason and the message.
     if (pending) return { ...pending, phase: ModelState_Phase.UNREACHABLE }
     if (this.isFrozen) return { phase: ModelState_Phase.ADMITTING, reason: '', message: '' }
     if (admission?.outcome === 'Ready') return { phase: ModelState_Phase.READY, reason: '', message: '' }
-    if (admission) return { ...pick(admission), phase: ModelState_Phase.REFUSED }
-    if (trouble) return { ...pick(trouble), phase: ModelState_Phase.UNREACHABLE }
+    if (admission) return { ...pickReason(admission), phase: ModelState_Phase.REFUSED }
+    if (admissionError) return { ...pickReason(admissionError), phase: ModelState_Phase.UNREACHABLE }
     return { phase: ModelState_Phase.ADMITTING, reason: '', message: '' }
   }
 }
 
-function pick({ reason, message }: { reason: string; message: string }): { reason: string; message: string } {
+function pickReason({ reason, message }: { reason: string; message: string }): {
+  reason: string
+  message: string
+} {
   return { reason, message }
 }
 
@@ -269,18 +272,18 @@ export function toModelVersion(record: VersionRecord): ModelVersion {
  * Changes on admission, rejection, source errors, new versions and exports, but not on agent reports. Gates are
  * included: they change only in a rollout pass, which is already throttled by `throttleMs`.
  */
-export function stageOfModel(model: Model): string {
-  const { admission, trouble, latest, rollout, publishing, pending, isConfirmed, isFrozen } = model
+export function getModelStage(model: Model): string {
+  const { admission, admissionError, latest, rollout, exportQueue, pending, isConfirmed, isFrozen } = model
   const { step, reason, gates } = rollout?.state ?? {}
   const recovery = [isConfirmed, isFrozen, pending?.reason, model.history.record.revision]
   return JSON.stringify([
     admission?.outcome,
-    trouble?.reason,
+    admissionError?.reason,
     latest?.version,
     step,
     reason,
     gates,
-    publishing?.states,
+    exportQueue?.states,
     recovery,
   ])
 }

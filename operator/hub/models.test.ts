@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { ModelRefused, type ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { Model } from './model.ts'
 import { Models, type ModelsContext } from './models.ts'
-import { fleetOf, memorySource, tinyCompiler, tinyModel } from './testing/fakes.ts'
+import { createFleet, memorySource, tinyCompiler, tinyModel } from './testing/fakes.ts'
 
 const uid = 'e0000000-0000-4000-8000-000000000001'
 const storageUri = 'configmap://model/model.onnx'
@@ -28,7 +28,7 @@ function openModels(blobs: BlobStore, changes: Partial<ModelsContext>): Models {
     clock: { now: () => 0 },
     logger: pino({ level: 'silent' }),
     onChange: () => undefined,
-    fleet: fleetOf(),
+    fleet: createFleet(),
     sweep: () => undefined,
     updateNodes: () => undefined,
     ...changes,
@@ -36,9 +36,9 @@ function openModels(blobs: BlobStore, changes: Partial<ModelsContext>): Models {
 }
 
 /** Starts Models with the given compiler memory limit and returns the admission message. */
-async function admissionWith(memoryBytes: number): Promise<string | undefined> {
+async function admitWithMemory(memoryBytes: number): Promise<string | undefined> {
   const admit: ModelCompiler['admit'] = async (model) => {
-    if (memoryBytes < 200) throw new ModelRefused('ModelNotServable', `${memoryBytes}`, memoryBytes)
+    if (memoryBytes < 200) throw new ModelRejectedError('ModelNotServable', `${memoryBytes}`, memoryBytes)
     return tinyCompiler.admit(model)
   }
   const blobs = new BlobStore(directory)
@@ -56,10 +56,10 @@ async function admissionWith(memoryBytes: number): Promise<string | undefined> {
 }
 
 it('retries a model that was rejected for lack of memory once more memory is available', async () => {
-  expect(await admissionWith(100)).toBe('100')
-  expect(await admissionWith(100)).toBe('100')
-  expect(await admissionWith(150)).toBe('150')
-  expect(await admissionWith(200)).toBe('')
+  expect(await admitWithMemory(100)).toBe('100')
+  expect(await admitWithMemory(100)).toBe('100')
+  expect(await admitWithMemory(150)).toBe('150')
+  expect(await admitWithMemory(200)).toBe('')
 })
 
 it('lets a sweep delete other blobs while an admission hangs, but keeps the source file', async () => {
@@ -85,13 +85,13 @@ it('reports DiskFull while it retries an admission on a full disk', async () => 
   await blobs.open()
   const full = Object.assign(new Error('write'), { code: 'ENOSPC' })
   const compiler = { ...tinyCompiler, admit: async () => Promise.reject(full) }
-  const told = Promise.withResolvers<Model['trouble']>()
+  const reported = Promise.withResolvers<Model['admissionError']>()
   const models = openModels(blobs, {
     compiler,
-    onChange: ({ trouble }) => trouble && told.resolve(trouble),
+    onChange: ({ admissionError: trouble }) => trouble && reported.resolve(trouble),
   })
   await models.apply(plan)
-  expect(await told.promise).toEqual({ reason: 'DiskFull', message: 'the disk of the hub is full' })
+  expect(await reported.promise).toEqual({ reason: 'DiskFull', message: 'the disk of the hub is full' })
   await models.stop()
 })
 

@@ -6,34 +6,34 @@ import type { Logger } from 'pino'
 import { SerialQueue } from '#federation/serial-queue.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import { admit, mayBeAdmittedNow } from './admission.ts'
+import { admitModel, shouldRetryAdmission } from './admission.ts'
 import type { Fleet } from './fleet.ts'
-import { renewManifest, signAnew } from './manifests.ts'
+import { renewManifest, resignManifests } from './manifests.ts'
 import { loadModels, moveToOwnDirectory } from './model-directories.ts'
 import type { ModelSource } from './model-source.ts'
 import { Model } from './model.ts'
-import { loadParts, stopModel } from './model-parts.ts'
+import { startBackgroundTasks, stopModel } from './model-parts.ts'
 import { DEFAULT_ORPHAN_GRACE_MS } from './options.ts'
-import { type Publication, Publications } from './publications.ts'
-import type { Publisher } from './publishing/copied.ts'
+import { type Publication, VersionPublisher } from './publications.ts'
+import type { Exporter } from './publishing/copied.ts'
 import { withLastRolledOut } from './publishing/publishing.ts'
 import type { ModelRegistry } from './recovery/adoption.ts'
 import { Deletions } from './recovery/deletions.ts'
 import { Recovery } from './recovery/recovery.ts'
-import { findServedAhead, restartSteps } from './recovery/versions.ts'
+import { findServedAhead, restartRollout } from './recovery/versions.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
-import { type CheckedModelPlan, refuseChanges } from '#federation/coordinator/plan/plans.ts'
+import { type CheckedModelPlan, assertUnchanged } from '#federation/coordinator/plan/plans.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { removeTree } from '#federation/coordinator/store/files.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { BaseVersion } from '#federation/coordinator/hub/surveying.ts'
-import { unlearntIn } from '#training/data/learnt-scales.ts'
+import { getDataNeedingSurvey } from '#training/data/learnt-scales.ts'
 
 export interface ModelsContext {
   readonly blobs: BlobStore
   readonly source: ModelSource
   readonly compiler: ModelCompiler
-  readonly publisher?: Publisher | undefined
+  readonly exporter?: Exporter | undefined
   readonly signingKey: KeyObject
   readonly clock: Clock
   readonly logger: Logger
@@ -46,7 +46,7 @@ export interface ModelsContext {
   readonly orphanGraceMs?: number | undefined
 }
 
-const IDENTITY = ['namespace', 'name', 'storageUri', 'digest', 'data'] as const
+const IMMUTABLE_FIELDS = ['namespace', 'name', 'storageUri', 'digest', 'data'] as const
 
 export class Models {
   readonly recovery: Recovery
@@ -55,9 +55,9 @@ export class Models {
   readonly #context: ModelsContext
   readonly #models = new Map<string, Model>()
   readonly #admissions = new Set<Promise<void>>()
-  readonly #publications: Publications
+  readonly #publications: VersionPublisher
   readonly #changes = new SerialQueue()
-  #plans = 0
+  #planCount = 0
 
   constructor(root: string, context: ModelsContext) {
     this.#directory = join(root, 'models')
@@ -79,7 +79,7 @@ export class Models {
       ...shared,
       orphanGraceMs: context.orphanGraceMs ?? DEFAULT_ORPHAN_GRACE_MS,
     })
-    this.#publications = new Publications(shared)
+    this.#publications = new VersionPublisher(shared)
   }
 
   async load(): Promise<void> {
@@ -87,10 +87,10 @@ export class Models {
     for (const model of await loadModels(this.#directory, this.#context.clock.now()))
       await this.#register(model)
     this.recovery.electActiveModels()
-    await signAnew(this.all(), this.#context)
+    await resignManifests(this.all(), this.#context)
     await this.#changes.run(async () => {
       for (const model of this.all()) {
-        if (mayBeAdmittedNow(model, this.#context.compiler)) model.admission = undefined
+        if (shouldRetryAdmission(model, this.#context.compiler)) model.admission = undefined
         this.#start(model)
       }
       // A full disk must not keep the hub from starting: reconcile() logs the error and retries.
@@ -112,10 +112,10 @@ export class Models {
     if (model?.admission?.outcome !== 'Ready' || !model.latest) return undefined
     if (model.isFrozen || model.mayBeOutdated) return undefined
     const { version, digest, size, campaign } =
-      findServedAhead(model, this.recovery.inventory.ofModel(model.key)) ?? model.base ?? model.latest
+      findServedAhead(model, this.recovery.inventory.listByModel(model.key)) ?? model.base ?? model.latest
     // Only the first campaign computes column scales; later campaigns reuse them.
     const isTrained = campaign !== ''
-    return { version, digest, size, unlearnt: isTrained ? undefined : unlearntIn(model.plan.data) }
+    return { version, digest, size, unlearnt: isTrained ? undefined : getDataNeedingSurvey(model.plan.data) }
   }
 
   async apply(plan: CheckedModelPlan): Promise<Model> {
@@ -124,7 +124,7 @@ export class Models {
       if (known) await this.#update(known, plan)
       const model = known ?? (await this.#create(plan))
       await this.deletions.remove(plan.uid)
-      model.planSerial = this.#plans += 1
+      model.planSerial = this.#planCount += 1
       await this.recovery.onPlanApplied(model)
       // An adoption may have replaced the Model object.
       return this.#models.get(plan.uid) ?? model
@@ -155,7 +155,7 @@ export class Models {
         (other) => hasReplaced && other !== model && other.key === model.key && !other.isActive,
       )
       for (const each of [...replaced, model]) await this.#remove(each)
-      this.recovery.poke(model.key)
+      this.recovery.queueReconcile(model.key)
     })
   }
 
@@ -170,10 +170,10 @@ export class Models {
    * Re-signs a node's desired version with a time later than its agent's newest manifest. That manifest may belong to a
    * deleted EdgeModel, for example, and date from when the hub's clock was ahead.
    */
-  renewFor(model: Model, node: string): void {
+  renewManifestFor(model: Model, node: string): void {
     const { logger, onChange } = this.#context
     const renew = async (): Promise<void> => {
-      const record = model.wishFor(node)?.version
+      const record = model.getTarget(node)?.version
       const floorMs = model.agents.of(node).details?.floorUnixMs ?? 0
       if (model.isFrozen || model.mayBeOutdated) return
       if (!record || floorMs < record.createdMs || model.deleted.signal.aborted) return
@@ -206,16 +206,16 @@ export class Models {
     model.isFrozen = true
     const onChange = (changed: Model, nodes: readonly string[]): void => {
       this.#context.onChange(changed, nodes)
-      this.recovery.poke(changed.key)
+      this.recovery.queueReconcile(changed.key)
     }
-    await loadParts(model, { ...this.#context, onChange })
+    await startBackgroundTasks(model, { ...this.#context, onChange })
     this.#models.set(model.plan.uid, model)
-    this.#context.fleet.plan(model, [], model.plan.servingNodes)
+    this.#context.fleet.setServingNodes(model, [], model.plan.servingNodes)
   }
 
   #unregister(model: Model): void {
     if (this.#models.get(model.plan.uid) === model) this.#models.delete(model.plan.uid)
-    this.#context.fleet.plan(model, model.plan.servingNodes, [])
+    this.#context.fleet.setServingNodes(model, model.plan.servingNodes, [])
     this.recovery.electActiveModels()
   }
 
@@ -233,7 +233,7 @@ export class Models {
       await this.recovery.reconcile(model.key)
     }
     const onChange = (): void => this.#notify(model, model.plan.servingNodes)
-    const admission = admit(model, { ...this.#context, onChange, commit, useSource }).finally(() =>
+    const admission = admitModel(model, { ...this.#context, onChange, commit, useSource }).finally(() =>
       this.#admissions.delete(admission),
     )
     this.#admissions.add(admission)
@@ -242,18 +242,18 @@ export class Models {
   #notify(model: Model, nodes: readonly string[]): void {
     if (model.deleted.signal.aborted) return
     this.#context.onChange(model, nodes)
-    model.rollout?.poke()
-    model.publishing?.poke()
-    this.recovery.poke(model.key)
+    model.rollout?.queueReconcile()
+    model.exportQueue?.poke()
+    this.recovery.queueReconcile(model.key)
   }
 
   async #update(model: Model, planned: CheckedModelPlan): Promise<void> {
     const plan = withLastRolledOut(planned, model.plan)
     if (JSON.stringify(plan) === JSON.stringify(model.plan)) return
-    refuseChanges(`model ${plan.uid}`, IDENTITY, model.plan, plan)
+    assertUnchanged(`model ${plan.uid}`, IMMUTABLE_FIELDS, model.plan, plan)
     const before = model.plan.servingNodes
     await model.savePlan(plan)
-    this.#notify(model, this.#context.fleet.plan(model, before, plan.servingNodes))
+    this.#notify(model, this.#context.fleet.setServingNodes(model, before, plan.servingNodes))
   }
 
   async #remove(model: Model): Promise<void> {
@@ -288,7 +288,7 @@ export class Models {
     Object.assign(adopted, { planSerial: later.planSerial, confirmedRevision: earlier.confirmedRevision })
     await this.#register(adopted)
     this.recovery.electActiveModels()
-    await restartSteps(adopted)
+    await restartRollout(adopted)
     this.#unregister(earlier)
     this.#unregister(later)
     this.#start(adopted)

@@ -1,7 +1,7 @@
 // Both ends must detect a silently dropped connection within 30 s, for gRPC streams and HTTP transfers.
 import { describe, expect, it } from 'vitest'
 import { KEEPALIVE } from '#federation/wire/channel.ts'
-import { DEFAULT_PACE, LOOKS_IN_A_WINDOW } from '#federation/wire/http.ts'
+import { DEFAULT_MIN_THROUGHPUT, CHECKS_PER_WINDOW } from '#federation/wire/http.ts'
 import { FIRST_MESSAGE_MS } from '#federation/wire/stream.ts'
 import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
 
@@ -11,7 +11,7 @@ describe('silently dropped connection', () => {
     { end: 'a pod or an agent, before the first message', milliseconds: FIRST_MESSAGE_MS },
     {
       end: 'a pod or an agent, in a transfer',
-      milliseconds: DEFAULT_PACE.windowMs * (1 + 1 / LOOKS_IN_A_WINDOW),
+      milliseconds: DEFAULT_MIN_THROUGHPUT.windowMs * (1 + 1 / CHECKS_PER_WINDOW),
     },
     { end: 'the hub, in a stream', milliseconds: 2 * DEFAULT_KEEPALIVE_MS },
     { end: 'the hub, in a transfer', milliseconds: DEFAULT_IDLE_MS },

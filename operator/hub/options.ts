@@ -9,7 +9,7 @@ import type { TokenReviewer } from '#federation/coordinator/server/identity.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import type { HubMemory } from './memory.ts'
 import type { ModelSource } from './model-source.ts'
-import type { Publisher } from './publishing/copied.ts'
+import type { Exporter } from './publishing/copied.ts'
 
 /** The ping interval plus the ping timeout detect a dead connection within 28 s. */
 export const DEFAULT_KEEPALIVE_MS = 14_000
@@ -34,11 +34,11 @@ export interface HubOptions {
   readonly tokenKeys: () => Promise<TokenKeys>
   readonly modelSource: ModelSource
   /** Exports versions to registries and buckets. Undefined if no credentials are configured. */
-  readonly publisher?: Publisher | undefined
+  readonly exporter?: Exporter | undefined
   /** Closed together with the hub. */
   readonly compiler: ModelCompiler
   /** Determines the connection limit, which is 20,000 by default. */
-  readonly memory?: Pick<HubMemory, 'expect' | 'mostConnections'>
+  readonly memory?: Pick<HubMemory, 'setExpected' | 'maxConnections'>
   /** Numeric kernels for validating and merging updates. */
   readonly kernels: Kernels
   readonly clock: Clock

@@ -13,25 +13,25 @@ import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import { TestProxy } from '#federation/wire/testing/test-proxy.ts'
-import { outboundFetch, outboundSend } from './outbound.ts'
+import { createFetch, createSend } from './outbound.ts'
 import { SourceDeniedError } from './source-policy.ts'
 
 const PROGRAM = `
-  const { outboundFetch } = await import('${new URL('outbound.ts', import.meta.url).href}')
+  const { createFetch } = await import('${new URL('outbound.ts', import.meta.url).href}')
   const signal = AbortSignal.timeout(60_000)
-  const answer = await outboundFetch(process.env)(process.argv[1], { redirect: 'error', signal }).catch(String)
+  const answer = await createFetch(process.env)(process.argv[1], { redirect: 'error', signal }).catch(String)
   process.stdout.write(typeof answer === 'string' ? answer : answer.status + ' ' + (await answer.text()))`
 
-let folder: string
+let dir: string
 let server: Server
 let host: string
 let proxy: TestProxy
 let authority: string
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'outbound-'))
+  dir = await mkdtemp(join(tmpdir(), 'outbound-'))
   const { key, certificate, ...made } = await testCertificate('localhost')
-  authority = join(folder, 'company.crt')
+  authority = join(dir, 'company.crt')
   await writeFile(authority, made.authority)
   server = createServer({ key, cert: certificate }, ({ url }, response) => {
     if (url === '/elsewhere') response.writeHead(302, { location: '/model' }).end()
@@ -43,14 +43,14 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   server.close()
-  await rm(folder, { recursive: true })
+  await rm(dir, { recursive: true })
 })
 beforeEach(async () => {
   proxy = await TestProxy.start((server.address() as AddressInfo).port)
   return () => proxy.close()
 })
 
-async function fetched(environment: Record<string, string>, path = '/model'): Promise<string> {
+async function download(environment: Record<string, string>, path = '/model'): Promise<string> {
   const env = { HTTPS_PROXY: proxy.url.href, ...environment }
   const args = ['--input-type=module', '--eval', PROGRAM, `https://${host}${path}`]
   return (await promisify(execFile)(process.execPath, args, { env })).stdout
@@ -61,33 +61,33 @@ describe('download through a proxy with a private CA', () => {
     { name: 'the system store', variable: 'SSL_CERT_FILE' },
     { name: 'a mounted file', variable: 'NODE_EXTRA_CA_CERTS' },
   ])('succeeds when the CA is in $name', async ({ variable }) => {
-    expect(await fetched({ [variable]: authority })).toBe('200 model')
-    expect(proxy.asked).toEqual([host])
+    expect(await download({ [variable]: authority })).toBe('200 model')
+    expect(proxy.targets).toEqual([host])
   })
 
   it('fails when the CA is not trusted', async () => {
-    expect(await fetched({})).toContain('unable to verify the first certificate')
+    expect(await download({})).toContain('unable to verify the first certificate')
   })
 
   it('bypasses the proxy for a host in no_proxy', async () => {
-    expect(await fetched({ NODE_EXTRA_CA_CERTS: authority, no_proxy: 'localhost' })).toBe('200 model')
-    expect(proxy.asked).toEqual([])
+    expect(await download({ NODE_EXTRA_CA_CERTS: authority, no_proxy: 'localhost' })).toBe('200 model')
+    expect(proxy.targets).toEqual([])
   })
 
   it('decompresses the response and does not follow redirects', async () => {
     const environment = { NODE_EXTRA_CA_CERTS: authority }
-    expect(await fetched(environment, '/packed')).toBe('200 model')
-    expect(await fetched(environment, '/elsewhere')).toBe('302 ')
+    expect(await download(environment, '/packed')).toBe('200 model')
+    expect(await download(environment, '/elsewhere')).toBe('302 ')
   })
 
   it('names an invalid proxy variable in the error', async () => {
-    expect(await fetched({ HTTPS_PROXY: 'socks5://proxy' })).toContain('HTTPS_PROXY: expected the address')
+    expect(await download({ HTTPS_PROXY: 'socks5://proxy' })).toContain('HTTPS_PROXY: expected the address')
   })
 })
 
 it("fails with the resolver's error when the resolver denies a host name", async () => {
   const denied = new SourceDeniedError('denied')
-  const fetch = outboundFetch({}, (_name, _options, callback) => {
+  const fetch = createFetch({}, (_name, _options, callback) => {
     setImmediate(callback, denied, [])
   })
   const signal = AbortSignal.timeout(60_000)
@@ -98,13 +98,13 @@ describe('upload', () => {
   it('sends the whole body and returns a redirect without following it', async () => {
     const received: Buffer[] = []
     const other = createPlainServer((request, response) => {
-      request.on('data', (piece: Buffer) => received.push(piece))
+      request.on('data', (chunk: Buffer) => received.push(chunk))
       request.on('end', () => response.writeHead(307, { location: '/elsewhere' }).end('over there'))
     }).listen(0, '127.0.0.1')
     await once(other, 'listening')
     try {
       const url = `http://127.0.0.1:${(other.address() as AddressInfo).port}/file`
-      const answer = await outboundSend({ HTTPS_PROXY: proxy.url.href })(url, {
+      const answer = await createSend({ HTTPS_PROXY: proxy.url.href })(url, {
         method: 'PUT',
         headers: { 'content-length': '5' },
         body: async (outgoing) => Promise.resolve(void outgoing.write('model')),

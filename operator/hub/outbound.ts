@@ -13,7 +13,7 @@ import type { LookupFunction } from 'node:net'
 import { pipeline, Readable, type Writable } from 'node:stream'
 import { getCACertificates } from 'node:tls'
 import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib'
-import { exchange, readBounded, watchPace } from '#federation/wire/http.ts'
+import { exchange, readBounded, abortOnStall } from '#federation/wire/http.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
 import { denyLinkLocal } from './source-policy.ts'
 
@@ -24,7 +24,7 @@ export type Fetch = (
   options: { readonly redirect: 'error'; readonly signal: AbortSignal },
 ) => Promise<Response>
 
-export interface Outgoing {
+export interface HttpRequest {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT'
   readonly headers?: Readonly<Record<string, string>>
   /** Writes the request body. `headers` must include `content-length`. */
@@ -32,70 +32,71 @@ export interface Outgoing {
   readonly signal: AbortSignal
 }
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number
   readonly headers: IncomingHttpHeaders
   readonly body: Buffer
 }
 
 /** Sends one request and buffers the response, which must be small. */
-export type Send = (url: string, outgoing: Outgoing) => Promise<Answer>
+export type Send = (url: string, outgoing: HttpRequest) => Promise<HttpResponse>
 
 /** The maximum size of an OCI manifest. */
-const MOST_ANSWERED_BYTES = 4 * 1024 * 1024
+const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 /** A server may need this long to process a large upload before it responds. */
 const PACE = { windowMs: 5 * 60_000, minimumBytes: 1 }
 
 /** @param resolve DNS lookup for the server's name; unused when a proxy is configured */
-export function outboundFetch(environment: Environment, resolve = denyLinkLocal(lookup)): Fetch {
+export function createFetch(environment: Environment, resolve = denyLinkLocal(lookup)): Fetch {
   return async (url, { signal }) => {
-    const outgoing = open(environment, url, { signal }, resolve)
+    const outgoing = openRequest(environment, url, { signal }, resolve)
     outgoing.end()
     const [incoming] = (await once(outgoing, 'response')) as [IncomingMessage]
     // Later errors surface on the response body.
     outgoing.on('error', () => undefined)
     const status = incoming.statusCode ?? 0
-    if (status === 200) return new Response(Readable.toWeb(decoded(incoming)) as ReadableStream, { status })
+    if (status === 200)
+      return new Response(Readable.toWeb(decompress(incoming)) as ReadableStream, { status })
     incoming.destroy()
     return new Response(null, { status })
   }
 }
 
-export function outboundSend(environment: Environment): Send {
+export function createSend(environment: Environment): Send {
   return async (url, { method, headers = {}, body, signal }) => {
-    const outgoing = open(environment, url, { method, headers, signal })
-    watchPace(outgoing, PACE)
+    const outgoing = openRequest(environment, url, { method, headers, signal })
+    abortOnStall(outgoing, PACE)
     const incoming = await exchange(outgoing, body && (async () => body(outgoing)))
-    const answered = await readBounded(incoming, MOST_ANSWERED_BYTES)
-    return { status: incoming.statusCode ?? 0, headers: incoming.headers, body: answered }
+    const responseBody = await readBounded(incoming, MAX_RESPONSE_BYTES)
+    return { status: incoming.statusCode ?? 0, headers: incoming.headers, body: responseBody }
   }
 }
 
-interface Opening {
+interface OpenOptions {
   readonly method?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly signal: AbortSignal
 }
 
-function open(
+function openRequest(
   environment: Environment,
   url: string,
-  opening: Opening,
+  options: OpenOptions,
   resolve?: LookupFunction,
 ): ClientRequest {
   const { protocol, hostname, port } = new URL(url)
-  const headers = { accept: '*/*', 'user-agent': 'tributary-hub', ...opening.headers }
-  if (protocol === 'http:') return plainRequest(url, { ...opening, headers })
+  const headers = { accept: '*/*', 'user-agent': 'tributary-hub', ...options.headers }
+  if (protocol === 'http:') return plainRequest(url, { ...options, headers })
   const proxy = proxyFor({ host: hostname, port: Number(port || 443) }, environment)
   const agent = new Agent({
     ca: [...getCACertificates('default'), ...getCACertificates('system')],
     ...(proxy ? { proxyEnv: { HTTPS_PROXY: proxy.href } } : resolve && { lookup: resolve }),
   })
-  return request(url, { ...opening, agent, headers })
+  return request(url, { ...options, agent, headers })
 }
 
 /** Some servers compress the response even without an Accept-Encoding header. */
-function decoded(incoming: IncomingMessage): Readable {
+function decompress(incoming: IncomingMessage): Readable {
   const decoders = { gzip: createGunzip, deflate: createInflate, br: createBrotliDecompress }
   const encoding = incoming.headers['content-encoding']
   if (encoding !== 'gzip' && encoding !== 'deflate' && encoding !== 'br') return incoming

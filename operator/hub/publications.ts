@@ -2,7 +2,7 @@
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import type { Clock } from '#federation/coordinator/clock.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import { orAborted, sleep } from '#federation/coordinator/sleep.ts'
+import { raceAbort, sleep } from '#federation/coordinator/sleep.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { addVersion } from './admission.ts'
 import type { ManifestsContext } from './manifests.ts'
@@ -25,7 +25,7 @@ export interface Publication extends Pick<VersionRecord, 'rounding'> {
   readonly samples: number
 }
 
-interface PublicationsContext extends ManifestsContext {
+interface PublisherContext extends ManifestsContext {
   readonly compiler: ModelCompiler
   readonly clock: Clock
   readonly registry: Pick<ModelRegistry, 'run' | 'notify'>
@@ -36,11 +36,11 @@ interface PublicationsContext extends ManifestsContext {
 const CONFIRMATION_POLLS = 50
 const CONFIRMATION_POLL_MS = 100
 
-export class Publications {
-  readonly #context: PublicationsContext
+export class VersionPublisher {
+  readonly #context: PublisherContext
   readonly #running = new Map<string, Promise<VersionRecord>>()
 
-  constructor(context: PublicationsContext) {
+  constructor(context: PublisherContext) {
     this.#context = context
   }
 
@@ -71,7 +71,7 @@ export class Publications {
         manifest: blobs.path(publication.compilationDigest),
         parameters: blobs.path(publication.parametersDigest),
       }
-      const file = await blobs.put(await orAborted(compiler.publish(parts, signal), signal))
+      const file = await blobs.put(await raceAbort(compiler.publish(parts, signal), signal))
       return registry.run(async () => {
         signal.throwIfAborted()
         assertHistoryIsComplete(model)
@@ -110,6 +110,6 @@ function findPublished({ versions }: Model, { campaign, round }: Publication): V
 /** With an incomplete history, the new version could reuse an existing version number. */
 function assertHistoryIsComplete(model: Model): void {
   if (!model.isFrozen && !model.mayBeOutdated) return
-  const why = model.pending?.message ?? 'the hub has not compared its versions with the EdgeModel yet'
-  throw new RequestError('unavailable', 'ModelRecovering', `no version can be published now: ${why}`)
+  const cause = model.pending?.message ?? 'the hub has not compared its versions with the EdgeModel yet'
+  throw new RequestError('unavailable', 'ModelRecovering', `no version can be published now: ${cause}`)
 }

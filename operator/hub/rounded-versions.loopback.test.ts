@@ -5,39 +5,39 @@ import { afterEach, expect, it } from 'vitest'
 import type { ModelCompiler, ModelDeltaParts } from '#federation/coordinator/compiler.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { applyDelta } from '#federation/tensors/apply-delta.ts'
-import { quantizationOf } from '#federation/tensors/codec.ts'
+import { getQuantization } from '#federation/tensors/codec.ts'
 import { updateLayout } from '#federation/tensors/layout.ts'
-import { quantizeForPublication } from '#federation/tensors/publication.ts'
+import { encodeQuantizedDelta } from '#federation/tensors/publication.ts'
 import { bytesSource } from '#federation/tensors/source.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import { type ModelVersion, RoundState_Phase } from '#federation/wire/generated/tributary.ts'
 import { patch } from './testing/clients.ts'
 import { podToken, tinyCompiler, tinyModel } from './testing/fakes.ts'
 import { MODEL_URI } from './testing/harness.ts'
-import { Story, until } from './testing/story.ts'
+import { Scenario, until } from './testing/story.ts'
 
 const COUNT = 4096
 const START = Float32Array.from({ length: COUNT }, (_, index) => Math.sin(index))
 const TENSORS = [{ shape: [COUNT], trainable: true }]
 const LAYOUT = updateLayout(TENSORS)
 
-const floatsIn = (bytes: Buffer): Float32Array => new Float32Array(Uint8Array.from(bytes).buffer)
-const bytesOf = ({ buffer }: Float32Array): Uint8Array => new Uint8Array(buffer)
+const toFloats = (bytes: Buffer): Float32Array => new Float32Array(Uint8Array.from(bytes).buffer)
+const toBytes = ({ buffer }: Float32Array): Uint8Array => new Uint8Array(buffer)
 
 const quantize: ModelCompiler['quantize'] = async ({ type, seed, ...parts }) => {
-  const { published, delta, carry } = await quantizeForPublication({
-    base: floatsIn(await readFile(parts.base)),
-    next: floatsIn(await readFile(parts.next)),
-    ...(parts.carry !== undefined && { carry: floatsIn(await readFile(parts.carry)) }),
-    ...{ layout: LAYOUT, quantization: quantizationOf(type, 16), seed },
+  const { published, delta, carry } = await encodeQuantizedDelta({
+    base: toFloats(await readFile(parts.base)),
+    next: toFloats(await readFile(parts.next)),
+    ...(parts.carry !== undefined && { carry: toFloats(await readFile(parts.carry)) }),
+    ...{ layout: LAYOUT, quantization: getQuantization(type, 16), seed },
   })
-  return { parameters: bytesOf(published), delta, carry: bytesOf(carry) }
+  return { parameters: toBytes(published), delta, carry: toBytes(carry) }
 }
 
-let story: Story
+let scenario: Scenario
 /** The version deltas that the hub requested from the compiler. */
-let asked: Required<ModelDeltaParts>[]
-afterEach(async () => story.end())
+let deltaRequests: Required<ModelDeltaParts>[]
+afterEach(async () => scenario.stop())
 
 interface Campaign {
   /** The number of rounds in the manifest. */
@@ -49,43 +49,45 @@ interface Campaign {
 }
 
 /** Runs the campaign. Returns each version with the digest of the model that the nodes evaluated. */
-async function versionsOf({ rounds, published, evaluated }: Campaign) {
-  asked = []
+async function runCampaign({ rounds, published, evaluated }: Campaign) {
+  deltaRequests = []
   const modelDelta: ModelCompiler['modelDelta'] = async (parts) => {
-    if (parts.rounding) asked.push({ ...parts, rounding: parts.rounding })
+    if (parts.rounding) deltaRequests.push({ ...parts, rounding: parts.rounding })
     return Promise.resolve(undefined)
   }
-  story = await Story.begin({ compiler: { ...tinyCompiler, quantize, modelDelta } })
-  story.test.files.set(MODEL_URI, tinyModel(START))
-  await story.modelReady()
+  scenario = await Scenario.start({ compiler: { ...tinyCompiler, quantize, modelDelta } })
+  scenario.test.files.set(MODEL_URI, tinyModel(START))
+  await scenario.modelReady()
   const plan = campaignPlan()
   const transfer = JSON.stringify({ download: { type: 'Int4' } })
   const made: { version: ModelVersion; evaluatedDigest: string; kept: string | undefined }[] = []
   for (let round = 1; round <= Math.max(...published); round++) {
     const alone = { attempt: 1, participants: ['a'], minimumUpdates: 1, deadlineSeconds: 60, population: 1 }
-    await story.applyCampaign({
+    await scenario.applyCampaign({
       training: { ...plan.training!, transfer },
       round: { round, ...alone, rounds },
     })
-    const a = story.participant('a')
-    const { keptParameters } = await a.told('train', round)
+    const a = scenario.participant('a')
+    const { keptParameters } = await a.waitFor('train', round)
     const update = START.map((_, index) => Math.cos(round * index) / 100)
-    await patch(story.endpoint, await story.updateOf(a, 'a', bytesOf(update)), { token: podToken('a') })
-    const { parameters } = await a.told('evaluate', round)
-    const bytes = floatsIn((await story.blob(parameters?.digest ?? '', podToken('a'))).body)
-    await story.evaluate(a, round, { loss: round })
-    await story.phase(RoundState_Phase.DONE)
+    await patch(scenario.endpoint, await scenario.buildUpdate(a, 'a', toBytes(update)), {
+      token: podToken('a'),
+    })
+    const { parameters } = await a.waitFor('evaluate', round)
+    const bytes = toFloats((await scenario.blob(parameters?.digest ?? '', podToken('a'))).body)
+    await scenario.evaluate(a, round, { loss: round })
+    await scenario.waitForPhase(RoundState_Phase.DONE)
     await evaluated?.()
     if (!published.includes(round)) continue
-    const version = await story.publish(round)
-    made.push({ version, evaluatedDigest: digestOf(tinyModel(bytes)), kept: keptParameters })
+    const version = await scenario.publish(round)
+    made.push({ version, evaluatedDigest: computeDigest(tinyModel(bytes)), kept: keptParameters })
   }
   return made
 }
 
 /** Rebuilds the model file as an agent would, from the previous version and the quantized deltas. */
-async function followed({ base, rounding }: Required<ModelDeltaParts>): Promise<Buffer> {
-  let values = floatsIn((await readFile(base)).subarray(tinyModel(new Float32Array(0)).length))
+async function rebuildModel({ base, rounding }: Required<ModelDeltaParts>): Promise<Buffer> {
+  let values = toFloats((await readFile(base)).subarray(tinyModel(new Float32Array(0)).length))
   for (const delta of rounding.deltas)
     values = await applyDelta(values, bytesSource(await readFile(delta)), LAYOUT)
   return tinyModel(values)
@@ -98,9 +100,9 @@ it.each([
 ])(
   'lets agents rebuild the evaluated model from the quantized deltas of a campaign $name',
   async (campaign) => {
-    const made = await versionsOf(campaign)
-    const base = (await story.model()).versions.at(-1)!
-    const { stream } = story.follow('a', [])
+    const made = await runCampaign(campaign)
+    const base = (await scenario.model()).versions.at(-1)!
+    const { stream } = scenario.follow('a', [])
     const before = [base, ...made.map(({ version }) => version)].at(-2)!
     const names = {
       namespace: 'city',
@@ -113,22 +115,22 @@ it.each([
       softwareVersion: 'test',
       models: [{ ...names, version: before.version, digest: before.digest }],
     })
-    await until(() => asked.length > 0)
+    await until(() => deltaRequests.length > 0)
     stream.cancel()
     const { version, evaluatedDigest } = made.at(-1)!
     expect(version.digest).toBe(evaluatedDigest)
     expect(version.metrics).toEqual({ loss: campaign.published.at(-1) })
-    expect(asked[0]?.rounding.deltas).toHaveLength(campaign.steps)
-    expect(digestOf(await followed(asked[0]!))).toBe(version.digest)
+    expect(deltaRequests[0]?.rounding.deltas).toHaveLength(campaign.steps)
+    expect(computeDigest(await rebuildModel(deltaRequests[0]!))).toBe(version.digest)
   },
 )
 
 it('publishes the evaluated model even if the hub restarts before publishing', async () => {
-  const [made] = await versionsOf({ rounds: 1, published: [1], evaluated: async () => story.restart() })
+  const [made] = await runCampaign({ rounds: 1, published: [1], evaluated: async () => scenario.restart() })
   expect(made?.version.digest).toBe(made?.evaluatedDigest)
 })
 
 it("asks nodes to keep the parameters that the last round's delta will be based on", async () => {
-  const [made] = await versionsOf({ rounds: 2, published: [2] })
-  expect(made?.kept).toBe(digestOf(bytesOf(START)))
+  const [made] = await runCampaign({ rounds: 2, published: [2] })
+  expect(made?.kept).toBe(computeDigest(toBytes(START)))
 })

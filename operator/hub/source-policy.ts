@@ -38,14 +38,14 @@ export function assertSourceAllowed(url: URL, allowed: readonly string[]): void 
 }
 
 function matches(url: URL, source: URL): boolean {
-  const [host, wanted] = [hostOf(url), hostOf(source)]
-  const isSameHost = wanted.startsWith('*.') ? host.endsWith(wanted.slice(1)) : host === wanted
-  return isSameHost && url.port === source.port && isBelow(url.pathname, source.pathname)
+  const [host, pattern] = [normalizeHost(url), normalizeHost(source)]
+  const isSameHost = pattern.startsWith('*.') ? host.endsWith(pattern.slice(1)) : host === pattern
+  return isSameHost && url.port === source.port && isUnderPath(url.pathname, source.pathname)
 }
 
-const hostOf = ({ hostname }: URL): string => hostname.replace(/\.$/, '')
+const normalizeHost = ({ hostname }: URL): string => hostname.replace(/\.$/, '')
 
-function isBelow(path: string, prefix: string): boolean {
+function isUnderPath(path: string, prefix: string): boolean {
   if (prefix === '/') return true
   // The parser resolves `/../`, but some servers also resolve `..%2f` and `..;`.
   if (/(\.|%2e){2}(%2f|%5c|%25|;)/i.test(path)) return false

@@ -14,13 +14,13 @@ import {
   StateChanges,
   type StateRequest,
 } from '#federation/wire/generated/tributary.ts'
-import { piecesOf } from '#federation/wire/pieces.ts'
+import { splitIntoPieces } from '#federation/wire/pieces.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Campaigns } from '#federation/coordinator/hub/campaigns.ts'
-import { checkModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { validateModelPlan } from '#federation/coordinator/plan/plans.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
-import { States } from '#operator/hub-client/states.ts'
-import { StatesAndPlans } from './states-and-plans.ts'
+import { StateCache } from '#operator/hub-client/states.ts'
+import { StateSync } from './states-and-plans.ts'
 import { Model } from './model.ts'
 import type { Models } from './models.ts'
 import { modelPlan } from './testing/story.ts'
@@ -29,15 +29,15 @@ const KIB = 1024
 const NODES = Array.from({ length: 10_000 }, (_, i) => `ip-${10_000 + i}.eu-central-1.compute.internal`)
 
 /** Creates a hub with one campaign, whose state the test supplies. */
-function hubOf(state: () => CampaignState, instance = 'hub', finished = false): StatesAndPlans {
+function createHub(state: () => CampaignState, instance = 'hub', finished = false): StateSync {
   const campaign = { plan: { finished } } as Partial<Campaign> as Campaign
   const campaigns = { get: () => campaign } as Partial<Campaigns> as Campaigns
-  return new StatesAndPlans({ instance, campaigns, models: {} as Partial<Models> as Models, stateOf: state })
+  return new StateSync({ instance, campaigns, models: {} as Partial<Models> as Models, getState: state })
 }
 
 /** Reads the changes and round-trips them through the wire encoding. */
-function answerOf(hub: StatesAndPlans, request: StateRequest): StateChanges {
-  return StateChanges.decode(StateChanges.encode(hub.changes(request)).finish())
+function readChanges(hub: StateSync, request: StateRequest): StateChanges {
+  return StateChanges.decode(StateChanges.encode(hub.getChanges(request)).finish())
 }
 
 const node = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f')
@@ -64,19 +64,19 @@ describe('state that the operator reassembles from diffs', () => {
       fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
         let state = CampaignState.fromPartial({})
         let restarts = 0
-        let hub = hubOf(() => state)
+        let hub = createHub(() => state)
         let isLost = false
         const read = (request: StateRequest): Promise<StateChanges> => {
-          const answer = answerOf(hub, request)
+          const answer = readChanges(hub, request)
           return isLost ? Promise.reject(new Error('lost')) : Promise.resolve(answer)
         }
-        let operator = new States(read)
+        let operator = new StateCache(read)
         for (const [index, { participants, attempt, event }] of steps.entries()) {
           const current = attempt && RoundState.fromPartial({ ...attempt, attempt: index + 1 })
           // Every second step continues the previous attempt.
           state = { ...state, participants, current: index % 2 === 0 ? current : state.current }
-          if (event === 'hubRestarts') hub = hubOf(() => state, `hub-${(restarts += 1)}`)
-          if (event === 'operatorRestarts') operator = new States(read)
+          if (event === 'hubRestarts') hub = createHub(() => state, `hub-${(restarts += 1)}`)
+          if (event === 'operatorRestarts') operator = new StateCache(read)
           isLost = event === 'answerLost'
           if (isLost) await expect(operator.campaign(CAMPAIGN)).rejects.toThrow('lost')
           else expect(await operator.campaign(CAMPAIGN)).toEqual(state)
@@ -88,14 +88,14 @@ describe('state that the operator reassembles from diffs', () => {
 
   it('includes all nodes of a finished campaign, which neither side caches', async () => {
     const state = CampaignState.fromPartial({ participants: [{ node: 'a' }] })
-    const hub = hubOf(() => state, 'hub', true)
-    const asked: string[] = []
-    const operator = new States((request) => {
-      asked.push(request.version)
-      return Promise.resolve(answerOf(hub, request))
+    const hub = createHub(() => state, 'hub', true)
+    const requestedVersions: string[] = []
+    const operator = new StateCache((request) => {
+      requestedVersions.push(request.version)
+      return Promise.resolve(readChanges(hub, request))
     })
     for (let pass = 0; pass < 3; pass++) expect(await operator.campaign(CAMPAIGN)).toEqual(state)
-    expect(asked).toEqual(['', '', ''])
+    expect(requestedVersions).toEqual(['', '', ''])
   })
 })
 
@@ -108,7 +108,7 @@ describe('10,000 nodes', () => {
 
   /** Every agent fails with a message of 512 three-byte characters. */
   async function failingModel(): Promise<Model> {
-    const model = await Model.create(directory, checkModelPlan(modelPlan({ servingNodes: NODES })))
+    const model = await Model.create(directory, validateModelPlan(modelPlan({ servingNodes: NODES })))
     const failure = { failureReason: 'ModelNotLoadable', failureMessage: '不'.repeat(512), failedVersion: 2 }
     const loaded = { version: 1, digest: `sha256:${'0'.repeat(64)}`, lastReportMs: 1_700_000_000_000 }
     for (const name of NODES) model.agents.report({ node: name, ...loaded, ...failure })
@@ -118,20 +118,20 @@ describe('10,000 nodes', () => {
   it('sends the state in chunks under 512 KiB when all agents fail, with 50 failure messages', async () => {
     const model = await failingModel()
     const models = { get: () => model } as Partial<Models> as Models
-    const hub = new StatesAndPlans({
+    const hub = new StateSync({
       instance: 'hub',
       models,
       campaigns: {} as Partial<Campaigns> as Campaigns,
-      stateOf: () => CampaignState.fromPartial({}),
+      getState: () => CampaignState.fromPartial({}),
     })
-    const first = hub.changes({ kind: Kind.MODEL, uid: MODEL, version: '' })
-    const sizes = piecesOf(StateChanges.encode(first).finish()).map(
+    const first = hub.getChanges({ kind: Kind.MODEL, uid: MODEL, version: '' })
+    const sizes = splitIntoPieces(StateChanges.encode(first).finish()).map(
       (piece) => Piece.encode(piece).finish().byteLength,
     )
     expect(Math.max(...sizes)).toBeLessThan(512 * KIB)
-    const told = first.model?.agents ?? []
-    expect(told).toHaveLength(NODES.length)
-    expect(told.filter(({ failureMessage }) => failureMessage !== '').map((agent) => agent.node)).toEqual(
+    const agents = first.model?.agents ?? []
+    expect(agents).toHaveLength(NODES.length)
+    expect(agents.filter(({ failureMessage }) => failureMessage !== '').map((agent) => agent.node)).toEqual(
       NODES.slice(0, 50),
     )
     // An older operator receives the whole state in one message.
@@ -139,7 +139,7 @@ describe('10,000 nodes', () => {
     // Repeated identical reports are not changes.
     for (const { lastReportUnixMs, ...agent } of model.agents.all())
       expect(model.agents.report({ ...agent, lastReportMs: lastReportUnixMs + 30_000 })).toBe('nothing')
-    const second = hub.changes({ kind: Kind.MODEL, uid: MODEL, version: first.version })
+    const second = hub.getChanges({ kind: Kind.MODEL, uid: MODEL, version: first.version })
     expect(StateChanges.encode(second).finish().byteLength).toBeLessThan(KIB)
   })
 
@@ -158,7 +158,7 @@ describe('10,000 nodes', () => {
       participants: NODES.map((name) => ({ node: name, pod: `traffic-${name}` })),
     })
     const plan = Plan.encode({ kind: { $case: 'campaign', value } }).finish()
-    const sizes = piecesOf(plan).map((piece) => Piece.encode(piece).finish().byteLength)
+    const sizes = splitIntoPieces(plan).map((piece) => Piece.encode(piece).finish().byteLength)
     expect(sizes.length).toBeGreaterThan(1)
     expect(Math.max(...sizes)).toBeLessThan(512 * KIB)
   })

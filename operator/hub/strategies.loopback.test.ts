@@ -6,16 +6,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { readStrategyConfiguration, STRATEGIES as ALL } from '#federation/aggregation/configuration.ts'
-import { localObjectiveOf } from '#federation/aggregation/strategies.ts'
+import { getLocalObjective } from '#federation/aggregation/strategies.ts'
 import { Random } from '#training/runtime/random.ts'
 import { HubHttp } from '#federation/wire/http.ts'
 import { type CampaignState, RoundState_Phase } from '#federation/wire/generated/tributary.ts'
 import { blobPath } from '#federation/wire/names.ts'
 import { uploadUpdate } from '#federation/wire/upload.ts'
-import { call, clientsOf, http, sha256 } from './testing/clients.ts'
+import { call, createClients, http, sha256 } from './testing/clients.ts'
 import { operatorToken, podToken, tinyModel } from './testing/fakes.ts'
-import { formulaOf, type Sent, STRATEGIES } from './testing/formulas.ts'
-import { MortalHub } from './testing/mortal-hub.ts'
+import { createFormula, type NodeUpdate, STRATEGIES } from './testing/formulas.ts'
+import { KillableHub } from './testing/mortal-hub.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
 import { modelPlan, until } from './testing/story.ts'
 
@@ -25,11 +25,11 @@ const ROUNDS = 2
 const LEARNING_RATE = 0.1
 const TIMEOUT_MS = 5 * 60_000
 
-const campaignOf = (index: number): string =>
+const campaignUid = (index: number): string =>
   `f0000000-0000-4000-8000-${(0x100 + index).toString(16).padStart(12, '0')}`
 
 /** A node's update for a round. The last node is Byzantine; the others roughly agree. */
-function sentBy(node: string, round: number): Sent {
+function buildUpdate(node: string, round: number): NodeUpdate {
   const index = NODES.indexOf(node)
   const [common, own] = [new Float32Array(2 * PARAMETERS), new Float32Array(2 * PARAMETERS)]
   new Random(round).fillUniform(common)
@@ -51,15 +51,15 @@ function sentBy(node: string, round: number): Sent {
 type Merged = { digest: string; parameters: number[] }[][]
 
 class Campaigns {
-  readonly #hub: MortalHub
-  readonly #folder: string
+  readonly #hub: KillableHub
+  readonly #dir: string
   readonly #disturbed: boolean
   /** Digest of the parameters that each campaign's current round starts from. */
   readonly #bases = STRATEGIES.map(() => sha256(Buffer.alloc(4 * PARAMETERS)))
 
-  constructor(hub: MortalHub, folder: string, disturbed: boolean) {
+  constructor(hub: KillableHub, dir: string, disturbed: boolean) {
     this.#hub = hub
-    this.#folder = folder
+    this.#dir = dir
     this.#disturbed = disturbed
   }
 
@@ -114,13 +114,13 @@ class Campaigns {
     await this.#withControl(async ({ control }) => {
       await call(control.applyModel.bind(control) as never, modelPlan(), operatorToken)
       for (const [index, strategy] of STRATEGIES.entries()) {
-        const plan = campaignPlan({ uid: campaignOf(index), name: `campaign-${index}`, participants })
+        const plan = campaignPlan({ uid: campaignUid(index), name: `campaign-${index}`, participants })
         const training = plan.training && {
           ...plan.training,
           strategy: JSON.stringify(strategy),
           training: JSON.stringify({
             ...(JSON.parse(plan.training.training) as object),
-            objective: localObjectiveOf(readStrategyConfiguration(strategy)),
+            objective: getLocalObjective(readStrategyConfiguration(strategy)),
           }),
         }
         const settings = { round: { ...attempt, rounds: ROUNDS, population: size }, training }
@@ -136,15 +136,15 @@ class Campaigns {
     const { port, authority } = this.#hub.endpoint
     const readToken = async (): Promise<string> => Promise.resolve(podToken(node))
     const connection = new HubHttp({ host: '127.0.0.1', port, authority, readToken })
-    const { change, control, initialLoss, samples, steps } = sentBy(node, round)
+    const { change, control, initialLoss, samples, steps } = buildUpdate(node, round)
     for (const [index, { type }] of STRATEGIES.entries()) {
       const values = Float32Array.from(type === 'Scaffold' ? [...change, ...control] : change)
       const bytes = Buffer.from(values.buffer)
-      const path = join(this.#folder, `${index}-${round}-${node}`)
+      const path = join(this.#dir, `${index}-${round}-${node}`)
       await writeFile(path, bytes)
       const outcome = await uploadUpdate(
         {
-          ...{ campaign: campaignOf(index), round, participant: node, path, size: bytes.byteLength },
+          ...{ campaign: campaignUid(index), round, participant: node, path, size: bytes.byteLength },
           ...{ digest: sha256(bytes), samples, steps, loss: 0.5, parameters: this.#bases[index] ?? '' },
           ...(type === 'QFedAvg' && { initialLoss }),
         },
@@ -165,13 +165,13 @@ class Campaigns {
     return this.#withControl(async ({ control }) => {
       const get = control.getCampaign.bind(control) as never
       return Promise.all(
-        STRATEGIES.map(async (_, index) => call(get, { uid: campaignOf(index) }, operatorToken)),
+        STRATEGIES.map(async (_, index) => call(get, { uid: campaignUid(index) }, operatorToken)),
       )
     })
   }
 
-  async #withControl<T>(work: (clients: ReturnType<typeof clientsOf>) => Promise<T>): Promise<T> {
-    const clients = clientsOf(this.#hub.endpoint)
+  async #withControl<T>(work: (clients: ReturnType<typeof createClients>) => Promise<T>): Promise<T> {
+    const clients = createClients(this.#hub.endpoint)
     try {
       return await work(clients)
     } finally {
@@ -181,20 +181,20 @@ class Campaigns {
 }
 
 async function runAll(disturbed: boolean): Promise<Merged> {
-  const folder = await mkdtemp(join(tmpdir(), 'tributary-updates-'))
-  const hub = await MortalHub.create(tinyModel(new Float32Array(PARAMETERS)))
+  const dir = await mkdtemp(join(tmpdir(), 'tributary-updates-'))
+  const hub = await KillableHub.create(tinyModel(new Float32Array(PARAMETERS)))
   try {
-    return await new Campaigns(hub, folder, disturbed).run()
+    return await new Campaigns(hub, dir, disturbed).run()
   } finally {
     await hub.remove()
-    await rm(folder, { recursive: true, force: true })
+    await rm(dir, { recursive: true, force: true })
   }
 }
 
-let calm: Merged
+let baseline: Merged
 let disturbed: Merged
 beforeAll(async () => {
-  calm = await runAll(false)
+  baseline = await runAll(false)
   disturbed = await runAll(true)
 }, TIMEOUT_MS)
 
@@ -206,20 +206,20 @@ const named = STRATEGIES.map((strategy, index) => {
 describe('hub killed between accepting updates and committing the round', () => {
   it.each(named)('merges bit-identically with $name', ({ index }) => {
     const digests = (of: Merged): string[] => of[index]?.map(({ digest }) => digest) ?? []
-    expect(digests(calm)).toHaveLength(ROUNDS)
-    expect(new Set(digests(calm)).size).toBe(ROUNDS)
-    expect(digests(disturbed)).toEqual(digests(calm))
+    expect(digests(baseline)).toHaveLength(ROUNDS)
+    expect(new Set(digests(baseline)).size).toBe(ROUNDS)
+    expect(digests(disturbed)).toEqual(digests(baseline))
   })
 
   it.each(named)('matches the reference formula of $name', ({ index, strategy }) => {
-    const formula = formulaOf(readStrategyConfiguration(strategy))
+    const formula = createFormula(readStrategyConfiguration(strategy))
     let parameters: readonly number[] = Array<number>(PARAMETERS).fill(0)
     for (const [at, { parameters: merged }] of (disturbed[index] ?? []).entries()) {
       const round = at + 1
-      const sent = NODES.map((node) => sentBy(node, round))
-      const wanted = formula(parameters, sent, { round, learningRate: LEARNING_RATE })
-      const scale = Math.max(...wanted.map(Math.abs))
-      const largest = Math.max(...wanted.map((value, i) => Math.abs(value - (merged[i] ?? NaN))))
+      const sent = NODES.map((node) => buildUpdate(node, round))
+      const expected = formula(parameters, sent, { round, learningRate: LEARNING_RATE })
+      const scale = Math.max(...expected.map(Math.abs))
+      const largest = Math.max(...expected.map((value, i) => Math.abs(value - (merged[i] ?? NaN))))
       expect(largest / scale).toBeLessThan(1e-6)
       parameters = merged
     }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Told } from './told.ts'
+import { StateDiffer } from './told.ts'
 
 const MODEL = { uid: 'model' }
 
@@ -21,19 +21,19 @@ describe('StateDiffer', () => {
     },
     { name: 'the removal of all nodes', next: [], changed: [], gone: ['a', 'b'] },
   ])('reports $name', ({ next, changed, gone }) => {
-    const told = new Told('hub')
-    const first = told.since(MODEL, '', { states: [state('a'), state('b')] })
+    const differ = new StateDiffer('hub')
+    const first = differ.diff(MODEL, '', { states: [state('a'), state('b')] })
     expect(first).toMatchObject({ whole: true, changed: [state('a'), state('b')], gone: [] })
-    const second = told.since(MODEL, first.version, { states: next })
+    const second = differ.diff(MODEL, first.version, { states: next })
     expect(second.whole).toBe(false)
     expect(second.changed.map(({ node }) => node)).toEqual(changed)
     expect(second.gone).toEqual(gone)
   })
 
   it('reports a node whose state lost a field, as when a hold ends', () => {
-    const told = new Told('hub')
-    const first = told.since(MODEL, '', { states: [{ ...state('a'), heldSinceUnixMs: 1 }] })
-    expect(told.since(MODEL, first.version, { states: [state('a')] }).changed).toEqual([state('a')])
+    const differ = new StateDiffer('hub')
+    const first = differ.diff(MODEL, '', { states: [{ ...state('a'), heldSinceUnixMs: 1 }] })
+    expect(differ.diff(MODEL, first.version, { states: [state('a')] }).changed).toEqual([state('a')])
   })
 
   it.each([
@@ -41,30 +41,30 @@ describe('StateDiffer', () => {
     { name: 'the operator restarted', known: () => '' },
     {
       name: 'the hub restarted',
-      known: () => new Told('earlier').since(MODEL, '', { states: [] }).version,
+      known: () => new StateDiffer('earlier').diff(MODEL, '', { states: [] }).version,
     },
   ])('returns all nodes when $name', ({ known }) => {
-    const told = new Told('hub')
-    const first = told.since(MODEL, '', { states: [state('a')] })
-    told.since(MODEL, first.version, { states: [state('a', 1)] })
-    const next = told.since(MODEL, known(first.version), { states: [state('a', 1)] })
+    const differ = new StateDiffer('hub')
+    const first = differ.diff(MODEL, '', { states: [state('a')] })
+    differ.diff(MODEL, first.version, { states: [state('a', 1)] })
+    const next = differ.diff(MODEL, known(first.version), { states: [state('a', 1)] })
     expect(next).toMatchObject({ whole: true, changed: [state('a', 1)] })
   })
 
   it('returns the nodes of an attempt only once', () => {
-    const told = new Told('hub')
+    const differ = new StateDiffer('hub')
     const [asked, others] = [['a'], ['b']]
-    const first = told.since(MODEL, '', { states: [], asked })
+    const first = differ.diff(MODEL, '', { states: [], asked })
     expect(first.asked).toEqual(['a'])
-    const second = told.since(MODEL, first.version, { states: [], asked })
+    const second = differ.diff(MODEL, first.version, { states: [], asked })
     expect(second.asked).toEqual([])
-    expect(told.since(MODEL, second.version, { states: [], asked: others }).asked).toEqual(['b'])
+    expect(differ.diff(MODEL, second.version, { states: [], asked: others }).asked).toEqual(['b'])
   })
 
   it('tracks each model separately', () => {
-    const told = new Told('hub')
-    const { version } = told.since(MODEL, '', { states: [state('a')] })
-    expect(told.since({ uid: 'other' }, version, { states: [state('a')] }).whole).toBe(true)
-    expect(told.since(MODEL, version, { states: [state('a')] }).changed).toEqual([])
+    const differ = new StateDiffer('hub')
+    const { version } = differ.diff(MODEL, '', { states: [state('a')] })
+    expect(differ.diff({ uid: 'other' }, version, { states: [state('a')] }).whole).toBe(true)
+    expect(differ.diff(MODEL, version, { states: [state('a')] }).changed).toEqual([])
   })
 })

@@ -6,25 +6,25 @@ interface NodeState {
   readonly node: string
 }
 
-interface Answer {
+interface Snapshot {
   readonly version: string
   readonly states: ReadonlyMap<string, NodeState>
   readonly asked: readonly string[]
 }
 
-type Changes<State> = Pick<StateChanges, 'version' | 'whole' | 'gone'> & {
+type StateDiff<State> = Pick<StateChanges, 'version' | 'whole' | 'gone'> & {
   readonly changed: State[]
   readonly asked: readonly string[]
 }
 
-export class Told {
-  readonly #process: string
-  readonly #last = new WeakMap<object, Answer>()
-  #answers = 0
+export class StateDiffer {
+  readonly #instance: string
+  readonly #last = new WeakMap<object, Snapshot>()
+  #sequence = 0
 
   /** @param instance unique ID of this hub process */
-  constructor(process: string) {
-    this.#process = process
+  constructor(instance: string) {
+    this.#instance = instance
   }
 
   /**
@@ -33,15 +33,15 @@ export class Told {
    * @param states the states of all its nodes; must not be mutated afterwards
    * @param asked the nodes of the current attempt; must be the same array throughout an attempt
    */
-  since<State extends NodeState>(
+  diff<State extends NodeState>(
     subject: object,
     version: string,
     { states, asked = [] }: { states: readonly State[]; asked?: readonly string[] | undefined },
-  ): Changes<State> {
+  ): StateDiff<State> {
     const last = this.#last.get(subject)
     const known = last?.version === version ? last : undefined
     const next = {
-      version: `${this.#process}/${(this.#answers += 1)}`,
+      version: `${this.#instance}/${(this.#sequence += 1)}`,
       states: new Map(states.map((state) => [state.node, state])),
       asked,
     }

@@ -20,56 +20,56 @@ import {
   patch,
   sha256,
   uploadHeaders,
-  type Answer,
+  type HttpResponse,
   type TestUpdate,
 } from './testing/clients.ts'
 import type { HubOptions } from './options.ts'
 import { podToken, tinyModel } from './testing/fakes.ts'
 import { MODEL_URI } from './testing/harness.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
-import { Story, until } from './testing/story.ts'
+import { Scenario, until } from './testing/story.ts'
 
 const PARAMETERS = 20_000
 const BYTES = 4 * PARAMETERS
 const token = podToken('a')
 
-let story: Story
+let scenario: Scenario
 let update: TestUpdate
 
 /** Starts a hub whose round is waiting for node a's update. */
-async function begin(changes: Partial<HubOptions> = {}): Promise<void> {
-  story = await Story.begin(changes)
-  story.test.files.set(MODEL_URI, tinyModel(new Float32Array(PARAMETERS)))
-  await story.modelReady()
-  await story.applyCampaign()
-  const pod = story.participant('a')
-  update = await story.updateOf(pod, 'a', someUpdate(1), 5)
+async function startScenario(changes: Partial<HubOptions> = {}): Promise<void> {
+  scenario = await Scenario.start(changes)
+  scenario.test.files.set(MODEL_URI, tinyModel(new Float32Array(PARAMETERS)))
+  await scenario.modelReady()
+  await scenario.applyCampaign()
+  const pod = scenario.participant('a')
+  update = await scenario.buildUpdate(pod, 'a', sampleUpdate(1), 5)
   pod.cancel()
 }
 
-beforeEach(async () => begin())
-afterEach(async () => story.end())
+beforeEach(async () => startScenario())
+afterEach(async () => scenario.stop())
 
 /** Restarts with a 3 s idle timeout, long enough that normal uploads survive a briefly stalled machine. */
-async function beginImpatient(): Promise<void> {
-  await story.end()
-  await begin({ idleMs: 3_000 })
+async function useShortTimeout(): Promise<void> {
+  await scenario.stop()
+  await startScenario({ idleMs: 3_000 })
 }
 
-function someUpdate(seed: number): Buffer {
+function sampleUpdate(seed: number): Buffer {
   return floats(...Array.from({ length: PARAMETERS }, (_, i) => Math.sin(i + seed)))
 }
 
 async function send(
   changes: Partial<TestUpdate> = {},
   range: { from?: number; to?: number } = {},
-): Promise<Answer> {
-  return patch(story.endpoint, { ...update, ...changes }, { token, ...range })
+): Promise<HttpResponse> {
+  return patch(scenario.endpoint, { ...update, ...changes }, { token, ...range })
 }
 
-async function head(of: TestUpdate = update): Promise<Answer> {
+async function head(of: TestUpdate = update): Promise<HttpResponse> {
   const path = updatePath(of.campaign, of.round, of.participant)
-  return http(story.endpoint, {
+  return http(scenario.endpoint, {
     method: 'HEAD',
     path,
     token,
@@ -77,7 +77,7 @@ async function head(of: TestUpdate = update): Promise<Answer> {
   })
 }
 
-function problem(answer: Answer): { title: string; detail: string; status: number } {
+function parseProblem(answer: HttpResponse): { title: string; detail: string; status: number } {
   expect(answer.headers['content-type']).toBe('application/problem+json')
   const shown = JSON.parse(answer.body.toString()) as { title: string; detail: string; status: number }
   expect(shown.status).toBe(answer.status)
@@ -85,7 +85,7 @@ function problem(answer: Answer): { title: string; detail: string; status: numbe
 }
 
 async function openSocket(): Promise<TLSSocket> {
-  const { port, authority } = story.endpoint
+  const { port, authority } = scenario.endpoint
   const socket = connect({
     port,
     host: '127.0.0.1',
@@ -102,8 +102,8 @@ async function openSocket(): Promise<TLSSocket> {
 async function spooled(): Promise<number> {
   const { campaign, round, participant, bytes } = update
   const name = `${sha256(bytes).slice('sha256:'.length)}.update`
-  const folder = join(story.test.directory, 'campaigns', campaign, 'rounds', String(round))
-  return stat(join(folder, 'updates', participant, name)).then(
+  const dir = join(scenario.test.directory, 'campaigns', campaign, 'rounds', String(round))
+  return stat(join(dir, 'updates', participant, name)).then(
     ({ size }) => size,
     () => 0,
   )
@@ -136,7 +136,7 @@ describe('update upload', () => {
       [UPLOAD_HEADERS.complete]: '?1',
       [UPLOAD_HEADERS.offset]: String(BYTES),
     })
-    expect((await story.campaign()).current).toMatchObject({ received: 1, samples: 5 })
+    expect((await scenario.campaign()).current).toMatchObject({ received: 1, samples: 5 })
   })
 
   it('can be sent in chunks', async () => {
@@ -149,7 +149,7 @@ describe('update upload', () => {
 
   it('resumes after a hub restart', async () => {
     await send({}, { to: 30_000 })
-    await story.restart()
+    await scenario.restart()
     expect((await head()).headers).toMatchObject({ [UPLOAD_HEADERS.offset]: '30000' })
     expect((await send({}, { from: 30_000 })).status).toBe(201)
   })
@@ -157,14 +157,14 @@ describe('update upload', () => {
   it('is completed by an empty request if the hub crashed after the last byte', async () => {
     await send({}, { to: BYTES - 4 })
     const spooled = join(
-      story.test.directory,
+      scenario.test.directory,
       'campaigns',
       CAMPAIGN,
       'rounds/1/updates/a',
       `${sha256(update.bytes).slice(7)}.update`,
     )
     await appendFile(spooled, update.bytes.subarray(BYTES - 4))
-    await story.restart()
+    await scenario.restart()
     expect((await head()).headers).toMatchObject({ [UPLOAD_HEADERS.offset]: String(BYTES) })
     expect((await send({}, { from: BYTES })).status).toBe(201)
   })
@@ -173,33 +173,33 @@ describe('update upload', () => {
     await send({}, { to: 1_000 })
     const answer = await send({}, { from: 2_000 })
     expect(answer.status).toBe(409)
-    expect(problem(answer).title).toBe('OffsetMismatch')
+    expect(parseProblem(answer).title).toBe('OffsetMismatch')
     expect(answer.headers[UPLOAD_HEADERS.offset]).toBe('1000')
   })
 
   it('rejects different bytes after an update was accepted, and names both digests', async () => {
     await send()
-    const other = someUpdate(2)
+    const other = sampleUpdate(2)
     const answer = await send({ bytes: other })
     expect(answer.status).toBe(409)
-    expect(problem(answer)).toMatchObject({ title: 'OtherBytesAccepted' })
-    expect(problem(answer).detail).toContain(sha256(update.bytes))
-    expect(problem(answer).detail).toContain(sha256(other))
+    expect(parseProblem(answer)).toMatchObject({ title: 'OtherBytesAccepted' })
+    expect(parseProblem(answer).detail).toContain(sha256(update.bytes))
+    expect(parseProblem(answer).detail).toContain(sha256(other))
   })
 
   it('reports conflicting bytes to the operator once per node, also after a restart', async () => {
     await send()
-    for (const seed of [2, 3]) expect((await send({ bytes: someUpdate(seed) })).status).toBe(409)
-    const digests = { acceptedDigest: sha256(update.bytes), refusedDigest: sha256(someUpdate(2)) }
+    for (const seed of [2, 3]) expect((await send({ bytes: sampleUpdate(seed) })).status).toBe(409)
+    const digests = { acceptedDigest: sha256(update.bytes), refusedDigest: sha256(sampleUpdate(2)) }
     const want = [{ round: 1, node: 'a', ...digests }]
-    expect((await story.campaign()).conflicts).toEqual(want)
-    await story.restart()
-    expect((await story.campaign()).conflicts).toEqual(want)
+    expect((await scenario.campaign()).conflicts).toEqual(want)
+    await scenario.restart()
+    expect((await scenario.campaign()).conflicts).toEqual(want)
   })
 
   it('starts over if the participant retrained before its update was accepted', async () => {
     await send({}, { to: 1_000 })
-    expect((await send({ bytes: someUpdate(2) })).status).toBe(201)
+    expect((await send({ bytes: sampleUpdate(2) })).status).toBe(201)
   })
 
   it('merges bit-identically regardless of arrival order', async () => {
@@ -208,17 +208,22 @@ describe('update upload', () => {
       ['a', 'b'],
       ['b', 'a'],
     ]) {
-      const own = await Story.begin()
+      const own = await Scenario.start()
       own.test.files.set(MODEL_URI, tinyModel(new Float32Array(PARAMETERS)))
       await own.modelReady()
       await own.applyCampaign()
       for (const node of order) {
         const pod = own.participant(node)
-        const given = await own.updateOf(pod, node, someUpdate(node === 'a' ? 1 : 2), node === 'a' ? 3 : 11)
+        const given = await own.buildUpdate(
+          pod,
+          node,
+          sampleUpdate(node === 'a' ? 1 : 2),
+          node === 'a' ? 3 : 11,
+        )
         expect((await patch(own.endpoint, given, { token: podToken(node) })).status).toBe(201)
       }
-      digests.push((await own.phase(RoundState_Phase.EVALUATING)).current?.parametersDigest ?? '')
-      await own.end()
+      digests.push((await own.waitForPhase(RoundState_Phase.EVALUATING)).current?.parametersDigest ?? '')
+      await own.stop()
     }
     expect(digests[0]).toMatch(/^sha256:/)
     expect(digests[1]).toBe(digests[0])
@@ -226,34 +231,35 @@ describe('update upload', () => {
 })
 
 describe('upload that reuses the file of a merged update', () => {
-  beforeEach(beginImpatient)
+  beforeEach(useShortTimeout)
 
   it('resumes after an interruption and merges only the new bytes', async () => {
-    const pods = { a: story.participant('a'), b: story.participant('b') }
+    const pods = { a: scenario.participant('a'), b: scenario.participant('b') }
     const sent = async (node: 'a' | 'b', seed: number): Promise<void> => {
-      const given = await story.updateOf(pods[node], node, someUpdate(seed), 5)
-      expect((await patch(story.endpoint, given, { token: podToken(node) })).status).toBe(201)
+      const given = await scenario.buildUpdate(pods[node], node, sampleUpdate(seed), 5)
+      expect((await patch(scenario.endpoint, given, { token: podToken(node) })).status).toBe(201)
     }
-    const spares = async (): Promise<number> => (await readdir(join(story.test.directory, 'spares'))).length
+    const spares = async (): Promise<number> =>
+      (await readdir(join(scenario.test.directory, 'spares'))).length
     await sent('a', 1)
     await sent('b', 2)
-    for (const pod of Object.values(pods)) await story.evaluate(pod, 1, { loss: 1 })
-    await story.phase(RoundState_Phase.DONE)
+    for (const pod of Object.values(pods)) await scenario.evaluate(pod, 1, { loss: 1 })
+    await scenario.waitForPhase(RoundState_Phase.DONE)
     expect(await spares()).toBe(2)
 
     const { round } = campaignPlan()
-    await story.applyCampaign({ round: round && { ...round, round: 2 } })
-    await pods.b.told('train', 2)
-    const { parameters } = await pods.a.told('train', 2)
-    update = { ...update, round: 2, bytes: someUpdate(3), parameters: parameters?.digest ?? '' }
+    await scenario.applyCampaign({ round: round && { ...round, round: 2 } })
+    await pods.b.waitFor('train', 2)
+    const { parameters } = await pods.a.waitFor('train', 2)
+    update = { ...update, round: 2, bytes: sampleUpdate(3), parameters: parameters?.digest ?? '' }
     const socket = await stalledUpload(30_000)
     await new Promise((resolve) => socket.once('close', resolve))
     await until(async () => (await head()).headers[UPLOAD_HEADERS.offset] === '30000')
     expect(await spares()).toBe(1)
     expect((await send({}, { from: 30_000 })).status).toBe(201)
     await sent('b', 4)
-    const { current } = await story.phase(RoundState_Phase.EVALUATING)
-    const merged = (await story.blob(current?.parametersDigest ?? '')).body
+    const { current } = await scenario.waitForPhase(RoundState_Phase.EVALUATING)
+    const merged = (await scenario.blob(current?.parametersDigest ?? '')).body
     for (const i of [0, 7_499, 7_500, PARAMETERS - 1]) {
       const sum = [1, 2, 3, 4].reduce((total, seed) => total + Math.sin(i + seed), 0)
       expect(merged.readFloatLE(4 * i)).toBeCloseTo(sum / 2, 5)
@@ -262,7 +268,7 @@ describe('upload that reuses the file of a merged update', () => {
 })
 
 describe('upload validation', () => {
-  const broken = Buffer.from(someUpdate(1))
+  const broken = Buffer.from(sampleUpdate(1))
   broken.writeFloatLE(Number.NaN, 4 * 777)
   it.each([
     {
@@ -333,26 +339,26 @@ describe('upload validation', () => {
       status: 403,
       said: 'cannot send the update of b',
     },
-  ])('rejects an update $name', async ({ change, status, said }) => {
+  ])('rejects an update $name', async ({ change, status, said: detail }) => {
     const answer = await send(change)
     expect(answer.status).toBe(status)
-    expect(problem(answer).detail).toContain(said)
-    expect((await story.campaign()).current).toMatchObject({ received: 0 })
+    expect(parseProblem(answer).detail).toContain(detail)
+    expect((await scenario.campaign()).current).toMatchObject({ received: 0 })
   })
 
   it('rejects bytes that do not match the digest, and allows a retry', async () => {
     const path = updatePath(update.campaign, update.round, 'a')
     const headers = { ...uploadHeaders(update), 'content-length': String(BYTES) }
-    const answer = await http(story.endpoint, { method: 'PATCH', path, token, headers }, someUpdate(9))
+    const answer = await http(scenario.endpoint, { method: 'PATCH', path, token, headers }, sampleUpdate(9))
     expect(answer.status).toBe(422)
-    expect(problem(answer).detail).toContain(`expected ${sha256(update.bytes)}`)
+    expect(parseProblem(answer).detail).toContain(`expected ${sha256(update.bytes)}`)
     expect((await send()).status).toBe(201)
   })
 
   it('rejects a request above the maximum chunk size', async () => {
     const path = updatePath(update.campaign, update.round, 'a')
     const headers = { ...uploadHeaders(update), 'content-length': String(MAXIMUM_CHUNK_BYTES + 1) }
-    const answer = http(story.endpoint, { method: 'PATCH', path, token, headers }, Buffer.alloc(0))
+    const answer = http(scenario.endpoint, { method: 'PATCH', path, token, headers }, Buffer.alloc(0))
     expect((await answer.catch(() => ({ status: 413 }))).status).toBe(413)
   })
 
@@ -360,37 +366,37 @@ describe('upload validation', () => {
     const path = updatePath(update.campaign, update.round, 'a')
     const headers = { ...uploadHeaders(update), 'transfer-encoding': 'chunked' }
     const body = Buffer.concat([update.bytes, floats(1)])
-    const answer = await http(story.endpoint, { method: 'PATCH', path, token, headers }, body)
+    const answer = await http(scenario.endpoint, { method: 'PATCH', path, token, headers }, body)
     expect(answer.status).toBe(413)
-    expect((await story.campaign()).current).toMatchObject({ received: 0 })
+    expect((await scenario.campaign()).current).toMatchObject({ received: 0 })
   })
 
   it('rejects an update with DiskFull when the volume is full', async () => {
-    const folder = join(story.test.directory, 'campaigns', CAMPAIGN, 'rounds/1/updates/a')
-    await mkdir(folder, { recursive: true })
-    await symlink('/dev/full', join(folder, `${sha256(update.bytes).slice(7)}.update`))
+    const dir = join(scenario.test.directory, 'campaigns', CAMPAIGN, 'rounds/1/updates/a')
+    await mkdir(dir, { recursive: true })
+    await symlink('/dev/full', join(dir, `${sha256(update.bytes).slice(7)}.update`))
     const answer = await send()
     expect(answer.status).toBe(507)
-    expect(problem(answer).title).toBe('DiskFull')
+    expect(parseProblem(answer).title).toBe('DiskFull')
   })
 
   it('rejects an update after its round has closed, and deletes its file', async () => {
     const { round } = campaignPlan()
     if (!round) throw new Error('unreachable')
     await send()
-    await story.applyCampaign({ round: { ...round, attempt: 2, minimumUpdates: 1, deadlineSeconds: 1 } })
-    await story.phase(RoundState_Phase.EVALUATING)
+    await scenario.applyCampaign({ round: { ...round, attempt: 2, minimumUpdates: 1, deadlineSeconds: 1 } })
+    await scenario.waitForPhase(RoundState_Phase.EVALUATING)
     const late = { ...update, participant: 'b' }
     // Simulate a file left by a request that finished after the merge had cleaned up.
-    const updates = join(story.test.directory, 'campaigns', CAMPAIGN, 'rounds/1/updates')
+    const updates = join(scenario.test.directory, 'campaigns', CAMPAIGN, 'rounds/1/updates')
     await until(async () => (await readdir(join(updates, 'a'))).join() === 'update.json')
-    const folder = join(updates, 'b')
-    await mkdir(folder, { recursive: true })
-    await appendFile(join(folder, `${sha256(update.bytes).slice(7)}.update`), update.bytes)
-    const answer = await patch(story.endpoint, late, { token: podToken('b') })
+    const dir = join(updates, 'b')
+    await mkdir(dir, { recursive: true })
+    await appendFile(join(dir, `${sha256(update.bytes).slice(7)}.update`), update.bytes)
+    const answer = await patch(scenario.endpoint, late, { token: podToken('b') })
     expect(answer.status).toBe(410)
-    expect(problem(answer).title).toBe('RoundClosed')
-    expect(await readdir(folder)).toEqual([])
+    expect(parseProblem(answer).title).toBe('RoundClosed')
+    expect(await readdir(dir)).toEqual([])
     expect((await send()).status).toBe(201)
   })
 })
@@ -428,12 +434,12 @@ describe('stalled upload', () => {
     expect((await head()).headers[UPLOAD_HEADERS.complete]).toBeUndefined()
     hanging.write(update.bytes.subarray(BYTES - 1))
     await answered
-    expect((await send({ bytes: someUpdate(2) })).status).toBe(201)
+    expect((await send({ bytes: sampleUpdate(2) })).status).toBe(201)
     hanging.destroy()
   })
 
   it('is closed after the idle timeout', async () => {
-    await beginImpatient()
+    await useShortTimeout()
     const hanging = await stalledUpload(10_000)
     await new Promise<void>((resolve) => hanging.once('close', () => resolve()))
     expect((await head()).headers).toMatchObject({ [UPLOAD_HEADERS.offset]: '10000' })
@@ -441,7 +447,7 @@ describe('stalled upload', () => {
 })
 
 describe('connection that never completes a request', () => {
-  beforeEach(beginImpatient)
+  beforeEach(useShortTimeout)
 
   it.each([
     { name: 'nothing', sent: '' },
@@ -461,7 +467,7 @@ describe('blob download', () => {
     { name: 'in full if the range is unsupported', range: 'bytes=0-5', status: 200, want: [0, BYTES] },
   ])('is served $name', async ({ range, status, want }) => {
     const path = blobPath(update.parameters)
-    const answer = await http(story.endpoint, { path, token, headers: range ? { range } : {} })
+    const answer = await http(scenario.endpoint, { path, token, headers: range ? { range } : {} })
     expect(answer.status).toBe(status)
     expect(answer.headers['etag']).toBe(`"${update.parameters}"`)
     expect(answer.body.byteLength).toBe((want[1] ?? 0) - (want[0] ?? 0))
@@ -470,7 +476,7 @@ describe('blob download', () => {
   it('is throttled to the requested transfer limit', async () => {
     const waitMs = vi.spyOn(Pacer.prototype, 'waitMs').mockReturnValue(0)
     const headers = { [TRANSFER_LIMIT_HEADER]: String(BYTES) }
-    const answer = await http(story.endpoint, { path: blobPath(update.parameters), token, headers })
+    const answer = await http(scenario.endpoint, { path: blobPath(update.parameters), token, headers })
     expect([answer.status, answer.body.byteLength]).toEqual([200, BYTES])
     expect(waitMs.mock.calls.map(([bytes]) => bytes)).toEqual(Array(8).fill(BYTES / 8))
     waitMs.mockRestore()
@@ -478,7 +484,7 @@ describe('blob download', () => {
 
   it.each(['fast', '1000'])('rejects the invalid transfer limit %s', async (limit) => {
     const headers = { [TRANSFER_LIMIT_HEADER]: limit }
-    const answer = await http(story.endpoint, { path: blobPath(update.parameters), token, headers })
+    const answer = await http(scenario.endpoint, { path: blobPath(update.parameters), token, headers })
     expect([answer.status, JSON.parse(answer.body.toString())]).toMatchObject([
       400,
       { title: 'InvalidTransferLimit', detail: expect.stringContaining(limit) as string },
@@ -487,7 +493,7 @@ describe('blob download', () => {
 
   it('rejects a range beyond the end of the blob', async () => {
     const path = blobPath(update.parameters)
-    const answer = await http(story.endpoint, { path, token, headers: { range: `bytes=${BYTES}-` } })
+    const answer = await http(scenario.endpoint, { path, token, headers: { range: `bytes=${BYTES}-` } })
     expect([answer.status, answer.headers['content-range']]).toEqual([416, `bytes */${BYTES}`])
   })
 })

@@ -96,7 +96,7 @@ export interface KubeClient {
   delete(type: ResourceType<KubeObject>, ref: ObjectRef, options?: DeleteOptions): Promise<boolean>
   watch<T extends KubeObject>(type: ResourceType<T>, options: WatchOptions): Promise<WatchStream<T>>
   /** Fetches the issuer and public keys of service account tokens (OpenID Connect discovery). */
-  tokenIssuer(): Promise<TokenIssuer>
+  getTokenIssuer(): Promise<TokenIssuer>
   reviewToken(token: string, audiences: string[]): Promise<TokenReviewStatus>
   /** Returns a client that rejects new writes and aborts running ones once the guard is lost. */
   guardedBy(guard: WriteGuard): KubeClient

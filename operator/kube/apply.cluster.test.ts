@@ -164,15 +164,15 @@ describe('idempotent writes', () => {
 
   it('writes a status only if it changed, and removes omitted fields', async () => {
     let observed = await cluster.direct.create(things, aThing(1))
-    const say = async (status: NonNullable<Thing['status']>): Promise<'written' | 'unchanged'> => {
+    const writeStatus = async (status: NonNullable<Thing['status']>): Promise<'written' | 'unchanged'> => {
       const before = observed
       observed = await ensureStatus(cluster.client, things, observed, status)
       return observed === before ? 'unchanged' : 'written'
     }
     const conditions = [{ type: 'Ready', status: 'True' }]
-    expect(await say({ phase: 'Training', conditions })).toBe('written')
-    expect(await say({ conditions, phase: 'Training' })).toBe('unchanged')
-    expect(await say({ conditions })).toBe('written')
+    expect(await writeStatus({ phase: 'Training', conditions })).toBe('written')
+    expect(await writeStatus({ conditions, phase: 'Training' })).toBe('unchanged')
+    expect(await writeStatus({ conditions })).toBe('written')
     expect((await thing())?.status).toEqual({ conditions })
     expect((await thing())?.spec).toEqual({ size: 1 })
     expect(cluster.proxy.writes()).toHaveLength(2)
@@ -206,16 +206,16 @@ describe('idempotent writes', () => {
     expect(await addFinalizer(cluster.client, things, added, FINALIZER)).toBe(added)
     expect((await thing())?.metadata.finalizers).toEqual(['a.dev/theirs', FINALIZER])
     await cluster.direct.delete(things, { namespace, name: 'thing' })
-    const dying = await thing()
-    expect(dying?.metadata.deletionTimestamp).toBeDefined()
-    expect(await removeFinalizer(cluster.client, things, dying!, FINALIZER)).toBe('updated')
+    const deleting = await thing()
+    expect(deleting?.metadata.deletionTimestamp).toBeDefined()
+    expect(await removeFinalizer(cluster.client, things, deleting!, FINALIZER)).toBe('updated')
     expect(await removeFinalizer(cluster.client, things, (await thing())!, FINALIZER)).toBe('unchanged')
     await expect(addFinalizer(cluster.client, things, (await thing())!, FINALIZER)).rejects.toThrow(
       /being deleted/,
     )
     expect(await removeFinalizer(cluster.client, things, (await thing())!, 'a.dev/theirs')).toBe('updated')
     expect(await thing()).toBeUndefined()
-    expect(await removeFinalizer(cluster.client, things, dying!, FINALIZER)).toBe('unchanged')
+    expect(await removeFinalizer(cluster.client, things, deleting!, FINALIZER)).toBe('unchanged')
   })
 
   it('does not overwrite a finalizer that was added concurrently', async () => {

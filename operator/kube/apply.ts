@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto'
 import type { KubeClient } from './api.ts'
-import { canonicalJson, equalValues, firstDifference } from './compare.ts'
+import { canonicalJson, equalValues, findDifference } from './compare.ts'
 import { ApiError } from './errors.ts'
 import type { Applied, KubeObject, ResourceType } from './types.ts'
 
@@ -12,7 +12,7 @@ export const APPLIED_ANNOTATION = 'tributary.dev/applied'
 
 export type Outcome = 'created' | 'updated' | 'unchanged'
 
-export interface Wish<T extends KubeObject> {
+export interface EnsureOptions<T extends KubeObject> {
   desired: Applied<T>
   observed: T | undefined
   /** Use `digest` if a cache trimmed `observed`. It detects changes to `desired`, but not drift. */
@@ -23,18 +23,18 @@ export interface Wish<T extends KubeObject> {
 export async function ensureObject<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
-  { desired, observed, compare = 'fields' }: Wish<T>,
+  { desired, observed, compare = 'fields' }: EnsureOptions<T>,
 ): Promise<Outcome> {
-  const marked = withDigest(desired)
-  if (observed && isAsWanted(marked, observed, compare)) return 'unchanged'
-  await client.apply(type, marked)
+  const annotated = withDigest(desired)
+  if (observed && isUpToDate(annotated, observed, compare)) return 'unchanged'
+  await client.apply(type, annotated)
   return observed ? 'updated' : 'created'
 }
 
-function isAsWanted(marked: KubeObject, observed: KubeObject, compare: 'fields' | 'digest'): boolean {
-  const wanted = marked.metadata.annotations?.[APPLIED_ANNOTATION]
-  if (observed.metadata.annotations?.[APPLIED_ANNOTATION] !== wanted) return false
-  return compare === 'digest' || firstDifference(marked, observed) === undefined
+function isUpToDate(annotated: KubeObject, observed: KubeObject, compare: 'fields' | 'digest'): boolean {
+  const expected = annotated.metadata.annotations?.[APPLIED_ANNOTATION]
+  if (observed.metadata.annotations?.[APPLIED_ANNOTATION] !== expected) return false
+  return compare === 'digest' || findDifference(annotated, observed) === undefined
 }
 
 function withDigest<T extends KubeObject>(desired: Applied<T>): Applied<T> {
@@ -74,8 +74,8 @@ export async function ensureStatus<T extends WithStatus>(
   if (equalValues(status, observed.status ?? {})) return observed
   const { name, namespace, uid, resourceVersion } = observed.metadata
   const metadata = { name, namespace, uid, resourceVersion }
-  const wanted = { apiVersion: type.apiVersion, kind: type.kind, metadata, status } as unknown as Applied<T>
-  return client.applyStatus(type, wanted)
+  const expected = { apiVersion: type.apiVersion, kind: type.kind, metadata, status } as unknown as Applied<T>
+  return client.applyStatus(type, expected)
 }
 
 /** Adds the finalizer if it is missing, and returns the resulting object. Throws if the object is being deleted. */

@@ -8,7 +8,7 @@ const anObject = (name: string, version = '1', uid = `uid-${name}`): KubeObject 
   kind: 'ConfigMap',
   metadata: { name, namespace: 'n', uid, resourceVersion: version },
 })
-const whole = (object: KubeObject): KubeObject => object
+const identity = (object: KubeObject): KubeObject => object
 
 function aCache(...objects: KubeObject[]): {
   cache: Cache<KubeObject>
@@ -17,7 +17,7 @@ function aCache(...objects: KubeObject[]): {
 } {
   const errors: unknown[] = []
   const cache = new Cache<KubeObject>((error) => errors.push(error))
-  for (const object of objects) cache.receive({ type: 'applied', object }, whole)
+  for (const object of objects) cache.receive({ type: 'applied', object }, identity)
   const changes: string[] = []
   cache.subscribe((change: Change<KubeObject>) => {
     changes.push(
@@ -28,9 +28,9 @@ function aCache(...objects: KubeObject[]): {
 }
 
 function relist(cache: Cache<KubeObject>, ...objects: KubeObject[]): void {
-  cache.receive({ type: 'restarted' }, whole)
-  cache.receive({ type: 'page', objects }, whole)
-  cache.receive({ type: 'listed' }, whole)
+  cache.receive({ type: 'restarted' }, identity)
+  cache.receive({ type: 'page', objects }, identity)
+  cache.receive({ type: 'listed' }, identity)
 }
 
 describe('Cache', () => {
@@ -43,33 +43,33 @@ describe('Cache', () => {
 
   it('notifies subscribers of additions, modifications and deletions', () => {
     const { cache, changes } = aCache()
-    cache.receive({ type: 'applied', object: anObject('a') }, whole)
-    cache.receive({ type: 'applied', object: anObject('a', '2') }, whole)
-    cache.receive({ type: 'deleted', object: anObject('a', '3') }, whole)
+    cache.receive({ type: 'applied', object: anObject('a') }, identity)
+    cache.receive({ type: 'applied', object: anObject('a', '2') }, identity)
+    cache.receive({ type: 'deleted', object: anObject('a', '3') }, identity)
     expect(changes).toEqual(['added n/a uid-a@1', 'modified n/a uid-a@2', 'deleted n/a uid-a@2'])
     expect(cache.size).toBe(0)
   })
 
   it('does not notify subscribers of duplicate events', () => {
     const { cache, changes } = aCache(anObject('a'))
-    cache.receive({ type: 'applied', object: anObject('a') }, whole)
+    cache.receive({ type: 'applied', object: anObject('a') }, identity)
     relist(cache, anObject('a'))
     expect(changes).toEqual([])
   })
 
   it('reports objects missing from a relist as deleted only when the list is complete', () => {
     const { cache, changes } = aCache(anObject('a'), anObject('b'))
-    cache.receive({ type: 'restarted' }, whole)
-    cache.receive({ type: 'page', objects: [anObject('b')] }, whole)
+    cache.receive({ type: 'restarted' }, identity)
+    cache.receive({ type: 'page', objects: [anObject('b')] }, identity)
     expect(changes).toEqual([])
-    cache.receive({ type: 'listed' }, whole)
+    cache.receive({ type: 'listed' }, identity)
     expect(changes).toEqual(['deleted n/a uid-a@1'])
   })
 
   it('discards the progress of an abandoned list', () => {
     const { cache, changes } = aCache(anObject('a'))
-    cache.receive({ type: 'restarted' }, whole)
-    cache.receive({ type: 'page', objects: [anObject('a')] }, whole)
+    cache.receive({ type: 'restarted' }, identity)
+    cache.receive({ type: 'page', objects: [anObject('a')] }, identity)
     relist(cache)
     expect(changes).toEqual(['deleted n/a uid-a@1'])
   })
@@ -82,7 +82,7 @@ describe('Cache', () => {
 
   it('ignores a late deletion event for an earlier object with the same name', () => {
     const { cache, changes } = aCache(anObject('a', '5', 'uid-second'))
-    cache.receive({ type: 'deleted', object: anObject('a', '2') }, whole)
+    cache.receive({ type: 'deleted', object: anObject('a', '2') }, identity)
     expect(changes).toEqual([])
     expect(cache.size).toBe(1)
   })
@@ -97,8 +97,8 @@ describe('Cache', () => {
 
   it('does not pass the cached object to the transform if the UID differs', () => {
     const { cache, changes } = aCache(anObject('a'))
-    const keep = (object: KubeObject, known?: KubeObject): KubeObject => known ?? object
-    cache.receive({ type: 'applied', object: anObject('a', '2', 'uid-second') }, keep)
+    const transform = (object: KubeObject, known?: KubeObject): KubeObject => known ?? object
+    cache.receive({ type: 'applied', object: anObject('a', '2', 'uid-second') }, transform)
     expect(changes).toEqual(['deleted n/a uid-a@1', 'added n/a uid-second@2'])
   })
 
@@ -107,9 +107,9 @@ describe('Cache', () => {
     const before = cache.list()
     relist(cache, anObject('a'))
     expect(cache.list()).toBe(before)
-    cache.receive({ type: 'applied', object: anObject('b') }, whole)
+    cache.receive({ type: 'applied', object: anObject('b') }, identity)
     expect(cache.list()).toHaveLength(2)
-    cache.receive({ type: 'deleted', object: anObject('a') }, whole)
+    cache.receive({ type: 'deleted', object: anObject('a') }, identity)
     expect(cache.list()).toEqual([anObject('b')])
   })
 
@@ -125,12 +125,12 @@ describe('Cache', () => {
     failing.subscribe(() => {
       throw new Error('broken')
     })
-    const heard: string[] = []
-    const leave = failing.subscribe(({ key }) => heard.push(key))
-    failing.receive({ type: 'applied', object: anObject('a') }, whole)
-    leave()
-    failing.receive({ type: 'applied', object: anObject('b') }, whole)
-    expect(heard).toEqual(['n/a'])
+    const received: string[] = []
+    const unsubscribe = failing.subscribe(({ key }) => received.push(key))
+    failing.receive({ type: 'applied', object: anObject('a') }, identity)
+    unsubscribe()
+    failing.receive({ type: 'applied', object: anObject('b') }, identity)
+    expect(received).toEqual(['n/a'])
     expect(errors).toHaveLength(2)
     expect([cache.size, changes]).toEqual([0, []])
   })

@@ -3,7 +3,7 @@
 // recreated under the same name is reported as a deletion followed by an addition.
 // Subscribers run synchronously and should only enqueue work. An exception in one does not affect the others.
 
-import { keyOf } from './types.ts'
+import { toKey } from './types.ts'
 import type { Key, KubeObject, ObjectRef } from './types.ts'
 import type { WatchOutput } from './watch.ts'
 
@@ -30,7 +30,7 @@ export interface ReadonlyCache<T extends KubeObject> {
  * Converts a received object to its cached form. Return undefined to exclude it, or the cached object to signal that
  * nothing changed.
  */
-export type Keep<T> = (object: T, known: T | undefined) => T | undefined
+export type Transform<T> = (object: T, cached: T | undefined) => T | undefined
 
 export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
   readonly #objects = new Map<Key, T>()
@@ -55,7 +55,7 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
   }
 
   get(ref: ObjectRef | Key): T | undefined {
-    return this.#objects.get(typeof ref === 'string' ? ref : keyOf(ref))
+    return this.#objects.get(typeof ref === 'string' ? ref : toKey(ref))
   }
 
   values(): IterableIterator<T> {
@@ -89,22 +89,22 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
     })
   }
 
-  receive(output: WatchOutput<T>, keep: Keep<T>): void {
+  receive(output: WatchOutput<T>, transform: Transform<T>): void {
     switch (output.type) {
       case 'restarted':
         this.#seen = new Set()
         return
       case 'page':
         for (const object of output.objects) {
-          this.#seen.add(keyOf(object.metadata))
-          this.#put(object, keep)
+          this.#seen.add(toKey(object.metadata))
+          this.#put(object, transform)
         }
         return
       case 'listed':
         this.#dropUnseen()
         return
       case 'applied':
-        this.#put(output.object, keep)
+        this.#put(output.object, transform)
         return
       case 'deleted':
         this.#remove(output.object)
@@ -112,24 +112,26 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
     }
   }
 
-  #put(arrived: T, keep: Keep<T>): void {
-    const key = keyOf(arrived.metadata)
+  #put(received: T, transform: Transform<T>): void {
+    const key = toKey(received.metadata)
     const previous = this.#objects.get(key)
-    const known = previous?.metadata.uid === arrived.metadata.uid ? previous : undefined
-    const object = keep(arrived, known)
-    if (previous && (!object || !known)) this.#drop(key, previous)
-    if (!object || object === known) return
-    if (known && known.metadata.resourceVersion === arrived.metadata.resourceVersion) return
+    const cached = previous?.metadata.uid === received.metadata.uid ? previous : undefined
+    const object = transform(received, cached)
+    if (previous && (!object || !cached)) this.#drop(key, previous)
+    if (!object || object === cached) return
+    if (cached && cached.metadata.resourceVersion === received.metadata.resourceVersion) return
     this.#objects.set(key, object)
     this.#list = undefined
-    this.#tell(known ? { type: 'modified', key, object, previous: known } : { type: 'added', key, object })
+    this.#notify(
+      cached ? { type: 'modified', key, object, previous: cached } : { type: 'added', key, object },
+    )
   }
 
   #remove(object: T): void {
-    const key = keyOf(object.metadata)
-    const known = this.#objects.get(key)
+    const key = toKey(object.metadata)
+    const cached = this.#objects.get(key)
     // A late deletion event must not remove a newer object with the same name.
-    if (known && known.metadata.uid === object.metadata.uid) this.#drop(key, known)
+    if (cached && cached.metadata.uid === object.metadata.uid) this.#drop(key, cached)
   }
 
   #dropUnseen(): void {
@@ -144,10 +146,10 @@ export class Cache<T extends KubeObject> implements ReadonlyCache<T> {
   #drop(key: Key, object: T): void {
     this.#objects.delete(key)
     this.#list = undefined
-    this.#tell({ type: 'deleted', key, object })
+    this.#notify({ type: 'deleted', key, object })
   }
 
-  #tell(change: Change<T>): void {
+  #notify(change: Change<T>): void {
     for (const listener of this.#listeners) {
       try {
         listener(change)

@@ -32,7 +32,7 @@ describe('KubeClient against a real API server', () => {
     metadata: { name, namespace },
     data,
   })
-  const failure = async (promise: Promise<unknown>): Promise<ApiError> => {
+  const expectApiError = async (promise: Promise<unknown>): Promise<ApiError> => {
     const error: unknown = await promise.then(
       () => undefined,
       (reason: unknown) => reason,
@@ -55,7 +55,7 @@ describe('KubeClient against a real API server', () => {
   })
 
   it('fetches the issuer and public keys of service account tokens', async () => {
-    const { issuer, keySet } = await cluster.client.tokenIssuer()
+    const { issuer, keySet } = await cluster.client.getTokenIssuer()
     expect(issuer).toMatch(/^https:\/\//)
     expect(keySet.keys).toContainEqual(expect.objectContaining({ use: 'sig' }))
   })
@@ -75,8 +75,8 @@ describe('KubeClient against a real API server', () => {
       data: { x: 'theirs again' },
     })
     const mine = aMap('contested', { x: 'mine' })
-    const refused = await failure(cluster.client.apply(configMaps, mine, { force: false }))
-    expect(refused.isConflict).toBe(true)
+    const rejection = await expectApiError(cluster.client.apply(configMaps, mine, { force: false }))
+    expect(rejection.isConflict).toBe(true)
     expect((await cluster.client.apply(configMaps, mine)).data).toEqual({ x: 'mine' })
   })
 
@@ -96,10 +96,10 @@ describe('KubeClient against a real API server', () => {
     expect(seen?.status?.phase).toBe('Running')
     expect(seen?.spec?.containers[0]?.image).toBe('none')
     const other = { ...metadata, uid: '00000000-0000-0000-0000-000000000000' }
-    const refused = await failure(
+    const rejection = await expectApiError(
       cluster.client.applyStatus(pods, { apiVersion: 'v1', kind: 'Pod', metadata: other, status }),
     )
-    expect(refused).toMatchObject({ status: 409 })
+    expect(rejection).toMatchObject({ status: 409 })
   })
 
   it('does not delete a recreated object with the same name', async () => {
@@ -109,8 +109,8 @@ describe('KubeClient against a real API server', () => {
     expect(await cluster.client.delete(configMaps, first.metadata, { uid: first.metadata.uid })).toBe(false)
     expect((await cluster.client.get(configMaps, second.metadata))?.metadata.uid).toBe(second.metadata.uid)
     const stale = { uid: second.metadata.uid, resourceVersion: '1' }
-    const refused = await failure(cluster.client.delete(configMaps, second.metadata, stale))
-    expect(refused.isConflict).toBe(true)
+    const rejection = await expectApiError(cluster.client.delete(configMaps, second.metadata, stale))
+    expect(rejection.isConflict).toBe(true)
   })
 
   it('lists in pages and fills in the kind', async () => {
@@ -128,8 +128,8 @@ describe('KubeClient against a real API server', () => {
     expect(all.map(({ metadata }) => metadata.name)).toEqual(['a', 'b', 'c', 'd', 'e'])
   })
 
-  const kubectl = (...given: string[]): Promise<string> =>
-    run(toolPath('kubectl'), [`--kubeconfig=${cluster.server.kubeconfig}`, '-n', namespace, ...given])
+  const kubectl = (...args: string[]): Promise<string> =>
+    run(toolPath('kubectl'), [`--kubeconfig=${cluster.server.kubeconfig}`, '-n', namespace, ...args])
 
   it('reviews a token for one audience', async () => {
     await kubectl('create', 'serviceaccount', 'trainer')
@@ -153,7 +153,7 @@ describe('KubeClient against a real API server', () => {
     const [viaProxy] = cluster.proxy.kubeConfig.clusters
     kubeConfig.loadFromClusterAndUser(viaProxy!, { name: 'stranger', token })
     const client = createKubeClient(kubeConfig, { metrics: createHarness().metrics })
-    const error = await failure(client.list(configMaps, { namespace }))
+    const error = await expectApiError(client.list(configMaps, { namespace }))
     expect(error).toMatchObject({ status: 403, reason: 'Forbidden' })
     expect(error.message).toContain(`system:serviceaccount:${namespace}:stranger`)
     client.close()
@@ -176,15 +176,19 @@ describe('KubeClient against a real API server', () => {
   ] as const)('maps $name to an ApiError', async ({ fault, want }) => {
     cluster.proxy.add({ match: { method: 'GET' }, fault, times: 1 })
     const client = cluster.client.withTimeout(fault.kind === 'hang' ? 300 : 30_000)
-    const error = await failure(client.get(configMaps, { namespace, name: 'a' }))
+    const error = await expectApiError(client.get(configMaps, { namespace, name: 'a' }))
     expect(error).toMatchObject(want)
     expect(await cluster.client.listAll(configMaps, { namespace })).toBeInstanceOf(Array)
   })
 
   it('reports AlreadyExists when a create is retried after a lost response', async () => {
     cluster.proxy.add({ match: { method: 'POST' }, fault: { kind: 'dropResponse' }, times: 1 })
-    expect((await failure(cluster.client.create(configMaps, aMap('lost')))).reason).toBe('ConnectionFailed')
-    expect((await failure(cluster.client.create(configMaps, aMap('lost')))).reason).toBe('AlreadyExists')
+    expect((await expectApiError(cluster.client.create(configMaps, aMap('lost')))).reason).toBe(
+      'ConnectionFailed',
+    )
+    expect((await expectApiError(cluster.client.create(configMaps, aMap('lost')))).reason).toBe(
+      'AlreadyExists',
+    )
   })
 
   it('rejects a response that exceeds the size limit', async () => {
@@ -194,7 +198,7 @@ describe('KubeClient against a real API server', () => {
       metrics: createHarness().metrics,
       maxResponseBytes: 4000,
     })
-    const error = await failure(client.get(configMaps, { namespace, name: 'large' }))
+    const error = await expectApiError(client.get(configMaps, { namespace, name: 'large' }))
     expect(error.reason).toBe('ResponseTooLarge')
     client.close()
   })
@@ -207,11 +211,13 @@ describe('KubeClient against a real API server', () => {
     const guarded = cluster.client.guardedBy({ signal: leadership.signal, assertHeld })
     await guarded.create(configMaps, aMap('guarded'))
     cluster.proxy.add({ match: { method: 'DELETE' }, fault: { kind: 'hang' } })
-    const hanging = failure(guarded.delete(configMaps, { namespace, name: 'guarded' }))
+    const hanging = expectApiError(guarded.delete(configMaps, { namespace, name: 'guarded' }))
     leadership.abort(new ApiError({ status: 0, reason: 'NotLeader', message: 'lost' }))
     expect((await hanging).reason).toBe('NotLeader')
     const sentBefore = cluster.proxy.requests.length
-    expect((await failure(guarded.apply(configMaps, aMap('guarded', { x: '1' })))).reason).toBe('NotLeader')
+    expect((await expectApiError(guarded.apply(configMaps, aMap('guarded', { x: '1' })))).reason).toBe(
+      'NotLeader',
+    )
     expect(cluster.proxy.requests.length).toBe(sentBefore)
     expect(await guarded.get(configMaps, { namespace, name: 'guarded' })).toBeDefined()
   })
@@ -234,7 +240,7 @@ describe('KubeClient against a real API server', () => {
       () => guarded.delete(configMaps, ref),
       () => guarded.withTimeout(100).delete(configMaps, ref),
     ]
-    for (const write of writes) expect(await failure(write())).toBe(suspended)
+    for (const write of writes) expect(await expectApiError(write())).toBe(suspended)
     expect(cluster.proxy.requests.length).toBe(sentBefore)
   })
 

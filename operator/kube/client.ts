@@ -42,7 +42,7 @@ export interface KubeClientOptions {
 
 export function createKubeClient(kubeConfig: KubeConfig, options: KubeClientOptions): KubeClient {
   const transport = createTransport(kubeConfig, options.userAgent ?? FIELD_MANAGER)
-  return clientOver({
+  return buildClient({
     transport,
     metrics: options.metrics,
     timeoutMs: options.timeoutMs ?? 30_000,
@@ -60,28 +60,28 @@ interface Context {
 
 type Request = Omit<TransportRequest, 'timeoutMs'>
 
-function clientOver(context: Context): KubeClient {
+function buildClient(context: Context): KubeClient {
   return {
-    ...readsOf(context),
-    ...writesOf(context),
-    guardedBy: (guard) => clientOver({ ...context, guard }),
-    withTimeout: (timeoutMs) => clientOver({ ...context, timeoutMs }),
+    ...createReadMethods(context),
+    ...createWriteMethods(context),
+    guardedBy: (guard) => buildClient({ ...context, guard }),
+    withTimeout: (timeoutMs) => buildClient({ ...context, timeoutMs }),
     close: () => {
       context.transport.close()
     },
   }
 }
 
-function readsOf(
+function createReadMethods(
   context: Context,
-): Pick<KubeClient, 'get' | 'list' | 'listAll' | 'watch' | 'tokenIssuer' | 'reviewToken'> {
+): Pick<KubeClient, 'get' | 'list' | 'listAll' | 'watch' | 'getTokenIssuer' | 'reviewToken'> {
   return {
     get: (type, ref) =>
       absentAsUndefined(read(context, type, { method: 'GET', path: objectPath(type, ref) })),
     list: (type, options) => listPage(context, type, options ?? {}),
     listAll: (type, options) => listAll(context, type, options ?? {}),
     watch: (type, options) =>
-      counted(context, 'watch', type.plural, async () => {
+      withMetrics(context, 'watch', type.plural, async () => {
         const { namespace, labelSelector, fieldSelector, resourceVersion, serverTimeoutSeconds } = options
         const path = withQuery(collectionPath(type, namespace), {
           watch: true,
@@ -94,12 +94,12 @@ function readsOf(
         const request = { method: 'GET', path, timeoutMs: context.timeoutMs, signal: options.signal }
         return openWatch(await context.transport.stream(request), options)
       }),
-    tokenIssuer: () => tokenIssuer(context),
+    getTokenIssuer: () => getTokenIssuer(context),
     reviewToken: (token, audiences) => reviewToken(context, token, audiences),
   }
 }
 
-function writesOf(
+function createWriteMethods(
   context: Context,
 ): Pick<KubeClient, 'create' | 'replace' | 'apply' | 'applyStatus' | 'mergePatch' | 'delete'> {
   return {
@@ -142,12 +142,12 @@ async function apply<T extends KubeObject>(
   try {
     return await write(context, verb, type, request)
   } catch (error) {
-    throw error instanceof ApiError && isForeignUid(error) ? asConflict(error) : error
+    throw error instanceof ApiError && isApplyUidMismatch(error) ? asConflict(error) : error
   }
 }
 
 /** The server answers 422 if an applied UID differs from the object's. We treat that as a failed precondition. */
-function isForeignUid({ status, message }: ApiError): boolean {
+function isApplyUidMismatch({ status, message }: ApiError): boolean {
   return status === 422 && message.includes('metadata.uid: Invalid value')
 }
 
@@ -167,11 +167,11 @@ async function listPage<T extends KubeObject>(
     labelSelector,
     fieldSelector,
   })
-  const body = await counted(context, 'list', type.plural, () =>
-    receive(context, { method: 'GET', path, signal }),
+  const body = await withMetrics(context, 'list', type.plural, () =>
+    requestJson(context, { method: 'GET', path, signal }),
   )
   const list = body as { items?: T[] | null; metadata?: { resourceVersion?: string; continue?: string } }
-  if (!list.metadata?.resourceVersion) throw malformed(`list of ${type.plural} has no resourceVersion`)
+  if (!list.metadata?.resourceVersion) throw malformedError(`list of ${type.plural} has no resourceVersion`)
   const page: ListPage<T> = {
     // The server omits apiVersion and kind from the list items of built-in resources.
     items: (list.items ?? []).map((item) => ({ ...item, apiVersion: type.apiVersion, kind: type.kind })),
@@ -214,13 +214,13 @@ async function deleteObject(
     await write(context, 'delete', type, { method: 'DELETE', path: objectPath(type, ref), body: json(value) })
     return true
   } catch (error) {
-    if (error instanceof ApiError && (error.isNotFound || isOtherUid(error))) return false
+    if (error instanceof ApiError && (error.isNotFound || isDeleteUidMismatch(error))) return false
     throw error
   }
 }
 
 /** The name now belongs to a different object, so the one to delete is already gone. */
-function isOtherUid(error: ApiError): boolean {
+function isDeleteUidMismatch(error: ApiError): boolean {
   return error.isConflict && /\bUID in (the )?precondition\b/.test(error.message)
 }
 
@@ -228,22 +228,22 @@ async function reviewToken(context: Context, token: string, audiences: string[])
   const apiVersion = 'authentication.k8s.io/v1'
   const review = { apiVersion, kind: 'TokenReview', spec: { token, audiences } }
   const request = { method: 'POST', path: `/apis/${apiVersion}/tokenreviews`, body: json(review) }
-  const body = await counted(context, 'create', 'tokenreviews', () => receive(context, request))
+  const body = await withMetrics(context, 'create', 'tokenreviews', () => requestJson(context, request))
   return (body as { status?: TokenReviewStatus }).status ?? {}
 }
 
-async function tokenIssuer(context: Context): Promise<TokenIssuer> {
-  const ask = (path: string): Promise<unknown> =>
-    counted(context, 'get', 'openid', () => receive(context, { method: 'GET', path }))
-  const { issuer } = (await ask('/.well-known/openid-configuration')) as { issuer?: unknown }
-  const { keys } = (await ask('/openid/v1/jwks')) as { keys?: unknown }
+async function getTokenIssuer(context: Context): Promise<TokenIssuer> {
+  const fetchJson = (path: string): Promise<unknown> =>
+    withMetrics(context, 'get', 'openid', () => requestJson(context, { method: 'GET', path }))
+  const { issuer } = (await fetchJson('/.well-known/openid-configuration')) as { issuer?: unknown }
+  const { keys } = (await fetchJson('/openid/v1/jwks')) as { keys?: unknown }
   if (typeof issuer !== 'string' || !Array.isArray(keys))
-    throw malformed('OpenID discovery response has no issuer or no keys')
+    throw malformedError('OpenID discovery response has no issuer or no keys')
   return { issuer, keySet: { keys } }
 }
 
 function read<T extends KubeObject>(context: Context, type: ResourceType<T>, request: Request): Promise<T> {
-  return counted(context, 'get', type.plural, () => receive(context, request)) as Promise<T>
+  return withMetrics(context, 'get', type.plural, () => requestJson(context, request)) as Promise<T>
 }
 
 /** Writes only while the guard is held, and aborts the request if the guard is lost. */
@@ -255,14 +255,14 @@ async function write<T extends KubeObject>(
 ): Promise<T> {
   context.guard?.assertHeld()
   const guarded = { ...request, signal: context.guard?.signal }
-  return (await counted(context, verb, type.plural, () => receive(context, guarded))) as T
+  return (await withMetrics(context, verb, type.plural, () => requestJson(context, guarded))) as T
 }
 
-function receive(context: Context, request: Request): Promise<unknown> {
+function requestJson(context: Context, request: Request): Promise<unknown> {
   return context.transport.json({ ...request, timeoutMs: context.timeoutMs }, context.maxResponseBytes)
 }
 
-async function counted<T>(
+async function withMetrics<T>(
   context: Context,
   verb: string,
   resource: string,
@@ -288,6 +288,6 @@ async function absentAsUndefined<T>(reading: Promise<T>): Promise<T | undefined>
   }
 }
 
-function malformed(message: string): ApiError {
+function malformedError(message: string): ApiError {
   return new ApiError({ status: 0, reason: 'MalformedResponse', message })
 }

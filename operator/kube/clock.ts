@@ -10,14 +10,14 @@ export interface Clock {
   after(delayMs: number, callback: () => void): () => void
 }
 
-const LONGEST_TIMER_MS = 2 ** 31 - 1
+const MAX_TIMER_MS = 2 ** 31 - 1
 
 export function createClock(sources: { now: () => number; monotonic: () => number }): Clock {
   return {
     now: sources.now,
     monotonic: sources.monotonic,
     after(delayMs, callback) {
-      const timer = setTimeout(callback, Math.min(Math.max(delayMs, 0), LONGEST_TIMER_MS))
+      const timer = setTimeout(callback, Math.min(Math.max(delayMs, 0), MAX_TIMER_MS))
       return () => {
         clearTimeout(timer)
       }

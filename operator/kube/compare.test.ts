@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { canonicalJson, equalValues, firstDifference } from './compare.ts'
+import { canonicalJson, equalValues, findDifference } from './compare.ts'
 import { parseQuantity } from '#crds/quantity.ts'
 
 describe('canonical JSON', () => {
@@ -69,7 +69,7 @@ describe('findDifference', () => {
     { name: 'finds a value of a different type', wanted: { a: [1] }, observed: { a: { 0: 1 } }, want: 'a' },
   ]
   it.each(cases)('$name', ({ wanted, observed, want }) => {
-    expect(firstDifference(wanted, observed)).toBe(want)
+    expect(findDifference(wanted, observed)).toBe(want)
   })
 })
 

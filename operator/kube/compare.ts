@@ -4,10 +4,10 @@ import { parseQuantity } from '#crds/quantity.ts'
 
 /** JSON with sorted keys and without undefined, so that equal values give equal text. */
 export function canonicalJson(value: unknown): string {
-  return JSON.stringify(value, (_key, part: unknown) => (isRecord(part) ? sorted(part) : part))
+  return JSON.stringify(value, (_key, part: unknown) => (isRecord(part) ? sortKeys(part) : part))
 }
 
-function sorted(record: Record<string, unknown>): Record<string, unknown> {
+function sortKeys(record: Record<string, unknown>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(record).sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
@@ -20,36 +20,36 @@ export function equalValues(a: unknown, b: unknown): boolean {
  * Returns the path of the first desired field that differs, or undefined. Ignores extra fields and extra items in keyed
  * lists, which the server or other managers may add. Quantities are compared by value.
  */
-export function firstDifference(wanted: unknown, observed: unknown, path = ''): string | undefined {
-  if (wanted === undefined) return undefined
-  if (Array.isArray(wanted)) return listDifference(wanted, observed, path)
-  if (isRecord(wanted)) return recordDifference(wanted, observed, path)
-  return isSameScalar(wanted, observed) ? undefined : path
+export function findDifference(desired: unknown, observed: unknown, path = ''): string | undefined {
+  if (desired === undefined) return undefined
+  if (Array.isArray(desired)) return findListDifference(desired, observed, path)
+  if (isRecord(desired)) return findRecordDifference(desired, observed, path)
+  return isSameScalar(desired, observed) ? undefined : path
 }
 
-function recordDifference(
-  wanted: Record<string, unknown>,
+function findRecordDifference(
+  desired: Record<string, unknown>,
   observed: unknown,
   path: string,
 ): string | undefined {
   // The server omits empty objects.
-  if (observed === undefined && Object.keys(wanted).length === 0) return undefined
+  if (observed === undefined && Object.keys(desired).length === 0) return undefined
   if (!isRecord(observed)) return path
-  for (const [field, value] of Object.entries(wanted)) {
-    const difference = firstDifference(value, observed[field], path === '' ? field : `${path}.${field}`)
+  for (const [field, value] of Object.entries(desired)) {
+    const difference = findDifference(value, observed[field], path === '' ? field : `${path}.${field}`)
     if (difference !== undefined) return difference
   }
   return undefined
 }
 
-function listDifference(wanted: unknown[], observed: unknown, path: string): string | undefined {
-  if (observed === undefined && wanted.length === 0) return undefined
+function findListDifference(desired: unknown[], observed: unknown, path: string): string | undefined {
+  if (observed === undefined && desired.length === 0) return undefined
   if (!Array.isArray(observed)) return path
-  const key = listKey(wanted)
-  if (!key && observed.length !== wanted.length) return path
-  for (const [index, item] of wanted.entries()) {
+  const key = findListKey(desired)
+  if (!key && observed.length !== desired.length) return path
+  for (const [index, item] of desired.entries()) {
     const counterpart: unknown = key ? findByKey(observed, key, item) : observed[index]
-    const difference = firstDifference(item, counterpart, `${path}[${String(index)}]`)
+    const difference = findDifference(item, counterpart, `${path}[${String(index)}]`)
     if (difference !== undefined) return difference
   }
   return undefined
@@ -58,20 +58,20 @@ function listDifference(wanted: unknown[], observed: unknown, path: string): str
 const LIST_KEYS = ['name', 'type', 'uid', 'mountPath', 'containerPort'] as const
 
 /** Returns the merge key of a list of named items. Other lists are compared by position. */
-function listKey(items: unknown[]): string | undefined {
+function findListKey(items: unknown[]): string | undefined {
   return LIST_KEYS.find((key) => items.length > 0 && items.every((item) => isRecord(item) && key in item))
 }
 
-function findByKey(items: unknown[], key: string, wanted: unknown): unknown {
-  const name = isRecord(wanted) ? wanted[key] : undefined
+function findByKey(items: unknown[], key: string, desired: unknown): unknown {
+  const name = isRecord(desired) ? desired[key] : undefined
   return items.find((item) => isRecord(item) && item[key] === name)
 }
 
-function isSameScalar(wanted: unknown, observed: unknown): boolean {
-  if (wanted === observed) return true
+function isSameScalar(desired: unknown, observed: unknown): boolean {
+  if (desired === observed) return true
   // The server often omits zero values.
-  if (observed === undefined) return wanted === '' || wanted === false || wanted === null || wanted === 0
-  const a = parseQuantity(wanted)
+  if (observed === undefined) return desired === '' || desired === false || desired === null || desired === 0
+  const a = parseQuantity(desired)
   return a !== undefined && a === parseQuantity(observed)
 }
 

@@ -7,11 +7,11 @@ export async function readConfigMap(
   name: string,
   key: string,
 ): Promise<Uint8Array | undefined> {
-  return bytesIn(await client.get(configMaps, { namespace, name }), key)
+  return getConfigMapBytes(await client.get(configMaps, { namespace, name }), key)
 }
 
 /** Returns a key's value from `binaryData` or `data`, or undefined if it is missing. */
-export function bytesIn(map: ConfigMap | undefined, key: string): Uint8Array | undefined {
+export function getConfigMapBytes(map: ConfigMap | undefined, key: string): Uint8Array | undefined {
   const binary = map?.binaryData?.[key]
   if (binary !== undefined) return Buffer.from(binary, 'base64')
   const text = map?.data?.[key]

@@ -115,23 +115,23 @@ describe('runController', () => {
   })
 
   it('reconciles several keys concurrently, but never the same key twice at once', async () => {
-    const flying: string[] = []
-    let most = 0
+    const inFlight: string[] = []
+    let peak = 0
     const { queue, clock } = run(
       async (key) => {
-        expect(flying).not.toContain(key)
-        flying.push(key)
-        most = Math.max(most, flying.length)
+        expect(inFlight).not.toContain(key)
+        inFlight.push(key)
+        peak = Math.max(peak, inFlight.length)
         queue.add(key === 'n/0' && clock.monotonic() < 1000 ? key : 'n/4')
         await new Promise<void>((resolve) => clock.after(100, resolve))
-        flying.splice(flying.indexOf(key), 1)
+        inFlight.splice(inFlight.indexOf(key), 1)
         return undefined
       },
       { concurrency: 3 },
     )
     for (let index = 0; index < 10; index += 1) queue.add(`n/${String(index)}`)
     await clock.advance(1_000)
-    expect(most).toBe(3)
+    expect(peak).toBe(3)
   })
 
   it('aborts a reconcile that times out', async () => {

@@ -29,11 +29,11 @@ export interface ControllerOptions {
 
 export interface Controller {
   /** Stops taking keys, waits up to `graceMs` (default 10 s) for running reconciles, then aborts them. */
-  stop(patienceMs?: number): Promise<void>
+  stop(graceMs?: number): Promise<void>
 }
 
 /** Prevents a busy loop if a reconciler always requests an immediate requeue. */
-const SHORTEST_REQUEUE_MS = 100
+const MIN_REQUEUE_MS = 100
 
 export function runController(options: ControllerOptions): Controller {
   const stopping = new AbortController()
@@ -46,50 +46,50 @@ export function runController(options: ControllerOptions): Controller {
   }
   const workers = Promise.all(Array.from({ length: options.concurrency ?? 1 }, worker))
   return {
-    stop: async (patienceMs = 10_000) => {
+    stop: async (graceMs = 10_000) => {
       queue.stop()
       const done = new AbortController()
       const finished = workers.then(() => {
         done.abort()
       })
-      await Promise.race([finished, sleep(clock, patienceMs, done.signal)])
+      await Promise.race([finished, sleep(clock, graceMs, done.signal)])
       stopping.abort(new Error(`controller ${name} stopped`))
       metrics.untrackQueue(name)
     },
   }
 }
 
-type Verdict = 'done' | 'requeue' | 'conflict' | 'error'
+type ResultLabel = 'done' | 'requeue' | 'conflict' | 'error'
 
 async function reconcileOne(options: ControllerOptions, key: Key, stopping: AbortSignal): Promise<void> {
   const { name, clock, metrics } = options
   const startedAt = clock.monotonic()
-  const limit = limitedSignal(options, key, stopping)
-  let verdict: Verdict
+  const limit = createTimeoutSignal(options, key, stopping)
+  let outcome: ResultLabel
   try {
     const result = await options.reconcile(key, limit.signal)
-    verdict = settle(options.queue, key, result?.requeueAfterMs)
+    outcome = handleSuccess(options.queue, key, result?.requeueAfterMs)
   } catch (error) {
-    verdict = afterError(options, key, error)
+    outcome = handleError(options, key, error)
   } finally {
     limit.end()
   }
-  metrics.reconciles.inc({ controller: name, result: verdict })
-  if (verdict === 'error') metrics.reconcileErrors.inc({ controller: name })
+  metrics.reconciles.inc({ controller: name, result: outcome })
+  if (outcome === 'error') metrics.reconcileErrors.inc({ controller: name })
   metrics.reconcileSeconds.observe({ controller: name }, (clock.monotonic() - startedAt) / 1000)
 }
 
-function settle(queue: WorkQueue, key: Key, requeueAfterMs: number | undefined): Verdict {
+function handleSuccess(queue: WorkQueue, key: Key, requeueAfterMs: number | undefined): ResultLabel {
   if (requeueAfterMs !== undefined && Number.isNaN(requeueAfterMs)) {
     throw new TypeError('requeueAfterMs: NaN, expected a number of milliseconds')
   }
   queue.done(key)
   if (requeueAfterMs === undefined) return 'done'
-  queue.addAfter(key, Math.max(SHORTEST_REQUEUE_MS, requeueAfterMs))
+  queue.addAfter(key, Math.max(MIN_REQUEUE_MS, requeueAfterMs))
   return 'requeue'
 }
 
-function afterError({ name, queue, log }: ControllerOptions, key: Key, error: unknown): Verdict {
+function handleError({ name, queue, log }: ControllerOptions, key: Key, error: unknown): ResultLabel {
   const atLeastMs = error instanceof ApiError ? error.retryAfterMs : undefined
   const retryInMs = Math.round(queue.fail(key, atLeastMs))
   const fields = { controller: name, key, retryInMs, err: error }
@@ -101,22 +101,22 @@ function afterError({ name, queue, log }: ControllerOptions, key: Key, error: un
   return 'error'
 }
 
-function limitedSignal(
+function createTimeoutSignal(
   { clock, log, name, timeoutMs = 120_000 }: ControllerOptions,
   key: Key,
   stopping: AbortSignal,
 ): { signal: AbortSignal; end: () => void } {
-  const own = new AbortController()
+  const aborter = new AbortController()
   const onStop = (): void => {
-    own.abort(stopping.reason)
+    aborter.abort(stopping.reason)
   }
   stopping.addEventListener('abort', onStop, { once: true })
   const cancel = clock.after(timeoutMs, () => {
     log.error({ controller: name, key, timeoutMs }, 'reconcile timed out')
-    own.abort(new Error(`reconcile of ${key} timed out after ${String(timeoutMs)} ms`))
+    aborter.abort(new Error(`reconcile of ${key} timed out after ${String(timeoutMs)} ms`))
   })
   return {
-    signal: own.signal,
+    signal: aborter.signal,
     end: () => {
       cancel()
       stopping.removeEventListener('abort', onStop)

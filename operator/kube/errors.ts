@@ -47,6 +47,6 @@ export function isConflict(error: unknown): boolean {
   return error instanceof ApiError && error.isConflict
 }
 
-export function messageOf(error: unknown): string {
+export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }

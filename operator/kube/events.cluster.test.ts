@@ -40,8 +40,8 @@ describe('EventRecorder', () => {
     return createEventRecorder({ client: cluster.client, ...who, clock, log, metrics, ...more })
   }
   /** A client with a short timeout, for requests that hang. */
-  const impatient = (): KubeClient => cluster.client.withTimeout(2_000)
-  const written = (): Promise<Event[]> => cluster.direct.listAll(events, { namespace })
+  const shortTimeoutClient = (): KubeClient => cluster.client.withTimeout(2_000)
+  const listEvents = (): Promise<Event[]> => cluster.direct.listAll(events, { namespace })
   const started = {
     type: 'Normal',
     reason: 'RoundStarted',
@@ -52,7 +52,7 @@ describe('EventRecorder', () => {
     const recorder = aRecorder()
     recorder.record(subject, started)
     await recorder.flush()
-    const [event] = await written()
+    const [event] = await listEvents()
     expect(event).toMatchObject({
       type: 'Normal',
       reason: 'RoundStarted',
@@ -72,7 +72,7 @@ describe('EventRecorder', () => {
     const afterRestart = aRecorder()
     afterRestart.record(subject, started)
     await afterRestart.flush()
-    const all = await written()
+    const all = await listEvents()
     expect(all.map(({ series }) => series?.count)).toEqual([6])
   })
 
@@ -97,12 +97,12 @@ describe('EventRecorder', () => {
   it('writes a repeated Event at most once per interval', async () => {
     const recorder = aRecorder({ seriesIntervalMs: 5_000 })
     recorder.record(subject, started)
-    await until('the first event', async () => (await written()).length === 1)
+    await until('the first event', async () => (await listEvents()).length === 1)
     for (let times = 0; times < 20; times += 1) {
       recorder.record(subject, started)
       if (times % 5 === 0) await settle()
     }
-    await until('the series', async () => (await written())[0]?.series?.count === 21)
+    await until('the series', async () => (await listEvents())[0]?.series?.count === 21)
     // The write is visible on the server before the proxy has seen its response.
     await recorder.flush()
     expect(cluster.proxy.writes().map(({ method }) => method)).toEqual(['POST', 'PATCH'])
@@ -117,14 +117,14 @@ describe('EventRecorder', () => {
     recorder.record(subject, started)
     recorder.record({ ...subject, metadata: { ...subject.metadata, uid } }, draft)
     await recorder.flush()
-    expect(await written()).toHaveLength(2)
+    expect(await listEvents()).toHaveLength(2)
   })
 
   it('truncates a long note at a character boundary', async () => {
     const recorder = aRecorder()
     recorder.record(subject, { ...started, note: 'ü'.repeat(2000) })
     await recorder.flush()
-    const [event] = await written()
+    const [event] = await listEvents()
     expect(event?.note).toBe(`${'ü'.repeat(510)}…`)
   })
 
@@ -147,13 +147,13 @@ describe('EventRecorder', () => {
 
   it('limits pending Events while the API server is unreachable', async () => {
     cluster.proxy.add({ match: { path: /events/ }, fault: { kind: 'hang' } })
-    const recorder = aRecorder({ maxPending: 3, client: impatient() })
+    const recorder = aRecorder({ maxPending: 3, client: shortTimeoutClient() })
     for (let index = 0; index < 10; index += 1) recorder.record(subject, { ...started, note: String(index) })
     await settle()
     expect(harness.lines.length).toBeGreaterThanOrEqual(6)
     cluster.proxy.clear()
     await recorder.flush()
-    expect((await written()).length).toBeLessThanOrEqual(3)
+    expect((await listEvents()).length).toBeLessThanOrEqual(3)
   })
 
   it.each([
@@ -163,14 +163,14 @@ describe('EventRecorder', () => {
     { name: 'a 429', fault: { kind: 'status', status: 429 } },
   ] as const)('writes an Event exactly once after $name', async ({ fault }) => {
     const rule = cluster.proxy.add({ match: { method: 'POST', path: /events/ }, fault, times: 1 })
-    const client = fault.kind === 'hang' ? impatient() : cluster.client
+    const client = fault.kind === 'hang' ? shortTimeoutClient() : cluster.client
     const recorder = aRecorder({ seriesIntervalMs: 50, client })
     recorder.record(subject, started)
     const attempts = (): number => cluster.proxy.requests.filter(({ method }) => method === 'POST').length
     await until('the second attempt', () => attempts() >= 2)
     expect(rule.hits).toBe(1)
     await recorder.flush()
-    const all = await written()
+    const all = await listEvents()
     expect(all.map(({ series }) => series)).toEqual([undefined])
     expect(harness.lines).toEqual([])
   })
@@ -182,6 +182,6 @@ describe('EventRecorder', () => {
     await recorder.flush()
     recorder.record(subject, started)
     await recorder.flush()
-    expect((await written())[0]?.series?.count).toBe(2)
+    expect((await listEvents())[0]?.series?.count).toBe(2)
   })
 })

@@ -6,8 +6,8 @@ import { SerialQueue } from '#federation/serial-queue.ts'
 import { createHash } from 'node:crypto'
 import type { KubeClient } from './api.ts'
 import type { Clock } from './clock.ts'
-import { ApiError, messageOf } from './errors.ts'
-import { microTime } from './lease-record.ts'
+import { ApiError, errorMessage } from './errors.ts'
+import { formatMicroTime } from './lease-record.ts'
 import type { KubeMetrics } from './metrics.ts'
 import { events } from './resources.ts'
 import type { Event } from './resources.ts'
@@ -52,7 +52,7 @@ export interface EventRecorderOptions {
 
 const MAX_NOTE_BYTES = 1024
 const MAX_REASON_LENGTH = 128
-const ATTEMPTS = 3
+const MAX_ATTEMPTS = 3
 const MAX_FAILURES = 10
 
 interface Occurrence {
@@ -72,7 +72,7 @@ class Recorder implements EventRecorder {
   readonly #options: EventRecorderOptions
   readonly #pending = new Map<string, Occurrence>()
   /** Timer cancel functions of Events in flight or just written. Repeats wait for the interval to end. */
-  readonly #resting = new Map<string, () => void>()
+  readonly #cooldowns = new Map<string, () => void>()
   readonly #maxPending: number
   readonly #writes = new SerialQueue()
   #flushing = false
@@ -84,7 +84,7 @@ class Recorder implements EventRecorder {
 
   record(regarding: EventSubject, draft: EventDraft): void {
     const options = this.#options
-    const event = eventOf(regarding, draft, options)
+    const event = buildEvent(regarding, draft, options)
     const key = `${event.metadata.namespace ?? ''}/${event.metadata.name}`
     const waiting = this.#pending.get(key)
     if (waiting) {
@@ -97,7 +97,7 @@ class Recorder implements EventRecorder {
       return
     }
     this.#pending.set(key, { event, count: 1, lastAtMs: options.clock.now(), failures: 0 })
-    if (!this.#resting.has(key)) this.#enqueue(key)
+    if (!this.#cooldowns.has(key)) this.#enqueue(key)
   }
 
   async flush(): Promise<void> {
@@ -105,8 +105,8 @@ class Recorder implements EventRecorder {
     for (const key of this.#pending.keys()) this.#enqueue(key)
     await this.#writes.idle()
     this.#flushing = false
-    for (const cancel of this.#resting.values()) cancel()
-    this.#resting.clear()
+    for (const cancel of this.#cooldowns.values()) cancel()
+    this.#cooldowns.clear()
   }
 
   #enqueue(key: string): void {
@@ -117,25 +117,25 @@ class Recorder implements EventRecorder {
     const occurrence = this.#pending.get(key)
     if (!occurrence) return
     this.#pending.delete(key)
-    this.#resting.get(key)?.()
-    this.#resting.set(key, () => undefined)
+    this.#cooldowns.get(key)?.()
+    this.#cooldowns.set(key, () => undefined)
     try {
       await writeOccurrence(this.#options.client, occurrence)
     } catch (error) {
-      if (this.#isWorthRetrying(error, occurrence)) this.#putBack(key, occurrence)
-      else this.#drop(occurrence.event, messageOf(error))
+      if (this.#shouldRetry(error, occurrence)) this.#requeue(key, occurrence)
+      else this.#drop(occurrence.event, errorMessage(error))
     } finally {
-      this.#rest(key)
+      this.#startCooldown(key)
     }
   }
 
-  #isWorthRetrying(error: unknown, { failures }: Occurrence): boolean {
+  #shouldRetry(error: unknown, { failures }: Occurrence): boolean {
     if (this.#flushing || failures >= MAX_FAILURES || this.#pending.size >= this.#maxPending) return false
     return error instanceof ApiError && isTransient(error)
   }
 
   /** Requeues a failed write, to be retried after the cooldown. */
-  #putBack(key: string, occurrence: Occurrence): void {
+  #requeue(key: string, occurrence: Occurrence): void {
     const since = this.#pending.get(key)
     const { event, count, lastAtMs, failures } = occurrence
     this.#pending.set(key, {
@@ -146,12 +146,12 @@ class Recorder implements EventRecorder {
     })
   }
 
-  #rest(key: string): void {
+  #startCooldown(key: string): void {
     const cancel = this.#options.clock.after(this.#options.seriesIntervalMs ?? 30_000, () => {
-      this.#resting.delete(key)
+      this.#cooldowns.delete(key)
       if (this.#pending.has(key)) this.#enqueue(key)
     })
-    this.#resting.set(key, cancel)
+    this.#cooldowns.set(key, cancel)
   }
 
   #drop(event: Event, message: string): void {
@@ -161,18 +161,18 @@ class Recorder implements EventRecorder {
   }
 }
 
-function eventOf(regarding: EventSubject, draft: EventDraft, options: EventRecorderOptions): Event {
+function buildEvent(regarding: EventSubject, draft: EventDraft, options: EventRecorderOptions): Event {
   const { name, namespace, uid } = regarding.metadata
-  const note = cutBytes(draft.note, MAX_NOTE_BYTES)
+  const note = truncateBytes(draft.note, MAX_NOTE_BYTES)
   const reason = draft.reason.slice(0, MAX_REASON_LENGTH)
-  const said = JSON.stringify([regarding.kind, uid, draft.type, reason, note, options.controller])
-  const digest = createHash('sha256').update(said).digest('hex').slice(0, 16)
+  const content = JSON.stringify([regarding.kind, uid, draft.type, reason, note, options.controller])
+  const digest = createHash('sha256').update(content).digest('hex').slice(0, 16)
   return {
     apiVersion: events.apiVersion,
     kind: events.kind,
     // Events of cluster-scoped objects go to `default`, where `kubectl describe` looks for them.
     metadata: { name: `${name.slice(0, 200)}.${digest}`, namespace: namespace ?? 'default' },
-    eventTime: microTime(options.clock.now()),
+    eventTime: formatMicroTime(options.clock.now()),
     reportingController: options.controller,
     reportingInstance: options.instance.slice(0, 128),
     action: draft.action ?? reason,
@@ -187,17 +187,17 @@ function eventOf(regarding: EventSubject, draft: EventDraft, options: EventRecor
 async function writeOccurrence(client: KubeClient, occurrence: Occurrence): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      await createOrCount(client, occurrence)
+      await createOrIncrement(client, occurrence)
       return
     } catch (error) {
       const raced = error instanceof ApiError && (error.isConflict || error.isNotFound)
-      if (!raced || attempt === ATTEMPTS) throw error
+      if (!raced || attempt === MAX_ATTEMPTS) throw error
     }
   }
 }
 
-async function createOrCount(client: KubeClient, { event, count, lastAtMs }: Occurrence): Promise<void> {
-  const lastObservedTime = microTime(lastAtMs)
+async function createOrIncrement(client: KubeClient, { event, count, lastAtMs }: Occurrence): Promise<void> {
+  const lastObservedTime = formatMicroTime(lastAtMs)
   const existing = await createOrGet(
     client,
     count > 1 ? { ...event, series: { count, lastObservedTime } } : event,
@@ -230,9 +230,9 @@ function isTransient({ status, reason }: ApiError): boolean {
 }
 
 /** Truncates at a UTF-8 character boundary and appends an ellipsis. */
-function cutBytes(text: string, maxBytes: number): string {
+function truncateBytes(text: string, maxBytes: number): string {
   if (Buffer.byteLength(text) <= maxBytes) return text
-  const room = maxBytes - Buffer.byteLength('…')
-  const bytes = Buffer.from(text).subarray(0, room)
+  const available = maxBytes - Buffer.byteLength('…')
+  const bytes = Buffer.from(text).subarray(0, available)
   return `${bytes.toString('utf8').replace(/\uFFFD+$/, '')}…`
 }

@@ -7,7 +7,7 @@ describe('health server', () => {
   let server: HealthServer | undefined
   let problem: string | undefined
 
-  const ask = async (path: string, method = 'GET'): Promise<{ status: number; text: string }> => {
+  const request = async (path: string, method = 'GET'): Promise<{ status: number; text: string }> => {
     const { registry, metrics } = createHarness()
     metrics.leader.set(1)
     server ??= await startHealthServer({
@@ -33,31 +33,31 @@ describe('health server', () => {
   })
 
   it('reports healthy and ready when every check passes', async () => {
-    expect(await ask('/healthz')).toEqual({ status: 200, text: '[+] loop\nok\n' })
-    expect(await ask('/readyz?verbose')).toEqual({ status: 200, text: '[+] cache\n[+] strict\nok\n' })
+    expect(await request('/healthz')).toEqual({ status: 200, text: '[+] loop\nok\n' })
+    expect(await request('/readyz?verbose')).toEqual({ status: 200, text: '[+] cache\n[+] strict\nok\n' })
   })
 
   it('names the failing readiness checks and stays healthy', async () => {
     problem = 'nodes are not listed yet'
-    expect(await ask('/readyz')).toEqual({
+    expect(await request('/readyz')).toEqual({
       status: 503,
       text: '[-] cache: nodes are not listed yet\n[-] strict: thrown\nfailed\n',
     })
-    expect((await ask('/healthz')).status).toBe(200)
+    expect((await request('/healthz')).status).toBe(200)
   })
 
   it('serves Prometheus metrics', async () => {
-    expect((await ask('/metrics')).text).toContain('tributary_leader 1')
+    expect((await request('/metrics')).text).toContain('tributary_leader 1')
   })
 
   it('rejects unknown paths and POST, but allows HEAD', async () => {
-    expect((await ask('/')).status).toBe(404)
-    expect((await ask('/healthz', 'POST')).status).toBe(405)
-    expect(await ask('/healthz', 'HEAD')).toEqual({ status: 200, text: '' })
+    expect((await request('/')).status).toBe(404)
+    expect((await request('/healthz', 'POST')).status).toBe(405)
+    expect(await request('/healthz', 'HEAD')).toEqual({ status: 200, text: '' })
   })
 
   it('fails to start if its port is in use', async () => {
-    await ask('/healthz')
+    await request('/healthz')
     const { registry } = createHarness()
     const second = startHealthServer({ port: server?.port ?? 0, host: '127.0.0.1', registry })
     await expect(second).rejects.toThrow(/EADDRINUSE/)

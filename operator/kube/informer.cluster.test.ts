@@ -103,7 +103,7 @@ describe('informer through a fault-injecting proxy', () => {
     await put('a')
     await put('b')
     const { informer } = start({
-      keep: ({ apiVersion, kind, metadata: { name, namespace: scope, uid, resourceVersion } }) =>
+      transform: ({ apiVersion, kind, metadata: { name, namespace: scope, uid, resourceVersion } }) =>
         name === 'b'
           ? undefined
           : { apiVersion, kind, metadata: { name, namespace: scope, uid, resourceVersion } },
@@ -143,7 +143,7 @@ describe('informer through a fault-injecting proxy', () => {
     expect(lists()).toBe(relists ? 2 : 1)
   })
 
-  const refusals: { name: string; fault: Fault; relists: boolean }[] = [
+  const rejections: { name: string; fault: Fault; relists: boolean }[] = [
     { name: '410', fault: { kind: 'status', status: 410 }, relists: true },
     { name: '400', fault: { kind: 'status', status: 400 }, relists: true },
     { name: '500', fault: { kind: 'status', status: 500 }, relists: false },
@@ -151,7 +151,7 @@ describe('informer through a fault-injecting proxy', () => {
     { name: 'a connection reset', fault: { kind: 'reset' }, relists: false },
     { name: 'a timeout', fault: { kind: 'hang' }, relists: false },
   ]
-  it.each(refusals)('recovers when opening the watch fails with $name', async ({ fault, relists }) => {
+  it.each(rejections)('recovers when opening the watch fails with $name', async ({ fault, relists }) => {
     cluster.proxy.add({ match: { watch: true }, fault, times: 1 })
     const { informer, changes } = start({ client: clientFor(fault) })
     await synced(informer)
@@ -347,12 +347,12 @@ describe('informer through a fault-injecting proxy', () => {
         await new Promise((resolve) => setTimeout(resolve, draw(40)))
       }
       cluster.proxy.clear()
-      const truth = (await cluster.direct.listAll(configMaps, { namespace }))
+      const expected = (await cluster.direct.listAll(configMaps, { namespace }))
         .map(({ metadata, data }) => `${metadata.name}=${data?.['value'] ?? ''}`)
         .sort()
         .join(' ')
-      await until(`the cache to equal ${truth}`, () => contents() === truth)
-      expect([...replayed.values()].sort().join(' ')).toBe(truth)
+      await until(`the cache to equal ${expected}`, () => contents() === expected)
+      expect([...replayed.values()].sort().join(' ')).toBe(expected)
       expect(harness.lines.filter(({ level }) => level === 'error')).toEqual([])
     },
   )

@@ -1,12 +1,12 @@
 // An informer: a watch that feeds a cache until it is stopped. The cache stores only what `transform` returns.
 
 import { Cache } from './cache.ts'
-import type { Keep, ReadonlyCache } from './cache.ts'
+import type { Transform, ReadonlyCache } from './cache.ts'
 import type { KubeClient, Selection } from './api.ts'
 import type { Clock } from './clock.ts'
-import { messageOf } from './errors.ts'
+import { errorMessage } from './errors.ts'
 import type { KubeMetrics } from './metrics.ts'
-import { keyOf } from './types.ts'
+import { toKey } from './types.ts'
 import type { KubeObject, Logger, Random, ResourceType } from './types.ts'
 import { runWatch, WATCH_TIMING } from './watch.ts'
 import type { WatchSource, WatchTiming } from './watch.ts'
@@ -18,7 +18,7 @@ export interface InformerOptions<T extends KubeObject> extends Selection {
    * Trims an object before it is cached; must preserve name, namespace, uid and resourceVersion. The default removes
    * only `managedFields`.
    */
-  keep?: Keep<T> | undefined
+  transform?: Transform<T> | undefined
   clock: Clock
   random: Random
   log: Logger
@@ -37,19 +37,19 @@ export function startInformer<T extends KubeObject>(options: InformerOptions<T>)
   const resource = type.plural
   const stopping = new AbortController()
   const timing = { ...WATCH_TIMING, ...options.timing }
-  const keep = keeper(options)
+  const transform = guardTransform(options)
   const cache = new Cache<T>((error) => {
     log.error({ err: error, resource }, 'cache subscriber failed')
   })
   const done = runWatch({
-    source: sourceOf(options, timing, stopping.signal),
+    source: createWatchSource(options, timing, stopping.signal),
     sink: (output) => {
       const before = cache.size
-      cache.receive(output, keep)
+      cache.receive(output, transform)
       // Add the difference instead of setting the gauge, because several caches may share one resource label.
       metrics.cacheObjects.inc({ resource }, cache.size - before)
     },
-    onTrouble: ({ reason, message, delayMs }) => {
+    onInterruption: ({ reason, message, delayMs }) => {
       metrics.watchRestarts.inc({ resource, reason })
       log.warn({ resource, reason, message, delayMs: Math.round(delayMs) }, 'watch interrupted; retrying')
     },
@@ -67,7 +67,7 @@ export function startInformer<T extends KubeObject>(options: InformerOptions<T>)
   }
 }
 
-function sourceOf<T extends KubeObject>(
+function createWatchSource<T extends KubeObject>(
   { client, type, namespace, labelSelector, fieldSelector }: InformerOptions<T>,
   { serverTimeoutSeconds, idleTimeoutMs }: WatchTiming,
   signal: AbortSignal,
@@ -81,13 +81,17 @@ function sourceOf<T extends KubeObject>(
 }
 
 /** If the transform throws, logs the error and skips that object, so that the watch continues. */
-function keeper<T extends KubeObject>(options: InformerOptions<T>): Keep<T> {
-  const keep = options.keep ?? withoutManagedFields
-  return (object, known) => {
+function guardTransform<T extends KubeObject>(options: InformerOptions<T>): Transform<T> {
+  const transform = options.transform ?? withoutManagedFields
+  return (object, cached) => {
     try {
-      return keep(object, known)
+      return transform(object, cached)
     } catch (error) {
-      const fields = { resource: options.type.plural, key: keyOf(object.metadata), message: messageOf(error) }
+      const fields = {
+        resource: options.type.plural,
+        key: toKey(object.metadata),
+        message: errorMessage(error),
+      }
       options.log.error(fields, 'failed to transform object; not caching it')
       return undefined
     }

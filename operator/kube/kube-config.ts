@@ -23,6 +23,6 @@ export function loadUserKubeConfig({ file, context }: { file?: string; context?:
   return config
 }
 
-export function namespaceOf(config: KubeConfig): string {
+export function getNamespace(config: KubeConfig): string {
   return config.getContextObject(config.getCurrentContext())?.namespace ?? 'default'
 }

@@ -11,17 +11,17 @@ export interface Claim {
   ownerReferences?: OwnerReference[] | undefined
 }
 
-export function holderOf(lease: Lease): string {
+export function getHolder(lease: Lease): string {
   return lease.spec?.holderIdentity ?? ''
 }
 
 export function isHeldBy(lease: Lease, identity: string): boolean {
-  return holderOf(lease) === identity
+  return getHolder(lease) === identity
 }
 
 /** Keeps the resourceVersion of `current`, so that the write fails if another candidate was first. */
-export function acquired(ref: ObjectRef, current: Lease | undefined, claim: Claim): Lease {
-  const now = microTime(claim.nowMs)
+export function toAcquiredLease(ref: ObjectRef, current: Lease | undefined, claim: Claim): Lease {
+  const now = formatMicroTime(claim.nowMs)
   return {
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
@@ -40,16 +40,21 @@ export function acquired(ref: ObjectRef, current: Lease | undefined, claim: Clai
   }
 }
 
-export function renewed(current: Lease, claim: Claim): Lease {
-  return { ...current, spec: { ...current.spec, renewTime: microTime(claim.nowMs) } }
+export function toRenewedLease(current: Lease, claim: Claim): Lease {
+  return { ...current, spec: { ...current.spec, renewTime: formatMicroTime(claim.nowMs) } }
 }
 
-export function released(current: Lease, nowMs: number): Lease {
-  const spec = { ...current.spec, holderIdentity: '', leaseDurationSeconds: 1, renewTime: microTime(nowMs) }
+export function toReleasedLease(current: Lease, nowMs: number): Lease {
+  const spec = {
+    ...current.spec,
+    holderIdentity: '',
+    leaseDurationSeconds: 1,
+    renewTime: formatMicroTime(nowMs),
+  }
   return { ...current, spec }
 }
 
 /** metav1.MicroTime requires exactly six fractional digits. */
-export function microTime(ms: number): string {
+export function formatMicroTime(ms: number): string {
   return new Date(ms).toISOString().replace('Z', '000Z')
 }

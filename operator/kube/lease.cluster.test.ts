@@ -94,8 +94,8 @@ describe('leader election on a real API server', () => {
     const written = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'by-a', namespace } }
     await writer.apply(configMaps, written)
     cluster.proxy.freeze()
-    const underWay = writer.apply(configMaps, { ...written, data: { late: 'yes' } })
-    await expect(underWay).rejects.toThrow()
+    const inFlight = writer.apply(configMaps, { ...written, data: { late: 'yes' } })
+    await expect(inFlight).rejects.toThrow()
     await until('b leads', () => b.election.isLeader)
     expect(a.election.isLeader).toBe(false)
     expect(a.log).toEqual(['started', 'lost: the lease could not be renewed for 7000 ms'])

@@ -8,8 +8,8 @@
 import type { KubeClient, WriteGuard } from './api.ts'
 import { sleep } from './clock.ts'
 import type { Clock } from './clock.ts'
-import { ApiError, isConflict, messageOf } from './errors.ts'
-import { acquired, holderOf, isHeldBy, released, renewed } from './lease-record.ts'
+import { ApiError, isConflict, errorMessage } from './errors.ts'
+import { toAcquiredLease, getHolder, isHeldBy, toReleasedLease, toRenewedLease } from './lease-record.ts'
 import type { KubeMetrics } from './metrics.ts'
 import { leases } from './resources.ts'
 import type { Lease } from './resources.ts'
@@ -63,7 +63,7 @@ export function startLeaderElection(options: LeaderElectionOptions): LeaderElect
 }
 
 /** A point in time on both clocks. */
-interface Moment {
+interface Instant {
   wall: number
   monotonic: number
 }
@@ -77,10 +77,10 @@ class Election {
   readonly #stopping = new AbortController()
   readonly #loop: Promise<void>
   #role: 'candidate' | 'leader' | 'ended' = 'candidate'
-  #renewedAt: Moment = { wall: 0, monotonic: 0 }
+  #renewedAt: Instant = { wall: 0, monotonic: 0 }
   #cancelDeadline: () => void = () => undefined
   /** The resourceVersion of another holder's lease, and when we first saw that version. */
-  #foreign: { version: string; since: number } | undefined
+  #observedLease: { version: string; since: number } | undefined
 
   constructor(options: LeaderElectionOptions) {
     this.#options = options
@@ -114,11 +114,11 @@ class Election {
   }
 
   async #attempt(): Promise<void> {
-    const sentAt = this.#moment()
+    const sentAt = this.#now()
     try {
-      if (await this.#acquireOrRenew()) this.#held(sentAt)
+      if (await this.#acquireOrRenew()) this.#onRenewed(sentAt)
     } catch (error) {
-      const fields = { lease: this.#options.lease.name, role: this.#role, message: messageOf(error) }
+      const fields = { lease: this.#options.lease.name, role: this.#role, message: errorMessage(error) }
       if (isConflict(error)) this.#options.log.debug(fields, 'lease update conflicted; retrying')
       else this.#options.log.warn(fields, 'failed to acquire or renew lease')
     }
@@ -130,34 +130,34 @@ class Election {
     if (this.#role === 'ended') return false
     const now = { identity, nowMs: clock.now(), durationMs: this.#timing.leaseDurationMs }
     if (!current) {
-      await this.#client.create(leases, acquired(ref, undefined, { ...now, ownerReferences }))
+      await this.#client.create(leases, toAcquiredLease(ref, undefined, { ...now, ownerReferences }))
       return true
     }
     if (isHeldBy(current, identity)) {
-      await this.#client.replace(leases, renewed(current, now))
+      await this.#client.replace(leases, toRenewedLease(current, now))
       return true
     }
     if (this.#role === 'leader') {
-      this.#lose(`the lease is held by ${holderOf(current) || 'nobody'}`)
+      this.#lose(`the lease is held by ${getHolder(current) || 'nobody'}`)
       return false
     }
     if (!this.#isFree(current)) return false
-    await this.#client.replace(leases, acquired(ref, current, now))
+    await this.#client.replace(leases, toAcquiredLease(ref, current, now))
     return true
   }
 
   #isFree(lease: Lease): boolean {
-    if (holderOf(lease) === '') return true
+    if (getHolder(lease) === '') return true
     const version = lease.metadata.resourceVersion ?? ''
-    if (this.#foreign?.version !== version) {
-      this.#foreign = { version, since: this.#options.clock.monotonic() }
+    if (this.#observedLease?.version !== version) {
+      this.#observedLease = { version, since: this.#options.clock.monotonic() }
       return false
     }
     const durationMs = (lease.spec?.leaseDurationSeconds ?? 0) * 1000 || this.#timing.leaseDurationMs
-    return this.#options.clock.monotonic() - this.#foreign.since > durationMs
+    return this.#options.clock.monotonic() - this.#observedLease.since > durationMs
   }
 
-  #held(sentAt: Moment): void {
+  #onRenewed(sentAt: Instant): void {
     if (this.#role === 'ended') return
     this.#renewedAt = sentAt
     this.#armDeadline()
@@ -176,7 +176,7 @@ class Election {
     try {
       this.#options.onStarted({ signal, assertHeld })
     } catch (error) {
-      this.#lose(`failed to start the leader: ${messageOf(error)}`)
+      this.#lose(`failed to start the leader: ${errorMessage(error)}`)
     }
   }
 
@@ -203,7 +203,7 @@ class Election {
     return Math.max(clock.now() - this.#renewedAt.wall, clock.monotonic() - this.#renewedAt.monotonic)
   }
 
-  #moment(): Moment {
+  #now(): Instant {
     return { wall: this.#options.clock.now(), monotonic: this.#options.clock.monotonic() }
   }
 
@@ -228,10 +228,10 @@ class Election {
     try {
       const current = await this.#client.get(leases, ref)
       if (current && isHeldBy(current, identity)) {
-        await this.#client.replace(leases, released(current, clock.now()))
+        await this.#client.replace(leases, toReleasedLease(current, clock.now()))
       }
     } catch (error) {
-      log.warn({ lease: ref.name, message: messageOf(error) }, 'failed to release lease')
+      log.warn({ lease: ref.name, message: errorMessage(error) }, 'failed to release lease')
     }
   }
 }

@@ -5,37 +5,37 @@
 import type { Clock } from './clock.ts'
 import type { Random } from './types.ts'
 
-export interface ListAgeLimits {
+export interface RelistIntervals {
   /** Maximum age of a list. Jittered down by up to half, so that replicas do not relist at the same time. */
   relistAfterMs: number
   /** Maximum age of a list once the server has been unreachable. */
   relistAfterOutageMs: number
 }
 
-export class ListAge {
-  readonly #limits: ListAgeLimits
+export class RelistSchedule {
+  readonly #limits: RelistIntervals
   readonly #clock: Clock
   readonly #random: Random
   #listedAt = 0
   #limitMs = Infinity
 
-  constructor(limits: ListAgeLimits, clock: Clock, random: Random) {
+  constructor(limits: RelistIntervals, clock: Clock, random: Random) {
     this.#limits = limits
     this.#clock = clock
     this.#random = random
   }
 
-  get isTooOld(): boolean {
+  get isDue(): boolean {
     return this.#clock.monotonic() - this.#listedAt >= this.#limitMs
   }
 
-  listed(): void {
+  recordList(): void {
     const { relistAfterMs } = this.#limits
     this.#listedAt = this.#clock.monotonic()
     this.#limitMs = relistAfterMs / 2 + (relistAfterMs / 2) * this.#random()
   }
 
-  serverWasAway(): void {
+  recordOutage(): void {
     this.#limitMs = Math.min(this.#limitMs, this.#limits.relistAfterOutageMs)
   }
 }

@@ -22,7 +22,7 @@ const RECONCILE_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 
 export function createKubeMetrics(registry: Registry): KubeMetrics {
   const registers = [registry]
   return {
-    ...queueDepth(registry),
+    ...createQueueDepthGauge(registry),
     requests: new Counter({
       name: 'tributary_kube_requests_total',
       help: 'Requests to the Kubernetes API by verb, resource and HTTP status (0: no response).',
@@ -73,7 +73,7 @@ export function createKubeMetrics(registry: Registry): KubeMetrics {
   }
 }
 
-function queueDepth(registry: Registry): Pick<KubeMetrics, 'trackQueue' | 'untrackQueue'> {
+function createQueueDepthGauge(registry: Registry): Pick<KubeMetrics, 'trackQueue' | 'untrackQueue'> {
   const depths = new Map<string, () => number>()
   const gauge = new Gauge({
     name: 'tributary_queue_depth',

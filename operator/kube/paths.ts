@@ -8,13 +8,13 @@ export function collectionPath(type: ResourceType<KubeObject>, namespace?: strin
   const root = type.apiVersion.includes('/') ? `/apis/${type.apiVersion}` : `/api/${type.apiVersion}`
   if (!type.namespaced && namespace)
     throw new Error(`${type.kind} is cluster-scoped, but got namespace "${namespace}"`)
-  const scope = namespace ? `/namespaces/${segment('namespace', namespace)}` : ''
+  const scope = namespace ? `/namespaces/${encodeSegment('namespace', namespace)}` : ''
   return `${root}${scope}/${type.plural}`
 }
 
 export function objectPath(type: ResourceType<KubeObject>, ref: ObjectRef, subresource?: string): string {
   if (type.namespaced && !ref.namespace) throw new Error(`${type.kind} "${ref.name}": namespace is missing`)
-  const path = `${collectionPath(type, ref.namespace)}/${segment('name', ref.name)}`
+  const path = `${collectionPath(type, ref.namespace)}/${encodeSegment('name', ref.name)}`
   return subresource ? `${path}/${subresource}` : path
 }
 
@@ -27,7 +27,7 @@ export function withQuery(path: string, query: Query): string {
   return text === '' ? path : `${path}?${text}`
 }
 
-function segment(field: string, value: string): string {
+function encodeSegment(field: string, value: string): string {
   if (!/^[A-Za-z0-9]([A-Za-z0-9.:_-]{0,251}[A-Za-z0-9])?$/.test(value) || value.includes('..')) {
     throw new Error(`metadata.${field}: "${value.slice(0, 80)}" is not a Kubernetes name`)
   }

@@ -4,10 +4,10 @@ import { createWorkQueue } from './queue.ts'
 import type { WorkQueue } from './queue.ts'
 import { ManualClock, settle } from './testing/manual-clock.ts'
 
-function aQueue(random = 1, longestRestMs = 0): { queue: WorkQueue; clock: ManualClock } {
+function aQueue(random = 1, maxCooldownMs = 0): { queue: WorkQueue; clock: ManualClock } {
   const clock = new ManualClock()
   const queue = createWorkQueue({
-    ...{ clock, random: () => random, longestRestMs },
+    ...{ clock, random: () => random, maxCooldownMs },
     ...{ backOffMinMs: 100, backOffMaxMs: 1000 },
   })
   return { queue, clock }
@@ -167,17 +167,17 @@ describe('WorkQueue', () => {
 
   it('drops a key when its cooldown ends or the queue stops', async () => {
     const { queue, clock } = aQueue(1, 200)
-    const flight = async (key: string): Promise<void> => {
+    const runOnce = async (key: string): Promise<void> => {
       queue.add(key)
       await queue.take()
       await clock.advance(10)
       queue.done(key)
     }
-    await flight('a')
+    await runOnce('a')
     expect(queue.size).toBe(1)
     await clock.advance(40)
     expect(queue.size).toBe(0)
-    await flight('b')
+    await runOnce('b')
     queue.stop()
     expect([queue.size, clock.timers]).toEqual([0, 0])
   })
@@ -196,49 +196,49 @@ describe('WorkQueue', () => {
       ms: fc.nat(500),
     })
     await fc.assert(
-      fc.asyncProperty(fc.array(action, { maxLength: 60 }), fc.nat(300), async (actions, restMs) => {
-        const { queue, clock } = aQueue(1, restMs)
-        const flying = new Set<string>()
-        const owed = new Set<string>()
+      fc.asyncProperty(fc.array(action, { maxLength: 60 }), fc.nat(300), async (actions, cooldownMs) => {
+        const { queue, clock } = aQueue(1, cooldownMs)
+        const inFlight = new Set<string>()
+        const pending = new Set<string>()
         const take = async (): Promise<void> => {
           const key = (await queue.take()) ?? ''
-          expect(flying.has(key)).toBe(false)
-          expect(owed.has(key)).toBe(true)
-          flying.add(key)
-          owed.delete(key)
+          expect(inFlight.has(key)).toBe(false)
+          expect(pending.has(key)).toBe(true)
+          inFlight.add(key)
+          pending.delete(key)
         }
-        const wish = (key: string, delayMs: number): void => {
+        const enqueue = (key: string, delayMs: number): void => {
           queue.addAfter(key, delayMs)
-          owed.add(key)
+          pending.add(key)
         }
         const acts = {
           add: ({ key }) => {
-            wish(key, 0)
+            enqueue(key, 0)
           },
           addAfter: ({ key, ms }) => {
-            wish(key, ms)
+            enqueue(key, ms)
           },
           take: async () => {
             if (queue.depth > 0) await take()
           },
           done: ({ key }) => {
-            if (flying.delete(key)) queue.done(key)
+            if (inFlight.delete(key)) queue.done(key)
           },
           fail: ({ key }) => {
-            if (!flying.delete(key)) return
+            if (!inFlight.delete(key)) return
             queue.fail(key)
-            owed.add(key)
+            pending.add(key)
           },
           wait: ({ ms }) => clock.advance(ms),
         } satisfies Record<string, (given: { key: string; ms: number }) => void | Promise<void>>
         for (const given of actions) await acts[given.act](given)
-        for (const key of flying) queue.done(key)
-        flying.clear()
+        for (const key of inFlight) queue.done(key)
+        inFlight.clear()
         await clock.advance(2000)
         await settle()
         while (queue.depth > 0) await take()
-        expect(owed.size).toBe(0)
-        for (const key of flying) queue.done(key)
+        expect(pending.size).toBe(0)
+        for (const key of inFlight) queue.done(key)
         expect([queue.size, clock.timers]).toEqual([0, 0])
       }),
       { numRuns: 60 },

@@ -13,10 +13,10 @@ export interface QueueOptions {
   /** Default 5 minutes. */
   backOffMaxMs?: number | undefined
   /** After a run, a key cools down for four times the run's duration, up to this limit. Default 0 (no cooldown). */
-  longestRestMs?: number | undefined
+  maxCooldownMs?: number | undefined
 }
 
-const REST = 4
+const COOLDOWN_FACTOR = 4
 
 export interface WorkQueue {
   /** Number of keys that are ready for a worker. */
@@ -50,8 +50,8 @@ export function createWorkQueue(options: QueueOptions): WorkQueue {
 class KeyQueue implements WorkQueue {
   readonly #clock: Clock
   readonly #random: Random
-  readonly #backOff: { readonly initialMs: number; readonly maximumMs: number }
-  readonly #longestRestMs: number
+  readonly #backoff: { readonly initialMs: number; readonly maximumMs: number }
+  readonly #maxCooldownMs: number
   readonly #entries = new Map<Key, Entry>()
   /** In the order in which they became ready. */
   readonly #ready = new Set<Key>()
@@ -63,12 +63,12 @@ class KeyQueue implements WorkQueue {
     random,
     backOffMinMs = 500,
     backOffMaxMs = 300_000,
-    longestRestMs = 0,
+    maxCooldownMs = 0,
   }: QueueOptions) {
-    this.#longestRestMs = longestRestMs
+    this.#maxCooldownMs = maxCooldownMs
     this.#clock = clock
     this.#random = random
-    this.#backOff = { initialMs: backOffMinMs, maximumMs: backOffMaxMs }
+    this.#backoff = { initialMs: backOffMinMs, maximumMs: backOffMaxMs }
   }
 
   get depth(): number {
@@ -107,19 +107,19 @@ class KeyQueue implements WorkQueue {
   }
 
   done(key: Key): void {
-    const { sinceMs, againAt } = this.#land(key)
+    const { sinceMs, againAt } = this.#finishRun(key)
     const now = this.#clock.monotonic()
-    const restMs = this.#stopped ? 0 : Math.min(this.#longestRestMs, REST * (now - sinceMs))
-    if (againAt !== undefined) this.#schedule(key, Math.max(againAt, now + restMs), 0)
-    else if (restMs > 0) this.#rest(key, restMs)
+    const cooldownMs = this.#stopped ? 0 : Math.min(this.#maxCooldownMs, COOLDOWN_FACTOR * (now - sinceMs))
+    if (againAt !== undefined) this.#schedule(key, Math.max(againAt, now + cooldownMs), 0)
+    else if (cooldownMs > 0) this.#startCooldown(key, cooldownMs)
   }
 
   fail(key: Key, atLeastMs = 0): number {
-    const { failures, againAt } = this.#land(key)
+    const { failures, againAt } = this.#finishRun(key)
     const now = this.#clock.monotonic()
-    const delayMs = Math.max(atLeastMs, backoffMs(this.#backOff, failures, this.#random()))
+    const delayMs = Math.max(atLeastMs, backoffMs(this.#backoff, failures, this.#random()))
     // A change during the run may fix the failure, or be caused by the run itself, so retry soon but not immediately.
-    const soonest = now + Math.max(atLeastMs, this.#backOff.initialMs)
+    const soonest = now + Math.max(atLeastMs, this.#backoff.initialMs)
     const dueAt = Math.min(now + delayMs, Math.max(againAt ?? Infinity, soonest))
     this.#schedule(key, dueAt, failures + 1)
     return dueAt - now
@@ -135,7 +135,7 @@ class KeyQueue implements WorkQueue {
     for (const resolve of this.#takers.splice(0)) resolve(undefined)
   }
 
-  #land(key: Key): Entry & { phase: 'active' } {
+  #finishRun(key: Key): Entry & { phase: 'active' } {
     const entry = this.#entries.get(key)
     if (entry?.phase !== 'active') throw new Error(`queue: "${key}" is not in flight`)
     this.#entries.delete(key)
@@ -143,13 +143,13 @@ class KeyQueue implements WorkQueue {
   }
 
   /** Changes that arrive during the cooldown wait for it to end. */
-  #rest(key: Key, restMs: number): void {
-    const cancel = this.#clock.after(restMs, () => {
+  #startCooldown(key: Key, cooldownMs: number): void {
+    const cancel = this.#clock.after(cooldownMs, () => {
       this.#entries.delete(key)
     })
     this.#entries.set(key, {
       phase: 'cooldown',
-      untilMs: this.#clock.monotonic() + restMs,
+      untilMs: this.#clock.monotonic() + cooldownMs,
       cancel,
       failures: 0,
     })

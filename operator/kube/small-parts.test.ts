@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { sleep } from './clock.ts'
-import { acquired, released, renewed } from './lease-record.ts'
+import { toAcquiredLease, toReleasedLease, toRenewedLease } from './lease-record.ts'
 import { LineSplitter } from './lines.ts'
 import { collectionPath, objectPath, withQuery } from './paths.ts'
 import { configMaps, deployments, nodes } from './resources.ts'
 import { ManualClock } from './testing/manual-clock.ts'
-import { keyOf, refOf } from './types.ts'
+import { toKey, parseKey } from './types.ts'
 
 describe('LineSplitter', () => {
-  const linesOf = (chunks: string[], limit = 100): string[] => {
+  const splitLines = (chunks: string[], limit = 100): string[] => {
     const splitter = new LineSplitter(limit)
     for (const chunk of chunks) splitter.push(Buffer.from(chunk))
     const lines: string[] = []
@@ -28,14 +28,14 @@ describe('LineSplitter', () => {
       want: ['x'.repeat(100), 'y'],
     },
   ])('$name', ({ chunks, want }) => {
-    expect(linesOf(chunks)).toEqual(want)
+    expect(splitLines(chunks)).toEqual(want)
   })
 
   it.each([
     { name: 'in one chunk', chunks: [`${'x'.repeat(101)}\n`] },
     { name: 'across chunks, before the newline arrives', chunks: ['x'.repeat(60), 'x'.repeat(60)] },
   ])('rejects a line over the limit, $name', ({ chunks }) => {
-    expect(() => linesOf(chunks)).toThrow(/longer than 100 bytes/)
+    expect(() => splitLines(chunks)).toThrow(/longer than 100 bytes/)
   })
 
   it('keeps multi-byte characters intact across chunks', () => {
@@ -72,7 +72,7 @@ describe('object keys', () => {
   it.each([{ namespace: 'n', name: 'a' }, { name: 'a' }])(
     'round-trips a reference through its key',
     (ref) => {
-      expect(refOf(keyOf(ref))).toEqual(ref)
+      expect(parseKey(toKey(ref))).toEqual(ref)
     },
   )
 })
@@ -82,20 +82,20 @@ describe('lease records', () => {
   const claim = { identity: 'me', nowMs: 0, durationMs: 15_000 }
 
   it('counts a change of holder and keeps the resourceVersion', () => {
-    const theirs = acquired(ref, undefined, { ...claim, identity: 'them' })
+    const theirs = toAcquiredLease(ref, undefined, { ...claim, identity: 'them' })
     theirs.metadata.resourceVersion = '7'
-    const mine = acquired(ref, theirs, claim)
+    const mine = toAcquiredLease(ref, theirs, claim)
     expect(mine.metadata.resourceVersion).toBe('7')
     expect(mine.spec).toMatchObject({ holderIdentity: 'me', leaseTransitions: 1 })
   })
 
   it('updates only renewTime on renewal, and clears the holder on release', () => {
-    const lease = acquired(ref, undefined, claim)
-    expect(renewed(lease, { ...claim, nowMs: 1500 }).spec).toEqual({
+    const lease = toAcquiredLease(ref, undefined, claim)
+    expect(toRenewedLease(lease, { ...claim, nowMs: 1500 }).spec).toEqual({
       ...lease.spec,
       renewTime: '1970-01-01T00:00:01.500000Z',
     })
-    expect(released(lease, 0).spec).toMatchObject({ holderIdentity: '', leaseTransitions: 0 })
+    expect(toReleasedLease(lease, 0).spec).toMatchObject({ holderIdentity: '', leaseTransitions: 0 })
   })
 })
 

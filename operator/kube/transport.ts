@@ -5,7 +5,7 @@
 import * as http from 'node:http'
 import * as https from 'node:https'
 import type { KubeConfig } from '@kubernetes/client-node'
-import { ApiError, messageOf } from './errors.ts'
+import { ApiError, errorMessage } from './errors.ts'
 
 export interface TransportRequest {
   method: string
@@ -27,24 +27,24 @@ export interface Transport {
 }
 
 const MAX_ERROR_BYTES = 256 * 1024
-const LONGEST_RETRY_AFTER_MS = 60_000
+const MAX_RETRY_AFTER_MS = 60_000
 /** Exceeds the hub's concurrent TokenReviews. With fewer idle sockets, every burst would need new TLS handshakes. */
-const IDLE_SOCKETS = 64
+const MAX_IDLE_SOCKETS = 64
 
 export function createTransport(kubeConfig: KubeConfig, userAgent: string): Transport {
   const agents = {
-    'http:': new http.Agent({ keepAlive: true, maxFreeSockets: IDLE_SOCKETS }),
-    'https:': new https.Agent({ keepAlive: true, maxFreeSockets: IDLE_SOCKETS }),
+    'http:': new http.Agent({ keepAlive: true, maxFreeSockets: MAX_IDLE_SOCKETS }),
+    'https:': new https.Agent({ keepAlive: true, maxFreeSockets: MAX_IDLE_SOCKETS }),
   }
   const open = async (request: TransportRequest, signal: AbortSignal): Promise<http.IncomingMessage> => {
-    const { url, options } = await prepare(kubeConfig, agents, userAgent, request)
-    const response = await exchange(url, { ...options, signal }, request)
+    const { url, options } = await prepareRequest(kubeConfig, agents, userAgent, request)
+    const response = await sendRequest(url, { ...options, signal }, request)
     if (isSuccess(response.statusCode)) return response
     throw statusError(response, await readBody(response, MAX_ERROR_BYTES), request)
   }
   return {
     json: async (request, maxBytes) => {
-      const { result, release } = await bounded(request, async (signal) => {
+      const { result, release } = await runWithTimeout(request, async (signal) => {
         const response = await open(request, signal)
         return parseJson(await readBody(response, maxBytes), request)
       })
@@ -52,7 +52,7 @@ export function createTransport(kubeConfig: KubeConfig, userAgent: string): Tran
       return result
     },
     stream: async (request) => {
-      const { result, release } = await bounded(request, (signal) => open(request, signal))
+      const { result, release } = await runWithTimeout(request, (signal) => open(request, signal))
       result.once('close', release)
       return result
     },
@@ -67,7 +67,7 @@ export function createTransport(kubeConfig: KubeConfig, userAgent: string): Tran
  * Runs `work` with a signal that aborts on timeout or with the caller's signal; the error says which. After success,
  * the caller's signal can still abort the open response until `release` is called.
  */
-async function bounded<T>(
+async function runWithTimeout<T>(
   request: TransportRequest,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<{ result: T; release: () => void }> {
@@ -110,7 +110,7 @@ function rejectOnAbort(signal: AbortSignal): Promise<never> {
   })
 }
 
-async function prepare(
+async function prepareRequest(
   kubeConfig: KubeConfig,
   agents: Record<'http:' | 'https:', http.Agent>,
   userAgent: string,
@@ -129,7 +129,7 @@ async function prepare(
   return { url, options }
 }
 
-function exchange(
+function sendRequest(
   url: URL,
   options: https.RequestOptions,
   request: TransportRequest,
@@ -173,7 +173,7 @@ function parseJson(body: Buffer, request: TransportRequest): unknown {
     throw new ApiError({
       status: 0,
       reason: 'MalformedResponse',
-      message: `${describe(request)}: response is not JSON: ${messageOf(error)}`,
+      message: `${describeRequest(request)}: response is not JSON: ${errorMessage(error)}`,
       cause: error,
     })
   }
@@ -192,13 +192,13 @@ interface StatusBody {
 function statusError(response: http.IncomingMessage, body: Buffer, request: TransportRequest): ApiError {
   const status = response.statusCode ?? 0
   const parsed = parseStatus(body)
-  const said = typeof parsed.message === 'string' ? parsed.message : body.toString('utf8').slice(0, 200)
+  const detail = typeof parsed.message === 'string' ? parsed.message : body.toString('utf8').slice(0, 200)
   return new ApiError({
     status,
     reason:
       typeof parsed.reason === 'string' && parsed.reason !== '' ? parsed.reason : `Http${String(status)}`,
-    message: `${describe(request)}: ${String(status)} ${said}`,
-    retryAfterMs: retryAfter(response.headers['retry-after'], parsed.details?.retryAfterSeconds),
+    message: `${describeRequest(request)}: ${String(status)} ${detail}`,
+    retryAfterMs: parseRetryAfter(response.headers['retry-after'], parsed.details?.retryAfterSeconds),
   })
 }
 
@@ -211,18 +211,18 @@ function parseStatus(body: Buffer): StatusBody {
   }
 }
 
-function retryAfter(header: string | undefined, fromBody: unknown): number | undefined {
+function parseRetryAfter(header: string | undefined, fromBody: unknown): number | undefined {
   const seconds = Number(header ?? fromBody)
   if (!Number.isFinite(seconds) || seconds <= 0) return undefined
-  return Math.min(seconds * 1000, LONGEST_RETRY_AFTER_MS)
+  return Math.min(seconds * 1000, MAX_RETRY_AFTER_MS)
 }
 
-function describe(request: TransportRequest): string {
+function describeRequest(request: TransportRequest): string {
   return `${request.method} ${request.path}`
 }
 
 function timeoutError(request: TransportRequest): ApiError {
-  const message = `${describe(request)}: timed out after ${String(request.timeoutMs)} ms`
+  const message = `${describeRequest(request)}: timed out after ${String(request.timeoutMs)} ms`
   return new ApiError({ status: 0, reason: 'Timeout', message })
 }
 
@@ -232,12 +232,12 @@ function abortError(request: TransportRequest): ApiError {
   return new ApiError({
     status: 0,
     reason: 'Aborted',
-    message: `${describe(request)}: aborted`,
+    message: `${describeRequest(request)}: aborted`,
     cause: reason,
   })
 }
 
 function connectionError(request: TransportRequest, cause: unknown): ApiError {
-  const message = `${describe(request)}: ${messageOf(cause)}`
+  const message = `${describeRequest(request)}: ${errorMessage(cause)}`
   return new ApiError({ status: 0, reason: 'ConnectionFailed', message, cause })
 }

@@ -77,11 +77,11 @@ export function resourceType<T extends KubeObject>(names: {
   return names
 }
 
-export function keyOf(ref: ObjectRef): Key {
+export function toKey(ref: ObjectRef): Key {
   return ref.namespace ? `${ref.namespace}/${ref.name}` : ref.name
 }
 
-export function refOf(key: Key): ObjectRef {
+export function parseKey(key: Key): ObjectRef {
   const slash = key.indexOf('/')
   return slash < 0 ? { name: key } : { namespace: key.slice(0, slash), name: key.slice(slash + 1) }
 }

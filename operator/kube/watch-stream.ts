@@ -3,7 +3,7 @@
 // `next`, so a slow reader does not trigger it.
 
 import type { IncomingMessage } from 'node:http'
-import { ApiError, messageOf } from './errors.ts'
+import { ApiError, errorMessage } from './errors.ts'
 import { LineSplitter } from './lines.ts'
 import type { KubeObject } from './types.ts'
 
@@ -75,7 +75,7 @@ async function nextChunk(
 function watchError(error: unknown, signal: AbortSignal | undefined): ApiError {
   if (signal?.aborted) return new ApiError({ status: 0, reason: 'Aborted', message: 'watch: aborted' })
   if (error instanceof ApiError) return error
-  const message = `watch: ${messageOf(error)}`
+  const message = `watch: ${errorMessage(error)}`
   return new ApiError({ status: 0, reason: 'ConnectionFailed', message, cause: error })
 }
 
@@ -85,7 +85,7 @@ function parseEvent<T extends KubeObject>(line: Buffer): WatchEvent<T> {
   const { metadata } = event.object as Partial<KubeObject>
   // A watch resumes from the last resourceVersion, so an event without one forces a relist.
   if (!EVENT_TYPES.has(event.type) || !metadata?.resourceVersion)
-    throw malformed(`event of type "${event.type}"`)
+    throw malformedError(`event of type "${event.type}"`)
   return event as WatchEvent<T>
 }
 
@@ -94,11 +94,11 @@ function parseLine(line: Buffer): { type: string; object: object } {
   try {
     value = JSON.parse(line.toString('utf8'))
   } catch (error) {
-    throw malformed(messageOf(error))
+    throw malformedError(errorMessage(error))
   }
   const event = value as { type?: unknown; object?: unknown } | null
   if (typeof event?.type !== 'string' || typeof event.object !== 'object' || event.object === null) {
-    throw malformed('event without type or object')
+    throw malformedError('event without type or object')
   }
   return { type: event.type.slice(0, 40), object: event.object }
 }
@@ -113,6 +113,6 @@ function serverError(object: object): ApiError {
   })
 }
 
-function malformed(what: string): ApiError {
+function malformedError(what: string): ApiError {
   return new ApiError({ status: 0, reason: 'MalformedResponse', message: `watch: malformed ${what}` })
 }

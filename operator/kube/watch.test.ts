@@ -4,7 +4,7 @@ import { ApiError } from './errors.ts'
 import { ManualClock, settle } from './testing/manual-clock.ts'
 import type { KubeObject } from './types.ts'
 import { fallBack, runWatch, step, WATCH_TIMING } from './watch.ts'
-import type { Trouble, WatchOutput, WatchSource, WatchState } from './watch.ts'
+import type { WatchInterruption, WatchOutput, WatchSource, WatchState } from './watch.ts'
 import type { WatchEvent, WatchStream } from './watch-stream.ts'
 
 const anObject = (name: string, resourceVersion = '1'): KubeObject => ({
@@ -62,13 +62,13 @@ describe('watch step', () => {
   })
 
   it('requests the next page with the continue token', async () => {
-    const asked: unknown[] = []
+    const requested: unknown[] = []
     const list = (limit: number, token?: string): Promise<ListPage<KubeObject>> => {
-      asked.push(limit, token)
+      requested.push(limit, token)
       return Promise.resolve(aPage({ items: [anObject('a')], continueToken: 'more' }))
     }
     const { state, output } = await step(listing, aSource({ list }))
-    expect(asked).toEqual([500, 'next'])
+    expect(requested).toEqual([500, 'next'])
     expect(state).toEqual({ phase: 'Listing', pageSize: 500, continueToken: 'more' })
     expect(output).toEqual({ type: 'page', objects: [anObject('a')] })
   })
@@ -187,31 +187,31 @@ describe('fallBack', () => {
 describe('runWatch', () => {
   const run = (
     source: WatchSource<KubeObject>,
-  ): { clock: ManualClock; outputs: string[]; troubles: Trouble[]; stop: () => void } => {
+  ): { clock: ManualClock; outputs: string[]; troubles: WatchInterruption[]; stop: () => void } => {
     const clock = new ManualClock()
     const stopping = new AbortController()
     const outputs: string[] = []
-    const troubles: Trouble[] = []
+    const interruptions: WatchInterruption[] = []
     const sink = (output: WatchOutput<KubeObject>): void => {
       outputs.push(output.type)
     }
-    const onTrouble = (trouble: Trouble): void => {
-      troubles.push(trouble)
+    const onTrouble = (interruption: WatchInterruption): void => {
+      interruptions.push(interruption)
     }
     const timing = { ...WATCH_TIMING, backOffMinMs: 100, backOffMaxMs: 1000, healthyAfterMs: 5000 }
     runWatch({
       source,
       sink,
-      onTrouble,
+      onInterruption: onTrouble,
       timing,
       clock,
       random: () => 1,
       signal: stopping.signal,
-    }).catch((error: unknown) => troubles.push({ reason: 'threw', message: String(error), delayMs: 0 }))
+    }).catch((error: unknown) => interruptions.push({ reason: 'threw', message: String(error), delayMs: 0 }))
     const stop = (): void => {
       stopping.abort()
     }
-    return { clock, outputs, troubles, stop }
+    return { clock, outputs, troubles: interruptions, stop }
   }
 
   it('signals the end of the list before any watch event', async () => {
@@ -227,20 +227,24 @@ describe('runWatch', () => {
   })
 
   it('backs off exponentially up to the limit, and honors Retry-After', async () => {
-    const { clock, troubles, stop } = run(
-      aSource({ list: () => Promise.reject(anError(429, 'TooManyRequests', 300)) }),
-    )
+    const {
+      clock,
+      troubles: interruptions,
+      stop,
+    } = run(aSource({ list: () => Promise.reject(anError(429, 'TooManyRequests', 300)) }))
     await clock.advance(10_000)
-    expect(troubles.slice(0, 6).map(({ delayMs }) => delayMs)).toEqual([300, 300, 400, 800, 1000, 1000])
+    expect(interruptions.slice(0, 6).map(({ delayMs }) => delayMs)).toEqual([300, 300, 400, 800, 1000, 1000])
     stop()
   })
 
   it('does not reset the backoff when lists succeed between failing watches', async () => {
-    const { clock, troubles, stop } = run(
-      aSource({ list: () => Promise.resolve(aPage({})), watch: () => Promise.reject(anError(410)) }),
-    )
+    const {
+      clock,
+      troubles: interruptions,
+      stop,
+    } = run(aSource({ list: () => Promise.resolve(aPage({})), watch: () => Promise.reject(anError(410)) }))
     await clock.advance(1600)
-    expect(troubles.map(({ delayMs }) => delayMs)).toEqual([100, 200, 400, 800, 1000])
+    expect(interruptions.map(({ delayMs }) => delayMs)).toEqual([100, 200, 400, 800, 1000])
     stop()
   })
 
@@ -255,7 +259,11 @@ describe('runWatch', () => {
         }),
       close: () => undefined,
     })
-    const { clock, troubles, stop } = run(
+    const {
+      clock,
+      troubles: interruptions,
+      stop,
+    } = run(
       aSource({
         list: () => Promise.resolve(aPage({})),
         watch: () => {
@@ -266,13 +274,17 @@ describe('runWatch', () => {
     )
     await clock.advance(70_000)
     expect(opened).toEqual([0, 100, 300, 700, 30_700, 60_700])
-    expect(troubles.map(({ reason }) => reason)).toEqual(['EndedAtOnce', 'EndedAtOnce', 'EndedAtOnce'])
+    expect(interruptions.map(({ reason }) => reason)).toEqual(['EndedAtOnce', 'EndedAtOnce', 'EndedAtOnce'])
     stop()
   })
 
   it('resets the backoff after an event', async () => {
     let opened = 0
-    const { clock, troubles, stop } = run(
+    const {
+      clock,
+      troubles: interruptions,
+      stop,
+    } = run(
       aSource({
         list: () => Promise.resolve(aPage({})),
         watch: () => {
@@ -283,7 +295,7 @@ describe('runWatch', () => {
       }),
     )
     await clock.advance(500)
-    expect(troubles.map(({ delayMs }) => delayMs)).toEqual([100, 200, 100, 200])
+    expect(interruptions.map(({ delayMs }) => delayMs)).toEqual([100, 200, 100, 200])
     stop()
   })
 
@@ -298,7 +310,12 @@ describe('runWatch', () => {
   })
 
   it('relists after an hour even if the watch is healthy', async () => {
-    const { clock, outputs, troubles, stop } = run(
+    const {
+      clock,
+      outputs,
+      troubles: interruptions,
+      stop,
+    } = run(
       aSource({
         list: () => Promise.resolve(aPage({})),
         watch: () => Promise.resolve(quietStream(() => clock)),
@@ -308,7 +325,7 @@ describe('runWatch', () => {
     expect(outputs).toEqual(['restarted', 'page', 'listed'])
     await clock.advance(30_000)
     expect(outputs).toEqual(['restarted', 'page', 'listed', 'restarted', 'page', 'listed'])
-    expect(troubles).toEqual([])
+    expect(interruptions).toEqual([])
     stop()
   })
 

@@ -13,13 +13,13 @@ import { Backoff } from '#federation/wire/backoff.ts'
 import type { ListPage } from './api.ts'
 import type { Clock } from './clock.ts'
 import { sleep } from './clock.ts'
-import { ApiError, messageOf } from './errors.ts'
-import { ListAge } from './list-age.ts'
-import type { ListAgeLimits } from './list-age.ts'
+import { ApiError, errorMessage } from './errors.ts'
+import { RelistSchedule } from './list-age.ts'
+import type { RelistIntervals } from './list-age.ts'
 import type { KubeObject, Random } from './types.ts'
 import type { WatchEvent, WatchStream } from './watch-stream.ts'
 
-export interface WatchTiming extends ListAgeLimits {
+export interface WatchTiming extends RelistIntervals {
   /** List page size. */
   pageSize: number
   /** The server closes each stream after this long, sending a bookmark just before, and we reopen it. */
@@ -116,7 +116,7 @@ function afterEvent<T extends KubeObject>(
   state: In<T, 'Watching'>,
   event: WatchEvent<T> | undefined,
 ): Step<T> {
-  if (!event) return { state: listedAgain(state) }
+  if (!event) return { state: toListedState(state) }
   const resourceVersion = event.object.metadata.resourceVersion ?? state.resourceVersion
   const next: WatchState<T> = { ...state, resourceVersion, serverErrors: 0 }
   if (event.type === 'BOOKMARK') return { state: next }
@@ -130,51 +130,54 @@ export function fallBack<T extends KubeObject>(state: WatchState<T>, failure: Ap
     case 'Empty':
       return state
     case 'Listing':
-      if (failure.reason === 'ResponseTooLarge') return empty(Math.max(1, Math.floor(state.pageSize / 4)))
-      return failure.isExpired ? empty(state.pageSize) : state
+      if (failure.reason === 'ResponseTooLarge')
+        return toEmptyState(Math.max(1, Math.floor(state.pageSize / 4)))
+      return failure.isExpired ? toEmptyState(state.pageSize) : state
     case 'Listed':
     case 'Watching':
-      return mustListAgain(failure, state.serverErrors) ? empty(state.pageSize) : listedAgain(state, failure)
+      return mustRelist(failure, state.serverErrors)
+        ? toEmptyState(state.pageSize)
+        : toListedState(state, failure)
   }
 }
 
-const REFUSALS_BEFORE_LISTING = 3
-const REFUSED_FOR_GOOD = new Set([400, 404, 410, 422])
+const MAX_SERVER_ERRORS = 3
+const RELIST_STATUSES = new Set([400, 404, 410, 422])
 
 /**
  * Retrying cannot fix an expired (410) or invalid resourceVersion, or an unreadable event, which would be sent again. A
  * server restored from a backup may reject our resourceVersion with 504 indefinitely.
  */
-function mustListAgain(failure: ApiError, serverErrors: number): boolean {
-  if (REFUSED_FOR_GOOD.has(failure.status)) return true
+function mustRelist(failure: ApiError, serverErrors: number): boolean {
+  if (RELIST_STATUSES.has(failure.status)) return true
   if (failure.reason === 'ResponseTooLarge' || failure.reason === 'MalformedResponse') return true
-  return failure.status >= 500 && serverErrors + 1 >= REFUSALS_BEFORE_LISTING
+  return failure.status >= 500 && serverErrors + 1 >= MAX_SERVER_ERRORS
 }
 
-function listedAgain<T extends KubeObject>(
+function toListedState<T extends KubeObject>(
   state: In<T, 'Listed' | 'Watching'>,
   failure?: ApiError,
 ): WatchState<T> {
-  const refused = failure !== undefined && failure.status >= 500
+  const isServerError = failure !== undefined && failure.status >= 500
   const { pageSize, resourceVersion, serverErrors } = state
   return {
     phase: 'Listed',
     pageSize,
     resourceVersion,
-    serverErrors: refused ? serverErrors + 1 : serverErrors,
+    serverErrors: isServerError ? serverErrors + 1 : serverErrors,
   }
 }
 
-function empty(pageSize: number): { phase: 'Empty'; pageSize: number } {
+function toEmptyState(pageSize: number): { phase: 'Empty'; pageSize: number } {
   return { phase: 'Empty', pageSize }
 }
 
 function asApiError(error: unknown): ApiError {
   if (error instanceof ApiError) return error
-  return new ApiError({ status: 0, reason: 'ConnectionFailed', message: messageOf(error), cause: error })
+  return new ApiError({ status: 0, reason: 'ConnectionFailed', message: errorMessage(error), cause: error })
 }
 
-export interface Trouble {
+export interface WatchInterruption {
   reason: string
   message: string
   /** Delay before the retry. */
@@ -185,7 +188,7 @@ export interface RunWatchOptions<T extends KubeObject> {
   source: WatchSource<T>
   sink: (output: WatchOutput<T>) => void
   /** Called for every failure, and for streams that closed immediately. */
-  onTrouble: (trouble: Trouble) => void
+  onInterruption: (interruption: WatchInterruption) => void
   timing: WatchTiming
   clock: Clock
   random: Random
@@ -195,42 +198,45 @@ export interface RunWatchOptions<T extends KubeObject> {
 /** Runs the state machine until the signal aborts. */
 export async function runWatch<T extends KubeObject>(options: RunWatchOptions<T>): Promise<void> {
   const { source, sink, timing, clock, signal } = options
-  const patience = new Patience(timing, options.random)
-  const age = new ListAge(timing, clock, options.random)
+  const backoff = new WatchBackoff(timing, options.random)
+  const schedule = new RelistSchedule(timing, clock, options.random)
   let state: WatchState<T> = { phase: 'Empty', pageSize: timing.pageSize }
   let streamOpenedAt = clock.monotonic()
   while (!signal.aborted) {
-    const before: WatchState<T> = unlessTooOld(state, age)
+    const before: WatchState<T> = resetIfRelistDue(state, schedule)
     const result: Step<T> = await step(before, source)
     state = result.state
     if (isAborted(signal)) break
     if (result.output) sink(result.output)
     if (isListComplete(before, state)) sink({ type: 'listed' })
-    keepAge(age, before, result)
+    updateSchedule(schedule, before, result)
     if (state.phase === 'Watching' && before.phase === 'Listed') streamOpenedAt = clock.monotonic()
-    const trouble = patience.judge(before, result, clock.monotonic() - streamOpenedAt)
-    if (!trouble) continue
-    options.onTrouble(trouble)
-    await sleep(clock, trouble.delayMs, signal)
+    const interruption = backoff.recordStep(before, result, clock.monotonic() - streamOpenedAt)
+    if (!interruption) continue
+    options.onInterruption(interruption)
+    await sleep(clock, interruption.delayMs, signal)
   }
   if (state.phase === 'Watching') state.stream.close()
 }
 
-function unlessTooOld<T extends KubeObject>(state: WatchState<T>, age: ListAge): WatchState<T> {
-  return state.phase === 'Listed' && age.isTooOld ? empty(state.pageSize) : state
+function resetIfRelistDue<T extends KubeObject>(
+  state: WatchState<T>,
+  schedule: RelistSchedule,
+): WatchState<T> {
+  return state.phase === 'Listed' && schedule.isDue ? toEmptyState(state.pageSize) : state
 }
 
 function isListComplete<T extends KubeObject>(before: WatchState<T>, after: WatchState<T>): boolean {
   return before.phase === 'Listing' && after.phase === 'Listed'
 }
 
-function keepAge<T extends KubeObject>(
-  age: ListAge,
+function updateSchedule<T extends KubeObject>(
+  schedule: RelistSchedule,
   before: WatchState<T>,
   { state, failure }: Step<T>,
 ): void {
-  if (isListComplete(before, state)) age.listed()
-  if (before.phase === 'Listed' && failure?.reason === 'ConnectionFailed') age.serverWasAway()
+  if (isListComplete(before, state)) schedule.recordList()
+  if (before.phase === 'Listed' && failure?.reason === 'ConnectionFailed') schedule.recordOutage()
 }
 
 /** A function call stops TypeScript from narrowing `aborted` across an await. */
@@ -239,7 +245,7 @@ function isAborted(signal: AbortSignal): boolean {
 }
 
 /** Only a healthy watch resets this backoff, because lists may succeed while watches keep failing. */
-class Patience {
+class WatchBackoff {
   readonly #timing: WatchTiming
   readonly #backoff: Backoff
 
@@ -248,21 +254,21 @@ class Patience {
     this.#backoff = new Backoff(random, { initialMs: timing.backOffMinMs, maximumMs: timing.backOffMaxMs })
   }
 
-  judge<T extends KubeObject>(
+  recordStep<T extends KubeObject>(
     before: WatchState<T>,
     after: Step<T>,
     streamAgeMs: number,
-  ): Trouble | undefined {
+  ): WatchInterruption | undefined {
     const watched = before.phase === 'Watching'
     const gotEvent = watched && after.state.phase === 'Watching'
-    const lived = watched && streamAgeMs >= this.#timing.healthyAfterMs
-    if (gotEvent || lived) this.#backoff.reset()
-    const endedAtOnce = watched && !gotEvent && !lived
-    if (!after.failure && !endedAtOnce) return undefined
-    return this.#trouble(after.failure)
+    const wasHealthy = watched && streamAgeMs >= this.#timing.healthyAfterMs
+    if (gotEvent || wasHealthy) this.#backoff.reset()
+    const closedImmediately = watched && !gotEvent && !wasHealthy
+    if (!after.failure && !closedImmediately) return undefined
+    return this.#nextInterruption(after.failure)
   }
 
-  #trouble(failure: ApiError | undefined): Trouble {
+  #nextInterruption(failure: ApiError | undefined): WatchInterruption {
     const delayMs = this.#backoff.next()
     if (!failure) return { reason: 'EndedAtOnce', message: 'watch: the stream closed immediately', delayMs }
     const reason = failure.status > 0 ? `Http${String(failure.status)}` : failure.reason

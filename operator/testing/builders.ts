@@ -10,8 +10,8 @@ import {
   RoundState_Phase as Phase,
 } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from '#operator/federated-round/decision.ts'
-import { podName } from '#operator/federated-round/participants.ts'
-import { edgeControllerName } from '#operator/federated-round/edge-controllers/placement.ts'
+import { getPodName } from '#operator/federated-round/participants.ts'
+import { getControllerPodName } from '#operator/federated-round/edge-controllers/placement.ts'
 import type { ZoneStatus } from '#operator/federated-round/edge-controllers/placement.ts'
 import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '#operator/objects.ts'
 
@@ -66,7 +66,7 @@ export function aCampaign(spec: object = {}, changes: Partial<FederatedRound> = 
 
 export function aPod(node: string, changes: Partial<PodView> = {}): PodView {
   return {
-    name: podName({ name: 'digits', uid: 'uid-round' }, node),
+    name: getPodName({ name: 'digits', uid: 'uid-round' }, node),
     uid: `uid-${node}`,
     node,
     isBound: true,
@@ -85,7 +85,7 @@ export function anEdgeController(
   changes: Partial<EdgeControllerView> = {},
 ): EdgeControllerView {
   const { zone = 'north', epoch = 1 } = changes
-  const name = edgeControllerName({ name: 'digits', uid: 'uid-round' }, zone, epoch)
+  const name = getControllerPodName({ name: 'digits', uid: 'uid-round' }, zone, epoch)
   return { ...aPod(node), name, uid: `uid-${zone}-${epoch}`, zone, epoch, ...changes }
 }
 
@@ -120,7 +120,7 @@ export function aHubState(changes: Partial<CampaignState> = {}): Observation['hu
 }
 
 /** Defaults to three Ready nodes (a, b, c), an admitted model, and a hub with no record of the campaign. */
-export function aSight(changes: Partial<Observation> = {}): Observation {
+export function anObservation(changes: Partial<Observation> = {}): Observation {
   return {
     now: T0 + 10 * SECOND,
     campaign: aCampaign(),

@@ -1,15 +1,15 @@
 // The rules of sigs.k8s.io/cli-utils/pkg/kstatus, by which Flux, Helm and cli-utils classify a custom resource.
 import type { Condition } from '#crds/kubernetes.ts'
 
-export type Verdict = 'Terminating' | 'InProgress' | 'Failed' | 'Current'
+export type Kstatus = 'Terminating' | 'InProgress' | 'Failed' | 'Current'
 
-export interface Judged {
+export interface KstatusInput {
   generation: number
   deleting: boolean
   status: { observedGeneration?: number | undefined; conditions?: Condition[] | undefined } | undefined
 }
 
-export function kstatusOf({ generation, deleting, status }: Judged): Verdict {
+export function computeKstatus({ generation, deleting, status }: KstatusInput): Kstatus {
   if (deleting) return 'Terminating'
   const { observedGeneration = generation, conditions = [] } = status ?? {}
   if (observedGeneration !== generation) return 'InProgress'

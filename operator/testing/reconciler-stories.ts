@@ -17,11 +17,11 @@ import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources
 import type { FederatedRoundResource } from '#operator/resources.ts'
 import { startCaches } from '#operator/caches.ts'
 import { CollectorSettings } from '#operator/collector-settings.ts'
-import { lead } from '#operator/run-operator.ts'
+import { startControllers } from '#operator/run-operator.ts'
 import type { OperatorOptions } from '#operator/run-operator.ts'
 import { ScriptedHub } from './scripted-hub.ts'
 
-export interface World {
+export interface TestCluster {
   client: KubeClient
   makeNamespace: (name: string) => Promise<void>
   /** Applies a manifest as a user would, including the kind's defaults. */
@@ -30,34 +30,34 @@ export interface World {
   bind: (pod: Pod, node: string) => Promise<void>
 }
 
-export interface Story {
+export interface Scenario {
   name: string
-  run: (world: World) => Promise<void>
+  run: (cluster: TestCluster) => Promise<void>
 }
 
-export interface Running extends World {
+export interface RunningOperator extends TestCluster {
   hub: ScriptedHub
   namespace: string
   /** Returns the operator's error log. */
-  troubles: () => string
+  errorLog: () => string
   /** Lists the controllers that have finished a reconcile. */
-  active: () => Promise<unknown[]>
+  activeControllers: () => Promise<unknown[]>
   stop: () => Promise<void>
 }
 
 const EDGE = ['edge-1', 'edge-2', 'edge-3']
 
 /** Call once before the first scenario. */
-export async function makeNodes(world: World): Promise<void> {
-  for (const name of EDGE) await makeNode(world, name, { tier: 'edge' })
+export async function makeNodes(cluster: TestCluster): Promise<void> {
+  for (const name of EDGE) await makeNode(cluster, name, { tier: 'edge' })
 }
 
-async function makeNode(world: World, name: string, labels: Record<string, string>): Promise<void> {
-  await world.client.create(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name, labels } })
-  await setReady(world, name, 'True')
+async function makeNode(cluster: TestCluster, name: string, labels: Record<string, string>): Promise<void> {
+  await cluster.client.create(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name, labels } })
+  await setReady(cluster, name, 'True')
 }
 
-async function setReady({ client }: World, name: string, status: 'True' | 'Unknown'): Promise<void> {
+async function setReady({ client }: TestCluster, name: string, status: 'True' | 'Unknown'): Promise<void> {
   const conditions = [{ type: 'Ready', status, lastTransitionTime: '2026-01-01T00:00:00Z' }]
   await client.applyStatus(nodes, {
     ...{ apiVersion: 'v1', kind: 'Node', metadata: { name }, status: { conditions } },
@@ -65,7 +65,7 @@ async function setReady({ client }: World, name: string, status: 'True' | 'Unkno
 }
 
 async function changeTaints(
-  { client }: World,
+  { client }: TestCluster,
   name: string,
   change: (taints: Taint[]) => Taint[],
 ): Promise<void> {
@@ -73,13 +73,13 @@ async function changeTaints(
   await client.mergePatch(nodes, { name }, { spec: { taints: change(node?.spec?.taints ?? []) } })
 }
 
-const placed = (namespace: string, manifest: Manifest): Manifest => ({
+const inNamespace = (namespace: string, manifest: Manifest): Manifest => ({
   ...manifest,
   metadata: { ...manifest.metadata, namespace },
 })
 
 const profile = (namespace: string, tier = 'edge'): Manifest =>
-  placed(
+  inNamespace(
     namespace,
     minimalProfile({
       nodeSelector: { matchLabels: { tier } },
@@ -87,23 +87,23 @@ const profile = (namespace: string, tier = 'edge'): Manifest =>
     }),
   )
 
-const model = (namespace: string): Manifest => placed(namespace, minimalModel())
+const model = (namespace: string): Manifest => inNamespace(namespace, minimalModel())
 
 const round = (namespace: string, spec: Record<string, unknown> = {}): Manifest =>
-  placed(namespace, minimalRound({ rounds: 2, completion: { minUpdates: 2 }, ...spec }))
+  inNamespace(namespace, minimalRound({ rounds: 2, completion: { minUpdates: 2 }, ...spec }))
 
 let count = 0
 
 /** Starts an operator with a fresh namespace, unless `reuse` is set. */
 export async function startOperator(
-  world: World,
-  { hub = new ScriptedHub(), reuse, wrapClock = (clock) => clock }: OperatorChoices = {},
-): Promise<Running> {
+  cluster: TestCluster,
+  { hub = new ScriptedHub(), reuse, wrapClock = (clock) => clock }: StartOptions = {},
+): Promise<RunningOperator> {
   const namespace = reuse ?? `reconcile-${++count}`
-  if (!reuse) await world.makeNamespace(namespace)
+  if (!reuse) await cluster.makeNamespace(namespace)
   const { clock, random, log, lines, metrics, registry } = createHarness()
   const options: OperatorOptions = {
-    ...{ client: world.client, hub, random, log, metrics, registry, instance: 'test' },
+    ...{ client: cluster.client, hub, random, log, metrics, registry, instance: 'test' },
     clock: wrapClock(clock),
     installation: { namespace, ownerReferences: [] },
     podSettings: {
@@ -118,17 +118,18 @@ export async function startOperator(
   const watches = startCaches(options)
   const ended = new AbortController()
   const leadership: Leadership = { signal: ended.signal, assertHeld: () => undefined }
-  const leading = await lead(options, watches.caches, leadership)
+  const leading = await startControllers(options, watches.caches, leadership)
   return {
-    ...world,
+    ...cluster,
     hub,
     namespace,
-    troubles: () =>
+    errorLog: () =>
       lines
         .filter((line) => line.level === 'error')
         .map((line) => `${line.message} ${inspect(line.fields, { depth: 2 })}`)
         .join('\n'),
-    active: async () => (await metrics.reconciles.get()).values.map(({ labels }) => labels.controller),
+    activeControllers: async () =>
+      (await metrics.reconciles.get()).values.map(({ labels }) => labels.controller),
     stop: async () => {
       ended.abort(new Error('test over'))
       await leading.stop()
@@ -137,7 +138,7 @@ export async function startOperator(
   }
 }
 
-interface OperatorChoices {
+interface StartOptions {
   hub?: ScriptedHub
   /** The namespace of a stopped operator to reuse. */
   reuse?: string
@@ -145,15 +146,15 @@ interface OperatorChoices {
 }
 
 async function withOperator(
-  world: World,
-  story: (running: Running) => Promise<void>,
+  cluster: TestCluster,
+  scenario: (running: RunningOperator) => Promise<void>,
   wrapClock?: (clock: Clock) => Clock,
 ): Promise<void> {
-  const running = await startOperator(world, wrapClock && { wrapClock })
+  const running = await startOperator(cluster, wrapClock && { wrapClock })
   try {
-    await story(running)
+    await scenario(running)
   } catch (error) {
-    throw new Error(`${String(error)}; the operator logged:\n${running.troubles()}`, { cause: error })
+    throw new Error(`${String(error)}; the operator logged:\n${running.errorLog()}`, { cause: error })
   } finally {
     await running.stop()
   }
@@ -161,18 +162,18 @@ async function withOperator(
 
 /** Runs a scenario with an operator and a newly created campaign. */
 export function withCampaign(
-  world: World,
+  cluster: TestCluster,
   spec: Record<string, unknown>,
-  story: (running: Running) => Promise<void>,
+  scenario: (running: RunningOperator) => Promise<void>,
 ): Promise<void> {
-  return withOperator(world, async (running) => {
+  return withOperator(cluster, async (running) => {
     await startCampaign(running, spec)
-    await story(running)
+    await scenario(running)
   })
 }
 
 export async function startCampaign(
-  { apply, namespace }: Running,
+  { apply, namespace }: RunningOperator,
   spec: Record<string, unknown> = {},
 ): Promise<void> {
   for (const object of [profile(namespace), model(namespace), round(namespace, spec)]) await apply(object)
@@ -180,64 +181,68 @@ export async function startCampaign(
 
 export const ref = (namespace: string): { namespace: string; name: string } => ({ namespace, name: 'digits' })
 
-export const getRound = ({ client, namespace }: Running): Promise<FederatedRoundResource | undefined> =>
+export const getRound = ({
+  client,
+  namespace,
+}: RunningOperator): Promise<FederatedRoundResource | undefined> =>
   client.get(federatedRounds, ref(namespace))
 
-export const podsOf = ({ client, namespace }: Running): Promise<Pod[]> => client.listAll(pods, { namespace })
+export const listPods = ({ client, namespace }: RunningOperator): Promise<Pod[]> =>
+  client.listAll(pods, { namespace })
 
-export const isStaying = (pod: Pod): boolean => pod.metadata.deletionTimestamp === undefined
+export const isNotDeleted = (pod: Pod): boolean => pod.metadata.deletionTimestamp === undefined
 
 /** Waits until the EdgeModel's status, written by a different controller, shows the campaign's version. */
-async function modelFollows({ client, namespace }: Running): Promise<void> {
+async function waitForModelVersion({ client, namespace }: RunningOperator): Promise<void> {
   const latest = async () => (await client.get(edgeModels, ref(namespace)))?.status?.latestVersion
   await until('the EdgeModel shows v2', async () => (await latest()) === 'v2')
 }
 
-export async function phaseIs(running: Running, phase: string): Promise<void> {
+export async function waitForPhase(running: RunningOperator, phase: string): Promise<void> {
   await until(`phase ${phase}`, async () => (await getRound(running))?.status?.phase === phase)
 }
 
-export async function threePods(running: Running): Promise<Pod | undefined> {
-  await until('three pods', async () => (await podsOf(running)).length === 3)
-  return (await podsOf(running))[0]
+export async function waitForThreePods(running: RunningOperator): Promise<Pod | undefined> {
+  await until('three pods', async () => (await listPods(running)).length === 3)
+  return (await listPods(running))[0]
 }
 
-export async function isGone(running: Running): Promise<void> {
+export async function waitForDeletion(running: RunningOperator): Promise<void> {
   await until('the FederatedRound is deleted', async () => (await getRound(running)) === undefined)
 }
 
-export async function isTold(running: Running, reason: string): Promise<void> {
-  await until(`the event ${reason}`, async () => (await reasonsOf(running)).includes(reason))
+export async function waitForEvent(running: RunningOperator, reason: string): Promise<void> {
+  await until(`the event ${reason}`, async () => (await listEventReasons(running)).includes(reason))
 }
 
-async function reasonsOf({ client, namespace }: Running): Promise<(string | undefined)[]> {
+async function listEventReasons({ client, namespace }: RunningOperator): Promise<(string | undefined)[]> {
   return (await client.listAll(events, { namespace })).map((event) => event.reason)
 }
 
-function roundOf({ hub, namespace }: Running): RoundState | undefined {
+function getHubRound({ hub, namespace }: RunningOperator): RoundState | undefined {
   return [...hub.campaigns.values()].find(({ plan }) => plan.namespace === namespace)?.state.current
 }
 
-export async function roundIsOpen(running: Running, number = 1): Promise<void> {
-  await until(`round ${number}`, () => roundOf(running)?.round === number)
+export async function waitForRound(running: RunningOperator, number = 1): Promise<void> {
+  await until(`round ${number}`, () => getHubRound(running)?.round === number)
 }
 
-const CAMPAIGNS: Story[] = [
+const CAMPAIGNS: Scenario[] = [
   {
     name: 'run a campaign from manifests to a published version, then delete it',
-    run: (world) =>
-      withCampaign(world, {}, async (running) => {
+    run: (cluster) =>
+      withCampaign(cluster, {}, async (running) => {
         const { client, hub, namespace } = running
-        await phaseIs(running, 'Training')
-        const pod = await threePods(running)
+        await waitForPhase(running, 'Training')
+        const pod = await waitForThreePods(running)
         expect(pod?.spec?.automountServiceAccountToken).toBe(false)
         expect(pod?.metadata.ownerReferences?.[0]?.kind).toBe('FederatedRound')
         expect((await getRound(running))?.metadata.finalizers).toEqual([FINALIZER])
-        await roundIsOpen(running)
+        await waitForRound(running)
         hub.endRound(namespace)
-        await roundIsOpen(running, 2)
+        await waitForRound(running, 2)
         hub.endRound(namespace)
-        await phaseIs(running, 'Completed')
+        await waitForPhase(running, 'Completed')
         const status = (await getRound(running))?.status
         expect(status).toMatchObject({
           roundProgress: '2/2',
@@ -246,26 +251,26 @@ const CAMPAIGNS: Story[] = [
           modelVersion: 'v2',
         })
         expect(status?.history?.map((entry) => entry.round)).toEqual([2, 1])
-        await modelFollows(running)
-        await until('no pods', async () => !(await podsOf(running)).some(isStaying))
-        await isTold(running, 'RoundsDone')
-        expect(await reasonsOf(running)).toEqual(
+        await waitForModelVersion(running)
+        await until('no pods', async () => !(await listPods(running)).some(isNotDeleted))
+        await waitForEvent(running, 'RoundsDone')
+        expect(await listEventReasons(running)).toEqual(
           expect.arrayContaining(['RoundStarted', 'RoundDone', 'VersionPublished']),
         )
         await client.delete(federatedRounds, ref(namespace))
-        await isGone(running)
-        expect(() => hub.campaignOf(namespace)).toThrow('has no campaign')
+        await waitForDeletion(running)
+        expect(() => hub.requireCampaign(namespace)).toThrow('has no campaign')
       }),
   },
   {
     name: 'write nothing in a steady state, even after a restart',
-    run: (world) =>
-      withCampaign(world, { rounds: 1 }, async (running) => {
+    run: (cluster) =>
+      withCampaign(cluster, { rounds: 1 }, async (running) => {
         const { client, hub, namespace, stop } = running
-        await roundIsOpen(running)
+        await waitForRound(running)
         hub.endRound(namespace)
-        await phaseIs(running, 'Completed')
-        await modelFollows(running)
+        await waitForPhase(running, 'Completed')
+        await waitForModelVersion(running)
         await stop()
         const versions = async () =>
           Promise.all([
@@ -274,10 +279,10 @@ const CAMPAIGNS: Story[] = [
             client.get(deviceProfiles, { namespace, name: 'gateway' }),
           ]).then((all) => all.map((object) => object?.metadata.resourceVersion))
         const before = await versions()
-        const again = await startOperator(world, { hub, reuse: namespace })
+        const again = await startOperator(cluster, { hub, reuse: namespace })
         const kinds = ['federatedround', 'edgemodel', 'deviceprofile']
         await until('a reconcile of each kind', async () => {
-          const active = await again.active()
+          const active = await again.activeControllers()
           return kinds.every((kind) => active.includes(kind))
         })
         await again.stop()
@@ -286,57 +291,57 @@ const CAMPAIGNS: Story[] = [
   },
   {
     name: "retry a round below quorum, fail after the last attempt, and report a node's last failure",
-    run: (world) =>
-      withCampaign(world, { completion: { minUpdates: 2, maxAttempts: 2 } }, async (running) => {
+    run: (cluster) =>
+      withCampaign(cluster, { completion: { minUpdates: 2, maxAttempts: 2 } }, async (running) => {
         const { hub, namespace } = running
-        await roundIsOpen(running)
+        await waitForRound(running)
         hub.endRound(namespace, { phase: Phase.SHORT, received: 1 })
-        await until('attempt 2', () => roundOf(running)?.attempt === 2)
+        await until('attempt 2', () => getHubRound(running)?.attempt === 2)
         const report = { failureReason: 'DatasetUnreadable', failureMessage: 'no such file' }
         const state = { node: 'edge-1', round: 1, connected: true, ...report }
-        hub.campaignOf(namespace).state.participants.push(ParticipantState.fromPartial(state))
+        hub.requireCampaign(namespace).state.participants.push(ParticipantState.fromPartial(state))
         hub.endRound(namespace, { phase: Phase.SHORT, received: 1 })
-        await phaseIs(running, 'Failed')
+        await waitForPhase(running, 'Failed')
         const status = (await getRound(running))?.status
         const failed = status?.conditions?.find(({ type }) => type === 'Failed')
         expect(failed).toMatchObject({ status: 'True', reason: 'QuorumNotReached' })
         const participant = { node: 'edge-1', reason: 'DatasetUnreadable', message: 'no such file' }
         expect(status?.participants).toContainEqual(participant)
-        await until('the plan is marked finished', () => hub.campaignOf(namespace).plan.finished)
+        await until('the plan is marked finished', () => hub.requireCampaign(namespace).plan.finished)
       }),
   },
   {
     name: 'delete pods while a campaign is suspended, and resume it afterwards',
-    run: (world) =>
-      withCampaign(world, {}, async (running) => {
+    run: (cluster) =>
+      withCampaign(cluster, {}, async (running) => {
         const { apply, hub, namespace } = running
-        await threePods(running)
+        await waitForThreePods(running)
         await apply(round(namespace, { suspend: true }))
         hub.endRound(namespace)
-        await phaseIs(running, 'Suspended')
-        await until('no pods', async () => !(await podsOf(running)).some(isStaying))
+        await waitForPhase(running, 'Suspended')
+        await until('no pods', async () => !(await listPods(running)).some(isNotDeleted))
         await apply(round(namespace, { suspend: false }))
-        await roundIsOpen(running, 2)
+        await waitForRound(running, 2)
       }),
   },
   {
     name: 'retrain a model on its schedule',
-    run: (world) => {
+    run: (cluster) => {
       let aheadMs = 0
-      const story = async (running: Running): Promise<void> => {
+      const scenario = async (running: RunningOperator): Promise<void> => {
         const { apply, client, hub, namespace } = running
         await startCampaign(running, { rounds: 1 })
-        await roundIsOpen(running)
+        await waitForRound(running)
         hub.endRound(namespace)
-        await phaseIs(running, 'Completed')
+        await waitForPhase(running, 'Completed')
         const retraining = { federatedRoundRef: { name: 'digits' }, schedule: '* * * * *' }
-        await apply(placed(namespace, minimalModel({ retraining })))
-        const seen = async () => (await client.get(edgeModels, ref(namespace)))?.status?.retraining
-        await until('nextTime is set', async () => (await seen())?.nextTime !== undefined)
+        await apply(inNamespace(namespace, minimalModel({ retraining })))
+        const read = async () => (await client.get(edgeModels, ref(namespace)))?.status?.retraining
+        await until('nextTime is set', async () => (await read())?.nextTime !== undefined)
         aheadMs = 60_000
         await client.mergePatch(edgeModels, ref(namespace), { metadata: { labels: { touched: 'yes' } } })
-        await isTold(running, 'RetrainingStarted')
-        const name = (await seen())?.last?.federatedRound ?? ''
+        await waitForEvent(running, 'RetrainingStarted')
+        const name = (await read())?.last?.federatedRound ?? ''
         const copy = await client.get(federatedRounds, { namespace, name })
         expect(copy?.spec).toEqual((await getRound(running))?.spec)
         expect(copy?.metadata.ownerReferences?.[0]?.kind).toBe('EdgeModel')
@@ -348,7 +353,7 @@ const CAMPAIGNS: Story[] = [
         for (const each of await left()) await client.delete(federatedRounds, each)
         await until('its campaigns are gone', async () => (await left()).length === 0)
       }
-      return withOperator(world, story, (clock) => ({
+      return withOperator(cluster, scenario, (clock) => ({
         now: () => clock.now() + aheadMs,
         monotonic: () => clock.monotonic(),
         after: (delayMs, callback) => clock.after(delayMs, callback),
@@ -357,15 +362,15 @@ const CAMPAIGNS: Story[] = [
   },
 ]
 
-const NODES: Story[] = [
+const NODES: Scenario[] = [
   {
     name: "place a zone's edge controller, record it in the status, and replace it when its node is deleted",
-    run: (world) =>
-      withOperator(world, async (running) => {
+    run: (cluster) =>
+      withOperator(cluster, async (running) => {
         const { apply, client, namespace } = running
         const zoned = ['zoned-1', 'zoned-2', 'zoned-3']
         const labels = { tier: 'zoned', 'topology.kubernetes.io/zone': 'north' }
-        for (const name of zoned) await makeNode(world, name, labels)
+        for (const name of zoned) await makeNode(cluster, name, labels)
         await apply(profile(namespace, 'zoned'))
         await apply(model(namespace))
         await apply(round(namespace, { hierarchy: { type: 'Zones' } }))
@@ -385,26 +390,26 @@ const NODES: Story[] = [
         expect(second?.node).not.toBe(first?.node)
         await until('the old pod is deleted', async () => {
           const old = await client.get(pods, { namespace, name: first?.pod ?? '' })
-          return old === undefined || !isStaying(old)
+          return old === undefined || !isNotDeleted(old)
         })
-        await isTold(running, 'ControllerReplaced')
+        await waitForEvent(running, 'ControllerReplaced')
         await client.delete(federatedRounds, ref(namespace))
         for (const name of zoned) await client.delete(nodes, { name })
       }),
   },
   {
     name: 'wait for the pod on an unreachable node before finalizing a deleted campaign',
-    run: (world) =>
-      withCampaign(world, {}, async (running) => {
+    run: (cluster) =>
+      withCampaign(cluster, {}, async (running) => {
         const { bind, client, namespace } = running
-        const pod = await threePods(running)
+        const pod = await waitForThreePods(running)
         const name = pod?.metadata.name ?? ''
         await bind(pod!, 'edge-1')
-        await setReady(world, 'edge-1', 'Unknown')
+        await setReady(cluster, 'edge-1', 'Unknown')
         try {
           await client.delete(federatedRounds, ref(namespace))
-          await until('the other pods are gone', async () => (await podsOf(running)).length === 1)
-          await phaseIs(running, 'Deleting')
+          await until('the other pods are gone', async () => (await listPods(running)).length === 1)
+          await waitForPhase(running, 'Deleting')
           await until('the AwaitingPods condition', async () => {
             const conditions = (await getRound(running))?.status?.conditions ?? []
             const found = conditions.find(({ type }) => type === 'Progressing')
@@ -412,67 +417,67 @@ const NODES: Story[] = [
             return found?.reason === 'AwaitingPods' && found.message.includes(awaited)
           })
           await client.delete(pods, { namespace, name }, { gracePeriodSeconds: 0 })
-          await isGone(running)
+          await waitForDeletion(running)
         } finally {
-          await setReady(world, 'edge-1', 'True')
+          await setReady(cluster, 'edge-1', 'True')
         }
       }),
   },
   {
     name: 'report an unreachable node with its reason, and keep its pod',
-    run: (world) =>
-      withCampaign(world, {}, async (running) => {
-        await threePods(running)
-        await setReady(world, 'edge-2', 'Unknown')
+    run: (cluster) =>
+      withCampaign(cluster, {}, async (running) => {
+        await waitForThreePods(running)
+        await setReady(cluster, 'edge-2', 'Unknown')
         try {
           await until('the node is reported as NodeUnreachable', async () => {
             const participants = (await getRound(running))?.status?.participants ?? []
             return participants.some(({ node, reason }) => node === 'edge-2' && reason === 'NodeUnreachable')
           })
-          expect((await podsOf(running)).every(isStaying)).toBe(true)
-          await isTold(running, 'NodeUnreachable')
+          expect((await listPods(running)).every(isNotDeleted)).toBe(true)
+          await waitForEvent(running, 'NodeUnreachable')
         } finally {
-          await setReady(world, 'edge-2', 'True')
+          await setReady(cluster, 'edge-2', 'True')
         }
       }),
   },
   {
     name: 'exclude a tainted node from the round and report the taint',
-    run: async (world) => {
+    run: async (cluster) => {
       const taint = { key: 'dedicated', value: 'video', effect: 'NoSchedule' }
-      await changeTaints(world, 'edge-3', (taints) => [...taints, taint])
+      await changeTaints(cluster, 'edge-3', (taints) => [...taints, taint])
       try {
-        await withCampaign(world, {}, async (running) => {
-          await roundIsOpen(running)
-          expect(roundOf(running)?.participants).toEqual(['edge-1', 'edge-2'])
-          expect(await podsOf(running)).toHaveLength(2)
+        await withCampaign(cluster, {}, async (running) => {
+          await waitForRound(running)
+          expect(getHubRound(running)?.participants).toEqual(['edge-1', 'edge-2'])
+          expect(await listPods(running)).toHaveLength(2)
           const participants = (await getRound(running))?.status?.participants
-          const leftOut = participants?.find(({ node }) => node === 'edge-3')
-          expect(leftOut?.reason).toBe('NodeNotReady')
-          expect(leftOut?.message).toContain('the node has the taint dedicated=video:NoSchedule, ')
+          const excluded = participants?.find(({ node }) => node === 'edge-3')
+          expect(excluded?.reason).toBe('NodeNotReady')
+          expect(excluded?.message).toContain('the node has the taint dedicated=video:NoSchedule, ')
         })
       } finally {
-        await changeTaints(world, 'edge-3', (taints) => taints.filter(({ key }) => key !== taint.key))
+        await changeTaints(cluster, 'edge-3', (taints) => taints.filter(({ key }) => key !== taint.key))
       }
     },
   },
 ]
 
-const SENSORS: Story[] = [
+const SENSORS: Scenario[] = [
   {
     name: 'create collectors for a profile with sensors, report their devices, and delete them with the sensors',
-    run: (world) =>
-      withOperator(world, async (running) => {
+    run: (cluster) =>
+      withOperator(cluster, async (running) => {
         const { apply, client, hub, namespace } = running
         const nodeSelector = { matchLabels: { tier: 'edge' } }
         const mqtt = { address: 'mqtt://127.0.0.1', topic: 'press/{device}', secretRef: { name: 'broker' } }
         const sensors = [{ name: 'vibration', mqtt, properties: [{ name: 'rms' }] }]
-        await apply(placed(namespace, minimalProfile({ nodeSelector, sensors })))
-        const made = () => client.get(daemonSets, { namespace, name: 'gateway-collector' })
+        await apply(inNamespace(namespace, minimalProfile({ nodeSelector, sensors })))
+        const getDaemonSet = () => client.get(daemonSets, { namespace, name: 'gateway-collector' })
         const gateway = () => client.get(deviceProfiles, { namespace, name: 'gateway' })
-        const isHeard = async (devices: number) => (await gateway())?.status?.devices === devices
-        await until('collectors', async () => (await made()) !== undefined && (await isHeard(0)))
-        const before = await made()
+        const hasDevices = async (devices: number) => (await gateway())?.status?.devices === devices
+        await until('collectors', async () => (await getDaemonSet()) !== undefined && (await hasDevices(0)))
+        const before = await getDaemonSet()
         hub.collect((await gateway())?.metadata.uid ?? '', { collectors: 3, devices: 12 })
         // Trigger a reconcile instead of waiting a few seconds for the next poll.
         await client.mergePatch(
@@ -480,16 +485,16 @@ const SENSORS: Story[] = [
           { namespace, name: 'gateway' },
           { metadata: { labels: { touched: 'yes' } } },
         )
-        await until('devices', () => isHeard(12))
-        await isTold(running, 'Collecting')
-        expect((await made())?.metadata.resourceVersion).toBe(before?.metadata.resourceVersion)
+        await until('devices', () => hasDevices(12))
+        await waitForEvent(running, 'Collecting')
+        expect((await getDaemonSet())?.metadata.resourceVersion).toBe(before?.metadata.resourceVersion)
         await client.mergePatch(daemonSets, before!.metadata, {
           spec: { template: { spec: { tolerations: null } } },
         })
-        const tolerations = async () => (await made())?.spec?.template.spec.tolerations?.length
+        const tolerations = async () => (await getDaemonSet())?.spec?.template.spec.tolerations?.length
         await until('the manual edit is reverted', async () => (await tolerations()) === 1)
-        await apply(placed(namespace, minimalProfile({ nodeSelector })))
-        await until('no collectors', async () => (await made()) === undefined)
+        await apply(inNamespace(namespace, minimalProfile({ nodeSelector })))
+        await until('no collectors', async () => (await getDaemonSet()) === undefined)
         await until(
           'the Collecting condition is removed',
           async () => !(await gateway())?.status?.conditions?.[1],
@@ -498,21 +503,21 @@ const SENSORS: Story[] = [
   },
 ]
 
-const MEMORY: Story[] = [
+const OUTAGES: Scenario[] = [
   {
     name: 'remove a campaign from the hub if its FederatedRound was deleted while the operator was down',
-    run: async (world) => {
-      const before = await startOperator(world)
+    run: async (cluster) => {
+      const before = await startOperator(cluster)
       const { client, hub, namespace } = before
       await startCampaign(before)
-      await phaseIs(before, 'Training')
-      await roundIsOpen(before)
+      await waitForPhase(before, 'Training')
+      await waitForRound(before)
       await before.stop()
       await client.mergePatch(federatedRounds, ref(namespace), { metadata: { finalizers: null } })
       await client.delete(federatedRounds, ref(namespace))
-      await isGone(before)
+      await waitForDeletion(before)
       expect(hub.campaigns.size).toBe(1)
-      const after = await startOperator(world, { hub, reuse: namespace })
+      const after = await startOperator(cluster, { hub, reuse: namespace })
       try {
         await until('the hub has removed the campaign', () => hub.campaigns.size === 0)
       } finally {
@@ -522,18 +527,18 @@ const MEMORY: Story[] = [
   },
   {
     name: 'pass the UIDs of deleted campaigns to new pods',
-    run: (world) =>
-      withCampaign(world, {}, async (running) => {
+    run: (cluster) =>
+      withCampaign(cluster, {}, async (running) => {
         const { apply, client, hub, namespace } = running
-        await roundIsOpen(running)
+        await waitForRound(running)
         await apply(round(namespace, { suspend: true }))
         hub.endRound(namespace)
-        await phaseIs(running, 'Suspended')
+        await waitForPhase(running, 'Suspended')
         const uid = (await getRound(running))?.metadata.uid
         await client.delete(federatedRounds, ref(namespace))
-        await isGone(running)
+        await waitForDeletion(running)
         await apply(round(namespace))
-        const pod = await threePods(running)
+        const pod = await waitForThreePods(running)
         expect(pod?.spec?.initContainers?.[0]?.env).toContainEqual({
           ...{ name: 'TRIBUTARY_DELETED_CAMPAIGNS', value: uid },
         })
@@ -541,8 +546,8 @@ const MEMORY: Story[] = [
   },
   {
     name: 'report an unreachable hub, create no pods, and continue when it is back',
-    run: (world) =>
-      withOperator(world, async (running) => {
+    run: (cluster) =>
+      withOperator(cluster, async (running) => {
         const { client, hub, namespace } = running
         hub.silent = true
         await startCampaign(running)
@@ -550,34 +555,40 @@ const MEMORY: Story[] = [
           const conditions = (await getRound(running))?.status?.conditions ?? []
           return conditions.some((condition) => condition.reason === 'HubUnreachable')
         })
-        expect(await podsOf(running)).toEqual([])
+        expect(await listPods(running)).toEqual([])
         hub.silent = false
         await client.mergePatch(edgeModels, ref(namespace), { metadata: { labels: { touched: 'yes' } } })
-        await threePods(running)
+        await waitForThreePods(running)
       }),
   },
   {
     name: 'finalize a model that was created and deleted during a hub outage as soon as the hub is back',
-    run: (world) => {
+    run: (cluster) => {
       /** Timers longer than 3 s never fire on this clock, so only an explicit requeue ends the fourth backoff. */
-      const impatient = (clock: Clock): Clock => ({
+      const dropLongTimers = (clock: Clock): Clock => ({
         now: () => clock.now(),
         monotonic: () => clock.monotonic(),
         after: (delayMs, callback) => (delayMs > 3_000 ? () => undefined : clock.after(delayMs, callback)),
       })
-      const story = async ({ apply, client, hub, namespace, troubles }: Running): Promise<void> => {
-        const seen = () => client.get(edgeModels, ref(namespace))
+      const scenario = async ({
+        apply,
+        client,
+        hub,
+        namespace,
+        errorLog: troubles,
+      }: RunningOperator): Promise<void> => {
+        const read = () => client.get(edgeModels, ref(namespace))
         hub.silent = true
         await apply(model(namespace))
-        await until('the finalizer', async () => (await seen())?.metadata.finalizers?.[0] === FINALIZER)
+        await until('the finalizer', async () => (await read())?.metadata.finalizers?.[0] === FINALIZER)
         await client.delete(edgeModels, ref(namespace))
         await until('four attempts', () => troubles().split('reconcile failed').length > 4)
-        hub.return()
-        await until('the EdgeModel is deleted', async () => (await seen()) === undefined)
+        hub.recover()
+        await until('the EdgeModel is deleted', async () => (await read()) === undefined)
       }
-      return withOperator(world, story, impatient)
+      return withOperator(cluster, scenario, dropLongTimers)
     },
   },
 ]
 
-export const STORIES: readonly Story[] = [...NODES, ...CAMPAIGNS, ...SENSORS, ...MEMORY]
+export const SCENARIOS: readonly Scenario[] = [...NODES, ...CAMPAIGNS, ...SENSORS, ...OUTAGES]

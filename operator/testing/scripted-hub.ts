@@ -19,14 +19,14 @@ import type {
   ModelPlan,
   PublishRequest,
 } from '#federation/wire/generated/tributary.ts'
-import type { HubClient, HubNews } from '#operator/hub-client/hub-client.ts'
+import type { HubClient, HubListener } from '#operator/hub-client/hub-client.ts'
 
 interface Campaign {
   plan: CampaignPlan
   state: CampaignState
 }
 
-const NOBODY: HubNews = { changed: () => undefined, returned: () => undefined }
+const NO_LISTENER: HubListener = { onChange: () => undefined, onReconnect: () => undefined }
 
 export class ScriptedHub implements HubClient {
   readonly campaigns = new Map<string, Campaign>()
@@ -36,10 +36,10 @@ export class ScriptedHub implements HubClient {
   readonly completions = new Map<string, CampaignPlan>()
   readonly #collections = new Map<string, CollectionState>()
   silent = false
-  #news: HubNews = NOBODY
+  #listener: HubListener = NO_LISTENER
 
   applyModel(plan: ModelPlan): Promise<void> {
-    return this.#answer(() => {
+    return this.#respond(() => {
       const known = this.models.get(plan.uid)
       const state =
         known?.state ??
@@ -49,24 +49,24 @@ export class ScriptedHub implements HubClient {
           versions: [{ version: 1, digest: 'sha256:1' }],
         })
       this.models.set(plan.uid, { plan, state })
-      if (!known) this.#tell(ChangeKind.MODEL, plan)
+      if (!known) this.#notify(ChangeKind.MODEL, plan)
     })
   }
 
   getModel(uid: string): Promise<ModelState> {
-    return this.#answer(
+    return this.#respond(
       () => this.models.get(uid)?.state ?? ModelState.fromPartial({ uid, phase: Phase.UNKNOWN }),
     )
   }
 
   deleteModel(uid: string): Promise<void> {
-    return this.#answer(() => {
+    return this.#respond(() => {
       this.models.delete(uid)
     })
   }
 
   orphanModel(uid: string): Promise<void> {
-    return this.#answer(() => {
+    return this.#respond(() => {
       if (this.models.has(uid)) this.orphanedModels.add(uid)
     })
   }
@@ -74,10 +74,10 @@ export class ScriptedHub implements HubClient {
   /** Opens the planned round. Repeating the same attempt has no effect. */
   applyCampaign(plan: CampaignPlan): Promise<void> {
     if (plan.completion !== undefined)
-      return this.#answer(() => {
+      return this.#respond(() => {
         this.completions.set(`${plan.namespace}/${plan.name}`, plan)
       })
-    return this.#answer(() => {
+    return this.#respond(() => {
       const known = this.campaigns.get(plan.uid)
       const before =
         known?.state ??
@@ -86,25 +86,27 @@ export class ScriptedHub implements HubClient {
         plan.round &&
         (plan.round.round !== before.current?.round || plan.round.attempt !== before.current.attempt)
       const state =
-        plan.round && isNew ? { ...before, current: opened(plan.round), history: historyOf(before) } : before
+        plan.round && isNew
+          ? { ...before, current: toOpenRound(plan.round), history: getHistory(before) }
+          : before
       this.campaigns.set(plan.uid, { plan, state })
-      if (isNew) this.#tell(ChangeKind.CAMPAIGN, plan)
+      if (isNew) this.#notify(ChangeKind.CAMPAIGN, plan)
     })
   }
 
   getCampaign(uid: string): Promise<CampaignState> {
-    return this.#answer(() => this.campaigns.get(uid)?.state ?? CampaignState.fromPartial({ uid }))
+    return this.#respond(() => this.campaigns.get(uid)?.state ?? CampaignState.fromPartial({ uid }))
   }
 
   getCompletion({ namespace, name, specDigest }: CampaignIdentity): Promise<string | undefined> {
-    return this.#answer(() => {
+    return this.#respond(() => {
       const plan = this.completions.get(`${namespace}/${name}`)
       return plan?.specDigest === specDigest ? plan.completion : ''
     })
   }
 
   deleteCampaign(uid: string, { orphaned }: { orphaned: boolean }): Promise<void> {
-    return this.#answer(() => {
+    return this.#respond(() => {
       for (const [key, plan] of this.completions)
         if (plan.uid === uid && !orphaned) this.completions.delete(key)
       this.campaigns.delete(uid)
@@ -112,13 +114,13 @@ export class ScriptedHub implements HubClient {
   }
 
   publishVersion({ modelUid, campaign, round }: PublishRequest): Promise<ModelVersion> {
-    return this.#answer(() => {
+    return this.#respond(() => {
       const model = this.models.get(modelUid)
       if (!model) throw new Error(`no model ${modelUid}`)
       const known = model.state.versions.find(
         (version) => version.campaign === campaign && version.round === round,
       )
-      const made =
+      const created =
         known ??
         ModelVersion.fromPartial({
           version: model.state.versions.length + 1,
@@ -127,21 +129,21 @@ export class ScriptedHub implements HubClient {
           round,
           createdUnixMs: 1e12,
         })
-      if (!known) model.state = { ...model.state, versions: [made, ...model.state.versions] }
+      if (!known) model.state = { ...model.state, versions: [created, ...model.state.versions] }
       const run = this.campaigns.get(campaign)
-      if (run) run.state = { ...run.state, publishedRound: round, publishedVersion: made.version }
-      this.#tell(ChangeKind.MODEL, model.plan)
-      return made
+      if (run) run.state = { ...run.state, publishedRound: round, publishedVersion: created.version }
+      this.#notify(ChangeKind.MODEL, model.plan)
+      return created
     })
   }
 
   readCollection({ profile }: CollectionRequest): Promise<CollectionState> {
-    return this.#answer(() => this.#collections.get(profile) ?? CollectionState.fromPartial({}))
+    return this.#respond(() => this.#collections.get(profile) ?? CollectionState.fromPartial({}))
   }
 
-  watch(news: HubNews, signal: AbortSignal): Promise<void> {
-    this.#news = news
-    this.#tellAll()
+  watch(listener: HubListener, signal: AbortSignal): Promise<void> {
+    this.#listener = listener
+    this.#notifyAll()
     return new Promise((resolve) => {
       signal.addEventListener('abort', () => {
         resolve()
@@ -150,19 +152,19 @@ export class ScriptedHub implements HubClient {
   }
 
   close(): void {
-    this.#news = NOBODY
+    this.#listener = NO_LISTENER
   }
 
   /** Ends the outage and reopens the change stream. */
-  return(): void {
+  recover(): void {
     this.silent = false
-    this.#news.returned()
-    this.#tellAll()
+    this.#listener.onReconnect()
+    this.#notifyAll()
   }
 
   /** Ends the current round of the namespace's campaign, with the given overrides. */
   endRound(namespace: string, changes: Partial<RoundState> = {}): void {
-    const campaign = this.campaignOf(namespace)
+    const campaign = this.requireCampaign(namespace)
     const current = RoundState.fromPartial({
       ...campaign.state.current,
       ...{ phase: RoundState_Phase.DONE, received: campaign.state.current?.wanted ?? 0, closedUnixMs: 1e12 },
@@ -170,17 +172,17 @@ export class ScriptedHub implements HubClient {
       ...changes,
     })
     campaign.state = { ...campaign.state, current }
-    this.#tell(ChangeKind.CAMPAIGN, campaign.plan)
+    this.#notify(ChangeKind.CAMPAIGN, campaign.plan)
   }
 
   /** Marks all edge controllers of the namespace's campaign as connected, except those listed in `silent`. */
-  hear(namespace: string, { silent = [] }: { silent?: readonly string[] } = {}): void {
-    const campaign = this.campaignOf(namespace)
+  connectControllers(namespace: string, { silent = [] }: { silent?: readonly string[] } = {}): void {
+    const campaign = this.requireCampaign(namespace)
     const tiers = campaign.plan.tiers.map(({ name, epoch }) =>
       TierState.fromPartial({ name, epoch, connected: !silent.includes(name), lastSeenUnixMs: 1e12 }),
     )
     campaign.state = { ...campaign.state, tiers }
-    this.#tell(ChangeKind.CAMPAIGN, campaign.plan)
+    this.#notify(ChangeKind.CAMPAIGN, campaign.plan)
   }
 
   /** Updates the state of the namespace's model, for example with agent reports or a rejection. */
@@ -188,40 +190,40 @@ export class ScriptedHub implements HubClient {
     const model = [...this.models.values()].find(({ plan }) => plan.namespace === namespace)
     if (!model) throw new Error(`the hub has no model in namespace ${namespace}`)
     model.state = { ...model.state, ...changes }
-    this.#tell(ChangeKind.MODEL, model.plan)
+    this.#notify(ChangeKind.MODEL, model.plan)
   }
 
   /** Sets the collector reports for a DeviceProfile. */
-  collect(uid: string, said: Partial<CollectionState>): void {
-    this.#collections.set(uid, CollectionState.fromPartial(said))
+  collect(uid: string, reported: Partial<CollectionState>): void {
+    this.#collections.set(uid, CollectionState.fromPartial(reported))
   }
 
-  campaignOf(namespace: string): Campaign {
+  requireCampaign(namespace: string): Campaign {
     const campaign = [...this.campaigns.values()].find(({ plan }) => plan.namespace === namespace)
     if (!campaign) throw new Error(`the hub has no campaign in namespace ${namespace}`)
     return campaign
   }
 
-  #answer<T>(answer: () => T): Promise<T> {
+  #respond<T>(handler: () => T): Promise<T> {
     if (this.silent) return Promise.reject(new Error('UNAVAILABLE: simulated hub outage'))
-    return Promise.resolve(answer())
+    return Promise.resolve(handler())
   }
 
   /** Like the real hub, sends a new watcher one change for every known object. */
-  #tellAll(): void {
-    for (const { plan } of this.models.values()) this.#tell(ChangeKind.MODEL, plan)
-    for (const { plan } of this.campaigns.values()) this.#tell(ChangeKind.CAMPAIGN, plan)
+  #notifyAll(): void {
+    for (const { plan } of this.models.values()) this.#notify(ChangeKind.MODEL, plan)
+    for (const { plan } of this.campaigns.values()) this.#notify(ChangeKind.CAMPAIGN, plan)
   }
 
-  #tell(
+  #notify(
     kind: Change['kind'],
     { namespace, name, uid }: { namespace: string; name: string; uid: string },
   ): void {
-    this.#news.changed({ kind, namespace, name, uid } satisfies Change)
+    this.#listener.onChange({ kind, namespace, name, uid } satisfies Change)
   }
 }
 
-function opened(round: NonNullable<CampaignPlan['round']>): RoundState {
+function toOpenRound(round: NonNullable<CampaignPlan['round']>): RoundState {
   const { participants, minimumUpdates } = round
   return RoundState.fromPartial({
     ...{ round: round.round, attempt: round.attempt, phase: RoundState_Phase.COLLECTING },
@@ -229,6 +231,6 @@ function opened(round: NonNullable<CampaignPlan['round']>): RoundState {
   })
 }
 
-function historyOf({ current, history }: CampaignState): RoundState[] {
+function getHistory({ current, history }: CampaignState): RoundState[] {
   return current?.phase === RoundState_Phase.DONE ? [current, ...history] : history
 }

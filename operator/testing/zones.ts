@@ -3,7 +3,7 @@ import { decide } from '#operator/federated-round/decide.ts'
 import type { Observation } from '#operator/federated-round/decision.ts'
 import type { ZoneStatus } from '#operator/federated-round/edge-controllers/placement.ts'
 import type { NodeView } from '#operator/objects.ts'
-import { aCampaign, aHubState, aNode, aPod, aRoundState, aSight } from './builders.ts'
+import { aCampaign, aHubState, aNode, aPod, aRoundState, anObservation } from './builders.ts'
 
 export const LABEL = 'topology.kubernetes.io/zone'
 export const inZone = (zone: string, name: string, changes: Partial<NodeView> = {}): NodeView =>
@@ -20,10 +20,10 @@ export interface Given {
 }
 
 /** Observes a round running on nodes a to d, with `tiers` in the status. */
-export function sight(given: Given): Observation {
+export function observeZones(given: Given): Observation {
   const status = given.tiers && { tiers: given.tiers }
   const fleet = given.nodes ?? nodes
-  return aSight({
+  return anObservation({
     campaign: aCampaign(
       { hierarchy: { type: 'Zones', zones: given.zones ?? {} }, ...given.spec },
       { status },
@@ -40,8 +40,8 @@ export function sight(given: Given): Observation {
   })
 }
 
-export function outcome(seen: Observation) {
-  const { actions, status } = decide(seen)
+export function decideZones(observed: Observation) {
+  const { actions, status } = decide(observed)
   const plan = actions.flatMap((action) => (action.kind === 'applyCampaign' ? [action.plan] : []))[0]
   return {
     tiers: status?.tiers ?? [],

@@ -42,22 +42,22 @@ export function writeTestFolder(folder: string, parts: TestFolder): void {
     writeFileSync(join(folder, `${index}.json`), JSON.stringify(manifest))
   writeFileSync(join(folder, 'model.onnx'), modelBytes(MLP))
   if (fleet !== undefined) writeFileSync(join(folder, 'fleet.yaml'), fleet)
-  if (test !== undefined) writeFileSync(join(folder, 'test.csv'), samples(test, 99))
-  if (typeof data === 'number') writeFileSync(join(folder, 'samples.csv'), samples(data, 0))
+  if (test !== undefined) writeFileSync(join(folder, 'test.csv'), generateCsv(test, 99))
+  if (typeof data === 'number') writeFileSync(join(folder, 'samples.csv'), generateCsv(data, 0))
   else {
     for (const [index, [device, rows]] of Object.entries(data).entries()) {
       mkdirSync(join(folder, 'data', device), { recursive: true })
-      writeFileSync(join(folder, 'data', device, 'samples.csv'), samples(rows, index + 1))
+      writeFileSync(join(folder, 'data', device, 'samples.csv'), generateCsv(rows, index + 1))
     }
   }
 }
 
-function samples(count: number, stream: number): string {
+function generateCsv(count: number, stream: number): string {
   const values = new Float32Array(3 * count)
   new Random(1, stream).fillNormal(values)
   const lines = Array.from({ length: count }, (_, row) => {
-    const own = [...values.subarray(3 * row, 3 * row + 3)]
-    return [...own, (own[0] ?? 0) > 0 ? 1 : 0].join(',')
+    const features = [...values.subarray(3 * row, 3 * row + 3)]
+    return [...features, (features[0] ?? 0) > 0 ? 1 : 0].join(',')
   })
   return ['a,b,c,label', ...lines, ''].join('\n')
 }

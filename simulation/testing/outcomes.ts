@@ -1,9 +1,9 @@
 // Fake simulation results for tests.
 import type { FinishedRound } from '../arm.ts'
-import type { ArmOutcome } from '../run-arm.ts'
+import type { RunResult } from '../run-arm.ts'
 
 /** @param accuracies accuracy after each round; each round takes one minute */
-export function outcome(name: string, accuracies: readonly number[]): ArmOutcome {
+export function createRunResult(name: string, accuracies: readonly number[]): RunResult {
   const rounds = accuracies.map((accuracy, index): FinishedRound => {
     const round = index + 1
     return {
@@ -14,6 +14,6 @@ export function outcome(name: string, accuracies: readonly number[]): ArmOutcome
   })
   const metadata = { name, namespace: 'default' }
   const status = { phase: 'Completed', metricName: 'accuracy' }
-  const round = { apiVersion: '', kind: '', metadata, spec: {}, status } as ArmOutcome['round']
+  const round = { apiVersion: '', kind: '', metadata, spec: {}, status } as RunResult['round']
   return { name, round, endedMs: 0, rounds, events: [] }
 }

@@ -15,21 +15,25 @@ import {
 } from '../index.ts'
 import { float, int, ints } from '../model/graph.ts'
 import { MLP, modelBytes, type ModelParts, node, someNumbers, weight, x } from '../testdata/models.ts'
-import { goldenOf, requestFor, worst, zooFile } from '../testing/zoo.ts'
+import { getGolden, buildTrainRequest, maxAbsoluteError, zooFile } from '../testing/zoo.ts'
 
 type Settings = Partial<TrainingConfigurationInput>
 
 const LORA = { type: 'LoRA', rank: 2, alpha: 3 } as const
 const PLAIN = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'Adam' }, batchSize: 4 } as const
 
-async function trained(compiled: CompiledModel, request: TrainRequest): Promise<TrainResult> {
+async function train(compiled: CompiledModel, request: TrainRequest): Promise<TrainResult> {
   const trainer = await LocalTrainer.load(compiled)
   const result = await trainer.trainEpochs(request)
   await trainer.close()
   return result
 }
 
-async function lossOf(compiled: CompiledModel, samples: Samples, given?: Float32Array): Promise<number> {
+async function evaluateLoss(
+  compiled: CompiledModel,
+  samples: Samples,
+  given?: Float32Array,
+): Promise<number> {
   const trainer = await LocalTrainer.load(compiled)
   const parameters = given ?? new Float32Array(compiled.initialParameters.buffer)
   const { metrics } = await trainer.evaluate({ parameters, samples })
@@ -41,24 +45,24 @@ async function lossOf(compiled: CompiledModel, samples: Samples, given?: Float32
 async function roundTrip(
   file: Uint8Array,
   configuration: TrainingConfigurationInput,
-  requestOf: (compiled: CompiledModel) => TrainRequest,
+  makeRequest: (compiled: CompiledModel) => TrainRequest,
 ) {
   const compiled = await compileTraining(readModel(file), { ...configuration, adapters: LORA })
-  const request = { ...requestOf(compiled), epochs: 8, learningRate: 0.01 }
-  const { parameters } = await trained(compiled, request)
+  const request = { ...makeRequest(compiled), epochs: 8, learningRate: 0.01 }
+  const { parameters } = await train(compiled, request)
   const manifest = readManifest(JSON.parse(JSON.stringify(compiled.manifest)))
   const published = await publishModel(file, manifest, new Uint8Array(parameters.buffer))
-  const ofFile = async (bytes: Uint8Array) =>
-    lossOf(await compileTraining(readModel(bytes), configuration), request.samples)
+  const evaluateFile = async (bytes: Uint8Array) =>
+    evaluateLoss(await compileTraining(readModel(bytes), configuration), request.samples)
   return {
-    before: await lossOf(compiled, request.samples),
-    after: await lossOf(compiled, request.samples, parameters),
-    given: await ofFile(file),
-    published: await ofFile(published),
+    before: await evaluateLoss(compiled, request.samples),
+    after: await evaluateLoss(compiled, request.samples, parameters),
+    given: await evaluateFile(file),
+    published: await evaluateFile(published),
   }
 }
 
-function someRequest({ manifest, initialParameters }: CompiledModel): TrainRequest {
+function sampleRequest({ manifest, initialParameters }: CompiledModel): TrainRequest {
   const numbers = ({ shape }: { shape: number[] }, seed: number) =>
     Float32Array.from(
       someNumbers(
@@ -135,11 +139,11 @@ describe('adapter round trip', () => {
     async (name) => {
       const parts = LAYERS[name]
       const { before, after, given, published } = await (parts
-        ? roundTrip(modelBytes(parts), PLAIN, someRequest)
+        ? roundTrip(modelBytes(parts), PLAIN, sampleRequest)
         : roundTrip(
             zooFile(name),
-            { ...goldenOf(name).configuration, optimizer: { type: 'Adam' } },
-            (compiled) => requestFor(compiled, goldenOf(name)),
+            { ...getGolden(name).configuration, optimizer: { type: 'Adam' } },
+            (compiled) => buildTrainRequest(compiled, getGolden(name)),
           ))
       expect(before / given).toBeCloseTo(1, 5)
       expect(after / before).toBeLessThan(0.999)
@@ -159,7 +163,7 @@ describe('adapter configuration', () => {
       ['w1.lora_B', [4, 2]],
       ['b2', [2]],
     ])
-    const { parameters } = await trained(compiled, someRequest(compiled))
+    const { parameters } = await train(compiled, sampleRequest(compiled))
     const given = readModel(modelBytes(MLP))
     const next = readModel(
       await publishModel(modelBytes(MLP), compiled.manifest, new Uint8Array(parameters.buffer)),
@@ -211,7 +215,7 @@ describe('adapter configuration', () => {
 
 describe.each(['Float32', 'Int8'] as const)('%s base weights', (baseWeights) => {
   const file = 'torch/tokens-script.onnx'
-  const golden = goldenOf(file)
+  const golden = getGolden(file)
   const compile = async (settings: Settings = {}) =>
     compileTraining(readModel(zooFile(file)), {
       ...golden.configuration,
@@ -219,18 +223,21 @@ describe.each(['Float32', 'Int8'] as const)('%s base weights', (baseWeights) => 
       ...settings,
     })
   const losses = async (compiled: CompiledModel) =>
-    (await trained(compiled, { ...requestFor(compiled, golden), epochs: 5 })).epochLosses
+    (await train(compiled, { ...buildTrainRequest(compiled, golden), epochs: 5 })).epochLosses
 
   it('yields nearly the same losses as exact base weights', async () => {
-    const apart = worst(await losses(await compile()), await losses(await compile({ adapters: LORA })))
-    expect(apart).toBeLessThan(5e-3)
-    expect(apart > 0).toBe(baseWeights === 'Int8')
+    const difference = maxAbsoluteError(
+      await losses(await compile()),
+      await losses(await compile({ adapters: LORA })),
+    )
+    expect(difference).toBeLessThan(5e-3)
+    expect(difference > 0).toBe(baseWeights === 'Int8')
   })
 
   it('yields the same losses when the batch is sharded across threads', async () => {
     const divided = await compile({ threads: 2, update: 'Host' })
     expect(divided.manifest.shards).toBe(2)
-    expect(worst(await losses(divided), await losses(await compile()))).toBeLessThan(2e-6)
+    expect(maxAbsoluteError(await losses(divided), await losses(await compile()))).toBeLessThan(2e-6)
   })
 
   it('works with micro-batches and keeps the base weights out of the graphs', async () => {
@@ -248,7 +255,7 @@ describe.each(['Float32', 'Int8'] as const)('%s base weights', (baseWeights) => 
     const [free, limited] = [await within({}), await within({ memoryLimitBytes: 8 * 2 ** 20 })]
     expect(limited.report.plan.microBatches).toBeGreaterThan(1)
     expect(
-      (await trained(limited, someRequest(free))).loss / (await trained(free, someRequest(free))).loss,
+      (await train(limited, sampleRequest(free))).loss / (await train(free, sampleRequest(free))).loss,
     ).toBeCloseTo(1, 3)
     expect(free.base?.length).toBe(baseWeights === 'Int8' ? 110_720 : 327_744)
     expect(free.trainingStep.length + free.evaluation.length).toBeLessThan(30_000)

@@ -4,50 +4,50 @@
  * dequantized.
  */
 import { GraphBuilder } from '../compiler/builder.ts'
-import { withoutDead } from '../compiler/passes/dead.ts'
-import { type Attribute, type Graph, int, intOf, type Node, valuesOf } from '../model/graph.ts'
-import { type BaseWeight, inputsOf } from './base.ts'
+import { removeDeadNodes } from '../compiler/passes/dead.ts'
+import { type Attribute, type Graph, int, getInt, type Node, listAllValueNames } from '../model/graph.ts'
+import { type BaseWeight, getWeightInputs } from './base.ts'
 
 type Weights = ReadonlyMap<string, BaseWeight>
 
-export function readingBase(graph: Graph, base: readonly BaseWeight[]): Graph {
+export function addBaseInputs(graph: Graph, base: readonly BaseWeight[]): Graph {
   if (base.length === 0) return graph
   const weights = new Map(base.map((weight) => [weight.name, weight]))
-  const inputs = [...graph.inputs.filter(({ name }) => !weights.has(name)), ...base.flatMap(inputsOf)]
-  const names = new GraphBuilder([...valuesOf(graph), ...inputs.map(({ name }) => name)])
-  return { ...withReaders(graph, weights, names), inputs }
+  const inputs = [...graph.inputs.filter(({ name }) => !weights.has(name)), ...base.flatMap(getWeightInputs)]
+  const names = new GraphBuilder([...listAllValueNames(graph), ...inputs.map(({ name }) => name)])
+  return { ...insertDequantization(graph, weights, names), inputs }
 }
 
-function withReaders(graph: Graph, weights: Weights, names: GraphBuilder): Graph {
+function insertDequantization(graph: Graph, weights: Weights, names: GraphBuilder): Graph {
   const [copies, others] = [names.body(), names.body()]
   const transposes = new Map(
     graph.nodes
       .filter(({ op, inputs }) => op === 'Transpose' && weights.has(inputs[0] ?? ''))
       .map((node) => [node.outputs[0], node]),
   )
-  const copyOf = (name: string): string => {
+  const dequantize = (name: string): string => {
     const transpose = transposes.get(name)
-    if (transpose) return copies.add('Transpose', transpose.inputs.map(copyOf), transpose.attributes)
+    if (transpose) return copies.add('Transpose', transpose.inputs.map(dequantize), transpose.attributes)
     const rounded = weights.get(name)?.rounded
     return rounded ? copies.add('DequantizeLinear', [rounded.levels, rounded.steps], { axis: int(0) }) : name
   }
   const inBody = (attribute: Attribute): Attribute =>
     attribute.kind === 'graph'
-      ? { kind: 'graph', value: withReaders(attribute.value, weights, names) }
+      ? { kind: 'graph', value: insertDequantization(attribute.value, weights, names) }
       : attribute
   for (const node of graph.nodes) {
     const attributes = Object.entries(node.attributes).map(([key, value]) => [key, inBody(value)] as const)
     others.append(
-      pickedRows(others, node, weights) ?? {
+      rewriteGather(others, node, weights) ?? {
         ...node,
-        inputs: node.inputs.map(copyOf),
+        inputs: node.inputs.map(dequantize),
         attributes: Object.fromEntries(attributes),
       },
     )
   }
   // Among a node's inputs, ONNX Runtime computes last the one that appears first in the file.
   const nodes = [...copies.nodes, ...others.nodes]
-  return withoutDead({
+  return removeDeadNodes({
     ...graph,
     nodes,
     initializers: new Map([...graph.initializers, ...others.initializers]),
@@ -55,10 +55,10 @@ function withReaders(graph: Graph, weights: Weights, names: GraphBuilder): Graph
 }
 
 /** Returns the replacement for a Gather from an int8 table, or undefined for any other node. */
-function pickedRows(builder: GraphBuilder, node: Node, weights: Weights): Node | undefined {
+function rewriteGather(builder: GraphBuilder, node: Node, weights: Weights): Node | undefined {
   const [table = '', indices = ''] = node.inputs
   const weight = weights.get(table)
-  if (node.op !== 'Gather' || intOf(node, 'axis', 0) !== 0 || !weight?.rounded) return undefined
+  if (node.op !== 'Gather' || getInt(node, 'axis', 0) !== 0 || !weight?.rounded) return undefined
   const { levels, steps } = weight.rounded
   const column = builder.reshape(
     steps,

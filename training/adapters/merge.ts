@@ -2,7 +2,7 @@
 import { type AdaptedWeight, elementCount } from '../manifest.ts'
 
 /** Sums in float64 and rounds once. */
-export function mergedWeight(
+export function mergeAdapter(
   { shape, transposed, scale }: AdaptedWeight,
   { weight, down, up }: Record<'weight' | 'down' | 'up', Float32Array>,
 ): Float32Array {
@@ -12,7 +12,7 @@ export function mergedWeight(
   const [outputStride, inputStride] = transposed ? [1, outputs] : [inputs, 1]
   const merged = new Float32Array(weight.length)
   for (let output = 0; output < outputs; output++) {
-    const change = rowTimes(up.subarray(output * rank, (output + 1) * rank), down)
+    const change = multiplyRow(up.subarray(output * rank, (output + 1) * rank), down)
     for (let input = 0; input < inputs; input++) {
       const at = output * outputStride + input * inputStride
       merged[at] = (weight[at] ?? 0) + scale * (change[input] ?? 0)
@@ -21,7 +21,7 @@ export function mergedWeight(
   return merged
 }
 
-function rowTimes(row: Float32Array, matrix: Float32Array): Float64Array {
+function multiplyRow(row: Float32Array, matrix: Float32Array): Float64Array {
   const sums = new Float64Array(matrix.length / row.length)
   for (const [index, factor] of row.entries()) {
     const first = index * sums.length

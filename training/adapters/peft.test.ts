@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { readConfiguration } from '../configuration.ts'
 import { compileTraining, LocalTrainer, publishModel, readModel } from '../index.ts'
 import { elementCount } from '../manifest.ts'
-import { type Golden, predictions, requestFor, worst } from '../testing/zoo.ts'
+import { type Golden, predictions, buildTrainRequest, maxAbsoluteError } from '../testing/zoo.ts'
 
 const read = (name: string): Buffer => readFileSync(new URL(`../testdata/${name}`, import.meta.url))
 
@@ -25,7 +25,7 @@ it("adapters match PEFT's losses and final predictions from the same initial val
   })
   const golden = { ...(JSON.parse(read('adapters.jsonl').toString()) as Golden), configuration }
   const compiled = await compileTraining(readModel(read('adapters.onnx')), configuration)
-  const request = requestFor(compiled, golden)
+  const request = buildTrainRequest(compiled, golden)
   for (const { offset, shape } of compiled.manifest.parameters.filter(({ name }) => name.endsWith('lora_A')))
     request.parameters.set(
       Array.from({ length: elementCount(shape) }, (_, at) => Math.sin(at + 1) / 2),
@@ -41,6 +41,6 @@ it("adapters match PEFT's losses and final predictions from the same initial val
   )
 
   expect(compiled.manifest.trainableCount).toBe(golden.learning)
-  expect(worst(epochLosses, golden.losses)).toBeLessThan(1e-6)
-  expect(worst(await predictions(published, golden), golden.outputs)).toBeLessThan(2e-5)
+  expect(maxAbsoluteError(epochLosses, golden.losses)).toBeLessThan(1e-6)
+  expect(maxAbsoluteError(await predictions(published, golden), golden.outputs)).toBeLessThan(2e-5)
 })

@@ -3,11 +3,11 @@
  * Every pattern must match at least one parameter.
  */
 import type { ModelParameter } from '../compiler/parameters.ts'
-import type { Prepared } from '../compiler/prepare.ts'
+import type { PreparedModel } from '../compiler/prepare.ts'
 import type { Adapters } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
-import { briefly, type FrameworkNames } from '../model/framework-names.ts'
-import { intOf, intsOf, type Node, quoted } from '../model/graph.ts'
+import { summarizeNames, type FrameworkNames } from '../model/framework-names.ts'
+import { getInt, getInts, type Node, quote } from '../model/graph.ts'
 
 export interface Target {
   weight: ModelParameter
@@ -21,32 +21,32 @@ export interface Target {
 }
 
 /** One use of a weight by a node that computes with it. */
-interface Reading {
+interface WeightUse {
   node: Node
   /** Undefined unless the whole weight is the right operand of a product. */
   transposed: boolean | undefined
 }
 
 /** Exporters use these operators to split the fused projections of an attention layer. */
-const CUTTING = new Set(['Split', 'Slice', 'Reshape', 'Squeeze', 'Unsqueeze'])
+const SPLITTING_OPS = new Set(['Split', 'Slice', 'Reshape', 'Squeeze', 'Unsqueeze'])
 const PRODUCTS = new Set(['MatMul', 'Gemm', 'Einsum'])
 
 export function chooseTargets(
-  { parameters, nodes }: Prepared,
+  { parameters, nodes }: PreparedModel,
   adapters: Adapters,
   names: FrameworkNames,
 ): { targets: Target[]; whole: ModelParameter[] } {
-  const whole = matching(parameters, adapters.alsoTrain ?? [], names, {
+  const whole = matchPatterns(parameters, adapters.alsoTrain ?? [], names, {
     field: 'alsoTrain',
     what: 'parameter',
   })
-  const possible = parameters.flatMap((weight) => (whole.includes(weight) ? [] : targetOf(weight, nodes)))
+  const possible = parameters.flatMap((weight) => (whole.includes(weight) ? [] : toTarget(weight, nodes)))
   if (possible.length === 0) {
     throw new ModelError(
       'adapters: the model has no weight of a MatMul, Gemm or 1×1 Conv outside alsoTrain; train it without adapters',
     )
   }
-  const chosen = matching(
+  const chosen = matchPatterns(
     possible.map(({ weight }) => weight),
     adapters.targets ?? ['*'],
     names,
@@ -55,31 +55,31 @@ export function chooseTargets(
   return { targets: possible.filter(({ weight }) => chosen.includes(weight)), whole }
 }
 
-function matching(
+function matchPatterns(
   candidates: readonly ModelParameter[],
   patterns: readonly string[],
   names: FrameworkNames,
   { field, what }: { field: string; what: string },
 ): ModelParameter[] {
   const isFound = (pattern: string): boolean => candidates.some((each) => names.matches(pattern, each))
-  const idle = patterns.find((pattern) => !isFound(pattern))
-  if (idle === undefined)
+  const unmatched = patterns.find((pattern) => !isFound(pattern))
+  if (unmatched === undefined)
     return candidates.filter((each) => patterns.some((pattern) => names.matches(pattern, each)))
   // PEFT users tend to write just the module name, so suggest the matching pattern.
-  const wider = [`${idle}.*`, `*.${idle}.*`].find(isFound)
+  const wider = [`${unmatched}.*`, `*.${unmatched}.*`].find(isFound)
   const remedy =
     wider === undefined
-      ? `choose among ${briefly(candidates.flatMap((each) => names.of(each)))}`
-      : `write ${quoted(wider)}`
-  throw new ModelError(`adapters.${field}: ${quoted(idle)} matches no ${what}; ${remedy}`)
+      ? `choose among ${summarizeNames(candidates.flatMap((each) => names.getNames(each)))}`
+      : `write ${quote(wider)}`
+  throw new ModelError(`adapters.${field}: ${quote(unmatched)} matches no ${what}; ${remedy}`)
 }
 
 /** Returns an empty array if the weight cannot have an adapter. */
-function targetOf(weight: ModelParameter, nodes: readonly Node[]): Target[] {
+function toTarget(weight: ModelParameter, nodes: readonly Node[]): Target[] {
   const [rows, columns, ...kernel] = weight.value.shape
   if (rows === undefined || columns === undefined || kernel.some((size) => size !== 1)) return []
-  const readings = readingsOf(weight.name, nodes, false)
-  const multiplies = ({ node }: Reading): boolean =>
+  const readings = findUses(weight.name, nodes, false)
+  const multiplies = ({ node }: WeightUse): boolean =>
     kernel.length === 0 ? PRODUCTS.has(node.op) : node.op === 'Conv'
   const first = readings.find(multiplies)
   if (!first) return []
@@ -92,26 +92,26 @@ function targetOf(weight: ModelParameter, nodes: readonly Node[]): Target[] {
 }
 
 /** @param isTransposed whether the value is the weight's transpose; undefined if it is neither that nor the weight */
-function readingsOf(value: string, nodes: readonly Node[], turned: boolean | undefined): Reading[] {
+function findUses(value: string, nodes: readonly Node[], isTransposed: boolean | undefined): WeightUse[] {
   return nodes
     .filter(({ inputs }) => inputs.includes(value))
     .flatMap((node) => {
-      if (node.op !== 'Transpose' && node.op !== 'Identity' && !CUTTING.has(node.op))
-        return [{ node, transposed: layoutIn(node, value, turned) }]
-      return node.outputs.flatMap((output) => readingsOf(output, nodes, turnedBy(node, turned)))
+      if (node.op !== 'Transpose' && node.op !== 'Identity' && !SPLITTING_OPS.has(node.op))
+        return [{ node, transposed: getLayout(node, value, isTransposed) }]
+      return node.outputs.flatMap((output) => findUses(output, nodes, propagateTranspose(node, isTransposed)))
     })
 }
 
-function turnedBy(node: Node, turned: boolean | undefined): boolean | undefined {
-  if (node.op === 'Identity' || turned === undefined) return turned
-  const swaps = node.op === 'Transpose' && (intsOf(node, 'perm') ?? [1, 0]).join() === '1,0'
-  return swaps ? !turned : undefined
+function propagateTranspose(node: Node, isTransposed: boolean | undefined): boolean | undefined {
+  if (node.op === 'Identity' || isTransposed === undefined) return isTransposed
+  const swaps = node.op === 'Transpose' && (getInts(node, 'perm') ?? [1, 0]).join() === '1,0'
+  return swaps ? !isTransposed : undefined
 }
 
-function layoutIn(node: Node, value: string, turned: boolean | undefined): Reading['transposed'] {
+function getLayout(node: Node, value: string, isTransposed: boolean | undefined): WeightUse['transposed'] {
   const isRight = node.inputs.every((name, index) => (name === value) === (index === 1))
-  if (!isRight || turned === undefined) return undefined
-  if (node.op === 'MatMul') return !turned
-  if (node.op === 'Gemm') return turned === (intOf(node, 'transB', 0) === 1)
-  return node.op === 'Conv' && !turned && intOf(node, 'group', 1) === 1 ? false : undefined
+  if (!isRight || isTransposed === undefined) return undefined
+  if (node.op === 'MatMul') return !isTransposed
+  if (node.op === 'Gemm') return isTransposed === (getInt(node, 'transB', 0) === 1)
+  return node.op === 'Conv' && !isTransposed && getInt(node, 'group', 1) === 1 ? false : undefined
 }

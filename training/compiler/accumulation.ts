@@ -5,14 +5,14 @@
 import type { GraphBuilder, Shape } from './builder.ts'
 import type { ValueInfo } from '../model/graph.ts'
 
-export interface Named {
+export interface NamedShape {
   name: string
   shape: Shape
 }
 
 export interface Accumulated {
   /** Graph inputs: the running sums. */
-  sums: Named[]
+  sums: NamedShape[]
   /** Graph outputs: the running sums including this part. */
   outputs: ValueInfo[]
 }
@@ -20,7 +20,7 @@ export interface Accumulated {
 /** Adds this part's contribution to the running sums: one per parameter, then one for the loss. */
 export function addToSums(
   builder: GraphBuilder,
-  trainable: readonly Named[],
+  trainable: readonly NamedShape[],
   summands: readonly string[],
 ): Accumulated {
   const sums = [...trainable, { name: 'loss', shape: [] }].map(({ name, shape }) => ({

@@ -6,7 +6,7 @@
 import type { GraphBuilder } from './builder.ts'
 import type { Forward } from './emit.ts'
 import type { Backward, InputGradients } from '../operators/operator.ts'
-import { sumOfGradients } from '../operators/whole.ts'
+import { sumGradients } from '../operators/whole.ts'
 
 /** Emits the gradients of `parameters` from the output gradients `seeds`. Omits parameters that no gradient reaches. */
 export function emitBackward(
@@ -14,12 +14,12 @@ export function emitBackward(
   seeds: ReadonlyMap<string, string>,
   parameters: readonly string[],
 ): Map<string, string> {
-  const needed = dependents({ steps, types }, parameters)
-  const partial = new Partials(builder)
+  const needed = findDependents({ steps, types }, parameters)
+  const partial = new PartialGradients(builder)
   for (const [output, dy] of seeds) partial.add(output, dy)
   for (const { node, backward } of steps.toReversed()) {
     if (!node.inputs.some((name) => needed.has(name))) continue
-    const gradients = gradientsOf(
+    const gradients = applyBackward(
       backward,
       node.outputs.map((name) => partial.total(name)),
     )
@@ -32,14 +32,14 @@ export function emitBackward(
   return new Map(totals.filter((entry): entry is [string, string] => entry[1] !== undefined))
 }
 
-function gradientsOf(backward: Backward, dys: readonly (string | undefined)[]): InputGradients {
+function applyBackward(backward: Backward, dys: readonly (string | undefined)[]): InputGradients {
   const [first] = dys
   if (typeof backward === 'function') return first === undefined ? [] : backward(first)
   return dys.every((dy) => dy === undefined) ? [] : backward.ofOutputs(dys)
 }
 
 /** Collects the partial gradients of each value. */
-class Partials {
+class PartialGradients {
   private readonly builder: GraphBuilder
   private readonly gradients = new Map<string, string[]>()
 
@@ -56,12 +56,12 @@ class Partials {
   total(name: string): string | undefined {
     const found = this.gradients.get(name)
     if (!found || found.length === 1) return found?.[0]
-    return sumOfGradients(this.builder, found, this.builder.shape(name))
+    return sumGradients(this.builder, found, this.builder.shape(name))
   }
 }
 
 /** Returns the parameters and all values that depend on them. Only these need gradients. */
-function dependents(
+function findDependents(
   { steps, types }: Pick<Forward, 'steps' | 'types'>,
   parameters: readonly string[],
 ): Set<string> {

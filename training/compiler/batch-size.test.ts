@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from './compile.ts'
-import { examine } from './examination.ts'
+import { checkTrainability } from './examination.ts'
 import { int, int64Tensor, ints } from '../model/graph.ts'
 import { readModel } from '../model/model.ts'
 import { LocalTrainer } from '../runtime/session.ts'
@@ -75,6 +75,6 @@ describe.each(CASES)('a model with $name', ({ size, width, parts }) => {
   )
 
   it('reports no problems when inspected', async () => {
-    expect((await examine(model)).problems).toEqual([])
+    expect((await checkTrainability(model)).problems).toEqual([])
   })
 })

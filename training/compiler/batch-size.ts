@@ -4,9 +4,9 @@
  */
 import { discover, type Discovered } from './discover.ts'
 import { ModelError } from '../errors.ts'
-import { batchAxesOf } from '../model/batch-axis.ts'
-import { constantsOf } from '../model/fixed-batch.ts'
-import type { Prepared } from './prepare.ts'
+import { findBatchAxes } from '../model/batch-axis.ts'
+import { collectConstants } from '../model/fixed-batch.ts'
+import type { PreparedModel } from './prepare.ts'
 import { probeRows } from './rows.ts'
 
 /** Each candidate costs a discovery run. */
@@ -31,14 +31,18 @@ export class BatchSizeError extends ModelError {
   }
 }
 
-export interface Probed {
+export interface BatchProbe {
   readonly discovered: Discovered
   /** Whether the output for one row depends on other rows. */
   readonly mixesRows: boolean
 }
 
 /** Runs the model at this batch size. Throws a BatchSizeError if only another size works. */
-export async function probeBatchSize(prepared: Prepared, size: number, field: Field): Promise<Probed> {
+export async function probeBatchSize(
+  prepared: PreparedModel,
+  size: number,
+  field: Field,
+): Promise<BatchProbe> {
   const assertNoOtherSize = async (cause: string): Promise<void> => {
     const other = await findWorkingSize(prepared, size)
     if (other !== undefined) throw new BatchSizeError(field, size, other, cause)
@@ -53,7 +57,7 @@ export async function probeBatchSize(prepared: Prepared, size: number, field: Fi
   return { discovered, mixesRows }
 }
 
-async function findWorkingSize(prepared: Prepared, failed: number): Promise<number | undefined> {
+async function findWorkingSize(prepared: PreparedModel, failed: number): Promise<number | undefined> {
   const sizes = [...new Set(candidateSizes(prepared))].filter(
     (size) => size !== failed && size >= 1 && size <= MAX_CANDIDATE_SIZE,
   )
@@ -69,9 +73,9 @@ async function findWorkingSize(prepared: Prepared, failed: number): Promise<numb
 }
 
 /** Returns candidates, most likely first: the exported batch size, sizes found in constants, then 1. */
-function candidateSizes({ model, inputs }: Prepared): number[] {
-  const exported = inputs[0]?.shape[batchAxesOf(inputs)[0] ?? 0]
-  const constants = constantsOf(model)
+function candidateSizes({ model, inputs }: PreparedModel): number[] {
+  const exported = inputs[0]?.shape[findBatchAxes(inputs)[0] ?? 0]
+  const constants = collectConstants(model)
   const inConstants = model.nodes.flatMap(({ op, inputs: operands }) => {
     if (op === 'Reshape' || op === 'Expand') return [Number(constants.get(operands[1] ?? '')?.data[0] ?? 0)]
     if (!ROW_WISE.has(op)) return []

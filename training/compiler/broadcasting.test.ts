@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest'
 
 import { emitBackward } from './backward.ts'
 import { emitForward } from './emit.ts'
-import { NO_NOTES } from '../model/exporter-notes.ts'
+import { EMPTY_METADATA } from '../model/exporter-notes.ts'
 import { floatTensor } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 import { broadcastShape } from '../operators/broadcast.ts'
@@ -77,7 +77,7 @@ async function expectGradients(op: string, [a, b]: [Operand, Operand], reference
   const dy = someNumbers(y.length, 3)
   const loss = (left: Operand, right: Operand): number =>
     reference(left, right).reduce((sum, value, index) => sum + value * (dy[index] ?? 0), 0)
-  const [da, db] = await gradientsOf(op, [a, b], dy)
+  const [da, db] = await computeGradients(op, [a, b], dy)
   expectClose(
     da,
     differences(a, (changed) => loss(changed, b)),
@@ -88,7 +88,7 @@ async function expectGradients(op: string, [a, b]: [Operand, Operand], reference
   )
 }
 
-async function gradientsOf(op: string, operands: [Operand, Operand], dy: number[]): Promise<number[][]> {
+async function computeGradients(op: string, operands: [Operand, Operand], dy: number[]): Promise<number[][]> {
   const [a, b] = operands
   const y =
     op === 'MatMul'
@@ -109,7 +109,7 @@ async function gradientsOf(op: string, operands: [Operand, Operand], dy: number[
     outputs: [{ name: 'y' }],
     initializers: new Map(),
     nodes,
-    notes: NO_NOTES,
+    metadata: EMPTY_METADATA,
   }
   const shapes = new Map([
     ['x', [1]],

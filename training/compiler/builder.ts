@@ -51,7 +51,7 @@ export class GraphBuilder {
   }
 
   /** Counts an applied fusion for the compile report. */
-  fused(fusion: Fusion, count = 1): void {
+  recordFusion(fusion: Fusion, count = 1): void {
     if (count > 0) this.fusions.set(fusion, (this.fusions.get(fusion) ?? 0) + count)
   }
 
@@ -88,7 +88,12 @@ export class GraphBuilder {
   }
 
   /** Adds a node with several outputs. */
-  addSeveral(op: string, inputs: readonly string[], count: number, attributes: Attributes = {}): string[] {
+  addMultiOutput(
+    op: string,
+    inputs: readonly string[],
+    count: number,
+    attributes: Attributes = {},
+  ): string[] {
     const outputs = Array.from({ length: count }, () => this.fresh(op))
     this.nodes.push({ op, name: outputs[0] ?? '', inputs, outputs, attributes })
     return outputs

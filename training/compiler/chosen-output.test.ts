@@ -29,20 +29,20 @@ const PARTS = {
 const bytes = modelBytes({ ...PARTS, outputs: ['second', 'y', 'third'] })
 const model = readModel(bytes)
 
-const compiled = (of: Model, output?: string) =>
+const compile = (of: Model, output?: string) =>
   compileTraining(of, { ...SETTINGS, ...(output !== undefined && { output }) })
 
 describe('a model with several outputs', () => {
   it('trains the selected output as if it were the only one', async () => {
-    const chosen = await compiled(model, 'y')
-    const alone = await compiled(readModel(modelBytes(MLP)))
+    const chosen = await compile(model, 'y')
+    const alone = await compile(readModel(modelBytes(MLP)))
     expect(chosen.manifest).toEqual(alone.manifest)
     expect(chosen.trainingStep).toEqual(alone.trainingStep)
     expect(chosen.evaluation).toEqual(alone.evaluation)
   })
 
   it('keeps all outputs in the published model', async () => {
-    const { manifest } = await compiled(model, 'y')
+    const { manifest } = await compile(model, 'y')
     const parameters = new Uint8Array(
       Float32Array.from({ length: manifest.parameterCount }, () => 0.25).buffer,
     )
@@ -62,7 +62,7 @@ describe('a model with several outputs', () => {
       initializers: { w1: weight(3, 2), w2: weight(3, 2), zeros: filled(0, 2) },
       outputs: ['y', 'aux'],
     })
-    const { manifest } = await compiled(readModel(shared), 'y')
+    const { manifest } = await compile(readModel(shared), 'y')
     const parameters = new Uint8Array(new Float32Array(manifest.parameterCount).fill(5).buffer)
     const session = await InferenceSession.create(await publishModel(shared, manifest, parameters))
     const { y, aux } = await session.run({ x: new Tensor('float32', [0, 0, 0], [1, 3]) })
@@ -85,7 +85,7 @@ describe('a model with several outputs', () => {
       },
       outputs: ['y', 'zeros', 'on'],
     }
-    const { manifest, initialParameters } = await compiled(readModel(modelBytes(parts)), 'y')
+    const { manifest, initialParameters } = await compile(readModel(modelBytes(parts)), 'y')
     const published = await publishModel(modelBytes(parts), manifest, initialParameters)
     const session = await InferenceSession.create(published)
     expect(session.outputNames).toEqual(parts.outputs)
@@ -103,7 +103,7 @@ describe('a model with several outputs', () => {
     const model = readModel(modelBytes({ ...parts, outputs: ['y', 'new mean'] }))
     const want = /BatchNormalization "n" .*: its output "new mean" .*; only its first output may be used/
     await expect(assertTrainable(model)).rejects.toThrow(want)
-    await expect(compiled(model, 'y')).rejects.toThrow(want)
+    await expect(compile(model, 'y')).rejects.toThrow(want)
     await assertTrainable(readModel(modelBytes({ ...parts, outputs: ['y', 'n'] })))
   })
 
@@ -124,7 +124,7 @@ describe('a model with several outputs', () => {
       want: /without a gradient: Shrink "second" \(output "second"\); remove it from/,
     },
   ])('throws if $name', async ({ output, want }) => {
-    await expect(compiled(model, output)).rejects.toThrow(want)
+    await expect(compile(model, output)).rejects.toThrow(want)
   })
 
   it('is trainable if at least one output is trainable', async () => {

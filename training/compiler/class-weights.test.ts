@@ -17,7 +17,7 @@ const settings = (changes: Partial<TrainingConfigurationInput>): TrainingConfigu
   ...changes,
 })
 
-async function trained(samples: Samples, changes: Partial<TrainingConfigurationInput>): Promise<number[]> {
+async function train(samples: Samples, changes: Partial<TrainingConfigurationInput>): Promise<number[]> {
   const compiled = await compileTraining(MODEL, settings(changes))
   const trainer = await LocalTrainer.load(compiled)
   const parameters = new Float32Array(compiled.initialParameters.slice().buffer)
@@ -41,11 +41,11 @@ describe('class weights', () => {
       count: rows.length,
     })
     const classWeights = Array.from({ length: classes }, (_, index) => (index === 1 ? 2 : 1))
-    const weighted = await trained(of([0, 1, 2, 3]), { classWeights, threads: 2 })
-    const repeated = await trained(of([0, 1, 1, 2, 3, 3]), {})
+    const weighted = await train(of([0, 1, 2, 3]), { classWeights, threads: 2 })
+    const repeated = await train(of([0, 1, 1, 2, 3, 3]), {})
     expect(weighted.length).toBe(repeated.length)
     for (const [index, value] of weighted.entries()) expect(value).toBeCloseTo(repeated[index] ?? NaN, 5)
-    expect(weighted).not.toEqual(await trained(of([0, 1, 2, 3]), {}))
+    expect(weighted).not.toEqual(await train(of([0, 1, 2, 3]), {}))
   })
 
   it.each([

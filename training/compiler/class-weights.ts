@@ -1,5 +1,5 @@
 // Per-class weights for the training loss, so that the model also learns rare classes.
-import { activationOf, type TrainingConfiguration } from '../configuration.ts'
+import { getLossActivation, type TrainingConfiguration } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
 import { elementCount, type Label, type TrainingManifest } from '../manifest.ts'
 
@@ -13,14 +13,14 @@ export function balancedWeights(counts: readonly number[]): number[] {
 }
 
 /** Validates the class weights and returns the graph descriptor's field, or {} if none are configured. */
-export function classWeightsOf(
+export function resolveClassWeights(
   { classWeights, loss }: TrainingConfiguration,
   { shape, classes = 2 }: Omit<Label, 'name'>,
 ): Pick<TrainingManifest, 'classWeights'> {
   if (!classWeights) return {}
   if (classWeights === 'Balanced')
     throw new ModelError('classWeights Balanced needs the number of samples in each class')
-  if (!activationOf(loss) || elementCount(shape.slice(1)) !== 1)
+  if (!getLossActivation(loss) || elementCount(shape.slice(1)) !== 1)
     throw new ModelError(
       `classWeights need one class per sample, but the labels of loss ${loss.type} have another form here`,
     )

@@ -18,13 +18,13 @@ export function emitClipping(
     case undefined:
       return trainable
     case 'Norm':
-      return clippedByNorm(builder, clipping.maximum, trainable)
+      return clipByNorm(builder, clipping.maximum, trainable)
     case 'Value':
-      return clippedByValue(builder, clipping.maximum, trainable)
+      return clipByValue(builder, clipping.maximum, trainable)
   }
 }
 
-function clippedByNorm(builder: GraphBuilder, maximum: number, trainable: readonly Trainable[]): Trainable[] {
+function clipByNorm(builder: GraphBuilder, maximum: number, trainable: readonly Trainable[]): Trainable[] {
   const squares = trainable.map(({ gradient }) =>
     builder.add('ReduceSumSquare', [gradient], { keepdims: int(0) }),
   )
@@ -35,11 +35,7 @@ function clippedByNorm(builder: GraphBuilder, maximum: number, trainable: readon
   return trainable.map((entry) => ({ ...entry, gradient: builder.add('Mul', [entry.gradient, factor]) }))
 }
 
-function clippedByValue(
-  builder: GraphBuilder,
-  maximum: number,
-  trainable: readonly Trainable[],
-): Trainable[] {
+function clipByValue(builder: GraphBuilder, maximum: number, trainable: readonly Trainable[]): Trainable[] {
   const bounds = [builder.scalar(-maximum), builder.scalar(maximum)]
   return trainable.map((entry) => ({ ...entry, gradient: builder.add('Clip', [entry.gradient, ...bounds]) }))
 }

@@ -5,7 +5,7 @@ import { compileTraining } from './compile.ts'
 import { assertTrainable } from './examination.ts'
 import type { TrainingConfigurationInput } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
-import { floatTensor, int, int64Tensor, ints, LARGEST_FLOAT32 } from '../model/graph.ts'
+import { floatTensor, int, int64Tensor, ints, MAX_FLOAT32 } from '../model/graph.ts'
 import { readManifest } from '../manifest.ts'
 import { readModel } from '../model/model.ts'
 import { findProblems } from './prepare.ts'
@@ -18,19 +18,19 @@ const SGD: TrainingConfigurationInput = {
   batchSize: 4,
 }
 
-function compiled(parts: ModelParts, configuration: Partial<TrainingConfigurationInput> = {}) {
+function compile(parts: ModelParts, configuration: Partial<TrainingConfigurationInput> = {}) {
   return compileTraining(readModel(modelBytes(parts)), { ...SGD, ...configuration })
 }
 
 /** Maps each parameter name to whether it is trainable. */
-async function parametersOf(parts: ModelParts, configuration: Partial<TrainingConfigurationInput> = {}) {
-  const { manifest } = await compiled(parts, configuration)
+async function getTrainableFlags(parts: ModelParts, configuration: Partial<TrainingConfigurationInput> = {}) {
+  const { manifest } = await compile(parts, configuration)
   return Object.fromEntries(manifest.parameters.map(({ name, trainable }) => [name, trainable]))
 }
 
 describe('compileTraining', () => {
   it('returns a graph descriptor that round-trips through JSON', async () => {
-    const { manifest, initialParameters } = await compiled(MLP, { optimizer: { type: 'Adam' } })
+    const { manifest, initialParameters } = await compile(MLP, { optimizer: { type: 'Adam' } })
     expect(readManifest(JSON.parse(JSON.stringify(manifest)))).toEqual(manifest)
     expect(manifest).toMatchObject({
       input: { name: 'x', shape: [4, 3], type: 'float32' },
@@ -50,13 +50,13 @@ describe('compileTraining', () => {
   })
 
   it('produces identical bytes on every run', async () => {
-    const [first, second] = [await compiled(MLP), await compiled(MLP)]
+    const [first, second] = [await compile(MLP), await compile(MLP)]
     expect(first).toEqual(second)
   })
 
   it('emits only standard operators, with the inputs and outputs that the descriptor names', async () => {
-    const { manifest, trainingStep, evaluation } = await compiled(MLP, { evaluationBatchSize: 9 })
-    const single = await compiled(MLP, { stepsPerCall: 1 })
+    const { manifest, trainingStep, evaluation } = await compile(MLP, { evaluationBatchSize: 9 })
+    const single = await compile(MLP, { stepsPerCall: 1 })
     const step = await InferenceSession.create(trainingStep)
     expect([...step.inputNames].sort()).toEqual(
       ['x', 'label', 'rows', 'steps', 'sample_weight', 'learning_rate', 'w1', 'b1', 'w2', 'b2'].sort(),
@@ -76,7 +76,7 @@ describe('compileTraining', () => {
   })
 
   it('constant-folds shape computations', async () => {
-    const { manifest } = await compiled({
+    const { manifest } = await compile({
       inputs: [x('batch', 2, 3)],
       nodes: [
         node('Shape', ['x'], 'shape'),
@@ -98,7 +98,7 @@ describe('compileTraining', () => {
   })
 
   it('constant-folds a CastLike that takes only its type from a variable', async () => {
-    const { manifest } = await compiled({
+    const { manifest } = await compile({
       nodes: [
         node('MatMul', ['x', 'w'], 'h'),
         node('CastLike', ['six', 'h'], 'high'),
@@ -110,7 +110,7 @@ describe('compileTraining', () => {
   })
 
   it('accepts a model exported with a fixed batch size', async () => {
-    const { manifest } = await compiled({
+    const { manifest } = await compile({
       inputs: [x(1, 2, 3)],
       nodes: [node('Reshape', ['x', 'target'], 'flat'), node('MatMul', ['flat', 'w'], 'y')],
       initializers: { target: int64Tensor([1, -1]), w: weight(6, 2) },
@@ -141,7 +141,7 @@ describe('parameter detection', () => {
         b: weight(2),
       },
     }
-    expect(await parametersOf(parts)).toEqual({
+    expect(await getTrainableFlags(parts)).toEqual({
       w: true,
       scale: true,
       bias: true,
@@ -152,8 +152,10 @@ describe('parameter detection', () => {
   })
 
   it('excludes frozen initializers', async () => {
-    expect(await parametersOf(MLP, { frozen: ['w1', '*2'] })).toEqual({ b1: true })
-    await expect(parametersOf(MLP, { frozen: ['w3'] })).rejects.toThrow(/frozen: "w3" matches no initializer/)
+    expect(await getTrainableFlags(MLP, { frozen: ['w1', '*2'] })).toEqual({ b1: true })
+    await expect(getTrainableFlags(MLP, { frozen: ['w3'] })).rejects.toThrow(
+      /frozen: "w3" matches no initializer/,
+    )
   })
 
   it('splits initializers that an exporter deduplicated because their initial values are equal', async () => {
@@ -165,10 +167,15 @@ describe('parameter detection', () => {
       ],
       initializers: { w1: weight(3, 3), w2: weight(3, 3), zeros: filled(0, 3) },
     }
-    expect(await parametersOf(parts)).toEqual({ w1: true, w2: true, 'zeros.0.2': true, 'zeros.2.2': true })
+    expect(await getTrainableFlags(parts)).toEqual({
+      w1: true,
+      w2: true,
+      'zeros.0.2': true,
+      'zeros.2.2': true,
+    })
     // Like ConvNeXt's layer scale.
     const small = { ...parts, initializers: { ...parts.initializers, zeros: filled(1e-6, 3) } }
-    expect(Object.keys(await parametersOf(small))).toEqual(['w1', 'w2', 'zeros.0.2', 'zeros.2.2'])
+    expect(Object.keys(await getTrainableFlags(small))).toEqual(['w1', 'w2', 'zeros.0.2', 'zeros.2.2'])
   })
 
   it('does not update frozen running statistics', async () => {
@@ -185,12 +192,12 @@ describe('parameter detection', () => {
         variance: floatTensor([1, 2], [2]),
       },
     }
-    expect(await parametersOf(parts, { frozen: ['mean', 'variance'] })).toEqual({
+    expect(await getTrainableFlags(parts, { frozen: ['mean', 'variance'] })).toEqual({
       w: true,
       scale: true,
       bias: true,
     })
-    await expect(parametersOf(parts, { frozen: ['mean'] })).rejects.toThrow(
+    await expect(getTrainableFlags(parts, { frozen: ['mean'] })).rejects.toThrow(
       /BatchNormalization "y" \(output "y"\): freeze both its mean and its variance, or neither/,
     )
   })
@@ -206,7 +213,7 @@ describe('parameter detection', () => {
       ],
       initializers: { w: weight(3, 2), v: weight(3, 2) },
     }
-    expect(await parametersOf(positions)).toEqual({ w: true })
+    expect(await getTrainableFlags(positions)).toEqual({ w: true })
     const ranks: ModelParts = {
       nodes: [
         node('Mul', ['x', 'ranks'], 'm'),
@@ -216,7 +223,7 @@ describe('parameter detection', () => {
       ],
       initializers: { ranks: weight(3), one: floatTensor([1], []) },
     }
-    await expect(parametersOf(ranks)).rejects.toThrow(/the model has no parameter to train/)
+    await expect(getTrainableFlags(ranks)).rejects.toThrow(/the model has no parameter to train/)
     expect(findProblems(readModel(modelBytes(ranks)))).toEqual([
       expect.stringContaining('the model has no parameter to train'),
     ])
@@ -243,7 +250,7 @@ describe('parameter detection', () => {
         fill: weight(1, 2),
       },
     }
-    expect(await parametersOf(parts)).toEqual({ token: true, w: true })
+    expect(await getTrainableFlags(parts)).toEqual({ token: true, w: true })
   })
 
   it('does not mistake formula constants, masks or initial states for weights', async () => {
@@ -266,12 +273,12 @@ describe('parameter detection', () => {
         w: weight(3, 3),
         three: floatTensor([3], [1, 1]),
         mask: floatTensor([0, -Infinity, 0], [1, 3]),
-        lowest: floatTensor([0, 0, -LARGEST_FLOAT32], [1, 3]),
+        lowest: floatTensor([0, 0, -MAX_FLOAT32], [1, 3]),
         narrow: weight(3, 1),
         bias: floatTensor([0.5], [1, 1]),
       },
     }
-    expect(await parametersOf(parts)).toEqual({ w: true, narrow: true, bias: true })
+    expect(await getTrainableFlags(parts)).toEqual({ w: true, narrow: true, bias: true })
   })
 
   it('keeps a weight that is used twice as one parameter', async () => {
@@ -279,7 +286,7 @@ describe('parameter detection', () => {
       nodes: [node('MatMul', ['x', 'w'], 'h'), node('MatMul', ['h', 'w'], 'y')],
       initializers: { w: weight(3, 3) },
     }
-    expect(await parametersOf(parts)).toEqual({ w: true })
+    expect(await getTrainableFlags(parts)).toEqual({ w: true })
   })
 })
 
@@ -323,7 +330,7 @@ describe('untrainable models', () => {
     expect(findProblems(readModel(modelBytes(MLP)))).toEqual([])
   })
 
-  const refused: { name: string; parts: ModelParts; want: RegExp }[] = [
+  const rejected: { name: string; parts: ModelParts; want: RegExp }[] = [
     {
       name: 'with a 4-D convolution',
       parts: {
@@ -391,9 +398,9 @@ describe('untrainable models', () => {
       want: /dimension 1 is "length", and only the batch may vary; fix it, .* --size length=128/,
     },
   ]
-  it.each(refused)('rejects a model $name', async ({ parts, want }) => {
+  it.each(rejected)('rejects a model $name', async ({ parts, want }) => {
     await expect(assertTrainable(readModel(modelBytes(parts)))).rejects.toThrow(want)
-    await expect(compiled(parts)).rejects.toThrow(want)
+    await expect(compile(parts)).rejects.toThrow(want)
   })
 
   it.each(['MaxPool', 'AveragePool'])(
@@ -410,18 +417,18 @@ describe('untrainable models', () => {
         nodes: [node('Mul', ['x', 'w'], 'h'), node(op, ['h'], 'y', attributes)],
         initializers: { w: weight(1, 1, 5) },
       }
-      await expect(compiled(parts)).rejects.toThrow(
+      await expect(compile(parts)).rejects.toThrow(
         `${op} "y" (output "y"): with ceil_mode its last window along spatial dimension 0 would start past the end of the input`,
       )
       const covered = { ...attributes, strides: ints([2]) }
       const nodes = [node('Mul', ['x', 'w'], 'h'), node(op, ['h'], 'y', covered)]
-      await expect(compiled({ ...parts, nodes })).resolves.toBeDefined()
+      await expect(compile({ ...parts, nodes })).resolves.toBeDefined()
     },
   )
 
   it('rejects a model with incompatible shapes', async () => {
     const parts = { ...MLP, initializers: { ...MLP.initializers, w2: weight(5, 2) } }
-    await expect(compiled(parts)).rejects.toThrow(/ONNX Runtime does not accept the model|does not run/)
+    await expect(compile(parts)).rejects.toThrow(/ONNX Runtime does not accept the model|does not run/)
   })
 
   it('names the failing node and omits ONNX Runtime source locations', async () => {
@@ -432,7 +439,7 @@ describe('untrainable models', () => {
       node('Add', ['product', 'sum'], 'y'),
     ]
     const sides = int64Tensor([2 ** 30, 2 ** 30, 8])
-    await expect(compiled({ nodes, initializers: { sides, w: weight(3, 2) } })).rejects.toThrow(
+    await expect(compile({ nodes, initializers: { sides, w: weight(3, 2) } })).rejects.toThrow(
       /: node "zeros" \(ConstantOfShape\): Integer overflow$/,
     )
   })
@@ -451,7 +458,7 @@ describe('untrainable models', () => {
       ],
       initializers: { w: weight(3, 1), column: filled(1, 100_000, 1), row: filled(1, 1, 100_000) },
     }
-    await expect(compiled(parts)).rejects.toThrow(/value "big" has shape \[100000, 100000\]/)
+    await expect(compile(parts)).rejects.toThrow(/value "big" has shape \[100000, 100000\]/)
   })
 
   it('rejects an output whose first axis is not the batch', async () => {
@@ -459,7 +466,7 @@ describe('untrainable models', () => {
       nodes: [node('MatMul', ['x', 'w'], 'h'), node('Transpose', ['h'], 'y')],
       initializers: { w: weight(3, 2) },
     }
-    await expect(compiled(parts)).rejects.toThrow(/first dimension of 2 for a batch of 4/)
+    await expect(compile(parts)).rejects.toThrow(/first dimension of 2 for a batch of 4/)
   })
 })
 
@@ -481,13 +488,13 @@ describe('loss validation', () => {
       want: /does not fit a model that ends in Softmax.*use SoftmaxCrossEntropy/,
     },
   ] as const)('rejects $loss for a model that ends in $op', async ({ op, loss, want }) => {
-    await expect(compiled(ending(op), { loss: { type: loss } })).rejects.toThrow(want)
+    await expect(compile(ending(op), { loss: { type: loss } })).rejects.toThrow(want)
   })
 
   it('rejects SoftmaxCrossEntropy if the Softmax runs over the batch axis', async () => {
     const parts = { ...MLP, nodes: [...MLP.nodes.slice(0, 2), node('Gemm', ['r', 'w2', 'b2'], 'z')] }
     const ended = { ...parts, nodes: [...parts.nodes, node('Softmax', ['z'], 'y', { axis: int(0) })] }
-    await expect(compiled(ended, { loss: { type: 'SoftmaxCrossEntropy' } })).rejects.toThrow(
+    await expect(compile(ended, { loss: { type: 'SoftmaxCrossEntropy' } })).rejects.toThrow(
       /its axis is the first, the batch,/,
     )
   })
@@ -504,7 +511,7 @@ describe('loss validation', () => {
       initializers: { ...MLP.initializers, target: int64Tensor([-1, 2]) },
     }
     const operators = async (given: ModelParts): Promise<string[]> => {
-      const { evaluation } = await compiled(given, { loss: { type: 'BinaryCrossEntropy' } })
+      const { evaluation } = await compile(given, { loss: { type: 'BinaryCrossEntropy' } })
       return readModel(evaluation).nodes.map(({ op }) => op)
     }
     expect(await operators(parts)).not.toContain('Sigmoid')
@@ -522,7 +529,7 @@ describe('loss validation', () => {
       nodes: [node('Conv', ['x', 'w'], 'z'), node('Softmax', ['z'], 'y', { axis: int(1) })],
       initializers: { w: weight(3, 2, 1) },
     }
-    const trainer = await LocalTrainer.load(await compiled(parts, { loss: { type: 'SoftmaxCrossEntropy' } }))
+    const trainer = await LocalTrainer.load(await compile(parts, { loss: { type: 'SoftmaxCrossEntropy' } }))
     expect(trainer.manifest.label).toMatchObject({ shape: [4, 5], type: 'int32', classes: 3 })
     // All logits are 0, so each class has probability 1/3 and ArgMax picks the first.
     const samples = {
@@ -544,7 +551,7 @@ describe('loss validation', () => {
 
   it('rejects SoftmaxCrossEntropy with fewer than two classes', async () => {
     const parts = { ...MLP, initializers: { ...MLP.initializers, w2: weight(4, 1), b2: weight(1) } }
-    await expect(compiled(parts, { loss: { type: 'SoftmaxCrossEntropy' } })).rejects.toThrow(
+    await expect(compile(parts, { loss: { type: 'SoftmaxCrossEntropy' } })).rejects.toThrow(
       /needs an output of shape \[batch, classes\] or .* with 2 or more classes; the model's is \[batch, 1\]/,
     )
   })

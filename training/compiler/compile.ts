@@ -3,31 +3,31 @@
  * optimizer) and an evaluation graph. The output is deterministic: the same model and configuration give the same
  * bytes.
  */
-import { layoutOf, writeBase } from '../adapters/base.ts'
-import { readingBase } from '../adapters/base-readers.ts'
-import { withAdapters } from '../adapters/insert.ts'
-import { classWeightsOf } from './class-weights.ts'
+import { computeBaseLayout, writeBase } from '../adapters/base.ts'
+import { addBaseInputs } from '../adapters/base-readers.ts'
+import { insertAdapters } from '../adapters/insert.ts'
+import { resolveClassWeights } from './class-weights.ts'
 import {
   readConfiguration,
   type TrainingConfiguration,
   type TrainingConfigurationInput,
 } from '../configuration.ts'
-import { shardsFor } from '../runtime/data-parallel/shares.ts'
+import { chooseShardCount } from '../runtime/data-parallel/shares.ts'
 import { discover, type Discovered } from './discover.ts'
 import { emitForward } from './emit.ts'
 import { ModelError } from '../errors.ts'
 import type { Graph, ValueInfo } from '../model/graph.ts'
-import { metricsFor, type SampleMetric } from './losses.ts'
+import { listMetrics, type SampleMetric } from './losses.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
-import { arenaBytes, heldElements, trainingBytes } from '../memory/memory-estimate.ts'
-import { doesNotFit, type MemoryPlan, plansFor, UNLIMITED } from '../memory/memory-plan.ts'
+import { estimateArenaBytes, countHeldElements, estimateTrainingBytes } from '../memory/memory-estimate.ts'
+import { memoryLimitError, type MemoryPlan, listMemoryPlans, UNLIMITED } from '../memory/memory-plan.ts'
 import type { Model } from '../model/model.ts'
-import { frameworkNamesOf, type ModelParameter } from './parameters.ts'
-import { prepare, type Prepared, withOutput } from './prepare.ts'
+import { getFrameworkNames, type ModelParameter } from './parameters.ts'
+import { prepareModel, type PreparedModel, selectOutput } from './prepare.ts'
 import { prune } from './prune.ts'
-import { type CompileReport, reportOf } from './report.ts'
+import { type CompileReport, buildReport } from './report.ts'
 import { addLoss } from './step.ts'
-import { analyze, type Subject } from './subject.ts'
+import { analyzeModel, type AnalyzedModel } from './subject.ts'
 import { type CompiledStep, compileGpuStep, compileStep } from './training-step.ts'
 import { COMPILED_OPSET, writeModel } from '../model/write.ts'
 
@@ -53,12 +53,12 @@ export async function compileTraining(
   configuration: TrainingConfigurationInput,
 ): Promise<CompiledModel> {
   const settings = readConfiguration(configuration)
-  const plain = prepare(withOutput(model, settings.output), settings.frozen)
-  const whole = settings.adapters ? withAdapters(plain, settings.adapters, frameworkNamesOf(model)) : plain
-  const { warnings, ...subject } = await analyze(whole, settings)
+  const plain = prepareModel(selectOutput(model, settings.output), settings.frozen)
+  const whole = settings.adapters ? insertAdapters(plain, settings.adapters, getFrameworkNames(model)) : plain
+  const { warnings, ...subject } = await analyzeModel(whole, settings)
   const { prepared, discovered } = subject
-  const asAWhole = await compileWithin(settings.memoryLimitBytes, subject)
-  const graphs = (await compileInShards(subject, asAWhole)) ?? { ...asAWhole, shards: 1 }
+  const unsharded = await compileWithinLimit(settings.memoryLimitBytes, subject)
+  const graphs = (await compileInShards(subject, unsharded)) ?? { ...unsharded, shards: 1 }
   const { training, evaluation, memory, shards } = graphs
   const gpu = await compileForGpu(subject, training.plan)
   const counts = prepared.parameters.map(({ value }) => elementCount(value.shape))
@@ -68,14 +68,14 @@ export async function compileTraining(
     optimizer: settings.optimizer,
     objective: settings.objective,
     ...(settings.privacy && { privacy: settings.privacy }),
-    metrics: metricsFor(settings.loss),
+    metrics: listMetrics(settings.loss),
     batchSize: settings.batchSize,
     threads: settings.threads,
     shards,
     evaluationBatchSize: evaluation.batchSize,
     ...training.interface,
-    ...classWeightsOf(settings, training.interface.label),
-    ...(settings.adapters && { adapted: prepared.adapted, base: layoutOf(prepared.base) }),
+    ...resolveClassWeights(settings, training.interface.label),
+    ...(settings.adapters && { adapted: prepared.adapted, base: computeBaseLayout(prepared.base) }),
     parameterCount: sum(counts),
     trainableCount: sum(counts.filter((_, index) => prepared.parameters[index]?.trainable)),
     evaluation: evaluation.outputs,
@@ -87,9 +87,9 @@ export async function compileTraining(
     ...(settings.adapters && { base: writeBase(prepared.base) }),
     ...(gpu && { gpuStep: gpu.bytes }),
     manifest,
-    initialParameters: flatParameters(prepared.parameters),
+    initialParameters: flattenParameters(prepared.parameters),
     warnings,
-    report: reportOf({
+    report: buildReport({
       warnings,
       model,
       plain,
@@ -114,37 +114,41 @@ interface Graphs {
 }
 
 /** Tries the memory plans in order and returns the first that fits the limit. */
-async function compileWithin(limit: number | undefined, subject: Subject): Promise<Graphs> {
+async function compileWithinLimit(limit: number | undefined, subject: AnalyzedModel): Promise<Graphs> {
   const { prepared, settings } = subject
-  const asItIs = await compileBy(UNLIMITED, subject, await evaluationFor(subject, settings.batchSize))
-  if (!asItIs) throw new Error('unreachable: the unlimited memory plan always compiles')
-  if (limit === undefined || asItIs.memory <= limit) return asItIs
-  const evaluation = await smallEvaluation(limit, asItIs.evaluation, subject)
+  const baseline = await compileWithPlan(
+    UNLIMITED,
+    subject,
+    await buildEvaluation(subject, settings.batchSize),
+  )
+  if (!baseline) throw new Error('unreachable: the unlimited memory plan always compiles')
+  if (limit === undefined || baseline.memory <= limit) return baseline
+  const evaluation = await shrinkEvaluation(limit, baseline.evaluation, subject)
   const nature = {
     batchSize: settings.batchSize,
     mixesRows: mixesRows(prepared),
     isPrivate: settings.privacy !== undefined,
   }
-  let smallest = asItIs
-  for (const plan of [UNLIMITED, ...plansFor(nature)]) {
-    const graphs = await compileBy(plan, subject, evaluation)
+  let smallest = baseline
+  for (const plan of [UNLIMITED, ...listMemoryPlans(nature)]) {
+    const graphs = await compileWithPlan(plan, subject, evaluation)
     if (graphs && graphs.memory <= limit) return graphs
     if (graphs && graphs.memory < smallest.memory) smallest = graphs
   }
-  throw doesNotFit(limit, { bytes: smallest.memory, plan: smallest.training.plan }, nature)
+  throw memoryLimitError(limit, { bytes: smallest.memory, plan: smallest.training.plan }, nature)
 }
 
-async function compileBy(
+async function compileWithPlan(
   plan: MemoryPlan,
-  { prepared, discovered, settings }: Subject,
+  { prepared, discovered, settings }: AnalyzedModel,
   evaluation: CompiledEvaluation,
   shards = 1,
 ): Promise<Graphs | undefined> {
   const training = await compileStep(prepared, discovered, settings, plan)
   if (!training) return undefined
-  const memory = trainingBytes({
-    held: heldElements(settings.optimizer, training.interface, shards),
-    base: layoutOf(prepared.base).bytes,
+  const memory = estimateTrainingBytes({
+    held: countHeldElements(settings.optimizer, training.interface, shards),
+    base: computeBaseLayout(prepared.base).bytes,
     files: shards * training.bytes.length + evaluation.bytes.length,
     arenas: shards * training.arenaBytes + evaluation.arenaBytes,
     shards,
@@ -157,12 +161,12 @@ async function compileBy(
  * faster or would exceed the memory limit.
  */
 async function compileInShards(
-  { whole, prepared, settings }: Subject,
-  asAWhole: Graphs,
+  { whole, prepared, settings }: AnalyzedModel,
+  unsharded: Graphs,
 ): Promise<(Graphs & { shards: number }) | undefined> {
-  const { microseconds } = asAWhole.training
+  const { microseconds } = unsharded.training
   const parameters = sum(prepared.parameters.map(({ value }) => elementCount(value.shape)))
-  const shards = shardsFor(settings, { mixesRows: mixesRows(prepared), microseconds, parameters })
+  const shards = chooseShardCount(settings, { mixesRows: mixesRows(prepared), microseconds, parameters })
   if (shards === 1) return undefined
   const batchSize = Math.ceil(settings.batchSize / shards)
   const discovered = await discover(whole, batchSize).catch((error: unknown) => {
@@ -171,20 +175,20 @@ async function compileInShards(
     throw error
   })
   if (!discovered) return undefined
-  const ofShard = {
+  const shardModel = {
     whole,
     prepared,
     discovered,
     settings: { ...settings, batchSize, update: 'Host' as const },
   }
-  const graphs = await compileBy(UNLIMITED, ofShard, asAWhole.evaluation, shards)
+  const graphs = await compileWithPlan(UNLIMITED, shardModel, unsharded.evaluation, shards)
   if (!graphs || graphs.memory > (settings.memoryLimitBytes ?? Infinity)) return undefined
   return { ...graphs, shards }
 }
 
 /** Reuses the CPU's memory plan, so that a memory limit also bounds activations on a GPU. */
 async function compileForGpu(
-  { prepared, discovered, settings }: Subject,
+  { prepared, discovered, settings }: AnalyzedModel,
   plan: MemoryPlan,
 ): Promise<{ bytes: Uint8Array; described: TrainingManifest['gpu'] } | undefined> {
   const { device = 'CPU' } = settings
@@ -194,7 +198,7 @@ async function compileForGpu(
 }
 
 /** Running statistics, such as those of BatchNormalization, depend on the whole batch. */
-function mixesRows({ parameters }: Prepared): boolean {
+function mixesRows({ parameters }: PreparedModel): boolean {
   return parameters.some(({ trainable }) => !trainable)
 }
 
@@ -202,27 +206,27 @@ function mixesRows({ parameters }: Prepared): boolean {
 const EVALUATION_SHARE = 0.1
 
 /** Halves the evaluation batch until it fits its share of the limit. Results do not depend on the batch size. */
-async function smallEvaluation(
+async function shrinkEvaluation(
   limit: number,
-  asItIs: CompiledEvaluation,
-  subject: Subject,
+  baseline: CompiledEvaluation,
+  subject: AnalyzedModel,
 ): Promise<CompiledEvaluation> {
-  let found = asItIs
+  let found = baseline
   if (subject.settings.evaluationBatchSize !== undefined) return found
   while (found.arenaBytes > EVALUATION_SHARE * limit && found.batchSize > 1) {
-    found = await evaluationFor(subject, Math.ceil(found.batchSize / 2))
+    found = await buildEvaluation(subject, Math.ceil(found.batchSize / 2))
   }
   return found
 }
 
-async function evaluationFor(
-  { whole, prepared, discovered, settings }: Subject,
-  otherwise: number,
+async function buildEvaluation(
+  { whole, prepared, discovered, settings }: AnalyzedModel,
+  defaultBatchSize: number,
 ): Promise<CompiledEvaluation> {
-  const batchSize = settings.evaluationBatchSize ?? otherwise
+  const batchSize = settings.evaluationBatchSize ?? defaultBatchSize
   const found = batchSize === settings.batchSize ? discovered : await discover(whole, batchSize)
   const evaluation = compileEvaluation(prepared, found, settings)
-  return { ...evaluation, batchSize, arenaBytes: await arenaBytes(evaluation.graph, batchSize) }
+  return { ...evaluation, batchSize, arenaBytes: await estimateArenaBytes(evaluation.graph, batchSize) }
 }
 
 type SumOutputs = TrainingManifest['evaluation']
@@ -236,7 +240,7 @@ interface CompiledEvaluation {
 }
 
 function compileEvaluation(
-  prepared: Prepared,
+  prepared: PreparedModel,
   discovered: Discovered,
   settings: TrainingConfiguration,
 ): Pick<CompiledEvaluation, 'graph' | 'bytes' | 'outputs'> {
@@ -255,7 +259,7 @@ function compileEvaluation(
     outputs[metric as SampleMetric] = weightedSum(perSample, `${metric}_sum`)
   }
   const names = Object.values(outputs).filter((name) => name !== undefined)
-  const graph = readingBase(prune(builder, names.map(scalarOutput)), prepared.base)
+  const graph = addBaseInputs(prune(builder, names.map(scalarOutput)), prepared.base)
   return { graph, bytes: writeModel(graph, 'evaluation', COMPILED_OPSET), outputs }
 }
 
@@ -263,7 +267,7 @@ function scalarOutput(name: string): ValueInfo {
   return { name, type: 'float32', shape: [] }
 }
 
-function flatParameters(parameters: readonly ModelParameter[]): Uint8Array {
+function flattenParameters(parameters: readonly ModelParameter[]): Uint8Array {
   const values = parameters.flatMap(({ value }) => (value.data instanceof Float32Array ? [value.data] : []))
   const flat = new Float32Array(sum(values.map(({ length }) => length)))
   let offset = 0

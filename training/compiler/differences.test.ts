@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 
 import { OPERATORS } from '../operators/index.ts'
 import { logic } from '../operators/logic.ts'
-import { mismatches } from '../testing/differences.ts'
+import { findGradientMismatches } from '../testing/differences.ts'
 import { FAMILIES } from '../testing/families/index.ts'
 import { describeMismatch } from '../testing/node-case.ts'
 
@@ -16,7 +16,7 @@ const CASES = 60
 describe.each(FAMILIES)('gradients of $name', ({ cases }) => {
   it('matches finite differences', async () => {
     const drawn = fc.sample(cases, { numRuns: CASES, seed: 20_260_823 })
-    expect((await mismatches(drawn)).map(describeMismatch)).toEqual([])
+    expect((await findGradientMismatches(drawn)).map(describeMismatch)).toEqual([])
   })
 })
 

@@ -5,21 +5,15 @@
  */
 import * as ort from '../runtime/onnx-runtime.ts'
 
-import { batchAxesOf, sizedInputs } from '../model/batch-axis.ts'
+import { findBatchAxes, withBatchSize } from '../model/batch-axis.ts'
 import type { Shape } from './builder.ts'
 import { ModelError } from '../errors.ts'
-import {
-  type ElementType,
-  quoted,
-  type TensorData,
-  type TensorValue,
-  type ValueInfo,
-} from '../model/graph.ts'
+import { type ElementType, quote, type TensorData, type TensorValue, type ValueInfo } from '../model/graph.ts'
 import { withoutFixedBatch } from '../model/fixed-batch.ts'
-import { zerosOf } from './inputs.ts'
+import { allocateZeros } from './inputs.ts'
 import { elementCount } from '../manifest.ts'
 import type { Model } from '../model/model.ts'
-import type { Prepared } from './prepare.ts'
+import type { PreparedModel } from './prepare.ts'
 import { assertSameSoftmax } from '../model/upgrade.ts'
 import { writeModel } from '../model/write.ts'
 
@@ -31,10 +25,10 @@ export interface Discovered {
 }
 
 /** Maximum number of elements in one graph value. */
-const ELEMENT_LIMIT = 2 ** 28
+const MAX_ELEMENTS = 2 ** 28
 
-export async function discover(prepared: Prepared, batchSize: number): Promise<Discovered> {
-  const fixed = prepared.inputs[0]?.shape[batchAxesOf(prepared.inputs)[0] ?? 0]
+export async function discover(prepared: PreparedModel, batchSize: number): Promise<Discovered> {
+  const fixed = prepared.inputs[0]?.shape[findBatchAxes(prepared.inputs)[0] ?? 0]
   if (typeof fixed !== 'number' || fixed === batchSize) return discoverAt(prepared, prepared.model, batchSize)
   const asGiven = await discoverAt(prepared, prepared.model, fixed)
   return discoverAt(
@@ -44,36 +38,40 @@ export async function discover(prepared: Prepared, batchSize: number): Promise<D
   )
 }
 
-async function discoverAt(prepared: Prepared, model: Model, batchSize: number): Promise<Discovered> {
-  const discovered = await observe(prepared, model, batchSize)
+async function discoverAt(prepared: PreparedModel, model: Model, batchSize: number): Promise<Discovered> {
+  const discovered = await runDiscovery(prepared, model, batchSize)
   assertSameSoftmax(model, discovered.shapes)
-  const made = discovered.shapes.get(prepared.output)?.[0]
-  if (made !== batchSize) {
+  const outputRows = discovered.shapes.get(prepared.output)?.[0]
+  if (outputRows !== batchSize) {
     const found =
-      made === undefined
+      outputRows === undefined
         ? 'is a single number for the whole batch, and training needs a result for each sample'
-        : `has a first dimension of ${made} for a batch of ${batchSize}`
+        : `has a first dimension of ${outputRows} for a batch of ${batchSize}`
     throw new ModelError(
-      `graph output ${quoted(prepared.output)} ${found}; its first dimension must be the batch`,
+      `graph output ${quote(prepared.output)} ${found}; its first dimension must be the batch`,
     )
   }
   return discovered
 }
 
 /** Runs `model`, which is the prepared model resized to `batchSize`. Does not check the output's batch axis. */
-export async function observe(prepared: Prepared, model: Model, batchSize: number): Promise<Discovered> {
+export async function runDiscovery(
+  prepared: PreparedModel,
+  model: Model,
+  batchSize: number,
+): Promise<Discovered> {
   const parameters = [...prepared.parameters, ...prepared.base]
-  const inputs = sizedInputs(prepared.inputs, batchSize)
+  const inputs = withBatchSize(prepared.inputs, batchSize)
   const folded = [...prepared.constants].filter((name) => !model.initializers.has(name))
-  const wanted = { shapes: observable(prepared), values: folded }
+  const wanted = { shapes: listVariableValues(prepared), values: folded }
   const run = await runOnZeros(withoutWeights(model, parameters), inputs, wanted)
   const constants = new Map([...model.initializers].filter(([name]) => prepared.constants.has(name)))
   for (const name of folded) constants.set(name, plainTensor(name, run.values.get(name)))
   const shapes = new Map(run.shapes)
   const types = new Map(run.types)
   const constant = [...constants].map(([name, { type, shape }]) => ({ name, type, shape }))
-  const learning = parameters.map(({ name, value: { type, shape } }) => ({ name, type, shape }))
-  for (const { name, type, shape } of [...inputs, ...learning, ...constant]) {
+  const weights = parameters.map(({ name, value: { type, shape } }) => ({ name, type, shape }))
+  for (const { name, type, shape } of [...inputs, ...weights, ...constant]) {
     shapes.set(name, shape)
     types.set(name, type)
   }
@@ -81,7 +79,7 @@ export async function observe(prepared: Prepared, model: Model, batchSize: numbe
 }
 
 /** Lists the non-constant values: the first output of every node, plus any other outputs that are used. */
-function observable({ model, nodes }: Prepared): string[] {
+function listVariableValues({ model, nodes }: PreparedModel): string[] {
   const used = new Set([...model.outputs.map(({ name }) => name), ...nodes.flatMap(({ inputs }) => inputs)])
   return nodes
     .flatMap(({ outputs }) => outputs.filter((name, index) => index === 0 || used.has(name)))
@@ -96,33 +94,33 @@ interface Run {
 
 type SizedInput = ValueInfo & { shape: number[] }
 
-interface Wanted {
+interface Fetches {
   shapes: readonly string[]
   values: readonly string[]
 }
 
 /** Turns weights into inputs. Their values do not affect shapes, and ONNX Runtime would keep two or three copies. */
-function withoutWeights(model: Model, parameters: Prepared['parameters']): Weightless {
-  const learning = new Map<string, TensorValue>()
-  for (const { initializer, value, uses } of parameters) if (!uses) learning.set(initializer, value)
+function withoutWeights(model: Model, parameters: PreparedModel['parameters']): Weightless {
+  const weights = new Map<string, TensorValue>()
+  for (const { initializer, value, uses } of parameters) if (!uses) weights.set(initializer, value)
   return {
     ...model,
-    initializers: new Map([...model.initializers].filter(([name]) => !learning.has(name))),
-    weights: [...learning].map(([name, { type, shape }]) => ({ name, type, shape: [...shape] })),
+    initializers: new Map([...model.initializers].filter(([name]) => !weights.has(name))),
+    weights: [...weights].map(([name, { type, shape }]) => ({ name, type, shape: [...shape] })),
   }
 }
 
 type Weightless = Model & { readonly weights: readonly SizedInput[] }
 
-async function runOnZeros(model: Weightless, given: readonly SizedInput[], wanted: Wanted): Promise<Run> {
+async function runOnZeros(model: Weightless, given: readonly SizedInput[], wanted: Fetches): Promise<Run> {
   const outputs = [...new Set([...wanted.shapes, ...wanted.values])]
   const inputs = [...given, ...model.weights]
   const graph = { inputs, outputs: outputs.map((name) => ({ name })), ...pick(model) }
-  const session = await load(writeModel(graph, 'discovery', model.opset))
+  const session = await loadSession(writeModel(graph, 'discovery', model.opset))
   try {
     const inferred = inferredShapes(session)
     const fetches = outputs.filter((name) => !inferred.has(name) || wanted.values.includes(name))
-    const feeds = fetches.length > 0 ? zerosFor(given, model.weights) : {}
+    const feeds = fetches.length > 0 ? zeroFeeds(given, model.weights) : {}
     const values = fetches.length > 0 ? await execute(session, feeds, fetches) : new Map<string, ort.Tensor>()
     for (const [name, { dims }] of values) checkShape(name, dims)
     const observed = [...values].map(([name, { dims }]) => [name, dims] as const)
@@ -137,7 +135,10 @@ async function runOnZeros(model: Weightless, given: readonly SizedInput[], wante
 }
 
 /** All weights share one buffer of zeros. */
-function zerosFor(inputs: readonly SizedInput[], weights: readonly SizedInput[]): Record<string, ort.Tensor> {
+function zeroFeeds(
+  inputs: readonly SizedInput[],
+  weights: readonly SizedInput[],
+): Record<string, ort.Tensor> {
   const largest = Math.max(0, ...weights.map(({ shape }) => elementCount(shape)))
   const shared = new Float32Array(largest)
   return Object.fromEntries([
@@ -149,7 +150,7 @@ function zerosFor(inputs: readonly SizedInput[], weights: readonly SizedInput[])
 }
 
 function zeros({ type, shape }: SizedInput): ort.Tensor {
-  return new ort.Tensor(type, zerosOf(type, elementCount(shape)), shape)
+  return new ort.Tensor(type, allocateZeros(type, elementCount(shape)), shape)
 }
 
 function pick({ initializers, nodes }: Model): Pick<Model, 'initializers' | 'nodes'> {
@@ -157,7 +158,7 @@ function pick({ initializers, nodes }: Model): Pick<Model, 'initializers' | 'nod
 }
 
 /** @param file the model's bytes or path */
-export async function load(file: Uint8Array | string): Promise<ort.InferenceSession> {
+export async function loadSession(file: Uint8Array | string): Promise<ort.InferenceSession> {
   // Disable optimization, which would evaluate constant subgraphs before their sizes are checked.
   const options = { ...QUIET, graphOptimizationLevel: 'disabled' } as const
   try {
@@ -165,7 +166,7 @@ export async function load(file: Uint8Array | string): Promise<ort.InferenceSess
       ? ort.InferenceSession.create(file, options)
       : ort.InferenceSession.create(file, options))
   } catch (error) {
-    throw new ModelError(`ONNX Runtime does not accept the model: ${messageOf(error)}`)
+    throw new ModelError(`ONNX Runtime does not accept the model: ${formatOrtError(error)}`)
   }
 }
 
@@ -177,7 +178,7 @@ async function execute(
   try {
     return new Map(Object.entries(await session.run(feeds, fetches)))
   } catch (error) {
-    throw new ModelError(`the model does not run on a batch of this size: ${messageOf(error)}`)
+    throw new ModelError(`the model does not run on a batch of this size: ${formatOrtError(error)}`)
   }
 }
 
@@ -195,7 +196,7 @@ function elementTypes(session: ort.InferenceSession, names: readonly string[]): 
     const type = isTensor && 'type' in output ? output.type : 'no tensor'
     if (!isElementType(type) || type === 'float64') {
       throw new ModelError(
-        `value ${quoted(name)} has element type ${type}; supported where values depend on the input or on ` +
+        `value ${quote(name)} has element type ${type}; supported where values depend on the input or on ` +
           'parameters are float32, int64, int32 and bool',
       )
     }
@@ -222,9 +223,9 @@ function inferredShapes(session: ort.InferenceSession): Map<string, Shape> {
 
 function checkShape(name: string, shape: Shape): void {
   const count = elementCount(shape)
-  if (count >= 1 && count <= ELEMENT_LIMIT) return
+  if (count >= 1 && count <= MAX_ELEMENTS) return
   throw new ModelError(
-    `value ${quoted(name)} has shape [${shape.join(', ')}], ${count} elements; supported are 1 to ${ELEMENT_LIMIT}`,
+    `value ${quote(name)} has shape [${shape.join(', ')}], ${count} elements; supported are 1 to ${MAX_ELEMENTS}`,
   )
 }
 
@@ -233,7 +234,7 @@ function plainTensor(name: string, tensor: ort.Tensor | undefined): TensorValue 
   const isArray = TENSOR_ARRAYS.some((array) => data instanceof array)
   if (isElementType(type) && isArray) return { type, shape: dims, data: data as TensorData }
   throw new ModelError(
-    `constant ${quoted(name)} has element type ${type}; supported are ${ELEMENT_TYPES.join(', ')}`,
+    `constant ${quote(name)} has element type ${type}; supported are ${ELEMENT_TYPES.join(', ')}`,
   )
 }
 
@@ -248,8 +249,8 @@ function isElementType(type: string): type is ElementType {
 const FAILED_NODE = /^.* running (\w+) node\. Name:'([^']*)' Status Message: (?:\/\S+:\d+ .*?\) )?/
 
 /** Formats an ONNX Runtime error without its C++ source location. */
-export function messageOf(error: unknown): string {
-  const said = error instanceof Error ? error.message : String(error)
-  const text = said.replace(FAILED_NODE, 'node "$2" ($1): ').trim()
+export function formatOrtError(error: unknown): string {
+  const message = error instanceof Error ? error.message : String(error)
+  const text = message.replace(FAILED_NODE, 'node "$2" ($1): ').trim()
   return text.length > 500 ? `${text.slice(0, 200)} ... ${text.slice(-295)}` : text
 }

@@ -6,10 +6,10 @@ import { emitInputs } from './inputs.ts'
 import type { TrainingManifest } from '../manifest.ts'
 import { OPERATORS } from '../operators/index.ts'
 import type { Backward, Emitter } from '../operators/operator.ts'
-import { namesOf } from './parameters.ts'
-import { lastSteps } from './passes/last-step.ts'
-import { reluAfterPooling } from './passes/relu-after-pooling.ts'
-import type { Prepared } from './prepare.ts'
+import { listValueNames } from './parameters.ts'
+import { rewriteLastSteps } from './passes/last-step.ts'
+import { moveReluAfterPooling } from './passes/relu-after-pooling.ts'
+import type { PreparedModel } from './prepare.ts'
 
 export interface Forward {
   builder: GraphBuilder
@@ -29,14 +29,14 @@ export interface Forward {
   uniforms: { name: string; shape: Shape }[]
 }
 
-export function emitForward(prepared: Prepared, discovered: Discovered, mode: Emitter['mode']): Forward {
+export function emitForward(prepared: PreparedModel, discovered: Discovered, mode: Emitter['mode']): Forward {
   const { model, inputs } = prepared
   const parameters = [...prepared.parameters, ...prepared.base]
-  const pooled = reluAfterPooling(prepared.nodes, discovered.shapes, prepared.output)
-  const builder = new GraphBuilder([...namesOf(model), ...parameters.map(({ name }) => name)])
-  const { nodes, shapes } = lastSteps(pooled.nodes, discovered, (base) => builder.fresh(base))
-  builder.fused('ReluAfterPooling', pooled.count)
-  builder.fused('LastStepAsState', shapes.size)
+  const pooled = moveReluAfterPooling(prepared.nodes, discovered.shapes, prepared.output)
+  const builder = new GraphBuilder([...listValueNames(model), ...parameters.map(({ name }) => name)])
+  const { nodes, shapes } = rewriteLastSteps(pooled.nodes, discovered, (base) => builder.fresh(base))
+  builder.recordFusion('ReluAfterPooling', pooled.count)
+  builder.recordFusion('LastStepAsState', shapes.size)
   for (const [name, shape] of [...pooled.shapes, ...shapes]) builder.setShape(name, shape)
   const input = emitInputs(builder, inputs, nodes)
   const batchSize = input.shape[0] ?? 1
@@ -58,7 +58,7 @@ export function emitForward(prepared: Prepared, discovered: Discovered, mode: Em
     newState: new Map(),
     uniforms: [],
   }
-  const emitter = emitterFor(prepared, discovered, forward)
+  const emitter = createEmitter(prepared, discovered, forward)
   for (const node of nodes) {
     const operator = OPERATORS.get(node.op)
     if (!operator) throw new Error(`unreachable: unsupported operator ${node.op} passed validation`)
@@ -67,7 +67,7 @@ export function emitForward(prepared: Prepared, discovered: Discovered, mode: Em
   return forward
 }
 
-function emitterFor(prepared: Prepared, discovered: Discovered, forward: Forward): Emitter {
+function createEmitter(prepared: PreparedModel, discovered: Discovered, forward: Forward): Emitter {
   const { builder, mode, batchSize, sampleWeight } = forward
   const states = new Set(prepared.parameters.filter(({ trainable }) => !trainable).map(({ name }) => name))
   let mask: string | undefined
@@ -76,7 +76,7 @@ function emitterFor(prepared: Prepared, discovered: Discovered, forward: Forward
     mode,
     batchSize,
     shape: (name) => builder.shape(name),
-    type: (name) => typeOf(discovered, name),
+    type: (name) => getType(discovered, name),
     constant: (name) => discovered.constants.get(name),
     isState: (name) => states.has(name),
     updateState: (name, value) => forward.newState.set(name, value),
@@ -92,7 +92,7 @@ function emitterFor(prepared: Prepared, discovered: Discovered, forward: Forward
   }
 }
 
-function typeOf({ types }: Discovered, name: string): ElementType {
+function getType({ types }: Discovered, name: string): ElementType {
   const type = types.get(name)
   if (!type) throw new Error(`unreachable: the type of ${name} is not known`)
   return type

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 
 import { compileTraining } from './compile.ts'
 import { ModelError } from '../errors.ts'
-import { examine } from './examination.ts'
+import { checkTrainability } from './examination.ts'
 import { int, int64Tensor, ints, type Node } from '../model/graph.ts'
 import { readModel } from '../model/model.ts'
 import { Random } from '../runtime/random.ts'
@@ -42,9 +42,9 @@ it('inspection and compilation agree on whether a random model is trainable', as
       loss: { type: 'MeanSquaredError' },
       optimizer: { type: 'Adam' },
     } as const
-    const { problems, warnings } = await examine(model)
+    const { problems, warnings } = await checkTrainability(model)
     const batchSize = Number(/set batchSize to (\d+)/.exec(warnings.join())?.[1] ?? 4)
-    const refusal = await compileTraining(model, { ...settings, batchSize }).then(
+    const rejection = await compileTraining(model, { ...settings, batchSize }).then(
       () => undefined,
       (error: unknown) => {
         if (error instanceof ModelError) return error.message
@@ -52,8 +52,8 @@ it('inspection and compilation agree on whether a random model is trainable', as
       },
     )
     const what = model.nodes.map(({ op }) => op).join(' ')
-    expect({ what, trains: problems.length === 0 }).toEqual({ what, trains: refusal === undefined })
-    answers[refusal === undefined ? 'yes' : 'no'] += 1
+    expect({ what, trains: problems.length === 0 }).toEqual({ what, trains: rejection === undefined })
+    answers[rejection === undefined ? 'yes' : 'no'] += 1
   }
   expect(Math.min(answers.yes, answers.no)).toBeGreaterThan(10)
 })
@@ -66,5 +66,7 @@ it.each([
   },
 ])('explains why a model that ends in $ending.op cannot be trained', async ({ ending, want }) => {
   const parts = { nodes: [node('MatMul', ['x', 'w'], 'z'), ending], initializers: { w: weight(3, 2) } }
-  expect((await examine(readModel(modelBytes(parts)))).problems).toEqual([expect.stringMatching(want)])
+  expect((await checkTrainability(readModel(modelBytes(parts)))).problems).toEqual([
+    expect.stringMatching(want),
+  ])
 })

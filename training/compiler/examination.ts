@@ -5,17 +5,20 @@
 import { BatchSizeError } from './batch-size.ts'
 import { compileTraining } from './compile.ts'
 import { ModelError } from '../errors.ts'
-import { quoted } from '../model/graph.ts'
+import { quote } from '../model/graph.ts'
 import type { Model } from '../model/model.ts'
-import { findProblems, listedProblems, withOutput } from './prepare.ts'
+import { findProblems, formatProblems, selectOutput } from './prepare.ts'
 
-export interface Examination {
+export interface TrainabilityResult {
   /** One message per problem that prevents training the model's single output. */
   readonly problems: string[]
   readonly warnings: string[]
 }
 
-export async function examine(model: Model, frozen: readonly string[] = []): Promise<Examination> {
+export async function checkTrainability(
+  model: Model,
+  frozen: readonly string[] = [],
+): Promise<TrainabilityResult> {
   const problems = findProblems(model, frozen)
   if (problems.length > 0) return { problems, warnings: [] }
   const fixed = model.inputs[0]?.shape[0]
@@ -49,18 +52,18 @@ async function compileOnce(model: Model, frozen: readonly string[], size: number
  * Throws a ModelError that lists all problems. One trainable output is enough, because the configuration can select it.
  */
 export async function assertTrainable(model: Model): Promise<void> {
-  const refusals: { name: string; count: number; text: string }[] = []
+  const rejections: { name: string; count: number; text: string }[] = []
   for (const { name } of model.outputs) {
-    const { problems } = await examine(model.outputs.length > 1 ? withOutput(model, name) : model)
+    const { problems } = await checkTrainability(model.outputs.length > 1 ? selectOutput(model, name) : model)
     if (problems.length === 0) return
-    refusals.push({ name, count: problems.length, text: listedProblems(problems) })
+    rejections.push({ name, count: problems.length, text: formatProblems(problems) })
   }
   // One problem may list several operators, so break ties by message length.
-  const [least] = refusals.sort((a, b) => a.count - b.count || a.text.length - b.text.length)
-  const text = least?.text ?? listedProblems(findProblems(model))
+  const [closest] = rejections.sort((a, b) => a.count - b.count || a.text.length - b.text.length)
+  const text = closest?.text ?? formatProblems(findProblems(model))
   throw new ModelError(
-    refusals.length > 1
-      ? `no output of the model can be trained; ${quoted(least?.name ?? '')} is the closest to it: ${text}`
+    rejections.length > 1
+      ? `no output of the model can be trained; ${quote(closest?.name ?? '')} is the closest to it: ${text}`
       : `the model cannot be trained: ${text}`,
   )
 }

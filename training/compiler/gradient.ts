@@ -4,7 +4,7 @@
  */
 import type { GraphBuilder, Shape } from './builder.ts'
 import { ModelError } from '../errors.ts'
-import { float, type Node, quoted } from '../model/graph.ts'
+import { float, type Node, quote } from '../model/graph.ts'
 
 /** A trainable parameter and the name of its gradient in the graph. */
 export interface Trainable {
@@ -13,15 +13,15 @@ export interface Trainable {
   gradient: string
 }
 
-export function gradientOf(gradients: ReadonlyMap<string, string>, name: string): string {
+export function requireGradient(gradients: ReadonlyMap<string, string>, name: string): string {
   const gradient = gradients.get(name)
   if (gradient !== undefined) return gradient
   throw new ModelError(
-    `no gradient reaches ${quoted(name)}: it is used only in non-differentiable operations; freeze it or remove it`,
+    `no gradient reaches ${quote(name)}: it is used only in non-differentiable operations; freeze it or remove it`,
   )
 }
 
-export interface Scaled {
+export interface ScaledTerm {
   value: string
   factor: number
   /** Base name for the result. */
@@ -32,10 +32,14 @@ export interface Scaled {
  * Emits gradient + factor · value. If a Gemm produces the gradient, the addition is fused into it, which saves two
  * passes over memory.
  */
-export function plusScaled(builder: GraphBuilder, gradient: string, { value, factor, base }: Scaled): string {
-  const product = plainProduct(builder, gradient)
+export function addScaled(
+  builder: GraphBuilder,
+  gradient: string,
+  { value, factor, base }: ScaledTerm,
+): string {
+  const product = findFusableGemm(builder, gradient)
   if (product) {
-    builder.fused('UpdateInProduct')
+    builder.recordFusion('UpdateInProduct')
     const attributes = { ...product.attributes, beta: float(factor) }
     return builder.add('Gemm', [...product.inputs, value], attributes, base)
   }
@@ -44,7 +48,7 @@ export function plusScaled(builder: GraphBuilder, gradient: string, { value, fac
 }
 
 /** Returns the Gemm that produces this value, provided that it has no bias input yet. */
-export function plainProduct(builder: GraphBuilder, gradient: string): Node | undefined {
+export function findFusableGemm(builder: GraphBuilder, gradient: string): Node | undefined {
   const node = builder.producer(gradient)
   return node?.op === 'Gemm' && node.inputs.length === 2 ? node : undefined
 }

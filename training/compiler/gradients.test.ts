@@ -63,17 +63,17 @@ const TOLERANCE = 2e-6
 
 describe('operator gradients', () => {
   it.each(cases)('matches PyTorch for $name', async (given) => {
-    expect(await errorOf(given, 'CPU')).toBeLessThan(TOLERANCE)
+    expect(await measureError(given, 'CPU')).toBeLessThan(TOLERANCE)
   })
 })
 
 /** Cases that are lowered differently for the GPU or kept on the CPU. */
-const OWN_WAYS =
+const GPU_SPECIFIC =
   /^(MaxPool (overlapping, |3-D over|1-D dilated|padded with)|GlobalMaxPool 2|LogSoftmax axis 1|Sum |Sign|BatchNormalization of rows|Slice backwards|Conv.*9 channels, |Conv 3-D dep|ConvTranspose 3-D)/
 
 describe.skipIf(LACKS_GPU_PROVIDER)('operator gradients on a GPU', () => {
-  it.each(cases.filter(({ name }) => OWN_WAYS.test(name)))('matches PyTorch for $name', async (given) => {
-    expect(await errorOf(given, 'GPU')).toBeLessThan(10 * TOLERANCE)
+  it.each(cases.filter(({ name }) => GPU_SPECIFIC.test(name)))('matches PyTorch for $name', async (given) => {
+    expect(await measureError(given, 'GPU')).toBeLessThan(10 * TOLERANCE)
   })
 })
 
@@ -85,12 +85,12 @@ describe('golden files', () => {
 })
 
 /** Returns the largest error across outputs, gradients and new state. */
-async function errorOf(given: Case, device: 'CPU' | 'GPU'): Promise<number> {
+async function measureError(given: Case, device: 'CPU' | 'GPU'): Promise<number> {
   const run = await runCase(given, device)
-  const valuesOf = (index: number): number[] =>
+  const getValues = (index: number): number[] =>
     Array.from(run.outputs.get(outputName(index))?.data ?? [], Number)
   return Math.max(
-    ...given.outputs.map((output, index) => (output ? distance(valuesOf(index), output.data) : 0)),
+    ...given.outputs.map((output, index) => (output ? distance(getValues(index), output.data) : 0)),
     ...given.gradients.map((want, index) =>
       want ? distance(run.gradients.get(`input${index}`) ?? [], want) : 0,
     ),

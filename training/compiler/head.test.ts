@@ -16,7 +16,7 @@ const ROWS = 4
 const SETTINGS = { optimizer: { type: 'SGD' }, batchSize: ROWS } as const
 
 /** Returns loss and accuracy on synthetic samples whose labels are equal at all positions. */
-async function judged(parts: ModelParts, type: 'SoftmaxCrossEntropy' | 'BinaryCrossEntropy') {
+async function evaluate(parts: ModelParts, type: 'SoftmaxCrossEntropy' | 'BinaryCrossEntropy') {
   const configuration: TrainingConfigurationInput = { ...SETTINGS, loss: { type } }
   const compiled = await compileTraining(readModel(modelBytes(parts)), configuration)
   const { input, label } = compiled.manifest
@@ -39,8 +39,8 @@ async function judged(parts: ModelParts, type: 'SoftmaxCrossEntropy' | 'BinaryCr
 }
 
 /** Builds the nodes of one classifier head, from logits `z` to output `y`. */
-type Way = (axis: number) => Node[]
-const SOFTMAX: Record<string, Way> = {
+type HeadForm = (axis: number) => Node[]
+const SOFTMAX: Record<string, HeadForm> = {
   logits: () => [node('Identity', ['z'], 'y')],
   Softmax: (axis) => [node('Softmax', ['z'], 'y', { axis: int(axis) })],
   LogSoftmax: (axis) => [node('LogSoftmax', ['z'], 'y', { axis: int(axis) })],
@@ -97,8 +97,8 @@ function randomCase(random: Random): Case {
   const ways = Object.keys(SOFTMAX)
   const way = ways[random.below(ways.length)] ?? ''
   const classesLast = random.below(2) === 1
-  const turned = node('Transpose', ['h'], 'z', { perm: ints([0, 2, 3, 1]) })
-  const nodes = [node('Conv', ['x', 'w'], classesLast ? 'h' : 'z'), ...(classesLast ? [turned] : [])]
+  const transposed = node('Transpose', ['h'], 'z', { perm: ints([0, 2, 3, 1]) })
+  const nodes = [node('Conv', ['x', 'w'], classesLast ? 'h' : 'z'), ...(classesLast ? [transposed] : [])]
   nodes.push(...(SOFTMAX[way]?.(classesLast ? 3 : 1) ?? []))
   const initializers = { ...POSITIONS.initializers }
   const moves: string[] = []
@@ -140,11 +140,11 @@ const ORDERS = [
 
 describe('SoftmaxCrossEntropy', () => {
   it('computes the same loss for every form of classifier head and any class axis', async () => {
-    const want = await judged({ ...POSITIONS, output: 'z' }, 'SoftmaxCrossEntropy')
+    const want = await evaluate({ ...POSITIONS, output: 'z' }, 'SoftmaxCrossEntropy')
     const random = new Random(1, 0)
     for (let index = 0; index < 60; index++) {
       const { parts, joins, ...how } = randomCase(random)
-      const { loss, warnings } = await judged(parts, 'SoftmaxCrossEntropy')
+      const { loss, warnings } = await evaluate(parts, 'SoftmaxCrossEntropy')
       expect({ ...how, warns: warnings.length > 0 }).toEqual({ ...how, warns: joins })
       if (!joins) expect({ ...how, loss: loss?.toFixed(5) }).toEqual({ ...how, loss: want.loss?.toFixed(5) })
     }
@@ -170,7 +170,7 @@ describe('SoftmaxCrossEntropy', () => {
         node('Softmax', ['z'], 'p', { axis: int(1) }),
         node('Mul', ['p', factor], 'y'),
       ]
-      expect((await judged({ ...POSITIONS, nodes }, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(
+      expect((await evaluate({ ...POSITIONS, nodes }, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(
         /output "y" is computed from the probabilities of Softmax "p".*let the model end in Softmax/,
       )
     },
@@ -181,14 +181,14 @@ describe('an activation that does not match the loss', () => {
   const nodes = [...POSITIONS.nodes, node('Sigmoid', ['z'], 'p')]
 
   it('is an error if it is the last node', async () => {
-    await expect(judged({ ...POSITIONS, nodes, output: 'p' }, 'SoftmaxCrossEntropy')).rejects.toThrow(
+    await expect(evaluate({ ...POSITIONS, nodes, output: 'p' }, 'SoftmaxCrossEntropy')).rejects.toThrow(
       /use BinaryCrossEntropy/,
     )
   })
 
   it('is a warning if other operators follow it', async () => {
     const flat = { ...POSITIONS, nodes: [...nodes, node('Flatten', ['p'], 'y')] }
-    expect((await judged(flat, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(/use BinaryCrossEntropy/)
+    expect((await evaluate(flat, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(/use BinaryCrossEntropy/)
   })
 })
 
@@ -204,7 +204,7 @@ describe('scikit-learn multiclass linear models', () => {
       node('Add', ['s', 'n'], 't'),
       node('Div', ['p', 't'], 'y'),
     ]
-    expect((await judged({ ...POSITIONS, nodes }, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(
+    expect((await evaluate({ ...POSITIONS, nodes }, 'SoftmaxCrossEntropy')).warnings.join()).toMatch(
       /output "y" is computed from the probabilities of Sigmoid "p"/,
     )
   })
@@ -236,9 +236,9 @@ describe('BinaryCrossEntropy', () => {
   }
 
   it.each(Object.keys(SIGMOID))('computes the same loss and accuracy for %s', async (way) => {
-    const want = await judged({ ...POSITIONS, output: 'z' }, 'BinaryCrossEntropy')
+    const want = await evaluate({ ...POSITIONS, output: 'z' }, 'BinaryCrossEntropy')
     const nodes = [...POSITIONS.nodes, ...(SIGMOID[way] ?? [])]
-    const got = await judged({ ...POSITIONS, nodes }, 'BinaryCrossEntropy')
+    const got = await evaluate({ ...POSITIONS, nodes }, 'BinaryCrossEntropy')
     expect(got.loss).toBeCloseTo(want.loss ?? NaN, 6)
     expect(got.accuracy).toBe(want.accuracy)
   })

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 
-import { type ExporterNotes, NO_NOTES } from '../model/exporter-notes.ts'
+import { type ExporterMetadata, EMPTY_METADATA } from '../model/exporter-notes.ts'
 import { floatTensor, type Node, type TensorValue } from '../model/graph.ts'
-import { hintsOf } from './hints.ts'
+import { collectHints } from './hints.ts'
 import { readModel } from '../model/model.ts'
-import { parametersOf } from './prepare.ts'
+import { listParameters } from './prepare.ts'
 import { MLP, modelBytes, node, weight, x } from '../testdata/models.ts'
 
 const named = (name: string, each: Node): Node => ({ ...each, name })
@@ -12,11 +12,11 @@ const named = (name: string, each: Node): Node => ({ ...each, name })
 function hints(
   nodes: readonly Node[],
   initializers: Record<string, TensorValue> = {},
-  notes: Partial<ExporterNotes> = {},
+  notes: Partial<ExporterMetadata> = {},
 ): string[] {
   const read = readModel(modelBytes({ inputs: [x('batch', 3, 3)], nodes, initializers }))
-  const model = { ...read, notes: { ...NO_NOTES, layers: read.notes.layers, ...notes } }
-  return hintsOf(model, parametersOf(model))
+  const model = { ...read, metadata: { ...EMPTY_METADATA, layers: read.metadata.layers, ...notes } }
+  return collectHints(model, listParameters(model))
 }
 
 describe('collectHints', () => {
@@ -25,7 +25,7 @@ describe('collectHints', () => {
       [],
     )
     const model = readModel(modelBytes(MLP))
-    expect(hintsOf(model, parametersOf(model))).toEqual([])
+    expect(collectHints(model, listParameters(model))).toEqual([])
   })
 
   it('lists parameters from the older exporter that may be buffers', () => {
@@ -68,9 +68,11 @@ describe('collectHints', () => {
 
   it('reports a weight that the exporter transposed for one of its uses', () => {
     const table = weight(3, 3)
-    const turned = [0, 3, 6, 1, 4, 7, 2, 5, 8].map((at) => Number(table.data[at]))
+    const transposed = [0, 3, 6, 1, 4, 7, 2, 5, 8].map((at) => Number(table.data[at]))
     const nodes = [node('MatMul', ['x', 'embed.weight'], 'h'), node('MatMul', ['h', 'onnx::MatMul_9'], 'y')]
-    expect(hints(nodes, { 'embed.weight': table, 'onnx::MatMul_9': floatTensor(turned, [3, 3]) })).toEqual([
+    expect(
+      hints(nodes, { 'embed.weight': table, 'onnx::MatMul_9': floatTensor(transposed, [3, 3]) }),
+    ).toEqual([
       expect.stringMatching(
         /^"onnx::MatMul_9" starts as the transpose of "embed\.weight" but is trained separately/,
       ),
@@ -96,7 +98,7 @@ describe('collectHints', () => {
   it('lists parameters that the newer exporter dropped or precomputed from', () => {
     const notes = {
       parameters: new Set(['conv.weight', 'norm.weight', 'norm.bias', 'scale']),
-      madeOf: new Map([['exp', ['scale']]]),
+      foldedFrom: new Map([['exp', ['scale']]]),
       operands: new Map([['c', ['norm.weight', 'norm.bias']]]),
       layers: new Map([['c', 'norm']]),
     }

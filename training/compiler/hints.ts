@@ -2,27 +2,30 @@
  * Hints for a model that will train differently than in its framework: what the exporter changed, and which export
  * setting avoids it. Hints never cause a model to be rejected.
  */
-import { isMadeUp } from '../model/exporter-notes.ts'
+import { isGeneratedName } from '../model/exporter-notes.ts'
 import type { FrameworkNames } from '../model/framework-names.ts'
-import { quoted, type TensorValue } from '../model/graph.ts'
+import { quote, type TensorValue } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 import type { Model } from '../model/model.ts'
 import { isRandom } from '../operators/random.ts'
 import {
   type FoundParameters,
-  frameworkNamesOf,
+  getFrameworkNames,
   type FrozenParameter,
   type ModelParameter,
 } from './parameters.ts'
 
 /** The number of tensors and elements that one `frozen` pattern matches. */
-export interface Freezing {
+export interface FrozenSummary {
   pattern: string
   tensors: number
   elements: number
 }
 
-export function freezingsOf(patterns: readonly string[], frozen: readonly FrozenParameter[]): Freezing[] {
+export function summarizeFrozen(
+  patterns: readonly string[],
+  frozen: readonly FrozenParameter[],
+): FrozenSummary[] {
   return patterns.map((pattern) => {
     const matching = frozen.filter((parameter) => parameter.patterns.includes(pattern))
     const elements = matching.reduce((sum, { value }) => sum + elementCount(value.shape), 0)
@@ -30,91 +33,93 @@ export function freezingsOf(patterns: readonly string[], frozen: readonly Frozen
   })
 }
 
-const NEWER = 'dynamo=True, optimize=False'
-const OLDER = 'dynamo=False, training=torch.onnx.TrainingMode.TRAINING, do_constant_folding=False'
+const NEW_EXPORTER = 'dynamo=True, optimize=False'
+const OLD_EXPORTER = 'dynamo=False, training=torch.onnx.TrainingMode.TRAINING, do_constant_folding=False'
 
 /** @param model the unmodified model, because parameter uses are indices into its nodes */
-export function hintsOf(model: Model, found: FoundParameters): string[] {
-  const names = frameworkNamesOf(model)
+export function collectHints(model: Model, found: FoundParameters): string[] {
+  const names = getFrameworkNames(model)
   const all = [...found.parameters, ...found.frozen].filter(({ trainable }) => trainable)
   return [
-    ...partlyFrozen(found, names),
-    ...shared(all, names),
-    ...untied(model, all),
-    ...computed(model, all),
-    ...foldedNormalization(all),
-    ...leftOut(model, all, names),
-    ...perhapsBuffers(model, all),
-    ...drawing(model),
+    ...partlyFrozenHints(found, names),
+    ...sharedWeightHints(all, names),
+    ...untiedWeightHints(model, all),
+    ...precomputedHints(model, all),
+    ...foldedNormHints(all),
+    ...droppedHints(model, all, names),
+    ...bufferHints(model, all),
+    ...randomnessHints(model),
   ]
 }
 
 /** Matches the parameter names of PyTorch's built-in layers. */
-const OF_LAYERS = /(weight|bias)(_\w+)?$|\.original\d$/
+const LAYER_PARAMETER = /(weight|bias)(_\w+)?$|\.original\d$/
 
 /** PyTorch's older exporter does not distinguish parameters from buffers. */
-function perhapsBuffers({ notes }: Model, all: readonly ModelParameter[]): string[] {
+function bufferHints({ metadata: notes }: Model, all: readonly ModelParameter[]): string[] {
   if (!notes.keepsNames) return []
   const own = all
     .map(({ initializer }) => initializer)
-    .filter((name) => notes.parameters.has(name) && !OF_LAYERS.test(name))
+    .filter((name) => notes.parameters.has(name) && !LAYER_PARAMETER.test(name))
   if (own.length === 0) return []
   return [
-    `treated as trainable: ${several(own)}; freeze any that are buffers in PyTorch, since the exporter does not mark them`,
+    `treated as trainable: ${formatNames(own)}; freeze any that are buffers in PyTorch, since the exporter does not mark them`,
   ]
 }
 
 /** Stochastic depth and variational autoencoders use the same operators, so the compiler cannot tell them apart. */
-function drawing({ nodes }: Model): string[] {
+function randomnessHints({ nodes }: Model): string[] {
   const drawn = nodes.filter(isRandom).map(({ outputs: [name = ''] }) => name)
   if (drawn.length === 0) return []
   return [
-    `the published model also draws random numbers, so its predictions vary: ${several(drawn)}; export stochastic ` +
+    `the published model also draws random numbers, so its predictions vary: ${formatNames(drawn)}; export stochastic ` +
       'depth with a probability of 0',
   ]
 }
 
-function partlyFrozen({ parameters, frozen }: FoundParameters, names: FrameworkNames): string[] {
-  const layers = new Set(frozen.map((parameter) => names.layerOf(parameter)))
-  const learning = parameters
-    .filter((parameter) => parameter.trainable && layers.has(names.layerOf(parameter)))
-    .map((parameter) => names.of(parameter).join(' and '))
-  if (learning.length === 0) return []
-  return [`some layers are only partly frozen; still trainable: ${several(learning)}`]
+function partlyFrozenHints({ parameters, frozen }: FoundParameters, names: FrameworkNames): string[] {
+  const layers = new Set(frozen.map((parameter) => names.getLayer(parameter)))
+  const trainable = parameters
+    .filter((parameter) => parameter.trainable && layers.has(names.getLayer(parameter)))
+    .map((parameter) => names.getNames(parameter).join(' and '))
+  if (trainable.length === 0) return []
+  return [`some layers are only partly frozen; still trainable: ${formatNames(trainable)}`]
 }
 
 /** A shared parameter may be intentional (a tied embedding) or the result of an exporter deduplicating equal values. */
-function shared(all: readonly ModelParameter[], names: FrameworkNames): string[] {
+function sharedWeightHints(all: readonly ModelParameter[], names: FrameworkNames): string[] {
   return all.flatMap((parameter) => {
-    const layers = names.layersAround(parameter)
+    const layers = names.listLayers(parameter)
     if (layers.length < 2) return []
-    const which = `the layers ${several(layers)} share one weight, ${quoted(parameter.name)}`
+    const which = `the layers ${formatNames(layers)} share one weight, ${quote(parameter.name)}`
     if (names.isCertain(parameter)) return [which]
-    return [`${which}; if each has its own in the framework, export with ${OLDER}, or with ${NEWER}`]
-  })
-}
-
-/** Finds a framework parameter stored in two initializers because the exporter transposed it for one use. */
-function untied({ notes }: Model, all: readonly ModelParameter[]): string[] {
-  const named = Map.groupBy(
-    all.filter(({ initializer }) => !isMadeUp(initializer)),
-    ({ value }) => value.shape.join(),
-  )
-  return all.flatMap((parameter) => {
-    if (!isMadeUp(parameter.initializer) || parameter.value.shape.length !== 2) return []
-    const sources = notes.madeOf.get(parameter.initializer) ?? []
-    const other = named
-      .get(parameter.value.shape.toReversed().join())
-      ?.find((each) => sources.includes(each.initializer) || isTurned(parameter.value, each.value))
-    if (!other) return []
     return [
-      `${quoted(parameter.name)} starts as the transpose of ${quoted(other.name)} but is trained separately; to keep ` +
-        `them tied, export with ${OLDER}, or with ${NEWER}`,
+      `${which}; if each has its own in the framework, export with ${OLD_EXPORTER}, or with ${NEW_EXPORTER}`,
     ]
   })
 }
 
-function isTurned({ shape, data }: TensorValue, other: TensorValue): boolean {
+/** Finds a framework parameter stored in two initializers because the exporter transposed it for one use. */
+function untiedWeightHints({ metadata: notes }: Model, all: readonly ModelParameter[]): string[] {
+  const named = Map.groupBy(
+    all.filter(({ initializer }) => !isGeneratedName(initializer)),
+    ({ value }) => value.shape.join(),
+  )
+  return all.flatMap((parameter) => {
+    if (!isGeneratedName(parameter.initializer) || parameter.value.shape.length !== 2) return []
+    const sources = notes.foldedFrom.get(parameter.initializer) ?? []
+    const other = named
+      .get(parameter.value.shape.toReversed().join())
+      ?.find((each) => sources.includes(each.initializer) || isTransposeOf(parameter.value, each.value))
+    if (!other) return []
+    return [
+      `${quote(parameter.name)} starts as the transpose of ${quote(other.name)} but is trained separately; to keep ` +
+        `them tied, export with ${OLD_EXPORTER}, or with ${NEW_EXPORTER}`,
+    ]
+  })
+}
+
+function isTransposeOf({ shape, data }: TensorValue, other: TensorValue): boolean {
   const [rows = 0, columns = 0] = shape
   return data.every(
     (element: number | bigint, at: number) =>
@@ -127,17 +132,17 @@ const MOVING =
   /^(alias|cat|clone|contiguous|detach|embedding|expand|flatten|permute|reshape|select|slice|squeeze|stack|t|transpose|unsqueeze|view)(_\d+)?$/
 
 /** Finds values that the exporter precomputed from parameters, such as the exponential of a learned scale. */
-function computed({ notes }: Model, all: readonly ModelParameter[]): string[] {
+function precomputedHints({ metadata: notes }: Model, all: readonly ModelParameter[]): string[] {
   return all
     .filter(
       ({ initializer }) =>
-        !notes.parameters.has(initializer) && !isMadeUp(initializer) && !MOVING.test(initializer),
+        !notes.parameters.has(initializer) && !isGeneratedName(initializer) && !MOVING.test(initializer),
     )
     .flatMap(({ initializer }) => {
-      const sources = (notes.madeOf.get(initializer) ?? []).filter((name) => notes.parameters.has(name))
+      const sources = (notes.foldedFrom.get(initializer) ?? []).filter((name) => notes.parameters.has(name))
       if (sources.length === 0) return []
       return [
-        `${quoted(initializer)} was computed from ${several(sources)} and is trained in its place; export with ${NEWER}`,
+        `${quote(initializer)} was computed from ${formatNames(sources)} and is trained in its place; export with ${NEW_EXPORTER}`,
       ]
     })
 }
@@ -146,7 +151,7 @@ function computed({ notes }: Model, all: readonly ModelParameter[]): string[] {
  * Detects folding by name. PyTorch's older exporter renames a convolution weight only if it recomputed it. TensorFlow's
  * converter keeps the batchnorm names on the scale and bias that it derives from the statistics.
  */
-function foldedNormalization(all: readonly ModelParameter[]): string[] {
+function foldedNormHints(all: readonly ModelParameter[]): string[] {
   const inPyTorch = all.filter(({ initializer }) => initializer.startsWith('onnx::Conv'))
   const inTensorFlow = all.flatMap(({ initializer }) => initializer.split('/batchnorm/').slice(0, -1))
   const without = 'deep models train poorly without it'
@@ -154,26 +159,26 @@ function foldedNormalization(all: readonly ModelParameter[]): string[] {
     ...(inPyTorch.length === 0
       ? []
       : [
-          `BatchNormalization was folded into convolutions (${several(inPyTorch.map(({ name }) => name))}); ${without}: ` +
-            `export with ${OLDER}`,
+          `BatchNormalization was folded into convolutions (${formatNames(inPyTorch.map(({ name }) => name))}); ${without}: ` +
+            `export with ${OLD_EXPORTER}`,
         ]),
     ...(inTensorFlow.length === 0
       ? []
       : [
-          `TensorFlow made a plain scale and bias of BatchNormalization (${several([...new Set(inTensorFlow)])}); ${without}: ` +
+          `TensorFlow made a plain scale and bias of BatchNormalization (${formatNames([...new Set(inTensorFlow)])}); ${without}: ` +
             'LayerNormalization stays as it is',
         ]),
   ]
 }
 
 /** Finds parameters that PyTorch's newer exporter lists but stores in no initializer. */
-function leftOut(model: Model, all: readonly ModelParameter[], names: FrameworkNames): string[] {
-  const { parameters, operands, layers, madeOf } = model.notes
+function droppedHints(model: Model, all: readonly ModelParameter[], names: FrameworkNames): string[] {
+  const { parameters, operands, layers, foldedFrom: madeOf } = model.metadata
   if (operands.size === 0) return []
   const kept = new Set([
     ...model.initializers.keys(),
     ...[...madeOf.values()].flat(),
-    ...all.flatMap((each) => names.of(each)),
+    ...all.flatMap((each) => names.getNames(each)),
   ])
   // A parameter shared by two layers has a name in each, but the exporter uses only one. The other layer then appears
   // to use a foreign parameter.
@@ -188,14 +193,14 @@ function leftOut(model: Model, all: readonly ModelParameter[], names: FrameworkN
   )
   if (lost.length === 0) return []
   return [
-    `the exporter dropped ${several(lost)}: it folds BatchNormalization and removes additions of 0 and multiplications by 1; export with ${NEWER}`,
+    `the exporter dropped ${formatNames(lost)}: it folds BatchNormalization and removes additions of 0 and multiplications by 1; export with ${NEW_EXPORTER}`,
   ]
 }
 
-const LISTED = 5
+const MAX_LISTED = 5
 
 /** Formats the first few names and the number of remaining ones. */
-function several(names: readonly string[]): string {
-  const first = names.slice(0, LISTED).map(quoted).join(', ')
-  return names.length > LISTED ? `${first} and ${names.length - LISTED} more` : first
+function formatNames(names: readonly string[]): string {
+  const first = names.slice(0, MAX_LISTED).map(quote).join(', ')
+  return names.length > MAX_LISTED ? `${first} and ${names.length - MAX_LISTED} more` : first
 }

@@ -8,7 +8,7 @@ import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 import { findProblems } from './prepare.ts'
 import type { Samples } from '../runtime/samples.ts'
 import { LocalTrainer } from '../runtime/session.ts'
-import { withoutStrayInputs } from '../model/stray-inputs.ts'
+import { removeUnusedInputs } from '../model/stray-inputs.ts'
 import { MLP, modelBytes, type ModelParts, node, someNumbers, weight, x } from '../testdata/models.ts'
 
 /** y = (features + flag + (tokens as numbers)) · w */
@@ -28,7 +28,7 @@ function input(name: string, type: ValueInfo['type'], size: number): ValueInfo {
   return { name, type, shape: ['batch', size] }
 }
 
-async function trainerOf(parts: ModelParts): Promise<LocalTrainer> {
+async function loadTrainer(parts: ModelParts): Promise<LocalTrainer> {
   const compiled = await compileTraining(readModel(modelBytes(parts)), {
     loss: { type: 'MeanSquaredError' },
     optimizer: { type: 'SGD' },
@@ -37,14 +37,14 @@ async function trainerOf(parts: ModelParts): Promise<LocalTrainer> {
   return LocalTrainer.load(compiled)
 }
 
-async function lossOf(trainer: LocalTrainer, samples: Samples, parameters: number[]): Promise<number> {
+async function evaluateLoss(trainer: LocalTrainer, samples: Samples, parameters: number[]): Promise<number> {
   const result = await trainer.evaluate({ parameters: Float32Array.from(parameters), samples })
   return result.metrics.loss ?? NaN
 }
 
 describe('several inputs', () => {
   it('reads the inputs from one row in graph order', async () => {
-    const trainer = await trainerOf(SIDE_BY_SIDE)
+    const trainer = await loadTrainer(SIDE_BY_SIDE)
     expect(trainer.manifest.input).toEqual({
       name: 'samples',
       shape: [2, 5],
@@ -56,7 +56,7 @@ describe('several inputs', () => {
     })
     // (0.5 + 1 + 10) · 2 + (0.25 + 1 + 20) · 3
     const samples = { x: Float32Array.of(0.5, 0.25, 1, 10, 20), y: Float32Array.of(86.75 + 3), count: 1 }
-    expect(await lossOf(trainer, samples, [2, 3])).toBeCloseTo(9)
+    expect(await evaluateLoss(trainer, samples, [2, 3])).toBeCloseTo(9)
     await trainer.close()
   })
 
@@ -64,9 +64,9 @@ describe('several inputs', () => {
     { x: [0.5, 0.25, 2, 10, 20], want: 'samples.x[2] is 2, expected an integer from 0 to 1' },
     { x: [0.5, 0.25, 1, 10, 20.5], want: 'samples.x[4] is 20.5, expected an integer from -16777216' },
   ])('rejects an invalid integer with "$want"', async ({ x, want }) => {
-    const trainer = await trainerOf(SIDE_BY_SIDE)
+    const trainer = await loadTrainer(SIDE_BY_SIDE)
     const samples = { x: Float32Array.from(x), y: Float32Array.of(0), count: 1 }
-    await expect(lossOf(trainer, samples, [2, 3])).rejects.toThrow(want)
+    await expect(evaluateLoss(trainer, samples, [2, 3])).rejects.toThrow(want)
     await trainer.close()
   })
 })
@@ -92,12 +92,12 @@ describe('an input whose batch axis is not first', () => {
   }
 
   it('transposes samples to the layout that the model expects', async () => {
-    const trainer = await trainerOf(RECURRENT)
+    const trainer = await loadTrainer(RECURRENT)
     const { shape } = trainer.manifest.input
     expect(shape).toEqual([2, 8 + 3 + 3])
     const samples = { x: Float32Array.from(someNumbers(28)), y: new Float32Array(6), count: 2 }
     const weights = [...weight(1, 12, 2).data, ...weight(1, 12, 3).data].map(Number)
-    const loss = await lossOf(trainer, samples, weights)
+    const loss = await evaluateLoss(trainer, samples, weights)
     await trainer.close()
 
     const [first, second] = [samples.x.subarray(0, 14), samples.x.subarray(14)]
@@ -150,7 +150,7 @@ describe('an integer input', () => {
   }
 
   it('trains an embedding from token IDs', async () => {
-    const trainer = await trainerOf(EMBEDDING)
+    const trainer = await loadTrainer(EMBEDDING)
     const samples = { x: Float32Array.of(0, 4, 4, 1, 1, 1), y: Float32Array.of(1, 1), count: 2 }
     const parameters = new Float32Array(10)
     const request = { parameters, samples, epochs: 1, learningRate: 0.5, seed: 1 }
@@ -181,7 +181,7 @@ describe('an integer input', () => {
   })
 
   it('rejects a token ID outside the embedding table', async () => {
-    const trainer = await trainerOf(EMBEDDING)
+    const trainer = await loadTrainer(EMBEDDING)
     const samples = { x: Float32Array.of(0, 5, 4), y: Float32Array.of(1), count: 1 }
     const evaluated = trainer.evaluate({ parameters: new Float32Array(10), samples })
     await expect(evaluated).rejects.toThrow('samples.x[1] is 5, expected an integer from -5 to 4')
@@ -189,7 +189,7 @@ describe('an integer input', () => {
   })
 
   it('keeps its shape in the graph descriptor', async () => {
-    const trainer = await trainerOf({
+    const trainer = await loadTrainer({
       inputs: [{ ...x('batch', 3, 1), type: 'int32' }],
       nodes: [
         node('Cast', ['x'], 'numbers', { to: int(1) }),
@@ -200,7 +200,7 @@ describe('an integer input', () => {
     })
     expect(trainer.manifest.input.shape).toEqual([2, 3, 1])
     const samples = { x: Float32Array.of(1, 2, 3), y: Float32Array.of(14), count: 1 }
-    expect(await lossOf(trainer, samples, [1, 2, 3])).toBe(0)
+    expect(await evaluateLoss(trainer, samples, [1, 2, 3])).toBe(0)
     await trainer.close()
   })
 })
@@ -217,7 +217,7 @@ describe('a constant that a converter left as a graph input', () => {
 
   it('is removed, while other unused inputs are kept', () => {
     const unused = modelBytes({ ...MLP, inputs: [x('batch', 3), input('mask', 'int64', 2)] })
-    expect(readModel(withoutStrayInputs(bytes)).inputs.map(({ name }) => name)).toEqual(['x'])
-    expect(withoutStrayInputs(unused)).toBe(unused)
+    expect(readModel(removeUnusedInputs(bytes)).inputs.map(({ name }) => name)).toEqual(['x'])
+    expect(removeUnusedInputs(unused)).toBe(unused)
   })
 })

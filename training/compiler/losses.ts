@@ -4,7 +4,7 @@
  * has already stripped a final Softmax, LogSoftmax or Sigmoid.
  */
 import type { GraphBuilder, Shape } from './builder.ts'
-import { activationOf, type Loss } from '../configuration.ts'
+import { getLossActivation, type Loss } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
 import { floatTensor, int } from '../model/graph.ts'
 import { type Label, elementCount, type Metric } from '../manifest.ts'
@@ -31,7 +31,7 @@ export interface Head {
   classAxis: number
 }
 
-export function labelFor(loss: Loss, output: Shape, classAxis: number): Omit<Label, 'name'> {
+export function describeLabel(loss: Loss, output: Shape, classAxis: number): Omit<Label, 'name'> {
   if (loss.type !== 'SoftmaxCrossEntropy') return { shape: [...output], type: 'float32' }
   const classes = output[classAxis] ?? 0
   if (output.length < 2 || classes < 2) {
@@ -43,8 +43,8 @@ export function labelFor(loss: Loss, output: Shape, classAxis: number): Omit<Lab
   return { shape: output.toSpliced(classAxis, 1), type: 'int32', classes }
 }
 
-export function metricsFor(loss: Loss): Metric[] {
-  return activationOf(loss) ? ['loss', 'accuracy'] : ['loss', 'meanAbsoluteError', 'meanSquaredError']
+export function listMetrics(loss: Loss): Metric[] {
+  return getLossActivation(loss) ? ['loss', 'accuracy'] : ['loss', 'meanAbsoluteError', 'meanSquaredError']
 }
 
 export function emitLoss(loss: Loss, head: Head): LossGraph {
@@ -73,7 +73,7 @@ function softmaxCrossEntropy({ builder, z, shape, y, classAxis }: Head): LossGra
     perSample: sampleMean(positions, picked),
     gradient: (coefficient) => {
       const difference = builder.add('Add', [builder.add('Exp', [logProbability]), target])
-      const share = shareOf(positions, coefficient)
+      const share = elementWeight(positions, coefficient)
       return builder.add('Mul', [
         difference,
         builder.reshape(share, [shape[0] ?? 1, ...shape.slice(1).map(() => 1)]),
@@ -96,7 +96,7 @@ function binaryCrossEntropy(head: Head): LossGraph {
   return {
     perSample: sampleMean(head, builder.add('Add', [linear, rest])),
     gradient: (coefficient) =>
-      scaledRows(head, builder.add('Sub', [builder.add('Sigmoid', [z]), y]), coefficient),
+      scaleRows(head, builder.add('Sub', [builder.add('Sigmoid', [z]), y]), coefficient),
     metrics: () => {
       const predicted = builder.add('Greater', [z, builder.scalar(0)])
       const actual = builder.add('Greater', [y, builder.scalar(0.5)])
@@ -111,7 +111,7 @@ interface Penalty {
   slope: () => string
 }
 
-type PenaltyOf = (builder: GraphBuilder, difference: string) => Penalty
+type PenaltyFn = (builder: GraphBuilder, difference: string) => Penalty
 
 function meanSquaredError(builder: GraphBuilder, difference: string): Penalty {
   return {
@@ -121,7 +121,7 @@ function meanSquaredError(builder: GraphBuilder, difference: string): Penalty {
 }
 
 /** With c = clip(d, ±δ), the loss is c · (d - c/2) and its slope is c. */
-function huber(delta: number): PenaltyOf {
+function huber(delta: number): PenaltyFn {
   return (builder, difference) => {
     const clipped = builder.add('Clip', [difference, builder.scalar(-delta), builder.scalar(delta)])
     const half = builder.add('Mul', [clipped, builder.scalar(0.5)])
@@ -132,13 +132,13 @@ function huber(delta: number): PenaltyOf {
   }
 }
 
-function regression(head: Head, penaltyOf: PenaltyOf): LossGraph {
+function regression(head: Head, emitPenalty: PenaltyFn): LossGraph {
   const { builder, z, y } = head
   const difference = builder.add('Sub', [z, y])
-  const penalty = penaltyOf(builder, difference)
+  const penalty = emitPenalty(builder, difference)
   return {
     perSample: sampleMean(head, penalty.value),
-    gradient: (coefficient) => scaledRows(head, penalty.slope(), coefficient),
+    gradient: (coefficient) => scaleRows(head, penalty.slope(), coefficient),
     metrics: () => ({
       absoluteError: sampleMean(head, builder.add('Abs', [difference])),
       squaredError: sampleMean(head, builder.add('Mul', [difference, difference])),
@@ -154,14 +154,14 @@ function sampleMean({ builder, shape }: Positions, value: string): string {
   return builder.add('ReduceMean', [value, builder.int64(axes)], { keepdims: int(0) })
 }
 
-function scaledRows(head: Head, value: string, coefficient: string): string {
+function scaleRows(head: Head, value: string, coefficient: string): string {
   const { builder, shape } = head
-  const share = shareOf(head, coefficient)
+  const share = elementWeight(head, coefficient)
   return builder.add('Mul', [value, builder.reshape(share, [shape[0] ?? 1, ...shape.slice(1).map(() => 1)])])
 }
 
 /** Returns the weight of one output element in the batch loss, with shape [batch]. */
-function shareOf({ builder, shape }: Positions, coefficient: string): string {
+function elementWeight({ builder, shape }: Positions, coefficient: string): string {
   const outputs = elementCount(shape.slice(1))
   return outputs === 1 ? coefficient : builder.add('Mul', [coefficient, builder.scalar(1 / outputs)])
 }

@@ -3,38 +3,42 @@
  * a weighted mean over rows, so the sums equal the full-batch gradients up to float32 rounding. Only one micro-batch's
  * activations are in memory at a time.
  */
-import { addToSums, type Accumulated, type Named } from './accumulation.ts'
+import { addToSums, type Accumulated, type NamedShape } from './accumulation.ts'
 import { GraphBuilder } from './builder.ts'
 import type { Forward } from './emit.ts'
 import { emitBackward } from './backward.ts'
-import { gradientOf } from './gradient.ts'
-import { type Graph, int, type Node, renamed, valuesOf } from '../model/graph.ts'
+import { requireGradient } from './gradient.ts'
+import { type Graph, int, type Node, renameValues, listAllValueNames } from '../model/graph.ts'
 import type { LossGraph } from './losses.ts'
-import { optimized } from './passes/index.ts'
+import { optimizeGraph } from './passes/index.ts'
 import { prune } from './prune.ts'
 
 /** The forward pass and loss of one micro-batch. */
-export interface Part {
+export interface MicroBatch {
   forward: Forward
   loss: LossGraph
   output: string
-  trainable: readonly Named[]
+  trainable: readonly NamedShape[]
 }
 
-interface PartGradients {
+interface BatchGradients {
   builder: GraphBuilder
   /** Mean loss of the batch. */
   loss: string
   /** Maps each parameter to its gradient. */
   gradients: Map<string, string>
   /** Graph inputs to fill with uniform random numbers in [0, 1), one micro-batch after another. */
-  uniforms: Named[]
+  uniforms: NamedShape[]
 }
 
 /** Optimizes the micro-batch graph, given the names of its batch inputs and its loss. */
 export type Refine = (graph: Graph, batch: readonly string[], loss: string) => Promise<Graph>
 
-export async function emitMicroBatches(part: Part, count: number, refine: Refine): Promise<PartGradients> {
+export async function emitMicroBatches(
+  part: MicroBatch,
+  count: number,
+  refine: Refine,
+): Promise<BatchGradients> {
   const { trainable, forward } = part
   const { builder: inner } = forward
   const parameters = new Set(inner.inputs.map(({ name }) => name))
@@ -42,15 +46,15 @@ export async function emitMicroBatches(part: Part, count: number, refine: Refine
   for (const name of batch) parameters.delete(name)
   const scale = inner.input('weights_reciprocal', [])
   const { sums, outputs, loss } = addSums(part, scale)
-  const graph = await refine(optimized(prune(inner, outputs)), batch, loss)
+  const graph = await refine(optimizeGraph(prune(inner, outputs)), batch, loss)
 
-  const builder = new GraphBuilder(valuesOf(graph), inner.fusions)
+  const builder = new GraphBuilder(listAllValueNames(graph), inner.fusions)
   const names = new Map(batch.map((name) => [name, builder.fresh(`${name}.part`)]))
   for (const { name, type, shape } of graph.inputs) {
     const sizes = shape.map(Number)
     if (parameters.has(name)) builder.declareInput({ name, type, shape: sizes })
     if (batch.includes(name))
-      builder.declareInput({ name, type, shape: wholeShape(part, name, { sizes, count }) })
+      builder.declareInput({ name, type, shape: fullBatchShape(part, name, { sizes, count }) })
   }
   const weights = builder.sumAll(forward.sampleWeight)
   builder.append(node('Reciprocal', [weights], scale))
@@ -58,7 +62,7 @@ export async function emitMicroBatches(part: Part, count: number, refine: Refine
     const sizes = inner.shape(name)
     return [names.get(name) ?? '', builder.reshape(name, [count, ...sizes])] as const
   })
-  const totals = addLoop(builder, { graph: renamed(graph, names), sums, parts }, count)
+  const totals = addLoop(builder, { graph: renameValues(graph, names), sums, parts }, count)
   return {
     builder,
     loss: builder.add('Identity', [totals.at(-1) ?? ''], {}, 'loss'),
@@ -68,8 +72,8 @@ export async function emitMicroBatches(part: Part, count: number, refine: Refine
 }
 
 /** Random inputs get a leading micro-batch axis. All other inputs are concatenated along their rows. */
-function wholeShape(
-  { forward }: Part,
+function fullBatchShape(
+  { forward }: MicroBatch,
   name: string,
   { sizes, count }: { sizes: readonly number[]; count: number },
 ): number[] {
@@ -77,12 +81,15 @@ function wholeShape(
   return isRandom ? [count, ...sizes] : [(sizes[0] ?? 1) * count, ...sizes.slice(1)]
 }
 
-function batchInputs({ forward }: Part): string[] {
+function batchInputs({ forward }: MicroBatch): string[] {
   return forward.builder.inputs.map(({ name }) => name).filter((name) => !forward.weights.has(name))
 }
 
 /** Adds this micro-batch's gradients and loss to the running sums. */
-function addSums({ forward, loss, output, trainable }: Part, scale: string): Accumulated & { loss: string } {
+function addSums(
+  { forward, loss, output, trainable }: MicroBatch,
+  scale: string,
+): Accumulated & { loss: string } {
   const { builder, sampleWeight } = forward
   const coefficient = builder.add('Mul', [sampleWeight, scale])
   const total = builder.add('ReduceSum', [builder.add('Mul', [loss.perSample, coefficient])], {
@@ -90,14 +97,14 @@ function addSums({ forward, loss, output, trainable }: Part, scale: string): Acc
   })
   const names = trainable.map(({ name }) => name)
   const found = emitBackward(forward, new Map([[output, loss.gradient(coefficient)]]), names)
-  const summands = [...names.map((name) => gradientOf(found, name)), total]
+  const summands = [...names.map((name) => requireGradient(found, name)), total]
   const { sums, outputs } = addToSums(builder, trainable, summands)
   return { sums, outputs, loss: total }
 }
 
 interface Body {
   graph: Graph
-  sums: readonly Named[]
+  sums: readonly NamedShape[]
   /** Pairs of a micro-batch input and the value that holds it for all micro-batches. */
   parts: readonly (readonly [string, string])[]
 }
@@ -107,19 +114,19 @@ function addLoop(builder: GraphBuilder, { graph, sums, parts }: Body, count: num
   const zeros = sums.map(({ shape }) => builder.add('ConstantOfShape', [builder.int64(shape)]))
   const times = builder.constant({ type: 'int64', shape: [], data: BigInt64Array.of(BigInt(count)) })
   const outputs = sums.map(({ name }) => builder.fresh(`${name}.total`))
-  const [iteration, goesOn, goesOnStill] = ['part', 'part_goes_on', 'part_goes_on.next'].map((base) =>
+  const [iteration, condition, nextCondition] = ['part', 'part_goes_on', 'part_goes_on.next'].map((base) =>
     builder.fresh(base),
   ) as [string, string, string]
   const body: Graph = {
     inputs: [
       { name: iteration, type: 'int64', shape: [] },
-      { name: goesOn, type: 'bool', shape: [] },
+      { name: condition, type: 'bool', shape: [] },
       ...sums.map(({ name, shape }) => ({ name, type: 'float32' as const, shape })),
     ],
-    outputs: [{ name: goesOnStill, type: 'bool', shape: [] }, ...graph.outputs],
+    outputs: [{ name: nextCondition, type: 'bool', shape: [] }, ...graph.outputs],
     initializers: graph.initializers,
     nodes: [
-      node('Identity', [goesOn], goesOnStill),
+      node('Identity', [condition], nextCondition),
       ...parts.map(([part, whole]) => node('Gather', [whole, iteration], part)),
       ...graph.nodes,
     ],

@@ -29,49 +29,52 @@ const cases = readFileSync(new URL('../testdata/node-tests.jsonl', import.meta.u
   })
 
 /** Returns why training rejects this node, or undefined if it is supported. */
-function refusalOf({ nodes, outputs }: Model): string | undefined {
+function getRejection({ nodes, outputs }: Model): string | undefined {
   const [node] = nodes
   const operator = node && OPERATORS.get(node.op)
   if (!node || !operator) return 'no such operator'
   const usable = node.outputs.slice(0, operator.outputs ?? 1)
   if (outputs.some(({ name }) => !usable.includes(name))) return 'an output that is not supported'
-  return operator.refuse?.(node)
+  return operator.validate?.(node)
 }
 
-const taken = cases.filter(({ model }) => refusalOf(model) === undefined)
-const refused = cases.filter(({ model }) => refusalOf(model) !== undefined)
+const accepted = cases.filter(({ model }) => getRejection(model) === undefined)
+const rejected = cases.filter(({ model }) => getRejection(model) !== undefined)
 
 describe('supported ONNX node tests', () => {
-  it.each(taken)('computes the expected outputs of $name after compilation', async ({ model, outputs }) => {
-    const { opset, nodes, initializers } = model
-    const [data = ''] = nodes[0]?.inputs ?? []
-    const isFloat = initializers.get(data)?.type === 'float32'
-    const others = [...initializers].filter(([name]) => !isFloat || name !== data)
-    const run = await runGraph({
-      nodes,
-      opset,
-      parameters: Object.fromEntries([...initializers].filter(([name]) => isFloat && name === data)),
-      constants: Object.fromEntries<TensorValue>(others),
-      outputs: model.outputs,
-      batchSize: initializers.get(data)?.shape[0] ?? 1,
-      mode: 'evaluation',
-    })
-    for (const [index, want] of outputs.entries()) {
-      const got = run.outputs.get(model.outputs[index]?.name ?? '')
-      expect(got?.type).toBe(want.type)
-      expect(got?.dims).toEqual(want.shape)
-      expectClose(Array.from(got?.data ?? [], Number), want.data.map(Number))
-    }
-  })
+  it.each(accepted)(
+    'computes the expected outputs of $name after compilation',
+    async ({ model, outputs }) => {
+      const { opset, nodes, initializers } = model
+      const [data = ''] = nodes[0]?.inputs ?? []
+      const isFloat = initializers.get(data)?.type === 'float32'
+      const others = [...initializers].filter(([name]) => !isFloat || name !== data)
+      const run = await runGraph({
+        nodes,
+        opset,
+        parameters: Object.fromEntries([...initializers].filter(([name]) => isFloat && name === data)),
+        constants: Object.fromEntries<TensorValue>(others),
+        outputs: model.outputs,
+        batchSize: initializers.get(data)?.shape[0] ?? 1,
+        mode: 'evaluation',
+      })
+      for (const [index, want] of outputs.entries()) {
+        const got = run.outputs.get(model.outputs[index]?.name ?? '')
+        expect(got?.type).toBe(want.type)
+        expect(got?.dims).toEqual(want.shape)
+        expectClose(Array.from(got?.data ?? [], Number), want.data.map(Number))
+      }
+    },
+  )
 })
 
 describe('unsupported ONNX node tests', () => {
   it('rejects only known operators, for outputs or attributes without a gradient', () => {
-    const ops = new Set(refused.map(({ op }) => op))
+    const ops = new Set(rejected.map(({ op }) => op))
     const known =
       'Attention BatchNormalization Dropout Einsum GRU LSTM MaxPool RNN Resize ScatterElements ScatterND'
     expect([...ops].sort().join(' ')).toBe(known)
-    expect(refused.length).toBeLessThan(taken.length / 10)
+    expect(rejected.length).toBeLessThan(accepted.length / 10)
   })
 })
 

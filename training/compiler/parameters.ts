@@ -6,16 +6,16 @@
  * keep the old values.
  */
 import { ModelError } from '../errors.ts'
-import { briefly, FrameworkNames, matchesPattern, type Use } from '../model/framework-names.ts'
+import { summarizeNames, FrameworkNames, matchesPattern, type Use } from '../model/framework-names.ts'
 import { FreshNames } from '../model/fresh-names.ts'
-import { intOf, LARGEST_FLOAT32, type Node, quoted, type TensorValue } from '../model/graph.ts'
+import { getInt, MAX_FLOAT32, type Node, quote, type TensorValue } from '../model/graph.ts'
 import type { Model } from '../model/model.ts'
-import { WITHOUT_GRADIENT } from '../operators/logic.ts'
-import { type Role, Roles } from './roles.ts'
-import { dataTypeOf } from '../model/tensor-proto.ts'
-import { Ties } from './ties.ts'
+import { NON_DIFFERENTIABLE } from '../operators/logic.ts'
+import { type Role, RoleClassifier } from './roles.ts'
+import { toDataType } from '../model/tensor-proto.ts'
+import { TieResolver } from './ties.ts'
 
-const FLOAT = dataTypeOf('float32')
+const FLOAT = toDataType('float32')
 
 export interface ModelParameter {
   name: string
@@ -43,16 +43,16 @@ export function findParameters(
   live: ReadonlySet<number>,
   patterns: readonly string[],
 ): FoundParameters {
-  const uses = usesOf(model)
+  const uses = findUses(model)
   const names = new FrameworkNames(model, uses)
-  const all = [...candidates(model, live, { uses, names })]
+  const all = [...findCandidates(model, live, { uses, names })]
   assertMatching(patterns, names, model, all)
   const parameters: ModelParameter[] = []
   const frozen: FrozenParameter[] = []
   for (const { isMixed, ...parameter } of all) {
     const matching = patterns.filter((pattern) => names.matches(pattern, parameter))
     if (matching.length > 0) frozen.push({ ...parameter, patterns: matching })
-    else if (isMixed) throw mixed(parameter)
+    else if (isMixed) throw mixedUseError(parameter)
     else parameters.push(parameter)
   }
   return {
@@ -64,8 +64,8 @@ export function findParameters(
   }
 }
 
-export function frameworkNamesOf(model: Model): FrameworkNames {
-  return new FrameworkNames(model, usesOf(model))
+export function getFrameworkNames(model: Model): FrameworkNames {
+  return new FrameworkNames(model, findUses(model))
 }
 
 interface Candidate extends ModelParameter {
@@ -73,32 +73,32 @@ interface Candidate extends ModelParameter {
   isMixed: boolean
 }
 
-function* candidates(
+function* findCandidates(
   model: Model,
   live: ReadonlySet<number>,
   { uses, names }: { uses: ReadonlyMap<string, Use[]>; names: FrameworkNames },
 ): Generator<Candidate> {
-  const roles = new Roles(model)
-  const fresh = new FreshNames(namesOf(model))
-  const ownValues = [...uses].filter(([name]) => !isFilled(model.initializers.get(name)))
-  const ties = new Ties(model, names, ownValues)
-  const differentiated = differentiatedNodes(model)
+  const roles = new RoleClassifier(model)
+  const fresh = new FreshNames(listValueNames(model))
+  const ownValues = [...uses].filter(([name]) => !isDefaultFill(model.initializers.get(name)))
+  const ties = new TieResolver(model, names, ownValues)
+  const differentiated = findDifferentiated(model)
   for (const [initializer, value] of model.initializers) {
     if (value.type !== 'float32') continue
-    const learns = !model.notes.fixed.has(initializer) && !value.data.some(isUnbounded)
-    const found = (uses.get(initializer) ?? []).map((use): Found['uses'][number] => {
+    const canTrain = !model.metadata.fixed.has(initializer) && !value.data.some(isUnbounded)
+    const found = (uses.get(initializer) ?? []).map((use): InitializerUses['uses'][number] => {
       if (!live.has(use.node)) return { ...use, role: 'constant' }
       const node = model.nodes[use.node]
-      const role = node ? roles.of(node, use.input, initializer) : 'constant'
-      const isReached = learns && differentiated.has(use.node)
+      const role = node ? roles.classify(node, use.input, initializer) : 'constant'
+      const isReached = canTrain && differentiated.has(use.node)
       return { ...use, role: role === 'weight' && !isReached ? 'constant' : role }
     })
-    yield* parametersOf({ initializer, value, uses: found, fresh, ties })
+    yield* toCandidates({ initializer, value, uses: found, fresh, ties })
   }
 }
 
 /** Maps Identity outputs to their source initializer. Exporters share initializers through Identity nodes. */
-export function aliasesOf(model: Model): Map<string, string> {
+export function findAliases(model: Model): Map<string, string> {
   const aliases = new Map<string, string>()
   for (const node of model.nodes) {
     const source = node.inputs[0] ?? ''
@@ -109,7 +109,7 @@ export function aliasesOf(model: Model): Map<string, string> {
   return aliases
 }
 
-export function namesOf(model: Model): string[] {
+export function listValueNames(model: Model): string[] {
   return [
     ...model.inputs.map(({ name }) => name),
     ...model.initializers.keys(),
@@ -117,8 +117,8 @@ export function namesOf(model: Model): string[] {
   ]
 }
 
-function usesOf(model: Model): Map<string, Use[]> {
-  const aliases = aliasesOf(model)
+function findUses(model: Model): Map<string, Use[]> {
+  const aliases = findAliases(model)
   const uses = new Map<string, Use[]>()
   for (const [index, node] of model.nodes.entries()) {
     if (aliases.has(node.outputs[0] ?? '')) continue
@@ -136,21 +136,21 @@ function usesOf(model: Model): Map<string, Use[]> {
  * Returns the nodes that gradients flow through from the outputs. Excludes non-differentiable nodes, such as those that
  * compute masks.
  */
-function differentiatedNodes({ nodes, outputs }: Model): Set<number> {
+function findDifferentiated({ nodes, outputs }: Model): Set<number> {
   const reached = new Set(outputs.map(({ name }) => name))
   const found = new Set<number>()
   for (const [index, node] of [...nodes.entries()].toReversed()) {
     const carrying = node.op === 'TopK' ? node.outputs.slice(0, 1) : node.outputs
-    if (!carrying.some((name) => name !== '' && reached.has(name)) || isWithoutGradient(node)) continue
+    if (!carrying.some((name) => name !== '' && reached.has(name)) || isNonDifferentiable(node)) continue
     found.add(index)
     for (const name of dataInputs(node)) reached.add(name)
   }
   return found
 }
 
-export function isWithoutGradient(node: Node): boolean {
-  if (node.op === 'Cast') return intOf(node, 'to', FLOAT) !== FLOAT
-  return WITHOUT_GRADIENT.has(node.op)
+export function isNonDifferentiable(node: Node): boolean {
+  if (node.op === 'Cast') return getInt(node, 'to', FLOAT) !== FLOAT
+  return NON_DIFFERENTIABLE.has(node.op)
 }
 
 /**
@@ -162,24 +162,27 @@ export function dataInputs({ op, inputs }: Node): readonly string[] {
   return op === 'CastLike' ? inputs.slice(0, 1) : inputs
 }
 
-interface Found {
+interface InitializerUses {
   initializer: string
   value: TensorValue
   uses: (Use & { role: Role })[]
   fresh: FreshNames
-  ties: Ties
+  ties: TieResolver
 }
 
-function parametersOf({ initializer, value, uses, fresh, ties }: Found): Candidate[] {
-  const isNumber = value.data.length === 1
+function toCandidates({ initializer, value, uses, fresh, ties }: InitializerUses): Candidate[] {
+  const isScalar = value.data.length === 1
   const found = uses.filter(({ role }) => role !== 'constant')
-  const learning = isNumber ? ties.ofParameters(initializer, found) : found
-  const [first] = learning
+  const variableUses = isScalar ? ties.filterParameterUses(initializer, found) : found
+  const [first] = variableUses
   if (!first) return []
-  const parts = ties.apart(initializer, learning) ?? (isFilled(value) ? ties.eachApart(learning) : [learning])
-  const isAlone = parts.length === 1 && (learning.length === uses.length || !(isNumber || isFilled(value)))
+  const parts =
+    ties.groupByParameter(initializer, variableUses) ??
+    (isDefaultFill(value) ? ties.splitUses(variableUses) : [variableUses])
+  const isAlone =
+    parts.length === 1 && (variableUses.length === uses.length || !(isScalar || isDefaultFill(value)))
   if (isAlone) {
-    const isMixed = learning.some(({ role }) => role !== first.role)
+    const isMixed = variableUses.some(({ role }) => role !== first.role)
     return [{ initializer, name: initializer, value, trainable: first.role === 'weight', isMixed }]
   }
   return parts.map((part) => {
@@ -190,22 +193,22 @@ function parametersOf({ initializer, value, uses, fresh, ties }: Found): Candida
   })
 }
 
-function mixed({ initializer }: ModelParameter): ModelError {
+function mixedUseError({ initializer }: ModelParameter): ModelError {
   return new ModelError(
-    `initializer ${quoted(initializer)} is both a weight and a running statistic; export them separately`,
+    `initializer ${quote(initializer)} is both a weight and a running statistic; export them separately`,
   )
 }
 
 /** Such values mark additive attention masks. */
 function isUnbounded(element: number | bigint): boolean {
-  return Math.abs(Number(element)) >= LARGEST_FLOAT32
+  return Math.abs(Number(element)) >= MAX_FLOAT32
 }
 
 /**
  * Whether this is a default fill that unrelated tensors may share: all elements equal (fresh biases and scales), or
  * only 0 and 1 (a fresh LSTM bias with open forget gates). A scalar counts only if it is 0 or 1.
  */
-function isFilled(value: TensorValue | undefined): boolean {
+function isDefaultFill(value: TensorValue | undefined): boolean {
   const { data = [] } = value ?? {}
   const [first] = data
   const isUniform = data.length > 1 && data.every((element: number | bigint) => element === first)
@@ -222,7 +225,7 @@ function assertMatching(
   for (const pattern of patterns) {
     if ([...model.initializers.keys()].some((name) => matchesPattern(name, pattern))) continue
     if (all.some((parameter) => names.matches(pattern, parameter))) continue
-    const known = briefly(all.flatMap((parameter) => names.of(parameter)))
-    throw new ModelError(`frozen: ${quoted(pattern)} matches no initializer; the model has ${known}`)
+    const known = summarizeNames(all.flatMap((parameter) => names.getNames(parameter)))
+    throw new ModelError(`frozen: ${quote(pattern)} matches no initializer; the model has ${known}`)
   }
 }

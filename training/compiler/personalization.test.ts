@@ -83,9 +83,9 @@ describe('Ditto', () => {
     })
     expect(shared.manifest.objective).toEqual({ type: 'Scaffold' })
     expect(personal?.manifest.objective).toEqual({ type: 'Proximal', mu: 0.5 })
-    const layoutOf = ({ parameters }: TrainingManifest) =>
+    const getLayout = ({ parameters }: TrainingManifest) =>
       parameters.map(({ name, offset, shape }) => ({ name, offset, shape }))
-    expect(personal && layoutOf(personal.manifest)).toEqual(layoutOf(shared.manifest))
+    expect(personal && getLayout(personal.manifest)).toEqual(getLayout(shared.manifest))
     expect(personal?.evaluation).toEqual(shared.evaluation)
   })
 })

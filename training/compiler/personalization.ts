@@ -5,11 +5,11 @@
 import { compileTraining, type CompiledModel } from './compile.ts'
 import type { Personalization, TrainingConfigurationInput } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
-import { briefly, type FrameworkNames } from '../model/framework-names.ts'
-import { quoted } from '../model/graph.ts'
+import { summarizeNames, type FrameworkNames } from '../model/framework-names.ts'
+import { quote } from '../model/graph.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import type { Model } from '../model/model.ts'
-import { frameworkNamesOf } from './parameters.ts'
+import { getFrameworkNames } from './parameters.ts'
 
 export interface PersonalizedModel {
   /** The model that nodes train together. With LocalParameters, its graph descriptor marks the local ones. */
@@ -31,7 +31,7 @@ export async function compilePersonalized(
     case undefined:
       return { shared }
     case 'LocalParameters': {
-      const manifest = withLocalParameters(shared.manifest, personalization.names, frameworkNamesOf(model))
+      const manifest = withLocalParameters(shared.manifest, personalization.names, getFrameworkNames(model))
       return { shared: { ...shared, manifest } }
     }
     case 'Ditto': {
@@ -46,12 +46,14 @@ function withLocalParameters(
   patterns: readonly string[],
   names: FrameworkNames,
 ): TrainingManifest {
-  const idle = patterns.find(
+  const unmatched = patterns.find(
     (pattern) => !manifest.parameters.some((parameter) => names.matches(pattern, parameter)),
   )
-  if (idle !== undefined) {
-    const known = briefly(manifest.parameters.flatMap((parameter) => names.of(parameter)))
-    throw new ModelError(`localParameters: ${quoted(idle)} matches no parameter; training changes ${known}`)
+  if (unmatched !== undefined) {
+    const known = summarizeNames(manifest.parameters.flatMap((parameter) => names.getNames(parameter)))
+    throw new ModelError(
+      `localParameters: ${quote(unmatched)} matches no parameter; training changes ${known}`,
+    )
   }
   const parameters = manifest.parameters.map((parameter) => {
     const isLocal = patterns.some((pattern) => names.matches(pattern, parameter))

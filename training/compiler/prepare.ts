@@ -5,24 +5,24 @@
 import type { BaseWeight } from '../adapters/base.ts'
 import type { AdaptedWeight } from '../manifest.ts'
 import { ModelError } from '../errors.ts'
-import { describeNode, type Node, quoted, type ValueInfo } from '../model/graph.ts'
+import { describeNode, type Node, quote, type ValueInfo } from '../model/graph.ts'
 import { inputProblems } from './inputs.ts'
 import type { Model } from '../model/model.ts'
 import { FOLDABLE_OPERATORS, OPERATORS } from '../operators/index.ts'
 import { isRandom } from '../operators/random.ts'
 import {
-  aliasesOf,
+  findAliases,
   dataInputs,
   findParameters,
   type FoundParameters,
   type FrozenParameter,
-  isWithoutGradient,
+  isNonDifferentiable,
   type ModelParameter,
 } from './parameters.ts'
-import { unreadable, withoutGradient } from './refusals.ts'
-import { upgraded } from '../model/upgrade.ts'
+import { describeUnreadable, describeNoGradient } from './refusals.ts'
+import { upgradeOpset } from '../model/upgrade.ts'
 
-export interface Prepared {
+export interface PreparedModel {
   /** The user's model with dead nodes removed. */
   model: Model
   /** At least one. Each has a batch axis. */
@@ -43,16 +43,16 @@ export interface Prepared {
 }
 
 /** Throws a ModelError that lists all problems if the model cannot be trained. */
-export function prepare(given: Model, frozen: readonly string[] = []): Prepared {
-  const { model, problems, analysis } = lookInto(given, frozen)
+export function prepareModel(given: Model, frozen: readonly string[] = []): PreparedModel {
+  const { model, problems, analysis } = inspectGraph(given, frozen)
   const [output] = model.outputs
   if (problems.length > 0 || !output || !analysis) {
-    throw new ModelError(`the model cannot be trained: ${listedProblems(problems)}`)
+    throw new ModelError(`the model cannot be trained: ${formatProblems(problems)}`)
   }
   const { live, parameters, nodes } = analysis
-  const made = madeBy(model, parameters, nodes)
+  const variables = collectVariables(model, parameters, nodes)
   const constants = new Set(
-    nodes.flatMap(({ inputs }) => inputs).filter((name) => name !== '' && !made.has(name)),
+    nodes.flatMap(({ inputs }) => inputs).filter((name) => name !== '' && !variables.has(name)),
   )
   const liveModel = { ...model, nodes: model.nodes.filter((_, index) => live.has(index)) }
   return {
@@ -68,17 +68,17 @@ export function prepare(given: Model, frozen: readonly string[] = []): Prepared 
   }
 }
 
-export function listedProblems(problems: readonly string[]): string {
+export function formatProblems(problems: readonly string[]): string {
   return problems.slice(0, 20).join('. ')
 }
 
 /** Restricts the model to the named output. Returns it unchanged if no name is given. */
-export function withOutput(model: Model, name: string | undefined): Model {
+export function selectOutput(model: Model, name: string | undefined): Model {
   if (name === undefined) return model
   assertInferable(model)
   const outputs = model.outputs.filter((output) => output.name === name)
   if (outputs.length === 1) return { ...model, outputs }
-  throw new ModelError(`output is ${quoted(name)}; the model has ${listed(model.outputs, 'output')}`)
+  throw new ModelError(`output is ${quote(name)}; the model has ${formatList(model.outputs, 'output')}`)
 }
 
 /**
@@ -92,25 +92,25 @@ function assertInferable({ nodes, outputs }: Model): void {
     const found = further.find((name) => name !== '' && used.has(name))
     if (found === undefined) continue
     throw new ModelError(
-      `${describeNode(node)}: its output ${quoted(found)} exists only during training; only its first output may be used`,
+      `${describeNode(node)}: its output ${quote(found)} exists only during training; only its first output may be used`,
     )
   }
 }
 
 /** Returns one message per problem that prevents training. This is a static check and runs nothing. */
 export function findProblems(given: Model, frozen: readonly string[] = []): string[] {
-  return lookInto(given, frozen).problems
+  return inspectGraph(given, frozen).problems
 }
 
 /** If the analysis fails, it is omitted and its error is added to `problems`. */
-function lookInto(
+function inspectGraph(
   given: Model,
   frozen: readonly string[],
 ): { model: Model; problems: string[]; analysis?: Analysis } {
-  const model = upgraded(given)
-  const problems = [...inputProblems(model), ...outputProblems(model), ...unreadable(model.nodes)]
+  const model = upgradeOpset(given)
+  const problems = [...inputProblems(model), ...outputProblems(model), ...describeUnreadable(model.nodes)]
   try {
-    const analysis = analyse(model, frozen)
+    const analysis = analyzeGraph(model, frozen)
     return { model, analysis, problems: [...problems, ...graphProblems(model, analysis)] }
   } catch (error) {
     if (!(error instanceof ModelError)) throw error
@@ -119,9 +119,9 @@ function lookInto(
 }
 
 /** Returns the trainable, state and frozen parameters, or empty lists if the analysis fails. */
-export function parametersOf(model: Model, frozen: readonly string[] = []): FoundParameters {
+export function listParameters(model: Model, frozen: readonly string[] = []): FoundParameters {
   try {
-    return analyse(upgraded(model), frozen)
+    return analyzeGraph(upgradeOpset(model), frozen)
   } catch (error) {
     if (error instanceof ModelError) return { parameters: [], frozen: [] }
     throw error
@@ -135,13 +135,17 @@ interface Analysis extends FoundParameters {
   nodes: Node[]
 }
 
-function analyse(model: Model, frozen: readonly string[]): Analysis {
+function analyzeGraph(model: Model, frozen: readonly string[]): Analysis {
   const live = liveNodes(model)
   const found = findParameters(model, live, frozen)
   return { live, ...found, nodes: varyingNodes(model, live, found.parameters) }
 }
 
-function madeBy(model: Model, parameters: readonly ModelParameter[], nodes: readonly Node[]): Set<string> {
+function collectVariables(
+  model: Model,
+  parameters: readonly ModelParameter[],
+  nodes: readonly Node[],
+): Set<string> {
   return new Set([
     ...model.inputs.map(({ name }) => name),
     ...parameters.map(({ name }) => name),
@@ -153,18 +157,18 @@ function graphProblems(model: Model, analysis: Analysis): string[] {
   const { live, parameters, nodes } = analysis
   const problems = operatorProblems(model, live, nodes)
   if (!parameters.some(({ trainable }) => trainable)) {
-    problems.push(`the model has no parameter to train: ${whyNoParameter(analysis)}`)
+    problems.push(`the model has no parameter to train: ${explainNoParameter(analysis)}`)
   }
-  const made = madeBy(model, parameters, nodes)
+  const variables = collectVariables(model, parameters, nodes)
   for (const { name } of model.outputs) {
-    if (!made.has(name)) problems.push(`graph output ${quoted(name)} does not depend on the input`)
+    if (!variables.has(name)) problems.push(`graph output ${quote(name)} does not depend on the input`)
   }
   return problems
 }
 
-function whyNoParameter({ frozen, nodes }: Analysis): string {
+function explainNoParameter({ frozen, nodes }: Analysis): string {
   if (frozen.some(({ trainable }) => trainable)) return '`frozen` matches all of its weights'
-  const blocking = nodes.findLast(isWithoutGradient)
+  const blocking = nodes.findLast(isNonDifferentiable)
   if (!blocking) return 'no float32 initializer is used as a weight'
   return (
     `no gradient reaches a weight, as ${describeNode(blocking)} is not differentiable; export the value before it as ` +
@@ -173,20 +177,20 @@ function whyNoParameter({ frozen, nodes }: Analysis): string {
 }
 
 function liveNodes(model: Model): Set<number> {
-  const wanted = new Set(model.outputs.map(({ name }) => name))
+  const needed = new Set(model.outputs.map(({ name }) => name))
   const live = new Set<number>()
   for (let index = model.nodes.length - 1; index >= 0; index--) {
     const node = model.nodes[index]
-    if (!node?.outputs.some((name) => wanted.has(name))) continue
+    if (!node?.outputs.some((name) => needed.has(name))) continue
     live.add(index)
-    for (const name of node.inputs) wanted.add(name)
+    for (const name of node.inputs) needed.add(name)
   }
   return live
 }
 
 /** Returns all nodes with inputs that refer directly to initializers and split parameters, bypassing Identity nodes. */
-function renamed(model: Model, parameters: readonly ModelParameter[]): Node[] {
-  const aliases = aliasesOf(model)
+function resolveAliases(model: Model, parameters: readonly ModelParameter[]): Node[] {
+  const aliases = findAliases(model)
   const separated = new Map<string, string>()
   for (const { name, uses } of parameters) {
     for (const use of uses ?? []) separated.set(`${use.node} ${use.input}`, name)
@@ -202,9 +206,9 @@ function varyingNodes(
   live: ReadonlySet<number>,
   parameters: readonly ModelParameter[],
 ): Node[] {
-  const varying = madeBy(model, parameters, [])
+  const varying = collectVariables(model, parameters, [])
   const found: Node[] = []
-  for (const [index, node] of renamed(model, parameters).entries()) {
+  for (const [index, node] of resolveAliases(model, parameters).entries()) {
     const varies = isRandom(node) || dataInputs(node).some((name) => varying.has(name))
     if (!live.has(index) || !varies) continue
     found.push(node)
@@ -223,14 +227,14 @@ function operatorProblems(model: Model, live: ReadonlySet<number>, varying: read
     ...fixed.filter(({ op }) => !OPERATORS.has(op) && !FOLDABLE_OPERATORS.has(op)),
   ].filter(({ problem }) => problem === undefined)
   const used = new Set([...varying.flatMap(({ inputs }) => inputs), ...model.outputs.map(({ name }) => name)])
-  return [...withoutGradient(unsupported), ...varying.flatMap((node) => problemsOf(node, used))]
+  return [...describeNoGradient(unsupported), ...varying.flatMap((node) => validateNode(node, used))]
 }
 
-function problemsOf(node: Node, used: ReadonlySet<string>): string[] {
+function validateNode(node: Node, used: ReadonlySet<string>): string[] {
   const operator = OPERATORS.get(node.op)
   if (!operator) return []
-  const refusal = operator.refuse?.(node)
-  const problems = refusal === undefined ? [] : [`${describeNode(node)}: ${refusal}`]
+  const rejection = operator.validate?.(node)
+  const problems = rejection === undefined ? [] : [`${describeNode(node)}: ${rejection}`]
   const usable = operator.outputs ?? 1
   if (node.outputs.slice(usable).some((name) => name !== '' && used.has(name))) {
     const which = usable === 1 ? 'only its first output' : `only its first ${usable} outputs`
@@ -241,10 +245,10 @@ function problemsOf(node: Node, used: ReadonlySet<string>): string[] {
 
 function outputProblems({ outputs }: Model): string[] {
   if (outputs.length === 1) return []
-  return [`the model has ${listed(outputs, 'output')}; \`output\` must name the one that is trained`]
+  return [`the model has ${formatList(outputs, 'output')}; \`output\` must name the one that is trained`]
 }
 
-function listed(values: readonly { name: string }[], what: string): string {
-  const names = values.slice(0, 10).map(({ name }) => quoted(name))
+function formatList(values: readonly { name: string }[], what: string): string {
+  const names = values.slice(0, 10).map(({ name }) => quote(name))
   return `${values.length} ${what}s${names.length === 0 ? '' : ` (${names.join(', ')})`}`
 }

@@ -25,7 +25,7 @@ const CONFIGURATION: TrainingConfigurationInput = {
   privacy: { clippingNorm: 0.01, noiseMultiplier: 0 },
 }
 
-async function trained(changes: Partial<TrainingConfigurationInput>, noiseSeed?: number) {
+async function train(changes: Partial<TrainingConfigurationInput>, noiseSeed?: number) {
   const compiled = await compileTraining(CNN, {
     loss: { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: 'SGD', momentum: 0.5 },
@@ -41,8 +41,8 @@ async function trained(changes: Partial<TrainingConfigurationInput>, noiseSeed?:
 
 describe('DP-SGD', () => {
   it('equals plain training, including Dropout, without clipping or noise', async () => {
-    const want = await trained({})
-    const got = await trained({ privacy: { clippingNorm: 1e6, noiseMultiplier: 0 } })
+    const want = await train({})
+    const got = await train({ privacy: { clippingNorm: 1e6, noiseMultiplier: 0 } })
     expect(got.loss).toBeCloseTo(want.loss, 5)
     for (const [index, value] of want.parameters.entries())
       expect(got.parameters[index]).toBeCloseTo(value, 5)
@@ -51,7 +51,7 @@ describe('DP-SGD', () => {
   it('bounds the parameter change by the clipping norm', async () => {
     const compiled = await compileTraining(CNN, { ...CONFIGURATION, frozen: ['*.running_*'] })
     const start = new Float32Array(compiled.initialParameters.buffer)
-    const { parameters } = await trained(CONFIGURATION)
+    const { parameters } = await train(CONFIGURATION)
     const distance = Math.hypot(...parameters.map((value, index) => value - start[index]!))
     // Four steps at learning rate 0.05, each with a gradient norm of at most 0.01.
     expect(distance).toBeLessThanOrEqual(4 * 0.05 * 0.01 * 1.0001)
@@ -60,20 +60,20 @@ describe('DP-SGD', () => {
 
   it('depends on the noise seed but not on the steps per call', async () => {
     const privacy = { clippingNorm: 0.5, noiseMultiplier: 1 }
-    const one = await trained({ privacy }, 7)
-    expect(await trained({ privacy, stepsPerCall: 2 }, 7)).toEqual(one)
-    expect((await trained({ privacy }, 8)).parameters).not.toEqual(one.parameters)
+    const one = await train({ privacy }, 7)
+    expect(await train({ privacy, stepsPerCall: 2 }, 7)).toEqual(one)
+    expect((await train({ privacy }, 8)).parameters).not.toEqual(one.parameters)
   })
 
   it('requires a noise seed if and only if the model adds noise', async () => {
     const privacy = { clippingNorm: 0.5, noiseMultiplier: 1 }
-    await expect(trained({ privacy })).rejects.toThrow('noiseSeed is missing; the model adds noise')
-    await expect(trained({}, 7)).rejects.toThrow('noiseSeed was given, but the model adds no noise')
+    await expect(train({ privacy })).rejects.toThrow('noiseSeed is missing; the model adds noise')
+    await expect(train({}, 7)).rejects.toThrow('noiseSeed was given, but the model adds no noise')
   })
 
   it('rejects BatchNormalization whose running statistics are not frozen', async () => {
     const privacy = { clippingNorm: 0.5, noiseMultiplier: 1 }
-    await expect(trained({ privacy, frozen: [] })).rejects.toThrow(
+    await expect(train({ privacy, frozen: [] })).rejects.toThrow(
       /privacy is incompatible with BatchNormalization.*freeze its running statistics \(such as "1.running_mean"\)/,
     )
   })
@@ -83,7 +83,7 @@ describe('DP-SGD', () => {
     { privacy: { clippingNorm: 1, noiseMultiplier: -1 }, want: /privacy.noiseMultiplier/ },
     { privacy: { clippingNorm: 1 } as never, want: /privacy.noiseMultiplier/ },
   ])('rejects the settings $privacy', async ({ privacy, want }) => {
-    await expect(trained({ privacy })).rejects.toThrow(want)
+    await expect(train({ privacy })).rejects.toThrow(want)
   })
 })
 

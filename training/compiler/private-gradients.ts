@@ -4,13 +4,21 @@
  * to every element, and divide by the batch size. A Loop processes one example at a time, so norms are exact for every
  * operator. This file does no privacy accounting.
  */
-import { addToSums, type Named } from './accumulation.ts'
+import { addToSums, type NamedShape } from './accumulation.ts'
 import { emitBackward } from './backward.ts'
 import { GraphBuilder } from './builder.ts'
 import type { Privacy } from '../configuration.ts'
 import type { Forward } from './emit.ts'
-import { gradientOf } from './gradient.ts'
-import { floatTensor, type Graph, int, int64Tensor, type Node, renamed, valuesOf } from '../model/graph.ts'
+import { requireGradient } from './gradient.ts'
+import {
+  floatTensor,
+  type Graph,
+  int,
+  int64Tensor,
+  type Node,
+  renameValues,
+  listAllValueNames,
+} from '../model/graph.ts'
 import type { LossGraph } from './losses.ts'
 import { prune } from './prune.ts'
 
@@ -19,7 +27,7 @@ export interface Example {
   forward: Forward
   loss: LossGraph
   output: string
-  trainable: readonly Named[]
+  trainable: readonly NamedShape[]
 }
 
 export interface PrivateGradients {
@@ -29,9 +37,9 @@ export interface PrivateGradients {
   /** Maps each parameter to its gradient. */
   gradients: Map<string, string>
   /** Graph inputs to fill with uniform random numbers in [0, 1). */
-  uniforms: Named[]
+  uniforms: NamedShape[]
   /** Graph inputs to fill with standard normal numbers. */
-  normals: Named[]
+  normals: NamedShape[]
 }
 
 export function emitPrivateGradients(
@@ -43,7 +51,7 @@ export function emitPrivateGradients(
   const body = exampleBody(example, clippingNorm)
   const builder = batchBuilder(body, forward.builder, batchSize)
   const totals = emitLoop(builder, body, batchSize)
-  const normals: Named[] = []
+  const normals: NamedShape[] = []
   const gradients = trainable.map(({ name, shape }, index) => {
     let sum = totals[index] ?? ''
     if (noiseMultiplier > 0) {
@@ -67,7 +75,7 @@ export function emitPrivateGradients(
 interface Body {
   graph: Graph
   /** Running sums over the examples: one per parameter gradient, then one for the loss. */
-  sums: Named[]
+  sums: NamedShape[]
   /** Inputs with a value for each example. */
   perExample: string[]
 }
@@ -80,7 +88,7 @@ function exampleBody({ forward, loss, output, trainable }: Example, clippingNorm
   const dy = loss.gradient(builder.constant(floatTensor([1], [1])))
   const names = trainable.map(({ name }) => name)
   const found = emitBackward(forward, new Map([[output, dy]]), names)
-  const gradients = names.map((name) => gradientOf(found, name))
+  const gradients = names.map((name) => requireGradient(found, name))
   const squares = gradients.map((gradient) =>
     builder.add('ReduceSumSquare', [gradient], { keepdims: int(0) }),
   )
@@ -101,10 +109,10 @@ function batchBuilder(
   { fusions }: GraphBuilder,
   batchSize: number,
 ): GraphBuilder {
-  const builder = new GraphBuilder(valuesOf(graph), fusions)
-  const ofBody = new Set(sums.map(({ name }) => name))
+  const builder = new GraphBuilder(listAllValueNames(graph), fusions)
+  const bodyInputs = new Set(sums.map(({ name }) => name))
   for (const { name, type, shape } of graph.inputs) {
-    if (ofBody.has(name)) continue
+    if (bodyInputs.has(name)) continue
     const sizes = perExample.includes(name) ? [batchSize, ...shape.slice(1)] : shape
     builder.declareInput({ name, type, shape: sizes.map(Number) })
   }
@@ -127,21 +135,21 @@ function emitLoop(builder: GraphBuilder, body: Body, batchSize: number): string[
 }
 
 function loopBody(builder: GraphBuilder, { graph, sums, perExample }: Body): Graph {
-  const [iteration, goesOn, goesOnStill, one, index] = [
+  const [iteration, condition, nextCondition, one, index] = [
     ...['example', 'example_goes_on', 'example_goes_on.next', 'one', 'example.index'],
   ].map((base) => builder.fresh(base)) as [string, string, string, string, string]
   const names = new Map(perExample.map((name) => [name, builder.fresh(`${name}.example`)]))
-  const inner = renamed(graph, names)
+  const inner = renameValues(graph, names)
   return {
     inputs: [
       { name: iteration, type: 'int64', shape: [] },
-      { name: goesOn, type: 'bool', shape: [] },
+      { name: condition, type: 'bool', shape: [] },
       ...sums.map(({ name, shape }) => ({ name, type: 'float32' as const, shape })),
     ],
-    outputs: [{ name: goesOnStill, type: 'bool', shape: [] }, ...inner.outputs],
+    outputs: [{ name: nextCondition, type: 'bool', shape: [] }, ...inner.outputs],
     initializers: new Map([...inner.initializers, [one, int64Tensor([1])]]),
     nodes: [
-      node('Identity', [goesOn], goesOnStill),
+      node('Identity', [condition], nextCondition),
       node('Reshape', [iteration, one], index),
       ...[...names].map(([name, example]) => node('Gather', [name, index], example)),
       ...inner.nodes,

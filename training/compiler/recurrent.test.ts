@@ -55,7 +55,7 @@ const CONFIGURATION = {
 
 describe('unsupported recurrent layers', () => {
   const strings = (...value: string[]) => ({ kind: 'strings', value }) as const
-  const refused: { name: string; op: string; attributes?: Attributes; inputs?: Inputs; want: RegExp }[] = [
+  const rejected: { name: string; op: string; attributes?: Attributes; inputs?: Inputs; want: RegExp }[] = [
     {
       name: 'with peepholes',
       op: 'LSTM',
@@ -87,16 +87,16 @@ describe('unsupported recurrent layers', () => {
       want: /its activations are Relu; supported are tanh/,
     },
   ]
-  it.each(refused)('rejects a layer $name', async ({ op, attributes = {}, inputs = {}, want }) => {
-    const refusal = assertTrainable(readModel(modelBytes(model(op, 4, { attributes, inputs }))))
-    await expect(refusal).rejects.toThrow(ModelError)
-    await expect(refusal).rejects.toThrow(want)
+  it.each(rejected)('rejects a layer $name', async ({ op, attributes = {}, inputs = {}, want }) => {
+    const rejection = assertTrainable(readModel(modelBytes(model(op, 4, { attributes, inputs }))))
+    await expect(rejection).rejects.toThrow(ModelError)
+    await expect(rejection).rejects.toThrow(want)
   })
 
   it('rejects sequence lengths shorter than the input', async () => {
     const bytes = modelBytes(model('GRU', 4, { inputs: { lengths: lengths(4, 3) } }))
-    const refusal = compileTraining(readModel(bytes), CONFIGURATION)
-    await expect(refusal).rejects.toThrow(
+    const rejection = compileTraining(readModel(bytes), CONFIGURATION)
+    await expect(rejection).rejects.toThrow(
       'GRU "cell" (output "last"): its sequence_lens are not all 4; only sequences as long as the input are supported',
     )
   })
@@ -125,11 +125,11 @@ describe('recurrent layers', () => {
   it.each(['LSTM', 'GRU', 'RNN'])(
     'compiles %s to a graph whose size does not grow with sequence length',
     async (op) => {
-      const sizeOf = async (steps: number): Promise<number> => {
+      const graphSize = async (steps: number): Promise<number> => {
         const compiled = await compileTraining(readModel(modelBytes(model(op, steps))), CONFIGURATION)
         return compiled.trainingStep.length
       }
-      const [hundred, thousand] = [await sizeOf(100), await sizeOf(1000)]
+      const [hundred, thousand] = [await graphSize(100), await graphSize(1000)]
       expect(Math.abs(thousand - hundred)).toBeLessThan(500)
       expect(hundred).toBeLessThan(30_000)
     },

@@ -52,26 +52,26 @@ const ADVICE: Readonly<Record<string, string>> = {
   StringNormalizer: 'convert text to numbers outside the model',
 }
 
-const OTHERWISE =
+const DEFAULT_ADVICE =
   'remove it from the trained output, or replace it with operators listed in training/README.md'
 
 /** @param nodes the nodes that need a gradient but have no gradient rule */
-export function withoutGradient(nodes: readonly Node[]): string[] {
-  return [...byOperator(nodes)].map(([op, [first, ...others]]) => {
-    return `operator without a gradient: ${first ? describeNode(first) : op}${andMore(others)}; ${adviceFor(op, first)}`
+export function describeNoGradient(nodes: readonly Node[]): string[] {
+  return [...groupByOperator(nodes)].map(([op, [first, ...others]]) => {
+    return `operator without a gradient: ${first ? describeNode(first) : op}${andMore(others)}; ${getAdvice(op, first)}`
   })
 }
 
-function adviceFor(op: string, node: Node | undefined): string {
+function getAdvice(op: string, node: Node | undefined): string {
   if (node && hasLinearForm(node))
     return '"tributary model pack" writes linear models and scalers in operators that have one'
-  return ADVICE[op] ?? OTHERWISE
+  return ADVICE[op] ?? DEFAULT_ADVICE
 }
 
 /** Formats the problems that the ONNX reader recorded on nodes. */
-export function unreadable(nodes: readonly Node[]): string[] {
+export function describeUnreadable(nodes: readonly Node[]): string[] {
   const wrong = nodes.filter(({ problem }) => problem !== undefined)
-  return [...byOperator(wrong)].map(([op, [first, ...others]]) => {
+  return [...groupByOperator(wrong)].map(([op, [first, ...others]]) => {
     const advice = ADVICE[op] === undefined ? '' : `; ${ADVICE[op]}`
     return `${first ? describeNode(first) : op}${andMore(others)}: ${first?.problem ?? ''}${advice}`
   })
@@ -79,7 +79,7 @@ export function unreadable(nodes: readonly Node[]): string[] {
 
 /** Throws a ModelError that lists the nodes that could not be read. */
 export function assertReadable({ nodes }: Pick<Graph, 'nodes'>): void {
-  const problems = unreadable(nodes)
+  const problems = describeUnreadable(nodes)
   if (problems.length > 0) throw new ModelError(problems.slice(0, 20).join('. '))
 }
 
@@ -87,6 +87,6 @@ function andMore({ length }: readonly Node[]): string {
   return length === 0 ? '' : ` and ${length} more`
 }
 
-function byOperator(nodes: readonly Node[]): Map<string, Node[]> {
+function groupByOperator(nodes: readonly Node[]): Map<string, Node[]> {
   return Map.groupBy(nodes, ({ op }) => op)
 }

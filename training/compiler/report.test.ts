@@ -16,14 +16,14 @@ const ADAM: TrainingConfigurationInput = {
   evaluationBatchSize: 9,
 }
 
-async function reportOf(bytes: Uint8Array, configuration: Partial<TrainingConfigurationInput> = {}) {
+async function compile(bytes: Uint8Array, configuration: Partial<TrainingConfigurationInput> = {}) {
   const compiled = await compileTraining(readModel(bytes), { ...ADAM, ...configuration })
   return { ...compiled, report: compiled.report }
 }
 
 describe('compile report', () => {
   it('counts operators in the model and in both graphs', async () => {
-    const { report, evaluation } = await reportOf(modelBytes(MLP))
+    const { report, evaluation } = await compile(modelBytes(MLP))
     const gemm = report.operators.find(({ operator }) => operator === 'Gemm')
     expect(gemm).toMatchObject({ model: 2, evaluation: 2 })
     expect(gemm?.trainingStep).toBeGreaterThanOrEqual(5)
@@ -41,7 +41,7 @@ describe('compile report', () => {
   })
 
   it('classifies each parameter as trained or frozen', async () => {
-    const { report } = await reportOf(modelBytes(MLP), { frozen: ['*1'] })
+    const { report } = await compile(modelBytes(MLP), { frozen: ['*1'] })
     expect(report.parameters).toEqual([
       { name: 'w2', shape: [4, 2], kind: 'trained' },
       { name: 'b2', shape: [2], kind: 'trained' },
@@ -54,7 +54,7 @@ describe('compile report', () => {
 
   it('distinguishes running state from trained parameters', async () => {
     const bytes = readFileSync(new URL('../testdata/cnn.onnx', import.meta.url))
-    const { report } = await reportOf(bytes, { loss: { type: 'SoftmaxCrossEntropy' } })
+    const { report } = await compile(bytes, { loss: { type: 'SoftmaxCrossEntropy' } })
     const state = report.parameters.filter(({ kind }) => kind === 'state').map(({ shape }) => shape)
     expect(state).toEqual([[6], [6], [10], [10]])
     expect(report.elements.state).toBe(32)
@@ -63,7 +63,7 @@ describe('compile report', () => {
   })
 
   it('reports activation memory, multiply-adds and file sizes', async () => {
-    const { report, trainingStep, evaluation } = await reportOf(modelBytes(MLP), { stepsPerCall: 8 })
+    const { report, trainingStep, evaluation } = await compile(modelBytes(MLP), { stepsPerCall: 8 })
     // 4 rows of h [4], r [4] and y [2].
     expect(report.memory.values).toBe(4 * 10 * 4)
     expect(report.multiplyAddsPerSample).toBe(3 * 4 + 4 * 2)
@@ -73,7 +73,7 @@ describe('compile report', () => {
 
   it('estimates a peak memory that grows with the batch size', async () => {
     const [small, large] = await Promise.all(
-      [4, 40_000].map(async (batchSize) => (await reportOf(modelBytes(MLP), { batchSize })).report.memory),
+      [4, 40_000].map(async (batchSize) => (await compile(modelBytes(MLP), { batchSize })).report.memory),
     )
     // The backward pass holds at least h or r [4], plus the gradients of y [2] and r [4], at the same time.
     expect(large!.peak - small!.peak).toBeGreaterThanOrEqual(39_996 * 10 * 4)
@@ -82,11 +82,11 @@ describe('compile report', () => {
   })
 
   it('estimates less memory with DP-SGD, which holds the activations of one example', async () => {
-    const { report } = await reportOf(modelBytes(MLP), {
+    const { report } = await compile(modelBytes(MLP), {
       batchSize: 40_000,
       privacy: { clippingNorm: 1, noiseMultiplier: 0 },
     })
-    const { report: plain } = await reportOf(modelBytes(MLP), { batchSize: 40_000 })
+    const { report: plain } = await compile(modelBytes(MLP), { batchSize: 40_000 })
     expect(report.memory.peak).toBeLessThan(plain.memory.peak)
   })
 
@@ -99,10 +99,10 @@ describe('compile report', () => {
       { ...last!, outputs: ['z'] },
       node('Softmax', ['z'], 'y', { axis: int(1) }),
     ]
-    const { report: mlp } = await reportOf(modelBytes({ ...MLP, nodes }), { loss, optimizer })
+    const { report: mlp } = await compile(modelBytes({ ...MLP, nodes }), { loss, optimizer })
     expect(mlp.fusions).toContainEqual({ fusion: 'ActivationInLoss', count: 1 })
     const cnn = readFileSync(new URL('../testdata/cnn.onnx', import.meta.url))
-    const { report } = await reportOf(cnn, { loss, optimizer, objective: { type: 'Plain' } })
+    const { report } = await compile(cnn, { loss, optimizer, objective: { type: 'Plain' } })
     // The model has one MaxPool and one fully connected layer.
     expect(report.fusions).toEqual([
       { fusion: 'ReluAfterPooling', count: 1 },
@@ -111,7 +111,7 @@ describe('compile report', () => {
   })
 
   it('counts constant-folded and unused nodes', async () => {
-    const { report } = await reportOf(
+    const { report } = await compile(
       modelBytes({
         ...MLP,
         inputs: [x('batch', 3)],

@@ -3,13 +3,13 @@
  * resources that a step needs. Estimates cover the model's own values, not runtime overhead.
  */
 import type { Fusion, Shape } from './builder.ts'
-import { type Graph, intOf, type Node } from '../model/graph.ts'
-import { type Freezing, freezingsOf, hintsOf } from './hints.ts'
-import { hostStep } from '../runtime/host-step.ts'
+import { type Graph, getInt, type Node } from '../model/graph.ts'
+import { type FrozenSummary, summarizeFrozen, collectHints } from './hints.ts'
+import { buildHostStep } from '../runtime/host-step.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import type { Model } from '../model/model.ts'
-import { frameworkNamesOf, type ModelParameter } from './parameters.ts'
-import type { Prepared } from './prepare.ts'
+import { getFrameworkNames, type ModelParameter } from './parameters.ts'
+import type { PreparedModel } from './prepare.ts'
 import type { CompiledStep } from './training-step.ts'
 
 export interface OperatorCount {
@@ -60,7 +60,7 @@ export interface CompileReport {
   fusions: { fusion: Fusion; count: number }[]
   parameters: ReportedParameter[]
   /** The tensors frozen by each `frozen` pattern. */
-  frozen: Freezing[]
+  frozen: FrozenSummary[]
   /** Warnings, and reasons to consider exporting the model again. */
   hints: string[]
   /** Sizes in float32 elements. */
@@ -93,8 +93,8 @@ export interface CompileReport {
 export interface Compilation {
   model: Model
   /** The prepared model before adapters were inserted. */
-  plain: Prepared
-  prepared: Prepared
+  plain: PreparedModel
+  prepared: PreparedModel
   frozen: readonly string[]
   shapes: ReadonlyMap<string, Shape>
   manifest: TrainingManifest
@@ -110,10 +110,10 @@ export interface Compilation {
   memoryLimit: number | undefined
 }
 
-export function reportOf(compilation: Compilation): CompileReport {
+export function buildReport(compilation: Compilation): CompileReport {
   const { model, plain, prepared, manifest, trainingStep, evaluation } = compilation
   const parameters = reportedParameters(compilation)
-  const elements = elementsOf(parameters, manifest)
+  const elements = reportElements(parameters, manifest)
   return {
     batchSize: manifest.batchSize,
     evaluationBatchSize: manifest.evaluationBatchSize,
@@ -135,10 +135,10 @@ export function reportOf(compilation: Compilation): CompileReport {
       ...[...trainingStep.fusions].map(([fusion, count]) => ({ fusion, count })),
     ],
     parameters,
-    frozen: freezingsOf(compilation.frozen, prepared.frozen),
-    hints: [...compilation.warnings, ...hintsOf(model, plain)],
+    frozen: summarizeFrozen(compilation.frozen, prepared.frozen),
+    hints: [...compilation.warnings, ...collectHints(model, plain)],
     elements,
-    memory: memoryOf(compilation, elements),
+    memory: reportMemory(compilation, elements),
     plan: {
       ...(compilation.memoryLimit !== undefined && { memoryLimitBytes: compilation.memoryLimit }),
       microBatches: trainingStep.plan.microBatches,
@@ -146,28 +146,31 @@ export function reportOf(compilation: Compilation): CompileReport {
       recomputedNodes: trainingStep.recomputedNodes,
     },
     multiplyAddsPerSample:
-      sum(prepared.nodes.map((node) => products(node, compilation))) / manifest.batchSize,
+      sum(prepared.nodes.map((node) => countMacs(node, compilation))) / manifest.batchSize,
     files: { trainingStep: trainingStep.bytes.length, evaluation: evaluation.bytes.length },
   }
 }
 
 const FLOAT_BYTES = 4
 
-function memoryOf(compilation: Compilation, elements: CompileReport['elements']): CompileReport['memory'] {
+function reportMemory(
+  compilation: Compilation,
+  elements: CompileReport['elements'],
+): CompileReport['memory'] {
   const { manifest, prepared, memory } = compilation
   return {
     parameters: 2 * FLOAT_BYTES * manifest.parameterCount,
     optimizerState: (manifest.update === 'Host' ? 1 : 2) * FLOAT_BYTES * elements.optimizerState,
-    values: FLOAT_BYTES * sum(prepared.nodes.map((node) => countOf(compilation, node.outputs[0]))),
+    values: FLOAT_BYTES * sum(prepared.nodes.map((node) => countElements(compilation, node.outputs[0]))),
     peak: memory,
   }
 }
 
 function reportedParameters({ model, prepared }: Compilation): ReportedParameter[] {
-  const names = frameworkNamesOf(model)
+  const names = getFrameworkNames(model)
   const reported = (kind: ParameterKind, parameter: ModelParameter): ReportedParameter => ({
     name: parameter.name,
-    ...names.besides(parameter),
+    ...names.getAlias(parameter),
     shape: [...parameter.value.shape],
     kind,
   })
@@ -177,27 +180,27 @@ function reportedParameters({ model, prepared }: Compilation): ReportedParameter
   ]
 }
 
-function elementsOf(
+function reportElements(
   parameters: readonly ReportedParameter[],
   { update, optimizer, trainableCount, state, constants }: TrainingManifest,
 ): CompileReport['elements'] {
   const total = (entries: readonly { shape: Shape }[]): number =>
     sum(entries.map(({ shape }) => elementCount(shape)))
-  const ofKind = (kind: ParameterKind): number => total(parameters.filter((entry) => entry.kind === kind))
+  const countKind = (kind: ParameterKind): number => total(parameters.filter((entry) => entry.kind === kind))
   return {
-    trained: ofKind('trained'),
-    state: ofKind('state'),
-    frozen: ofKind('frozen'),
-    optimizerState: update === 'Host' ? hostStep(optimizer).state.length * trainableCount : total(state),
+    trained: countKind('trained'),
+    state: countKind('state'),
+    frozen: countKind('frozen'),
+    optimizerState: update === 'Host' ? buildHostStep(optimizer).state.length * trainableCount : total(state),
     constants: total(constants),
   }
 }
 
 function operatorCounts(model: Graph, trainingStep: Graph, evaluation: Graph): OperatorCount[] {
   const counts = {
-    model: countsOf(model),
-    trainingStep: countsOf(trainingStep),
-    evaluation: countsOf(evaluation),
+    model: countOperators(model),
+    trainingStep: countOperators(trainingStep),
+    evaluation: countOperators(evaluation),
   }
   const operators = new Set(Object.values(counts).flatMap((of) => [...of.keys()]))
   return [...operators].sort().map((operator) => ({
@@ -209,7 +212,7 @@ function operatorCounts(model: Graph, trainingStep: Graph, evaluation: Graph): O
 }
 
 /** Counts the nodes of each operator, including those in subgraphs. */
-export function countsOf(graph: Graph): Map<string, number> {
+export function countOperators(graph: Graph): Map<string, number> {
   const counts = new Map<string, number>()
   for (const { op } of allNodes(graph)) counts.set(op, (counts.get(op) ?? 0) + 1)
   return counts
@@ -225,24 +228,24 @@ function allNodes(graph: Graph): Node[] {
 }
 
 /** Counts the multiply-adds of a node. */
-function products(node: Node, compilation: Compilation): number {
-  const made = countOf(compilation, node.outputs[0])
-  const shapeOf = (index: number): Shape => compilation.shapes.get(node.inputs[index] ?? '') ?? []
+function countMacs(node: Node, compilation: Compilation): number {
+  const outputCount = countElements(compilation, node.outputs[0])
+  const inputShape = (index: number): Shape => compilation.shapes.get(node.inputs[index] ?? '') ?? []
   switch (node.op) {
     case 'Gemm':
-      return made * (shapeOf(0)[intOf(node, 'transA', 0) === 1 ? 0 : 1] ?? 1)
+      return outputCount * (inputShape(0)[getInt(node, 'transA', 0) === 1 ? 0 : 1] ?? 1)
     case 'MatMul':
-      return made * (shapeOf(0).at(-1) ?? 1)
+      return outputCount * (inputShape(0).at(-1) ?? 1)
     case 'Conv':
-      return made * elementCount(shapeOf(1).slice(1))
+      return outputCount * elementCount(inputShape(1).slice(1))
     case 'ConvTranspose':
-      return elementCount(shapeOf(0)) * elementCount(shapeOf(1).slice(1))
+      return elementCount(inputShape(0)) * elementCount(inputShape(1).slice(1))
     default:
       return 0
   }
 }
 
-function countOf({ shapes }: Compilation, name = ''): number {
+function countElements({ shapes }: Compilation, name = ''): number {
   const shape = shapes.get(name)
   return shape ? elementCount(shape) : 0
 }

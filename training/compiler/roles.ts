@@ -6,7 +6,7 @@
  * - state: BatchNormalization's running mean and variance
  * - constant: everything else, such as bounds, exponents, padding, masks, fill values and initial states
  */
-import { isMadeUp } from '../model/exporter-notes.ts'
+import { isGeneratedName } from '../model/exporter-notes.ts'
 import type { Node } from '../model/graph.ts'
 import type { Model } from '../model/model.ts'
 
@@ -37,14 +37,14 @@ const WEIGHTS: Readonly<Record<string, readonly number[] | 'all'>> = {
 const ARITHMETIC: ReadonlySet<string> = new Set(['Add', 'Sub', 'Mul', 'Div', 'Sum', 'Mean'])
 
 /** The properties of an initializer that determine its role. */
-interface Subject {
+interface InitializerInfo {
   shape: readonly number[]
   /** According to the exporter's metadata: a module parameter, an exporter-generated constant, or unknown. */
   origin: 'parameter' | 'exporter' | 'unknown'
 }
 
 /** Operators that forward their first input, or a function of it. Concat forwards all of its inputs. */
-const PASSING: ReadonlySet<string> = new Set(
+const PASS_THROUGH: ReadonlySet<string> = new Set(
   (
     'Abs Cast CastLike Concat Exp Expand Flatten GatherElements GatherND Identity Neg Pad Reciprocal Reshape ' +
     'ReduceL2 ReduceSum Sigmoid Slice Softmax Softplus Split Sqrt Squeeze Tanh Tile Transpose Trilu Unsqueeze'
@@ -52,19 +52,19 @@ const PASSING: ReadonlySet<string> = new Set(
 )
 
 /** Classifies the initializers of one model, using an index of each value's consumers. */
-export class Roles {
+export class RoleClassifier {
   private readonly users = new Map<string, { node: Node; index: number }[]>()
-  private readonly makers = new Map<string, Node>()
+  private readonly producers = new Map<string, Node>()
   private readonly outputs: ReadonlySet<string>
   private readonly initializers: Model['initializers']
-  private readonly notes: Model['notes']
+  private readonly notes: Model['metadata']
 
   constructor(model: Model) {
-    this.notes = model.notes
+    this.notes = model.metadata
     this.outputs = new Set(model.outputs.map(({ name }) => name))
     this.initializers = model.initializers
     for (const node of model.nodes) {
-      for (const name of node.outputs) this.makers.set(name, node)
+      for (const name of node.outputs) this.producers.set(name, node)
       for (const [index, name] of node.inputs.entries()) {
         const known = this.users.get(name)
         if (known) known.push({ node, index })
@@ -74,27 +74,27 @@ export class Roles {
   }
 
   /** @param initializer the initializer that this node input reads */
-  of(node: Node, index: number, initializer: string): Role {
+  classify(node: Node, index: number, initializer: string): Role {
     const shape = this.initializers.get(initializer)?.shape ?? []
-    const subject = { shape, origin: this.originOf(initializer) }
-    const role = this.direct(node, index, subject)
+    const subject = { shape, origin: this.getOrigin(initializer) }
+    const role = this.getDirectRole(node, index, subject)
     if (role !== 'passed on') return role
-    return this.isWeightFurtherOn(node, subject) ? 'weight' : 'constant'
+    return this.isWeightDownstream(node, subject) ? 'weight' : 'constant'
   }
 
-  private originOf(initializer: string): Subject['origin'] {
-    const { parameters, madeOf } = this.notes
+  private getOrigin(initializer: string): InitializerInfo['origin'] {
+    const { parameters, foldedFrom: madeOf } = this.notes
     if (parameters.has(initializer)) return 'parameter'
     const sources = madeOf.get(initializer) ?? []
     if (sources.some((name) => parameters.has(name) || name.includes('.'))) return 'parameter'
-    return isMadeUp(initializer) ? 'exporter' : 'unknown'
+    return isGeneratedName(initializer) ? 'exporter' : 'unknown'
   }
 
-  private direct(node: Node, index: number, subject: Subject): Role | 'passed on' {
+  private getDirectRole(node: Node, index: number, subject: InitializerInfo): Role | 'passed on' {
     if (isWeightIn(node, index, subject)) return 'weight'
     if (node.op === 'BatchNormalization') return 'state'
-    if (ARITHMETIC.has(node.op)) return this.learnsInArithmetic(node, index, subject) ? 'weight' : 'constant'
-    if (!PASSING.has(node.op) || (index > 0 && node.op !== 'Concat')) return 'constant'
+    if (ARITHMETIC.has(node.op)) return this.isArithmeticWeight(node, index, subject) ? 'weight' : 'constant'
+    if (!PASS_THROUGH.has(node.op) || (index > 0 && node.op !== 'Concat')) return 'constant'
     return subject.shape.length > 0 || subject.origin === 'parameter' ? 'passed on' : 'constant'
   }
 
@@ -103,22 +103,26 @@ export class Roles {
    * trainable if it is a module parameter or the bias of a width-1 product, which scikit-learn's converter writes with
    * rank 2.
    */
-  private learnsInArithmetic({ op, inputs }: Node, index: number, { shape, origin }: Subject): boolean {
+  private isArithmeticWeight(
+    { op, inputs }: Node,
+    index: number,
+    { shape, origin }: InitializerInfo,
+  ): boolean {
     if (origin === 'parameter' || shape.some((size) => size !== 1)) return true
     if (shape.length === 0) return false
     if (shape.length === 1 && origin === 'unknown') return true
-    const product = this.makers.get(inputs[1 - index] ?? '')
+    const product = this.producers.get(inputs[1 - index] ?? '')
     const isOfWidth1 = this.initializers.get(product?.inputs[1] ?? '')?.shape.at(-1) === 1
     return op === 'Add' && product?.op === 'MatMul' && isOfWidth1
   }
 
   /** Whether a later node uses this node's output as a weight, directly or through pass-through nodes. */
-  private isWeightFurtherOn(first: Node, subject: Subject): boolean {
+  private isWeightDownstream(first: Node, subject: InitializerInfo): boolean {
     const reached = new Set([first])
     for (const node of reached) {
       if (node.outputs.some((name) => this.outputs.has(name))) return true
       for (const user of node.outputs.flatMap((name) => this.users.get(name) ?? [])) {
-        const role = this.direct(user.node, user.index, subject)
+        const role = this.getDirectRole(user.node, user.index, subject)
         if (role === 'weight') return true
         // The set grows during iteration. Each node is visited once, however many paths lead to it.
         if (role === 'passed on') reached.add(user.node)
@@ -128,7 +132,7 @@ export class Roles {
   }
 }
 
-function isWeightIn({ op }: Node, index: number, { origin }: Subject): boolean {
+function isWeightIn({ op }: Node, index: number, { origin }: InitializerInfo): boolean {
   const weights = WEIGHTS[op]
   if (weights === 'all' || weights?.includes(index)) return true
   // A learned exponent, as in generalized mean pooling.

@@ -5,7 +5,7 @@ import { int, int64Tensor, ints } from '../model/graph.ts'
 import { readModel } from '../model/model.ts'
 import { filled, MLP, modelBytes, type ModelParts, node, weight, x } from '../testdata/models.ts'
 
-const compiled = (parts: ModelParts) =>
+const compile = (parts: ModelParts) =>
   compileTraining(readModel(modelBytes(parts)), {
     loss: { type: 'MeanSquaredError' },
     optimizer: { type: 'SGD' },
@@ -43,7 +43,7 @@ const MIXED: Record<string, ModelParts> = {
 
 describe('row independence probe', () => {
   it.each(Object.keys(MIXED))('warns about %s', async (name) => {
-    const { warnings, report } = await compiled(MIXED[name] ?? MLP)
+    const { warnings, report } = await compile(MIXED[name] ?? MLP)
     expect(warnings).toEqual([expect.stringContaining('for one row of "x" depends on the other rows')])
     expect(report.hints).toEqual(warnings)
   })
@@ -54,7 +54,7 @@ describe('row independence probe', () => {
       node('Cast', ['s'], 'i', { to: int(7) }),
       node('Gather', ['w', 'i'], 'y'),
     ]
-    const { warnings } = await compiled({ nodes, initializers: { w: weight(10, 2), nine: filled(9) } })
+    const { warnings } = await compile({ nodes, initializers: { w: weight(10, 2), nine: filled(9) } })
     expect(warnings).toEqual([])
   })
 
@@ -64,7 +64,7 @@ describe('row independence probe', () => {
       node('Add', ['x', 'n'], 's'),
       node('MatMul', ['s', 'w'], 'y'),
     ]
-    expect((await compiled({ nodes, initializers: { w: weight(3, 2) } })).warnings).toEqual([])
+    expect((await compile({ nodes, initializers: { w: weight(3, 2) } })).warnings).toEqual([])
   })
 
   it('does not warn about batch statistics that are used only in training', async () => {
@@ -88,6 +88,6 @@ describe('row independence probe', () => {
       variance: variance!,
       yes,
     }
-    expect((await compiled({ nodes, initializers })).warnings).toEqual([])
+    expect((await compile({ nodes, initializers })).warnings).toEqual([])
   })
 })

@@ -3,13 +3,13 @@
  * models mix rows. The probe replaces half of a batch and expects the other half's output to stay the same. A model
  * that fails still trains, with a warning.
  */
-import { discover, type Discovered, messageOf } from './discover.ts'
+import { discover, type Discovered, formatOrtError } from './discover.ts'
 import { emitForward } from './emit.ts'
 import { ModelError } from '../errors.ts'
-import { floatTensor, quoted, type TensorValue } from '../model/graph.ts'
+import { floatTensor, quote, type TensorValue } from '../model/graph.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import * as ort from '../runtime/onnx-runtime.ts'
-import type { Prepared } from './prepare.ts'
+import type { PreparedModel } from './prepare.ts'
 import { prune } from './prune.ts'
 import { Random } from '../runtime/random.ts'
 import { sessionOptions } from '../runtime/session-options.ts'
@@ -25,8 +25,8 @@ export interface RowProbe {
   readonly failure?: string
 }
 
-export function mixedRowsWarning({ inputs }: Prepared): string {
-  const names = inputs.map(({ name }) => quoted(name)).join(', ')
+export function mixedRowsWarning({ inputs }: PreparedModel): string {
+  const names = inputs.map(({ name }) => quote(name)).join(', ')
   return (
     `the model's output for one row of ${names} depends on the other rows, so results vary with the batch; export the ` +
     'model with the batch first, and without operators that work across it'
@@ -34,7 +34,7 @@ export function mixedRowsWarning({ inputs }: Prepared): string {
 }
 
 /** Used when the training batch size is 1, because inference requests may still have several rows. */
-export async function mixesTwoRows(prepared: Prepared): Promise<boolean> {
+export async function mixesTwoRows(prepared: PreparedModel): Promise<boolean> {
   try {
     return (await probeRows(prepared, await discover(prepared, 2))).mixesRows
   } catch (error) {
@@ -44,26 +44,26 @@ export async function mixesTwoRows(prepared: Prepared): Promise<boolean> {
 }
 
 /** Runs the forward pass at the discovered batch size. */
-export async function probeRows(prepared: Prepared, discovered: Discovered): Promise<RowProbe> {
+export async function probeRows(prepared: PreparedModel, discovered: Discovered): Promise<RowProbe> {
   const { builder, input, sampleWeight, batchSize } = emitForward(prepared, discovered, 'evaluation')
   const file = writeModel(prune(builder, [{ name: prepared.output }]), 'rows', COMPILED_OPSET)
   const session = await ort.InferenceSession.create(file, { ...sessionOptions(1), logSeverityLevel: 4 })
   const parameters = [...prepared.parameters, ...prepared.base].map(
-    ({ name, value }) => [name, tensorOf(value)] as const,
+    ({ name, value }) => [name, toTensor(value)] as const,
   )
   const ones = floatTensor(new Float32Array(batchSize).fill(1), [batchSize])
-  const given = { ...Object.fromEntries(parameters), [sampleWeight]: tensorOf(ones) }
+  const given = { ...Object.fromEntries(parameters), [sampleWeight]: toTensor(ones) }
   const outputs: Forward = async (samples) => {
-    const feeds = { ...given, [input.name]: tensorOf(floatTensor(samples, input.shape)) }
+    const feeds = { ...given, [input.name]: toTensor(floatTensor(samples, input.shape)) }
     return Array.from((await session.run(feeds))[prepared.output]?.data ?? [], Number)
   }
   try {
-    return { mixesRows: !(await areApart(outputs, input, batchSize)) }
+    return { mixesRows: !(await areRowsIndependent(outputs, input, batchSize)) }
   } catch {
     // Random samples may be out of range, as indices for example. Zeros rarely are.
     return await outputs(new Float32Array(elementCount(input.shape))).then(
       () => ({ mixesRows: false }),
-      (error: unknown) => ({ mixesRows: false, failure: messageOf(error) }),
+      (error: unknown) => ({ mixesRows: false, failure: formatOrtError(error) }),
     )
   } finally {
     await session.release()
@@ -72,25 +72,29 @@ export async function probeRows(prepared: Prepared, discovered: Discovered): Pro
 
 type Forward = (samples: Float32Array) => Promise<number[]>
 
-async function areApart(outputs: Forward, input: TrainingManifest['input'], rows: number): Promise<boolean> {
+async function areRowsIndependent(
+  outputs: Forward,
+  input: TrainingManifest['input'],
+  rows: number,
+): Promise<boolean> {
   const random = new Random(1)
-  const [samples, others] = [someSamples(input, random), someSamples(input, random)]
-  const asTheyAre = await outputs(samples)
+  const [samples, others] = [randomSamples(input, random), randomSamples(input, random)]
+  const baseline = await outputs(samples)
   if (rows === 1) return true
   const part = Math.floor(rows / 2) / rows
   return (
-    (areClose(asTheyAre, await outputs(joined(samples, others, part)), [0, part]) &&
-      areClose(asTheyAre, await outputs(joined(others, samples, part)), [part, 1])) ||
+    (areClose(baseline, await outputs(splice(samples, others, part)), [0, part]) &&
+      areClose(baseline, await outputs(splice(others, samples, part)), [part, 1])) ||
     // If the model draws random numbers, its outputs differ on every run and the probe is inconclusive.
-    !areClose(asTheyAre, await outputs(samples), [0, 1])
+    !areClose(baseline, await outputs(samples), [0, 1])
   )
 }
 
-function tensorOf({ data, shape }: TensorValue): ort.Tensor {
+function toTensor({ data, shape }: TensorValue): ort.Tensor {
   return new ort.Tensor('float32', data as Float32Array, shape)
 }
 
-function someSamples({ shape, integers = [] }: TrainingManifest['input'], random: Random): Float32Array {
+function randomSamples({ shape, integers = [] }: TrainingManifest['input'], random: Random): Float32Array {
   const samples = new Float32Array(elementCount(shape))
   const perRow = elementCount(shape.slice(1))
   random.fillNormal(samples)
@@ -108,7 +112,7 @@ function someSamples({ shape, integers = [] }: TrainingManifest['input'], random
 }
 
 /** Takes the leading fraction `part` from the first array and the rest from the second. */
-function joined(first: Float32Array, second: Float32Array, part: number): Float32Array {
+function splice(first: Float32Array, second: Float32Array, part: number): Float32Array {
   const result = second.slice()
   result.set(first.subarray(0, Math.round(part * first.length)))
   return result

@@ -14,7 +14,7 @@ function node(op: string, inputs: string[], outputs: string[]): Node {
 }
 
 /** w → Pair → (a, b, c), where c is int64. Join computes y from the `used` outputs. */
-function gradientsOf(used: string[], backward: Backward): Map<string, string> {
+function runBackward(used: string[], backward: Backward): Map<string, string> {
   const passing: Backward = (dy) => used.map((name) => () => `${dy} to ${name}`)
   const steps = [
     { node: node('Pair', ['w'], ['a', 'b', 'c']), backward },
@@ -49,14 +49,14 @@ describe('backward pass of a multi-output node', () => {
       want: ['dy to a', undefined, undefined],
     },
   ])('$name', ({ used, want }) => {
-    expect([...gradientsOf(used, recording)]).toEqual([['w', 'dw']])
+    expect([...runBackward(used, recording)]).toEqual([['w', 'dw']])
     expect(seen.at(-1)).toEqual(want)
   })
 
   it('skips the backward function if no gradient reaches the node', () => {
     const before = seen.length
-    expect([...gradientsOf(['c'], recording)]).toEqual([])
-    expect([...gradientsOf(['b'], () => [() => 'dw'])]).toEqual([])
+    expect([...runBackward(['c'], recording)]).toEqual([])
+    expect([...runBackward(['b'], () => [() => 'dw'])]).toEqual([])
     expect(seen.length).toBe(before)
   })
 })

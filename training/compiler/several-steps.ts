@@ -4,7 +4,7 @@
  * separate calls, but small models avoid paying the call overhead (about 6 µs per tensor) on every step.
  */
 import { GraphBuilder } from './builder.ts'
-import { type Graph, type Node, renamed, type ValueInfo, valuesOf } from '../model/graph.ts'
+import { type Graph, type Node, renameValues, type ValueInfo, listAllValueNames } from '../model/graph.ts'
 
 /** Classifies the inputs and outputs of a single-step graph. */
 export interface StepRoles {
@@ -18,7 +18,7 @@ export interface StepRoles {
   batchSize: number
 }
 
-export interface SeveralSteps {
+export interface MultiStepGraph {
   graph: Graph
   /** Graph input [stepsPerCall, batch], int32: the data set row indices of each batch. */
   rows: string
@@ -26,15 +26,15 @@ export interface SeveralSteps {
   steps?: string
 }
 
-export function severalSteps(step: Graph, roles: StepRoles, stepsPerCall: number): SeveralSteps {
-  const builder = new GraphBuilder(valuesOf(step))
+export function buildMultiStep(step: Graph, roles: StepRoles, stepsPerCall: number): MultiStepGraph {
+  const builder = new GraphBuilder(listAllValueNames(step))
   const rows = builder.input('rows', [stepsPerCall, roles.batchSize], 'int32')
-  const inputs = [...step.inputs.map((info) => publishedInput(info, roles, stepsPerCall)), ...builder.inputs]
+  const inputs = [...step.inputs.map((info) => toOuterInput(info, roles, stepsPerCall)), ...builder.inputs]
   const context = { builder, step, roles, rows }
-  if (stepsPerCall === 1) return { graph: { ...unrolled(context), inputs }, rows }
+  if (stepsPerCall === 1) return { graph: { ...buildWithoutLoop(context), inputs }, rows }
   const steps = builder.input('steps', [], 'int64')
   return {
-    graph: { ...looped(context, steps), inputs: [...inputs, ...builder.inputs.slice(1)] },
+    graph: { ...buildWithLoop(context, steps), inputs: [...inputs, ...builder.inputs.slice(1)] },
     rows,
     steps,
   }
@@ -47,38 +47,41 @@ interface Context {
   rows: string
 }
 
-function publishedInput(info: ValueInfo, { samples, perStep }: StepRoles, stepsPerCall: number): ValueInfo {
+function toOuterInput(info: ValueInfo, { samples, perStep }: StepRoles, stepsPerCall: number): ValueInfo {
   if (samples.includes(info.name)) return { ...info, shape: ['samples', ...info.shape.slice(1)] }
   return perStep.includes(info.name) ? { ...info, shape: [stepsPerCall, ...info.shape] } : info
 }
 
 /** One step, without a loop. */
-function unrolled(context: Context): Omit<Graph, 'inputs'> {
+function buildWithoutLoop(context: Context): Omit<Graph, 'inputs'> {
   const { builder, step, roles } = context
   const first = builder.constant({ type: 'int64', shape: [], data: BigInt64Array.of(0n) })
-  const names = cutBatch(context, first)
+  const names = gatherBatch(context, first)
   names.set(roles.loss, builder.fresh(`${roles.loss}.step`))
-  const body = renamed(step, names)
+  const body = renameValues(step, names)
   const loss = node('Reshape', [names.get(roles.loss) ?? '', builder.int64([1])], roles.loss)
   return {
-    outputs: publishedOutputs(step, roles, 1),
+    outputs: toOuterOutputs(step, roles, 1),
     initializers: new Map([...step.initializers, ...builder.initializers]),
     nodes: [...builder.nodes, ...body.nodes, loss],
     ...(body.values && { values: body.values }),
   }
 }
 
-function looped(context: Context, steps: string): Omit<Graph, 'inputs'> {
+function buildWithLoop(context: Context, steps: string): Omit<Graph, 'inputs'> {
   const { builder, step, roles } = context
   const iteration = builder.fresh('iteration')
-  const names = cutBatch(context, iteration)
+  const names = gatherBatch(context, iteration)
   for (const name of [roles.loss, ...roles.carried.flatMap((each) => [each.name, each.output])]) {
     names.set(name, builder.fresh(`${name}.step`))
   }
-  const body = renamed(step, names)
-  const [goesOn, goesOnStill] = [builder.fresh('goes_on'), builder.fresh('goes_on.next')]
+  const body = renameValues(step, names)
+  const [condition, nextCondition] = [builder.fresh('goes_on'), builder.fresh('goes_on.next')]
   const inner = (name: string): string => names.get(name) ?? name
-  const carriedIn = roles.carried.map(({ name }) => ({ ...infoOf(step.inputs, name), name: inner(name) }))
+  const carriedIn = roles.carried.map(({ name }) => ({
+    ...getValueInfo(step.inputs, name),
+    name: inner(name),
+  }))
   const outputs = [...roles.carried.map(({ output }) => output), roles.loss]
   const loop: Node = {
     ...node('Loop', [steps, '', ...roles.carried.map(({ name }) => name)], ''),
@@ -90,43 +93,43 @@ function looped(context: Context, steps: string): Omit<Graph, 'inputs'> {
         value: {
           inputs: [
             { name: iteration, type: 'int64', shape: [] },
-            { name: goesOn, type: 'bool', shape: [] },
+            { name: condition, type: 'bool', shape: [] },
             ...carriedIn,
           ],
           outputs: [
-            { name: goesOnStill, type: 'bool', shape: [] },
-            ...outputs.map((name) => ({ ...infoOf(step.outputs, name), name: inner(name) })),
+            { name: nextCondition, type: 'bool', shape: [] },
+            ...outputs.map((name) => ({ ...getValueInfo(step.outputs, name), name: inner(name) })),
           ],
           initializers: new Map([...step.initializers, ...builder.initializers]),
-          nodes: [...builder.nodes, node('Identity', [goesOn], goesOnStill), ...body.nodes],
+          nodes: [...builder.nodes, node('Identity', [condition], nextCondition), ...body.nodes],
           ...(body.values && { values: body.values }),
         },
       },
     },
   }
-  return { outputs: publishedOutputs(step, roles, 'steps'), initializers: new Map(), nodes: [loop] }
+  return { outputs: toOuterOutputs(step, roles, 'steps'), initializers: new Map(), nodes: [loop] }
 }
 
 /** Emits the Gathers that select one step's inputs. Returns a map from the original names to the gathered values. */
-function cutBatch({ builder, roles, rows }: Context, iteration: string): Map<string, string> {
-  const cut = (name: string, indices: string): [string, string] => [
+function gatherBatch({ builder, roles, rows }: Context, iteration: string): Map<string, string> {
+  const gather = (name: string, indices: string): [string, string] => [
     name,
     builder.add('Gather', [name, indices], {}, `${name}.step`),
   ]
-  const [, batchRows] = cut(rows, iteration)
+  const [, batchRows] = gather(rows, iteration)
   return new Map([
-    ...roles.perStep.map((name) => cut(name, iteration)),
-    ...roles.samples.map((name) => cut(name, batchRows)),
+    ...roles.perStep.map((name) => gather(name, iteration)),
+    ...roles.samples.map((name) => gather(name, batchRows)),
   ])
 }
 
-function publishedOutputs(step: Graph, { loss }: StepRoles, steps: number | string): Graph['outputs'] {
+function toOuterOutputs(step: Graph, { loss }: StepRoles, steps: number | string): Graph['outputs'] {
   return step.outputs.map((output) =>
     output.name === loss ? { name: loss, type: 'float32', shape: [steps] } : output,
   )
 }
 
-function infoOf(infos: Graph['outputs'], name: string): ValueInfo {
+function getValueInfo(infos: Graph['outputs'], name: string): ValueInfo {
   const found = infos.find((info) => info.name === name)
   if (found && 'type' in found) return found
   throw new Error(`unreachable: ${name} is not declared with its type`)

@@ -8,14 +8,14 @@ import type { TrainingConfiguration } from '../configuration.ts'
 import { discover, type Discovered } from './discover.ts'
 import { emitForward, type Forward } from './emit.ts'
 import { ModelError } from '../errors.ts'
-import { int, quoted } from '../model/graph.ts'
-import { imagesIn, inferShapes } from '../model/infer.ts'
-import { emitLoss, labelFor, type LossGraph } from './losses.ts'
+import { int, quote } from '../model/graph.ts'
+import { listFeatureMaps, inferShapes } from '../model/infer.ts'
+import { emitLoss, describeLabel, type LossGraph } from './losses.ts'
 import type { Label, TrainingManifest } from '../manifest.ts'
 import type { MemoryPlan } from '../memory/memory-plan.ts'
 import { emitMicroBatches } from './micro-batches.ts'
-import { type Recomputation, recomputed } from './passes/recomputation.ts'
-import type { Prepared } from './prepare.ts'
+import { type Recomputation, addRecomputation } from './passes/recomputation.ts'
+import type { PreparedModel } from './prepare.ts'
 import { emitPrivateGradients } from './private-gradients.ts'
 
 export interface Gradients {
@@ -38,7 +38,7 @@ export interface Gradients {
 }
 
 export async function emitGradients(
-  prepared: Prepared,
+  prepared: PreparedModel,
   discovered: Discovered,
   settings: TrainingConfiguration,
   plan: MemoryPlan,
@@ -50,7 +50,7 @@ export async function emitGradients(
 }
 
 function batchGradients(
-  prepared: Prepared,
+  prepared: PreparedModel,
   discovered: Discovered,
   settings: TrainingConfiguration,
 ): Gradients {
@@ -60,7 +60,7 @@ function batchGradients(
   const coefficient = builder.add('Div', [sampleWeight, builder.sumAll(sampleWeight)])
   const weighted = builder.add('Mul', [loss.perSample, coefficient])
   const total = builder.add('ReduceSum', [weighted], { keepdims: int(0) }, 'loss')
-  const names = trainableOf(prepared).map(({ name }) => name)
+  const names = listTrainable(prepared).map(({ name }) => name)
   const seed = new Map([[prepared.output, loss.gradient(coefficient)]])
   const gradients = emitBackward(forward, seed, names)
   return {
@@ -78,7 +78,7 @@ function batchGradients(
 }
 
 async function privateGradients(
-  prepared: Prepared,
+  prepared: PreparedModel,
   settings: TrainingConfiguration,
   privacy: NonNullable<TrainingConfiguration['privacy']>,
 ): Promise<Gradients> {
@@ -86,12 +86,12 @@ async function privateGradients(
   if (state) {
     throw new ModelError(
       'privacy is incompatible with BatchNormalization, which mixes the examples of a batch: freeze its running ' +
-        `statistics (such as ${quoted(state.name)}), or use another normalization`,
+        `statistics (such as ${quote(state.name)}), or use another normalization`,
     )
   }
   const forward = emitForward(prepared, await discover(prepared, 1), 'training')
   const { loss, label } = addLoss(prepared, forward, settings)
-  const example = { forward, loss, output: prepared.output, trainable: trainableOf(prepared) }
+  const example = { forward, loss, output: prepared.output, trainable: listTrainable(prepared) }
   const { batchSize } = settings
   const { input, sampleWeight } = forward
   return {
@@ -106,27 +106,30 @@ async function privateGradients(
 
 /** Returns undefined if the micro-batch graph cannot be split into the requested segments. */
 async function microBatchGradients(
-  prepared: Prepared,
+  prepared: PreparedModel,
   settings: TrainingConfiguration,
   { microBatches, segments }: MemoryPlan,
 ): Promise<Gradients | undefined> {
   const rows = settings.batchSize / microBatches
   const forward = emitForward(prepared, await discover(prepared, rows), 'training')
   const { loss, label } = addLoss(prepared, forward, settings)
-  const part = { forward, loss, output: prepared.output, trainable: trainableOf(prepared) }
+  const part = { forward, loss, output: prepared.output, trainable: listTrainable(prepared) }
   const cut: Recomputation[] = []
-  const made = await emitMicroBatches(part, microBatches, async (graph, batch, total) => {
+  const accumulated = await emitMicroBatches(part, microBatches, async (graph, batch, total) => {
     const shapes = await inferShapes(graph)
     const values = { batch, results: [total] }
-    const again = segments > 1 ? recomputed(graph, shapes, values, segments) : { graph, shapes, nodes: 0 }
-    if (again) cut.push(again)
-    return again ? { ...again.graph, values: imagesIn(again.graph, again.shapes) } : graph
+    const recomputation =
+      segments > 1 ? addRecomputation(graph, shapes, values, segments) : { graph, shapes, nodes: 0 }
+    if (recomputation) cut.push(recomputation)
+    return recomputation
+      ? { ...recomputation.graph, values: listFeatureMaps(recomputation.graph, recomputation.shapes) }
+      : graph
   })
   const [refined] = cut
   if (!refined) return undefined
   const { input, sampleWeight } = forward
   return {
-    ...made,
+    ...accumulated,
     input: { ...input, shape: [settings.batchSize, ...input.shape.slice(1)] },
     sampleWeight,
     label: { ...label, shape: [settings.batchSize, ...label.shape.slice(1)] },
@@ -136,19 +139,19 @@ async function microBatchGradients(
   }
 }
 
-function trainableOf({ parameters }: Prepared): { name: string; shape: Shape }[] {
+function listTrainable({ parameters }: PreparedModel): { name: string; shape: Shape }[] {
   return parameters
     .filter(({ trainable }) => trainable)
     .map(({ name, value }) => ({ name, shape: value.shape }))
 }
 
 export function addLoss(
-  { output, classAxis = 1 }: Prepared,
+  { output, classAxis = 1 }: PreparedModel,
   { builder }: Forward,
   { loss }: TrainingConfiguration,
 ): { loss: LossGraph; label: Label } {
   const shape = builder.shape(output)
-  const label = labelFor(loss, shape, classAxis)
+  const label = describeLabel(loss, shape, classAxis)
   const name = builder.input('label', label.shape, label.type)
   return {
     loss: emitLoss(loss, { builder, z: output, shape, y: name, classAxis }),

@@ -2,25 +2,25 @@
 // that is really used twice must stay tied.
 import { describe, expect, it } from 'vitest'
 
-import { type ExporterNotes, NO_NOTES } from '../model/exporter-notes.ts'
+import { type ExporterMetadata, EMPTY_METADATA } from '../model/exporter-notes.ts'
 import { floatTensor, int64Tensor, type Node, type TensorValue } from '../model/graph.ts'
 import { type Model, readModel } from '../model/model.ts'
-import { prepare } from './prepare.ts'
+import { prepareModel } from './prepare.ts'
 import { filled, modelBytes, node, weight, x } from '../testdata/models.ts'
 
 function model(
   nodes: Node[],
   initializers: Record<string, TensorValue>,
-  notes: Partial<ExporterNotes>,
+  notes: Partial<ExporterMetadata>,
 ): Model {
   const bytes = modelBytes({ inputs: [x('batch', 2, 3)], nodes, initializers })
   const read = readModel(bytes)
-  return { ...read, notes: { ...NO_NOTES, layers: read.notes.layers, ...notes } }
+  return { ...read, metadata: { ...EMPTY_METADATA, layers: read.metadata.layers, ...notes } }
 }
 
 /** Lists, for each parameter, the nodes that use it. */
-function usersOf(subject: Model): string[][] {
-  const { parameters, nodes } = prepare(subject)
+function listConsumers(subject: Model): string[][] {
+  const { parameters, nodes } = prepareModel(subject)
   return parameters.map(({ name }) =>
     nodes
       .filter(({ op, inputs }) => op !== 'Identity' && inputs.includes(name))
@@ -52,7 +52,7 @@ describe("tied parameters from PyTorch's older exporter", () => {
       { 'onnx::MatMul_1': weight(3, 3), 'a.bias': weight(3) },
       notes,
     )
-    expect(usersOf(subject)).toEqual([['a*'], ['b*'], ['a'], ['b']])
+    expect(listConsumers(subject)).toEqual([['a*'], ['b*'], ['a'], ['b']])
   })
 
   it('keeps a weight tied between two layers whose biases differ', () => {
@@ -66,7 +66,7 @@ describe("tied parameters from PyTorch's older exporter", () => {
       { 'onnx::MatMul_1': weight(3, 3), 'a.bias': weight(3), 'b.bias': filled(0.5, 3) },
       notes,
     )
-    expect(usersOf(subject)).toEqual([['a*', 'b*'], ['a'], ['b']])
+    expect(listConsumers(subject)).toEqual([['a*', 'b*'], ['a'], ['b']])
   })
 
   it('keeps the tie within each copy of a block whose two layers share a weight', () => {
@@ -84,7 +84,7 @@ describe("tied parameters from PyTorch's older exporter", () => {
       { 'onnx::MatMul_1': weight(3, 3), '0.a.bias': weight(3), '0.b.bias': floatTensor([3, 2, 1], [3]) },
       notes,
     )
-    expect(usersOf(subject).slice(0, 2)).toEqual([
+    expect(listConsumers(subject).slice(0, 2)).toEqual([
       ['0.a*', '0.b*'],
       ['1.a*', '1.b*'],
     ])
@@ -101,7 +101,7 @@ describe("tied parameters from PyTorch's older exporter", () => {
       { 'onnx::MatMul_1': weight(3, 3), 'a.bias': filled(0, 3) },
       notes,
     )
-    expect(usersOf(subject)).toEqual([
+    expect(listConsumers(subject)).toEqual([
       ['a*', 'a_1*'],
       ['a', 'a_1'],
     ])
@@ -116,14 +116,14 @@ describe("tied parameters from PyTorch's newer exporter", () => {
   ]
   const initializers = { val_0: weight(3, 3), 'a.bias': filled(0, 3) }
   const first = ['a.weight', 'a.bias']
-  const operands = (second: string[]): Partial<ExporterNotes> => ({
+  const operands = (second: string[]): Partial<ExporterMetadata> => ({
     parameters: new Set([...first, ...second]),
-    madeOf: new Map([['val_0', ['a.weight']]]),
+    foldedFrom: new Map([['val_0', ['a.weight']]]),
     operands: new Map(Object.entries({ 'a*': first, a: first, 'b*': second, b: second })),
   })
 
   it('unties layers that have separate parameters in the framework', () => {
-    expect(usersOf(model(nodes, initializers, operands(['b.weight', 'b.bias'])))).toEqual([
+    expect(listConsumers(model(nodes, initializers, operands(['b.weight', 'b.bias'])))).toEqual([
       ['a*'],
       ['b*'],
       ['a'],
@@ -132,7 +132,7 @@ describe("tied parameters from PyTorch's newer exporter", () => {
   })
 
   it('keeps layers tied that share parameters in the framework', () => {
-    expect(usersOf(model(nodes, initializers, operands(first)))).toEqual([
+    expect(listConsumers(model(nodes, initializers, operands(first)))).toEqual([
       ['a*', 'b*'],
       ['a', 'b'],
     ])
@@ -145,17 +145,17 @@ describe("tied parameters from PyTorch's newer exporter", () => {
       operands: new Map(Object.entries({ h: [], y: ['scale'] })),
     }
     const subject = model(formula, { scale: floatTensor([0.5], []) }, notes)
-    expect(usersOf(subject)).toEqual([['y']])
-    expect(prepare(subject).constants).toEqual(new Set(['scale']))
+    expect(listConsumers(subject)).toEqual([['y']])
+    expect(prepareModel(subject).constants).toEqual(new Set(['scale']))
   })
 
   it('unties only uniformly filled initializers if the file has no operand metadata', () => {
-    expect(usersOf(model(nodes, initializers, {}))).toEqual([['a*', 'b*'], ['a'], ['b']])
+    expect(listConsumers(model(nodes, initializers, {}))).toEqual([['a*', 'b*'], ['a'], ['b']])
   })
 
   it('unties biases of only 0 and 1, like those of a fresh TensorFlow LSTM', () => {
     const parts = { ...initializers, 'a.bias': floatTensor([0, 1, 0], [3]) }
-    expect(usersOf(model(nodes, parts, {}))).toEqual([['a*', 'b*'], ['a'], ['b']])
+    expect(listConsumers(model(nodes, parts, {}))).toEqual([['a*', 'b*'], ['a'], ['b']])
   })
 })
 
@@ -173,10 +173,10 @@ describe('a zero bias that is read through Slices', () => {
   const initializers = { bias: filled(0, 6), zero: int64Tensor([0]), three: int64Tensor([3]) }
 
   it('stays one parameter if the Slices are in one layer', () => {
-    expect(usersOf(model(nodes('a'), initializers, {}))).toEqual([['one', 'two']])
+    expect(listConsumers(model(nodes('a'), initializers, {}))).toEqual([['one', 'two']])
   })
 
   it('becomes two parameters if the Slices are in two layers', () => {
-    expect(usersOf(model(nodes('b'), initializers, {}))).toEqual([['one'], ['two']])
+    expect(listConsumers(model(nodes('b'), initializers, {}))).toEqual([['one'], ['two']])
   })
 })

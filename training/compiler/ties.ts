@@ -2,7 +2,7 @@
  * Separates parameters that share an initializer. Exporters deduplicate equal values, so layers that start as copies of
  * each other would otherwise stay tied forever. Parameters that the framework itself shares remain tied.
  */
-import { isMadeUp } from '../model/exporter-notes.ts'
+import { isGeneratedName } from '../model/exporter-notes.ts'
 import type { FrameworkNames, Use } from '../model/framework-names.ts'
 import type { Model } from '../model/model.ts'
 import type { Role } from './roles.ts'
@@ -17,10 +17,10 @@ interface Mark {
  * PyTorch's older exporter renames the matrices that it transposes and deduplicates equal ones. If the enclosing layers
  * have distinct parameters with equal values, they are copies of each other, so their matrices are distinct too.
  */
-class Copies {
+class CopyCounter {
   readonly #numbers = new Map<string, Map<string, number>>()
 
-  numberOf(mark: Mark | undefined): number {
+  getIndex(mark: Mark | undefined): number {
     if (!mark) return 0
     const numbers = this.#numbers.get(mark.initializer) ?? new Map<string, number>()
     this.#numbers.set(mark.initializer, numbers)
@@ -30,7 +30,7 @@ class Copies {
   }
 }
 
-export class Ties {
+export class TieResolver {
   readonly #model: Model
   readonly #names: FrameworkNames
   readonly #ownValues = new Set<string>()
@@ -40,34 +40,37 @@ export class Ties {
   constructor(model: Model, names: FrameworkNames, uses: Iterable<readonly [string, readonly Use[]]>) {
     this.#model = model
     this.#names = names
-    if (!model.notes.keepsNames) return
+    if (!model.metadata.keepsNames) return
     for (const [initializer, all] of uses) {
       this.#ownValues.add(initializer)
-      for (const use of all) this.#mark({ name: this.#read(use), initializer })
+      for (const use of all) this.#mark({ name: this.#getInputName(use), initializer })
     }
   }
 
   #mark(mark: Mark): void {
-    if (isMadeUp(mark.name)) return
-    for (const layer of layersAround(mark.name)) if (!this.#marks.has(layer)) this.#marks.set(layer, mark)
+    if (isGeneratedName(mark.name)) return
+    for (const layer of enclosingLayers(mark.name)) if (!this.#marks.has(layer)) this.#marks.set(layer, mark)
   }
 
   /** Keeps only the uses as a parameter, because exporters merge a learned 0.5 with a formula's 0.5. */
-  ofParameters<Each extends Use>(initializer: string, uses: readonly Each[]): readonly Each[] {
-    const known = uses.filter((use) => this.#names.ownerAt(initializer, use) !== undefined)
+  filterParameterUses<Each extends Use>(initializer: string, uses: readonly Each[]): readonly Each[] {
+    const known = uses.filter((use) => this.#names.findOwner(initializer, use) !== undefined)
     return known.length === 0 ? uses : known
   }
 
   /** Groups the uses by parameter. Returns undefined if the file does not distinguish them. */
-  apart<Each extends Use & { role: Role }>(initializer: string, uses: readonly Each[]): Each[][] | undefined {
-    const { keepsNames } = this.#model.notes
+  groupByParameter<Each extends Use & { role: Role }>(
+    initializer: string,
+    uses: readonly Each[],
+  ): Each[][] | undefined {
+    const { keepsNames } = this.#model.metadata
     const isOwn = this.#ownValues.has(initializer) || !keepsNames
-    const copies = new Copies()
+    const copies = new CopyCounter()
     const groups = new Map<string, Each[]>()
     for (const use of uses) {
-      const owner = this.#names.ownerAt(initializer, use) ?? (isOwn ? undefined : this.#read(use))
+      const owner = this.#names.findOwner(initializer, use) ?? (isOwn ? undefined : this.#getInputName(use))
       if (owner === undefined && !keepsNames) return undefined
-      const key = `${use.role} ${owner ?? copies.numberOf(this.#markAround(use))}`
+      const key = `${use.role} ${owner ?? copies.getIndex(this.#findMark(use))}`
       const group = groups.get(key)
       if (group) group.push(use)
       else groups.set(key, [use])
@@ -79,38 +82,38 @@ export class Ties {
    * Makes each use its own parameter, except for Slices within one layer: an attention layer slices a single bias into
    * query, key and value parts.
    */
-  eachApart<Each extends Use>(uses: readonly Each[]): Each[][] {
-    const takesPart = ({ node }: Use): boolean => this.#model.nodes[node]?.op === 'Slice'
-    return [...Map.groupBy(uses, (use) => (takesPart(use) && this.#layerOf(use)) || use).values()]
+  splitUses<Each extends Use>(uses: readonly Each[]): Each[][] {
+    const isSlice = ({ node }: Use): boolean => this.#model.nodes[node]?.op === 'Slice'
+    return [...Map.groupBy(uses, (use) => (isSlice(use) && this.#getLayer(use)) || use).values()]
   }
 
   /**
    * Returns the mark of the innermost enclosing layer that has one. A layer that is called again has a numeric suffix.
    */
-  #markAround(use: Use): Mark | undefined {
-    const layer = this.#layerOf(use)
+  #findMark(use: Use): Mark | undefined {
+    const layer = this.#getLayer(use)
     const known = this.#marks.has(layer) ? layer : layer.replace(/_\d+$/, '')
-    return layersAround(`${known}.`)
+    return enclosingLayers(`${known}.`)
       .map((around) => this.#marks.get(around))
       .find((mark) => mark !== undefined)
   }
 
-  #read({ node, input }: Use): string {
+  #getInputName({ node, input }: Use): string {
     return this.#model.nodes[node]?.inputs[input] ?? ''
   }
 
-  #layerOf({ node }: Use): string {
-    return this.#model.notes.layers.get(this.#model.nodes[node]?.outputs[0] ?? '') ?? ''
+  #getLayer({ node }: Use): string {
+    return this.#model.metadata.layers.get(this.#model.nodes[node]?.outputs[0] ?? '') ?? ''
   }
 }
 
 /** Limits the nesting depth searched, because names are untrusted input. */
-const DEPTH = 16
+const MAX_DEPTH = 16
 
 /** Lists the enclosing layers, innermost first: `a.b` and `a` for `a.b.weight`. */
-function layersAround(name: string): string[] {
+function enclosingLayers(name: string): string[] {
   const parts = name.split('.').slice(0, -1)
-  return Array.from({ length: Math.min(parts.length, DEPTH) }, (_, index) =>
+  return Array.from({ length: Math.min(parts.length, MAX_DEPTH) }, (_, index) =>
     parts.slice(0, parts.length - index).join('.'),
   )
 }

@@ -2,34 +2,34 @@
  * Compiles the training step for a memory plan: emits gradients, local objective, clipping and optimizer as one graph,
  * then runs the optimization passes.
  */
-import { readingBase } from '../adapters/base-readers.ts'
+import { addBaseInputs } from '../adapters/base-readers.ts'
 import type { Fusion } from './builder.ts'
 import { emitClipping } from './clipping.ts'
 import type { TrainingConfiguration } from '../configuration.ts'
 import { isFasterOnHost, stepMicroseconds, stepsPerCall } from './cost.ts'
 import type { Discovered } from './discover.ts'
-import { loweredForGpu } from '../gpu/lowering.ts'
-import { gradientOf } from './gradient.ts'
+import { lowerForGpu } from '../gpu/lowering.ts'
+import { requireGradient } from './gradient.ts'
 import type { Graph, ValueInfo } from '../model/graph.ts'
-import { hostStep } from '../runtime/host-step.ts'
-import { imagesIn, inferShapes } from '../model/infer.ts'
+import { buildHostStep } from '../runtime/host-step.ts'
+import { listFeatureMaps, inferShapes } from '../model/infer.ts'
 import { elementCount, type GpuStep, type Parameter, type TrainingManifest } from '../manifest.ts'
-import { arenaBytes } from '../memory/memory-estimate.ts'
+import { estimateArenaBytes } from '../memory/memory-estimate.ts'
 import type { MemoryPlan } from '../memory/memory-plan.ts'
 import { emitObjective } from './objectives/index.ts'
 import { emitGradientOutputs, emitOptimizer, type Update } from './optimizers/index.ts'
 import type { ModelParameter } from './parameters.ts'
-import { folded } from './passes/folding.ts'
-import { optimized } from './passes/index.ts'
-import { resultsInOrder } from './passes/order.ts'
-import { type Recomputation, recomputed } from './passes/recomputation.ts'
-import type { Prepared } from './prepare.ts'
+import { foldConstants } from './passes/folding.ts'
+import { optimizeGraph } from './passes/index.ts'
+import { orderResults } from './passes/order.ts'
+import { type Recomputation, addRecomputation } from './passes/recomputation.ts'
+import type { PreparedModel } from './prepare.ts'
 import { prune } from './prune.ts'
-import { severalSteps, type StepRoles } from './several-steps.ts'
+import { buildMultiStep, type StepRoles } from './several-steps.ts'
 import { emitGradients, type Gradients } from './step.ts'
 import { COMPILED_OPSET, writeModel } from '../model/write.ts'
 
-type Interface = Pick<
+type StepInterface = Pick<
   TrainingManifest,
   | 'update'
   | 'input'
@@ -64,70 +64,73 @@ export interface CompiledStep {
   microseconds: number
   /** Peak size of ONNX Runtime's memory arena. */
   arenaBytes: number
-  interface: Interface
+  interface: StepInterface
 }
 
 /** Returns undefined if the plan requires recomputation but the graph has no suitable cut points. */
 export async function compileStep(
-  prepared: Prepared,
+  prepared: PreparedModel,
   discovered: Discovered,
   settings: TrainingConfiguration,
   plan: MemoryPlan,
 ): Promise<CompiledStep | undefined> {
-  const compiled = async (update: Settings['update']): Promise<CompiledStep | undefined> =>
+  const compile = async (update: Settings['update']): Promise<CompiledStep | undefined> =>
     await compileStepWith(prepared, discovered, { ...settings, update }, plan)
   const { update, stepsPerCall: wanted } = settings
   const isFixed = update !== undefined || wanted !== undefined
   // With one step per call anyway, the optimizer is cheaper on the host.
   if (!isFixed && (plan.singleStep || isLargeForGraph(prepared, settings.optimizer)))
-    return await compiled('Host')
-  const inGraph = await compiled(update ?? 'Graph')
-  return isFixed || !inGraph || inGraph.interface.stepsPerCall > 1 ? inGraph : await compiled('Host')
+    return await compile('Host')
+  const inGraph = await compile(update ?? 'Graph')
+  return isFixed || !inGraph || inGraph.interface.stepsPerCall > 1 ? inGraph : await compile('Host')
 }
 
-function isLargeForGraph({ parameters }: Prepared, optimizer: TrainingConfiguration['optimizer']): boolean {
-  const learning = parameters.filter(({ trainable }) => trainable)
-  const count = sum(learning.map(({ value }) => elementCount(value.shape)))
-  return isFasterOnHost(count, hostStep(optimizer).state.length > 0)
+function isLargeForGraph(
+  { parameters }: PreparedModel,
+  optimizer: TrainingConfiguration['optimizer'],
+): boolean {
+  const weights = parameters.filter(({ trainable }) => trainable)
+  const count = sum(weights.map(({ value }) => elementCount(value.shape)))
+  return isFasterOnHost(count, buildHostStep(optimizer).state.length > 0)
 }
 
 type Settings = TrainingConfiguration & Pick<TrainingManifest, 'update'>
 
 /** Compiles the GPU step. Parameters and optimizer state stay on the GPU between calls. */
 export async function compileGpuStep(
-  prepared: Prepared,
+  prepared: PreparedModel,
   discovered: Discovered,
   settings: TrainingConfiguration,
   plan: MemoryPlan,
 ): Promise<{ bytes: Uint8Array; step: GpuStep }> {
-  const one = await oneStep(prepared, discovered, { ...settings, update: 'Graph' }, plan)
+  const one = await buildSingleStep(prepared, discovered, { ...settings, update: 'Graph' }, plan)
   if (!one) throw new Error('unreachable: the same plan compiled for the CPU')
   const { graph, shapes } = one.refined
   const { parameters, ...described } = one.described
-  const lowered = readingBase(loweredForGpu(graph, shapes), prepared.base)
+  const lowered = addBaseInputs(lowerForGpu(graph, shapes), prepared.base)
   return {
     bytes: writeModel(lowered, 'gpu-step', COMPILED_OPSET),
     step: { ...described, outputs: parameters.map(({ output }) => output) },
   }
 }
 
-interface OneStep {
-  refined: Refined
+interface SingleStep {
+  refined: OptimizedStep
   fusions: CompiledStep['fusions']
-  described: Omit<GpuStep, 'outputs'> & Pick<Interface, 'parameters'>
+  described: Omit<GpuStep, 'outputs'> & Pick<StepInterface, 'parameters'>
 }
 
-async function oneStep(
-  prepared: Prepared,
+async function buildSingleStep(
+  prepared: PreparedModel,
   discovered: Discovered,
   settings: Settings,
   plan: MemoryPlan,
-): Promise<OneStep | undefined> {
+): Promise<SingleStep | undefined> {
   const step = await emitGradients(prepared, discovered, settings, plan)
   if (!step) return undefined
   const update = addUpdate(prepared, step, settings)
   const parameters = describeParameters(prepared.parameters, step, update)
-  const refined = await refinedGraph(step, [...parameters, ...update.state], plan)
+  const refined = await optimizeStep(step, [...parameters, ...update.state], plan)
   if (!refined) return undefined
   const { input, label, sampleWeight, uniforms, normals, loss } = step
   const { corrections, learningRate, state, constants } = update
@@ -148,12 +151,12 @@ async function oneStep(
 }
 
 async function compileStepWith(
-  prepared: Prepared,
+  prepared: PreparedModel,
   discovered: Discovered,
   settings: Settings,
   plan: MemoryPlan,
 ): Promise<CompiledStep | undefined> {
-  const one = await oneStep(prepared, discovered, settings, plan)
+  const one = await buildSingleStep(prepared, discovered, settings, plan)
   if (!one) return undefined
   const { refined, fusions, described } = one
   const { input, label, sampleWeight, learningRate, corrections, uniforms, normals } = described
@@ -169,8 +172,8 @@ async function compileStepWith(
     loss: described.training.loss,
     batchSize: settings.batchSize,
   }
-  const count = stepsPerCallOf(refined, roles, { settings, plan })
-  const { graph, rows, steps } = severalSteps(readingBase(refined.graph, prepared.base), roles, count)
+  const count = chooseStepsPerCall(refined, roles, { settings, plan })
+  const { graph, rows, steps } = buildMultiStep(addBaseInputs(refined.graph, prepared.base), roles, count)
   return {
     graph,
     bytes: writeModel(graph, 'training-step', COMPILED_OPSET),
@@ -180,7 +183,7 @@ async function compileStepWith(
     repeatedNodes: refined.repeated,
     fusions,
     microseconds: stepMicroseconds(refined.graph, refined.shapes),
-    arenaBytes: await arenaBytes(graph, settings.batchSize),
+    arenaBytes: await estimateArenaBytes(graph, settings.batchSize),
     interface: {
       stepsPerCall: count,
       rows,
@@ -191,33 +194,33 @@ async function compileStepWith(
   }
 }
 
-interface Refined extends Recomputation {
+interface OptimizedStep extends Recomputation {
   folded: number
   repeated: number
 }
 
 /** Returns the single-step graph after all passes, annotated with the shapes of its image tensors. */
-async function refinedGraph(
+async function optimizeStep(
   step: Gradients,
   carried: readonly { output: string; shape: readonly number[] }[],
   { segments, microBatches }: MemoryPlan,
-): Promise<Refined | undefined> {
+): Promise<OptimizedStep | undefined> {
   const { builder, input, label, sampleWeight, uniforms, loss, newState } = step
   const outputs = [floatOutput(loss, []), ...carried.map(({ output, shape }) => floatOutput(output, shape))]
   const whole = prune(builder, outputs)
-  const emitted = optimized(whole)
-  const graph = await folded(emitted)
+  const emitted = optimizeGraph(whole)
+  const graph = await foldConstants(emitted)
   const shapes = await inferShapes(graph)
   const batch = [input, label, { name: sampleWeight }, ...uniforms].map(({ name }) => name)
   const refined =
     segments > 1 && microBatches === 1
-      ? recomputed(graph, shapes, { batch, results: [loss, ...newState.values()] }, segments)
+      ? addRecomputation(graph, shapes, { batch, results: [loss, ...newState.values()] }, segments)
       : { graph, shapes, nodes: step.recomputedNodes }
   if (!refined) return undefined
-  const ordered = resultsInOrder(refined.graph)
+  const ordered = orderResults(refined.graph)
   return {
     ...refined,
-    graph: { ...ordered, values: imagesIn(ordered, refined.shapes) },
+    graph: { ...ordered, values: listFeatureMaps(ordered, refined.shapes) },
     folded: emitted.nodes.length - graph.nodes.length,
     repeated: whole.nodes.length - emitted.nodes.length,
   }
@@ -226,7 +229,7 @@ async function refinedGraph(
 /**
  * Uses the configured value, or else the cost estimate. DP-SGD steps default to 1, because they already contain a Loop.
  */
-function stepsPerCallOf(
+function chooseStepsPerCall(
   { graph, shapes }: Recomputation,
   { perStep }: StepRoles,
   { settings, plan }: { settings: Settings; plan: MemoryPlan },
@@ -238,14 +241,14 @@ function stepsPerCallOf(
 }
 
 function addUpdate(
-  { parameters }: Prepared,
+  { parameters }: PreparedModel,
   { builder, gradients }: Gradients,
   settings: Settings,
-): Partial<Pick<Update, 'learningRate'>> & Omit<Update, 'learningRate'> & Pick<Interface, 'constants'> {
-  const learning = parameters
+): Partial<Pick<Update, 'learningRate'>> & Omit<Update, 'learningRate'> & Pick<StepInterface, 'constants'> {
+  const weights = parameters
     .filter(({ trainable }) => trainable)
-    .map(({ name, value }) => ({ name, shape: value.shape, gradient: gradientOf(gradients, name) }))
-  const objective = emitObjective(builder, settings.objective, learning)
+    .map(({ name, value }) => ({ name, shape: value.shape, gradient: requireGradient(gradients, name) }))
+  const objective = emitObjective(builder, settings.objective, weights)
   const clipped = emitClipping(builder, settings.gradientClipping, objective.trainable)
   const { constants } = objective
   return settings.update === 'Host'

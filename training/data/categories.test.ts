@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { compileTraining } from '../compiler/compile.ts'
-import { describedModel } from './described-model.ts'
+import { applyDataSettings } from './described-model.ts'
 import { floatTensor, int } from '../model/graph.ts'
 import * as ort from '../runtime/onnx-runtime.ts'
 import { readModel } from '../model/model.ts'
@@ -26,8 +26,8 @@ async function run(model: Uint8Array, rows: readonly (readonly number[])[]): Pro
   return [...(y?.data as Float32Array)]
 }
 
-const described = (model: Uint8Array, columns: readonly object[]) =>
-  describedModel(model, JSON.stringify({ columns }))
+const applyColumns = (model: Uint8Array, columns: readonly object[]) =>
+  applyDataSettings(model, JSON.stringify({ columns }))
 
 describe('categorical columns', () => {
   it('one-hot encodes the category index inside the model', async () => {
@@ -35,16 +35,16 @@ describe('categorical columns', () => {
       [25, 0, 2],
       [20, 3, 3],
     ]
-    expect(await run(described(positions(6), COLUMNS), rows)).toEqual([200011, 310000])
+    expect(await run(applyColumns(positions(6), COLUMNS), rows)).toEqual([200011, 310000])
   })
 
   it('encodes a missing value as all zeros', async () => {
     const columns = [{ ...wind, optional: true }, { name: 'rain' }]
-    expect(await run(described(positions(5), columns), [[NaN, 2]])).toEqual([20000])
+    expect(await run(applyColumns(positions(5), columns), [[NaN, 2]])).toEqual([20000])
   })
 
   it('passes the index through if the model has one input for the column', async () => {
-    expect(await run(described(positions(3), COLUMNS), [[25, 3, 2]])).toEqual([231])
+    expect(await run(applyColumns(positions(3), COLUMNS), [[25, 3, 2]])).toEqual([231])
   })
 
   it('trains only the original weights, on rows with one value per column', async () => {
@@ -58,7 +58,7 @@ describe('categorical columns', () => {
       inputs: [x('batch', 6)],
     })
     const settings = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 4 } as const
-    const { manifest } = await compileTraining(readModel(described(model, COLUMNS)), settings)
+    const { manifest } = await compileTraining(readModel(applyColumns(model, COLUMNS)), settings)
     expect(manifest.parameters.map(({ name, shape }) => [name, ...shape])).toEqual([
       ['w1', 6, 4],
       ['b1', 4],
@@ -78,7 +78,7 @@ describe('categorical columns', () => {
       inputs: [x('batch', 3)],
     })
     const settings = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 4 } as const
-    const { manifest } = await compileTraining(readModel(described(model, COLUMNS)), settings)
+    const { manifest } = await compileTraining(readModel(applyColumns(model, COLUMNS)), settings)
     expect(manifest.parameters.map(({ name }) => name)).toEqual(['table'])
   })
 
@@ -101,7 +101,7 @@ describe('categorical columns', () => {
       columns: [{ ...wind, optional: true }],
       says: 'column "wind": missing NoCategory needs an input for each category',
     },
-  ])('rejects a model with $what', ({ model, columns, says }) => {
-    expect(() => described(model, columns)).toThrow(says)
+  ])('rejects a model with $what', ({ model, columns, says: message }) => {
+    expect(() => applyColumns(model, columns)).toThrow(message)
   })
 })

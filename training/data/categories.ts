@@ -7,70 +7,74 @@ import { ModelProtoSchema, TensorProto_DataType as DataType } from 'onnx-buf'
 
 import type { DescribedColumn } from './data-description.ts'
 import { ModelError } from '../errors.ts'
-import { int, int64Tensor, type Node, quoted, type ValueInfo } from '../model/graph.ts'
-import { constant, inputOf, operator, putBehind } from './input-front.ts'
+import { int, int64Tensor, type Node, quote, type ValueInfo } from '../model/graph.ts'
+import { constant, findInput, operator, insertPreprocessing } from './input-front.ts'
 import { decodeModel, readModel } from '../model/model.ts'
 
 /** Returns the bytes unchanged if the model already takes an index, for example for an embedding. */
 export function withCategories(bytes: Uint8Array, columns: readonly DescribedColumn[]): Uint8Array {
-  const listed = columns.filter(({ categories }) => categories)
-  if (listed.length === 0) return bytes
-  checkTexts(listed)
+  const categorical = columns.filter(({ categories }) => categories)
+  if (categorical.length === 0) return bytes
+  assertUniqueCategories(categorical)
   const { inputs } = readModel(bytes)
-  const width = inputs.map(widthOf).reduce((sum, size) => sum + size, 0)
-  if (width === columns.length) return withIndices(bytes, listed)
+  const width = inputs.map(getSampleWidth).reduce((sum, size) => sum + size, 0)
+  if (width === columns.length) return withIndices(bytes, categorical)
   if (inputs.length > 1)
     throw new ModelError(
       `the model has ${inputs.length} inputs; categorical columns need either a single input tensor or one index value per column`,
     )
-  const places = columns.flatMap(placesOf)
-  if (width !== places.length || inputs[0]?.shape.at(-1) !== width) throw otherWidth(columns, width)
-  return spread(bytes, places, columns.length)
+  const elements = columns.flatMap(toEncodedElements)
+  if (width !== elements.length || inputs[0]?.shape.at(-1) !== width) throw widthMismatchError(columns, width)
+  return addOneHotEncoding(bytes, elements, columns.length)
 }
 
 /** @param columns the new width of the input */
-function spread(bytes: Uint8Array, places: readonly Place[], columns: number): Uint8Array {
+function addOneHotEncoding(
+  bytes: Uint8Array,
+  elements: readonly EncodedElement[],
+  columns: number,
+): Uint8Array {
   const model = decodeModel(bytes)
   const { graph } = model
-  const input = graph && inputOf(graph)
+  const input = graph && findInput(graph)
   const type = input?.type?.value
   const size = type?.case === 'tensorType' ? type.value.shape?.dim.at(-1) : undefined
   if (!graph || !input || !size) throw new ModelError('the model has no input to one-hot encode')
   size.value = { case: 'dimValue', value: BigInt(columns) }
-  putBehind(input.name, graph, `${input.name}.spread`, spreading(input.name, places))
+  insertPreprocessing(input.name, graph, `${input.name}.spread`, buildOneHotNodes(input.name, elements))
   return toBinary(ModelProtoSchema, model)
 }
 
-function checkTexts(listed: readonly DescribedColumn[]): void {
-  for (const { name, categories = [] } of listed) {
-    const twice = categories.find((category, index) => categories.indexOf(category) !== index)
-    if (twice !== undefined)
-      throw new ModelError(`column ${quoted(name)} has the category ${quoted(twice)} twice`)
+function assertUniqueCategories(categorical: readonly DescribedColumn[]): void {
+  for (const { name, categories = [] } of categorical) {
+    const duplicate = categories.find((category, index) => categories.indexOf(category) !== index)
+    if (duplicate !== undefined)
+      throw new ModelError(`column ${quote(name)} has the category ${quote(duplicate)} twice`)
   }
 }
 
 /** Source of one element of the one-hot encoded input. */
-interface Place {
+interface EncodedElement {
   readonly column: number
   /** If set, the element is 1 when the column equals this index. Otherwise it is the column's value. */
   readonly category?: number
 }
 
-function placesOf({ categories }: DescribedColumn, column: number): Place[] {
+function toEncodedElements({ categories }: DescribedColumn, column: number): EncodedElement[] {
   return categories ? categories.map((_, category) => ({ column, category })) : [{ column }]
 }
 
 /** Builds the one-hot nodes. A missing value is NaN, which matches no index and so encodes as all zeros. */
-function spreading(from: string, places: readonly Place[]): Node[] {
+function buildOneHotNodes(from: string, elements: readonly EncodedElement[]): Node[] {
   const named = (what: string): string => `${from}.${what}`
-  const integers = (what: string, valueOf: (place: Place) => number): Node =>
-    constant(named(what), int64Tensor(places.map(valueOf)))
-  const flags = Uint8Array.from(places, ({ category }) => Number(category !== undefined))
+  const integers = (what: string, valueOf: (place: EncodedElement) => number): Node =>
+    constant(named(what), int64Tensor(elements.map(valueOf)))
+  const flags = Uint8Array.from(elements, ({ category }) => Number(category !== undefined))
   return [
     integers('columns', ({ column }) => column),
     // Stored as integers, because float constants could be mistaken for weights.
     integers('categories', ({ category = -1 }) => category),
-    constant(named('iscategory'), { type: 'bool', shape: [places.length], data: flags }),
+    constant(named('iscategory'), { type: 'bool', shape: [elements.length], data: flags }),
     operator('Gather', [from, named('columns')], named('values'), { axis: int(-1) }),
     operator('Cast', [named('categories')], named('indices'), { to: int(DataType.FLOAT) }),
     operator('Equal', [named('values'), named('indices')], named('ishere')),
@@ -80,22 +84,22 @@ function spreading(from: string, places: readonly Place[]): Node[] {
 }
 
 /** Returns the number of values per sample in an input, or NaN if its shape is dynamic. */
-function widthOf({ shape }: ValueInfo): number {
+function getSampleWidth({ shape }: ValueInfo): number {
   const sizes = shape.slice(1).map((size) => (typeof size === 'number' ? size : NaN))
   return sizes.reduce((product, size) => product * size, 1)
 }
 
 /** Rejects optional categorical columns, because an index cannot represent a missing value. */
-function withIndices(bytes: Uint8Array, listed: readonly DescribedColumn[]): Uint8Array {
-  const column = listed.find(({ optional }) => optional)
+function withIndices(bytes: Uint8Array, categorical: readonly DescribedColumn[]): Uint8Array {
+  const column = categorical.find(({ optional }) => optional)
   if (!column) return bytes
   throw new ModelError(
-    `column ${quoted(column.name)}: missing NoCategory needs an input for each category, and the model takes an index: ` +
+    `column ${quote(column.name)}: missing NoCategory needs an input for each category, and the model takes an index: ` +
       'give missing values a category of their own',
   )
 }
 
-function otherWidth(columns: readonly DescribedColumn[], width: number): ModelError {
+function widthMismatchError(columns: readonly DescribedColumn[], width: number): ModelError {
   const categories = columns.flatMap((column) => column.categories ?? []).length
   const numbers = columns.filter((column) => !column.categories).length
   const takes = Number.isNaN(width) ? 'a variable number' : width

@@ -3,7 +3,7 @@ import { ModelProtoSchema } from 'onnx-buf'
 import { describe, expect, it } from 'vitest'
 import { compileTraining } from '../compiler/compile.ts'
 import { descriptionIn, withDescription } from './data-description.ts'
-import { describedModel } from './described-model.ts'
+import { applyDataSettings } from './described-model.ts'
 import { decodeModel, readModel } from '../model/model.ts'
 import { publishModel } from '../model/publish.ts'
 import { MLP, modelBytes } from '../testdata/models.ts'
@@ -32,7 +32,7 @@ describe('data description', () => {
   })
 
   it('is preserved when trained parameters are published', async () => {
-    const model = describedModel(plain, JSON.stringify({ ...data, columns: data.columns.map(withWidth) }))
+    const model = applyDataSettings(plain, JSON.stringify({ ...data, columns: data.columns.map(withWidth) }))
     const settings = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 4 } as const
     const { manifest, initialParameters } = await compileTraining(readModel(model), settings)
     expect(descriptionIn(await publishModel(model, manifest, initialParameters))).toEqual(data)
@@ -40,11 +40,11 @@ describe('data description', () => {
 
   it("applies a column's scale to every row of a window", () => {
     const window = { rows: 3, order: 'RowsFirst' } as const
-    const model = describedModel(plain, JSON.stringify({ columns: [{ name: 'speed', width: 2 }], window }))
+    const model = applyDataSettings(plain, JSON.stringify({ columns: [{ name: 'speed', width: 2 }], window }))
     expect(descriptionIn(model)).toEqual({ columns: [{ name: 'speed' }], window })
     const rows = ['speed[-2]', 'speed[-1]', 'speed[0]'].map((name) => ({ name, width: 2 }))
     expect(decodeModel(model).graph).toEqual(
-      decodeModel(describedModel(plain, JSON.stringify({ columns: rows }))).graph,
+      decodeModel(applyDataSettings(plain, JSON.stringify({ columns: rows }))).graph,
     )
   })
 

@@ -36,23 +36,23 @@ export type DescribedColumn = NonNullable<DataDescription['columns']>[number]
 const KEY = 'tributary.data'
 /** Writers omit `formatVersion` while it is 1, so that no digest changes. */
 const FORMAT_VERSION = 1
-const Marked = z.object({ formatVersion: z.number() })
+const Versioned = z.object({ formatVersion: z.number() })
 const METADATA = ModelProtoSchema.field.metadataProps.number
 
 /** Returns a copy of the model with its description replaced. */
 export function withDescription(model: Uint8Array, description: DataDescription): Uint8Array {
-  const { metadata, others } = partsOf(model)
+  const { metadata, others } = splitMetadata(model)
   const value = JSON.stringify(DataDescription.parse(description))
   const entry = create(StringStringEntryProtoSchema, { key: KEY, value })
-  const metadataProps = [...entriesIn(metadata).filter(({ key }) => key !== KEY), entry]
+  const metadataProps = [...decodeMetadata(metadata).filter(({ key }) => key !== KEY), entry]
   return Buffer.concat([...others, toBinary(ModelProtoSchema, create(ModelProtoSchema, { metadataProps }))])
 }
 
 /** Returns undefined if the description is missing or malformed. Throws a ModelError if a newer release wrote it. */
 export function descriptionIn(model: Uint8Array): DataDescription | undefined {
-  const entry = entriesIn(partsOf(model).metadata).find(({ key }) => key === KEY)
+  const entry = decodeMetadata(splitMetadata(model).metadata).find(({ key }) => key === KEY)
   const stored = entry && parseJson(entry.value)
-  const version = Marked.safeParse(stored).data?.formatVersion ?? FORMAT_VERSION
+  const version = Versioned.safeParse(stored).data?.formatVersion ?? FORMAT_VERSION
   if (version > FORMAT_VERSION) {
     throw new ModelError(
       `the model's metadata ${KEY}: format version ${version} was written by a newer release of Tributary; ` +
@@ -70,11 +70,11 @@ function parseJson(text: string): unknown {
   }
 }
 
-const entriesIn = (metadata: readonly Uint8Array[]) =>
+const decodeMetadata = (metadata: readonly Uint8Array[]) =>
   fromBinary(ModelProtoSchema, Buffer.concat(metadata)).metadataProps
 
 /** Splits the top-level protobuf fields into metadata and the rest without decoding them, as weights may be large. */
-function partsOf(model: Uint8Array): { metadata: Uint8Array[]; others: Uint8Array[] } {
+function splitMetadata(model: Uint8Array): { metadata: Uint8Array[]; others: Uint8Array[] } {
   const parts = { metadata: [] as Uint8Array[], others: [] as Uint8Array[] }
   const reader = new BinaryReader(model)
   while (reader.pos < reader.len) {

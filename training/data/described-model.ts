@@ -3,27 +3,27 @@
  * metadata that the model server reads.
  */
 import { withCategories } from './categories.ts'
-import { type WindowShape, valuesOf } from './windows.ts'
+import { type WindowShape, listWindowValues } from './windows.ts'
 import { type DataDescription, type DescribedColumn, withDescription } from './data-description.ts'
-import { Endings } from '../model/ending.ts'
-import { type ColumnStatistics, type Learnt, withStatistics } from './learnt-scales.ts'
+import { ActivationMatcher } from '../model/ending.ts'
+import { type ColumnStatistics, type LearnedFields, withStatistics } from './learnt-scales.ts'
 import { readModel } from '../model/model.ts'
-import { type Scale, withOtherScales, withScaledInput } from './scaled-input.ts'
+import { type Scale, replaceScales, withScaledInput } from './scaled-input.ts'
 
 /** The data settings that the operator writes into a model's plan as JSON. */
 export interface PlannedData extends DataDescription {
-  readonly columns?: (DescribedColumn & Partial<Scale> & { readonly learnt?: Learnt })[]
+  readonly columns?: (DescribedColumn & Partial<Scale> & { readonly learnt?: LearnedFields })[]
 }
 
 /** @param data a PlannedData as JSON */
-export function describedModel(model: Uint8Array, data: string): Uint8Array {
+export function applyDataSettings(model: Uint8Array, data: string): Uint8Array {
   const planned = JSON.parse(data) as PlannedData
   const { columns = [], window } = planned
   const isScaled = columns.some(
     ({ width, substitute, learnt }) => (width ?? substitute ?? learnt) !== undefined,
   )
-  const spread = withCategories(model, columns)
-  return withDescription(isScaled ? withScaledInput(spread, scalesOf(columns, window)) : spread, {
+  const encoded = withCategories(model, columns)
+  return withDescription(isScaled ? withScaledInput(encoded, expandScales(columns, window)) : encoded, {
     ...planned,
     ...(planned.classes?.length === 2 && endsInProbability(model) && { threshold: 0.5 }),
   })
@@ -33,7 +33,7 @@ export function describedModel(model: Uint8Array, data: string): Uint8Array {
  * @param model a result of `applyDataSettings`
  * @param statistics one entry per column
  */
-export function withLearntScales(
+export function withLearnedScales(
   model: Uint8Array,
   data: string,
   statistics: readonly ColumnStatistics[],
@@ -43,17 +43,17 @@ export function withLearntScales(
     const found = statistics[index]
     return found ? withStatistics(column, found) : column
   })
-  return withOtherScales(model, scalesOf(learnt, window))
+  return replaceScales(model, expandScales(learnt, window))
 }
 
 /** Returns one scale per value of a sample. */
-function scalesOf(columns: readonly Partial<Scale>[], window: WindowShape | undefined): Scale[] {
+function expandScales(columns: readonly Partial<Scale>[], window: WindowShape | undefined): Scale[] {
   const scales = columns.map((column) => ({ center: 0, width: 1, ...column }))
-  return window ? valuesOf(scales, window).map(({ column }) => column) : scales
+  return window ? listWindowValues(scales, window).map(({ column }) => column) : scales
 }
 
 function endsInProbability(model: Uint8Array): boolean {
   const { nodes, initializers, outputs } = readModel(model)
-  const ending = new Endings(nodes, initializers).of(outputs[0]?.name ?? '')
+  const ending = new ActivationMatcher(nodes, initializers).findFinalActivation(outputs[0]?.name ?? '')
   return outputs.length === 1 && ending?.kind === 'Sigmoid' && ending.form === 'probabilities'
 }

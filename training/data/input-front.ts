@@ -4,22 +4,27 @@ import type { GraphProto } from 'onnx-buf'
 import { ModelError } from '../errors.ts'
 import type { Node, TensorValue } from '../model/graph.ts'
 import { writeNode } from '../model/graph-proto.ts'
-import { valuesReadBy } from '../model/graph-values.ts'
+import { listNodeReads } from '../model/graph-values.ts'
 
 /** Returns the first real input. Old files also list initializers as inputs. */
-export function inputOf({ input, initializer }: GraphProto): GraphProto['input'][number] | undefined {
+export function findInput({ input, initializer }: GraphProto): GraphProto['input'][number] | undefined {
   const initialized = new Set(initializer.map(({ name }) => name))
   return input.find(({ name }) => !initialized.has(name))
 }
 
 /** Prepends `nodes`, which compute `replacement` from `input`, and redirects all other consumers to it. */
-export function putBehind(input: string, graph: GraphProto, made: string, nodes: readonly Node[]): void {
+export function insertPreprocessing(
+  input: string,
+  graph: GraphProto,
+  replacement: string,
+  nodes: readonly Node[],
+): void {
   for (const node of graph.node) {
-    if (node.attribute.some(({ g }) => g) && valuesReadBy(node).includes(input))
+    if (node.attribute.some(({ g }) => g) && listNodeReads(node).includes(input))
       throw new ModelError(
         `cannot preprocess the input: node ${JSON.stringify(node.name)} reads it in a subgraph`,
       )
-    node.input = node.input.map((name) => (name === input ? made : name))
+    node.input = node.input.map((name) => (name === input ? replacement : name))
   }
   graph.node.unshift(...nodes.map(writeNode))
 }

@@ -10,7 +10,7 @@ export interface ColumnStatistics {
 }
 
 /** Marks which of a column's settings are placeholders until the survey completes. */
-export interface Learnt {
+export interface LearnedFields {
   /** Set center and width to the mean and standard deviation. */
   readonly scale?: boolean
   /** Impute missing values with the mean. */
@@ -21,19 +21,19 @@ interface Scaled {
   readonly center?: number
   readonly width?: number
   readonly substitute?: number
-  readonly learnt?: Learnt
+  readonly learnt?: LearnedFields
 }
 
 /**
  * Returns `data` if it still has placeholders that need a survey.
  * @param data JSON from a model's plan, or '' if there is none
  */
-export function unlearntIn(data: string): string | undefined {
-  return learntColumns(data).length > 0 ? data : undefined
+export function getDataNeedingSurvey(data: string): string | undefined {
+  return listSurveyedColumns(data).length > 0 ? data : undefined
 }
 
 /** Returns the columns that need a survey, with their indices. */
-export function learntColumns(data: string): { readonly name: string; readonly place: number }[] {
+export function listSurveyedColumns(data: string): { readonly name: string; readonly place: number }[] {
   if (data === '') return []
   const { columns = [] } = JSON.parse(data) as { columns?: readonly (Scaled & { name: string })[] }
   return columns.flatMap(({ name, learnt }, place) => (learnt ? [{ name, place }] : []))

@@ -73,7 +73,7 @@ describe('withScaledInput', () => {
       says: 'the model takes',
     },
     { what: 'an input that is already scaled', model: scaled, scales: SCALES, says: 'is already scaled' },
-  ])('rejects a model with $what', ({ model, scales, says }) => {
-    expect(() => withScaledInput(model, scales)).toThrow(says)
+  ])('rejects a model with $what', ({ model, scales, says: message }) => {
+    expect(() => withScaledInput(model, scales)).toThrow(message)
   })
 })

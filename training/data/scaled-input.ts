@@ -9,8 +9,8 @@ import { ModelProtoSchema } from 'onnx-buf'
 import { ModelError } from '../errors.ts'
 import { floatTensor, type Node, type ValueInfo } from '../model/graph.ts'
 import { writeNode } from '../model/graph-proto.ts'
-import { valuesIn } from '../model/graph-values.ts'
-import { constant, inputOf, operator, putBehind } from './input-front.ts'
+import { listDefinedValues } from '../model/graph-values.ts'
+import { constant, findInput, operator, insertPreprocessing } from './input-front.ts'
 import { decodeModel, readModel } from '../model/model.ts'
 import { elementCount } from '../manifest.ts'
 import { CENTERS, isScale, SUBSTITUTES, WIDTHS } from './scale-names.ts'
@@ -25,22 +25,24 @@ export interface Scale {
 
 /** Throws a ModelError if the number of scales differs from the model's input size. */
 export function withScaledInput(bytes: Uint8Array, scales: readonly Scale[]): Uint8Array {
-  const shape = shapeOf(readModel(bytes).inputs, scales.length)
+  const shape = getScaleShape(readModel(bytes).inputs, scales.length)
   const model = decodeModel(bytes)
   const { graph } = model
-  const name = graph && inputOf(graph)?.name
+  const name = graph && findInput(graph)?.name
   if (!graph || name === undefined) throw new ModelError('the model has no input to scale')
-  if (valuesIn(graph).some(isScale))
+  if (listDefinedValues(graph).some(isScale))
     throw new ModelError("the model's input is already scaled; do not declare another scale")
   const scaled = `${name}.scaled`
-  putBehind(name, graph, scaled, scaling(name, scaled, scales, shape))
+  insertPreprocessing(name, graph, scaled, buildScalingNodes(name, scaled, scales, shape))
   return toBinary(ModelProtoSchema, model)
 }
 
 /** Replaces the scales in a model produced by `withScaledInput`. */
-export function withOtherScales(bytes: Uint8Array, scales: readonly Scale[]): Uint8Array {
+export function replaceScales(bytes: Uint8Array, scales: readonly Scale[]): Uint8Array {
   const model = decodeModel(bytes)
-  const nodes = scaling('', '', scales, shapeOf(readModel(bytes).inputs, scales.length)).map(writeNode)
+  const nodes = buildScalingNodes('', '', scales, getScaleShape(readModel(bytes).inputs, scales.length)).map(
+    writeNode,
+  )
   for (const node of model.graph?.node ?? []) {
     const other = nodes.find(({ output }) => output[0] === node.output[0])
     if (node.opType === 'Constant' && other) node.attribute = other.attribute
@@ -48,7 +50,12 @@ export function withOtherScales(bytes: Uint8Array, scales: readonly Scale[]): Ui
   return toBinary(ModelProtoSchema, model)
 }
 
-function scaling(from: string, to: string, scales: readonly Scale[], shape: readonly number[]): Node[] {
+function buildScalingNodes(
+  from: string,
+  to: string,
+  scales: readonly Scale[],
+  shape: readonly number[],
+): Node[] {
   const numbers = (name: string, valueOf: (scale: Scale) => number): Node =>
     constant(name, floatTensor(scales.map(valueOf), shape))
   const hasSubstitutes = scales.some(({ substitute }) => substitute !== undefined)
@@ -69,15 +76,15 @@ function scaling(from: string, to: string, scales: readonly Scale[], shape: read
 }
 
 /** Validates the input against the number of scales and returns its shape with batch size 1. */
-function shapeOf(inputs: readonly ValueInfo[], count: number): number[] {
+function getScaleShape(inputs: readonly ValueInfo[], count: number): number[] {
   const [input] = inputs
   if (!input || inputs.length > 1)
     throw new ModelError(`the model has ${inputs.length} inputs; scaled columns require exactly one`)
   if (input.type !== 'float32')
     throw new ModelError(`cannot scale columns: the input has type ${input.type}, expected float32`)
   const sample = input.shape.slice(1).map(Number)
-  const wanted = elementCount(sample)
-  if (wanted === count) return [1, ...sample]
-  const takes = Number.isNaN(wanted) ? 'a variable number of values' : `${wanted} values`
+  const expected = elementCount(sample)
+  if (expected === count) return [1, ...sample]
+  const takes = Number.isNaN(expected) ? 'a variable number of values' : `${expected} values`
   throw new ModelError(`spec.inputs names ${count} columns; the model takes ${takes} per sample`)
 }

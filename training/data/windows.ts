@@ -7,21 +7,24 @@ export interface WindowShape {
 }
 
 /** Maps an index within a sample to its column. Without a window, a sample is a single row. */
-export function columnOfValue(place: number, columns: number, window?: WindowShape): number {
-  if (!window) return place
-  return window.order === 'RowsFirst' ? place % columns : Math.floor(place / window.rows)
+export function getColumnIndex(index: number, columns: number, window?: WindowShape): number {
+  if (!window) return index
+  return window.order === 'RowsFirst' ? index % columns : Math.floor(index / window.rows)
 }
 
 /** Lists each value of a sample as its column and its lag (the number of rows before the last row). */
-export function valuesOf<T>(columns: readonly T[], window: WindowShape): { column: T; before: number }[] {
+export function listWindowValues<T>(
+  columns: readonly T[],
+  window: WindowShape,
+): { column: T; before: number }[] {
   const { length } = columns
-  return Array.from({ length: length * window.rows }, (_, place) => {
-    const row = window.order === 'RowsFirst' ? Math.floor(place / length) : place % window.rows
-    return { column: columns[columnOfValue(place, length, window)] as T, before: window.rows - 1 - row }
+  return Array.from({ length: length * window.rows }, (_, index) => {
+    const row = window.order === 'RowsFirst' ? Math.floor(index / length) : index % window.rows
+    return { column: columns[getColumnIndex(index, length, window)] as T, before: window.rows - 1 - row }
   })
 }
 
 /** Formats a lagged column: speed[0] is the last row, and speed[-9] is nine rows earlier. */
-export function valueName(column: string, before: number): string {
+export function formatValueName(column: string, before: number): string {
   return `${column}[${-before}]`
 }

@@ -2,7 +2,7 @@
 import { InferenceSession, type Tensor } from '../runtime/onnx-runtime.ts'
 
 import type { Tensors } from '../runtime/feeds.ts'
-import { copyingGraph, gpuOptions } from './provider.ts'
+import { buildCopyGraph, gpuOptions } from './provider.ts'
 
 export interface Copier {
   /** Copies keep their names. GPU copies must be disposed before the copier is released. */
@@ -10,25 +10,25 @@ export interface Copier {
   release: () => Promise<void>
 }
 
-export async function newCopier(
+export async function createCopier(
   entries: readonly { name: string; shape: readonly number[] }[],
   to: 'cpu' | 'gpu-buffer',
 ): Promise<Copier> {
-  const session = await InferenceSession.create(copyingGraph(entries.map(({ shape }) => shape)), {
+  const session = await InferenceSession.create(buildCopyGraph(entries.map(({ shape }) => shape)), {
     ...gpuOptions(1),
     preferredOutputLocation: to,
   })
   return {
     copy: async (tensors) => {
-      const feeds = entries.map(({ name }, index) => [`in.${index}`, named(tensors, name)] as const)
+      const feeds = entries.map(({ name }, index) => [`in.${index}`, getTensor(tensors, name)] as const)
       const copies = await session.run(Object.fromEntries(feeds))
-      return Object.fromEntries(entries.map(({ name }, index) => [name, named(copies, `out.${index}`)]))
+      return Object.fromEntries(entries.map(({ name }, index) => [name, getTensor(copies, `out.${index}`)]))
     },
     release: async () => await session.release(),
   }
 }
 
-export function named(tensors: Readonly<Tensors>, name: string): Tensor {
+export function getTensor(tensors: Readonly<Tensors>, name: string): Tensor {
   const found = tensors[name]
   if (!found) throw new Error(`unreachable: there is no tensor ${name}`)
   return found

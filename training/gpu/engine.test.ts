@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { compileTraining, LocalTrainer, readModel, type TrainingConfigurationInput } from '../index.ts'
 import { MLP, modelBytes, someNumbers, weight } from '../testdata/models.ts'
 import { LACKS_GPU_PROVIDER } from '../testing/gpu.ts'
-import { goldenOf, requestFor, worst, zooFile } from '../testing/zoo.ts'
+import { getGolden, buildTrainRequest, maxAbsoluteError, zooFile } from '../testing/zoo.ts'
 
 type Settings = Partial<TrainingConfigurationInput>
 
@@ -29,14 +29,14 @@ describe.skipIf(LACKS_GPU_PROVIDER)('GPU engine', () => {
     ['torch/lstm-script.onnx', {}],
     ['torch/transformer-script.onnx', { adapters: { type: 'LoRA', rank: 2, baseWeights: 'Int8' } }],
   ])('trains %s like the CPU and runs only OneHot on the CPU', async (file, settings) => {
-    const golden = goldenOf(file)
+    const golden = getGolden(file)
     const { compiled, cpu, gpu, folder } = await loadBoth(zooFile(file), {
       ...golden.configuration,
       ...settings,
     })
-    const request = { ...requestFor(compiled, golden), epochs: 3, measureInitialLoss: true }
+    const request = { ...buildTrainRequest(compiled, golden), epochs: 3, measureInitialLoss: true }
     const [expected, found] = [await cpu.trainEpochs(request), await gpu.trainEpochs(request)]
-    expect(worst(found.epochLosses, expected.epochLosses)).toBeLessThan(2e-6)
+    expect(maxAbsoluteError(found.epochLosses, expected.epochLosses)).toBeLessThan(2e-6)
     expect(found.initialLoss).toBeCloseTo(expected.initialLoss ?? NaN, 5)
     expect(gpu.operatorsOnCpu).toEqual(['OneHot'])
     expect(await readdir(folder)).toEqual([])
@@ -78,7 +78,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('GPU engine', () => {
     })
     await expect(stopped).rejects.toThrow('enough')
     const [expected, found] = [await cpu.trainEpochs(request), await gpu.trainEpochs(request)]
-    expect(worst([...expected.parameters], [...parameters])).toBeGreaterThan(1e-3)
-    expect(worst([...found.parameters], [...expected.parameters])).toBeLessThan(2e-6)
+    expect(maxAbsoluteError([...expected.parameters], [...parameters])).toBeGreaterThan(1e-3)
+    expect(maxAbsoluteError([...found.parameters], [...expected.parameters])).toBeLessThan(2e-6)
   })
 })

@@ -2,22 +2,22 @@
 import { InferenceSession } from '../runtime/onnx-runtime.ts'
 
 import type { TrainingManifest } from '../manifest.ts'
-import { baseTensors, usableBase } from '../runtime/base.ts'
+import { baseTensors, prepareBaseWeights } from '../runtime/base.ts'
 import type { Engine, TrainingArtifacts } from '../runtime/engine.ts'
-import { newCopier } from './copier.ts'
-import { fittedToGpu } from './fitting.ts'
-import { loadPlaced } from './placement.ts'
+import { createCopier } from './copier.ts'
+import { specializeForGpu } from './fitting.ts'
+import { loadProfiled } from './placement.ts'
 import { GpuRun } from './run.ts'
 
-export async function loadGpuEngine(artifacts: TrainingArtifacts, scratchFolder: string): Promise<Engine> {
+export async function loadGpuEngine(artifacts: TrainingArtifacts, scratchDir: string): Promise<Engine> {
   const { gpuStep } = artifacts
-  const manifest = forGpu(artifacts.manifest)
+  const manifest = toGpuManifest(artifacts.manifest)
   if (!manifest || !gpuStep)
     throw new RangeError('the model has no step for a GPU; compile it with device GPU or Auto')
   const { parameters, state, constants, threads } = manifest
-  const base = baseTensors(manifest, usableBase(manifest, artifacts.base))
+  const base = baseTensors(manifest, prepareBaseWeights(manifest, artifacts.base))
   const loaded: { release: () => Promise<void> }[] = []
-  const kept = async <Part extends (typeof loaded)[number]>(loading: Promise<Part>): Promise<Part> => {
+  const track = async <Part extends (typeof loaded)[number]>(loading: Promise<Part>): Promise<Part> => {
     loaded.push(await loading)
     return await loading
   }
@@ -25,17 +25,17 @@ export async function loadGpuEngine(artifacts: TrainingArtifacts, scratchFolder:
   const close = async (): Promise<void> => {
     for (const part of loaded.toReversed()) await part.release()
   }
-  const staying = [...parameters, ...state].map(({ output }) => [output, 'gpu-buffer'] as const)
-  const step = fittedToGpu(gpuStep, threads, base)
-  const options = { ...step.options, preferredOutputLocation: Object.fromEntries(staying) }
+  const gpuOutputs = [...parameters, ...state].map(({ output }) => [output, 'gpu-buffer'] as const)
+  const step = specializeForGpu(gpuStep, threads, base)
+  const options = { ...step.options, preferredOutputLocation: Object.fromEntries(gpuOutputs) }
   try {
     const parts = {
-      upload: await kept(newCopier([...parameters, ...state, ...constants], 'gpu-buffer')),
-      step: await kept(loadPlaced(step.file, options, scratchFolder)),
-      download: await kept(newCopier(parameters, 'cpu')),
+      upload: await track(createCopier([...parameters, ...state, ...constants], 'gpu-buffer')),
+      step: await track(loadProfiled(step.file, options, scratchDir)),
+      download: await track(createCopier(parameters, 'cpu')),
     }
-    const fitted = fittedToGpu(artifacts.evaluation, threads, base)
-    const evaluation = await kept(InferenceSession.create(fitted.file, fitted.options))
+    const fitted = specializeForGpu(artifacts.evaluation, threads, base)
+    const evaluation = await track(InferenceSession.create(fitted.file, fitted.options))
     return {
       manifest,
       begin: (request) => new GpuRun(manifest, parts, request),
@@ -50,7 +50,7 @@ export async function loadGpuEngine(artifacts: TrainingArtifacts, scratchFolder:
 }
 
 /** Returns the graph descriptor with the GPU step's fields in place of the CPU step's. */
-function forGpu({ gpu, steps: _ofLoop, ...manifest }: TrainingManifest): TrainingManifest | undefined {
+function toGpuManifest({ gpu, steps: _ofLoop, ...manifest }: TrainingManifest): TrainingManifest | undefined {
   if (!gpu) return undefined
   const { outputs, ...step } = gpu.step
   const parameters = manifest.parameters.map((each, index) => ({ ...each, output: outputs[index] ?? '' }))

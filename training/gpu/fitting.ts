@@ -5,13 +5,13 @@ import { type GraphProto, ModelProtoSchema, type NodeProto, TensorProtoSchema } 
 import type { InferenceSession } from '../runtime/onnx-runtime.ts'
 
 import { DEFAULT_LIMITS } from '../model/model.ts'
-import { fileOf } from '../model/model-file.ts'
-import { dataTypeOf, readTensor } from '../model/tensor-proto.ts'
+import { serializeModel } from '../model/model-file.ts'
+import { toDataType, readTensor } from '../model/tensor-proto.ts'
 import type { Tensors } from '../runtime/feeds.ts'
 import { gpuOptions } from './provider.ts'
 
 /** @param fixed inputs that never change. They become initializers, so ONNX Runtime uploads each only once. */
-export function fittedToGpu(
+export function specializeForGpu(
   compiled: Uint8Array,
   threads: number,
   fixed: Tensors = {},
@@ -26,11 +26,11 @@ export function fittedToGpu(
   for (const [name, { type, dims, data }] of Object.entries(fixed)) {
     const { buffer, byteOffset, byteLength } = data as Float32Array | Int8Array
     const rawData = new Uint8Array(buffer as ArrayBuffer, byteOffset, byteLength)
-    const dataType = dataTypeOf(type === 'int8' ? type : 'float32')
+    const dataType = toDataType(type === 'int8' ? type : 'float32')
     graph.initializer.push(create(TensorProtoSchema, { name, dataType, dims: dims.map(BigInt), rawData }))
   }
   return {
-    file: fileOf(model),
+    file: serializeModel(model),
     options: gpuOptions(
       threads,
       forCpu.map(({ name }) => name),

@@ -3,18 +3,18 @@
  * stall the GPU for a round-trip copy. Results match up to float32 rounding.
  */
 import { GraphBuilder, type Shape } from '../compiler/builder.ts'
-import { withoutDead } from '../compiler/passes/dead.ts'
-import { type Attribute, type Graph, int, intOf, type Node, valuesOf } from '../model/graph.ts'
+import { removeDeadNodes } from '../compiler/passes/dead.ts'
+import { type Attribute, type Graph, int, getInt, type Node, listAllValueNames } from '../model/graph.ts'
 import type { Shapes } from '../model/infer.ts'
 import { maxPoolWithIndices } from './max-pool.ts'
 
 /** Emits replacement nodes and returns their outputs, or returns undefined to keep the node. */
-type Lowering = (builder: GraphBuilder, node: Node, shapeOf: (name: string) => Shape) => string[] | undefined
+type Lowering = (builder: GraphBuilder, node: Node, getShape: (name: string) => Shape) => string[] | undefined
 
 const LOWERINGS: Readonly<Record<string, Lowering>> = {
   Sum: (builder, { inputs }) => [inputs.reduce((sum, next) => builder.add('Add', [sum, next]))],
   LogSoftmax: (builder, node) => {
-    const axes = builder.int64([intOf(node, 'axis', -1)])
+    const axes = builder.int64([getInt(node, 'axis', -1)])
     const shifted = builder.add('Sub', [...node.inputs, builder.add('ReduceMax', [...node.inputs, axes])])
     const total = builder.add('ReduceSum', [builder.add('Exp', [shifted]), axes], { keepdims: int(1) })
     return [builder.add('Sub', [shifted, builder.add('Log', [total])])]
@@ -27,27 +27,27 @@ const LOWERINGS: Readonly<Record<string, Lowering>> = {
   MaxPool: maxPoolWithIndices,
 }
 
-export function loweredForGpu(
+export function lowerForGpu(
   graph: Graph,
   shapes: Shapes,
-  names = new GraphBuilder(valuesOf(graph)),
+  names = new GraphBuilder(listAllValueNames(graph)),
 ): Graph {
   const builder = names.body()
-  const shapeOf = (name: string): Shape => shapes.get(name)?.shape ?? []
+  const getShape = (name: string): Shape => shapes.get(name)?.shape ?? []
   const inBody = (attribute: Attribute): Attribute =>
     attribute.kind === 'graph'
-      ? { kind: 'graph', value: loweredForGpu(attribute.value, shapes, names) }
+      ? { kind: 'graph', value: lowerForGpu(attribute.value, shapes, names) }
       : attribute
   for (const node of graph.nodes) {
     const isFloat = shapes.get(node.inputs[0] ?? '')?.type === 'float32'
-    const values = isFloat ? LOWERINGS[node.op]?.(builder, node, shapeOf) : undefined
+    const values = isFloat ? LOWERINGS[node.op]?.(builder, node, getShape) : undefined
     const attributes = Object.entries(node.attributes).map(([key, value]) => [key, inBody(value)] as const)
     const nodes = values?.map((value, index) => identity(value, node.outputs[index] ?? ''))
     for (const each of nodes ?? [{ ...node, attributes: Object.fromEntries(attributes) }])
       builder.append(each)
   }
   const initializers = new Map([...graph.initializers, ...builder.initializers])
-  return withoutDead({ ...graph, nodes: builder.nodes, initializers })
+  return removeDeadNodes({ ...graph, nodes: builder.nodes, initializers })
 }
 
 function identity(input: string, output: string): Node {

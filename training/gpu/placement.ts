@@ -12,20 +12,20 @@ const Profile = z.array(
   z.object({ args: z.object({ op_name: z.string().optional(), provider: z.string().optional() }) }),
 )
 
-export interface PlacedGraph extends LoadedGraph {
+export interface ProfiledGraph extends LoadedGraph {
   /** Sorted. Empty before the first run. */
   operatorsOnCpu: () => readonly string[]
 }
 
 /** Profiles the first run. The profile contains names and shapes but no tensor values. */
-export async function loadPlaced(
+export async function loadProfiled(
   file: Uint8Array,
   options: InferenceSession.SessionOptions,
-  scratchFolder: string,
-): Promise<PlacedGraph> {
-  const folder = await mkdtemp(join(scratchFolder, 'profile-'))
-  const remove = async (): Promise<void> => await rm(folder, { recursive: true, force: true })
-  const profiled = { ...options, enableProfiling: true, profileFilePrefix: join(folder, 'run') }
+  scratchDir: string,
+): Promise<ProfiledGraph> {
+  const dir = await mkdtemp(join(scratchDir, 'profile-'))
+  const remove = async (): Promise<void> => await rm(dir, { recursive: true, force: true })
+  const profiled = { ...options, enableProfiling: true, profileFilePrefix: join(dir, 'run') }
   const session = await InferenceSession.create(file, profiled).catch(async (error: unknown) => {
     await remove()
     throw error
@@ -37,7 +37,7 @@ export async function loadPlaced(
       if (operators) return outputs
       session.endProfiling()
       // A full disk truncates the profile, which should not stop training.
-      operators = await operatorsIn(folder).catch(() => [])
+      operators = await readCpuOperators(dir).catch(() => [])
       await remove()
       return outputs
     },
@@ -49,9 +49,9 @@ export async function loadPlaced(
   }
 }
 
-async function operatorsIn(folder: string): Promise<string[]> {
-  const [name = ''] = await readdir(folder)
-  const events = Profile.parse(JSON.parse(await readFile(join(folder, name), 'utf8')))
+async function readCpuOperators(dir: string): Promise<string[]> {
+  const [name = ''] = await readdir(dir)
+  const events = Profile.parse(JSON.parse(await readFile(join(dir, name), 'utf8')))
   const onCpu = events.filter(({ args }) => args.provider === 'CPUExecutionProvider')
   return [...new Set(onCpu.flatMap(({ args }) => args.op_name ?? []))].sort()
 }

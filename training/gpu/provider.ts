@@ -19,11 +19,11 @@ export function gpuOptions(
 }
 
 /** Returns why no GPU is usable, including the remedy, or undefined if one is. */
-export async function whyNoGpu(): Promise<string | undefined> {
+export async function findGpuProblem(): Promise<string | undefined> {
   if (!listSupportedBackends().some(({ name }) => name === 'webgpu'))
     return 'this ONNX Runtime has no WebGPU provider: use an image with one that has (docs/gpu.md)'
   try {
-    const session = await InferenceSession.create(copyingGraph([[1]]), gpuOptions(1))
+    const session = await InferenceSession.create(buildCopyGraph([[1]]), gpuOptions(1))
     await session.release()
     return undefined
   } catch {
@@ -32,7 +32,7 @@ export async function whyNoGpu(): Promise<string | undefined> {
 }
 
 /** Builds an ONNX file that copies its inputs `in.0`, `in.1`, … to `out.0`, `out.1`, … */
-export function copyingGraph(shapes: readonly (readonly number[])[]): Uint8Array {
+export function buildCopyGraph(shapes: readonly (readonly number[])[]): Uint8Array {
   const side = (name: string) =>
     shapes.map((shape, index) => ({ name: `${name}.${index}`, type: 'float32' as const, shape }))
   const nodes = shapes.map((_, index) => ({

@@ -7,12 +7,12 @@ import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { constantTensors } from '../runtime/constants.ts'
 import { batchTensors, parameterTensors, tensor, type Tensors } from '../runtime/feeds.ts'
 import type { LoadedGraph } from '../runtime/loaded-graph.ts'
-import { TrainingMemory } from '../runtime/memory.ts'
+import { BufferPool } from '../runtime/memory.ts'
 import type { TrainRequest } from '../runtime/requests.ts'
 import { checkFinite, type Run, type Step } from '../runtime/run.ts'
 import { type Batch, fillBatch, newBatch } from '../runtime/samples.ts'
 import { StepInputs } from '../runtime/step-inputs.ts'
-import { type Copier, named } from './copier.ts'
+import { type Copier, getTensor } from './copier.ts'
 
 interface Parts {
   upload: Copier
@@ -38,37 +38,37 @@ export class GpuRun implements Run {
     this.inputs = new StepInputs(manifest, request)
     this.batch = newBatch(manifest, manifest.batchSize)
     // The GPU step takes the inputs of a multi-step call without their step axis.
-    const ofOneStep = Object.entries(this.inputs.feeds).map(
+    const stepFeeds = Object.entries(this.inputs.feeds).map(
       ([name, all]) => [name, all.reshape(all.dims.slice(1))] as const,
     )
-    this.feeds = { ...batchTensors(manifest, this.batch), ...Object.fromEntries(ofOneStep) }
+    this.feeds = { ...batchTensors(manifest, this.batch), ...Object.fromEntries(stepFeeds) }
   }
 
   /** Runs one step on the batch that starts at `order[first]`. */
   async call(order: Uint32Array, first: number): Promise<Step[]> {
     const { manifest, request } = this
     request.signal?.throwIfAborted()
-    if (this.steps === 0) this.resident = await this.parts.upload.copy(this.start())
+    if (this.steps === 0) this.resident = await this.parts.upload.copy(this.initialTensors())
     this.steps += 1
     const rows = this.inputs.fill(0, order.subarray(first, first + manifest.batchSize), this.steps)
     fillBatch(this.batch, request.samples, Uint32Array.from(this.inputs.rows), 0)
     const outputs = await this.parts.step.run({ ...this.feeds, ...this.resident })
     for (const { name, output } of [...manifest.parameters, ...manifest.state]) {
-      named(this.resident, name).dispose()
-      this.resident[name] = named(outputs, output)
+      getTensor(this.resident, name).dispose()
+      this.resident[name] = getTensor(outputs, output)
     }
-    const loss = Number(named(outputs, manifest.training.loss).data[0])
+    const loss = Number(getTensor(outputs, manifest.training.loss).data[0])
     if (!Number.isFinite(loss)) throw new TrainingDiverged(this.steps, `the loss is ${loss}`)
     return [{ rows, loss }]
   }
 
   async finish(): Promise<Float32Array<ArrayBuffer>> {
-    const { memory = new TrainingMemory() } = this.request
+    const { memory = new BufferPool() } = this.request
     const copies = await this.parts.download.copy(this.resident)
     memory.begin()
     const parameters = memory.take(this.manifest.parameterCount)
     for (const { name, offset } of this.manifest.parameters)
-      parameters.set(named(copies, name).data as Float32Array, offset)
+      parameters.set(getTensor(copies, name).data as Float32Array, offset)
     checkFinite(this.manifest, parameters, this.steps)
     return parameters
   }
@@ -78,7 +78,7 @@ export class GpuRun implements Run {
     this.resident = {}
   }
 
-  private start(): Tensors {
+  private initialTensors(): Tensors {
     const { manifest, request } = this
     const state = manifest.state.map(
       ({ name, shape, initial }) =>

@@ -6,7 +6,7 @@
 const ALIGNMENT = 256
 const FIRST_REGION = 2 ** 20
 /** A chunk is always split if at least this many bytes would be wasted. */
-const LARGEST_REST = 2 ** 27
+const MAX_WASTED_BYTES = 2 ** 27
 
 interface Chunk {
   region: number
@@ -21,33 +21,33 @@ export type Allocation = Chunk
 export class Arena {
   private readonly regions: Chunk[][] = []
   /** High-water mark of each region. */
-  private readonly touchedOf: number[] = []
+  private readonly highWaterMarks: number[] = []
   private nextRegion = FIRST_REGION
 
   /** Sum of the regions' high-water marks in bytes, including gaps. */
   get touched(): number {
-    return this.touchedOf.reduce((sum, bytes) => sum + bytes, 0)
+    return this.highWaterMarks.reduce((sum, bytes) => sum + bytes, 0)
   }
 
   allocate(bytes: number): Allocation {
     const size = Math.max(1, Math.ceil(bytes / ALIGNMENT)) * ALIGNMENT
-    const chunk = this.smallestFree(size) ?? this.grown(size)
+    const chunk = this.findBestFit(size) ?? this.addRegion(size)
     chunk.isFree = false
-    if (chunk.size >= 2 * size || chunk.size - size >= LARGEST_REST) this.split(chunk, size)
-    const touched = this.touchedOf[chunk.region] ?? 0
-    this.touchedOf[chunk.region] = Math.max(touched, chunk.offset + size)
+    if (chunk.size >= 2 * size || chunk.size - size >= MAX_WASTED_BYTES) this.split(chunk, size)
+    const touched = this.highWaterMarks[chunk.region] ?? 0
+    this.highWaterMarks[chunk.region] = Math.max(touched, chunk.offset + size)
     return chunk
   }
 
   free(chunk: Allocation): void {
     chunk.isFree = true
-    const chunks = this.chunksOf(chunk)
+    const chunks = this.getRegionChunks(chunk)
     const at = chunks.indexOf(chunk)
-    this.join(chunks, at)
-    this.join(chunks, at - 1)
+    this.coalesce(chunks, at)
+    this.coalesce(chunks, at - 1)
   }
 
-  private smallestFree(size: number): Chunk | undefined {
+  private findBestFit(size: number): Chunk | undefined {
     let found: Chunk | undefined
     for (const chunk of this.regions.flat()) {
       if (chunk.isFree && chunk.size >= size && chunk.size < (found?.size ?? Infinity)) found = chunk
@@ -55,7 +55,7 @@ export class Arena {
     return found
   }
 
-  private grown(size: number): Chunk {
+  private addRegion(size: number): Chunk {
     let isLarger = false
     while (this.nextRegion < size) {
       this.nextRegion *= 2
@@ -68,21 +68,21 @@ export class Arena {
   }
 
   private split(chunk: Chunk, size: number): void {
-    const chunks = this.chunksOf(chunk)
+    const chunks = this.getRegionChunks(chunk)
     const rest = { ...chunk, offset: chunk.offset + size, size: chunk.size - size, isFree: true }
     chunk.size = size
     chunks.splice(chunks.indexOf(chunk) + 1, 0, rest)
   }
 
   /** Merges the chunk at `at` with the next chunk if both are free. */
-  private join(chunks: Chunk[], at: number): void {
+  private coalesce(chunks: Chunk[], at: number): void {
     const [chunk, next] = [chunks[at], chunks[at + 1]]
     if (!chunk?.isFree || !next?.isFree) return
     chunk.size += next.size
     chunks.splice(at + 1, 1)
   }
 
-  private chunksOf({ region }: Chunk): Chunk[] {
+  private getRegionChunks({ region }: Chunk): Chunk[] {
     return this.regions[region] ?? []
   }
 }

@@ -5,23 +5,23 @@
  */
 import type { Optimizer } from '../configuration.ts'
 import type { Graph, ValueInfo } from '../model/graph.ts'
-import { hostStep } from '../runtime/host-step.ts'
-import { bodiesOf, inferShapes } from '../model/infer.ts'
+import { buildHostStep } from '../runtime/host-step.ts'
+import { getSubgraphs, inferShapes } from '../model/infer.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
-import { peakBytes } from './peak-memory.ts'
+import { estimatePeakBytes } from './peak-memory.ts'
 
 /**
  * Safety factors: the real arena exceeds the simulation because of fused operators and different chunk placement.
  * Blocked convolutions also hold feature maps in two layouts.
  */
 const ARENA_MARGIN = 1.2
-const ARENA_MARGIN_OF_CONVOLUTIONS = 1.5
+const CONV_ARENA_MARGIN = 1.5
 /** Overhead of a session, its allocator, and JavaScript garbage between collections. */
-const FIXED = 4 * 2 ** 20
+const FIXED_OVERHEAD = 4 * 2 ** 20
 /** Overhead of one worker thread: its V8 isolate and its session. */
-const OF_A_THREAD = 36 * 2 ** 20
+const THREAD_OVERHEAD = 36 * 2 ** 20
 /** Size of a session's in-memory graph, as a multiple of the file size. */
-const BYTES_A_FILE_BYTE = 12
+const GRAPH_SIZE_FACTOR = 12
 
 const FLOAT_BYTES = 4
 
@@ -38,16 +38,16 @@ export interface TrainingSize {
   shards: number
 }
 
-export function trainingBytes({ held, base, files, arenas, shards }: TrainingSize): number {
-  const threads = (shards - 1) * OF_A_THREAD
-  return Math.ceil(FLOAT_BYTES * held + base + arenas + BYTES_A_FILE_BYTE * files + FIXED + threads)
+export function estimateTrainingBytes({ held, base, files, arenas, shards }: TrainingSize): number {
+  const threads = (shards - 1) * THREAD_OVERHEAD
+  return Math.ceil(FLOAT_BYTES * held + base + arenas + GRAPH_SIZE_FACTOR * files + FIXED_OVERHEAD + threads)
 }
 
 /**
  * Counts parameters and optimizer state before and after a step. With host-side updates, counts them once, plus
  * gradients per shard. Also includes the objective's vectors and onnxruntime-node's copy of each output.
  */
-export function heldElements(
+export function countHeldElements(
   optimizer: Optimizer,
   {
     update,
@@ -59,24 +59,25 @@ export function heldElements(
 ): number {
   const elements = (entries: readonly { shape: readonly number[] }[]): number =>
     entries.reduce((sum, { shape }) => sum + elementCount(shape), 0)
-  const learning = elements(parameters.filter(({ trainable }) => trainable))
-  const kept = update === 'Host' ? hostStep(optimizer).state.length * learning : 3 * elements(state)
+  const trainableCount = elements(parameters.filter(({ trainable }) => trainable))
+  const stateCount =
+    update === 'Host' ? buildHostStep(optimizer).state.length * trainableCount : 3 * elements(state)
   const vectors = shards === 1 ? 3 : 2 + 2 * shards
-  return vectors * elements(parameters) + kept + elements(constants)
+  return vectors * elements(parameters) + stateCount + elements(constants)
 }
 
 /**
  * Estimates the peak arena size of one session.
  * @param samples number of rows in the data set; only the gathered batch counts towards the estimate
  */
-export async function arenaBytes(graph: Graph, samples: number): Promise<number> {
+export async function estimateArenaBytes(graph: Graph, samples: number): Promise<number> {
   const sized = (shape: ValueInfo['shape']): ValueInfo['shape'] =>
     shape.map((size) => (size === 'samples' ? samples : size))
   const fixed = { ...graph, inputs: graph.inputs.map((info) => ({ ...info, shape: sized(info.shape) })) }
-  const margin = hasConvolution(graph) ? ARENA_MARGIN_OF_CONVOLUTIONS : ARENA_MARGIN
-  return Math.ceil(margin * peakBytes(fixed, await inferShapes(fixed)))
+  const margin = hasConvolution(graph) ? CONV_ARENA_MARGIN : ARENA_MARGIN
+  return Math.ceil(margin * estimatePeakBytes(fixed, await inferShapes(fixed)))
 }
 
 function hasConvolution({ nodes }: Graph): boolean {
-  return nodes.some((node) => node.op === 'Conv' || bodiesOf(node).some(hasConvolution))
+  return nodes.some((node) => node.op === 'Conv' || getSubgraphs(node).some(hasConvolution))
 }

@@ -10,10 +10,10 @@ import { describe, expect, it } from 'vitest'
 import { compileTraining, type CompiledModel } from '../compiler/compile.ts'
 import { readConfiguration, type TrainingConfigurationInput } from '../configuration.ts'
 import { discover } from '../compiler/discover.ts'
-import { withLogits } from '../compiler/head.ts'
+import { exposeLogits } from '../compiler/head.ts'
 import { type MemoryPlan, UNLIMITED } from './memory-plan.ts'
 import { readModel } from '../model/model.ts'
-import { prepare } from '../compiler/prepare.ts'
+import { prepareModel } from '../compiler/prepare.ts'
 import { LocalTrainer } from '../runtime/session.ts'
 import { modelBytes, node, someNumbers, weight, x } from '../testdata/models.ts'
 import { compileStep } from '../compiler/training-step.ts'
@@ -63,7 +63,7 @@ function chain({ width, layers }: { width: number; layers: number }): Uint8Array
 }
 
 /** Returns undefined if the plan does not apply to the model. */
-async function trainedBy(plan: MemoryPlan, { file, configuration, classes }: Subject) {
+async function trainWithPlan(plan: MemoryPlan, { file, configuration, classes }: Subject) {
   const given: TrainingConfigurationInput = {
     loss: classes === undefined ? { type: 'MeanSquaredError' } : { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: 'SGD', momentum: 0.9 },
@@ -73,17 +73,17 @@ async function trainedBy(plan: MemoryPlan, { file, configuration, classes }: Sub
   const model = readModel(file)
   const compiled = await compileTraining(model, given)
   const settings = readConfiguration(given)
-  const whole = prepare(model, settings.frozen)
+  const whole = prepareModel(model, settings.frozen)
   const discovered = await discover(whole, 4)
   const step = await compileStep(
-    withLogits(whole, settings.loss, discovered).prepared,
+    exposeLogits(whole, settings.loss, discovered).prepared,
     discovered,
     settings,
     plan,
   )
   if (!step) return undefined
-  const { evaluation, manifest: asItIs, initialParameters } = compiled
-  const manifest = { ...asItIs, ...step.interface }
+  const { evaluation, manifest: original, initialParameters } = compiled
+  const manifest = { ...original, ...step.interface }
   const trainer = await LocalTrainer.load({ trainingStep: step.bytes, evaluation, manifest })
   const sizes = [manifest.input.shape, manifest.label.shape].map((shape) =>
     shape.slice(1).reduce((product, size) => product * size, 10),
@@ -107,8 +107,8 @@ async function trainedBy(plan: MemoryPlan, { file, configuration, classes }: Sub
 
 describe('memory plans', () => {
   it.each(SUBJECTS)('gives bit-identical results with activation recomputation: $name', async (subject) => {
-    const want = await trainedBy(SINGLE, subject)
-    const again = await Promise.all([2, 3].map((segments) => trainedBy({ ...SINGLE, segments }, subject)))
+    const want = await trainWithPlan(SINGLE, subject)
+    const again = await Promise.all([2, 3].map((segments) => trainWithPlan({ ...SINGLE, segments }, subject)))
     expect(again.some((each) => (each?.recomputedNodes ?? 0) > 0)).toBe(true)
     for (const each of again) {
       if (!each) continue
@@ -120,9 +120,9 @@ describe('memory plans', () => {
   it.each(SUBJECTS.filter(({ name }) => !/resnet|mobilenet|unet/.test(name)))(
     'gives results within 2e-6 with micro-batches: $name',
     async (subject) => {
-      const want = await trainedBy(SINGLE, subject)
+      const want = await trainWithPlan(SINGLE, subject)
       for (const plan of [{ microBatches: 2 }, { microBatches: 4 }, { microBatches: 2, segments: 2 }]) {
-        const got = await trainedBy({ ...SINGLE, ...plan }, subject)
+        const got = await trainWithPlan({ ...SINGLE, ...plan }, subject)
         const worst = Math.max(
           ...got!.parameters.map((value, index) => Math.abs(value - want!.parameters[index]!)),
         )
@@ -198,8 +198,8 @@ describe('memory limit', () => {
         recomputedNodes: expect.any(Number) as number,
       })
       // The activations (12 layers of 4096 x 128 float32) take 24 MiB, and the backward pass needs more than one copy.
-      expect(grownBy(free)).toBeGreaterThan(memoryLimitBytes)
-      expect(grownBy(limited)).toBeLessThan(memoryLimitBytes)
+      expect(measureMemoryGrowth(free)).toBeGreaterThan(memoryLimitBytes)
+      expect(measureMemoryGrowth(limited)).toBeLessThan(memoryLimitBytes)
     },
   )
 
@@ -208,13 +208,18 @@ describe('memory limit', () => {
     async () => {
       const { manifest, ...compiled } = await compileTraining(wide, { ...CHAIN, threads: 4 })
       expect(manifest.shards).toBe(4)
-      expect(grownBy({ manifest, ...compiled })).toBeLessThan(compiled.report.memory.peak)
+      expect(measureMemoryGrowth({ manifest, ...compiled })).toBeLessThan(compiled.report.memory.peak)
     },
   )
 })
 
 /** Measures the peak increase in resident memory, in bytes, of a child process that trains the model. */
-function grownBy({ manifest, trainingStep, evaluation, initialParameters }: CompiledModel): number {
+function measureMemoryGrowth({
+  manifest,
+  trainingStep,
+  evaluation,
+  initialParameters,
+}: CompiledModel): number {
   const folder = mkdtempSync(path.join(tmpdir(), 'tributary-memory-'))
   try {
     const files = {

@@ -3,7 +3,7 @@
  * overwrite an operand that has no other consumer, or reuse a dead buffer of the same shape. A buffer is held from its
  * first use to its last.
  */
-import { type Node, valuesRead } from '../model/graph.ts'
+import { type Node, getValuesRead } from '../model/graph.ts'
 import type { Shapes } from '../model/infer.ts'
 import { elementCount } from '../manifest.ts'
 
@@ -22,23 +22,23 @@ const IN_PLACE: ReadonlySet<string> = new Set(
  * @param order nodes in execution order
  * @param outside values owned by the caller
  */
-export function placesOf(
+export function planBufferReuse(
   order: readonly Node[],
   shapes: Shapes,
   outside: ReadonlySet<string>,
 ): ReadonlyMap<string, string> {
   const planner = new Planner(order, shapes, outside)
   for (const node of order) planner.visit(node)
-  return planner.places
+  return planner.owners
 }
 
-export function bytesOf(name: string, shapes: Shapes): number {
+export function getValueBytes(name: string, shapes: Shapes): number {
   const value = shapes.get(name)
   return value ? elementCount(value.shape) * elementBytes(value.type) : 0
 }
 
 class Planner {
-  readonly places = new Map<string, string>()
+  readonly owners = new Map<string, string>()
   private readonly shapes: Shapes
   private readonly outside: ReadonlySet<string>
   private readonly views = new Map<string, string>()
@@ -53,36 +53,36 @@ class Planner {
     this.outside = outside
     for (const node of order) {
       const [source = ''] = node.inputs
-      if (VIEWS.has(node.op)) this.views.set(node.outputs[0] ?? '', this.shown(source))
-      for (const name of valuesRead(node)) {
-        this.uses.set(this.shown(name), (this.uses.get(this.shown(name)) ?? 0) + 1)
+      if (VIEWS.has(node.op)) this.views.set(node.outputs[0] ?? '', this.resolveView(source))
+      for (const name of getValuesRead(node)) {
+        this.uses.set(this.resolveView(name), (this.uses.get(this.resolveView(name)) ?? 0) + 1)
       }
     }
   }
 
   visit(node: Node): void {
-    for (const name of node.outputs) if (name !== '' && !this.outside.has(name)) this.settle(name, node)
-    const kept = new Set(node.outputs.map((name) => this.place(name)))
-    for (const read of valuesRead(node)) {
-      const name = this.shown(read)
+    for (const name of node.outputs) if (name !== '' && !this.outside.has(name)) this.assignBuffer(name, node)
+    const kept = new Set(node.outputs.map((name) => this.getOwner(name)))
+    for (const read of getValuesRead(node)) {
+      const name = this.resolveView(read)
       const left = (this.remaining.get(name) ?? Infinity) - 1
       this.remaining.set(name, left)
-      if (left === 0 && !kept.has(this.place(name))) this.release(name)
+      if (left === 0 && !kept.has(this.getOwner(name))) this.release(name)
     }
     for (const name of node.outputs) if (this.remaining.get(name) === 0) this.release(name)
   }
 
   /** Assigns a buffer to an output. */
-  private settle(name: string, node: Node): void {
+  private assignBuffer(name: string, node: Node): void {
     const view = this.views.get(name)
     if (view === undefined) this.remaining.set(name, this.uses.get(name) ?? 0)
-    const other = view ?? this.operandToWriteOver(name, node) ?? this.takeUnused(name)
-    if (other !== undefined) this.places.set(name, this.place(other))
+    const other = view ?? this.findInPlaceOperand(name, node) ?? this.takeUnused(name)
+    if (other !== undefined) this.owners.set(name, this.getOwner(other))
   }
 
-  private operandToWriteOver(output: string, { op, inputs }: Node): string | undefined {
+  private findInPlaceOperand(output: string, { op, inputs }: Node): string | undefined {
     if (!IN_PLACE.has(op)) return undefined
-    const operands = inputs.slice(0, 2).map((name) => this.shown(name))
+    const operands = inputs.slice(0, 2).map((name) => this.resolveView(name))
     return operands.find(
       (name) => this.remaining.has(name) && this.uses.get(name) === 1 && this.sameSize(name, output),
     )
@@ -103,12 +103,12 @@ class Planner {
     return one.shape.join() === other.shape.join()
   }
 
-  private shown(name: string): string {
+  private resolveView(name: string): string {
     return this.views.get(name) ?? name
   }
 
-  private place(name: string): string {
-    return this.places.get(name) ?? name
+  private getOwner(name: string): string {
+    return this.owners.get(name) ?? name
   }
 }
 

@@ -17,10 +17,10 @@ export interface MemoryPlan {
 export const UNLIMITED: MemoryPlan = { microBatches: 1, segments: 1, singleStep: false }
 
 const SEGMENTS = [2, 3, 4, 6, 8, 12, 16] as const
-const SEGMENTS_OF_PARTS = [2, 4] as const
+const MICRO_BATCH_SEGMENTS = [2, 4] as const
 
 /** Lists the plans to try, in order, when the unlimited plan does not fit. */
-export function plansFor({
+export function listMemoryPlans({
   batchSize,
   mixesRows,
   isPrivate,
@@ -33,17 +33,17 @@ export function plansFor({
 }): MemoryPlan[] {
   const single = { ...UNLIMITED, singleStep: true }
   if (isPrivate) return [single]
-  const again = SEGMENTS.map((segments) => ({ ...single, segments }))
-  const counts = mixesRows ? [] : countsOf(batchSize)
+  const recomputing = SEGMENTS.map((segments) => ({ ...single, segments }))
+  const counts = mixesRows ? [] : listMicroBatchCounts(batchSize)
   const parts = counts.map((microBatches) => ({ ...single, microBatches }))
   const both = counts.flatMap((microBatches) =>
-    SEGMENTS_OF_PARTS.map((segments) => ({ ...single, microBatches, segments })),
+    MICRO_BATCH_SEGMENTS.map((segments) => ({ ...single, microBatches, segments })),
   )
-  return [single, ...again, ...parts, ...both]
+  return [single, ...recomputing, ...parts, ...both]
 }
 
 /** Returns divisors of the batch size above 1, each at least 1.5 times the previous, ending with the batch size. */
-function countsOf(batchSize: number): number[] {
+function listMicroBatchCounts(batchSize: number): number[] {
   const divisors = Array.from({ length: batchSize }, (_, index) => index + 1).filter(
     (each) => batchSize % each === 0,
   )
@@ -56,7 +56,7 @@ function countsOf(batchSize: number): number[] {
 }
 
 /** Describes a plan for messages and reports. */
-export function planText({ microBatches, segments }: Omit<MemoryPlan, 'singleStep'>): string {
+export function formatMemoryPlan({ microBatches, segments }: Omit<MemoryPlan, 'singleStep'>): string {
   const parts = [
     ...(microBatches > 1 ? [`${microBatches} micro-batches`] : []),
     ...(segments > 1 ? [`activations recomputed in ${segments} segments`] : []),
@@ -64,7 +64,7 @@ export function planText({ microBatches, segments }: Omit<MemoryPlan, 'singleSte
   return parts.length === 0 ? 'full batch, no recomputation' : parts.join(', ')
 }
 
-export function doesNotFit(
+export function memoryLimitError(
   limit: number,
   smallest: { bytes: number; plan: MemoryPlan },
   { mixesRows, isPrivate }: { mixesRows: boolean; isPrivate: boolean },
@@ -73,9 +73,9 @@ export function doesNotFit(
     ? ' BatchNormalization mixes the rows of a batch, which prevents micro-batching: freeze its running statistics, or ' +
       'use another normalization.'
     : ''
-  const way = isPrivate ? 'differentially private step' : planText(smallest.plan)
+  const description = isPrivate ? 'differentially private step' : formatMemoryPlan(smallest.plan)
   return new ModelError(
-    `memoryLimit is ${limit} bytes; training needs about ${smallest.bytes} at least (${way}): raise the limit, or ` +
+    `memoryLimit is ${limit} bytes; training needs about ${smallest.bytes} at least (${description}): raise the limit, or ` +
       `lower batchSize.${reason}`,
   )
 }

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
 
 import { type Graph, int, type Node, type ValueInfo } from '../model/graph.ts'
-import type { Inferred } from '../model/infer.ts'
-import { peakBytes } from './peak-memory.ts'
+import type { InferredType } from '../model/infer.ts'
+import { estimatePeakBytes } from './peak-memory.ts'
 import { node } from '../testdata/models.ts'
 
 /** The tests use 64 elements, or 256 bytes, which is the arena's minimum allocation. */
-const float = (...shape: number[]): Inferred => ({ type: 'float32', shape })
+const float = (...shape: number[]): InferredType => ({ type: 'float32', shape })
 const info = (name: string, ...shape: number[]): ValueInfo => ({ name, type: 'float32', shape })
 
-function graphOf(nodes: Node[], outputs = ['y']): Graph {
+function buildGraph(nodes: Node[], outputs = ['y']): Graph {
   return {
     inputs: [info('x', 64)],
     outputs: outputs.map((name) => ({ name })),
@@ -20,11 +20,11 @@ function graphOf(nodes: Node[], outputs = ['y']): Graph {
 
 const SHAPES = new Map(['x', 'a', 'b', 'c', 'v', 'i', 'o', 'y'].map((name) => [name, float(64)] as const))
 
-const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: number }[] = [
-  { name: 'is zero when the caller owns all values', graph: graphOf([node('Relu', ['x'], 'y')]), want: 0 },
+const CASES: { name: string; graph: Graph; shapes?: [string, InferredType][]; want: number }[] = [
+  { name: 'is zero when the caller owns all values', graph: buildGraph([node('Relu', ['x'], 'y')]), want: 0 },
   {
     name: 'counts two alternating buffers for a chain of operators',
-    graph: graphOf([
+    graph: buildGraph([
       node('Erf', ['x'], 'a'),
       node('Erf', ['a'], 'b'),
       node('Erf', ['b'], 'c'),
@@ -34,7 +34,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
   },
   {
     name: 'counts one buffer for a chain of in-place operators',
-    graph: graphOf([
+    graph: buildGraph([
       node('Exp', ['x'], 'a'),
       node('Exp', ['a'], 'b'),
       node('Exp', ['b'], 'c'),
@@ -44,7 +44,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
   },
   {
     name: 'keeps a value live until its last use',
-    graph: graphOf([
+    graph: buildGraph([
       node('Erf', ['x'], 'a'),
       node('Erf', ['a'], 'b'),
       node('Erf', ['b'], 'c'),
@@ -54,7 +54,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
   },
   {
     name: 'counts nothing for a view but keeps its source live',
-    graph: graphOf([
+    graph: buildGraph([
       node('Erf', ['x'], 'a'),
       node('Reshape', ['a', 'shape'], 'v'),
       node('Erf', ['x'], 'b'),
@@ -64,7 +64,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
   },
   {
     name: 'follows execution order instead of listing order',
-    graph: graphOf(
+    graph: buildGraph(
       [node('Erf', ['x'], 'a'), node('Erf', ['x'], 'b'), node('Erf', ['b'], 'y'), node('Erf', ['a'], 'z')],
       ['y', 'z'],
     ),
@@ -72,13 +72,13 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
   },
   {
     name: 'accounts for the element size',
-    graph: graphOf([node('Greater', ['x', 'zero'], 'a'), node('Cast', ['a'], 'y', { to: int(1) })]),
+    graph: buildGraph([node('Greater', ['x', 'zero'], 'a'), node('Cast', ['a'], 'y', { to: int(1) })]),
     shapes: [['a', { type: 'bool', shape: [1024] }]],
     want: 1024,
   },
   {
     name: 'does not reuse a buffer of a different shape',
-    graph: graphOf([
+    graph: buildGraph([
       node('Erf', ['x'], 'a'),
       node('Erf', ['a'], 'b'),
       node('Erf', ['b'], 'c'),
@@ -92,7 +92,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
   },
   {
     name: 'includes the scratch memory of a convolution',
-    graph: graphOf([node('Conv', ['x', 'w'], 'y')]),
+    graph: buildGraph([node('Conv', ['x', 'w'], 'y')]),
     shapes: [
       ['x', float(1, 1, 8, 8)],
       ['w', float(1, 1, 3, 3)],
@@ -102,7 +102,7 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
   },
   {
     name: 'includes the outputs of two loop iterations and the intermediates of one',
-    graph: graphOf([
+    graph: buildGraph([
       node('Loop', ['count', '', 'x'], 'y', {
         body: {
           kind: 'graph',
@@ -121,6 +121,6 @@ const CASES: { name: string; graph: Graph; shapes?: [string, Inferred][]; want: 
 
 describe('estimatePeakBytes', () => {
   it.each(CASES)('$name', ({ graph, shapes = [], want }) => {
-    expect(peakBytes(graph, new Map([...SHAPES, ...shapes]))).toBe(want)
+    expect(estimatePeakBytes(graph, new Map([...SHAPES, ...shapes]))).toBe(want)
   })
 })

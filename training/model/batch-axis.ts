@@ -5,14 +5,14 @@
 import type { ValueInfo } from './graph.ts'
 
 /** Returns the batch axis of each input, in input order. */
-export function batchAxesOf(inputs: readonly ValueInfo[]): number[] {
-  const firstOnes = new Set(inputs.map(({ shape }) => shape[0]).filter(isName))
+export function findBatchAxes(inputs: readonly ValueInfo[]): number[] {
+  const leadingNames = new Set(inputs.map(({ shape }) => shape[0]).filter(isName))
   return inputs.map(({ shape }) => {
     const named = shape.findIndex((size) => isName(size) && /batch/i.test(size))
     if (named >= 0) return named
     return Math.max(
       0,
-      shape.findIndex((size) => isName(size) && firstOnes.has(size)),
+      shape.findIndex((size) => isName(size) && leadingNames.has(size)),
     )
   })
 }
@@ -22,11 +22,11 @@ function isName(size: number | string | undefined): size is string {
 }
 
 /** Returns the inputs with the given batch size. All other dimensions must be static. */
-export function sizedInputs(
+export function withBatchSize(
   inputs: readonly ValueInfo[],
   batchSize: number,
 ): (ValueInfo & { shape: number[] })[] {
-  const axes = batchAxesOf(inputs)
+  const axes = findBatchAxes(inputs)
   return inputs.map((input, index) => {
     return {
       ...input,

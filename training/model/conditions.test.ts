@@ -3,7 +3,7 @@ import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from '../compiler/compile.ts'
-import { withKnownConditions } from './conditions.ts'
+import { foldShapeConditions } from './conditions.ts'
 import { type Graph, int, int64Tensor, type Node } from './graph.ts'
 import { decodeModel, readModel } from './model.ts'
 import { findProblems } from '../compiler/prepare.ts'
@@ -15,7 +15,7 @@ function branch(nodes: Node[], initializers: Graph['initializers'] = new Map()):
 }
 
 /** Squeezes axis 1 of x [batch, 1, 3] if its size is 1. Has two If nodes whose branches reuse the same names. */
-function squeezed(condition: Node[], shape: (number | string)[] = ['batch', 1, 3]): ModelParts {
+function buildSqueezeModel(condition: Node[], shape: (number | string)[] = ['batch', 1, 3]): ModelParts {
   const decide = (from: string, to: string, taken: Node[]): Node => ({
     ...node('If', ['isOne'], to),
     attributes: {
@@ -46,7 +46,7 @@ const BY_DATA = [
   node('Cast', ['largest'], 'isOne', { to: int(9) }),
 ]
 
-async function outputOf(bytes: Uint8Array): Promise<number[]> {
+async function runModel(bytes: Uint8Array): Promise<number[]> {
   const session = await InferenceSession.create(bytes, { intraOpNumThreads: 1, logSeverityLevel: 4 })
   const { y } = await session.run({ x: new Tensor('float32', Float32Array.from(someNumbers(6)), [2, 1, 3]) })
   await session.release()
@@ -58,8 +58,8 @@ describe('If conditions', () => {
     { name: 'constants', condition: BY_CONSTANT },
     { name: 'shapes', condition: BY_SHAPE },
   ])('trains and publishes the taken branch when the condition depends on $name', async ({ condition }) => {
-    const bytes = modelBytes(squeezed(condition))
-    const known = await withKnownConditions(bytes)
+    const bytes = modelBytes(buildSqueezeModel(condition))
+    const known = await foldShapeConditions(bytes)
     expect(findProblems(readModel(known))).toEqual([])
     const { manifest, initialParameters } = await compileTraining(readModel(known), {
       loss: { type: 'MeanSquaredError' },
@@ -69,15 +69,15 @@ describe('If conditions', () => {
     expect(manifest.parameters.map(({ name }) => name).sort()).toEqual(['b', 'bias', 'bias.2', 'w'])
     const published = await publishModel(known, manifest, initialParameters)
     expect(decodeModel(published).graph?.node.map(({ opType }) => opType)).not.toContain('If')
-    expect(await outputOf(published)).toEqual(await outputOf(bytes))
+    expect(await runModel(published)).toEqual(await runModel(bytes))
   })
 
   it.each([
-    { name: 'the data', parts: squeezed(BY_DATA) },
-    { name: 'a dynamic dimension', parts: squeezed(BY_SHAPE, ['batch', 'length', 3]) },
+    { name: 'the data', parts: buildSqueezeModel(BY_DATA) },
+    { name: 'a dynamic dimension', parts: buildSqueezeModel(BY_SHAPE, ['batch', 'length', 3]) },
   ])('rejects a condition that depends on $name', async ({ parts }) => {
     const bytes = modelBytes(parts)
-    const problems = findProblems(readModel(await withKnownConditions(bytes)))
+    const problems = findProblems(readModel(await foldShapeConditions(bytes)))
     expect(problems).toContainEqual(
       expect.stringMatching(/^If "row" .* and 1 more: .*the condition must not depend on the data/),
     )

@@ -11,14 +11,14 @@ import {
   ValueInfoProtoSchema,
 } from 'onnx-buf'
 
-import { sizedInputs } from './batch-axis.ts'
-import { load } from '../compiler/discover.ts'
+import { withBatchSize } from './batch-axis.ts'
+import { loadSession } from '../compiler/discover.ts'
 import { FreshNames } from './fresh-names.ts'
 import type { ValueInfo } from './graph.ts'
-import { valuesIn, valuesReadBy } from './graph-values.ts'
-import { zerosOf } from '../compiler/inputs.ts'
-import { listInitializers } from './listed-initializers.ts'
-import { isCondition } from './loops.ts'
+import { listDefinedValues, listNodeReads } from './graph-values.ts'
+import { allocateZeros } from '../compiler/inputs.ts'
+import { addInitializerInputs } from './listed-initializers.ts'
+import { isIfNode } from './loops.ts'
 import { elementCount } from '../manifest.ts'
 import { decodeModel, readModel } from './model.ts'
 import * as ort from '../runtime/onnx-runtime.ts'
@@ -28,54 +28,54 @@ import { writeTensor } from './tensor-proto.ts'
 const BATCHES = [2, 3]
 
 /** Returns the bytes unchanged if no condition depends only on shapes. */
-export async function withKnownConditions(bytes: Uint8Array): Promise<Uint8Array> {
+export async function foldShapeConditions(bytes: Uint8Array): Promise<Uint8Array> {
   const model = decodeModel(bytes)
   const { graph } = model
-  const conditions = graph ? conditionsOfShapes(graph) : []
+  const conditions = graph ? findShapeConditions(graph) : []
   if (!graph || conditions.length === 0) return bytes
   const { inputs } = readModel(bytes)
   const values = await Promise.all(
-    BATCHES.map((batch) => valuesOf(model, conditions, sizedInputs(inputs, batch))),
+    BATCHES.map((batch) => evaluateConditions(model, conditions, withBatchSize(inputs, batch))),
   )
-  const names = new FreshNames(valuesIn(graph))
+  const names = new FreshNames(listDefinedValues(graph))
   for (const condition of conditions) {
     const [value, ...others] = values.map((of) => of.get(condition))
     if (value === undefined || others.some((other) => other !== value)) continue
     const name = names.from('condition')
     graph.initializer.push(writeTensor(name, { type: 'bool', shape: [], data: Uint8Array.of(value) }))
-    for (const node of graph.node.filter((each) => isCondition(each) && each.input[0] === condition))
+    for (const node of graph.node.filter((each) => isIfNode(each) && each.input[0] === condition))
       node.input[0] = name
   }
-  listInitializers(model)
+  addInitializerInputs(model)
   return toBinary(ModelProtoSchema, model)
 }
 
-function conditionsOfShapes(graph: GraphProto): string[] {
+function findShapeConditions(graph: GraphProto): string[] {
   const initializers = new Set(graph.initializer.map(({ name }) => name))
-  const ofData = new Set(graph.input.map(({ name }) => name).filter((name) => !initializers.has(name)))
+  const dataDependent = new Set(graph.input.map(({ name }) => name).filter((name) => !initializers.has(name)))
   for (const node of graph.node) {
     if (['Shape', 'Size'].includes(node.opType)) continue
-    const isOfData =
+    const isDataDependent =
       /^(Random|Bernoulli|Multinomial)/.test(node.opType) ||
-      valuesReadBy(node).some((name) => ofData.has(name))
-    if (isOfData) for (const name of node.output) ofData.add(name)
+      listNodeReads(node).some((name) => dataDependent.has(name))
+    if (isDataDependent) for (const name of node.output) dataDependent.add(name)
   }
-  const conditions = graph.node.filter(isCondition).map(({ input: [condition = ''] }) => condition)
-  return [...new Set(conditions)].filter((name) => !ofData.has(name) && !initializers.has(name))
+  const conditions = graph.node.filter(isIfNode).map(({ input: [condition = ''] }) => condition)
+  return [...new Set(conditions)].filter((name) => !dataDependent.has(name) && !initializers.has(name))
 }
 
 /** Returns an empty map if a non-batch dimension is dynamic or the model fails at this batch size. */
-async function valuesOf(
+async function evaluateConditions(
   model: ModelProto,
   conditions: readonly string[],
   inputs: readonly (ValueInfo & { shape: number[] })[],
 ): Promise<ReadonlyMap<string, number>> {
   if (!model.graph || inputs.some(({ shape }) => shape.some(Number.isNaN))) return new Map()
-  const graph = create(GraphProtoSchema, { ...model.graph, ...onWayTo(model.graph, conditions) })
-  const session = await load(toBinary(ModelProtoSchema, create(ModelProtoSchema, { ...model, graph })))
+  const graph = create(GraphProtoSchema, { ...model.graph, ...extractSubgraph(model.graph, conditions) })
+  const session = await loadSession(toBinary(ModelProtoSchema, create(ModelProtoSchema, { ...model, graph })))
   try {
     const feeds = inputs.map(({ name, type, shape }) => {
-      return [name, new ort.Tensor(type, zerosOf(type, elementCount(shape)), shape)] as const
+      return [name, new ort.Tensor(type, allocateZeros(type, elementCount(shape)), shape)] as const
     })
     const results = await session.run(Object.fromEntries(feeds))
     return new Map(Object.entries(results).map(([name, { data }]) => [name, Number(data[0])]))
@@ -87,12 +87,12 @@ async function valuesOf(
 }
 
 /** Prunes the graph to the nodes that compute `values`, and makes those values its outputs. */
-function onWayTo(graph: GraphProto, values: readonly string[]): Pick<GraphProto, 'node' | 'output'> {
-  const wanted = new Set(values)
+function extractSubgraph(graph: GraphProto, values: readonly string[]): Pick<GraphProto, 'node' | 'output'> {
+  const needed = new Set(values)
   const node = graph.node.toReversed().filter((each) => {
-    const isWanted = each.output.some((name) => wanted.has(name))
-    if (isWanted) for (const name of valuesReadBy(each)) wanted.add(name)
-    return isWanted
+    const isNeeded = each.output.some((name) => needed.has(name))
+    if (isNeeded) for (const name of listNodeReads(each)) needed.add(name)
+    return isNeeded
   })
   return { node: node.toReversed(), output: values.map((name) => create(ValueInfoProtoSchema, { name })) }
 }

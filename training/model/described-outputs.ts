@@ -11,30 +11,30 @@ import {
   type TypeProto,
 } from 'onnx-buf'
 
-import { load } from '../compiler/discover.ts'
+import { loadSession } from '../compiler/discover.ts'
 import { asInput, tensorType } from './listed-initializers.ts'
 import { decodeModel } from './model.ts'
-import { fileOf } from './model-file.ts'
+import { serializeModel } from './model-file.ts'
 
 /** Initializers up to this many bytes may affect shapes. Larger ones are weights, which never do. */
-const SMALL = 1024
+const MAX_SHAPE_TENSOR_BYTES = 1024
 
 /** Returns the bytes unchanged if all outputs already have a type and shape. */
-export async function withDescribedOutputs(bytes: Uint8Array): Promise<Uint8Array> {
+export async function withOutputTypes(bytes: Uint8Array): Promise<Uint8Array> {
   const model = decodeModel(bytes)
-  return (await describeOutputs(model)) ? fileOf(model) : bytes
+  return (await inferOutputTypes(model)) ? serializeModel(model) : bytes
 }
 
 /** Sets missing output types and shapes using ONNX Runtime's inference. Returns whether any were missing. */
-export async function describeOutputs(model: ModelProto): Promise<boolean> {
-  const vague = (model.graph?.output ?? []).filter(({ type }) => !isDescribed(type))
-  if (vague.length === 0) return false
-  const session = await load(toBinary(ModelProtoSchema, withoutWeights(model)))
+export async function inferOutputTypes(model: ModelProto): Promise<boolean> {
+  const untyped = (model.graph?.output ?? []).filter(({ type }) => !hasTypeAndShape(type))
+  if (untyped.length === 0) return false
+  const session = await loadSession(toBinary(ModelProtoSchema, withoutWeights(model)))
   try {
     const inferred = new Map(session.outputMetadata.map((output) => [output.name, output]))
-    for (const output of vague) {
+    for (const output of untyped) {
       const found = inferred.get(output.name)
-      if (found?.isTensor) output.type = tensorType(dataTypeOf(found.type), found.shape)
+      if (found?.isTensor) output.type = tensorType(toDataType(found.type), found.shape)
     }
   } finally {
     await session.release()
@@ -46,7 +46,7 @@ export async function describeOutputs(model: ModelProto): Promise<boolean> {
 function withoutWeights(model: ModelProto): ModelProto {
   const { graph } = model
   if (!graph) return model
-  const isLarge = ({ rawData }: TensorProto): boolean => rawData.length > SMALL
+  const isLarge = ({ rawData }: TensorProto): boolean => rawData.length > MAX_SHAPE_TENSOR_BYTES
   const large = graph.initializer.filter(isLarge)
   const listed = new Set(graph.input.map(({ name }) => name))
   const input = [...graph.input, ...large.filter(({ name }) => !listed.has(name)).map(asInput)]
@@ -57,13 +57,13 @@ function withoutWeights(model: ModelProto): ModelProto {
   })
 }
 
-function isDescribed(type: TypeProto | undefined): boolean {
+function hasTypeAndShape(type: TypeProto | undefined): boolean {
   if (type?.value.case === undefined) return false
   return type.value.case !== 'tensorType' || type.value.value.shape !== undefined
 }
 
 /** ONNX Runtime's type names are the ONNX names in lower case, except for float32 and float64. */
-function dataTypeOf(type: string): number {
+function toDataType(type: string): number {
   const name = { float32: 'FLOAT', float64: 'DOUBLE' }[type] ?? type.toUpperCase()
   return DataType[name as keyof typeof DataType]
 }

@@ -2,7 +2,7 @@ import { create } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 import { describe, expect, it } from 'vitest'
 
-import { notesOf } from './exporter-notes.ts'
+import { readExporterMetadata } from './exporter-notes.ts'
 
 describe('layer names', () => {
   it.each([
@@ -32,7 +32,7 @@ describe('layer names', () => {
   ])('resolves $what to $want', ({ name, scopes, want }) => {
     const metadataProps = scopes === undefined ? [] : [{ key: 'pkg.torch.onnx.name_scopes', value: scopes }]
     const model = create(ModelProtoSchema, { graph: { node: [{ name, output: ['y'], metadataProps }] } })
-    expect(notesOf(model).layers.get('y')).toBe(want)
+    expect(readExporterMetadata(model).layers.get('y')).toBe(want)
   })
 })
 
@@ -46,7 +46,7 @@ describe("metadata of PyTorch's dynamo exporter", () => {
     'x: USER_INPUT',
   ].join('\n')
   const operation = '%linear : call_function[target=aten.linear](args = (%x, %p_body_0_weight), kwargs = {})'
-  const notes = notesOf(
+  const notes = readExporterMetadata(
     create(ModelProtoSchema, {
       producerName: 'pytorch',
       graph: {
@@ -69,7 +69,7 @@ describe("metadata of PyTorch's dynamo exporter", () => {
   })
 
   it('records the sources of folded constants and the parameters of each operation', () => {
-    expect(notes.madeOf.get('val_0')).toEqual(['body.0.weight', 'val_3'])
+    expect(notes.foldedFrom.get('val_0')).toEqual(['body.0.weight', 'val_3'])
     expect(notes.operands).toEqual(new Map([['h', ['body.0.weight']]]))
   })
 })
@@ -84,7 +84,7 @@ it.each([
     producerVersion: version.producerVersion,
     graph: { initializer },
   })
-  expect(notesOf(model)).toMatchObject({
+  expect(readExporterMetadata(model)).toMatchObject({
     parameters: new Set(['logit_scale']),
     keepsNames: version.keepsNames,
   })

@@ -3,7 +3,7 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema, StringStringEntryProtoSchema } from 'onnx-buf'
 import { describe, expect, it } from 'vitest'
 
-import { selfContained } from './external-data.ts'
+import { inlineExternalData } from './external-data.ts'
 import type { Attribute } from './graph.ts'
 import { DEFAULT_LIMITS, readModel } from './model.ts'
 import { modelBytes, node, weight } from '../testdata/models.ts'
@@ -16,7 +16,7 @@ const inside = modelBytes({
 })
 
 /** Returns the model with all tensors external. If `elements` is positive, each tensor gets that size. */
-function outside(elements: number): Uint8Array {
+function withExternalTensors(elements: number): Uint8Array {
   const model = fromBinary(ModelProtoSchema, inside)
   const tensors = [model.graph?.initializer[0], model.graph?.node[0]?.attribute[0]?.t]
   for (const found of tensors) {
@@ -31,19 +31,19 @@ function outside(elements: number): Uint8Array {
 describe('external data', () => {
   it('inlines external tensors, including those of Constant nodes', async () => {
     const { buffer } = Float32Array.from(value.data, Number)
-    const joined = await selfContained(outside(0), ({ length }) =>
+    const joined = await inlineExternalData(withExternalTensors(0), ({ length }) =>
       Promise.resolve(new Uint8Array(buffer, 0, length)),
     )
     expect(readModel(joined).nodes[0]?.attributes['value']).toEqual(constant)
   })
 
   it('returns a model without external data unchanged', async () => {
-    expect(await selfContained(inside, () => Promise.reject(new Error('nothing to read')))).toBe(inside)
+    expect(await inlineExternalData(inside, () => Promise.reject(new Error('nothing to read')))).toBe(inside)
   })
 
   it('rejects an oversized model before reading any external data', async () => {
     const read = (): Promise<never> => Promise.reject(new Error('read too early'))
-    await expect(selfContained(outside(DEFAULT_LIMITS.bytes / 8), read)).rejects.toThrow(
+    await expect(inlineExternalData(withExternalTensors(DEFAULT_LIMITS.bytes / 8), read)).rejects.toThrow(
       /the model has \d+ bytes with its external data; the limit is 268435456/,
     )
   })

@@ -6,11 +6,11 @@ import { toBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema, type TensorProto, TensorProto_DataLocation } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
-import { quoted } from './graph.ts'
+import { quote } from './graph.ts'
 import { decodeModel, DEFAULT_LIMITS } from './model.ts'
-import { describeTensor, externalDataError, isExternal, sizeOf } from './tensor-proto.ts'
+import { describeTensor, externalDataError, isExternal, getByteSize } from './tensor-proto.ts'
 
-export interface DataPlace {
+export interface ExternalDataRef {
   /** Path relative to the model's directory. Untrusted: the caller must validate it. */
   location: string
   offset: number
@@ -18,14 +18,14 @@ export interface DataPlace {
 }
 
 /** @param read must return exactly `length` bytes */
-export async function selfContained(
+export async function inlineExternalData(
   bytes: Uint8Array,
-  read: (place: DataPlace) => Promise<Uint8Array<ArrayBuffer>>,
+  read: (place: ExternalDataRef) => Promise<Uint8Array<ArrayBuffer>>,
 ): Promise<Uint8Array> {
   const model = decodeModel(bytes)
-  const external = tensorsOf(model.graph).filter(isExternal)
+  const external = listTensors(model.graph).filter(isExternal)
   if (external.length === 0) return bytes
-  const places = external.map((tensor) => ({ tensor, place: placeOf(tensor) }))
+  const places = external.map((tensor) => ({ tensor, place: parseExternalDataRef(tensor) }))
   const total = places.reduce((sum, { place }) => sum + place.length, bytes.length)
   if (total > DEFAULT_LIMITS.bytes) {
     throw new ModelError(
@@ -42,13 +42,13 @@ export async function selfContained(
 
 /** Throws a ModelError if any tensor, also in a subgraph, is stored in another file. */
 export function assertSelfContained(graph: GraphProto): void {
-  const external = tensorsOf(graph).find(isExternal)
+  const external = listTensors(graph).find(isExternal)
   if (external) throw externalDataError(external, describeTensor(external.name))
 }
 
-function tensorsOf(graph: GraphProto | undefined): TensorProto[] {
+function listTensors(graph: GraphProto | undefined): TensorProto[] {
   const attributes = graph?.node.flatMap(({ attribute }) => attribute) ?? []
-  const inBodies = attributes.flatMap(({ g }) => (g ? tensorsOf(g) : []))
+  const inBodies = attributes.flatMap(({ g }) => (g ? listTensors(g) : []))
   return [
     ...(graph?.initializer ?? []),
     ...attributes.flatMap(({ t, tensors }) => [...(t ? [t] : []), ...tensors]),
@@ -56,22 +56,22 @@ function tensorsOf(graph: GraphProto | undefined): TensorProto[] {
   ]
 }
 
-function placeOf(tensor: TensorProto): DataPlace {
+function parseExternalDataRef(tensor: TensorProto): ExternalDataRef {
   const what = describeTensor(tensor.name)
   const entries = new Map(tensor.externalData.map(({ key, value }) => [key, value]))
-  const numberOf = (key: string, otherwise: number): number => {
-    const text = entries.get(key) ?? String(otherwise)
+  const readInteger = (key: string, fallback: number): number => {
+    const text = entries.get(key) ?? String(fallback)
     if (/^\d{1,15}$/.test(text)) return Number(text)
     throw new ModelError(
-      `${what}: external data has the ${key} ${quoted(text)}, expected a non-negative integer`,
+      `${what}: external data has the ${key} ${quote(text)}, expected a non-negative integer`,
     )
   }
   const location = entries.get('location') ?? ''
   if (location === '') throw new ModelError(`${what}: external data names no file`)
-  const size = sizeOf(tensor, what, DEFAULT_LIMITS)
-  const length = numberOf('length', size)
+  const size = getByteSize(tensor, what, DEFAULT_LIMITS)
+  const length = readInteger('length', size)
   if (length !== size) {
     throw new ModelError(`${what}: external data has ${length} bytes, but type and shape need ${size}`)
   }
-  return { location, offset: numberOf('offset', 0), length }
+  return { location, offset: readInteger('offset', 0), length }
 }

@@ -8,7 +8,7 @@ import {
   describeNode,
   floatTensor,
   int64Tensor,
-  intOf,
+  getInt,
   type Node,
   RECURRENT,
   type TensorValue,
@@ -27,14 +27,14 @@ export function withoutFixedBatch(
   { shapes, constants: observed }: Observed,
   batches: { from: number; to: number },
 ): Model {
-  const constants = constantsOf(model)
-  const states = statesOf(model, observed, batches)
+  const constants = collectConstants(model)
+  const states = resizeInitialStates(model, observed, batches)
   const initializers = new Map([...model.initializers, ...states])
-  const made = model.nodes.filter(({ outputs }) => !outputs.some((name) => states.has(name)))
-  const nodes = made.map((node, index) => {
+  const remaining = model.nodes.filter(({ outputs }) => !outputs.some((name) => states.has(name)))
+  const nodes = remaining.map((node, index) => {
     const [data = '', target = ''] = node.inputs
     const sizes = Array.from(constants.get(target)?.data ?? [], Number)
-    const axis = fixedAxis(node, sizes, { data: shapes.get(data), batch: batches.from })
+    const axis = findFixedBatchAxis(node, sizes, { data: shapes.get(data), batch: batches.from })
     if (axis === undefined) return node
     const name = `${target}.batch.${index}`
     initializers.set(name, int64Tensor(sizes.with(axis, 0)))
@@ -44,19 +44,19 @@ export function withoutFixedBatch(
 }
 
 /** Finds the batch axis in a Reshape target: axis 0, or axis 1 after a time axis. */
-function fixedAxis(
+function findFixedBatchAxis(
   node: Node,
   sizes: readonly number[],
   { data, batch }: { data: Shape | undefined; batch: number },
 ): number | undefined {
-  if (node.op !== 'Reshape' || intOf(node, 'allowzero', 0) !== 0) return undefined
+  if (node.op !== 'Reshape' || getInt(node, 'allowzero', 0) !== 0) return undefined
   const isBatch = (axis: number): boolean => sizes[axis] === batch && data?.[axis] === batch
   if (isBatch(0)) return 0
   return isBatch(1) && sizes[0] === data?.[0] ? 1 : undefined
 }
 
 /** Resizes constant initial states of recurrent layers to the new batch size. Throws unless all rows are equal. */
-function statesOf(
+function resizeInitialStates(
   { nodes }: Model,
   constants: Observed['constants'],
   { from, to }: { from: number; to: number },
@@ -92,7 +92,7 @@ function withRows({ shape, data }: TensorValue, rows: number): TensorValue | und
 }
 
 /** Collects the initializers and the tensor values of Constant nodes. */
-export function constantsOf(model: Pick<Model, 'nodes' | 'initializers'>): Map<string, TensorValue> {
+export function collectConstants(model: Pick<Model, 'nodes' | 'initializers'>): Map<string, TensorValue> {
   const constants = new Map(model.initializers)
   for (const { op, outputs, attributes } of model.nodes) {
     const value = attributes['value']

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from '../compiler/compile.ts'
-import { NO_NOTES } from './exporter-notes.ts'
-import { briefly } from './framework-names.ts'
+import { EMPTY_METADATA } from './exporter-notes.ts'
+import { summarizeNames } from './framework-names.ts'
 import { int, type Node } from './graph.ts'
 import { type Model, readModel } from './model.ts'
 import { compilePersonalized } from '../compiler/personalization.ts'
@@ -49,9 +49,9 @@ const script = readModel(
 
 const dynamo: Model = {
   ...readModel(modelBytes(classifier({ first: 'val_0', second: 'val_2', nodes: ['', '', ''] }))),
-  notes: {
-    ...NO_NOTES,
-    madeOf: new Map([['val_0', ['body.0.weight', 'val_1']]]),
+  metadata: {
+    ...EMPTY_METADATA,
+    foldedFrom: new Map([['val_0', ['body.0.weight', 'val_1']]]),
     layers: new Map([
       ['m', 'body.0'],
       ['n', 'body.1'],
@@ -59,7 +59,7 @@ const dynamo: Model = {
   },
 }
 
-async function learning(model: Model, frozen: string[]): Promise<string[]> {
+async function listTrainable(model: Model, frozen: string[]): Promise<string[]> {
   const { manifest } = await compileTraining(model, { ...CONFIGURATION, frozen })
   return manifest.parameters.map(({ name }) => name)
 }
@@ -69,13 +69,13 @@ describe.each([
   { exporter: 'dynamo', model: dynamo, second: 'val_2' },
 ])('parameter patterns with the $exporter exporter', ({ model, second }) => {
   it('freezes a whole layer, including parameters that the exporter renamed', async () => {
-    expect(await learning(model, ['body.*'])).toEqual(['head.weight'])
-    expect(await learning(model, ['body.0.*'])).toEqual([second, 'head.weight'])
-    expect(await learning(model, ['*.weight', second])).toEqual(['body.0.bias'])
+    expect(await listTrainable(model, ['body.*'])).toEqual(['head.weight'])
+    expect(await listTrainable(model, ['body.0.*'])).toEqual([second, 'head.weight'])
+    expect(await listTrainable(model, ['*.weight', second])).toEqual(['body.0.bias'])
   })
 
   it('rejects a pattern that matches nothing and lists the valid names', async () => {
-    await expect(learning(model, ['trunk.*'])).rejects.toThrow(
+    await expect(listTrainable(model, ['trunk.*'])).rejects.toThrow(
       'frozen: "trunk.*" matches no initializer; the model has "body.0.weight", "body.0.bias", "body.1.weight", "head.weight"',
     )
   })
@@ -114,7 +114,7 @@ it("matches a TensorFlow weight by the layer of the node's other inputs", async 
       output: 'net/conv/Conv2D:0',
     }),
   )
-  expect(await learning(model, ['net/depthwise/*'])).toEqual(['net/conv/ReadVariableOp:0'])
+  expect(await listTrainable(model, ['net/depthwise/*'])).toEqual(['net/conv/ReadVariableOp:0'])
 })
 
 it('matches a bias that PaddlePaddle exported as a separate Add', async () => {
@@ -129,7 +129,7 @@ it('matches a bias that PaddlePaddle exported as a separate Add', async () => {
     'conv2d_1.w_0': weight(1, 2, 1),
   }
   const model = readModel(modelBytes({ inputs: [x('batch', 1, 4)], nodes, initializers }))
-  expect(await learning(model, ['conv2d_0.*'])).toEqual(['conv2d_1.w_0'])
+  expect(await listTrainable(model, ['conv2d_0.*'])).toEqual(['conv2d_1.w_0'])
 })
 
 it('freezes only the matching layer when the exporter deduplicated equal weights', async () => {
@@ -142,9 +142,9 @@ it('freezes only the matching layer when the exporter deduplicated equal weights
     initializers: { 'body.weight': weight(3, 3), 'head.weight': weight(3, 3), 'body.bias': filled(0, 3) },
   }
   const model = readModel(modelBytes(parts))
-  expect(await learning(model, ['body.*'])).toEqual(['head.weight', 'body.bias.2.2'])
+  expect(await listTrainable(model, ['body.*'])).toEqual(['head.weight', 'body.bias.2.2'])
   // An initializer's exact name matches every parameter stored in it.
-  expect(await learning(model, ['body.bias'])).toEqual(['body.weight', 'head.weight'])
+  expect(await listTrainable(model, ['body.bias'])).toEqual(['body.weight', 'head.weight'])
 })
 
 it('matches a tied weight through either layer', async () => {
@@ -156,8 +156,8 @@ it('matches a tied weight through either layer', async () => {
   const initializers = { 'head.weight': weight(3, 3), w: weight(3, 3) }
   const model: Model = {
     ...readModel(modelBytes({ nodes, initializers })),
-    notes: {
-      ...NO_NOTES,
+    metadata: {
+      ...EMPTY_METADATA,
       parameters: new Set(['body.weight', 'head.weight']),
       operands: new Map(['h', 'y'].map((value) => [value, ['head.weight']])),
       layers: new Map([
@@ -166,11 +166,11 @@ it('matches a tied weight through either layer', async () => {
       ]),
     },
   }
-  expect(await learning(model, ['body.*'])).toEqual(['w'])
-  expect(await learning(model, ['head.*'])).toEqual(['w'])
+  expect(await listTrainable(model, ['body.*'])).toEqual(['w'])
+  expect(await listTrainable(model, ['head.*'])).toEqual(['w'])
 })
 
 it('collapses a long list of names into layer patterns', () => {
   const names = Array.from({ length: 30 }, (_, index) => `encoder.layer.${index}.weight`)
-  expect(briefly([...names, 'head.bias'])).toBe('"encoder.layer.*", "head.bias"')
+  expect(summarizeNames([...names, 'head.bias'])).toBe('"encoder.layer.*", "head.bias"')
 })

@@ -2,7 +2,7 @@ import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 import { expect, it } from 'vitest'
 
 import { GraphBuilder } from '../compiler/builder.ts'
-import { type Graph, int, valuesRead } from './graph.ts'
+import { type Graph, int, getValuesRead } from './graph.ts'
 import { prune } from '../compiler/prune.ts'
 import { COMPILED_OPSET, writeModel } from './write.ts'
 
@@ -65,6 +65,6 @@ it('finds the values captured by nested subgraphs', () => {
     ],
   }
   const attributes = { body: { kind: 'graph', value: body } } as const
-  const read = valuesRead({ op: 'Loop', name: '', inputs: ['count'], outputs: [], attributes })
+  const read = getValuesRead({ op: 'Loop', name: '', inputs: ['count'], outputs: [], attributes })
   expect([...read]).toEqual(['count', 'outer'])
 })

@@ -17,7 +17,7 @@ import {
 } from 'onnx-buf'
 
 import type { Attribute, Attributes, Graph, Node, ValueInfo } from './graph.ts'
-import { dataTypeOf, writeTensor } from './tensor-proto.ts'
+import { toDataType, writeTensor } from './tensor-proto.ts'
 
 const utf8 = new TextEncoder()
 
@@ -95,7 +95,7 @@ function writeValueInfo({ name, type, shape }: ValueInfo): ValueInfoProto {
     }),
   )
   const tensorType = create(TypeProto_TensorSchema, {
-    elemType: dataTypeOf(type),
+    elemType: toDataType(type),
     shape: create(TensorShapeProtoSchema, { dim }),
   })
   return create(ValueInfoProtoSchema, {

@@ -1,19 +1,22 @@
 /* Lists the values that a GraphProto defines and uses, including uses inside subgraphs. */
 import type { GraphProto, NodeProto } from 'onnx-buf'
 
-export function valuesIn({ input, initializer, node }: GraphProto): string[] {
+export function listDefinedValues({ input, initializer, node }: GraphProto): string[] {
   return [...[...input, ...initializer].map(({ name }) => name), ...node.flatMap(({ output }) => output)]
 }
 
 /** Returns the values that a node reads or that are graph outputs. */
-export function valuesUsedIn({ node, output }: GraphProto): Set<string> {
-  return new Set([...node.flatMap(valuesReadBy), ...output.map(({ name }) => name)])
+export function getUsedValues({ node, output }: GraphProto): Set<string> {
+  return new Set([...node.flatMap(listNodeReads), ...output.map(({ name }) => name)])
 }
 
 /** Returns a node's inputs plus the outer values that its subgraphs capture. */
-export function valuesReadBy({ input, attribute }: NodeProto): string[] {
+export function listNodeReads({ input, attribute }: NodeProto): string[] {
   const bodies = attribute.flatMap(({ g }) => g ?? [])
-  return [...input, ...bodies.flatMap((body) => [...valuesUsedIn(body).difference(new Set(valuesIn(body)))])]
+  return [
+    ...input,
+    ...bodies.flatMap((body) => [...getUsedValues(body).difference(new Set(listDefinedValues(body)))]),
+  ]
 }
 
 /** Also removes them from the inputs, where old files list them; otherwise they would become required inputs. */
@@ -21,7 +24,7 @@ export function dropUnusedInitializers(
   graph: GraphProto,
   among: Iterable<string> = graph.initializer.map(({ name }) => name),
 ): void {
-  const unused = new Set(among).difference(valuesUsedIn(graph))
+  const unused = new Set(among).difference(getUsedValues(graph))
   graph.initializer = graph.initializer.filter(({ name }) => !unused.has(name))
   graph.input = graph.input.filter(({ name }) => !unused.has(name))
 }

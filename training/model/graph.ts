@@ -7,7 +7,7 @@ export type ElementType = 'float32' | 'float64' | 'int8' | 'int32' | 'int64' | '
 
 export type TensorData = Float32Array | Float64Array | Int32Array | BigInt64Array | Uint8Array
 
-export const LARGEST_FLOAT32 = 3.4028234663852886e38
+export const MAX_FLOAT32 = 3.4028234663852886e38
 
 export interface TensorValue {
   type: ElementType
@@ -66,22 +66,22 @@ export const ints = (value: readonly number[]): Attribute => ({ kind: 'ints', va
 export const float = (value: number): Attribute => ({ kind: 'float', value })
 
 /** The attribute getters return `fallback` if the attribute is absent. */
-export function intOf(node: Node, attribute: string, otherwise: number): number {
+export function getInt(node: Node, attribute: string, fallback: number): number {
   const found = node.attributes[attribute]
-  return found?.kind === 'int' ? found.value : otherwise
+  return found?.kind === 'int' ? found.value : fallback
 }
 
-export function floatOf(node: Node, attribute: string, otherwise: number): number {
+export function getFloat(node: Node, attribute: string, fallback: number): number {
   const found = node.attributes[attribute]
-  return found?.kind === 'float' ? found.value : otherwise
+  return found?.kind === 'float' ? found.value : fallback
 }
 
-export function stringOf(node: Node, attribute: string, otherwise: string): string {
+export function getString(node: Node, attribute: string, fallback: string): string {
   const found = node.attributes[attribute]
-  return found?.kind === 'string' ? found.value : otherwise
+  return found?.kind === 'string' ? found.value : fallback
 }
 
-export function intsOf(node: Node, attribute: string): readonly number[] | undefined {
+export function getInts(node: Node, attribute: string): readonly number[] | undefined {
   const found = node.attributes[attribute]
   return found?.kind === 'ints' ? found.value : undefined
 }
@@ -98,32 +98,32 @@ export function floatTensor(values: ArrayLike<number>, shape: readonly number[])
 }
 
 /** Returns a node's inputs plus the outer values that its subgraphs capture. */
-export function valuesRead(node: Node): Set<string> {
+export function getValuesRead(node: Node): Set<string> {
   const read = new Set(node.inputs)
   for (const attribute of Object.values(node.attributes)) {
-    if (attribute.kind === 'graph') for (const name of valuesCaptured(attribute.value)) read.add(name)
+    if (attribute.kind === 'graph') for (const name of getCapturedValues(attribute.value)) read.add(name)
   }
   return read
 }
 
-function valuesCaptured({ inputs, outputs, initializers, nodes }: Graph): Set<string> {
+function getCapturedValues({ inputs, outputs, initializers, nodes }: Graph): Set<string> {
   const own = new Set([
     ...inputs.map(({ name }) => name),
     ...initializers.keys(),
     ...nodes.flatMap((node) => node.outputs),
   ])
   const read = new Set([
-    ...nodes.flatMap((node) => [...valuesRead(node)]),
+    ...nodes.flatMap((node) => [...getValuesRead(node)]),
     ...outputs.map(({ name }) => name),
   ])
   return read.difference(own)
 }
 
 /** Lists every value name in a graph, including its subgraphs. */
-export function valuesOf({ inputs, initializers, nodes }: Graph): string[] {
+export function listAllValueNames({ inputs, initializers, nodes }: Graph): string[] {
   const bodies = nodes.flatMap(({ attributes }) =>
     Object.values(attributes).flatMap((attribute) =>
-      attribute.kind === 'graph' ? valuesOf(attribute.value) : [],
+      attribute.kind === 'graph' ? listAllValueNames(attribute.value) : [],
     ),
   )
   return [
@@ -135,10 +135,10 @@ export function valuesOf({ inputs, initializers, nodes }: Graph): string[] {
 }
 
 /** Returns a copy of the graph with values renamed, including inside subgraphs. */
-export function renamed(graph: Graph, names: ReadonlyMap<string, string>): Graph {
+export function renameValues(graph: Graph, names: ReadonlyMap<string, string>): Graph {
   const other = (name: string): string => names.get(name) ?? name
   const attribute = (value: Attribute): Attribute =>
-    value.kind === 'graph' ? { kind: 'graph', value: renamed(value.value, names) } : value
+    value.kind === 'graph' ? { kind: 'graph', value: renameValues(value.value, names) } : value
   return {
     inputs: graph.inputs.map((info) => ({ ...info, name: other(info.name) })),
     outputs: graph.outputs.map((info) => ({ ...info, name: other(info.name) })),
@@ -157,11 +157,11 @@ export function renamed(graph: Graph, names: ReadonlyMap<string, string>): Graph
 
 /** Formats a node for messages: its operator, name and first output. */
 export function describeNode(node: Node): string {
-  const name = node.name === '' ? '' : ` ${quoted(node.name)}`
-  return `${node.op}${name} (output ${quoted(node.outputs.find((output) => output !== '') ?? '')})`
+  const name = node.name === '' ? '' : ` ${quote(node.name)}`
+  return `${node.op}${name} (output ${quote(node.outputs.find((output) => output !== '') ?? '')})`
 }
 
 /** Quotes untrusted text for display, truncating it and escaping control characters. */
-export function quoted(text: string): string {
+export function quote(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 77)}...` : text)
 }

@@ -4,21 +4,21 @@
  */
 import * as ort from '../runtime/onnx-runtime.ts'
 
-import { type Graph, intOf, type Node, type ValueInfo, valuesRead } from './graph.ts'
+import { type Graph, getInt, type Node, type ValueInfo, getValuesRead } from './graph.ts'
 import { COMPILED_OPSET, writeModel } from './write.ts'
 
-export interface Inferred {
+export interface InferredType {
   type: string
   shape: readonly number[]
 }
 
-export type Shapes = ReadonlyMap<string, Inferred>
+export type Shapes = ReadonlyMap<string, InferredType>
 
 /** Returns one map for the graph and all its subgraphs, whose value names must not collide. */
-export async function inferShapes(graph: Graph): Promise<Map<string, Inferred>> {
-  const values = await inferOwn(graph)
+export async function inferShapes(graph: Graph): Promise<Map<string, InferredType>> {
+  const values = await inferTopLevel(graph)
   for (const node of graph.nodes) {
-    for (const body of bodiesOf(node)) {
+    for (const body of getSubgraphs(node)) {
       const inner = await inferShapes(withCaptured(withSizes(body, node, values), graph, values))
       for (const [name, value] of inner) values.set(name, value)
     }
@@ -26,25 +26,25 @@ export async function inferShapes(graph: Graph): Promise<Map<string, Inferred>> 
   return values
 }
 
-export function bodiesOf({ attributes }: Node): Graph[] {
+export function getSubgraphs({ attributes }: Node): Graph[] {
   return Object.values(attributes).flatMap((attribute) =>
     attribute.kind === 'graph' ? [attribute.value] : [],
   )
 }
 
 /** Adds input shapes to a Scan body: states keep their outer shape, and scan inputs lose their first axis. */
-function withSizes(body: Graph, node: Node, around: Shapes): Graph {
+function withSizes(body: Graph, node: Node, outer: Shapes): Graph {
   if (node.op !== 'Scan') return body
-  const states = body.inputs.length - intOf(node, 'num_scan_inputs', 0)
+  const states = body.inputs.length - getInt(node, 'num_scan_inputs', 0)
   const inputs = body.inputs.map((info, index) => {
-    const given = around.get(node.inputs[index] ?? '')?.shape ?? []
+    const given = outer.get(node.inputs[index] ?? '')?.shape ?? []
     return { ...info, shape: index < states ? [...given] : given.slice(1) }
   })
   return { ...body, inputs }
 }
 
 /** Turns a subgraph into a standalone graph whose captured values are inputs or initializers. */
-function withCaptured(body: Graph, { initializers }: Graph, around: Shapes): Graph {
+function withCaptured(body: Graph, { initializers }: Graph, outer: Shapes): Graph {
   const node: Node = {
     op: '',
     name: '',
@@ -52,9 +52,9 @@ function withCaptured(body: Graph, { initializers }: Graph, around: Shapes): Gra
     outputs: [],
     attributes: { body: { kind: 'graph', value: body } },
   }
-  const names = [...valuesRead(node)]
+  const names = [...getValuesRead(node)]
   const captured = names.flatMap((name) => {
-    const known = initializers.has(name) ? undefined : around.get(name)
+    const known = initializers.has(name) ? undefined : outer.get(name)
     return known ? [{ name, type: known.type as ValueInfo['type'], shape: [...known.shape] }] : []
   })
   const constants = names.flatMap((name) => {
@@ -68,23 +68,25 @@ function withCaptured(body: Graph, { initializers }: Graph, around: Shapes): Gra
   }
 }
 
-async function inferOwn(graph: Graph): Promise<Map<string, Inferred>> {
-  const made = graph.nodes.flatMap(({ outputs }) => outputs.filter((name) => name !== ''))
-  const outputs = made.map((name) => ({ name }))
+async function inferTopLevel(graph: Graph): Promise<Map<string, InferredType>> {
+  const produced = graph.nodes.flatMap(({ outputs }) => outputs.filter((name) => name !== ''))
+  const outputs = produced.map((name) => ({ name }))
   const session = await ort.InferenceSession.create(
     writeModel({ ...graph, outputs }, 'inference', COMPILED_OPSET),
     { intraOpNumThreads: 1, interOpNumThreads: 1, logSeverityLevel: 4, graphOptimizationLevel: 'disabled' },
   )
   try {
-    const values = new Map<string, Inferred>()
-    for (const { name, type, shape } of graph.inputs) values.set(name, { type, shape: sizes(name, shape) })
+    const values = new Map<string, InferredType>()
+    for (const { name, type, shape } of graph.inputs)
+      values.set(name, { type, shape: toStaticShape(name, shape) })
     for (const [name, { type, shape }] of graph.initializers) values.set(name, { type, shape })
     const given = new Set(graph.outputs.map(({ name }) => name))
     for (const value of session.outputMetadata) {
       // A loop's trip count is unknown, so its scan outputs have no static shape.
       if (value.isTensor && given.has(value.name) && value.shape.some((size) => typeof size !== 'number'))
         continue
-      if (value.isTensor) values.set(value.name, { type: value.type, shape: sizes(value.name, value.shape) })
+      if (value.isTensor)
+        values.set(value.name, { type: value.type, shape: toStaticShape(value.name, value.shape) })
     }
     return values
   } finally {
@@ -93,7 +95,7 @@ async function inferOwn(graph: Graph): Promise<Map<string, Inferred>> {
 }
 
 /** Lists the rank-4 float intermediates (feature maps) of a graph that has convolutions. */
-export function imagesIn({ nodes }: Graph, shapes: ReadonlyMap<string, Inferred>): ValueInfo[] {
+export function listFeatureMaps({ nodes }: Graph, shapes: ReadonlyMap<string, InferredType>): ValueInfo[] {
   if (!nodes.some(({ op }) => op === 'Conv')) return []
   const names = nodes.flatMap(({ outputs }) => outputs)
   return names.flatMap((name) => {
@@ -102,7 +104,7 @@ export function imagesIn({ nodes }: Graph, shapes: ReadonlyMap<string, Inferred>
   })
 }
 
-function sizes(name: string, shape: ValueInfo['shape']): number[] {
+function toStaticShape(name: string, shape: ValueInfo['shape']): number[] {
   return shape.map((size) => {
     if (typeof size === 'number' && size >= 0) return size
     throw new Error(`unreachable: the shape [${shape.join(', ')}] of ${name} is not static`)

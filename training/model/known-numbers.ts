@@ -24,10 +24,10 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
 ])
 const LIMITS = { rank: 8, elements: 1 }
 /** Integers up to this size are exact even in float32. Larger values might round differently at run time. */
-const LARGEST = 2 ** 24
+const MAX_EXACT_INTEGER = 2 ** 24
 const BOOL: number = DataType.BOOL
 
-export class KnownNumbers {
+export class ScalarConstants {
   readonly #values = new Map<string, number>()
 
   constructor(initializers: readonly TensorProto[]) {
@@ -44,19 +44,19 @@ export class KnownNumbers {
     if (Number.isInteger(value)) this.#values.set(name, value)
   }
 
-  note({ opType, attribute, input, output: [output = ''] }: NodeProto): void {
+  propagate({ opType, attribute, input, output: [output = ''] }: NodeProto): void {
     const value = attribute.find(({ name }) => name === 'value')?.t
     if (opType === 'Constant' && value) this.add(output, value)
     const values = input.map((name) => this.#values.get(name))
     const known = values.filter((each) => each !== undefined)
-    const rule = opType === 'Cast' ? castOf(attribute) : RULES.get(opType)
+    const rule = opType === 'Cast' ? getCastRule(attribute) : RULES.get(opType)
     if (!rule || known.length < values.length) return
     const result = rule(...known)
-    if (Math.abs(result) <= LARGEST) this.#values.set(output, result)
+    if (Math.abs(result) <= MAX_EXACT_INTEGER) this.#values.set(output, result)
   }
 }
 
-function castOf(attributes: NodeProto['attribute']): Rule {
+function getCastRule(attributes: NodeProto['attribute']): Rule {
   const type = Number(attributes.find(({ name }) => name === 'to')?.i)
   return type === BOOL ? (a = NaN) => Number(a !== 0) : (a = NaN) => a
 }

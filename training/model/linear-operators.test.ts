@@ -7,20 +7,20 @@ import { ModelProtoSchema, TensorProto_DataType } from 'onnx-buf'
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from '../compiler/compile.ts'
-import { withLinearOperators } from './linear-operators.ts'
+import { lowerLinearOperators } from './linear-operators.ts'
 import { decodeModel, readModel } from './model.ts'
 import { publishModel } from './publish.ts'
-import { withoutGradient } from '../compiler/refusals.ts'
+import { describeNoGradient } from '../compiler/refusals.ts'
 import { LocalTrainer } from '../runtime/session.ts'
 import { MLP, modelBytes, node, someNumbers } from '../testdata/models.ts'
 
 const COUNT = 12
 const FEATURES = 6
 const x = Float32Array.from(someNumbers(COUNT * FEATURES))
-const fileOf = (name: string): Uint8Array =>
+const readZooModel = (name: string): Uint8Array =>
   readFileSync(new URL(`../zoo/sklearn/${name}.onnx`, import.meta.url))
 
-async function outputsOf(model: Uint8Array): Promise<Record<string, number[]>> {
+async function runModel(model: Uint8Array): Promise<Record<string, number[]>> {
   const session = await InferenceSession.create(model, { intraOpNumThreads: 1, logSeverityLevel: 4 })
   const outputs = await session.run({ x: new Tensor('float32', x, [COUNT, FEATURES]) })
   await session.release()
@@ -56,8 +56,8 @@ const models = [
 
 describe('scikit-learn linear models', () => {
   it.each(models)('preserves the predictions of $name', async ({ name, outputs }) => {
-    const bytes = fileOf(name)
-    const [was, is] = [await outputsOf(withoutMaps(bytes)), await outputsOf(withLinearOperators(bytes))]
+    const bytes = readZooModel(name)
+    const [was, is] = [await runModel(withoutMaps(bytes)), await runModel(lowerLinearOperators(bytes))]
     expect(Object.keys(is)).toEqual(outputs)
     for (const [index, values] of Object.values(was).entries()) {
       const got = is[outputs[index]!]!
@@ -66,7 +66,7 @@ describe('scikit-learn linear models', () => {
   })
 
   it.each(models)('trains only the weights of $name', async ({ name, outputs, learns, loss }) => {
-    const bytes = withLinearOperators(fileOf(name))
+    const bytes = lowerLinearOperators(readZooModel(name))
     const compiled = await compileTraining(readModel(bytes), {
       ...{ loss: { type: loss }, optimizer: { type: 'SGD' }, batchSize: COUNT, output: outputs.at(-1)! },
     })
@@ -86,13 +86,13 @@ describe('scikit-learn linear models', () => {
     await trainer.close()
     expect(losses.at(-1)!).toBeLessThan(0.95 * losses[0]!)
     const published = await publishModel(bytes, compiled.manifest, new Uint8Array(parameters.buffer))
-    expect(await outputsOf(published)).not.toEqual(await outputsOf(bytes))
+    expect(await runModel(published)).not.toEqual(await runModel(bytes))
   })
 })
 
 describe('linear model with integer input', () => {
   it('still accepts integers after lowering', async () => {
-    const model = decodeModel(fileOf('pipeline'))
+    const model = decodeModel(readZooModel('pipeline'))
     const type = model.graph!.input[0]!.type!.value
     if (type.case === 'tensorType') type.value.elemType = TensorProto_DataType.INT64
     const bytes = toBinary(ModelProtoSchema, model)
@@ -103,7 +103,7 @@ describe('linear model with integer input', () => {
       await session.release()
       return Array.from(variable!.data, Number)
     }
-    const [[was], [is]] = [await run(bytes), await run(withLinearOperators(bytes))]
+    const [[was], [is]] = [await run(bytes), await run(lowerLinearOperators(bytes))]
     expect(is).toBeCloseTo(was!, 5)
   })
 })
@@ -112,7 +112,7 @@ describe('Scaler in front of a network', () => {
   it('is rejected with a hint to run "tributary model pack"', () => {
     const one = { kind: 'floats' as const, value: [1] }
     const scaler = node('ai.onnx.ml.Scaler', ['x'], 'scaled', { offset: one, scale: one })
-    expect(withoutGradient([scaler])).toEqual([
+    expect(describeNoGradient([scaler])).toEqual([
       expect.stringMatching(/Scaler.*"tributary model pack" writes/),
     ])
   })
@@ -121,7 +121,7 @@ describe('Scaler in front of a network', () => {
 describe('tree ensemble', () => {
   it('is rejected with a suggested alternative', () => {
     const forest = node('ai.onnx.ml.TreeEnsembleClassifier', ['x'], 'label')
-    expect(withoutGradient([forest])).toEqual([
+    expect(describeNoGradient([forest])).toEqual([
       expect.stringMatching(/use a neural network or a linear model/),
     ])
   })
@@ -130,6 +130,6 @@ describe('tree ensemble', () => {
 describe('model without ai.onnx.ml operators', () => {
   it('is returned unchanged', () => {
     const bytes = modelBytes(MLP)
-    expect(withLinearOperators(bytes)).toBe(bytes)
+    expect(lowerLinearOperators(bytes)).toBe(bytes)
   })
 })

@@ -24,55 +24,55 @@ import {
   floatTensor,
   int,
   int64Tensor,
-  intOf,
-  intsOf,
+  getInt,
+  getInts,
   type Node,
-  stringOf,
+  getString,
 } from './graph.ts'
 import { FreshNames } from './fresh-names.ts'
-import { valuesIn } from './graph-values.ts'
+import { listDefinedValues } from './graph-values.ts'
 import { writeNode } from './graph-proto.ts'
 import { decodeModel, DEFAULT_LIMITS } from './model.ts'
-import { MACHINE_LEARNING as DOMAIN, readNode } from './node-proto.ts'
+import { ML_DOMAIN as DOMAIN, readNode } from './node-proto.ts'
 import { writeTensor } from './tensor-proto.ts'
-import { listInitializers } from './listed-initializers.ts'
+import { addInitializerInputs } from './listed-initializers.ts'
 
 /** Standard operators whose semantics are the same in every opset. */
-const UNCHANGED = new Set(['Cast', 'Identity'])
+const OPSET_INDEPENDENT = new Set(['Cast', 'Identity'])
 
 /** The first opset in which the emitted operators have their current semantics. */
 const OPSET = 13n
 
 /** Returns the bytes unchanged if there is nothing to rewrite. A former ZipMap output is left without a shape. */
-export function withLinearOperators(bytes: Uint8Array): Uint8Array {
+export function lowerLinearOperators(bytes: Uint8Array): Uint8Array {
   const model = decodeModel(bytes)
   const { graph } = model
-  if (!graph?.node.some(isOfDomain)) return bytes
+  if (!graph?.node.some(isMlOperator)) return bytes
   // skl2onnx imports the oldest opset it needs. With only Cast, that is too old for the operators emitted here.
-  const mayRaise = graph.node.every((node) => isOfDomain(node) || UNCHANGED.has(node.opType))
-  const rewriting = new Rewriting(graph)
+  const mayRaise = graph.node.every((node) => isMlOperator(node) || OPSET_INDEPENDENT.has(node.opType))
+  const rewriter = new LinearRewriter(graph)
   graph.node = graph.node.flatMap((node) => {
-    const written = isOfDomain(node) ? rewriting.of(readNode(node, DEFAULT_LIMITS)) : undefined
+    const written = isMlOperator(node) ? rewriter.rewrite(readNode(node, DEFAULT_LIMITS)) : undefined
     return written?.map(writeNode) ?? [node]
   })
-  importOperators(model, mayRaise)
-  listInitializers(model)
+  updateOpsetImports(model, mayRaise)
+  addInitializerInputs(model)
   return toBinary(ModelProtoSchema, model)
 }
 
-function isOfDomain({ domain }: NodeProto): boolean {
+function isMlOperator({ domain }: NodeProto): boolean {
   return domain === DOMAIN
 }
 
-function importOperators(model: ModelProto, mayRaise: boolean): void {
-  const isNeeded = model.graph?.node.some(isOfDomain)
+function updateOpsetImports(model: ModelProto, mayRaise: boolean): void {
+  const isNeeded = model.graph?.node.some(isMlOperator)
   model.opsetImport = model.opsetImport.filter(({ domain }) => domain !== DOMAIN || isNeeded)
   for (const imported of mayRaise ? model.opsetImport : []) {
     if (imported.domain !== DOMAIN && imported.version < OPSET) imported.version = OPSET
   }
 }
 
-class Rewriting {
+class LinearRewriter {
   readonly #graph: GraphProto
   readonly #names: FreshNames
   /** Values known to be float32. Others need a Cast, because ai.onnx.ml operators also accept integers. */
@@ -82,71 +82,71 @@ class Rewriting {
 
   constructor(graph: GraphProto) {
     this.#graph = graph
-    this.#names = new FreshNames(valuesIn(graph))
+    this.#names = new FreshNames(listDefinedValues(graph))
     this.#floats = new Set(graph.input.filter(isFloat).map(({ name }) => name))
   }
 
   /** Returns the replacement nodes, or undefined to keep the node. */
-  of(node: Node): Node[] | undefined {
+  rewrite(node: Node): Node[] | undefined {
     switch (node.op) {
       case `${DOMAIN}.LinearRegressor`:
-        return this.#regressor(node)
+        return this.#lowerRegressor(node)
       case `${DOMAIN}.LinearClassifier`:
-        return this.#classifier(node)
+        return this.#lowerClassifier(node)
       case `${DOMAIN}.Scaler`:
-        return this.#scaler(node)
+        return this.#lowerScaler(node)
       case `${DOMAIN}.Normalizer`:
-        return this.#probabilities.has(node.inputs[0] ?? '') ? this.#passedOn(node) : undefined
+        return this.#probabilities.has(node.inputs[0] ?? '') ? this.#emitIdentity(node) : undefined
       case `${DOMAIN}.ZipMap`:
-        return this.#passedOn(node)
+        return this.#emitIdentity(node)
       default:
         return undefined
     }
   }
 
-  #regressor(node: Node): Node[] | undefined {
+  #lowerRegressor(node: Node): Node[] | undefined {
     if (!isPlainRegressor(node)) return undefined
     const output = node.outputs[0] ?? ''
-    return this.#product(node, { rows: intOf(node, 'targets', 1), output, factor: 1 })
+    return this.#emitGemm(node, { rows: getInt(node, 'targets', 1), output, factor: 1 })
   }
 
-  #classifier(node: Node): Node[] | undefined {
-    const kind = kindOf(node)
+  #lowerClassifier(node: Node): Node[] | undefined {
+    const kind = analyzeClassifier(node)
     if (!kind) return undefined
     const { classes, hasProbabilities, factor } = kind
     const [label = '', scores = ''] = node.outputs
     const logits = hasProbabilities ? this.#names.from('logits') : scores
     if (hasProbabilities) this.#probabilities.add(scores)
     return [
-      ...this.#product(node, { rows: classes.length, output: logits, factor }),
+      ...this.#emitGemm(node, { rows: classes.length, output: logits, factor }),
       ...(hasProbabilities ? [operator('Softmax', [logits], scores, { axis: int(1) })] : []),
-      ...(label === '' ? [] : this.#labels(classes, logits, label)),
+      ...(label === '' ? [] : this.#emitLabels(classes, logits, label)),
     ]
   }
 
   /** Emits x · weightᵀ + bias. Weight and bias are initializers, so they are trainable. */
-  #product(node: Node, made: { rows: number; output: string; factor: number }): Node[] {
-    const { rows, output, factor } = made
+  #emitGemm(node: Node, options: { rows: number; output: string; factor: number }): Node[] {
+    const { rows, output, factor } = options
     const parameter = (name: string, attribute: string, columns: readonly number[]): string[] => {
-      const values = floatsOf(node, attribute).map((value) => value * factor)
+      const values = getFloats(node, attribute).map((value) => value * factor)
       const initializer = this.#names.from(name)
       if (values.length === 0) return []
       this.#graph.initializer.push(writeTensor(initializer, floatTensor(values, [rows, ...columns])))
       return [initializer]
     }
-    const weight = parameter('weight', 'coefficients', [floatsOf(node, 'coefficients').length / rows])
+    const weight = parameter('weight', 'coefficients', [getFloats(node, 'coefficients').length / rows])
     const bias = parameter('bias', 'intercepts', [])
-    const { x, casts } = this.#asFloats(node.inputs[0] ?? '')
+    const { x, casts } = this.#castToFloat(node.inputs[0] ?? '')
     return [...casts, operator('Gemm', [x, ...weight, ...bias], output, { transB: int(1) })]
   }
 
-  #asFloats(x: string): { x: string; casts: Node[] } {
+  #castToFloat(x: string): { x: string; casts: Node[] } {
     if (this.#floats.has(x)) return { x, casts: [] }
     const cast = this.#names.from('float')
     return { x: cast, casts: [operator('Cast', [x], cast, { to: int(TensorProto_DataType.FLOAT) })] }
   }
 
-  #labels(classes: readonly number[], logits: string, label: string): Node[] {
+  #emitLabels(classes: readonly number[], logits: string, label: string): Node[] {
     const [names, index] = [this.#names.from('classes'), this.#names.from('class')]
     return [
       operator('Constant', [], names, { value: { kind: 'tensor', value: int64Tensor(classes) } }),
@@ -155,9 +155,9 @@ class Rewriting {
     ]
   }
 
-  #scaler(node: Node): Node[] | undefined {
-    if (!isWholeScaler(node)) return undefined
-    const [offsets, scales] = [floatsOf(node, 'offset'), floatsOf(node, 'scale')]
+  #lowerScaler(node: Node): Node[] | undefined {
+    if (!hasOffsetAndScale(node)) return undefined
+    const [offsets, scales] = [getFloats(node, 'offset'), getFloats(node, 'scale')]
     const [offset, scale, centred] = [
       this.#names.from('offset'),
       this.#names.from('scale'),
@@ -167,7 +167,7 @@ class Rewriting {
       operator('Constant', [], name, {
         value: { kind: 'tensor', value: floatTensor(values, [values.length]) },
       })
-    const { x, casts } = this.#asFloats(node.inputs[0] ?? '')
+    const { x, casts } = this.#castToFloat(node.inputs[0] ?? '')
     const scaled = node.outputs[0] ?? ''
     this.#floats.add(scaled)
     return [
@@ -180,7 +180,7 @@ class Rewriting {
   }
 
   /** Replaces the node with Identity. If its result is a graph output, that output becomes a tensor. */
-  #passedOn({ inputs: [from = ''], outputs: [to = ''] }: Node): Node[] {
+  #emitIdentity({ inputs: [from = ''], outputs: [to = ''] }: Node): Node[] {
     if (this.#probabilities.has(from)) this.#probabilities.add(to)
     const output = this.#graph.output.find(({ name }) => name === to)
     if (output && output.type?.value.case !== 'tensorType') {
@@ -198,16 +198,16 @@ function operator(op: string, inputs: readonly string[], output: string, attribu
 /** Whether `lowerLinearOperators` rewrites this node (a linear model or a Scaler). */
 export function hasLinearForm(node: Node): boolean {
   if (node.op === `${DOMAIN}.LinearRegressor`) return isPlainRegressor(node)
-  if (node.op === `${DOMAIN}.Scaler`) return isWholeScaler(node)
-  return node.op === `${DOMAIN}.LinearClassifier` && kindOf(node) !== undefined
+  if (node.op === `${DOMAIN}.Scaler`) return hasOffsetAndScale(node)
+  return node.op === `${DOMAIN}.LinearClassifier` && analyzeClassifier(node) !== undefined
 }
 
-function isWholeScaler(node: Node): boolean {
-  return floatsOf(node, 'offset').length > 0 && floatsOf(node, 'scale').length > 0
+function hasOffsetAndScale(node: Node): boolean {
+  return getFloats(node, 'offset').length > 0 && getFloats(node, 'scale').length > 0
 }
 
 function isPlainRegressor(node: Node): boolean {
-  return stringOf(node, 'post_transform', 'NONE') === 'NONE'
+  return getString(node, 'post_transform', 'NONE') === 'NONE'
 }
 
 function isFloat({ type }: GraphProto['input'][number]): boolean {
@@ -227,11 +227,11 @@ interface Classifier {
  * Returns undefined for unsupported classifiers: those with string labels (training and serving need numbers), and
  * one-vs-rest classifiers, whose probabilities are not a Softmax.
  */
-function kindOf(node: Node): Classifier | undefined {
-  const classes = intsOf(node, 'classlabels_ints') ?? []
-  const coefficients = floatsOf(node, 'coefficients')
+function analyzeClassifier(node: Node): Classifier | undefined {
+  const classes = getInts(node, 'classlabels_ints') ?? []
+  const coefficients = getFloats(node, 'coefficients')
   if (classes.length < 2 || coefficients.length % classes.length !== 0) return undefined
-  switch (stringOf(node, 'post_transform', 'NONE')) {
+  switch (getString(node, 'post_transform', 'NONE')) {
     case 'NONE':
       return { classes, hasProbabilities: false, factor: 1 }
     case 'SOFTMAX':
@@ -240,7 +240,7 @@ function kindOf(node: Node): Classifier | undefined {
       // Softmax over (-z, z) equals the logistic function of 2z.
       const isSoftmax =
         classes.length === 2 &&
-        [coefficients, floatsOf(node, 'intercepts')].every((values) => isAntisymmetric(values))
+        [coefficients, getFloats(node, 'intercepts')].every((values) => isAntisymmetric(values))
       return isSoftmax ? { classes, hasProbabilities: true, factor: 0.5 } : undefined
     }
     default:
@@ -254,7 +254,7 @@ function isAntisymmetric(values: readonly number[]): boolean {
   return values.slice(half).every((value, index) => value === -(values[index] ?? NaN))
 }
 
-function floatsOf({ attributes }: Node, name: string): readonly number[] {
+function getFloats({ attributes }: Node, name: string): readonly number[] {
   const attribute = attributes[name]
   return attribute?.kind === 'floats' ? attribute.value : []
 }

@@ -18,7 +18,7 @@ import {
 /** The first IR version in which an initializer need not be a graph input. */
 const FREE_INITIALIZERS = 4n
 
-export function listInitializers({ irVersion, graph }: ModelProto): void {
+export function addInitializerInputs({ irVersion, graph }: ModelProto): void {
   if (!graph || irVersion >= FREE_INITIALIZERS) return
   const listed = new Set(graph.input.map(({ name }) => name))
   const missing = graph.initializer.filter(({ name }) => !listed.has(name))

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from '../compiler/compile.ts'
 import { type Graph, int, int64Tensor, ints, type Node, type TensorValue, type ValueInfo } from './graph.ts'
-import { decodeWithoutLoops, readModel } from './model.ts'
+import { decodeAndUnroll, readModel } from './model.ts'
 import { findProblems } from '../compiler/prepare.ts'
 import { filled, modelBytes, type ModelParts, node, someNumbers, weight } from '../testdata/models.ts'
 
@@ -15,13 +15,13 @@ const number = (value: number): TensorValue => int64Tensor([value], [])
 const scalar = (name: string, type: ValueInfo['type']): ValueInfo => ({ name, type, shape: [] })
 
 /** Loop body h ← tanh(h · w + b), with h as a scan output. `conditionNodes` compute the condition `next`. */
-function recurrence(goesOn: Node[]): Graph {
+function recurrence(conditionNodes: Node[]): Graph {
   return {
     inputs: [scalar('i', 'int64'), scalar('c', 'bool'), { name: 'h', type: 'float32', shape: ['batch', 3] }],
     outputs: [{ name: 'next' }, { name: 'new' }, { name: 'row' }],
     initializers: new Map([['two', number(2)]]),
     nodes: [
-      ...goesOn,
+      ...conditionNodes,
       node('MatMul', ['h', 'w'], 'product'),
       node('Add', ['product', 'b'], 'sum'),
       node('Tanh', ['sum'], 'new'),
@@ -30,7 +30,11 @@ function recurrence(goesOn: Node[]): Graph {
   }
 }
 
-function looped(count: string, body: Graph, initializers: Record<string, TensorValue> = {}): ModelParts {
+function buildLoopModel(
+  count: string,
+  body: Graph,
+  initializers: Record<string, TensorValue> = {},
+): ModelParts {
   const loop: Node = {
     ...node('Loop', [count, 'start', 'x'], ''),
     outputs: ['last', 'rows'],
@@ -80,25 +84,28 @@ function oldForm(parts: ModelParts): ModelParts {
   return { ...parts, nodes }
 }
 
-const counted = looped('four', recurrence(ALWAYS))
+const counted = buildLoopModel('four', recurrence(ALWAYS))
 const countedByData: ModelParts = {
   ...counted,
-  nodes: [node('Size', ['x'], 'size'), ...looped('size', recurrence(ALWAYS)).nodes],
+  nodes: [node('Size', ['x'], 'size'), ...buildLoopModel('size', recurrence(ALWAYS)).nodes],
 }
 const constantCount = node('Constant', [], 'five', { value: { kind: 'tensor', value: number(5) } })
 const loops = [
   { name: 'with a trip count', parts: counted, products: 4 },
-  { name: 'with an exit condition', parts: looped('', recurrence(WHILE_BELOW_TWO)), products: 3 },
+  { name: 'with an exit condition', parts: buildLoopModel('', recurrence(WHILE_BELOW_TWO)), products: 3 },
   { name: 'that follows another loop', parts: twice(counted), products: 8 },
   { name: 'in an old opset', parts: { ...oldForm(counted), opset: 12 }, products: 4 },
   {
     name: 'whose trip count is a Constant node',
-    parts: { ...counted, nodes: [constantCount, ...looped('five', recurrence(ALWAYS)).nodes] },
+    parts: { ...counted, nodes: [constantCount, ...buildLoopModel('five', recurrence(ALWAYS)).nodes] },
     products: 5,
   },
   {
     name: 'with constants in its body',
-    parts: looped('four', recurrence([node('Constant', [], 'unused', { value_int: int(1) }), ...ALWAYS])),
+    parts: buildLoopModel(
+      'four',
+      recurrence([node('Constant', [], 'unused', { value_int: int(1) }), ...ALWAYS]),
+    ),
     products: 4,
   },
 ]
@@ -113,7 +120,7 @@ async function run(bytes: Uint8Array): Promise<number[]> {
 describe('loop unrolling', () => {
   it.each(loops)('preserves the output of a loop $name', async ({ parts, products }) => {
     const bytes = modelBytes(parts)
-    const plain = decodeWithoutLoops(bytes)
+    const plain = decodeAndUnroll(bytes)
     const operators = plain.graph?.node.map(({ opType }) => opType) ?? []
 
     expect(operators).not.toContain('Loop')
@@ -123,10 +130,10 @@ describe('loop unrolling', () => {
 
   it.each([
     { name: 'in the outer graph', parts: counted },
-    { name: 'with one element', parts: looped('four', recurrence(ALWAYS), { b: filled(0, 1) }) },
+    { name: 'with one element', parts: buildLoopModel('four', recurrence(ALWAYS), { b: filled(0, 1) }) },
     {
       name: 'in the loop body',
-      parts: looped('four', {
+      parts: buildLoopModel('four', {
         ...recurrence(ALWAYS),
         initializers: new Map([
           ['two', number(2)],
@@ -144,11 +151,14 @@ describe('loop unrolling', () => {
   })
 
   it.each([
-    { name: 'whose exit condition depends on the data', parts: looped('four', recurrence(WHILE_POSITIVE)) },
+    {
+      name: 'whose exit condition depends on the data',
+      parts: buildLoopModel('four', recurrence(WHILE_POSITIVE)),
+    },
     { name: 'whose trip count is not a constant', parts: countedByData },
     {
       name: 'whose exit condition depends on floating-point rounding',
-      parts: looped('', recurrence(WHILE_SHORT), { tenth: seconds(0.1), end: seconds(0.3) }),
+      parts: buildLoopModel('', recurrence(WHILE_SHORT), { tenth: seconds(0.1), end: seconds(0.3) }),
     },
   ])('rejects a loop $name', ({ parts }) => {
     const [first, ...others] = findProblems(readModel(modelBytes(parts)))
@@ -169,6 +179,6 @@ describe('loop unrolling', () => {
       },
     },
   ])('rejects $name', ({ body }) => {
-    expect(() => readModel(modelBytes(looped('', body)))).toThrow(/loops have more than 20000 nodes/)
+    expect(() => readModel(modelBytes(buildLoopModel('', body)))).toThrow(/loops have more than 20000 nodes/)
   })
 })

@@ -16,11 +16,11 @@ import {
 import { ModelError } from '../errors.ts'
 import { int, ints, int64Tensor, type Attributes, type TensorValue } from './graph.ts'
 import { FreshNames } from './fresh-names.ts'
-import { dropUnusedInitializers, valuesIn } from './graph-values.ts'
+import { dropUnusedInitializers, listDefinedValues } from './graph-values.ts'
 import { writeNode } from './graph-proto.ts'
-import { KnownNumbers } from './known-numbers.ts'
+import { ScalarConstants } from './known-numbers.ts'
 import { writeTensor } from './tensor-proto.ts'
-import { mayLearn } from './weights-in-nodes.ts'
+import { canBeTrainable } from './weights-in-nodes.ts'
 
 const TRUE: TensorValue = { type: 'bool', shape: [], data: Uint8Array.of(1) }
 /** Limit on the total size of the unrolled nodes, whose attributes may be large. */
@@ -32,10 +32,10 @@ interface Settings {
   opset: number
 }
 
-export function withoutLoops(graph: GraphProto, settings: Settings): void {
-  if (!graph.node.some((node) => isLoop(node) || isCondition(node))) return
-  const unrolling = new Unrolling(graph, settings)
-  graph.node = graph.node.flatMap((node) => unrolling.of(node))
+export function unrollLoops(graph: GraphProto, settings: Settings): void {
+  if (!graph.node.some((node) => isLoop(node) || isIfNode(node))) return
+  const unroller = new Unroller(graph, settings)
+  graph.node = graph.node.flatMap((node) => unroller.expand(node))
   // Conditions and trip counts are now unused.
   dropUnusedInitializers(graph)
 }
@@ -44,7 +44,7 @@ function isLoop({ opType, domain }: NodeProto): boolean {
   return opType === 'Loop' && domain === ''
 }
 
-export function isCondition({ opType, domain }: NodeProto): boolean {
+export function isIfNode({ opType, domain }: NodeProto): boolean {
   return opType === 'If' && domain === ''
 }
 
@@ -58,9 +58,9 @@ interface Iterations {
   collected: string[][]
 }
 
-class Unrolling {
+class Unroller {
   readonly #graph: GraphProto
-  readonly #numbers: KnownNumbers
+  readonly #numbers: ScalarConstants
   readonly #names: FreshNames
   readonly #weights: ReadonlySet<string>
   readonly #true: string
@@ -71,60 +71,60 @@ class Unrolling {
   constructor(graph: GraphProto, settings: Settings) {
     this.#graph = graph
     this.#settings = settings
-    this.#numbers = new KnownNumbers(graph.initializer)
-    this.#weights = new Set(graph.initializer.filter(mayLearn).map(({ name }) => name))
-    this.#names = new FreshNames(valuesIn(graph))
-    this.#true = this.#constant('true', TRUE)
+    this.#numbers = new ScalarConstants(graph.initializer)
+    this.#weights = new Set(graph.initializer.filter(canBeTrainable).map(({ name }) => name))
+    this.#names = new FreshNames(listDefinedValues(graph))
+    this.#true = this.#addConstant('true', TRUE)
   }
 
   /** Returns the nodes that replace `node`. */
-  of(node: NodeProto): NodeProto[] {
-    const branch = isCondition(node) ? this.#branchOf(node) : undefined
-    if (branch) return this.#taken(branch, node)
-    const body = isLoop(node) ? bodyOf(node, 'body') : undefined
-    const iterations = body && this.#iterations(node, body)
-    if (!iterations) return [this.#noted(node)]
+  expand(node: NodeProto): NodeProto[] {
+    const branch = isIfNode(node) ? this.#selectBranch(node) : undefined
+    if (branch) return this.#inlineBranch(branch, node)
+    const body = isLoop(node) ? getSubgraph(node, 'body') : undefined
+    const iterations = body && this.#unrollIterations(node, body)
+    if (!iterations) return [this.#track(node)]
     const { nodes, carried, collected } = iterations
-    const passedOn = carried.map((name, index) =>
-      this.#noted(operator('Identity', [name], node.output[index] ?? '')),
+    const forwarded = carried.map((name, index) =>
+      this.#track(operator('Identity', [name], node.output[index] ?? '')),
     )
     const stacked = collected.flatMap((names, index) =>
-      this.#stacked(names, node.output[carried.length + index] ?? ''),
+      this.#stackOutputs(names, node.output[carried.length + index] ?? ''),
     )
-    return [...nodes, ...[...passedOn, ...stacked].filter(({ output }) => output[0] !== '')]
+    return [...nodes, ...[...forwarded, ...stacked].filter(({ output }) => output[0] !== '')]
   }
 
-  #noted(node: NodeProto): NodeProto {
-    this.#numbers.note(node)
+  #track(node: NodeProto): NodeProto {
+    this.#numbers.propagate(node)
     return node
   }
 
   /** Returns the taken branch, or undefined if the condition is unknown or the branch has nested subgraphs. */
-  #branchOf(node: NodeProto): GraphProto | undefined {
+  #selectBranch(node: NodeProto): GraphProto | undefined {
     const condition = this.#numbers.get(node.input[0] ?? '')
     if (condition === undefined) return undefined
-    const branch = bodyOf(node, condition === 1 ? 'then_branch' : 'else_branch')
+    const branch = getSubgraph(node, condition === 1 ? 'then_branch' : 'else_branch')
     return branch?.node.some(hasBody) ? undefined : branch
   }
 
-  #taken(branch: GraphProto, { output }: NodeProto): NodeProto[] {
+  #inlineBranch(branch: GraphProto, { output }: NodeProto): NodeProto[] {
     const bytes = branch.node.reduce((sum, node) => sum + toBinary(NodeProtoSchema, node).length, 0)
     this.#charge(branch.node.length + 1, bytes)
-    const names = new Map(branch.initializer.map((tensor) => [tensor.name, this.#initializer(tensor)]))
+    const names = new Map(branch.initializer.map((tensor) => [tensor.name, this.#addInitializer(tensor)]))
     const nodes = branch.node.map((node) => this.#copy(node, new Map(), names))
     const results = branch.output.map(({ name }, index) =>
-      this.#noted(operator('Identity', [renamed(name, names)], output[index] ?? '')),
+      this.#track(operator('Identity', [resolveName(name, names)], output[index] ?? '')),
     )
     return [...nodes, ...results]
   }
 
   /** Returns undefined if the trip count is not statically known or the body has nested subgraphs. */
-  #iterations({ input }: NodeProto, body: GraphProto): Iterations | undefined {
+  #unrollIterations({ input }: NodeProto, body: GraphProto): Iterations | undefined {
     const [count = '', condition = '', ...given] = input
     const trips = this.#numberOr(Infinity, count)
-    let goesOn = this.#numberOr(1, condition)
-    if (trips === undefined || goesOn === undefined || body.node.some(hasBody)) return undefined
-    const { nodes, names } = this.#once(body, given)
+    let keepGoing = this.#numberOr(1, condition)
+    if (trips === undefined || keepGoing === undefined || body.node.some(hasBody)) return undefined
+    const { nodes, names } = this.#hoistShared(body, given)
     const repeated = body.node.filter((node) => !isConstant(node))
     const bytes = repeated.reduce((sum, node) => sum + toBinary(NodeProtoSchema, node).length, 0)
     const done: Iterations = {
@@ -133,17 +133,17 @@ class Unrolling {
       collected: body.output.slice(1 + given.length).map(() => []),
     }
     let trip = 0
-    for (; trip < trips && goesOn === 1; trip++) {
+    for (; trip < trips && keepGoing === 1; trip++) {
       // The + 1 ensures that a loop with an empty body also reaches the limit.
       this.#charge(repeated.length + body.output.length + 1, bytes)
-      goesOn = this.#numbers.get(this.#iterate({ body, repeated, names, trip }, done))
+      keepGoing = this.#numbers.get(this.#iterate({ body, repeated, names, trip }, done))
     }
-    if (goesOn === undefined && trip < trips) return undefined
+    if (keepGoing === undefined && trip < trips) return undefined
     return trip === 0 && done.collected.length > 0 ? undefined : done
   }
 
-  #numberOr(otherwise: number, name: string): number | undefined {
-    return name === '' ? otherwise : this.#numbers.get(name)
+  #numberOr(fallback: number, name: string): number | undefined {
+    return name === '' ? fallback : this.#numbers.get(name)
   }
 
   #charge(nodes: number, bytes: number): void {
@@ -157,15 +157,18 @@ class Unrolling {
   }
 
   /** Hoists the constants and weights that all iterations share. */
-  #once(body: GraphProto, given: readonly string[]): { nodes: NodeProto[]; names: Map<string, string> } {
+  #hoistShared(
+    body: GraphProto,
+    given: readonly string[],
+  ): { nodes: NodeProto[]; names: Map<string, string> } {
     const names = new Map<string, string>()
     const nodes: NodeProto[] = []
     for (const tensor of body.initializer) {
-      const name = this.#initializer(tensor)
-      names.set(tensor.name, mayLearn(tensor) ? this.#entering(name, nodes) : name)
+      const name = this.#addInitializer(tensor)
+      names.set(tensor.name, canBeTrainable(tensor) ? this.#routeWeight(name, nodes) : name)
     }
     for (const name of new Set([...given, ...body.node.flatMap(({ input }) => input)])) {
-      if (this.#weights.has(name) && !names.has(name)) names.set(name, this.#entering(name, nodes))
+      if (this.#weights.has(name) && !names.has(name)) names.set(name, this.#routeWeight(name, nodes))
     }
     for (const node of body.node.filter(isConstant)) {
       const [name = ''] = node.output
@@ -179,9 +182,9 @@ class Unrolling {
    * Routes a weight through a single no-op Cast, so that all iterations count as one use. Otherwise an all-zero weight
    * would be split into one parameter per iteration.
    */
-  #entering(name: string, nodes: NodeProto[]): string {
+  #routeWeight(name: string, nodes: NodeProto[]): string {
     const entered = this.#names.from(name)
-    nodes.push(this.#noted(operator('Cast', [name], entered, { to: int(DataType.FLOAT) })))
+    nodes.push(this.#track(operator('Cast', [name], entered, { to: int(DataType.FLOAT) })))
     return entered
   }
 
@@ -192,13 +195,13 @@ class Unrolling {
   ): string {
     const [iteration = '', condition = '', ...values] = of.body.input.map(({ name }) => name)
     const own = new Map(values.map((name, index) => [name, done.carried[index] ?? '']))
-    own.set(iteration, this.#constant('iteration', int64Tensor([of.trip], [])))
+    own.set(iteration, this.#addConstant('iteration', int64Tensor([of.trip], [])))
     own.set(condition, this.#true)
     for (const node of of.repeated) {
       const copy = this.#copy(node, of.names, own)
       done.nodes.push(copy)
     }
-    const [next = '', ...results] = of.body.output.map(({ name }) => renamed(name, of.names, own))
+    const [next = '', ...results] = of.body.output.map(({ name }) => resolveName(name, of.names, own))
     done.carried = results.slice(0, values.length)
     for (const [index, made] of done.collected.entries()) made.push(results[values.length + index] ?? '')
     return next
@@ -207,17 +210,17 @@ class Unrolling {
   /** @param own renames for this iteration; the node's outputs are added to it */
   #copy(node: NodeProto, names: Names, own?: Map<string, string>): NodeProto {
     const { opType, domain, attribute } = node
-    const input = node.input.map((name) => renamed(name, names, own))
+    const input = node.input.map((name) => resolveName(name, names, own))
     for (const name of own ? node.output : []) own?.set(name, this.#names.from(name))
-    const output = node.output.map((name) => renamed(name, names, own))
+    const output = node.output.map((name) => resolveName(name, names, own))
     // Leave the copy unnamed, because ONNX Runtime rejects duplicate node names.
-    return this.#noted(create(NodeProtoSchema, { opType, domain, attribute, input, output }))
+    return this.#track(create(NodeProtoSchema, { opType, domain, attribute, input, output }))
   }
 
-  #stacked(names: readonly string[], output: string): NodeProto[] {
+  #stackOutputs(names: readonly string[], output: string): NodeProto[] {
     if (output === '') return []
     const isInput = this.#settings.opset >= 13
-    const axes = isInput ? [this.#constant('axes', int64Tensor([0]))] : []
+    const axes = isInput ? [this.#addConstant('axes', int64Tensor([0]))] : []
     const attributes = isInput ? {} : { axes: ints([0]) }
     const rows = names.map((name) =>
       operator('Unsqueeze', [name, ...axes], this.#names.from(output), attributes),
@@ -226,12 +229,12 @@ class Unrolling {
     return [...rows, operator('Concat', made, output, { axis: int(0) })]
   }
 
-  #constant(name: string, value: TensorValue): string {
-    return this.#initializer(writeTensor(name, value))
+  #addConstant(name: string, value: TensorValue): string {
+    return this.#addInitializer(writeTensor(name, value))
   }
 
   /** Adds the initializer under a unique name and returns that name. */
-  #initializer(given: TensorProto): string {
+  #addInitializer(given: TensorProto): string {
     const tensor = clone(TensorProtoSchema, given)
     tensor.name = this.#names.from(given.name)
     this.#graph.initializer.push(tensor)
@@ -241,11 +244,11 @@ class Unrolling {
 }
 
 /** '' marks an omitted input or output and is never renamed. */
-function renamed(name: string, names: Names, own?: Names): string {
+function resolveName(name: string, names: Names, own?: Names): string {
   return name === '' ? '' : (own?.get(name) ?? names.get(name) ?? name)
 }
 
-function bodyOf({ attribute }: NodeProto, attributeName: string): GraphProto | undefined {
+function getSubgraph({ attribute }: NodeProto, attributeName: string): GraphProto | undefined {
   return attribute.find(({ name }) => name === attributeName)?.g
 }
 

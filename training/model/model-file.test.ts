@@ -3,7 +3,7 @@ import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 import { expect, it } from 'vitest'
 import { decodeModel } from './model.ts'
-import { fileOf } from './model-file.ts'
+import { serializeModel } from './model-file.ts'
 import { MLP, modelBytes } from '../testdata/models.ts'
 
 it.each([
@@ -14,5 +14,5 @@ it.each([
   },
 ])('produces the same bytes as the protobuf library for $name', async ({ bytes }) => {
   const model = decodeModel(await bytes())
-  expect(Buffer.from(fileOf(model)).equals(toBinary(ModelProtoSchema, model))).toBe(true)
+  expect(Buffer.from(serializeModel(model)).equals(toBinary(ModelProtoSchema, model))).toBe(true)
 })

@@ -23,23 +23,25 @@ const GRAPH = ModelProtoSchema.field.graph.number
 const INITIALIZER = GraphProtoSchema.field.initializer.number
 const RAW_DATA = TensorProtoSchema.field.rawData.number
 
-export function fileOf(model: ModelProto): Uint8Array {
-  const graph = model.graph ? within(GRAPH, piecesOfGraph(model.graph)) : []
-  return Buffer.concat(around(ModelProtoSchema, model, GRAPH, graph))
+export function serializeModel(model: ModelProto): Uint8Array {
+  const graph = model.graph ? encodeDelimited(GRAPH, encodeGraph(model.graph)) : []
+  return Buffer.concat(encodeWithField(ModelProtoSchema, model, GRAPH, graph))
 }
 
-function piecesOfGraph(graph: GraphProto): Uint8Array[] {
-  const initializers = graph.initializer.flatMap((tensor) => within(INITIALIZER, piecesOfTensor(tensor)))
-  return around(GraphProtoSchema, graph, INITIALIZER, initializers)
+function encodeGraph(graph: GraphProto): Uint8Array[] {
+  const initializers = graph.initializer.flatMap((tensor) =>
+    encodeDelimited(INITIALIZER, encodeTensor(tensor)),
+  )
+  return encodeWithField(GraphProtoSchema, graph, INITIALIZER, initializers)
 }
 
-function piecesOfTensor(tensor: TensorProto): Uint8Array[] {
-  const rawData = tensor.rawData.length > 0 ? within(RAW_DATA, [tensor.rawData]) : []
-  return around(TensorProtoSchema, tensor, RAW_DATA, rawData)
+function encodeTensor(tensor: TensorProto): Uint8Array[] {
+  const rawData = tensor.rawData.length > 0 ? encodeDelimited(RAW_DATA, [tensor.rawData]) : []
+  return encodeWithField(TensorProtoSchema, tensor, RAW_DATA, rawData)
 }
 
 /** Serializes a message around one pre-encoded field, keeping the fields in field-number order. */
-function around<Schema extends DescMessage>(
+function encodeWithField<Schema extends DescMessage>(
   schema: Schema,
   message: MessageShape<Schema>,
   number: number,
@@ -54,7 +56,7 @@ function around<Schema extends DescMessage>(
   return [withFields((field) => field < number), ...written, withFields((field) => field > number)]
 }
 
-function within(number: number, pieces: readonly Uint8Array[]): Uint8Array[] {
+function encodeDelimited(number: number, pieces: readonly Uint8Array[]): Uint8Array[] {
   const length = pieces.reduce((sum, piece) => sum + piece.length, 0)
   return [new BinaryWriter().tag(number, WireType.LengthDelimited).uint32(length).finish(), ...pieces]
 }

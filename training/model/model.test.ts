@@ -20,7 +20,9 @@ import { findProblems } from '../compiler/prepare.ts'
 import { MLP, modelBytes, node, weight, x } from '../testdata/models.ts'
 
 /** Returns the MLP after applying `change` to its protobuf. */
-function changed(change: (model: ModelProto, graph: NonNullable<ModelProto['graph']>) => void): Uint8Array {
+function mutateModel(
+  change: (model: ModelProto, graph: NonNullable<ModelProto['graph']>) => void,
+): Uint8Array {
   const model = fromBinary(ModelProtoSchema, modelBytes(MLP))
   if (model.graph) change(model, model.graph)
   return toBinary(ModelProtoSchema, model)
@@ -36,7 +38,7 @@ describe('readModel', () => {
   })
 
   it('accepts float_data instead of raw_data', () => {
-    const bytes = changed((_, graph) => {
+    const bytes = mutateModel((_, graph) => {
       graph.initializer[0] = create(TensorProtoSchema, {
         name: 'w1',
         dims: [3n, 4n],
@@ -48,7 +50,7 @@ describe('readModel', () => {
   })
 
   it('clamps integer attributes to the safe integer range', () => {
-    const bytes = changed((_, graph) => {
+    const bytes = mutateModel((_, graph) => {
       const ends = create(AttributeProtoSchema, {
         name: 'ends',
         type: AttributeProto_AttributeType.INTS,
@@ -94,17 +96,17 @@ describe('model validation', () => {
     { name: 'with an opset that is too new', bytes: modelBytes({ ...MLP, opset: 25 }), want: /opset is 25/ },
     {
       name: 'with an unknown ir_version',
-      bytes: changed((model) => (model.irVersion = 99n)),
+      bytes: mutateModel((model) => (model.irVersion = 99n)),
       want: /ir_version is 99; supported are 3 to 13/,
     },
     {
       name: 'without a graph',
-      bytes: changed((model) => delete model.graph),
+      bytes: mutateModel((model) => delete model.graph),
       want: /has no graph/,
     },
     {
       name: 'with external data',
-      bytes: changed((_, graph) => {
+      bytes: mutateModel((_, graph) => {
         graph.initializer[0]?.externalData.push(
           create(StringStringEntryProtoSchema, { key: 'location', value: '../../etc/passwd' }),
         )
@@ -113,12 +115,12 @@ describe('model validation', () => {
     },
     {
       name: 'with functions',
-      bytes: changed((model) => model.functions.push(create(FunctionProtoSchema, { name: 'f' }))),
+      bytes: mutateModel((model) => model.functions.push(create(FunctionProtoSchema, { name: 'f' }))),
       want: /functions/,
     },
     {
       name: 'with sparse initializers',
-      bytes: changed((_, graph) => graph.sparseInitializer.push(create(SparseTensorProtoSchema, {}))),
+      bytes: mutateModel((_, graph) => graph.sparseInitializer.push(create(SparseTensorProtoSchema, {}))),
       want: /sparse/,
     },
     {
@@ -128,7 +130,7 @@ describe('model validation', () => {
     },
     {
       name: 'with a duplicate initializer name',
-      bytes: changed((_, graph) => graph.initializer.push(...graph.initializer.slice(0, 1))),
+      bytes: mutateModel((_, graph) => graph.initializer.push(...graph.initializer.slice(0, 1))),
       want: /initializer "w1" occurs twice/,
     },
     {
@@ -148,7 +150,7 @@ describe('model validation', () => {
     },
     {
       name: 'with half-precision weights',
-      bytes: changed((_, graph) => {
+      bytes: mutateModel((_, graph) => {
         const [first] = graph.initializer
         if (first) first.dataType = TensorProto_DataType.FLOAT16
       }),
@@ -156,7 +158,7 @@ describe('model validation', () => {
     },
     {
       name: 'with a tensor whose data does not match its shape',
-      bytes: changed((_, graph) => {
+      bytes: mutateModel((_, graph) => {
         const [first] = graph.initializer
         if (first) first.dims = [3n, 5n]
       }),
@@ -164,7 +166,7 @@ describe('model validation', () => {
     },
     {
       name: 'with a negative dimension',
-      bytes: changed((_, graph) => {
+      bytes: mutateModel((_, graph) => {
         const [first] = graph.initializer
         if (first) first.dims = [-3n, -4n]
       }),
@@ -192,7 +194,7 @@ describe('model validation', () => {
 
 describe('unsupported nodes', () => {
   it('reports every unsupported node, not only the first', () => {
-    const bytes = changed((_, graph) => {
+    const bytes = mutateModel((_, graph) => {
       const [first, second, third] = graph.node
       first?.attribute.push(
         create(AttributeProtoSchema, {
@@ -243,7 +245,7 @@ describe('untrusted input', () => {
   })
 
   it('rejects a file that would decode into millions of bigints', () => {
-    const bytes = changed((_, graph) => {
+    const bytes = mutateModel((_, graph) => {
       const int64Data = Array<bigint>(3_000_000).fill(1n)
       const dataType = TensorProto_DataType.INT64
       graph.initializer.push(

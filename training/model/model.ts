@@ -7,12 +7,12 @@ import { fromBinary } from '@bufbuild/protobuf'
 import { type ModelProto, ModelProtoSchema, type ValueInfoProto } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
-import { type ExporterNotes, notesOf } from './exporter-notes.ts'
-import { type Graph, type Node, quoted, type TensorValue, type ValueInfo } from './graph.ts'
-import { withoutLoops } from './loops.ts'
+import { type ExporterMetadata, readExporterMetadata } from './exporter-notes.ts'
+import { type Graph, type Node, quote, type TensorValue, type ValueInfo } from './graph.ts'
+import { unrollLoops } from './loops.ts'
 import { readNode } from './node-proto.ts'
-import { describeTensor, elementType, readTensor, type TensorLimits } from './tensor-proto.ts'
-import { weightsInNodes } from './weights-in-nodes.ts'
+import { describeTensor, toElementType, readTensor, type TensorLimits } from './tensor-proto.ts'
+import { findConstantWeights } from './weights-in-nodes.ts'
 import { scanModel } from './wire-scan.ts'
 
 export interface ModelLimits extends TensorLimits {
@@ -46,7 +46,7 @@ export interface Model extends Graph {
   opset: number
   /** The opset of the original file. Set only after the nodes have been upgraded. */
   exportedOpset?: number
-  notes: ExporterNotes
+  metadata: ExporterMetadata
 }
 
 /** Decodes the protobuf within the size limits, without further validation. */
@@ -66,15 +66,15 @@ export function decodeModel(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIM
 }
 
 /** Decodes the model and unrolls its static loops. Compiling and publishing both start from this form. */
-export function decodeWithoutLoops(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIMITS): ModelProto {
+export function decodeAndUnroll(bytes: Uint8Array, limits: ModelLimits = DEFAULT_LIMITS): ModelProto {
   const proto = decodeModel(bytes, limits)
-  if (proto.graph) withoutLoops(proto.graph, { nodes: limits.nodes, opset: opsetOf(proto) })
+  if (proto.graph) unrollLoops(proto.graph, { nodes: limits.nodes, opset: getOpset(proto) })
   return proto
 }
 
 export function readModel(bytes: Uint8Array, limits: Partial<ModelLimits> = {}): Model {
   const all = { ...DEFAULT_LIMITS, ...limits }
-  const proto = decodeWithoutLoops(bytes, all)
+  const proto = decodeAndUnroll(bytes, all)
   const opset = readVersions(proto)
   const { graph } = proto
   if (!graph) throw new ModelError('the model has no graph; expected an ONNX inference model')
@@ -90,9 +90,9 @@ export function readModel(bytes: Uint8Array, limits: Partial<ModelLimits> = {}):
     }
     initializers.set(tensor.name, readTensor(tensor, describeTensor(tensor.name), all))
   }
-  const nodes = withoutWeights(
+  const nodes = extractConstantWeights(
     graph.node.map((node) => readNode(node, all)),
-    weightsInNodes(graph),
+    findConstantWeights(graph),
     initializers,
   )
   // Old exporters also list initializers as inputs; exclude them.
@@ -103,14 +103,14 @@ export function readModel(bytes: Uint8Array, limits: Partial<ModelLimits> = {}):
     outputs: graph.output.map(({ name }) => ({ name })),
     initializers,
     nodes,
-    notes: notesOf(proto),
+    metadata: readExporterMetadata(proto),
   }
   checkNames(model, all)
   return model
 }
 
 /** Moves weights from Constant nodes to initializers. The emptied nodes remain so that node indices do not change. */
-function withoutWeights(
+function extractConstantWeights(
   nodes: readonly Node[],
   weights: ReadonlyMap<string, unknown>,
   initializers: Map<string, TensorValue>,
@@ -129,7 +129,7 @@ function readVersions(proto: ModelProto): number {
   if (ir < IR_VERSIONS.lowest || ir > IR_VERSIONS.highest) {
     throw new ModelError(`ir_version is ${ir}; supported are ${IR_VERSIONS.lowest} to ${IR_VERSIONS.highest}`)
   }
-  const opset = opsetOf(proto)
+  const opset = getOpset(proto)
   if (opset < OPSETS.lowest || opset > OPSETS.highest) {
     const found = opset === 0 ? 'opset_import does not name the default domain' : `opset is ${opset}`
     const remedy =
@@ -140,13 +140,13 @@ function readVersions(proto: ModelProto): number {
 }
 
 /** Returns the opset of the default domain, or 0 if the file does not import it. */
-function opsetOf({ opsetImport }: ModelProto): number {
+function getOpset({ opsetImport }: ModelProto): number {
   return Number(opsetImport.find(({ domain }) => domain === '' || domain === 'ai.onnx')?.version ?? 0n)
 }
 
 function readValueInfo(info: ValueInfoProto, role: string, limits: ModelLimits): ValueInfo {
   checkName(info.name, `an ${role}`, limits)
-  const what = `${role} ${quoted(info.name)}`
+  const what = `${role} ${quote(info.name)}`
   const type = info.type?.value
   if (type?.case !== 'tensorType') throw new ModelError(`${what} is not a tensor; only tensors are supported`)
   if (!type.value.shape) throw new ModelError(`${what} has no shape; export with a shape, batch first`)
@@ -159,7 +159,7 @@ function readValueInfo(info: ValueInfoProto, role: string, limits: ModelLimits):
     if (value.case !== 'dimValue') return value.value ?? ''
     return value.value === -1n ? '' : Number(value.value)
   })
-  return { name: info.name, type: elementType(type.value.elemType, what), shape }
+  return { name: info.name, type: toElementType(type.value.elemType, what), shape }
 }
 
 /** Checks that every value is defined exactly once, before it is used. */
@@ -167,23 +167,23 @@ function checkNames(model: Model, limits: ModelLimits): void {
   const defined = new Set<string>(model.initializers.keys())
   const define = (name: string, what: string): void => {
     checkName(name, what, limits)
-    if (defined.has(name)) throw new ModelError(`value ${quoted(name)} is defined twice (again by ${what})`)
+    if (defined.has(name)) throw new ModelError(`value ${quote(name)} is defined twice (again by ${what})`)
     defined.add(name)
   }
   for (const { name } of model.inputs) define(name, 'a graph input')
   for (const node of model.nodes) {
-    const what = `node ${quoted(node.name)} (${node.op})`
+    const what = `node ${quote(node.name)} (${node.op})`
     for (const input of node.inputs) {
       if (input !== '' && !defined.has(input)) {
         throw new ModelError(
-          `${what} uses ${quoted(input)}, which no earlier node defines; nodes must be topologically sorted and acyclic`,
+          `${what} uses ${quote(input)}, which no earlier node defines; nodes must be topologically sorted and acyclic`,
         )
       }
     }
     for (const output of node.outputs) if (output !== '') define(output, what)
   }
   for (const { name } of model.outputs) {
-    if (!defined.has(name)) throw new ModelError(`graph output ${quoted(name)} is not defined by any node`)
+    if (!defined.has(name)) throw new ModelError(`graph output ${quote(name)} is not defined by any node`)
   }
 }
 

@@ -2,8 +2,8 @@
 import { type AttributeProto, AttributeProto_AttributeType as Type, type NodeProto } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
-import { type Attribute, type Node, quoted } from './graph.ts'
-import { valuesReadBy } from './graph-values.ts'
+import { type Attribute, type Node, quote } from './graph.ts'
+import { listNodeReads } from './graph-values.ts'
 import { readTensor, type TensorLimits } from './tensor-proto.ts'
 
 const text = new TextDecoder()
@@ -12,7 +12,7 @@ const text = new TextDecoder()
  * Domain of inference-only operators, used by skl2onnx. None has a gradient. Their `op` is prefixed with the domain to
  * avoid clashes with standard operators.
  */
-export const MACHINE_LEARNING = 'ai.onnx.ml'
+export const ML_DOMAIN = 'ai.onnx.ml'
 
 /** Records a problem instead of throwing, so that the compiler can report all unsupported nodes at once. */
 export function readNode(proto: NodeProto, limits: TensorLimits): Node {
@@ -22,7 +22,7 @@ export function readNode(proto: NodeProto, limits: TensorLimits): Node {
     return { op, name, inputs: proto.input, outputs, attributes: readAttributes(proto, limits) }
   } catch (error) {
     if (!(error instanceof ModelError)) throw error
-    return { op, name, inputs: valuesReadBy(proto), outputs, attributes: {}, problem: error.message }
+    return { op, name, inputs: listNodeReads(proto), outputs, attributes: {}, problem: error.message }
   }
 }
 
@@ -31,17 +31,17 @@ function isStandard({ domain }: NodeProto): boolean {
 }
 
 function readAttributes(proto: NodeProto, limits: TensorLimits): Node['attributes'] {
-  if (!isStandard(proto) && proto.domain !== MACHINE_LEARNING) {
+  if (!isStandard(proto) && proto.domain !== ML_DOMAIN) {
     const remedy = proto.domain.startsWith('com.microsoft')
       ? 'use the file from before ONNX Runtime optimized it'
       : 'export without custom operators'
-    throw new ModelError(`its domain ${quoted(proto.domain)} is not a standard ONNX domain; ${remedy}`)
+    throw new ModelError(`its domain ${quote(proto.domain)} is not a standard ONNX domain; ${remedy}`)
   }
   // Null prototype, because attribute names are untrusted.
   const attributes = Object.create(null) as Record<string, Attribute>
   for (const attribute of proto.attribute) {
     if (Object.hasOwn(attributes, attribute.name)) {
-      throw new ModelError(`it has the attribute ${quoted(attribute.name)} twice`)
+      throw new ModelError(`it has the attribute ${quote(attribute.name)} twice`)
     }
     attributes[attribute.name] = readAttribute(attribute, limits)
   }
@@ -49,7 +49,7 @@ function readAttributes(proto: NodeProto, limits: TensorLimits): Node['attribute
 }
 
 function readAttribute(proto: AttributeProto, limits: TensorLimits): Attribute {
-  const what = `its attribute ${quoted(proto.name)}`
+  const what = `its attribute ${quote(proto.name)}`
   switch (proto.type) {
     case Type.INT:
       return { kind: 'int', value: readInteger(proto.i) }

@@ -11,9 +11,9 @@ import { decodeModel, readModel } from './model.ts'
 import { publishModel } from './publish.ts'
 import { LocalTrainer } from '../runtime/session.ts'
 import { filled, MLP, modelBytes, node, someNumbers, weight } from '../testdata/models.ts'
-import { oldFile } from '../testdata/old-file.ts'
+import { buildIrVersion3Model } from '../testdata/old-file.ts'
 
-async function trained(bytes: Uint8Array, size: number) {
+async function trainAndPublish(bytes: Uint8Array, size: number) {
   const compiled = await compileTraining(readModel(bytes), {
     loss: { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: 'SGD' },
@@ -34,7 +34,7 @@ async function trained(bytes: Uint8Array, size: number) {
 }
 
 /** Independently computes the mean cross-entropy and accuracy of a published model. */
-async function judge(
+async function evaluateModel(
   model: Uint8Array,
   samples: { x: Float32Array; y: Int32Array; count: number },
   shape: number[],
@@ -53,7 +53,7 @@ async function judge(
   return { loss: loss / samples.count, accuracy: correct / samples.count }
 }
 
-function graphOf(bytes: Uint8Array): GraphProto {
+function decodeGraph(bytes: Uint8Array): GraphProto {
   return fromBinary(ModelProtoSchema, bytes).graph ?? create(GraphProtoSchema)
 }
 
@@ -64,17 +64,17 @@ describe('publishModel', () => {
   ])('publishes $name with the loss and accuracy that evaluation measured', async ({ file, shape }) => {
     const bytes = readFileSync(new URL(`../testdata/${file}`, import.meta.url))
     const size = shape.reduce((product, length) => product * length, 1)
-    const { published, samples, metrics } = await trained(bytes, size)
-    const judged = await judge(published, samples, shape)
-    expect(judged.loss).toBeCloseTo(metrics.loss ?? NaN, 5)
-    expect(judged.accuracy).toBeCloseTo(metrics.accuracy ?? NaN, 9)
-    expect(await judge(published, samples, shape)).toEqual(judged)
+    const { published, samples, metrics } = await trainAndPublish(bytes, size)
+    const measured = await evaluateModel(published, samples, shape)
+    expect(measured.loss).toBeCloseTo(metrics.loss ?? NaN, 5)
+    expect(measured.accuracy).toBeCloseTo(metrics.accuracy ?? NaN, 9)
+    expect(await evaluateModel(published, samples, shape)).toEqual(measured)
   })
 
   it('switches a model exported in training mode to inference mode', async () => {
     const bytes = readFileSync(new URL('../testdata/cnn.onnx', import.meta.url))
-    const { published } = await trained(bytes, 64)
-    const { node: nodes } = graphOf(published)
+    const { published } = await trainAndPublish(bytes, 64)
+    const { node: nodes } = decodeGraph(published)
     const [norm, dropout] = ['BatchNormalization', 'Dropout'].map((op) =>
       nodes.find(({ opType }) => opType === op),
     )
@@ -87,8 +87,8 @@ describe('publishModel', () => {
 
   it('changes only the initializers', async () => {
     const bytes = modelBytes(MLP)
-    const { published } = await trained(bytes, 3)
-    const [before, after] = [graphOf(bytes), graphOf(published)]
+    const { published } = await trainAndPublish(bytes, 3)
+    const [before, after] = [decodeGraph(bytes), decodeGraph(published)]
     expect(after.node).toEqual(before.node)
     expect(after.input).toEqual(before.input)
     const shapes = (graph: GraphProto): unknown => graph.initializer.map(({ name, dims }) => [name, dims])
@@ -98,9 +98,9 @@ describe('publishModel', () => {
 
   it('preserves the outputs when given the initial parameters', async () => {
     const bytes = modelBytes(MLP)
-    const { compiled, samples } = await trained(bytes, 3)
+    const { compiled, samples } = await trainAndPublish(bytes, 3)
     const same = await publishModel(bytes, compiled.manifest, compiled.initialParameters)
-    expect(await judge(same, samples, [3])).toEqual(await judge(bytes, samples, [3]))
+    expect(await evaluateModel(same, samples, [3])).toEqual(await evaluateModel(bytes, samples, [3]))
   })
 
   it('writes a separate initializer for each use of a deduplicated weight', async () => {
@@ -112,21 +112,21 @@ describe('publishModel', () => {
       ],
       initializers: { w1: weight(3, 3), w2: weight(3, 3), zeros: filled(0, 3) },
     })
-    const { published, samples, metrics } = await trained(bytes, 3)
-    const judged = await judge(published, samples, [3])
-    expect(judged.loss).toBeCloseTo(metrics.loss ?? NaN, 5)
+    const { published, samples, metrics } = await trainAndPublish(bytes, 3)
+    const measured = await evaluateModel(published, samples, [3])
+    expect(measured.loss).toBeCloseTo(metrics.loss ?? NaN, 5)
     const model = readModel(published)
     expect(model.initializers.get('zeros.0.2')).not.toEqual(model.initializers.get('zeros.2.2'))
   })
 
   it('produces a model that can be compiled and trained again', async () => {
-    const { published, metrics } = await trained(modelBytes(MLP), 3)
-    const again = await trained(published, 3)
+    const { published, metrics } = await trainAndPublish(modelBytes(MLP), 3)
+    const again = await trainAndPublish(published, 3)
     expect(again.metrics.loss).toBeLessThan(metrics.loss ?? NaN)
   })
 
   it('lists exactly the remaining initializers as inputs in an IR version 3 file', async () => {
-    const { published } = await trained(oldFile(), 3)
+    const { published } = await trainAndPublish(buildIrVersion3Model(), 3)
     const { input, initializer } = decodeModel(published).graph!
     const names = initializer.map(({ name }) => name)
     expect(names).not.toContain('on')
@@ -135,7 +135,7 @@ describe('publishModel', () => {
 
   it('rejects parameters or a model that do not match the graph descriptor', async () => {
     const bytes = modelBytes(MLP)
-    const { compiled } = await trained(bytes, 3)
+    const { compiled } = await trainAndPublish(bytes, 3)
     const { manifest, initialParameters } = compiled
     await expect(publishModel(bytes, manifest, initialParameters.subarray(4))).rejects.toThrow(
       /parameters have 100 bytes; the manifest's 26 elements need 104/,

@@ -4,17 +4,17 @@
  */
 import type { GraphProto, NodeProto } from 'onnx-buf'
 
-import { mergedWeight } from '../adapters/merge.ts'
+import { mergeAdapter } from '../adapters/merge.ts'
 import { ModelError } from '../errors.ts'
-import { dropUnusedInitializers, valuesUsedIn } from './graph-values.ts'
+import { dropUnusedInitializers, getUsedValues } from './graph-values.ts'
 import { type AdaptedWeight, elementCount, type Parameter, type TrainingManifest } from '../manifest.ts'
-import { decodeWithoutLoops } from './model.ts'
-import { fileOf } from './model-file.ts'
-import { firstNotFinite } from '../runtime/samples.ts'
-import { StoredWeights } from './stored-weights.ts'
+import { decodeAndUnroll } from './model.ts'
+import { serializeModel } from './model-file.ts'
+import { findNonFinite } from '../runtime/samples.ts'
+import { WeightEditor } from './stored-weights.ts'
 import { describeTensor, writeTensor } from './tensor-proto.ts'
-import { describeOutputs } from './described-outputs.ts'
-import { listInitializers } from './listed-initializers.ts'
+import { inferOutputTypes } from './described-outputs.ts'
+import { addInitializerInputs } from './listed-initializers.ts'
 
 /**
  * @param original the ONNX file that was compiled
@@ -26,16 +26,16 @@ export async function publishModel(
   parameters: Uint8Array,
 ): Promise<Uint8Array> {
   const vector = readVector(parameters, manifest)
-  const model = decodeWithoutLoops(original)
+  const model = decodeAndUnroll(original)
   const { graph } = model
   if (!graph) throw new ModelError('the model has no graph; expected the ONNX file that was compiled')
-  const weights = new StoredWeights(graph)
+  const weights = new WeightEditor(graph)
   writeParameters(weights, manifest, vector)
   putInInferenceMode(graph)
   weights.finish()
-  listInitializers(model)
-  await describeOutputs(model)
-  return fileOf(model)
+  addInitializerInputs(model)
+  await inferOutputTypes(model)
+  return serializeModel(model)
 }
 
 function readVector(parameters: Uint8Array, manifest: TrainingManifest): Float32Array {
@@ -48,27 +48,31 @@ function readVector(parameters: Uint8Array, manifest: TrainingManifest): Float32
   const isAligned = parameters.byteOffset % Float32Array.BYTES_PER_ELEMENT === 0
   const { buffer, byteOffset } = isAligned ? parameters : Uint8Array.from(parameters)
   const vector = new Float32Array(buffer, byteOffset, manifest.parameterCount)
-  const at = firstNotFinite(vector)
+  const at = findNonFinite(vector)
   if (at >= 0) throw new ModelError(`parameters: element ${at} is ${vector[at]}; expected finite numbers`)
   return vector
 }
 
 /** Merges adapters into their base weights. The adapters themselves are not written. */
 function writeParameters(
-  weights: StoredWeights,
+  weights: WeightEditor,
   { parameters, adapted = [] }: TrainingManifest,
   vector: Float32Array,
 ): void {
-  const places = new Map(parameters.map((parameter) => [parameter.name, parameter]))
-  const valuesOf = (name: string): Float32Array => {
-    const place = places.get(name)
-    if (!place) throw new ModelError(`training manifest: adapter ${name} is not among the parameters`)
-    return vector.subarray(place.offset, place.offset + elementCount(place.shape))
+  const byName = new Map(parameters.map((parameter) => [parameter.name, parameter]))
+  const sliceParameter = (name: string): Float32Array => {
+    const entry = byName.get(name)
+    if (!entry) throw new ModelError(`training manifest: adapter ${name} is not among the parameters`)
+    return vector.subarray(entry.offset, entry.offset + elementCount(entry.shape))
   }
   for (const each of adapted) {
-    const weight = weights.valuesOf(each.initializer) ?? new Float32Array()
-    const merged = mergedWeight(each, { weight, down: valuesOf(each.down), up: valuesOf(each.up) })
-    if (firstNotFinite(merged) >= 0)
+    const weight = weights.getValues(each.initializer) ?? new Float32Array()
+    const merged = mergeAdapter(each, {
+      weight,
+      down: sliceParameter(each.down),
+      up: sliceParameter(each.up),
+    })
+    if (findNonFinite(merged) >= 0)
       throw new ModelError(
         `${describeTensor(each.name)} is not finite after merging its adapter; lower the learning rate`,
       )
@@ -76,16 +80,16 @@ function writeParameters(
   }
   const adapters = new Set(adapted.flatMap(({ down, up }) => [down, up]))
   for (const each of parameters)
-    if (!adapters.has(each.name)) writeParameter(weights, each, valuesOf(each.name))
+    if (!adapters.has(each.name)) writeParameter(weights, each, sliceParameter(each.name))
 }
 
 function writeParameter(
-  weights: StoredWeights,
+  weights: WeightEditor,
   parameter: Parameter | AdaptedWeight,
   data: Float32Array,
 ): void {
   const { initializer, name, shape, uses } = parameter
-  if (weights.shapeOf(initializer)?.join() !== shape.join()) {
+  if (weights.getShape(initializer)?.join() !== shape.join()) {
     throw new ModelError(
       `${describeTensor(initializer)} of shape [${shape.join(', ')}] is not in this model: it is not the file that ` +
         'was compiled',
@@ -110,7 +114,7 @@ function putInInferenceMode(graph: GraphProto): void {
 /** Removes a node's inputs from index `first` onward, and any constants that only those inputs used. */
 function dropInputs(graph: GraphProto, node: NodeProto, first: number): void {
   const dropped = new Set(node.input.splice(first).filter((name) => name !== ''))
-  const used = valuesUsedIn(graph)
+  const used = getUsedValues(graph)
   const isUnused = (name: string): boolean => dropped.has(name) && !used.has(name)
   graph.node = graph.node.filter(({ output }) => !output.some(isUnused))
   dropUnusedInitializers(

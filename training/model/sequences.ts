@@ -3,15 +3,15 @@
  * constant, this pass replaces each SequenceAt with a Slice, preserving node indices. Other sequences are left for the
  * compiler to reject.
  */
-import { constantsOf } from './fixed-batch.ts'
-import { int64Tensor, intOf, type Node, type TensorValue } from './graph.ts'
+import { collectConstants } from './fixed-batch.ts'
+import { int64Tensor, getInt, type Node, type TensorValue } from './graph.ts'
 import type { Model } from './model.ts'
 
-export function withoutSequences(
+export function lowerSequences(
   model: Pick<Model, 'nodes' | 'initializers'>,
   constant: (value: TensorValue) => string,
 ): Node[] {
-  const constants = constantsOf(model)
+  const constants = collectConstants(model)
   const splits = new Map(
     model.nodes.filter(({ op }) => op === 'SplitToSequence').map((node) => [node.outputs[0], node]),
   )
@@ -19,9 +19,9 @@ export function withoutSequences(
     const split = node.op === 'SequenceAt' ? splits.get(node.inputs[0]) : undefined
     if (!split) return node
     const position = Number(constants.get(node.inputs[1] ?? '')?.data[0] ?? -1)
-    const bounds = boundsOf(constants.get(split.inputs[1] ?? ''), position)
+    const bounds = getChunkBounds(constants.get(split.inputs[1] ?? ''), position)
     if (!bounds) return node
-    const axis = intOf(split, 'axis', 0)
+    const axis = getInt(split, 'axis', 0)
     const inputs = [
       split.inputs[0] ?? '',
       ...[...bounds, axis].map((value) => constant(int64Tensor([value]))),
@@ -31,7 +31,7 @@ export function withoutSequences(
 }
 
 /** Returns the start and end of the chunk at `position`. `sizes` is a scalar chunk size or a list of sizes. */
-function boundsOf(sizes: TensorValue | undefined, position: number): [number, number] | undefined {
+function getChunkBounds(sizes: TensorValue | undefined, position: number): [number, number] | undefined {
   if (!sizes || position < 0) return undefined
   const numbers = Array.from(sizes.data, Number)
   const [size = 0] = numbers

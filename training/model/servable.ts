@@ -5,10 +5,10 @@
 import { TensorProto_DataType } from 'onnx-buf'
 
 import { SERVED_TYPES } from './served-types.ts'
-import { load } from '../compiler/discover.ts'
+import { loadSession } from '../compiler/discover.ts'
 import { ModelError } from '../errors.ts'
 import { assertSelfContained } from './external-data.ts'
-import { quoted } from './graph.ts'
+import { quote } from './graph.ts'
 import { elementCount } from '../manifest.ts'
 import { decodeModel, readModel } from './model.ts'
 import type * as ort from '../runtime/onnx-runtime.ts'
@@ -26,7 +26,7 @@ export function assertLoadable(bytes: Uint8Array): void {
   const initializers = new Set(graph.initializer.map(({ name }) => name))
   for (const { name, type } of graph.input) {
     if (initializers.has(name) || type?.value.case !== 'tensorType' || type.value.value.shape) continue
-    throw new ModelError(`input ${quoted(name)} has no shape; export with a shape, batch first`)
+    throw new ModelError(`input ${quote(name)} has no shape; export with a shape, batch first`)
   }
 }
 
@@ -49,7 +49,7 @@ export function countParameters(bytes: Uint8Array): number {
  * @param file bytes that passed `assertLoadable`, or their path, which avoids holding them in memory
  */
 export async function assertServable(file: Uint8Array | string): Promise<void> {
-  const session = await load(file)
+  const session = await loadSession(file)
   try {
     for (const input of session.inputMetadata) assertServed('input', input, 'export it as a tensor')
     for (const output of session.outputMetadata)
@@ -60,7 +60,7 @@ export async function assertServable(file: Uint8Array | string): Promise<void> {
 }
 
 function assertServed(role: string, value: ort.InferenceSession.ValueMetadata, remedy: string): void {
-  const what = `${role} ${quoted(value.name)}`
+  const what = `${role} ${quote(value.name)}`
   if (!value.isTensor) throw new ModelError(`${what} is not a tensor; nodes serve tensors only: ${remedy}`)
   if (SERVED_TYPES.some((type) => type === value.type)) return
   throw new ModelError(`${what} has elements of type ${value.type}; nodes serve ${SERVED_TYPES.join(', ')}`)

@@ -15,13 +15,13 @@ import {
 
 import { ModelError } from '../errors.ts'
 import { writeNode } from './graph-proto.ts'
-import { dropUnusedInitializers, valuesUsedIn } from './graph-values.ts'
+import { dropUnusedInitializers, getUsedValues } from './graph-values.ts'
 import type { Parameter } from '../manifest.ts'
 import { DEFAULT_LIMITS } from './model.ts'
 import { describeTensor, readTensor } from './tensor-proto.ts'
-import { weightsInNodes } from './weights-in-nodes.ts'
+import { findConstantWeights } from './weights-in-nodes.ts'
 
-export class StoredWeights {
+export class WeightEditor {
   readonly #graph: GraphProto
   readonly #inNodes: ReadonlyMap<string, AttributeProto>
   readonly #separated = new Set<string>()
@@ -29,14 +29,14 @@ export class StoredWeights {
 
   constructor(graph: GraphProto) {
     this.#graph = graph
-    this.#inNodes = weightsInNodes(graph)
+    this.#inNodes = findConstantWeights(graph)
   }
 
-  shapeOf(name: string): readonly number[] | undefined {
+  getShape(name: string): readonly number[] | undefined {
     return this.#find(name)?.dims.map(Number)
   }
 
-  valuesOf(name: string): Float32Array | undefined {
+  getValues(name: string): Float32Array | undefined {
     const tensor = this.#find(name)
     const data = tensor && readTensor(tensor, describeTensor(name), DEFAULT_LIMITS).data
     return data instanceof Float32Array ? data : undefined
@@ -69,7 +69,7 @@ export class StoredWeights {
   /** Removes split weights that are now unused. An Identity node may still refer to one, which keeps it. */
   finish(): void {
     dropUnusedInitializers(this.#graph, this.#separated)
-    const used = valuesUsedIn(this.#graph)
+    const used = getUsedValues(this.#graph)
     const isUnused = (name: string): boolean => this.#separated.has(name) && !used.has(name)
     const kept = this.#graph.node.filter(({ output }) => !output.some(isUnused))
     this.#graph.node = [...this.#newNodes, ...kept]

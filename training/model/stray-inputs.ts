@@ -9,25 +9,25 @@ import type { Graph, ValueInfo } from './graph.ts'
 import { dropUnusedInitializers } from './graph-values.ts'
 import { decodeModel, readModel } from './model.ts'
 
-export function strayInputs({
+export function findUnusedInputs({
   inputs,
   nodes,
   outputs,
 }: Pick<Graph, 'inputs' | 'nodes' | 'outputs'>): string[] {
-  if (!inputs.some(varies)) return []
+  if (!inputs.some(hasDynamicShape)) return []
   const used = new Set([...nodes.flatMap((node) => node.inputs), ...outputs.map(({ name }) => name)])
-  return inputs.filter((input) => !varies(input) && !used.has(input.name)).map(({ name }) => name)
+  return inputs.filter((input) => !hasDynamicShape(input) && !used.has(input.name)).map(({ name }) => name)
 }
 
 /** Returns the bytes unchanged if there are no unused inputs. */
-export function withoutStrayInputs(bytes: Uint8Array): Uint8Array {
-  const stray = strayInputs(readModel(bytes))
+export function removeUnusedInputs(bytes: Uint8Array): Uint8Array {
+  const unused = findUnusedInputs(readModel(bytes))
   const model = decodeModel(bytes)
-  if (stray.length === 0 || !model.graph) return bytes
-  dropUnusedInitializers(model.graph, stray)
+  if (unused.length === 0 || !model.graph) return bytes
+  dropUnusedInitializers(model.graph, unused)
   return toBinary(ModelProtoSchema, model)
 }
 
-function varies({ shape }: ValueInfo): boolean {
+function hasDynamicShape({ shape }: ValueInfo): boolean {
   return shape.some((size) => typeof size !== 'number' || size < 1)
 }

@@ -11,7 +11,7 @@ import {
 } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
-import { type ElementType, quoted, type TensorData, type TensorValue } from './graph.ts'
+import { type ElementType, quote, type TensorData, type TensorValue } from './graph.ts'
 
 export interface TensorLimits {
   rank: number
@@ -35,7 +35,7 @@ const DATA_TYPES = {
 }
 const BYTES = { float32: 4, float64: 8, int8: 1, int32: 4, int64: 8, bool: 1 }
 
-export function elementType(dataType: number, what: string): ElementType {
+export function toElementType(dataType: number, what: string): ElementType {
   const type = ELEMENT_TYPES.get(dataType)
   if (type) return type
   const name = DataType[dataType]?.toLowerCase() ?? String(dataType)
@@ -45,13 +45,13 @@ export function elementType(dataType: number, what: string): ElementType {
   )
 }
 
-export function dataTypeOf(type: ElementType): number {
+export function toDataType(type: ElementType): number {
   return DATA_TYPES[type]
 }
 
 export function readTensor(proto: TensorProto, what: string, limits: TensorLimits): TensorValue {
   if (isExternal(proto)) throw externalDataError(proto, what)
-  const type = elementType(proto.dataType, what)
+  const type = toElementType(proto.dataType, what)
   const shape = readShape(proto, what, limits)
   const count = shape.reduce((product, size) => product * size, 1)
   const data = proto.rawData.length > 0 ? fromRaw(proto.rawData, type, what) : fromFields(proto, type)
@@ -71,15 +71,15 @@ export function isExternal({ dataLocation, externalData }: TensorProto): boolean
 export function externalDataError({ externalData }: TensorProto, what: string): ModelError {
   const file = externalData.find(({ key }) => key === 'location')?.value ?? ''
   return new ModelError(
-    `${what} is external data stored in the file ${quoted(file)}, but a model must be a single file. Export with ` +
+    `${what} is external data stored in the file ${quote(file)}, but a model must be a single file. Export with ` +
       'external_data=False, or join the files with "tributary model pack"',
   )
 }
 
 /** Computes the byte size of a tensor from its type and shape. */
-export function sizeOf(proto: TensorProto, what: string, limits: TensorLimits): number {
+export function getByteSize(proto: TensorProto, what: string, limits: TensorLimits): number {
   const shape = readShape(proto, what, limits)
-  return shape.reduce((product, size) => product * size, BYTES[elementType(proto.dataType, what)])
+  return shape.reduce((product, size) => product * size, BYTES[toElementType(proto.dataType, what)])
 }
 
 /** The result shares memory with the tensor's data. */
@@ -125,5 +125,5 @@ function fromFields(proto: TensorProto, type: ElementType): TensorData {
 }
 
 export function describeTensor(name: string): string {
-  return `initializer ${quoted(name)}`
+  return `initializer ${quote(name)}`
 }

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { compileTraining } from '../compiler/compile.ts'
 import { type Attributes, float, floatTensor, int, int64Tensor, ints, type Node } from './graph.ts'
 import { decodeModel, readModel } from './model.ts'
-import { parametersOf } from '../compiler/prepare.ts'
+import { listParameters } from '../compiler/prepare.ts'
 import { publishModel } from './publish.ts'
 import { LocalTrainer } from '../runtime/session.ts'
 import { modelBytes, type ModelParts, node, someNumbers, weight, x } from '../testdata/models.ts'
@@ -60,7 +60,7 @@ const SAMPLES = {
 }
 
 /** Computes the model's mean squared error with ONNX Runtime. */
-async function lossOf(bytes: Uint8Array): Promise<number> {
+async function computeLoss(bytes: Uint8Array): Promise<number> {
   const session = await InferenceSession.create(bytes, { intraOpNumThreads: 1, logSeverityLevel: 4 })
   const { y } = await session.run({ x: new Tensor('float32', SAMPLES.x, [2, 2, 6]) })
   await session.release()
@@ -85,10 +85,10 @@ describe('opset upgrade', () => {
     await trainer.close()
     const published = await publishModel(bytes, compiled.manifest, new Uint8Array(trained.parameters.buffer))
 
-    expect(before.loss).toBeCloseTo(await lossOf(bytes), 6)
+    expect(before.loss).toBeCloseTo(await computeLoss(bytes), 6)
     expect(trained.epochLosses[0]).toBeCloseTo(before.loss ?? NaN, 6)
     expect(after.loss).toBeLessThan(before.loss ?? NaN)
-    expect(await lossOf(published)).toBeCloseTo(after.loss ?? NaN, 6)
+    expect(await computeLoss(published)).toBeCloseTo(after.loss ?? NaN, 6)
     expect(decodeModel(published).opsetImport.map(({ version }) => version)).toEqual([BigInt(opset)])
   })
 
@@ -121,7 +121,7 @@ describe('weight split by SplitToSequence (torch.chunk)', () => {
       node('SequenceAt', ['parts', 'first'], 'part'),
       node('MatMul', ['x', 'part'], 'y'),
     ]
-    const { parameters } = parametersOf(readModel(modelBytes({ nodes, initializers })))
+    const { parameters } = listParameters(readModel(modelBytes({ nodes, initializers })))
     expect(parameters.map(({ name }) => name)).toEqual(['w'])
   })
 })

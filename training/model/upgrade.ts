@@ -13,23 +13,23 @@ import { ModelError } from '../errors.ts'
 import {
   type Attribute,
   describeNode,
-  floatOf,
+  getFloat,
   floatTensor,
   int,
   int64Tensor,
-  intOf,
+  getInt,
   type Node,
   type TensorValue,
 } from './graph.ts'
 import { elementCount } from '../manifest.ts'
 import type { Model } from './model.ts'
-import { namesOf } from '../compiler/parameters.ts'
-import { withoutSequences } from './sequences.ts'
+import { listValueNames } from '../compiler/parameters.ts'
+import { lowerSequences } from './sequences.ts'
 import { COMPILED_OPSET } from './write.ts'
 
-export function upgraded(model: Model): Model {
+export function upgradeOpset(model: Model): Model {
   const initializers = new Map(model.initializers)
-  const taken = new Set(namesOf(model))
+  const taken = new Set(listValueNames(model))
   const constant = (value: TensorValue): string => {
     let name = `upgrade.${initializers.size}`
     while (taken.has(name)) name += '_'
@@ -37,9 +37,9 @@ export function upgraded(model: Model): Model {
     initializers.set(name, value)
     return name
   }
-  const plain = withoutSequences(model, constant)
+  const plain = lowerSequences(model, constant)
   if (model.opset >= COMPILED_OPSET) return { ...model, initializers, nodes: plain }
-  const nodes = plain.map((node) => upgradedNode(node, { opset: model.opset, constant }))
+  const nodes = plain.map((node) => upgradeNode(node, { opset: model.opset, constant }))
   const perGroup = model.opset < 21 && nodes.some(({ op }) => op === 'GroupNormalization')
   const opset = perGroup ? 20 : COMPILED_OPSET
   return { ...model, opset, exportedOpset: model.opset, initializers, nodes }
@@ -53,29 +53,29 @@ interface Context {
 /** Each change converts a node from any earlier opset to the given opset. */
 const CHANGES: readonly { opset: number; change: (node: Node, constant: Context['constant']) => Node }[] = [
   { opset: 12, change: withRatioInput },
-  { opset: 13, change: withInputsOfOpset13 },
-  { opset: 14, change: withoutOutputsOfTraining },
-  { opset: 18, change: withInputsOfOpset18 },
+  { opset: 13, change: upgradeToOpset13 },
+  { opset: 14, change: dropTrainingOutputs },
+  { opset: 18, change: upgradeToOpset18 },
 ]
 
-function upgradedNode(node: Node, { opset, constant }: Context): Node {
+function upgradeNode(node: Node, { opset, constant }: Context): Node {
   return CHANGES.filter((each) => opset < each.opset).reduce((now, { change }) => change(now, constant), node)
 }
 
 function withRatioInput(node: Node, constant: Context['constant']): Node {
   if (node.op !== 'Dropout') return node
-  const ratio = constant(floatTensor([floatOf(node, 'ratio', 0.5)], []))
+  const ratio = constant(floatTensor([getFloat(node, 'ratio', 0.5)], []))
   return { ...node, inputs: [node.inputs[0] ?? '', ratio], attributes: {} }
 }
 
-function withInputsOfOpset13(node: Node, constant: Context['constant']): Node {
+function upgradeToOpset13(node: Node, constant: Context['constant']): Node {
   switch (node.op) {
     case 'Squeeze':
     case 'Unsqueeze':
     case 'ReduceSum':
-      return withInput(node, 'axes', constant)
+      return moveAttributeToInput(node, 'axes', constant)
     case 'Split':
-      return withInput(node, 'split', constant)
+      return moveAttributeToInput(node, 'split', constant)
     case 'Resize': {
       const [x = '', roi = '', scales = '', sizes = ''] = node.inputs
       return { ...node, inputs: sizes === '' ? [x, roi, scales] : [x, roi, '', sizes] }
@@ -83,24 +83,24 @@ function withInputsOfOpset13(node: Node, constant: Context['constant']): Node {
     case 'Softmax':
     case 'LogSoftmax':
     case 'Hardmax':
-      return { ...node, attributes: { axis: int(intOf(node, 'axis', 1)) } }
+      return { ...node, attributes: { axis: int(getInt(node, 'axis', 1)) } }
     default:
       return node
   }
 }
 
-function withoutOutputsOfTraining(node: Node): Node {
+function dropTrainingOutputs(node: Node): Node {
   return node.op === 'BatchNormalization' ? { ...node, outputs: node.outputs.slice(0, 1) } : node
 }
 
-function withInputsOfOpset18(node: Node, constant: Context['constant']): Node {
-  if (node.op.startsWith('Reduce')) return withInput(node, 'axes', constant)
+function upgradeToOpset18(node: Node, constant: Context['constant']): Node {
+  if (node.op.startsWith('Reduce')) return moveAttributeToInput(node, 'axes', constant)
   if (node.op !== 'Split' || (node.inputs[1] ?? '') !== '') return node
   return { ...node, attributes: { ...node.attributes, num_outputs: int(node.outputs.length) } }
 }
 
 /** Moves an integer-list attribute to the node's second input. */
-function withInput(node: Node, attribute: string, constant: Context['constant']): Node {
+function moveAttributeToInput(node: Node, attribute: string, constant: Context['constant']): Node {
   const { [attribute]: given, ...attributes } = node.attributes as Record<string, Attribute | undefined>
   if (given?.kind !== 'ints') return node
   const inputs = [...node.inputs.slice(0, 1), constant(int64Tensor(given.value))]
@@ -113,7 +113,7 @@ export function assertSameSoftmax({ exportedOpset, nodes }: Model, shapes: Reado
   for (const node of nodes) {
     if (!['Softmax', 'LogSoftmax', 'Hardmax'].includes(node.op)) continue
     const shape = shapes.get(node.outputs[0] ?? '')
-    const axis = intOf(node, 'axis', 1)
+    const axis = getInt(node, 'axis', 1)
     if (!shape || elementCount(shape.slice(axis < 0 ? axis + shape.length : axis).slice(1)) === 1) continue
     throw new ModelError(
       `${describeNode(node)}: in opset ${exportedOpset} it normalizes over all dimensions of [${shape.join(', ')}] from ` +

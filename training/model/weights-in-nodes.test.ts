@@ -32,7 +32,7 @@ function inNodes({ nodes, initializers = {} }: ModelParts): ModelParts {
   return { nodes: [...constants, ...nodes] }
 }
 
-async function trained(bytes: Uint8Array, frozen: string[] = []) {
+async function trainAndPublish(bytes: Uint8Array, frozen: string[] = []) {
   const compiled = await compileTraining(readModel(bytes), {
     loss: { type: 'MeanSquaredError' },
     optimizer: { type: 'SGD' },
@@ -53,7 +53,7 @@ async function trained(bytes: Uint8Array, frozen: string[] = []) {
   return { result, published, names: compiled.manifest.parameters.map(({ initializer }) => initializer) }
 }
 
-async function outputOf(bytes: Uint8Array): Promise<number[]> {
+async function runModel(bytes: Uint8Array): Promise<number[]> {
   const session = await InferenceSession.create(bytes, { intraOpNumThreads: 1, logSeverityLevel: 4 })
   const { y } = await session.run({ x: new Tensor('float32', Float32Array.from(someNumbers(6)), [2, 3]) })
   await session.release()
@@ -62,23 +62,23 @@ async function outputOf(bytes: Uint8Array): Promise<number[]> {
 
 describe('weights in Constant nodes', () => {
   it('trains them like initializers and publishes them as Constant nodes', async () => {
-    const plain = await trained(modelBytes(PARTS), ['helper.constant.0'])
-    const given = await trained(modelBytes(inNodes(PARTS)))
+    const plain = await trainAndPublish(modelBytes(PARTS), ['helper.constant.0'])
+    const given = await trainAndPublish(modelBytes(inNodes(PARTS)))
     expect(given.names).toEqual(plain.names)
     expect(given.result.epochLosses).toEqual(plain.result.epochLosses)
-    expect(await outputOf(given.published)).toEqual(await outputOf(plain.published))
+    expect(await runModel(given.published)).toEqual(await runModel(plain.published))
 
     const { initializer, node: nodes } = decodeModel(given.published).graph!
     expect(initializer).toEqual([])
     expect(nodes.filter(({ opType }) => opType === 'Constant')).toHaveLength(5)
-    expect((await trained(given.published)).names).toHaveLength(4)
+    expect((await trainAndPublish(given.published)).names).toHaveLength(4)
   })
 
   it('treats them as constants if the file also has initializers', async () => {
     const [first, ...others] = inNodes(PARTS).nodes
     const { w1 } = PARTS.initializers!
     expect(first?.outputs).toEqual(['w1'])
-    const { names } = await trained(modelBytes({ nodes: others, initializers: { w1: w1! } }))
+    const { names } = await trainAndPublish(modelBytes({ nodes: others, initializers: { w1: w1! } }))
     expect(names).toEqual(['w1'])
   })
 })

@@ -7,7 +7,7 @@ import { ModelError } from '../errors.ts'
 type Kind = Message | 'float' | 'integer' | { refuse: string }
 type Message = ReadonlyMap<number, Kind>
 
-const refuse = (what: string): Kind => ({ refuse: what })
+const unsupported = (what: string): Kind => ({ refuse: what })
 
 /** A message whose fields are counted but not descended into. */
 const LEAF: Message = new Map<number, Kind>()
@@ -43,11 +43,11 @@ function graphMessage(body: Kind): Message {
     [7, 'float'],
     [8, 'integer'],
     [10, TENSOR],
-    [11, refuse('subgraphs (control flow)')],
+    [11, unsupported('subgraphs (control flow)')],
     [14, TYPE],
     [15, TYPE],
-    [22, refuse('a sparse tensor')],
-    [23, refuse('sparse tensors')],
+    [22, unsupported('a sparse tensor')],
+    [23, unsupported('sparse tensors')],
   ])
   const node: Message = new Map<number, Kind>([
     [5, attribute],
@@ -62,19 +62,19 @@ function graphMessage(body: Kind): Message {
     [13, VALUE_INFO],
     [14, 'integer'],
     [16, LEAF],
-    [15, refuse('sparse initializers: store them as dense tensors')],
+    [15, unsupported('sparse initializers: store them as dense tensors')],
   ])
 }
 
-const INNERMOST = graphMessage(refuse('subgraphs nested more than three levels deep'))
+const INNERMOST = graphMessage(unsupported('subgraphs nested more than three levels deep'))
 const GRAPH = graphMessage(graphMessage(graphMessage(INNERMOST)))
 const MODEL: Message = new Map<number, Kind>([
   [7, GRAPH],
   [8, LEAF],
   [14, LEAF],
   [26, 'integer'],
-  [20, refuse('training_info: provide the inference model')],
-  [25, refuse('model-local functions: export with functions inlined')],
+  [20, unsupported('training_info: provide the inference model')],
+  [25, unsupported('model-local functions: export with functions inlined')],
 ])
 
 export interface ScanLimits {
@@ -105,7 +105,7 @@ class Scanner {
     while (this.position < end) {
       const tag = this.varint(end)
       const field = Math.floor(tag / 8)
-      if (field === 0) throw notProtobuf(this.position)
+      if (field === 0) throw invalidProtobufError(this.position)
       this.count('tokens', 1)
       this.field(kinds?.get(field), tag % 8, end)
     }
@@ -119,7 +119,7 @@ class Scanner {
     else if (wireType === 1) this.skip(8, end)
     else if (wireType === 5) this.skip(4, end)
     else if (wireType === 2) this.delimited(kind, end)
-    else throw notProtobuf(this.position)
+    else throw invalidProtobufError(this.position)
   }
 
   private delimited(kind: Kind | undefined, end: number): void {
@@ -134,19 +134,19 @@ class Scanner {
   }
 
   private skip(length: number, end: number): void {
-    if (length > end - this.position) throw notProtobuf(this.position)
+    if (length > end - this.position) throw invalidProtobufError(this.position)
     this.position += length
   }
 
   private varint(end: number): number {
     let value = 0
     for (let i = 0; i < 10; i++) {
-      if (this.position >= end) throw notProtobuf(this.position)
+      if (this.position >= end) throw invalidProtobufError(this.position)
       const byte = this.bytes[this.position++] ?? 0
       value += (byte & 0x7f) * 2 ** (7 * i)
       if (byte < 0x80) return value
     }
-    throw notProtobuf(this.position)
+    throw invalidProtobufError(this.position)
   }
 
   private count(what: 'floats' | 'tokens', by: number): void {
@@ -158,7 +158,7 @@ class Scanner {
   }
 }
 
-function notProtobuf(position: number): ModelError {
+function invalidProtobufError(position: number): ModelError {
   return new ModelError(
     `the bytes are not an ONNX model: invalid protobuf at byte ${position}; the file may be truncated or in another format`,
   )

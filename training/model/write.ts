@@ -4,7 +4,7 @@ import { ModelProtoSchema } from 'onnx-buf'
 
 import type { Graph } from './graph.ts'
 import { writeGraph } from './graph-proto.ts'
-import { fileOf } from './model-file.ts'
+import { serializeModel } from './model-file.ts'
 
 /** The opset of compiled graphs, and the matching IR version. */
 export const COMPILED_OPSET = 21
@@ -17,5 +17,5 @@ export function writeModel(graph: Graph, name: string, opset: number): Uint8Arra
     opsetImport: [{ domain: '', version: BigInt(opset) }],
     graph: writeGraph(graph, name),
   })
-  return fileOf(model)
+  return serializeModel(model)
 }

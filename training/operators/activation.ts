@@ -2,7 +2,7 @@
  * Elementwise activations and softmax. Gradients at kinks follow PyTorch: 0 for Relu at 0, the negative slope for
  * LeakyRelu at 0, and 0 at the bounds of Clip.
  */
-import { floatOf, intOf, type Node } from '../model/graph.ts'
+import { getFloat, getInt, type Node } from '../model/graph.ts'
 import { emitAsIs, type Emitter, input, type Operator, positiveAxis } from './operator.ts'
 import { unary } from './unary.ts'
 
@@ -13,7 +13,7 @@ const relu = unary(({ dy, x, builder }) => {
 
 const leakyRelu = unary(({ dy, x, builder }, node) => {
   const positive = builder.add('Greater', [x, builder.scalar(0)])
-  const slope = builder.scalar(floatOf(node, 'alpha', 0.01))
+  const slope = builder.scalar(getFloat(node, 'alpha', 0.01))
   return builder.add('Where', [positive, dy, builder.add('Mul', [dy, slope])])
 })
 
@@ -42,7 +42,7 @@ const logSoftmax = unary(({ dy, y, builder }, node, emitter) => {
 })
 
 function softmaxAxis(node: Node, { shape }: Emitter): number {
-  return positiveAxis(intOf(node, 'axis', -1), shape(input(node, 0)).length)
+  return positiveAxis(getInt(node, 'axis', -1), shape(input(node, 0)).length)
 }
 
 const clip = unary(({ dy, x, builder }, node) => {

@@ -6,7 +6,7 @@ import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from '../compiler/compile.ts'
-import { float, floatTensor, int, LARGEST_FLOAT32 } from '../model/graph.ts'
+import { float, floatTensor, int, MAX_FLOAT32 } from '../model/graph.ts'
 import { readModel } from '../model/model.ts'
 import { filled, modelBytes, node, weight, x } from '../testdata/models.ts'
 import { runGraph } from '../testing/graph-run.ts'
@@ -89,7 +89,7 @@ describe('unsupported Attention nodes', () => {
 })
 
 describe('Attention masks with the lowest float32', () => {
-  const lowest = -LARGEST_FLOAT32
+  const lowest = -MAX_FLOAT32
   it.each([
     { name: 'masks a row of only the lowest value', row: [lowest, lowest], causal: 0 },
     { name: 'masks a row of the lowest value and -Infinity', row: [lowest, -Infinity], causal: 0 },

@@ -6,65 +6,65 @@ import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
 import {
   describeNode,
-  floatOf,
+  getFloat,
   floatTensor,
   int,
-  intOf,
+  getInt,
   ints,
-  LARGEST_FLOAT32,
+  MAX_FLOAT32,
   type Node,
 } from '../model/graph.ts'
-import { sameShape, unbroadcast } from './broadcast.ts'
-import { type Emitter, emitInstead, input, type Operator, output } from './operator.ts'
+import { isSameShape, unbroadcast } from './broadcast.ts'
+import { type Emitter, emitReplacement, input, type Operator, output } from './operator.ts'
 
 const CACHE = ['past_key', 'past_value', 'nonpad_kv_seqlen']
 const FLOAT32 = 1
-const LOWEST_FLOAT32 = -LARGEST_FLOAT32
+const LOWEST_FLOAT32 = -MAX_FLOAT32
 
 const attentionOperator: Operator = {
-  refuse: (node) => {
+  validate: (node) => {
     const cached = CACHE.find((_, index) => input(node, 4 + index) !== '')
     if (cached !== undefined) return `it has the input ${cached}; only attention without a cache is supported`
-    const cap = floatOf(node, 'softcap', 0)
+    const cap = getFloat(node, 'softcap', 0)
     if (cap < 0) return `its softcap is ${cap}; supported are 0 (disabled) and positive numbers`
-    const precision = intOf(node, 'softmax_precision', FLOAT32)
+    const precision = getInt(node, 'softmax_precision', FLOAT32)
     return precision === FLOAT32 ? undefined : `softmax_precision is ${precision}; supported is 1, float32`
   },
   emit: (node, emitter) => {
     const { builder, shape } = emitter
-    const { multiply, matMul, transposed } = matrices(builder)
-    const { queries, keys, values, result, scores, grouped } = headsOf(node, emitter)
-    const scale = builder.scalar(floatOf(node, 'scale', 1 / Math.sqrt(queries.shape.at(-1) ?? 1)))
-    const q = grouped(multiply(queries.apart(input(node, 0)), scale))
-    const [k, v] = [keys.apart(input(node, 1)), values.apart(input(node, 2))]
-    const capped = softcap(builder, matMul(q, transposed(k)), floatOf(node, 'softcap', 0))
-    const mask = maskOf(node, emitter, scores)
+    const { multiply, matMul, transposed } = matrixOps(builder)
+    const { queries, keys, values, result, scores, grouped } = describeHeads(node, emitter)
+    const scale = builder.scalar(getFloat(node, 'scale', 1 / Math.sqrt(queries.shape.at(-1) ?? 1)))
+    const q = grouped(multiply(queries.split(input(node, 0)), scale))
+    const [k, v] = [keys.split(input(node, 1)), values.split(input(node, 2))]
+    const capped = softcap(builder, matMul(q, transposed(k)), getFloat(node, 'softcap', 0))
+    const mask = emitMask(node, emitter, scores)
     const unmasked = builder.reshape(capped.value, scores)
     const weights = builder.add('Softmax', [mask ? builder.add('Add', [unmasked, mask.bias]) : unmasked])
     const attended = (rows: string): string => (mask?.attended ? multiply(rows, mask.attended) : rows)
     const made = attended(builder.reshape(matMul(grouped(weights), v), result.shape))
-    emitInstead(node, emitter, {
+    emitReplacement(node, emitter, {
       op: 'Reshape',
-      inputs: [result.turned(made), builder.int64(shape(output(node)))],
+      inputs: [result.transpose(made), builder.int64(shape(output(node)))],
       attributes: {},
     })
     return (dy) => {
-      const d = grouped(attended(result.apart(dy)))
+      const d = grouped(attended(result.split(dy)))
       const dWeights = builder.reshape(matMul(d, transposed(v)), scores)
       const sum = builder.reduceSum(multiply(dWeights, weights), [scores.length - 1], true)
       const dScores = multiply(weights, builder.add('Sub', [dWeights, sum]))
       const dProduct = capped.gradient(grouped(dScores))
       return [
-        () => queries.together(multiply(matMul(dProduct, k), scale)),
-        () => keys.together(matMul(transposed(dProduct), q)),
-        () => values.together(matMul(transposed(grouped(weights)), d)),
+        () => queries.merge(multiply(matMul(dProduct, k), scale)),
+        () => keys.merge(matMul(transposed(dProduct), q)),
+        () => values.merge(matMul(transposed(grouped(weights)), d)),
         () => unbroadcast(builder, dScores, scores, shape(input(node, 3))),
       ]
     }
   },
 }
 
-function matrices(builder: GraphBuilder): {
+function matrixOps(builder: GraphBuilder): {
   multiply: (a: string, b: string) => string
   matMul: (a: string, b: string) => string
   transposed: (value: string) => string
@@ -80,16 +80,16 @@ function matrices(builder: GraphBuilder): {
 interface Heads {
   /** [batch, heads, rows, size] */
   shape: Shape
-  apart: (value: string) => string
+  split: (value: string) => string
   /** Transposes from the layout of `shape` to the node's own element order. */
-  turned: (value: string) => string
-  together: (value: string) => string
+  transpose: (value: string) => string
+  merge: (value: string) => string
 }
 
 function splitHeads(builder: GraphBuilder, given: Shape, heads: number): Heads {
   if (given.length === 4) {
     const same = (value: string): string => value
-    return { shape: given, apart: same, turned: same, together: (value) => builder.reshape(value, given) }
+    return { shape: given, split: same, transpose: same, merge: (value) => builder.reshape(value, given) }
   }
   const [batch = 1, rows = 1, hidden = 1] = given
   const size = hidden / heads
@@ -97,9 +97,9 @@ function splitHeads(builder: GraphBuilder, given: Shape, heads: number): Heads {
   const swapped = (value: string): string => builder.add('Transpose', [value], { perm: ints([0, 2, 1, 3]) })
   return {
     shape,
-    apart: (value) => swapped(builder.reshape(value, [batch, rows, heads, size])),
-    turned: swapped,
-    together: (value) => builder.reshape(swapped(builder.reshape(value, shape)), given),
+    split: (value) => swapped(builder.reshape(value, [batch, rows, heads, size])),
+    transpose: swapped,
+    merge: (value) => builder.reshape(swapped(builder.reshape(value, shape)), given),
   }
 }
 
@@ -114,9 +114,9 @@ interface AllHeads {
   grouped: (value: string) => string
 }
 
-function headsOf(node: Node, { builder, shape }: Emitter): AllHeads {
+function describeHeads(node: Node, { builder, shape }: Emitter): AllHeads {
   const split = (value: string, attribute: string): Heads =>
-    splitHeads(builder, shape(value), intOf(node, attribute, 1))
+    splitHeads(builder, shape(value), getInt(node, attribute, 1))
   const queries = split(input(node, 0), 'q_num_heads')
   const keys = split(input(node, 1), 'kv_num_heads')
   const [batch = 1, heads = 1, rows = 1] = queries.shape
@@ -159,10 +159,10 @@ interface Mask {
   attended?: string
 }
 
-function maskOf(node: Node, emitter: Emitter, scores: Shape): Mask | undefined {
+function emitMask(node: Node, emitter: Emitter, scores: Shape): Mask | undefined {
   const { builder } = emitter
   const given = maskInput(node, emitter, scores)
-  const causal = intOf(node, 'is_causal', 0) === 0 ? undefined : causalMask(builder, scores)
+  const causal = getInt(node, 'is_causal', 0) === 0 ? undefined : causalMask(builder, scores)
   const both = given !== undefined && causal !== undefined ? builder.add('Add', [given, causal]) : given
   const forbidding = both ?? causal
   if (forbidding === undefined) return undefined
@@ -180,11 +180,11 @@ function maskOf(node: Node, emitter: Emitter, scores: Shape): Mask | undefined {
 function maskInput(node: Node, { builder, shape, type }: Emitter, scores: Shape): string | undefined {
   const mask = input(node, 3)
   if (mask === '') return undefined
-  const wanted = scores.slice(-2)
-  if (!sameShape(shape(mask).slice(-2), wanted)) {
+  const expected = scores.slice(-2)
+  if (!isSameShape(shape(mask).slice(-2), expected)) {
     throw new ModelError(
       `${describeNode(node)}: its mask has shape [${shape(mask).join(', ')}]; supported are masks that end in ` +
-        `[${wanted.join(', ')}], the numbers of queries and keys`,
+        `[${expected.join(', ')}], the numbers of queries and keys`,
     )
   }
   if (type(mask) === 'float32') return mask

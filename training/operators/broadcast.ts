@@ -3,7 +3,7 @@ import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 
 /** Reduces a gradient of shape `from` to the shape `to` of the value before broadcasting. */
 export function unbroadcast(builder: GraphBuilder, gradient: string, from: Shape, to: Shape): string {
-  if (sameShape(from, to)) return gradient
+  if (isSameShape(from, to)) return gradient
   const missing = from.length - to.length
   const axes = from
     .map((_, axis) => axis)
@@ -23,6 +23,6 @@ export function broadcastShape(a: Shape, b: Shape): Shape {
   })
 }
 
-export function sameShape(a: Shape, b: Shape): boolean {
+export function isSameShape(a: Shape, b: Shape): boolean {
   return a.length === b.length && a.every((size, axis) => size === b[axis])
 }

@@ -4,7 +4,7 @@ import { describeNode, type Node } from '../model/graph.ts'
 import { type Emitter, input } from './operator.ts'
 
 /** Returns the input's values, or undefined if it is omitted. Throws if it is not constant. */
-export function integersOf(
+export function readConstantInts(
   node: Node,
   index: number,
   { emitter, what }: { emitter: Emitter; what: string },

@@ -7,7 +7,7 @@ import { compileTraining } from '../compiler/compile.ts'
 import { type Attributes, ints } from '../model/graph.ts'
 import { readModel } from '../model/model.ts'
 import { modelBytes, node, weight, x } from '../testdata/models.ts'
-import { mismatches } from '../testing/differences.ts'
+import { findGradientMismatches } from '../testing/differences.ts'
 
 const CASES: { name: string; x: number[]; w: number[]; attributes?: Attributes }[] = [
   { name: 'the last axis', x: [2, 1, 5, 4], w: [3, 1, 2, 4] },
@@ -25,7 +25,9 @@ const CASES: { name: string; x: number[]; w: number[]; attributes?: Attributes }
 describe('a convolution kernel that spans a whole axis', () => {
   it.each(CASES)('has correct gradients if it spans $name', async ({ x, w, attributes = {} }) => {
     const inputs = [weight(...x), weight(...w), weight(w[0] ?? 1)]
-    expect(await mismatches([{ op: 'Conv', inputs, learning: [0, 1, 2], attributes }])).toEqual([])
+    expect(await findGradientMismatches([{ op: 'Conv', inputs, learning: [0, 1, 2], attributes }])).toEqual(
+      [],
+    )
   })
 
   it('compiles a convolution over a wide embedding without a Slice per kernel element', async () => {

@@ -5,59 +5,59 @@
  */
 import { int, ints, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { gradientOfWindowed } from './convolution-data.ts'
-import { gradientOfWeight } from './convolution-weight.ts'
-import { type Backward, emitInstead, type Emitter, input } from './operator.ts'
-import { allBut, type Convolution, at, type Window } from './window.ts'
+import { emitDataGradient } from './convolution-data.ts'
+import { emitWeightGradient } from './convolution-weight.ts'
+import { type Backward, emitReplacement, type Emitter, input } from './operator.ts'
+import { axesExcept, type Convolution, at, type Window } from './window.ts'
 
 /** Emits the node in this form if its kernel spans an axis. Otherwise returns undefined. */
-export function emitCovering(node: Node, convolution: Convolution): Backward | undefined {
+export function emitFullAxis(node: Node, convolution: Convolution): Backward | undefined {
   const { emitter, window, group, x, w, y } = convolution
-  const covered = window.kernel.map((_, axis) => axis).filter((axis) => isCovered(convolution, axis))
+  const covered = window.kernel.map((_, axis) => axis).filter((axis) => spansAxis(convolution, axis))
   if (emitter.mode !== 'training' || group !== 1 || covered.length === 0) return undefined
   const { builder } = emitter
-  builder.fused('ConvolutionAsProduct')
+  builder.recordFusion('ConvolutionAsProduct')
   const left = window.kernel.map((_, axis) => axis).filter((axis) => !covered.includes(axis))
-  const joined = joining(emitter, covered, left)
+  const joined = createAxisMerger(emitter, covered, left)
   const narrow: Convolution = {
     emitter,
     group,
-    window: windowOver(window, left),
+    window: selectWindowAxes(window, left),
     x: joined.shape(x),
     w: joined.shape(w),
     y: [...y.slice(0, 2), ...left.map((axis) => at(y, axis + 2))],
   }
-  const values = { x: joined.forth(input(node, 0), x), w: joined.forth(input(node, 1), w) }
-  const made = left.length === 0 ? product(node, emitter, values) : convolved(node, narrow, values)
-  emitInstead(node, emitter, { op: 'Reshape', inputs: [made, builder.int64(y)], attributes: {} })
+  const values = { x: joined.merge(input(node, 0), x), w: joined.merge(input(node, 1), w) }
+  const made = left.length === 0 ? emitGemm(node, emitter, values) : emitConv(node, narrow, values)
+  emitReplacement(node, emitter, { op: 'Reshape', inputs: [made, builder.int64(y)], attributes: {} })
   return (dy) => {
     const gradient = builder.reshape(dy, narrow.y)
     const isProduct = left.length === 0
     return [
       () => {
-        const ofX = isProduct
+        const dx = isProduct
           ? builder.add('Gemm', [gradient, values.w])
-          : gradientOfWindowed(narrow, { w: values.w, dy: gradient })
-        return joined.back(ofX, x)
+          : emitDataGradient(narrow, { w: values.w, dy: gradient })
+        return joined.split(dx, x)
       },
       () => {
-        const ofW = isProduct
+        const dw = isProduct
           ? builder.add('Gemm', [gradient, values.x], { transA: int(1) })
-          : gradientOfWeight(narrow, { x: values.x, dy: gradient })
-        return joined.back(ofW, w)
+          : emitWeightGradient(narrow, { x: values.x, dy: gradient })
+        return joined.split(dw, w)
       },
-      input(node, 2) === '' ? undefined : () => builder.reduceSum(dy, allBut(1, y.length), false),
+      input(node, 2) === '' ? undefined : () => builder.reduceSum(dy, axesExcept(1, y.length), false),
     ]
   }
 }
 
-function isCovered({ window, x, y }: Convolution, axis: number): boolean {
+function spansAxis({ window, x, y }: Convolution, axis: number): boolean {
   const size = at(window.kernel, axis)
   const isWhole = size > 1 && size === at(x, axis + 2) && at(y, axis + 2) === 1
   return isWhole && at(window.before, axis) === 0 && at(window.dilations, axis) === 1
 }
 
-function windowOver(window: Window, axes: readonly number[]): Window {
+function selectWindowAxes(window: Window, axes: readonly number[]): Window {
   const chosen = (values: readonly number[]): number[] => axes.map((axis) => at(values, axis))
   return {
     kernel: chosen(window.kernel),
@@ -68,33 +68,37 @@ function windowOver(window: Window, axes: readonly number[]): Window {
   }
 }
 
-function biasOf(node: Node): string[] {
+function getBiasInputs(node: Node): string[] {
   return input(node, 2) === '' ? [] : [input(node, 2)]
 }
 
-function product(node: Node, { builder }: Emitter, { x, w }: { x: string; w: string }): string {
-  return builder.add('Gemm', [x, w, ...biasOf(node)], { transB: int(1) })
+function emitGemm(node: Node, { builder }: Emitter, { x, w }: { x: string; w: string }): string {
+  return builder.add('Gemm', [x, w, ...getBiasInputs(node)], { transB: int(1) })
 }
 
-function convolved(node: Node, { emitter, window }: Convolution, { x, w }: { x: string; w: string }): string {
-  return emitter.builder.add('Conv', [x, w, ...biasOf(node)], {
+function emitConv(node: Node, { emitter, window }: Convolution, { x, w }: { x: string; w: string }): string {
+  return emitter.builder.add('Conv', [x, w, ...getBiasInputs(node)], {
     strides: ints(window.strides),
     dilations: ints(window.dilations),
     pads: ints([...window.before, ...window.after]),
   })
 }
 
-interface Joining {
+interface AxisMerger {
   shape: (full: readonly number[]) => number[]
-  forth: (value: string, full: readonly number[]) => string
-  back: (value: string, full: readonly number[]) => string
+  merge: (value: string, full: readonly number[]) => string
+  split: (value: string, full: readonly number[]) => string
 }
 
 /** Returns conversions that merge the spanned axes into the channel axis and split them out again. */
-function joining({ builder }: Emitter, covered: readonly number[], left: readonly number[]): Joining {
+function createAxisMerger(
+  { builder }: Emitter,
+  covered: readonly number[],
+  left: readonly number[],
+): AxisMerger {
   const order = [0, 1, ...[...covered, ...left].map((axis) => axis + 2)]
   const isInOrder = order.every((axis, position) => axis === position)
-  const turned = (value: string, perm: readonly number[]): string =>
+  const transpose = (value: string, perm: readonly number[]): string =>
     isInOrder ? value : builder.add('Transpose', [value], { perm: ints(perm) })
   const shape = (full: readonly number[]): number[] => {
     const channels = elementCount([at(full, 1), ...covered.map((axis) => at(full, axis + 2))])
@@ -102,13 +106,13 @@ function joining({ builder }: Emitter, covered: readonly number[], left: readonl
   }
   return {
     shape,
-    forth: (value, full) => builder.reshape(turned(value, order), shape(full)),
-    back: (value, full) => {
+    merge: (value, full) => builder.reshape(transpose(value, order), shape(full)),
+    split: (value, full) => {
       const whole = builder.reshape(
         value,
         order.map((axis) => at(full, axis)),
       )
-      return turned(
+      return transpose(
         whole,
         order.map((_, axis) => order.indexOf(axis)),
       )

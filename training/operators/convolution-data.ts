@@ -3,7 +3,10 @@ import { floatTensor, int, ints } from '../model/graph.ts'
 import { at, type Convolution, transposeAttributes, type Window } from './window.ts'
 
 /** Emits the forward convolution that computes y from x. */
-export function windowed({ emitter, window, group }: Convolution, values: { w: string; x: string }): string {
+export function emitForwardConv(
+  { emitter, window, group }: Convolution,
+  values: { w: string; x: string },
+): string {
   return emitter.builder.add('Conv', [values.x, values.w], {
     group: int(group),
     strides: ints(window.strides),
@@ -13,7 +16,7 @@ export function windowed({ emitter, window, group }: Convolution, values: { w: s
 }
 
 /** Emits the gradient of x from the gradient of y. */
-export function gradientOfWindowed(convolution: Convolution, values: { w: string; dy: string }): string {
+export function emitDataGradient(convolution: Convolution, values: { w: string; dy: string }): string {
   const { emitter, window, group, x, w, y } = convolution
   const pads = flippedPads(window)
   const oneDimensional = window.kernel.length === 1
@@ -21,32 +24,32 @@ export function gradientOfWindowed(convolution: Convolution, values: { w: string
   const suitable = oneDimensional || group === 1 || perChannel
   if (pads && suitable && window.strides.every((stride) => stride === 1)) {
     // At stride 1, Conv with a flipped kernel equals ConvTranspose and is faster in ONNX Runtime.
-    return emitter.builder.add('Conv', [values.dy, flippedKernel(convolution, values.w)], {
+    return emitter.builder.add('Conv', [values.dy, flipKernel(convolution, values.w)], {
       group: int(group),
       dilations: ints(window.dilations),
       pads: ints(pads),
     })
   }
-  const spread = perChannel ? spreadOut(convolution, values) : undefined
+  const spread = perChannel ? emitZeroInserted(convolution, values) : undefined
   if (spread !== undefined) return spread
   const attributes = { group: int(group), ...transposeAttributes(window, y.slice(2), x.slice(2)) }
   return emitter.builder.add('ConvTranspose', [values.dy, values.w], attributes)
 }
 
 /** Above this width, the product that inserts zeros into a row costs more than it saves. */
-const WIDEST_SPREAD = 64
+const MAX_SPREAD_WIDTH = 64
 
 /**
  * ONNX Runtime's depthwise ConvTranspose runs channel by channel. It is faster to insert zeros between the gradients
  * with one matrix product and then convolve at stride 1. Returns undefined if that is not possible.
  */
-function spreadOut(convolution: Convolution, values: { w: string; dy: string }): string | undefined {
+function emitZeroInserted(convolution: Convolution, values: { w: string; dy: string }): string | undefined {
   const { emitter, window, group, x, y } = convolution
   const { builder } = emitter
   const sizes = window.strides.map((stride, axis) => stride * at(y, axis + 2))
   const before = flippedPads(window)?.slice(0, 2)
   const after = sizes.map((size, axis) => at(x, axis + 2) + at(window.before, axis) - size)
-  if (!before || sizes.length !== 2 || at(y, 3) > WIDEST_SPREAD || after.some((size) => size < 0))
+  if (!before || sizes.length !== 2 || at(y, 3) > MAX_SPREAD_WIDTH || after.some((size) => size < 0))
     return undefined
   // Expand each gradient row into a row with gaps, followed by the zero rows below it.
   const [width, made] = [at(y, 3), at(window.strides, 0) * at(sizes, 1)]
@@ -54,7 +57,7 @@ function spreadOut(convolution: Convolution, values: { w: string; dy: string }):
   for (let column = 0; column < width; column++) places[column * (made + at(window.strides, 1))] = 1
   const rows = builder.add('MatMul', [values.dy, builder.constant(floatTensor(places, [width, made]))])
   const spread = builder.reshape(rows, [...y.slice(0, 2), ...sizes])
-  return builder.add('Conv', [spread, flippedKernel(convolution, values.w)], {
+  return builder.add('Conv', [spread, flipKernel(convolution, values.w)], {
     group: int(group),
     dilations: ints(window.dilations),
     pads: ints([...before, ...after]),
@@ -71,12 +74,12 @@ function flippedPads({ kernel, dilations, before, after }: Window): number[] | u
 }
 
 /** Reverses the kernel spatially and swaps output and input channels within each group. */
-function flippedKernel(convolution: Convolution, weight: string): string {
+function flipKernel(convolution: Convolution, weight: string): string {
   const { emitter, window, group, w } = convolution
   const { builder } = emitter
   const { kernel } = window
   const axes = kernel.map((_, axis) => axis + 2)
-  const reversed = reversedKernel(convolution, weight)
+  const reversed = reverseKernel(convolution, weight)
   const [outputs = 1, inputs = 1] = w
   if (group === 1) return builder.add('Transpose', [reversed], { perm: ints([1, 0, ...axes]) })
   if (outputs === group && inputs === 1) return reversed
@@ -87,7 +90,7 @@ function flippedKernel(convolution: Convolution, weight: string): string {
   return builder.reshape(exchanged, [group * inputs, outputs / group, ...kernel])
 }
 
-function reversedKernel({ emitter: { builder }, window: { kernel } }: Convolution, weight: string): string {
+function reverseKernel({ emitter: { builder }, window: { kernel } }: Convolution, weight: string): string {
   if (kernel.every((size) => size === 1)) return weight
   const axes = kernel.map((_, axis) => axis + 2)
   const every = (value: number): string => builder.int64(axes.map(() => value))

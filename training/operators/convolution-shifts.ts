@@ -10,14 +10,14 @@ import { at, type Convolution } from './window.ts'
 import { zerosLike } from './zeros.ts'
 
 /** Requires equal input and output widths. It is faster if the per-sample product is small relative to the copies. */
-export function shiftsPay({ window, group, x, w, y }: Convolution): boolean {
+export function shouldUseShifts({ window, group, x, w, y }: Convolution): boolean {
   const { kernel, strides } = window
   const isDense = group === 1 && strides.every((stride) => stride === 1) && kernel.every((size) => size > 1)
   if (!isDense || kernel.length !== 2 || at(x, 3) !== at(y, 3)) return false
   return elementCount(w) <= 3 * (at(w, 0) + at(w, 1)) * elementCount(y.slice(2))
 }
 
-export function gradientByShifts(convolution: Convolution, values: { x: string; dy: string }): string {
+export function emitShiftedGradient(convolution: Convolution, values: { x: string; dy: string }): string {
   const { emitter, window, x, w, y } = convolution
   const { builder } = emitter
   const [batch, width] = [at(x, 0), at(x, 3)]
@@ -28,7 +28,7 @@ export function gradientByShifts(convolution: Convolution, values: { x: string; 
       (_, tap) => tap * at(window.dilations, axis) - at(window.before, axis),
     )
   const [rows, columns] = [shiftsAlong(0).map((shift) => -shift * width), shiftsAlong(1)]
-  const room = {
+  const extent = {
     first: Math.min(...rows, ...columns),
     end: Math.max(Math.max(...rows) + inData, Math.max(...columns) + inWindows),
   }
@@ -47,17 +47,17 @@ export function gradientByShifts(convolution: Convolution, values: { x: string; 
       ? gradient
       : builder.add('Mul', [gradient, builder.add('Tile', [row, builder.int64([at(y, 2)])])])
   }
-  const left = stacked(
+  const left = stackShifted(
     builder,
     columns.map((shift) => ({ value: masked(shift), shift })),
     [batch, at(y, 1), inWindows],
-    room,
+    extent,
   )
-  const right = stacked(
+  const right = stackShifted(
     builder,
     rows.map((shift) => ({ value: data, shift })),
     [batch, at(x, 1), inData],
-    room,
+    extent,
   )
   const products = builder.add('MatMul', [left, builder.add('Transpose', [right], { perm: ints([0, 2, 1]) })])
   const total = builder.reshape(builder.reduceSum(products, [0], false), [
@@ -69,7 +69,7 @@ export function gradientByShifts(convolution: Convolution, values: { x: string; 
 }
 
 /** Stacks zero-padded copies, each offset by its shift, into [batch, channels · copies, end - first]. */
-function stacked(
+function stackShifted(
   builder: GraphBuilder,
   copies: readonly { value: string; shift: number }[],
   [batch, channels, size]: readonly [number, number, number],

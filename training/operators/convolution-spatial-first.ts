@@ -6,11 +6,11 @@
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { int, ints, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { gradientOfWindowed } from './convolution-data.ts'
+import { emitDataGradient } from './convolution-data.ts'
 import { type Backward, input } from './operator.ts'
-import { batchFirst, concat, emitBatchFirst, slice, spatialFirst } from './spatial-first.ts'
+import { toBatchFirst, concat, emitBatchFirst, slice, toSpatialFirst } from './spatial-first.ts'
 import { at, type Convolution } from './window.ts'
-import { Winograd, winogradPays } from './winograd.ts'
+import { Winograd, shouldUseWinograd } from './winograd.ts'
 
 const FEW_CHANNELS = 4
 const LARGE_KERNEL = 25
@@ -20,15 +20,15 @@ export function emitSpatialFirst(node: Node, convolution: Convolution): Backward
   const { emitter, window, group, w, y } = convolution
   if (emitter.mode !== 'training' || group !== 1 || w.length !== 4) return undefined
   const dense = [...window.strides, ...window.dilations].every((each) => each === 1)
-  if (dense && winogradPays({ outputs: y.slice(2), kernel: w })) return emitWinograd(node, convolution)
+  if (dense && shouldUseWinograd({ outputs: y.slice(2), kernel: w })) return emitWinograd(node, convolution)
   const taps = elementCount(window.kernel)
-  if (at(w, 1) <= FEW_CHANNELS && taps >= LARGE_KERNEL && at(w, 0) >= 8) return emitWindows(node, convolution)
+  if (at(w, 1) <= FEW_CHANNELS && taps >= LARGE_KERNEL && at(w, 0) >= 8) return emitIm2col(node, convolution)
   return undefined
 }
 
 function emitWinograd(node: Node, { emitter, window, x, w, y }: Convolution): Backward {
   const { builder } = emitter
-  builder.fused('WinogradConvolution')
+  builder.recordFusion('WinogradConvolution')
   const winograd = new Winograd({
     builder,
     inputs: x.slice(2),
@@ -37,32 +37,32 @@ function emitWinograd(node: Node, { emitter, window, x, w, y }: Convolution): Ba
     batch: at(x, 0),
     kernel: w,
   })
-  const made = winograd.forward(spatialFirst(builder, input(node, 0)), input(node, 1))
+  const made = winograd.forward(toSpatialFirst(builder, input(node, 0)), input(node, 1))
   const bias = input(node, 2)
   emitBatchFirst(node, emitter, bias === '' ? made.y : builder.add('Add', [made.y, bias]))
   return (dy) => {
-    const gradient = spatialFirst(builder, dy)
-    const { x: ofX, w: ofW } = winograd.backward(gradient, made)
-    return [() => batchFirst(builder, ofX()), ofW, biasGradient(builder, bias, gradient)]
+    const gradient = toSpatialFirst(builder, dy)
+    const { x: dx, w: dw } = winograd.backward(gradient, made)
+    return [() => toBatchFirst(builder, dx()), dw, biasGradient(builder, bias, gradient)]
   }
 }
 
-function emitWindows(node: Node, convolution: Convolution): Backward {
+function emitIm2col(node: Node, convolution: Convolution): Backward {
   const { emitter, window, w, y } = convolution
   const { builder } = emitter
-  builder.fused('ConvolutionAsProduct')
+  builder.recordFusion('ConvolutionAsProduct')
   const [batch = 1, made = 1, height = 1, width = 1] = y
   const [positions, values] = [height * width * batch, elementCount(w.slice(1))]
-  const windows = builder.reshape(windowValues(node, convolution), [values, positions])
-  const turned = builder.add('Transpose', [input(node, 1)], { perm: ints([2, 3, 1, 0]) })
-  const weight = builder.reshape(turned, [values, made])
+  const windows = builder.reshape(extractPatches(node, convolution), [values, positions])
+  const transposed = builder.add('Transpose', [input(node, 1)], { perm: ints([2, 3, 1, 0]) })
+  const weight = builder.reshape(transposed, [values, made])
   const bias = input(node, 2)
   const flat = builder.add('Gemm', [windows, weight, ...(bias === '' ? [] : [bias])], { transA: int(1) })
   emitBatchFirst(node, emitter, builder.reshape(flat, [height, width, batch, made]))
   return (dy) => {
-    const gradient = spatialFirst(builder, dy)
+    const gradient = toSpatialFirst(builder, dy)
     return [
-      () => gradientOfWindowed(convolution, { w: input(node, 1), dy }),
+      () => emitDataGradient(convolution, { w: input(node, 1), dy }),
       () => {
         const product = builder.add('Gemm', [windows, builder.reshape(gradient, [positions, made])])
         const shaped = builder.reshape(product, [...window.kernel, at(w, 1), made])
@@ -76,7 +76,7 @@ function emitWindows(node: Node, convolution: Convolution): Backward {
 /**
  * im2col: returns [kernel height · kernel width · channels, height, width, batch], the inputs of each kernel element.
  */
-function windowValues(node: Node, { emitter: { builder }, window, y }: Convolution): string {
+function extractPatches(node: Node, { emitter: { builder }, window, y }: Convolution): string {
   const outermost = builder.add('Transpose', [input(node, 0)], { perm: ints([1, 2, 3, 0]) })
   const pads = [0, ...window.before, 0, 0, ...window.after, 0]
   const padded = pads.some((size) => size !== 0)

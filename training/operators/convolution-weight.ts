@@ -12,27 +12,29 @@
 import type { Shape } from '../compiler/builder.ts'
 import { int, ints } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { gradientByShifts, shiftsPay } from './convolution-shifts.ts'
+import { emitShiftedGradient, shouldUseShifts } from './convolution-shifts.ts'
 import type { Emitter } from './operator.ts'
-import { at, type Convolution, positionsIn, reachOf } from './window.ts'
+import { at, type Convolution, listPositions, getExtent } from './window.ts'
 
 interface Values {
   x: string
   dy: string
 }
 
-export function gradientOfWeight(convolution: Convolution, values: Values): string {
+export function emitWeightGradient(convolution: Convolution, values: Values): string {
   if (isPerChannel(convolution)) return perChannel(convolution, values)
   if (prefersBatchFirst(convolution)) return batchFirst(convolution, values)
-  return shiftsPay(convolution) ? gradientByShifts(convolution, values) : batchLast(convolution, values)
+  return shouldUseShifts(convolution)
+    ? emitShiftedGradient(convolution, values)
+    : batchLast(convolution, values)
 }
 
 /** A channel block has 8 or 16 channels, depending on the CPU. */
-const LARGEST_BLOCK = 16
+const MAX_BLOCK = 16
 
 function isPerChannel({ group, w, window }: Convolution): boolean {
   const channels = at(w, 0)
-  return channels === group && at(w, 1) === 1 && channels % LARGEST_BLOCK === 0 && window.kernel.length === 2
+  return channels === group && at(w, 1) === 1 && channels % MAX_BLOCK === 0 && window.kernel.length === 2
 }
 
 function perChannel(convolution: Convolution, { x, dy }: Values): string {
@@ -46,19 +48,19 @@ function perChannel(convolution: Convolution, { x, dy }: Values): string {
     group: int(all),
     strides: ints(window.dilations),
     dilations: ints(window.strides),
-    pads: ints([...window.before, ...afterIn(convolution)]),
+    pads: ints([...window.before, ...trailingPads(convolution)]),
   })
-  const each = builder.reshape(withinKernel(convolution, sums), [batch, ...w])
+  const each = builder.reshape(cropToKernel(convolution, sums), [batch, ...w])
   return builder.reduceSum(each, [0], false)
 }
 
 /** Crops the extra kernel positions caused by input that no window reaches. */
-function withinKernel(convolution: Convolution, sums: string): string {
+function cropToKernel(convolution: Convolution, sums: string): string {
   const { emitter, window, x, y } = convolution
   const { builder } = emitter
   const surplus = window.kernel.map((_, axis) => {
-    const extent = at(window.before, axis) + at(x, axis + 2) + at(afterIn(convolution), axis)
-    return extent - reachOf(window, y, axis)
+    const extent = at(window.before, axis) + at(x, axis + 2) + at(trailingPads(convolution), axis)
+    return extent - getExtent(window, y, axis)
   })
   if (surplus.every((size, axis) => size < at(window.dilations, axis))) return sums
   const bounds = [window.kernel.map(() => 0), window.kernel, [2, 3]]
@@ -82,7 +84,7 @@ function batchFirst(convolution: Convolution, { x, dy }: Values): string {
   const taps = elementCount(window.kernel)
   const windows = elementCount(y.slice(2))
   const spatial = window.kernel.map((_, axis) => axis + 2)
-  const data = tapsOf(convolution, padded(convolution, x, spatial), spatial)
+  const data = sliceTaps(convolution, padInput(convolution, x, spatial), spatial)
   const patches = builder.reshape(concat(emitter, data, 1), [batch, taps * inputs, windows])
   const turned = builder.add('Transpose', [patches], { perm: ints([0, 2, 1]) })
   const products = builder.add('MatMul', [builder.reshape(dy, [batch, outputs, windows]), turned])
@@ -100,48 +102,48 @@ function batchLast(convolution: Convolution, { x, dy }: Values): string {
   const spatial = window.kernel.map((_, axis) => axis + 1)
   const turned = (value: string): string =>
     builder.add('Transpose', [value], { perm: ints([1, ...spatial.map((axis) => axis + 1), 0]) })
-  const gradient = matrices(convolution, turned(dy), columns)
-  const products = tapsOf(convolution, padded(convolution, turned(x), spatial), spatial).map((tap) => {
-    const product = productOf(convolution, gradient, matrices(convolution, tap, columns))
+  const gradient = toMatrices(convolution, turned(dy), columns)
+  const products = sliceTaps(convolution, padInput(convolution, turned(x), spatial), spatial).map((tap) => {
+    const product = multiplyTransposed(convolution, gradient, toMatrices(convolution, tap, columns))
     return builder.reshape(product, [outputs, inputs, 1])
   })
   return builder.reshape(concat(emitter, products, 2), w)
 }
 
 /** Reshapes to a matrix with one row per channel, or to one such matrix per group. */
-function matrices({ emitter: { builder }, group }: Convolution, value: string, columns: number): string {
+function toMatrices({ emitter: { builder }, group }: Convolution, value: string, columns: number): string {
   return builder.reshape(value, group === 1 ? [-1, columns] : [group, -1, columns])
 }
 
 /** a · bᵀ */
-function productOf({ emitter: { builder }, group }: Convolution, a: string, b: string): string {
+function multiplyTransposed({ emitter: { builder }, group }: Convolution, a: string, b: string): string {
   if (group === 1) return builder.add('Gemm', [a, b], { transB: int(1) })
   return builder.add('MatMul', [a, builder.add('Transpose', [b], { perm: ints([0, 2, 1]) })])
 }
 
 /** Pads the data as far as the windows reach. `spatial` lists its spatial axes. */
-function padded(convolution: Convolution, data: string, spatial: Shape): string {
+function padInput(convolution: Convolution, data: string, spatial: Shape): string {
   const { emitter, window, x } = convolution
   const { builder } = emitter
-  const after = afterIn(convolution)
+  const after = trailingPads(convolution)
   if ([...window.before, ...after].every((size) => size === 0)) return data
   const pads = [window.before, after].flatMap((side) => x.map((_, axis) => side[spatial.indexOf(axis)] ?? 0))
   return builder.add('Pad', [data, builder.int64(pads)])
 }
 
 /** Returns the trailing padding that the windows actually reach. */
-function afterIn({ window, x, y }: Convolution): number[] {
+function trailingPads({ window, x, y }: Convolution): number[] {
   return window.kernel.map((_, axis) => {
-    return Math.max(0, reachOf(window, y, axis) - at(x, axis + 2) - at(window.before, axis))
+    return Math.max(0, getExtent(window, y, axis) - at(x, axis + 2) - at(window.before, axis))
   })
 }
 
 /** Returns one strided slice per tap, holding that tap's input in every window. */
-function tapsOf({ emitter: { builder }, window, y }: Convolution, data: string, spatial: Shape): string[] {
+function sliceTaps({ emitter: { builder }, window, y }: Convolution, data: string, spatial: Shape): string[] {
   const { kernel, strides, dilations } = window
   if ([...kernel, ...strides].every((size) => size === 1)) return [data]
   const axes = builder.int64(spatial)
-  return positionsIn(kernel).map((tap) => {
+  return listPositions(kernel).map((tap) => {
     const starts = tap.map((position, axis) => position * at(dilations, axis))
     const ends = starts.map((start, axis) => start + (at(y, axis + 2) - 1) * at(strides, axis) + 1)
     return builder.add('Slice', [

@@ -1,17 +1,17 @@
 /* DepthToSpace and SpaceToDepth, which move pixel blocks out of and into channels. */
-import { int, intOf, ints, stringOf } from '../model/graph.ts'
+import { int, getInt, ints, getString } from '../model/graph.ts'
 import { emitAsIs, input, type Operator } from './operator.ts'
 
 const depthToSpace: Operator = {
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
     const { builder, shape } = emitter
-    const block = intOf(node, 'blocksize', 1)
+    const block = getInt(node, 'blocksize', 1)
     const x = shape(input(node, 0))
     const [batch = 1, channels = 1, height = 1, width = 1] = x
     return (dy) => [
       () => {
-        if (stringOf(node, 'mode', 'DCR') === 'DCR') {
+        if (getString(node, 'mode', 'DCR') === 'DCR') {
           return builder.add('SpaceToDepth', [dy], { blocksize: int(block) })
         }
         const depth = channels / block ** 2
@@ -25,7 +25,7 @@ const depthToSpace: Operator = {
 const spaceToDepth: Operator = {
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
-    const blocksize = int(intOf(node, 'blocksize', 1))
+    const blocksize = int(getInt(node, 'blocksize', 1))
     return (dy) => [() => emitter.builder.add('DepthToSpace', [dy], { blocksize })]
   },
 }

@@ -5,7 +5,7 @@
  */
 import { ModelError } from '../errors.ts'
 import { describeNode, type Node } from '../model/graph.ts'
-import { type Emitter, emitInstead, input, type Operator } from './operator.ts'
+import { type Emitter, emitReplacement, input, type Operator } from './operator.ts'
 
 const DEFAULT_RATIO = 0.5
 
@@ -13,19 +13,19 @@ const dropoutOperator: Operator = {
   emit: (node, emitter) => {
     const { builder } = emitter
     const x = input(node, 0)
-    const ratio = ratioOf(node, emitter)
+    const ratio = getRatio(node, emitter)
     if (emitter.mode === 'evaluation' || ratio === 0) {
-      emitInstead(node, emitter, { op: 'Identity', inputs: [x], attributes: {} })
+      emitReplacement(node, emitter, { op: 'Identity', inputs: [x], attributes: {} })
       return (dy) => [() => dy]
     }
     const kept = builder.add('GreaterOrEqual', [emitter.uniform(emitter.shape(x)), builder.scalar(ratio)])
     const factor = builder.add('Mul', [builder.cast(kept, 'float32'), builder.scalar(1 / (1 - ratio))])
-    emitInstead(node, emitter, { op: 'Mul', inputs: [x, factor], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Mul', inputs: [x, factor], attributes: {} })
     return (dy) => [() => builder.add('Mul', [dy, factor])]
   },
 }
 
-function ratioOf(node: Node, { constant }: Emitter): number {
+function getRatio(node: Node, { constant }: Emitter): number {
   if (input(node, 1) === '') return DEFAULT_RATIO
   const ratio = Number(constant(input(node, 1))?.data[0] ?? NaN)
   if (ratio >= 0 && ratio < 1) return ratio

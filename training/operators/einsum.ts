@@ -4,22 +4,22 @@
  */
 import type { Shape } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
-import { describeNode, type Node, quoted, stringOf } from '../model/graph.ts'
+import { describeNode, type Node, quote, getString } from '../model/graph.ts'
 import { emitAsIs, type Emitter, type Operator } from './operator.ts'
 
 const einsumOperator: Operator = {
-  refuse: (node) => {
+  validate: (node) => {
     const { operands } = parse(node)
     const repeated = operands.find((labels) => new Set(labels).size !== labels.length)
     return repeated === undefined
       ? undefined
-      : `its equation repeats an index in ${quoted(repeated)}; the indices of an operand must be distinct`
+      : `its equation repeats an index in ${quote(repeated)}; the indices of an operand must be distinct`
   },
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
-    const { operands, output } = withoutEllipsis(node, emitter)
+    const { operands, output } = expandEllipsis(node, emitter)
     return (dy) =>
-      node.inputs.map((_, index) => () => gradientOf(index, { node, emitter, operands, output, dy }))
+      node.inputs.map((_, index) => () => emitOperandGradient(index, { node, emitter, operands, output, dy }))
   },
 }
 
@@ -30,33 +30,33 @@ interface Equation {
 
 /** Represents the ellipsis '...' as the single character '.'. */
 function parse(node: Node): Equation {
-  const text = stringOf(node, 'equation', '').replaceAll(/\s/g, '').replaceAll('...', '.')
+  const text = getString(node, 'equation', '').replaceAll(/\s/g, '').replaceAll('...', '.')
   const [left = '', output] = text.split('->')
   const operands = left.split(',')
   return { operands, output: output ?? implicitOutput(operands) }
 }
 
 /** Indices are single letters. */
-function lettersOf(labels: string): string[] {
+function splitLabels(labels: string): string[] {
   return Array.from(labels)
 }
 
 /** Without '->', the output consists of the indices that occur once, in alphabetical order. */
 function implicitOutput(operands: readonly string[]): string {
-  const all = lettersOf(operands.join(''))
+  const all = splitLabels(operands.join(''))
   const once = all.filter((label) => label !== '.' && all.indexOf(label) === all.lastIndexOf(label))
   return (all.includes('.') ? '.' : '') + once.sort().join('')
 }
 
-const LETTERS = lettersOf('ABCDEFGHIJKLMNOPQRSTUVWXYZ')
+const LETTERS = splitLabels('ABCDEFGHIJKLMNOPQRSTUVWXYZ')
 
 /** Replaces each ellipsis with unused letters, aligned at the last axis. */
-function withoutEllipsis(node: Node, { shape }: Emitter): Equation {
+function expandEllipsis(node: Node, { shape }: Emitter): Equation {
   const { operands, output } = parse(node)
   const ranks = operands.map((labels, index) => {
     return labels.includes('.') ? shape(node.inputs[index] ?? '').length - labels.length + 1 : 0
   })
-  const used = new Set(lettersOf(operands.join('') + output))
+  const used = new Set(splitLabels(operands.join('') + output))
   const rank = Math.max(...ranks)
   const letters = LETTERS.filter((letter) => !used.has(letter)).slice(0, rank)
   const named = (labels: string, own: number): string =>
@@ -73,12 +73,12 @@ interface Term extends Equation {
   dy: string
 }
 
-function gradientOf(index: number, { node, emitter, operands, output, dy }: Term): string {
+function emitOperandGradient(index: number, { node, emitter, operands, output, dy }: Term): string {
   const { builder, shape } = emitter
-  const sizes = sizesOf(node, operands, emitter)
-  const own = lettersOf(operands[index] ?? '')
+  const sizes = getIndexSizes(node, operands, emitter)
+  const own = splitLabels(operands[index] ?? '')
   const others = operands.filter((_, other) => other !== index)
-  const known = new Set(lettersOf(output + others.join('')))
+  const known = new Set(splitLabels(output + others.join('')))
   const reached = own.filter((label) => known.has(label)).join('')
   const equation = `${[output, ...others].join(',')}->${reached}`
   const values = [dy, ...node.inputs.filter((_, other) => other !== index)]
@@ -90,11 +90,11 @@ function gradientOf(index: number, { node, emitter, operands, output, dy }: Term
 }
 
 /** Returns the size of every index. Rejects operands that broadcast against each other. */
-function sizesOf(node: Node, operands: readonly string[], { shape }: Emitter): Map<string, number> {
+function getIndexSizes(node: Node, operands: readonly string[], { shape }: Emitter): Map<string, number> {
   const sizes = new Map<string, number>()
   for (const [index, labels] of operands.entries()) {
     const own: Shape = shape(node.inputs[index] ?? '')
-    for (const [axis, label] of lettersOf(labels).entries()) {
+    for (const [axis, label] of splitLabels(labels).entries()) {
       const size = own[axis] ?? 1
       const known = sizes.get(label) ?? size
       if (known !== size) {

@@ -3,7 +3,7 @@
  * gathered several times receives the sum of the gradients.
  */
 import type { Shape } from '../compiler/builder.ts'
-import { int, int64Tensor, intOf, type Node, stringOf } from '../model/graph.ts'
+import { int, int64Tensor, getInt, type Node, getString } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 import { emitAsIs, type Emitter, input, type Operator, output, positiveAxis } from './operator.ts'
 import { scatterRows, zerosLike } from './zeros.ts'
@@ -13,7 +13,7 @@ const gather: Operator = {
     emitAsIs(node, emitter)
     const { builder, shape } = emitter
     const x = shape(input(node, 0))
-    const axis = positiveAxis(intOf(node, 'axis', 0), x.length)
+    const axis = positiveAxis(getInt(node, 'axis', 0), x.length)
     const count = elementCount(shape(input(node, 1)))
     const [before, after] = [elementCount(x.slice(0, axis)), elementCount(x.slice(axis + 1))]
     return (dy) => [
@@ -39,7 +39,7 @@ const gatherElements: Operator = {
     emitAsIs(node, emitter)
     const { builder, shape } = emitter
     const x = shape(input(node, 0))
-    const axis = int(positiveAxis(intOf(node, 'axis', 0), x.length))
+    const axis = int(positiveAxis(getInt(node, 'axis', 0), x.length))
     return (dy) => [
       () => {
         const inputs = [zerosLike(builder, x), input(node, 1), dy]
@@ -55,7 +55,7 @@ const gatherND: Operator = {
     const { builder, shape } = emitter
     const x = shape(input(node, 0))
     const indices = shape(input(node, 1))
-    const batchDims = intOf(node, 'batch_dims', 0)
+    const batchDims = getInt(node, 'batch_dims', 0)
     const picked = indices.at(-1) ?? 1
     const before = elementCount(x.slice(0, batchDims))
     const after = elementCount(x.slice(batchDims + picked))
@@ -87,15 +87,15 @@ function linearIndices({ builder }: Emitter, indices: string, sizes: Shape): str
 /** Replaces elements of the first input with those of the third. Each position may be written at most once. */
 function scatter(op: 'ScatterElements' | 'ScatterND', picking: 'GatherElements' | 'GatherND'): Operator {
   return {
-    refuse: (node) => {
-      const reduction = stringOf(node, 'reduction', 'none')
+    validate: (node) => {
+      const reduction = getString(node, 'reduction', 'none')
       return reduction === 'none' ? undefined : `its reduction is ${reduction}; only none is supported`
     },
     emit: (node, emitter) => {
       emitAsIs(node, emitter)
       const { builder, shape } = emitter
       const [indices, updates] = [input(node, 1), input(node, 2)]
-      const axis = positiveAxis(intOf(node, 'axis', 0), shape(output(node)).length)
+      const axis = positiveAxis(getInt(node, 'axis', 0), shape(output(node)).length)
       const attributes = op === 'ScatterElements' ? { axis: int(axis) } : {}
       return (dy) => [
         () => builder.add(op, [dy, indices, zerosLike(builder, shape(updates))], attributes),

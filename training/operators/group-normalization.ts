@@ -3,18 +3,18 @@
  * pass is decomposed because the backward pass needs its intermediate values.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
-import { int, intOf, type Node } from '../model/graph.ts'
+import { int, getInt, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 import { inverseDeviation } from './normalization.ts'
-import { type Backward, type Emitter, emitInstead, input, type Operator } from './operator.ts'
-import { allBut } from './window.ts'
+import { type Backward, type Emitter, emitReplacement, input, type Operator } from './operator.ts'
+import { axesExcept } from './window.ts'
 
 const instanceNormalization: Operator = {
   emit: (node, emitter) => emitGroups(node, emitter, emitter.shape(input(node, 0))[1] ?? 1),
 }
 
 const groupNormalization: Operator = {
-  emit: (node, emitter) => emitGroups(node, emitter, intOf(node, 'num_groups', 1)),
+  emit: (node, emitter) => emitGroups(node, emitter, getInt(node, 'num_groups', 1)),
 }
 
 function emitGroups(node: Node, emitter: Emitter, groups: number): Backward {
@@ -22,15 +22,15 @@ function emitGroups(node: Node, emitter: Emitter, groups: number): Backward {
   const [x, scale, bias] = [input(node, 0), input(node, 1), input(node, 2)]
   const [batch = 1, channels = 1, ...spatial] = shape(x)
   const grouped = [batch * groups, elementCount([channels, ...spatial]) / groups]
-  const affine = affineOf(builder, { value: shape(scale), channels, rank: shape(x).length })
+  const affine = createAffine(builder, { value: shape(scale), channels, rank: shape(x).length })
 
   const rows = builder.reshape(x, grouped)
-  const centred = builder.add('Sub', [rows, mean(builder, rows)])
-  const variance = mean(builder, builder.add('Mul', [centred, centred]))
+  const centered = builder.add('Sub', [rows, mean(builder, rows)])
+  const variance = mean(builder, builder.add('Mul', [centered, centered]))
   const inverse = inverseDeviation(builder, variance, node)
-  const normalized = builder.reshape(builder.add('Mul', [centred, inverse]), shape(x))
+  const normalized = builder.reshape(builder.add('Mul', [centered, inverse]), shape(x))
   const scaled = builder.add('Mul', [normalized, affine.spread(scale)])
-  emitInstead(node, emitter, { op: 'Add', inputs: [scaled, affine.spread(bias)], attributes: {} })
+  emitReplacement(node, emitter, { op: 'Add', inputs: [scaled, affine.spread(bias)], attributes: {} })
   return (dy) => [
     () => {
       // (d - mean(d) - x̂ · mean(d · x̂)) / σ, where d is the gradient of x̂
@@ -57,7 +57,7 @@ interface Affine {
 }
 
 /** Scale and bias have one value per channel, or one per group for GroupNormalization before opset 21. */
-function affineOf(
+function createAffine(
   builder: GraphBuilder,
   { value, channels, rank }: { value: Shape; channels: number; rank: number },
 ): Affine {
@@ -74,7 +74,7 @@ function affineOf(
       return builder.reshape(repeated, broadcast)
     },
     gather: (name) => {
-      const sums = builder.reduceSum(name, allBut(1, rank), false)
+      const sums = builder.reduceSum(name, axesExcept(1, rank), false)
       return each === 1 ? sums : builder.reduceSum(builder.reshape(sums, [count, each]), [1], false)
     },
   }

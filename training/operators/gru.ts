@@ -10,12 +10,12 @@ import {
   type Cell,
   type CellBackward,
   type CellGradients,
-  columns,
+  splitColumns,
   type Direction,
   hiddenGradients,
-  projectedInput,
-  shifted,
-  sideBySide,
+  projectInput,
+  shiftByOneStep,
+  concatColumns,
   sigmoidSlope,
   sumOfBiases,
   tanhSlope,
@@ -23,7 +23,7 @@ import {
 } from './recurrent-cell.ts'
 
 /** Activations of all steps, saved for the backward pass: [time · batch, …]. */
-interface Kept {
+interface Saved {
   /** z and r, concatenated along the columns. */
   gates: string
   /** h̃ */
@@ -35,9 +35,9 @@ interface Kept {
 
 export const gruResetAfter: Cell = (direction, [start = '']) => {
   const { builder, steps, batch, hidden, backwards, r } = direction
-  const projected = projectedInput(direction, direction.biases?.w)
-  const [forGates = '', forCandidate = ''] = columns(builder, projected, [2 * hidden, hidden])
-  const besideH = sideBySide(builder, [forGates, zerosLike(builder, forCandidate)])
+  const projected = projectInput(direction, direction.biases?.w)
+  const [forGates = '', forCandidate = ''] = splitColumns(builder, projected, [2 * hidden, hidden])
+  const besideH = concatColumns(builder, [forGates, zerosLike(builder, forCandidate)])
   const { states, outputs } = emitRecurrence(builder, {
     steps,
     rows: batch,
@@ -46,11 +46,11 @@ export const gruResetAfter: Cell = (direction, [start = '']) => {
     sequences: [direction.biases ? builder.add('Add', [besideH, direction.biases.r]) : besideH, forCandidate],
     step: (body, { states: [h = ''], elements: [input = '', proposal = ''] }) => {
       const sums = body.add('Gemm', [h, r, input], { transB: int(1) })
-      const [opening = '', ofH = ''] = columns(body, sums, [2 * hidden, hidden])
+      const [opening = '', ofH = ''] = splitColumns(body, sums, [2 * hidden, hidden])
       const gates = body.add('Sigmoid', [opening])
-      const [z = '', reset = ''] = columns(body, gates, [hidden, hidden])
+      const [z = '', reset = ''] = splitColumns(body, gates, [hidden, hidden])
       const candidate = body.add('Tanh', [body.add('Add', [proposal, body.add('Mul', [reset, ofH])])])
-      const y = mixed(body, { z, h, candidate })
+      const y = blendState(body, { z, h, candidate })
       return { states: [y], outputs: [gates, candidate, ofH, y] }
     },
   })
@@ -59,7 +59,7 @@ export const gruResetAfter: Cell = (direction, [start = '']) => {
   return { y, states, backward: (gradients) => backwardAfter(direction, { ...kept, ofH }, gradients) }
 }
 
-function mixed(
+function blendState(
   builder: GraphBuilder,
   { z, h, candidate }: { z: string; h: string; candidate: string },
 ): string {
@@ -74,14 +74,14 @@ function zerosLike(builder: GraphBuilder, value: string): string {
 /** Each pre-activation gradient is the gradient of h' times a factor that can be precomputed for all steps. */
 function backwardAfter(
   direction: Direction,
-  kept: Kept & { ofH: string },
+  kept: Saved & { ofH: string },
   gradients: CellGradients,
 ): CellBackward {
   const { builder, steps, batch, backwards, r } = direction
-  const { z, reset, ofZ, ofCandidate, before } = factorsOf(direction, kept)
-  const [, resetSlope = ''] = slopesOf(direction, kept)
+  const { z, reset, ofZ, ofCandidate, before } = computeFactors(direction, kept)
+  const [, resetSlope = ''] = gateSlopes(direction, kept)
   const ofReset = builder.add('Mul', [ofCandidate, builder.add('Mul', [kept.ofH, resetSlope])])
-  const factors = sideBySide(builder, [ofZ, ofReset, builder.add('Mul', [ofCandidate, reset])])
+  const factors = concatColumns(builder, [ofZ, ofReset, builder.add('Mul', [ofCandidate, reset])])
   const dh = hiddenGradients(direction, gradients)
   const { states, outputs } = emitRecurrence(builder, {
     steps,
@@ -90,7 +90,7 @@ function backwardAfter(
     states: [dh.start],
     sequences: [factors, ofCandidate, z, ...(dh.before === undefined ? [] : [dh.before])],
     step: (body, { states: [ofH = ''], elements: [factor = '', ofProposal = '', kept = '', ...others] }) => {
-      const sums = body.add('Mul', [sideBySide(body, [ofH, ofH, ofH]), factor])
+      const sums = body.add('Mul', [concatColumns(body, [ofH, ofH, ofH]), factor])
       const direct = body.add('Mul', [ofH, kept])
       const added = others.map((other) => body.add('Add', [direct, other]))
       return {
@@ -101,9 +101,9 @@ function backwardAfter(
   })
   const [recurrent = '', proposal = ''] = outputs
   const { hidden } = direction
-  const [ofGates = ''] = columns(builder, recurrent, [2 * hidden, hidden])
+  const [ofGates = ''] = splitColumns(builder, recurrent, [2 * hidden, hidden])
   return {
-    projected: sideBySide(builder, [ofGates, proposal]),
+    projected: concatColumns(builder, [ofGates, proposal]),
     recurrent,
     before,
     states,
@@ -120,11 +120,11 @@ interface Factors {
   before: string
 }
 
-function factorsOf(direction: Direction, kept: Kept): Factors {
+function computeFactors(direction: Direction, kept: Saved): Factors {
   const { builder, hidden } = direction
-  const [z = '', reset = ''] = columns(builder, kept.gates, [hidden, hidden])
-  const [zSlope = ''] = slopesOf(direction, kept)
-  const before = shifted(direction, kept.y, kept.start)
+  const [z = '', reset = ''] = splitColumns(builder, kept.gates, [hidden, hidden])
+  const [zSlope = ''] = gateSlopes(direction, kept)
+  const before = shiftByOneStep(direction, kept.y, kept.start)
   const difference = builder.add('Sub', [before, kept.candidate])
   const rest = builder.add('Sub', [builder.scalar(1), z])
   return {
@@ -136,27 +136,27 @@ function factorsOf(direction: Direction, kept: Kept): Factors {
   }
 }
 
-function slopesOf({ builder, hidden }: Direction, { gates }: Kept): string[] {
-  return columns(builder, sigmoidSlope(builder, gates), [hidden, hidden])
+function gateSlopes({ builder, hidden }: Direction, { gates }: Saved): string[] {
+  return splitColumns(builder, sigmoidSlope(builder, gates), [hidden, hidden])
 }
 
 export const gruResetBefore: Cell = (direction, [start = '']) => {
   const { builder, steps, batch, hidden, backwards } = direction
-  const weights = weightsOf(direction)
-  const projected = projectedInput(direction, sumOfBiases(direction))
+  const weights = splitWeights(direction)
+  const projected = projectInput(direction, sumOfBiases(direction))
   const { states, outputs } = emitRecurrence(builder, {
     steps,
     rows: batch,
     backwards,
     states: [start],
-    sequences: columns(builder, projected, [2 * hidden, hidden]),
+    sequences: splitColumns(builder, projected, [2 * hidden, hidden]),
     step: (body, { states: [h = ''], elements: [forGates = '', proposal = ''] }) => {
       const gates = body.add('Sigmoid', [body.add('Gemm', [h, weights.gates, forGates], { transB: int(1) })])
-      const [z = '', reset = ''] = columns(body, gates, [hidden, hidden])
+      const [z = '', reset = ''] = splitColumns(body, gates, [hidden, hidden])
       const scaled = body.add('Mul', [reset, h])
       const sum = body.add('Gemm', [scaled, weights.candidate, proposal], { transB: int(1) })
       const candidate = body.add('Tanh', [sum])
-      const y = mixed(body, { z, h, candidate })
+      const y = blendState(body, { z, h, candidate })
       return { states: [y], outputs: [gates, candidate, y] }
     },
   })
@@ -170,8 +170,8 @@ interface Weights {
   candidate: string
 }
 
-function weightsOf({ builder, hidden, r }: Direction): Weights {
-  const [gates = '', candidate = ''] = builder.addSeveral(
+function splitWeights({ builder, hidden, r }: Direction): Weights {
+  const [gates = '', candidate = ''] = builder.addMultiOutput(
     'Split',
     [r, builder.int64([2 * hidden, hidden])],
     2,
@@ -184,12 +184,12 @@ function weightsOf({ builder, hidden, r }: Direction): Weights {
 
 function backwardBefore(
   direction: Direction,
-  kept: Kept & { weights: Weights },
+  kept: Saved & { weights: Weights },
   gradients: CellGradients,
 ): CellBackward {
   const { builder, steps, batch, backwards } = direction
-  const { z, reset, ofZ, ofCandidate, before } = factorsOf(direction, kept)
-  const [, resetSlope = ''] = slopesOf(direction, kept)
+  const { z, reset, ofZ, ofCandidate, before } = computeFactors(direction, kept)
+  const [, resetSlope = ''] = gateSlopes(direction, kept)
   const ofReset = builder.add('Mul', [before, resetSlope])
   const dh = hiddenGradients(direction, gradients)
   const { states, outputs } = emitRecurrence(builder, {
@@ -203,7 +203,7 @@ function backwardBefore(
         elements
       const candidate = body.add('Mul', [ofH, candidateFactor])
       const scaled = body.add('Gemm', [candidate, kept.weights.candidate])
-      const gates = sideBySide(body, [
+      const gates = concatColumns(body, [
         body.add('Mul', [ofH, zFactor]),
         body.add('Mul', [scaled, resetFactor]),
       ])
@@ -215,7 +215,7 @@ function backwardBefore(
     },
   })
   const [gates = '', candidate = ''] = outputs
-  const sums = sideBySide(builder, [gates, candidate])
+  const sums = concatColumns(builder, [gates, candidate])
   const scaled = (): string => builder.add('Mul', [reset, before])
   return {
     projected: sums,

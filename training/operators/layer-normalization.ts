@@ -3,14 +3,14 @@
  * position of the other axes, so padding rows have no effect.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
-import { floatOf, int, intOf, type Node } from '../model/graph.ts'
+import { getFloat, int, getInt, type Node } from '../model/graph.ts'
 import { unbroadcast } from './broadcast.ts'
-import { type Emitter, emitInstead, input, type Operator, positiveAxis } from './operator.ts'
+import { type Emitter, emitReplacement, input, type Operator, positiveAxis } from './operator.ts'
 
 const EPSILON = 1e-5
 
 function normalizedAxes(node: Node, shape: Shape): number[] {
-  const first = positiveAxis(intOf(node, 'axis', -1), shape.length)
+  const first = positiveAxis(getInt(node, 'axis', -1), shape.length)
   return shape.map((_, axis) => axis).slice(first)
 }
 
@@ -42,16 +42,16 @@ const layerNormalization: Operator = {
     const axes = normalizedAxes(node, shape)
     return {
       ofOutputs: ([dy, dMean, dInverse]) => {
-        const centred = builder.add('Sub', [x, average])
-        const value = builder.add('Mul', [centred, inverse])
+        const centered = builder.add('Sub', [x, average])
+        const value = builder.add('Mul', [centered, inverse])
         const normalized = { builder, axes, value, inverse }
         const affine =
           dy === undefined ? undefined : affineGradients(emitter, normalized, { dy, scale, bias, shape })
         return [
           () => {
             const parts = [
-              ...(dy === undefined ? [] : [centredGradient(normalized, builder.add('Mul', [dy, scale]))]),
-              ...(dMean === undefined ? [] : [share(normalized, dMean, shape)]),
+              ...(dy === undefined ? [] : [centeredGradient(normalized, builder.add('Mul', [dy, scale]))]),
+              ...(dMean === undefined ? [] : [meanGradient(normalized, dMean, shape)]),
               ...(dInverse === undefined ? [] : [inverseGradient(normalized, dInverse, shape)]),
             ]
             return builder.sum(parts)
@@ -65,15 +65,15 @@ const layerNormalization: Operator = {
 }
 
 /** (g - mean(g) - x̂ · mean(g · x̂)) / σ */
-function centredGradient(normalized: Normalized, g: string): string {
+function centeredGradient(normalized: Normalized, g: string): string {
   const { builder, value, inverse } = normalized
   const along = builder.add('Mul', [value, mean(normalized, builder.add('Mul', [g, value]))])
-  const centred = builder.add('Sub', [builder.add('Sub', [g, mean(normalized, g)]), along])
-  return builder.add('Mul', [centred, inverse])
+  const centered = builder.add('Sub', [builder.add('Sub', [g, mean(normalized, g)]), along])
+  return builder.add('Mul', [centered, inverse])
 }
 
 /** Backpropagates the gradient of the mean output, which is spread equally over all elements. */
-function share({ builder, axes }: Normalized, dMean: string, shape: Shape): string {
+function meanGradient({ builder, axes }: Normalized, dMean: string, shape: Shape): string {
   const count = axes.reduce((product, axis) => product * (shape[axis] ?? 1), 1)
   const each = builder.add('Mul', [dMean, builder.scalar(1 / count)])
   return builder.add('Expand', [each, builder.int64(shape)])
@@ -122,10 +122,10 @@ const rmsNormalization: Operator = {
     const squares = builder.add('ReduceMean', [builder.add('Mul', [x, x]), builder.int64(axes)], {
       keepdims: int(1),
     })
-    const epsilon = builder.scalar(floatOf(node, 'epsilon', EPSILON))
+    const epsilon = builder.scalar(getFloat(node, 'epsilon', EPSILON))
     const inverse = builder.add('Reciprocal', [builder.add('Sqrt', [builder.add('Add', [squares, epsilon])])])
     const value = builder.add('Mul', [x, inverse])
-    emitInstead(node, emitter, { op: 'Mul', inputs: [value, scale], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Mul', inputs: [value, scale], attributes: {} })
     const normalized = { builder, axes, value, inverse }
     return (dy) => [
       () => {

@@ -3,10 +3,10 @@
  * compute masks and indices from data.
  */
 import { int, type Node } from '../model/graph.ts'
-import { dataTypeOf } from '../model/tensor-proto.ts'
-import { emitAsIs, type Emitter, emitInstead, input, type Operator, output } from './operator.ts'
+import { toDataType } from '../model/tensor-proto.ts'
+import { emitAsIs, type Emitter, emitReplacement, input, type Operator, output } from './operator.ts'
 
-const withoutGradient: Operator = {
+const nonDifferentiable: Operator = {
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
     return () => []
@@ -14,20 +14,20 @@ const withoutGradient: Operator = {
 }
 
 /** Passes the gradient through. The backward pass only requests it for casts between floating-point types. */
-function casting(node: Node, emitter: Emitter): (dy: string) => (() => string)[] {
-  const to = int(dataTypeOf(emitter.type(output(node))))
-  emitInstead(node, emitter, { op: 'Cast', inputs: [input(node, 0)], attributes: { to } })
+function emitCast(node: Node, emitter: Emitter): (dy: string) => (() => string)[] {
+  const to = int(toDataType(emitter.type(output(node))))
+  emitReplacement(node, emitter, { op: 'Cast', inputs: [input(node, 0)], attributes: { to } })
   return (dy) => [() => dy]
 }
 
-export const WITHOUT_GRADIENT: ReadonlySet<string> = new Set(
+export const NON_DIFFERENTIABLE: ReadonlySet<string> = new Set(
   'And ArgMax ArgMin Ceil Equal Floor Greater GreaterOrEqual IsInf IsNaN Less LessOrEqual Mod Not OneHot Or Round Sign Xor'.split(
     ' ',
   ),
 )
 
 export const logic: Record<string, Operator> = {
-  ...Object.fromEntries([...WITHOUT_GRADIENT].map((op) => [op, withoutGradient])),
-  Cast: { emit: casting },
-  CastLike: { emit: casting },
+  ...Object.fromEntries([...NON_DIFFERENTIABLE].map((op) => [op, nonDifferentiable])),
+  Cast: { emit: emitCast },
+  CastLike: { emit: emitCast },
 }

@@ -13,15 +13,15 @@ import {
   type Direction,
   type EmittedCell,
   hiddenGradients,
-  projectedInput,
-  shifted,
-  sideBySide,
+  projectInput,
+  shiftByOneStep,
+  concatColumns,
   sumOfBiases,
   zeros,
 } from './recurrent-cell.ts'
 
 /** Activations of all steps, saved for the backward pass: [time · batch, hidden]. */
-interface Kept {
+interface Saved {
   i: string
   o: string
   f: string
@@ -41,23 +41,23 @@ interface Kept {
 export const lstm: Cell = (direction, [h = '', c = '']): EmittedCell => {
   const { builder, steps, batch, backwards, r } = direction
   // One product per gate is cheaper than a single product followed by a Split.
-  const [ri = '', ro = '', rf = '', rc = ''] = rowsOfGates(builder, r)
+  const [ri = '', ro = '', rf = '', rc = ''] = splitGates(builder, r)
   const { states, outputs } = emitRecurrence(builder, {
     steps,
     rows: batch,
     backwards,
     states: [h, c],
-    sequences: projectedGates(direction),
+    sequences: projectGates(direction),
     step: (
       body,
       { states: [before = '', cell = ''], elements: [toI = '', toO = '', toF = '', toC = ''] },
     ) => {
-      const opened = (activation: string, weight: string, input: string): string =>
+      const emitGate = (activation: string, weight: string, input: string): string =>
         body.add(activation, [body.add('Gemm', [before, weight, input], { transB: int(1) })])
-      const i = opened('Sigmoid', ri, toI)
-      const o = opened('Sigmoid', ro, toO)
-      const f = opened('Sigmoid', rf, toF)
-      const candidate = opened('Tanh', rc, toC)
+      const i = emitGate('Sigmoid', ri, toI)
+      const o = emitGate('Sigmoid', ro, toO)
+      const f = emitGate('Sigmoid', rf, toF)
+      const candidate = emitGate('Tanh', rc, toC)
       const remembered = body.add('Mul', [f, cell])
       const added = body.add('Mul', [i, candidate])
       const next = body.add('Add', [remembered, added])
@@ -74,21 +74,21 @@ export const lstm: Cell = (direction, [h = '', c = '']): EmittedCell => {
 }
 
 /** x · wᵀ + biases of each gate, for all steps at once. */
-function projectedGates(direction: Direction): string[] {
+function projectGates(direction: Direction): string[] {
   const { builder, w } = direction
   const sum = sumOfBiases(direction)
-  const biases = sum === undefined ? [] : rowsOfGates(builder, sum)
-  return rowsOfGates(builder, w).map((rows, gate) => projectedInput({ ...direction, w: rows }, biases[gate]))
+  const biases = sum === undefined ? [] : splitGates(builder, sum)
+  return splitGates(builder, w).map((rows, gate) => projectInput({ ...direction, w: rows }, biases[gate]))
 }
 
 /** Splits a weight or bias into its parts for i, o, f and c̃. */
-function rowsOfGates(builder: GraphBuilder, value: string): string[] {
-  return builder.addSeveral('Split', [value], 4, { axis: int(0), num_outputs: int(4) })
+function splitGates(builder: GraphBuilder, value: string): string[] {
+  return builder.addMultiOutput('Split', [value], 4, { axis: int(0), num_outputs: int(4) })
 }
 
-function backward(direction: Direction, kept: Kept, gradients: CellGradients): CellBackward {
+function backward(direction: Direction, kept: Saved, gradients: CellGradients): CellBackward {
   const { builder, steps, batch, backwards, r } = direction
-  const { factors, throughCell } = factorsOf(builder, kept)
+  const { factors, throughCell } = computeFactors(builder, kept)
   const dh = hiddenGradients(direction, gradients)
   const { states, outputs } = emitRecurrence(builder, {
     steps,
@@ -101,7 +101,7 @@ function backward(direction: Direction, kept: Kept, gradients: CellGradients): C
       { states: [ofH = '', ofC = ''], elements: [factor = '', through = '', f = '', ...before] },
     ) => {
       const total = body.add('Add', [ofC, body.add('Mul', [ofH, through])])
-      const each = sideBySide(body, [total, ofH, total, total])
+      const each = concatColumns(body, [total, ofH, total, total])
       const sums = body.add('Mul', [each, factor])
       return {
         states: [body.add('Gemm', [sums, r, ...before]), body.add('Mul', [total, f])],
@@ -110,25 +110,30 @@ function backward(direction: Direction, kept: Kept, gradients: CellGradients): C
     },
   })
   const [sums = ''] = outputs
-  return { projected: sums, recurrent: sums, before: shifted(direction, kept.y, kept.start), states }
+  return { projected: sums, recurrent: sums, before: shiftByOneStep(direction, kept.y, kept.start), states }
 }
 
 /**
  * `factors` turns the gradients of c', h', c', c' into the pre-activation gradients of i, o, f, c̃. `throughCell` turns
  * the gradient of h' into its contribution to the gradient of c'.
  */
-function factorsOf(
+function computeFactors(
   builder: GraphBuilder,
-  { i, o, f, candidate, remembered, added, squashed, y }: Kept,
+  { i, o, f, candidate, remembered, added, squashed, y }: Saved,
 ): { factors: string; throughCell: string } {
   // For a sigmoid gate g applied to v: g(1 - g) · v = (g · v)(1 - g), and g · v was already saved.
-  const closed = (share: string, gate: string): string =>
+  const gateSlope = (share: string, gate: string): string =>
     builder.add('Mul', [share, builder.add('Sub', [builder.scalar(1), gate])])
   const slope = (gate: string, share: string, tanh: string): string =>
     builder.add('Sub', [gate, builder.add('Mul', [share, tanh])])
   const ofCandidate = slope(i, added, candidate)
   return {
-    factors: sideBySide(builder, [closed(added, i), closed(y, o), closed(remembered, f), ofCandidate]),
+    factors: concatColumns(builder, [
+      gateSlope(added, i),
+      gateSlope(y, o),
+      gateSlope(remembered, f),
+      ofCandidate,
+    ]),
     throughCell: slope(o, y, squashed),
   }
 }

@@ -1,6 +1,6 @@
 /* MatMul with all ranks and broadcasting rules of NumPy's matmul, and Gemm with all its attributes. */
 import type { Shape } from '../compiler/builder.ts'
-import { type Attributes, float, floatOf, int, intOf } from '../model/graph.ts'
+import { type Attributes, float, getFloat, int, getInt } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 import { broadcastShape, unbroadcast } from './broadcast.ts'
 import { emitAsIs, type Emitter, input, type Operator, output } from './operator.ts'
@@ -22,12 +22,12 @@ const matMul: Operator = {
       const gradient = asMatrix(dy, shape(y), shapes.y)
       return [
         () => {
-          const da = builder.add('MatMul', [gradient, transposed(emitter, matrix().b, shapes.b)])
+          const da = builder.add('MatMul', [gradient, transposeMatrix(emitter, matrix().b, shapes.b)])
           const full = [...shapes.y.slice(0, -2), ...shapes.a.slice(-2)]
           return asMatrix(unbroadcast(builder, da, full, shapes.a), shapes.a, shape(a))
         },
         () => {
-          const db = gradientOfRight(emitter, { a: matrix().a, dy: gradient }, shapes)
+          const db = emitRightGradient(emitter, { a: matrix().a, dy: gradient }, shapes)
           return asMatrix(db, shapes.b, shape(b))
         },
       ]
@@ -48,7 +48,11 @@ function asMatrices(a: Shape, b: Shape): MatrixShapes {
   return { a: left, b: right, y: [...batch, ...left.slice(-2, -1), ...right.slice(-1)] }
 }
 
-function gradientOfRight(emitter: Emitter, values: { a: string; dy: string }, shapes: MatrixShapes): string {
+function emitRightGradient(
+  emitter: Emitter,
+  values: { a: string; dy: string },
+  shapes: MatrixShapes,
+): string {
   const { builder } = emitter
   if (shapes.b.length === 2) {
     // Use one product over all rows instead of one per batch entry followed by a sum.
@@ -57,12 +61,12 @@ function gradientOfRight(emitter: Emitter, values: { a: string; dy: string }, sh
       shape.length === 2 ? value : builder.reshape(value, rows(shape))
     return builder.add('Gemm', [flat(values.a, shapes.a), flat(values.dy, shapes.y)], { transA: int(1) })
   }
-  const db = builder.add('MatMul', [transposed(emitter, values.a, shapes.a), values.dy])
+  const db = builder.add('MatMul', [transposeMatrix(emitter, values.a, shapes.a), values.dy])
   const full = [...shapes.y.slice(0, -2), ...shapes.b.slice(-2)]
   return unbroadcast(builder, db, full, shapes.b)
 }
 
-function transposed({ builder }: Emitter, value: string, shape: Shape): string {
+function transposeMatrix({ builder }: Emitter, value: string, shape: Shape): string {
   const axes = shape.map((_, axis) => axis)
   const perm = [...axes.slice(0, -2), ...axes.slice(-2).reverse()]
   return builder.add('Transpose', [value], { perm: { kind: 'ints', value: perm } })
@@ -73,9 +77,9 @@ const gemm: Operator = {
     emitAsIs(node, emitter)
     const { builder, shape } = emitter
     const [a, b, c] = [input(node, 0), input(node, 1), input(node, 2)]
-    const alpha = floatOf(node, 'alpha', 1)
-    const beta = floatOf(node, 'beta', 1)
-    const [transA, transB] = [intOf(node, 'transA', 0), intOf(node, 'transB', 0)]
+    const alpha = getFloat(node, 'alpha', 1)
+    const beta = getFloat(node, 'beta', 1)
+    const [transA, transB] = [getInt(node, 'transA', 0), getInt(node, 'transB', 0)]
     const product = (left: string, right: string, tA: number, tB: number): string => {
       const attributes: Attributes = { transA: int(tA), transB: int(tB), alpha: float(alpha) }
       return builder.add('Gemm', [left, right], attributes)

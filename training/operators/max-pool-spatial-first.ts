@@ -6,21 +6,21 @@
 import type { Shape } from '../compiler/builder.ts'
 import type { Node } from '../model/graph.ts'
 import { type Backward, type Emitter, input } from './operator.ts'
-import { batchFirst, concat, emitBatchFirst, slice, spatialFirst } from './spatial-first.ts'
+import { toBatchFirst, concat, emitBatchFirst, slice, toSpatialFirst } from './spatial-first.ts'
 import { at, type Window } from './window.ts'
 
 /** Whether the windows are small and exactly tile a 2-D input. */
-export function liesSideBySide({ kernel, strides, dilations, before, after }: Window, x: Shape): boolean {
+export function isTiling({ kernel, strides, dilations, before, after }: Window, x: Shape): boolean {
   const covers = kernel.every((size, axis) => size === at(strides, axis) && at(x, axis + 2) % size === 0)
   const plain = [...before, ...after].every((size) => size === 0) && dilations.every((each) => each === 1)
   return x.length === 4 && covers && plain && at(kernel, 0) * at(kernel, 1) <= 9
 }
 
-export function emitSideBySide(node: Node, emitter: Emitter, window: Window): Backward {
+export function emitTiledMaxPool(node: Node, emitter: Emitter, window: Window): Backward {
   const { builder } = emitter
   const [batch = 1, channels = 1, height = 1, width = 1] = emitter.shape(input(node, 0))
   const [rows = 1, columns = 1] = window.kernel
-  const x = spatialFirst(builder, input(node, 0))
+  const x = toSpatialFirst(builder, input(node, 0))
   const elements = Array.from({ length: rows * columns }, (_, index) =>
     slice(builder, x, {
       starts: [Math.floor(index / columns), index % columns],
@@ -33,20 +33,23 @@ export function emitSideBySide(node: Node, emitter: Emitter, window: Window): Ba
   emitBatchFirst(node, emitter, y)
   return (dy) => [
     () => {
-      const parts = shared(emitter, { elements, y }, spatialFirst(builder, dy))
+      const parts = routeGradient(emitter, { elements, y }, toSpatialFirst(builder, dy))
       const pooled = [height / rows, width / columns]
       const lines = Array.from({ length: rows }, (_, row) => {
         const line = parts.slice(row * columns, (row + 1) * columns)
         const each = line.map((part) => builder.reshape(part, [...pooled, 1, batch * channels]))
         return builder.reshape(concat(builder, each, 2), [at(pooled, 0), 1, width, batch * channels])
       })
-      return batchFirst(builder, builder.reshape(concat(builder, lines, 1), [height, width, batch, channels]))
+      return toBatchFirst(
+        builder,
+        builder.reshape(concat(builder, lines, 1), [height, width, batch, channels]),
+      )
     },
   ]
 }
 
 /** Routes the gradient to the first maximum of each window. Returns one gradient per window element. */
-function shared(
+function routeGradient(
   { builder }: Emitter,
   { elements, y }: { elements: readonly string[]; y: string },
   dy: string,

@@ -5,10 +5,10 @@
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
-import { describeNode, float, floatOf, type Node } from '../model/graph.ts'
+import { describeNode, float, getFloat, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { type Backward, type Emitter, emitInstead, input, type Operator } from './operator.ts'
-import { allBut } from './window.ts'
+import { type Backward, type Emitter, emitReplacement, input, type Operator } from './operator.ts'
+import { axesExcept } from './window.ts'
 import { zerosLike } from './zeros.ts'
 
 /** [x, scale, bias, mean, variance] */
@@ -29,14 +29,14 @@ const batchNormalization: Operator = {
 
 function emitNormalized(node: Node, emitter: Emitter, [x = '', ...others]: readonly string[]): void {
   const { builder, shape } = emitter
-  const attributes = { epsilon: float(floatOf(node, 'epsilon', 1e-5)) }
+  const attributes = { epsilon: float(getFloat(node, 'epsilon', 1e-5)) }
   if (shape(x).length > 2) {
-    emitInstead(node, emitter, { op: 'BatchNormalization', inputs: [x, ...others], attributes })
+    emitReplacement(node, emitter, { op: 'BatchNormalization', inputs: [x, ...others], attributes })
     return
   }
   // Add a spatial axis: without one, the WebGPU provider applies one channel's statistics to its neighbors.
   const y = builder.add('BatchNormalization', [builder.reshape(x, [...shape(x), 1]), ...others], attributes)
-  emitInstead(node, emitter, { op: 'Reshape', inputs: [y, builder.int64(shape(x))], attributes: {} })
+  emitReplacement(node, emitter, { op: 'Reshape', inputs: [y, builder.int64(shape(x))], attributes: {} })
 }
 
 /** y = scale · (x - mean) / √(variance + ε) + bias with given statistics. */
@@ -45,7 +45,7 @@ function emitWithStatistics(node: Node, inputs: Inputs, emitter: Emitter): Backw
   const [x, scale, , mean, variance] = inputs
   const { builder, shape } = emitter
   const rank = shape(x).length
-  const axes = allBut(1, rank)
+  const axes = axesExcept(1, rank)
   const channels = channelShape(shape(x))
   const inverse = (): string => inverseDeviation(builder, builder.reshape(variance, channels), node)
   return (dy) => [
@@ -54,8 +54,8 @@ function emitWithStatistics(node: Node, inputs: Inputs, emitter: Emitter): Backw
       return builder.add('Mul', [dy, factor])
     },
     () => {
-      const centred = builder.add('Sub', [x, builder.reshape(mean, channels)])
-      const normalized = builder.add('Mul', [centred, inverse()])
+      const centered = builder.add('Sub', [x, builder.reshape(mean, channels)])
+      const normalized = builder.add('Mul', [centered, inverse()])
       return builder.reduceSum(builder.add('Mul', [dy, normalized]), axes, false)
     },
     () => builder.reduceSum(dy, axes, false),
@@ -76,32 +76,32 @@ function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
   const spatial = elementCount(shape.slice(2))
   const count = builder.add('Mul', [builder.sumAll(emitter.rowMask()), builder.scalar(spatial)])
   // Passes over the whole input dominate the cost, so sum each plane first and mask the padding rows afterwards.
-  const meanOf = (value: string): string => {
+  const batchMean = (value: string): string => {
     const planes = shape.length > 2 ? builder.reduceSum(value, [...shape.keys()].slice(2), true) : value
     return builder.add('Div', [builder.reduceSum(builder.add('Mul', [planes, mask]), [0], true), count])
   }
 
-  const mean = meanOf(x)
-  const centred = builder.add('Sub', [x, mean])
-  const variance = meanOf(builder.add('Mul', [centred, centred]))
+  const mean = batchMean(x)
+  const centered = builder.add('Sub', [x, mean])
+  const variance = batchMean(builder.add('Mul', [centered, centered]))
   const flat = [mean, variance].map((value) => builder.reshape(value, [shape[1] ?? 1]))
   emitNormalized(node, emitter, [x, scale, bias, ...flat])
-  const momentum = floatOf(node, 'momentum', 0.9)
+  const momentum = getFloat(node, 'momentum', 0.9)
   for (const [index, running] of [runningMean, runningVariance].entries()) {
-    emitter.updateState(running, moved(builder, running, flat[index] ?? '', momentum))
+    emitter.updateState(running, movingAverage(builder, running, flat[index] ?? '', momentum))
   }
   return (dy) => {
     const inverse = inverseDeviation(builder, variance, node)
-    const axes = allBut(1, shape.length)
+    const axes = axesExcept(1, shape.length)
     const sum = builder.reduceSum(dy, axes, true)
-    const along = builder.reduceSum(builder.add('Mul', [dy, centred]), axes, true)
+    const along = builder.reduceSum(builder.add('Mul', [dy, centered]), axes, true)
     const weighted = builder.add('Mul', [along, inverse])
     return [
       () => {
         // scale / σ · (dy - mask · (Σ dy + x̂ · Σ dy · x̂) / n)
         const part = builder.add('Div', [mask, count])
         const slope = builder.add('Mul', [builder.add('Mul', [weighted, inverse]), part])
-        const share = linearInPlanes(builder, centred, shape, [slope, builder.add('Mul', [sum, part])])
+        const share = affinePerPlane(builder, centered, shape, [slope, builder.add('Mul', [sum, part])])
         const factor = builder.add('Mul', [builder.reshape(scale, channels), inverse])
         return builder.add('Mul', [builder.add('Sub', [dy, share]), factor])
       },
@@ -112,7 +112,7 @@ function emitWithBatch(node: Node, inputs: Inputs, emitter: Emitter): Backward {
 }
 
 /** Emits value · slope + offset per sample and channel, using BatchNormalization to do it in a single pass. */
-function linearInPlanes(
+function affinePerPlane(
   builder: GraphBuilder,
   value: string,
   shape: readonly number[],
@@ -129,11 +129,11 @@ function linearInPlanes(
 
 /** 1 / √(variance + ε) */
 export function inverseDeviation(builder: GraphBuilder, variance: string, node: Node): string {
-  const epsilon = builder.scalar(floatOf(node, 'epsilon', 1e-5))
+  const epsilon = builder.scalar(getFloat(node, 'epsilon', 1e-5))
   return builder.add('Reciprocal', [builder.add('Sqrt', [builder.add('Add', [variance, epsilon])])])
 }
 
-function moved(builder: GraphBuilder, running: string, batch: string, momentum: number): string {
+function movingAverage(builder: GraphBuilder, running: string, batch: string, momentum: number): string {
   const kept = builder.add('Mul', [running, builder.scalar(momentum)])
   const moving = builder.add('Mul', [batch, builder.scalar(1 - momentum)])
   return builder.add('Add', [kept, moving], {}, `${running}.next`)

@@ -41,7 +41,7 @@ export interface Emitter {
 
 export interface Operator {
   /** Returns why this node cannot be trained, naming the unsupported setting and the supported ones. */
-  refuse?: (node: Node) => string | undefined
+  validate?: (node: Node) => string | undefined
   /** Number of leading outputs that the graph may use. Defaults to 1. */
   outputs?: number
   /** Emits the node for the emitter's mode. Outputs that are used must keep their names. */
@@ -55,7 +55,7 @@ export function emitAsIs(node: Node, { builder }: Emitter): string {
 }
 
 /** Emits a replacement node that produces the original's first output. */
-export function emitInstead(
+export function emitReplacement(
   node: Node,
   { builder }: Emitter,
   other: Pick<Node, 'op' | 'inputs' | 'attributes'>,

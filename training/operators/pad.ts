@@ -3,9 +3,9 @@
  * receives the sum of the gradients of its copies.
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
-import { int64Tensor, type Node, stringOf } from '../model/graph.ts'
+import { int64Tensor, type Node, getString } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { integersOf } from './constants.ts'
+import { readConstantInts } from './constants.ts'
 import { emitAsIs, type Emitter, input, type Operator, output, positiveAxis } from './operator.ts'
 import { scatterRows } from './zeros.ts'
 
@@ -15,9 +15,11 @@ const pad: Operator = {
     const { builder, shape } = emitter
     const [x, y] = [shape(input(node, 0)), shape(output(node))]
     const before = padsBefore(node, emitter, x.length)
-    const mode = stringOf(node, 'mode', 'constant')
+    const mode = getString(node, 'mode', 'constant')
     const padding = { mode, x, y, before }
-    return (dy) => [() => (mode === 'constant' ? inside(builder, dy, padding) : copies(builder, dy, padding))]
+    return (dy) => [
+      () => (mode === 'constant' ? unpad(builder, dy, padding) : sumCopies(builder, dy, padding)),
+    ]
   },
 }
 
@@ -30,28 +32,28 @@ interface Padding {
 
 /** Returns the leading padding of each axis. Negative values crop. */
 function padsBefore(node: Node, emitter: Emitter, rank: number): number[] {
-  const pads = integersOf(node, 1, { emitter, what: 'pads' }) ?? []
+  const pads = readConstantInts(node, 1, { emitter, what: 'pads' }) ?? []
   const axes =
-    integersOf(node, 3, { emitter, what: 'axes' }) ?? Array.from({ length: rank }, (_, axis) => axis)
+    readConstantInts(node, 3, { emitter, what: 'axes' }) ?? Array.from({ length: rank }, (_, axis) => axis)
   const before = Array<number>(rank).fill(0)
   for (const [index, axis] of axes.entries()) before[positiveAxis(axis, rank)] = pads[index] ?? 0
   return before
 }
 
 /** Inverts the padding: added regions are cropped, and cropped regions are filled with zeros. */
-function inside(builder: GraphBuilder, dy: string, { x, y, before }: Padding): string {
+function unpad(builder: GraphBuilder, dy: string, { x, y, before }: Padding): string {
   const after = x.map((size, axis) => (y[axis] ?? 0) - size - (before[axis] ?? 0))
   const pads = [...before, ...after].map((size) => (size === 0 ? 0 : -size))
   return builder.add('Pad', [dy, builder.int64(pads)])
 }
 
 /** Sums the gradients of each element's copies, one axis at a time. */
-function copies(builder: GraphBuilder, dy: string, { mode, x, y, before }: Padding): string {
+function sumCopies(builder: GraphBuilder, dy: string, { mode, x, y, before }: Padding): string {
   let [value, shape] = [dy, y]
   for (const [axis, size] of x.entries()) {
     if (before[axis] === 0 && y[axis] === size) continue
-    const sources = sourcesOf(mode, { size, count: y[axis] ?? 0, before: before[axis] ?? 0 })
-    value = summed(builder, value, { shape, axis, size, sources })
+    const sources = sourcePositions(mode, { size, count: y[axis] ?? 0, before: before[axis] ?? 0 })
+    value = sumAlongAxis(builder, value, { shape, axis, size, sources })
     shape = shape.with(axis, size)
   }
   return value
@@ -64,18 +66,18 @@ interface Line {
 }
 
 /** Maps each output position to the input position that it copies. */
-function sourcesOf(mode: string, { size, count, before }: Line): number[] {
+function sourcePositions(mode: string, { size, count, before }: Line): number[] {
   const period = mode === 'wrap' ? size : 2 * (size - 1)
   return Array.from({ length: count }, (_, position) => {
     const at = position - before
     if (mode === 'edge') return Math.min(Math.max(at, 0), size - 1)
     if (period === 0) return 0
-    const turned = ((at % period) + period) % period
-    return turned < size ? turned : period - turned
+    const wrapped = ((at % period) + period) % period
+    return wrapped < size ? wrapped : period - wrapped
   })
 }
 
-function summed(
+function sumAlongAxis(
   builder: GraphBuilder,
   dy: string,
   { shape, axis, size, sources }: { shape: Shape; axis: number; size: number; sources: number[] },

@@ -9,18 +9,18 @@ import {
   describeNode,
   floatTensor,
   int,
-  intOf,
+  getInt,
   ints,
-  intsOf,
+  getInts,
   type Node,
 } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { emitSideBySide, liesSideBySide } from './max-pool-spatial-first.ts'
+import { emitTiledMaxPool, isTiling } from './max-pool-spatial-first.ts'
 import { emitAsIs, type Emitter, input, type Operator, output } from './operator.ts'
-import { at, refuseSpatial, transposeAttributes, type Window, windowOf } from './window.ts'
+import { at, validateSpatialRank, transposeAttributes, type Window, getWindow } from './window.ts'
 
 const maxPool: Operator = {
-  refuse: (node) => refuseSpatial(intsOf(node, 'kernel_shape')?.length ?? 0),
+  validate: (node) => validateSpatialRank(getInts(node, 'kernel_shape')?.length ?? 0),
   emit: (given, emitter) => {
     const { builder } = emitter
     assertSize(given, emitter)
@@ -31,7 +31,7 @@ const maxPool: Operator = {
       return () => []
     }
     const window = poolWindow(node, emitter)
-    if (liesSideBySide(window, emitter.shape(input(node, 0)))) return emitSideBySide(node, emitter, window)
+    if (isTiling(window, emitter.shape(input(node, 0)))) return emitTiledMaxPool(node, emitter, window)
     const indices = builder.fresh(`${output(node)}.indices`)
     builder.append({ ...node, outputs: [output(node), indices] })
     const x = emitter.shape(input(node, 0))
@@ -49,8 +49,8 @@ const maxPool: Operator = {
 /** Overlapping windows need their gradients summed. Otherwise a plain write is faster. */
 function scatterAttributes(node: Node, emitter: Emitter): Attributes {
   const { kernel, strides, dilations } = poolWindow(node, emitter)
-  const apart = kernel.every((size, axis) => at(strides, axis) > (size - 1) * at(dilations, axis))
-  return apart ? { axis: int(0) } : { axis: int(0), reduction: { kind: 'string', value: 'add' } }
+  const isDisjoint = kernel.every((size, axis) => at(strides, axis) > (size - 1) * at(dilations, axis))
+  return isDisjoint ? { axis: int(0) } : { axis: int(0), reduction: { kind: 'string', value: 'add' } }
 }
 
 /**
@@ -59,7 +59,7 @@ function scatterAttributes(node: Node, emitter: Emitter): Attributes {
  * are in a training step.
  */
 function assertSize(node: Node, emitter: Emitter): void {
-  if (intOf(node, 'ceil_mode', 0) === 0 || emitter.mode === 'evaluation') return
+  if (getInt(node, 'ceil_mode', 0) === 0 || emitter.mode === 'evaluation') return
   const x = emitter.shape(input(node, 0))
   const { kernel, strides, dilations, before, after } = poolWindow(node, emitter)
   const axis = strides.findIndex((stride, index) => {
@@ -75,14 +75,14 @@ function assertSize(node: Node, emitter: Emitter): void {
 }
 
 function poolWindow(node: Node, { shape }: Emitter): Window {
-  return windowOf(node, intsOf(node, 'kernel_shape') ?? [], {
+  return getWindow(node, getInts(node, 'kernel_shape') ?? [], {
     x: shape(input(node, 0)),
     y: shape(output(node)),
   })
 }
 
 const averagePool: Operator = {
-  refuse: (node) => refuseSpatial(intsOf(node, 'kernel_shape')?.length ?? 0),
+  validate: (node) => validateSpatialRank(getInts(node, 'kernel_shape')?.length ?? 0),
   emit: (node, emitter) => {
     assertSize(node, emitter)
     emitAsIs(node, emitter)
@@ -92,7 +92,9 @@ const averagePool: Operator = {
       () => {
         const window = poolWindow(node, emitter)
         const outputs = y.slice(2)
-        const share = builder.constant(floatTensor(shares(node, window, { x, y }), [1, 1, ...outputs]))
+        const share = builder.constant(
+          floatTensor(averageWeights(node, window, { x, y }), [1, 1, ...outputs]),
+        )
         const planes = (x[0] ?? 1) * (x[1] ?? 1)
         const each = builder.reshape(builder.add('Mul', [dy, share]), [planes, 1, ...outputs])
         const ones = builder.constant(
@@ -106,14 +108,14 @@ const averagePool: Operator = {
 }
 
 /** Returns, for each output position, the reciprocal of the number of elements averaged. */
-function shares(node: Node, window: Window, shapes: { x: Shape; y: Shape }): number[] {
-  const withPadding = intOf(node, 'count_include_pad', 0) === 1
+function averageWeights(node: Node, window: Window, shapes: { x: Shape; y: Shape }): number[] {
+  const withPadding = getInt(node, 'count_include_pad', 0) === 1
   const counts = window.kernel.map((_, axis) => {
     const inputs = at(shapes.x, axis + 2)
     const from = withPadding ? -at(window.before, axis) : 0
     const to = withPadding ? inputs + at(window.after, axis) : inputs
     return Array.from({ length: at(shapes.y, axis + 2) }, (_, position) =>
-      elementsWithin(window, axis, { position, from, to }),
+      countWithin(window, axis, { position, from, to }),
     )
   })
   return counts
@@ -122,7 +124,7 @@ function shares(node: Node, window: Window, shapes: { x: Shape; y: Shape }): num
 }
 
 /** With ceil_mode the last window may extend past the padding. That part is never counted. */
-function elementsWithin(
+function countWithin(
   window: Window,
   axis: number,
   { position, from, to }: { position: number; from: number; to: number },

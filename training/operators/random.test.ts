@@ -13,7 +13,7 @@ import { runGraph } from '../testing/graph-run.ts'
 
 const COUNT = 20_000
 
-async function drawn(made: Node): Promise<{ mean: number; deviation: number }> {
+async function sampleMoments(made: Node): Promise<{ mean: number; deviation: number }> {
   const uniform = new Float32Array(2 * COUNT)
   new Random(7).fillUniform(uniform)
   const isNormal = made.op.startsWith('RandomNormal')
@@ -41,7 +41,7 @@ const AUTOENCODER: ModelParts = {
   initializers: { encoder: weight(3, 2), decoder: weight(2, 3) },
 }
 
-async function lossesOf(seed: number, more: Partial<TrainingConfigurationInput> = {}, epochs = 3) {
+async function train(seed: number, more: Partial<TrainingConfigurationInput> = {}, epochs = 3) {
   const bytes = modelBytes(AUTOENCODER)
   const compiled = await compileTraining(readModel(bytes), {
     loss: { type: 'MeanSquaredError' },
@@ -86,13 +86,13 @@ describe('random operators', () => {
       want: { mean: 0.3, deviation: Math.sqrt(0.21) },
     },
   ])('draws $made.op with the specified mean and standard deviation', async ({ made, want }) => {
-    const { mean, deviation } = await drawn(made)
+    const { mean, deviation } = await sampleMoments(made)
     expect(Math.abs(mean - want.mean)).toBeLessThan(0.05)
     expect(Math.abs(deviation - want.deviation)).toBeLessThan(0.05)
   })
 
   it('is reproducible from the seed and keeps the operators in the published model', async () => {
-    const [first, again, other] = [await lossesOf(1), await lossesOf(1), await lossesOf(2)]
+    const [first, again, other] = [await train(1), await train(1), await train(2)]
     expect(again).toEqual(first)
     expect(other.epochLosses).not.toEqual(first.epochLosses)
     const operators = decodeModel(first.published).graph?.node.map(({ opType }) => opType)
@@ -101,9 +101,9 @@ describe('random operators', () => {
 
   it('trains a model with random operators under DP-SGD', async () => {
     const privacy = { clippingNorm: 1, noiseMultiplier: 0.01 }
-    const { epochLosses } = await lossesOf(1, { privacy }, 60)
-    const meanOf = (losses: readonly number[]): number =>
+    const { epochLosses } = await train(1, { privacy }, 60)
+    const average = (losses: readonly number[]): number =>
       losses.reduce((sum, loss) => sum + loss, 0) / losses.length
-    expect(meanOf(epochLosses.slice(-20))).toBeLessThan(meanOf(epochLosses.slice(0, 20)))
+    expect(average(epochLosses.slice(-20))).toBeLessThan(average(epochLosses.slice(0, 20)))
   })
 })

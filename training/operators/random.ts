@@ -4,10 +4,10 @@
  * draws its own. No gradient flows through them.
  */
 import type { Shape } from '../compiler/builder.ts'
-import { floatOf, int, type Node } from '../model/graph.ts'
+import { getFloat, int, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { dataTypeOf } from '../model/tensor-proto.ts'
-import { emitAsIs, emitInstead, type Emitter, input, type Operator, output } from './operator.ts'
+import { toDataType } from '../model/tensor-proto.ts'
+import { emitAsIs, emitReplacement, type Emitter, input, type Operator, output } from './operator.ts'
 
 /** Emits the node's output from uniform random inputs. */
 type Draw = (node: Node, emitter: Emitter) => string
@@ -17,8 +17,8 @@ function random(draw: Draw): Operator {
     emit: (node, emitter) => {
       if (emitter.mode === 'evaluation') emitAsIs(node, emitter)
       else {
-        const to = int(dataTypeOf(emitter.type(output(node))))
-        emitInstead(node, emitter, { op: 'Cast', inputs: [draw(node, emitter)], attributes: { to } })
+        const to = int(toDataType(emitter.type(output(node))))
+        emitReplacement(node, emitter, { op: 'Cast', inputs: [draw(node, emitter)], attributes: { to } })
       }
       return () => []
     },
@@ -32,7 +32,7 @@ function uniform({ uniform: fill, builder, batchSize }: Emitter, shape: Shape): 
 
 const uniformNumbers = random((node, emitter) => {
   const { builder, shape } = emitter
-  const [low, high] = [floatOf(node, 'low', 0), floatOf(node, 'high', 1)]
+  const [low, high] = [getFloat(node, 'low', 0), getFloat(node, 'high', 1)]
   const scaled = builder.add('Mul', [uniform(emitter, shape(output(node))), builder.scalar(high - low)])
   return builder.add('Add', [scaled, builder.scalar(low)])
 })
@@ -43,16 +43,16 @@ const normalNumbers = random((node, emitter) => {
   const shape = emitter.shape(output(node))
   const count = elementCount(shape)
   const pairs = builder.reshape(uniform(emitter, [...shape, 2]), [count, 2])
-  const [u = '', v = ''] = builder.addSeveral('Split', [pairs], 2, { axis: int(1), num_outputs: int(2) })
+  const [u = '', v = ''] = builder.addMultiOutput('Split', [pairs], 2, { axis: int(1), num_outputs: int(2) })
   const logarithm = builder.add('Log', [builder.add('Sub', [builder.scalar(1), u])])
   const radius = builder.add('Sqrt', [builder.add('Mul', [logarithm, builder.scalar(-2)])])
   const direction = builder.add('Cos', [builder.add('Mul', [v, builder.scalar(2 * Math.PI)])])
   const standard = builder.reshape(builder.add('Mul', [radius, direction]), shape)
-  const scaled = builder.add('Mul', [standard, builder.scalar(floatOf(node, 'scale', 1))])
-  return builder.add('Add', [scaled, builder.scalar(floatOf(node, 'mean', 0))])
+  const scaled = builder.add('Mul', [standard, builder.scalar(getFloat(node, 'scale', 1))])
+  return builder.add('Add', [scaled, builder.scalar(getFloat(node, 'mean', 0))])
 })
 
-const truths = random((node, emitter) => {
+const bernoulli = random((node, emitter) => {
   const chosen = uniform(emitter, emitter.shape(output(node)))
   return emitter.builder.add('Less', [chosen, input(node, 0)])
 })
@@ -62,7 +62,7 @@ export const randoms: Record<string, Operator> = {
   RandomUniformLike: uniformNumbers,
   RandomNormal: normalNumbers,
   RandomNormalLike: normalNumbers,
-  Bernoulli: truths,
+  Bernoulli: bernoulli,
 }
 
 /** Whether the operator returns different values on each run. */

@@ -15,7 +15,7 @@ export interface Recurrence {
   states: readonly string[]
   /** Per-step inputs, [steps · rows, …] in time order. */
   sequences: readonly string[]
-  step: (builder: GraphBuilder, values: StepValues) => Stepped
+  step: (builder: GraphBuilder, values: StepValues) => StepResult
 }
 
 interface StepValues {
@@ -25,12 +25,12 @@ interface StepValues {
 }
 
 /** Every value must be produced by a node of the step. ONNX Runtime's Scan mishandles passed-through inputs. */
-interface Stepped {
+interface StepResult {
   states: readonly string[]
   outputs: readonly string[]
 }
 
-export interface Recurred {
+export interface RecurrenceResult {
   /** The final states. */
   states: readonly string[]
   /** The outputs of all steps, [steps · rows, …] in time order. */
@@ -38,17 +38,17 @@ export interface Recurred {
 }
 
 /** Measured: from 12 steps up, Scan is at least as fast and loads in a third of the time. */
-const LONGEST_UNROLLED = 8
+const MAX_UNROLLED = 8
 
-export function emitRecurrence(builder: GraphBuilder, recurrence: Recurrence): Recurred {
-  return recurrence.steps <= LONGEST_UNROLLED ? unrolled(builder, recurrence) : scanned(builder, recurrence)
+export function emitRecurrence(builder: GraphBuilder, recurrence: Recurrence): RecurrenceResult {
+  return recurrence.steps <= MAX_UNROLLED ? emitUnrolled(builder, recurrence) : emitScan(builder, recurrence)
 }
 
-function unrolled(builder: GraphBuilder, recurrence: Recurrence): Recurred {
+function emitUnrolled(builder: GraphBuilder, recurrence: Recurrence): RecurrenceResult {
   const { steps, backwards, sequences, step } = recurrence
   const parts = sequences.map((sequence) => {
     if (steps === 1) return [sequence]
-    return builder.addSeveral('Split', [sequence], steps, { axis: int(0), num_outputs: int(steps) })
+    return builder.addMultiOutput('Split', [sequence], steps, { axis: int(0), num_outputs: int(steps) })
   })
   const times = Array.from({ length: steps }, (_, time) => time)
   let { states } = recurrence
@@ -65,12 +65,12 @@ function unrolled(builder: GraphBuilder, recurrence: Recurrence): Recurred {
   return { states, outputs: joined }
 }
 
-function scanned(builder: GraphBuilder, recurrence: Recurrence): Recurred {
+function emitScan(builder: GraphBuilder, recurrence: Recurrence): RecurrenceResult {
   const { steps, rows, backwards, sequences, states } = recurrence
   const stacked = sequences.map((sequence) => builder.reshape(sequence, [steps, rows, -1]))
-  const { body, outputs } = bodyOf(builder, recurrence)
+  const { body, outputs } = buildScanBody(builder, recurrence)
   const direction = backwards ? 1 : 0
-  const results = builder.addSeveral('Scan', [...states, ...stacked], states.length + outputs, {
+  const results = builder.addMultiOutput('Scan', [...states, ...stacked], states.length + outputs, {
     body,
     num_scan_inputs: int(sequences.length),
     scan_input_directions: ints(sequences.map(() => direction)),
@@ -82,7 +82,7 @@ function scanned(builder: GraphBuilder, recurrence: Recurrence): Recurred {
   }
 }
 
-function bodyOf(builder: GraphBuilder, recurrence: Recurrence): { body: Attribute; outputs: number } {
+function buildScanBody(builder: GraphBuilder, recurrence: Recurrence): { body: Attribute; outputs: number } {
   const { rows, states, sequences, step } = recurrence
   const body = builder.body()
   const inputs = (values: readonly string[], base: string): string[] =>

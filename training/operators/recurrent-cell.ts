@@ -56,7 +56,7 @@ export interface EmittedCell {
 export type Cell = (direction: Direction, states: readonly string[]) => EmittedCell
 
 /** x · wᵀ + bias, for all steps at once. */
-export function projectedInput({ builder, x, w }: Direction, bias: string | undefined): string {
+export function projectInput({ builder, x, w }: Direction, bias: string | undefined): string {
   return builder.add('Gemm', bias === undefined ? [x, w] : [x, w, bias], { transB: int(1) })
 }
 
@@ -65,11 +65,11 @@ export function sumOfBiases({ builder, biases }: Direction): string | undefined 
 }
 
 /** Shifts a sequence by one step: each step gets the previous step's value, and the first gets `first`. */
-export function shifted(direction: Direction, value: string, first: string): string {
+export function shiftByOneStep(direction: Direction, value: string, first: string): string {
   const { builder, steps, batch, backwards } = direction
   if (steps === 1) return first
   const rows = backwards ? [batch, steps * batch] : [0, (steps - 1) * batch]
-  const rest = rowsOf(builder, value, rows)
+  const rest = sliceRows(builder, value, rows)
   return builder.add('Concat', backwards ? [rest, first] : [first, rest], { axis: int(0) })
 }
 
@@ -84,10 +84,10 @@ export function hiddenGradients(
   const { builder, steps, batch, backwards } = direction
   const [final] = states
   if (y === undefined) return { start: final ?? zeros(direction), before: undefined }
-  const last = rowsOf(builder, y, backwards ? [0, batch] : [(steps - 1) * batch, steps * batch])
+  const last = sliceRows(builder, y, backwards ? [0, batch] : [(steps - 1) * batch, steps * batch])
   return {
     start: final === undefined ? last : builder.add('Add', [last, final]),
-    before: shifted(direction, y, zeros(direction)),
+    before: shiftByOneStep(direction, y, zeros(direction)),
   }
 }
 
@@ -95,17 +95,17 @@ export function zeros({ builder, batch, hidden }: Direction): string {
   return builder.add('ConstantOfShape', [builder.int64([batch, hidden])])
 }
 
-function rowsOf(builder: GraphBuilder, value: string, rows: readonly number[]): string {
+function sliceRows(builder: GraphBuilder, value: string, rows: readonly number[]): string {
   const [start = 0, end = 0] = rows
   return builder.add('Slice', [value, ...[[start], [end], [0]].map((bounds) => builder.int64(bounds))])
 }
 
 /** Splits the columns into parts of the given widths. */
-export function columns(builder: GraphBuilder, value: string, widths: readonly number[]): string[] {
-  return builder.addSeveral('Split', [value, builder.int64(widths)], widths.length, { axis: int(1) })
+export function splitColumns(builder: GraphBuilder, value: string, widths: readonly number[]): string[] {
+  return builder.addMultiOutput('Split', [value, builder.int64(widths)], widths.length, { axis: int(1) })
 }
 
-export function sideBySide(builder: GraphBuilder, values: readonly string[]): string {
+export function concatColumns(builder: GraphBuilder, values: readonly string[]): string {
   return builder.add('Concat', values, { axis: int(1) })
 }
 

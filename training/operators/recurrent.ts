@@ -4,7 +4,7 @@
  */
 import type { GraphBuilder } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
-import { describeNode, int, intOf, type Node, stringOf } from '../model/graph.ts'
+import { describeNode, int, getInt, type Node, getString } from '../model/graph.ts'
 import { gruResetAfter, gruResetBefore } from './gru.ts'
 import { lstm } from './lstm.ts'
 import {
@@ -19,10 +19,10 @@ import {
   type Cell,
   type CellBackward,
   type CellGradients,
-  columns,
+  splitColumns,
   type Direction,
   type EmittedCell,
-  sideBySide,
+  concatColumns,
   transposedProduct,
   zeros,
 } from './recurrent-cell.ts'
@@ -40,7 +40,7 @@ interface Kind {
 const KINDS: Readonly<Record<string, Kind>> = {
   LSTM: { cell: () => lstm, gates: 4, states: [5, 6], activations: ['sigmoid', 'tanh', 'tanh'] },
   GRU: {
-    cell: (node) => (intOf(node, 'linear_before_reset', 0) === 0 ? gruResetBefore : gruResetAfter),
+    cell: (node) => (getInt(node, 'linear_before_reset', 0) === 0 ? gruResetBefore : gruResetAfter),
     gates: 3,
     states: [5],
     activations: ['sigmoid', 'tanh'],
@@ -50,12 +50,12 @@ const KINDS: Readonly<Record<string, Kind>> = {
 
 const PEEPHOLES = 7
 
-function operatorOf(kind: Kind): Operator {
+function createOperator(kind: Kind): Operator {
   return {
     outputs: 1 + kind.states.length,
-    refuse: (node) => refusalOf(node, kind),
+    validate: (node) => validateNode(node, kind),
     emit: (node, emitter) => {
-      refuseShorterSequences(node, emitter)
+      assertFullLength(node, emitter)
       if (emitter.mode === 'evaluation') {
         emitAsIs(node, emitter)
         return () => []
@@ -65,12 +65,12 @@ function operatorOf(kind: Kind): Operator {
   }
 }
 
-function refusalOf(node: Node, { activations }: Kind): string | undefined {
+function validateNode(node: Node, { activations }: Kind): string | undefined {
   if (input(node, PEEPHOLES) !== '') return 'it has peepholes (input P); only cells without are supported'
   if (node.attributes['clip']) return 'it has clip; it must be absent'
-  if (intOf(node, 'layout', 0) !== 0)
+  if (getInt(node, 'layout', 0) !== 0)
     return 'its layout is 1, which ONNX Runtime does not run either; export with the time first (layout 0)'
-  if (intOf(node, 'input_forget', 0) !== 0) return 'its input_forget is 1; only 0 is supported'
+  if (getInt(node, 'input_forget', 0) !== 0) return 'its input_forget is 1; only 0 is supported'
   const given = node.attributes['activations']
   if (given?.kind !== 'strings') return undefined
   const usual = given.value.every(
@@ -81,7 +81,7 @@ function refusalOf(node: Node, { activations }: Kind): string | undefined {
     : `its activations are ${given.value.join(', ')}; supported are ${activations.join(', ')}`
 }
 
-function refuseShorterSequences(node: Node, { shape, constant }: Emitter): void {
+function assertFullLength(node: Node, { shape, constant }: Emitter): void {
   if (input(node, 4) === '') return
   const lengths = constant(input(node, 4))
   const [steps = 0] = shape(input(node, 0))
@@ -94,7 +94,7 @@ function refuseShorterSequences(node: Node, { shape, constant }: Emitter): void 
 
 function emitDirections(node: Node, kind: Kind, emitter: Emitter): Backward {
   const { builder } = emitter
-  const directions = directionsOf(node, kind, emitter)
+  const directions = splitDirections(node, kind, emitter)
   const initial = kind.states.map((position) => initialStates(node, position, directions, emitter))
   const parts = directions.map((direction, index) => {
     const states = initial.map((values) => values[index] ?? unreachable())
@@ -125,17 +125,17 @@ function emitJoined(
   builder.append({ op: 'Concat', name, inputs: values, outputs: [name], attributes: { axis: int(axis) } })
 }
 
-function directionsOf(node: Node, { gates }: Kind, { builder, shape }: Emitter): Direction[] {
+function splitDirections(node: Node, { gates }: Kind, { builder, shape }: Emitter): Direction[] {
   const [steps = 1, batch = 1, inputs = 1] = shape(input(node, 0))
   const [count = 1, , hidden = 1] = shape(input(node, 2))
   const x = builder.reshape(input(node, 0), [steps * batch, inputs])
   const matrices = (position: number, columns: number): string[] =>
-    parted(builder, input(node, position), { count, axis: 0 }).map((part) =>
+    splitEvenly(builder, input(node, position), { count, axis: 0 }).map((part) =>
       builder.reshape(part, [gates * hidden, columns]),
     )
   const [w, r] = [matrices(1, inputs), matrices(2, hidden)]
-  const biases = input(node, 3) === '' ? undefined : parted(builder, input(node, 3), { count, axis: 0 })
-  const backwardsFirst = stringOf(node, 'direction', 'forward') === 'reverse'
+  const biases = input(node, 3) === '' ? undefined : splitEvenly(builder, input(node, 3), { count, axis: 0 })
+  const backwardsFirst = getString(node, 'direction', 'forward') === 'reverse'
   return w.map((ofInput, index) => ({
     builder,
     steps,
@@ -146,23 +146,23 @@ function directionsOf(node: Node, { gates }: Kind, { builder, shape }: Emitter):
     x,
     w: ofInput,
     r: r[index] ?? '',
-    biases: biases && biasesOf(builder, biases[index] ?? '', gates * hidden),
+    biases: biases && splitBiases(builder, biases[index] ?? '', gates * hidden),
   }))
 }
 
 /** Splits the axis into one slice per direction. */
-function parted(
+function splitEvenly(
   builder: GraphBuilder,
   value: string,
   { count, axis }: { count: number; axis: number },
 ): string[] {
   if (count === 1) return [value]
-  return builder.addSeveral('Split', [value], count, { axis: int(axis), num_outputs: int(count) })
+  return builder.addMultiOutput('Split', [value], count, { axis: int(axis), num_outputs: int(count) })
 }
 
-function biasesOf(builder: GraphBuilder, value: string, size: number): Direction['biases'] {
+function splitBiases(builder: GraphBuilder, value: string, size: number): Direction['biases'] {
   const halves = { axis: int(0), num_outputs: int(2) }
-  const [w = '', r = ''] = builder.addSeveral('Split', [builder.reshape(value, [2 * size])], 2, halves)
+  const [w = '', r = ''] = builder.addMultiOutput('Split', [builder.reshape(value, [2 * size])], 2, halves)
   return { w, r }
 }
 
@@ -175,7 +175,7 @@ function initialStates(
 ): string[] {
   const given = input(node, position)
   if (given === '') return directions.map(zeros)
-  return parted(builder, given, { count: directions.length, axis: 0 }).map((part, index) => {
+  return splitEvenly(builder, given, { count: directions.length, axis: 0 }).map((part, index) => {
     const { batch, hidden } = directions[index] ?? unreachable()
     return builder.reshape(part, [batch, hidden])
   })
@@ -239,10 +239,11 @@ function weightGradients({ builder, hidden, inputs, x }: Direction, back: CellBa
   // Compute both in one product, which reads the gradients of all steps only once.
   let parts: string[] | undefined
   const part = (index: number): string => {
-    parts ??= columns(builder, transposedProduct(builder, recurrent, sideBySide(builder, [x, before])), [
-      inputs,
-      hidden,
-    ])
+    parts ??= splitColumns(
+      builder,
+      transposedProduct(builder, recurrent, concatColumns(builder, [x, before])),
+      [inputs, hidden],
+    )
     return parts[index] ?? unreachable()
   }
   return { w: () => part(0), r: () => part(1) }
@@ -254,9 +255,9 @@ function cellGradients(
   parts: readonly OneDirection[],
   [dy, ...dStates]: readonly Gradient[],
 ): CellGradients[] {
-  const ofY = dy === undefined ? [] : parted(builder, dy, { count: parts.length, axis: 1 })
+  const ofY = dy === undefined ? [] : splitEvenly(builder, dy, { count: parts.length, axis: 1 })
   const ofStates = dStates.map((given) =>
-    given === undefined ? [] : parted(builder, given, { count: parts.length, axis: 0 }),
+    given === undefined ? [] : splitEvenly(builder, given, { count: parts.length, axis: 0 }),
   )
   return parts.map(({ direction: { steps, batch, hidden } }, index) => {
     const shaped = (value: Gradient, rows: number): Gradient =>
@@ -272,6 +273,6 @@ function unreachable(): never {
   throw new Error('unreachable: every direction has its cell and its states')
 }
 
-const recurrentOperators = Object.entries(KINDS).map(([op, kind]) => [op, operatorOf(kind)] as const)
+const recurrentOperators = Object.entries(KINDS).map(([op, kind]) => [op, createOperator(kind)] as const)
 
 export const recurrent: Readonly<Record<string, Operator>> = Object.fromEntries(recurrentOperators)

@@ -4,10 +4,10 @@
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
-import { describeNode, int, intOf, type Node } from '../model/graph.ts'
+import { describeNode, int, getInt, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { integersOf } from './constants.ts'
-import { type Emitter, emitInstead, input, type Operator, output, positiveAxis } from './operator.ts'
+import { readConstantInts } from './constants.ts'
+import { type Emitter, emitReplacement, input, type Operator, output, positiveAxis } from './operator.ts'
 
 /** `y` and `dy` keep the reduced axes with size 1, so that they broadcast over `x`. */
 interface Values {
@@ -29,12 +29,12 @@ function reduction(op: string, gradient: Gradient): Operator {
       const { builder } = emitter
       const x = input(node, 0)
       const shape = emitter.shape(x)
-      const axes = axesOf(node, emitter)
-      if (axes.length === 0) return passOn(node, emitter)
-      emitInstead(node, emitter, {
+      const axes = getAxes(node, emitter)
+      if (axes.length === 0) return emitNoop(node, emitter)
+      emitReplacement(node, emitter, {
         op,
         inputs: [x, builder.int64(axes)],
-        attributes: { keepdims: int(intOf(node, 'keepdims', 1)) },
+        attributes: { keepdims: int(getInt(node, 'keepdims', 1)) },
       })
       const kept = shape.map((size, axis) => (axes.includes(axis) ? 1 : size))
       const count = elementCount(shape) / elementCount(kept)
@@ -48,7 +48,7 @@ function reduction(op: string, gradient: Gradient): Operator {
   }
 }
 
-const PASSING: ReadonlySet<string> = new Set([
+const NOOP_IS_IDENTITY: ReadonlySet<string> = new Set([
   'ReduceSum',
   'ReduceMean',
   'ReduceMax',
@@ -57,19 +57,19 @@ const PASSING: ReadonlySet<string> = new Set([
 ])
 
 /** Handles a reduction over no axes (noop_with_empty_axes). */
-function passOn(node: Node, emitter: Emitter): (dy: string) => (() => string)[] {
-  if (!PASSING.has(node.op)) {
+function emitNoop(node: Node, emitter: Emitter): (dy: string) => (() => string)[] {
+  if (!NOOP_IS_IDENTITY.has(node.op)) {
     throw new ModelError(`${describeNode(node)}: it reduces no axis, by noop_with_empty_axes; leave it out`)
   }
-  emitInstead(node, emitter, { op: 'Identity', inputs: [input(node, 0)], attributes: {} })
+  emitReplacement(node, emitter, { op: 'Identity', inputs: [input(node, 0)], attributes: {} })
   return (dy) => [() => dy]
 }
 
-function axesOf(node: Node, emitter: Emitter): number[] {
+function getAxes(node: Node, emitter: Emitter): number[] {
   const rank = emitter.shape(input(node, 0)).length
-  const given = integersOf(node, 1, { emitter, what: 'axes' }) ?? []
+  const given = readConstantInts(node, 1, { emitter, what: 'axes' }) ?? []
   if (given.length > 0) return given.map((axis) => positiveAxis(axis, rank))
-  const nothing = intOf(node, 'noop_with_empty_axes', 0) === 1
+  const nothing = getInt(node, 'noop_with_empty_axes', 0) === 1
   return nothing ? [] : Array.from({ length: rank }, (_, axis) => axis)
 }
 

@@ -2,15 +2,15 @@
  * Operators that repeat their input: Expand and Tile. The gradient is the sum over the copies.
  */
 import { unbroadcast } from './broadcast.ts'
-import { integersOf } from './constants.ts'
-import { emitAsIs, emitInstead, input, type Operator, output } from './operator.ts'
+import { readConstantInts } from './constants.ts'
+import { emitAsIs, emitReplacement, input, type Operator, output } from './operator.ts'
 
 const expand: Operator = {
   emit: (node, emitter) => {
     const { builder, shape } = emitter
     const x = input(node, 0)
     const target = shape(output(node))
-    emitInstead(node, emitter, { op: 'Expand', inputs: [x, builder.int64(target)], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Expand', inputs: [x, builder.int64(target)], attributes: {} })
     return (dy) => [() => unbroadcast(builder, dy, target, shape(x))]
   },
 }
@@ -20,7 +20,7 @@ const tile: Operator = {
     emitAsIs(node, emitter)
     const { builder, shape } = emitter
     const x = shape(input(node, 0))
-    const repeats = integersOf(node, 1, { emitter, what: 'repeats' }) ?? []
+    const repeats = readConstantInts(node, 1, { emitter, what: 'repeats' }) ?? []
     return (dy) => [
       () => {
         // Split each tiled axis into [repeats, size].

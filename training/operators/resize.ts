@@ -5,24 +5,24 @@
  */
 import type { Shape } from '../compiler/builder.ts'
 import { ModelError } from '../errors.ts'
-import { describeNode, floatTensor, int, intOf, intsOf, type Node, stringOf } from '../model/graph.ts'
+import { describeNode, floatTensor, int, getInt, getInts, type Node, getString } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { emitInstead, type Emitter, input, type Operator, output, positiveAxis } from './operator.ts'
+import { emitReplacement, type Emitter, input, type Operator, output, positiveAxis } from './operator.ts'
 import { at } from './window.ts'
 
 const MODES = ['nearest', 'linear']
 
 const resize: Operator = {
-  refuse: (node) => {
-    const mode = stringOf(node, 'mode', 'nearest')
+  validate: (node) => {
+    const mode = getString(node, 'mode', 'nearest')
     if (!MODES.includes(mode)) return `its mode is ${mode}; supported are ${MODES.join(' and ')}`
-    const coordinates = coordinatesOf(node)
+    const coordinates = getCoordinateMode(node)
     if (!COORDINATES.has(coordinates)) {
       const known = [...COORDINATES.keys()].join(', ')
       return `its coordinate_transformation_mode is ${coordinates}; supported are ${known}`
     }
-    if (intOf(node, 'antialias', 0) !== 0) return 'its antialias is 1; only 0 is supported'
-    const policy = stringOf(node, 'keep_aspect_ratio_policy', 'stretch')
+    if (getInt(node, 'antialias', 0) !== 0) return 'its antialias is 1; only 0 is supported'
+    const policy = getString(node, 'keep_aspect_ratio_policy', 'stretch')
     return policy === 'stretch'
       ? undefined
       : `its keep_aspect_ratio_policy is ${policy}; only stretch is supported`
@@ -39,11 +39,11 @@ const resize: Operator = {
     }
     // No supported mode uses the roi input.
     const inputs = [input(node, 0), '', ...(bySize ? ['', name] : [name])]
-    emitInstead(node, emitter, { op: 'Resize', inputs, attributes: node.attributes })
+    emitReplacement(node, emitter, { op: 'Resize', inputs, attributes: node.attributes })
     const scales = x.map((size, axis) => at(y, axis) / size)
     if (!bySize) {
       const axes =
-        intsOf(node, 'axes')?.map((axis) => positiveAxis(axis, x.length)) ?? x.map((_, axis) => axis)
+        getInts(node, 'axes')?.map((axis) => positiveAxis(axis, x.length)) ?? x.map((_, axis) => axis)
       for (const [index, axis] of axes.entries()) scales[axis] = Number(target.data[index])
     }
     // If no size changes, ONNX Runtime copies the input and ignores the scales.
@@ -54,10 +54,12 @@ const resize: Operator = {
         const shapeNow = [...y]
         return resized.toReversed().reduce((gradient, axis) => {
           const sizes = { from: at(x, axis), to: at(y, axis), scale: at(scales, axis) }
-          const weights = builder.constant(floatTensor(weightsOf(node, sizes), [sizes.from, sizes.to]))
+          const weights = builder.constant(
+            floatTensor(interpolationWeights(node, sizes), [sizes.from, sizes.to]),
+          )
           const shaped = [...shapeNow]
           shapeNow[axis] = sizes.from
-          return alongAxis(emitter, { gradient, shape: shaped, axis, weights }, shapeNow)
+          return backwardAlongAxis(emitter, { gradient, shape: shaped, axis, weights }, shapeNow)
         }, dy)
       },
     ]
@@ -72,7 +74,11 @@ interface Along {
   weights: string
 }
 
-function alongAxis({ builder }: Emitter, { gradient, shape, axis, weights }: Along, after: Shape): string {
+function backwardAlongAxis(
+  { builder }: Emitter,
+  { gradient, shape, axis, weights }: Along,
+  after: Shape,
+): string {
   const outer = elementCount(shape.slice(0, axis))
   const inner = elementCount(shape.slice(axis + 1))
   if (inner === 1) {
@@ -90,18 +96,18 @@ interface Sizes {
 }
 
 /** Returns the row-major [inputs, outputs] matrix of each input position's weight in each output position. */
-function weightsOf(node: Node, sizes: Sizes): Float32Array {
+function interpolationWeights(node: Node, sizes: Sizes): Float32Array {
   const weights = new Float32Array(sizes.from * sizes.to)
   const add = (from: number, to: number, weight: number): void => {
     const index = from * sizes.to + to
     weights[index] = (weights[index] ?? 0) + weight
   }
-  const coordinate = COORDINATES.get(coordinatesOf(node))
+  const coordinate = COORDINATES.get(getCoordinateMode(node))
   const last = sizes.from - 1
   for (let to = 0; to < sizes.to; to++) {
     const position = coordinate?.(to, sizes) ?? 0
-    if (stringOf(node, 'mode', 'nearest') === 'nearest') {
-      add(clamp(nearestOf(node)(position), last), to, 1)
+    if (getString(node, 'mode', 'nearest') === 'nearest') {
+      add(clamp(getRounding(node)(position), last), to, 1)
     } else {
       const inside = clamp(position, last)
       const lower = Math.floor(inside)
@@ -129,12 +135,12 @@ const COORDINATES: ReadonlyMap<string, Coordinate> = new Map<string, Coordinate>
   ['align_corners', (to, { from, to: size }) => (size > 1 ? Math.fround((to * (from - 1)) / (size - 1)) : 0)],
 ])
 
-function coordinatesOf(node: Node): string {
-  return stringOf(node, 'coordinate_transformation_mode', 'half_pixel')
+function getCoordinateMode(node: Node): string {
+  return getString(node, 'coordinate_transformation_mode', 'half_pixel')
 }
 
-function nearestOf(node: Node): (position: number) => number {
-  const mode = stringOf(node, 'nearest_mode', 'round_prefer_floor')
+function getRounding(node: Node): (position: number) => number {
+  const mode = getString(node, 'nearest_mode', 'round_prefer_floor')
   if (mode === 'floor') return Math.floor
   if (mode === 'ceil') return Math.ceil
   if (mode === 'round_prefer_ceil') return (position) => Math.floor(position + 0.5)

@@ -7,8 +7,8 @@ import {
   type Cell,
   type EmittedCell,
   hiddenGradients,
-  projectedInput,
-  shifted,
+  projectInput,
+  shiftByOneStep,
   sumOfBiases,
   tanhSlope,
 } from './recurrent-cell.ts'
@@ -20,7 +20,7 @@ export const rnn: Cell = (direction, [h = '']): EmittedCell => {
     rows: batch,
     backwards,
     states: [h],
-    sequences: [projectedInput(direction, sumOfBiases(direction))],
+    sequences: [projectInput(direction, sumOfBiases(direction))],
     step: (body, { states: [before = ''], elements: [input = ''] }) => {
       const y = body.add('Tanh', [body.add('Gemm', [before, r, input], { transB: int(1) })])
       return { states: [y], outputs: [y] }
@@ -47,7 +47,7 @@ export const rnn: Cell = (direction, [h = '']): EmittedCell => {
       return {
         projected: sums,
         recurrent: sums,
-        before: shifted(direction, y, h),
+        before: shiftByOneStep(direction, y, h),
         states: back.states,
       }
     },

@@ -1,15 +1,15 @@
 /* CumSum, ReverseSequence and Trilu. */
-import { type Attributes, int, intOf } from '../model/graph.ts'
-import { integersOf } from './constants.ts'
+import { type Attributes, int, getInt } from '../model/graph.ts'
+import { readConstantInts } from './constants.ts'
 import { emitAsIs, input, type Operator } from './operator.ts'
 
 const cumSum: Operator = {
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
-    integersOf(node, 1, { emitter, what: 'axis' })
+    readConstantInts(node, 1, { emitter, what: 'axis' })
     const attributes: Attributes = {
-      exclusive: int(intOf(node, 'exclusive', 0)),
-      reverse: int(1 - intOf(node, 'reverse', 0)),
+      exclusive: int(getInt(node, 'exclusive', 0)),
+      reverse: int(1 - getInt(node, 'reverse', 0)),
     }
     return (dy) => [() => emitter.builder.add('CumSum', [dy, input(node, 1)], attributes)]
   },
@@ -19,7 +19,7 @@ const trilu: Operator = {
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
     const diagonal = input(node, 1)
-    const upper = int(intOf(node, 'upper', 1))
+    const upper = int(getInt(node, 'upper', 1))
     return (dy) => [() => emitter.builder.add('Trilu', diagonal === '' ? [dy] : [dy, diagonal], { upper })]
   },
 }
@@ -28,7 +28,7 @@ const trilu: Operator = {
 const reverseSequence: Operator = {
   emit: (node, emitter) => {
     emitAsIs(node, emitter)
-    integersOf(node, 1, { emitter, what: 'sequence_lens' })
+    readConstantInts(node, 1, { emitter, what: 'sequence_lens' })
     return (dy) => [() => emitter.builder.add('ReverseSequence', [dy, input(node, 1)], node.attributes)]
   },
 }

@@ -3,11 +3,11 @@
  * half, and more inputs are compared pairwise.
  */
 import type { Shape } from '../compiler/builder.ts'
-import { int, intOf, type Node } from '../model/graph.ts'
+import { int, getInt, type Node } from '../model/graph.ts'
 import { broadcastShape, unbroadcast } from './broadcast.ts'
 import {
   emitAsIs,
-  emitInstead,
+  emitReplacement,
   type Emitter,
   input,
   type Operator,
@@ -82,13 +82,14 @@ function pairwise(
 ): Pair[] {
   const { builder } = emitter
   if (!first) return []
-  if (rest.length === 0) emitInstead(node, emitter, { op: 'Identity', inputs: [first.name], attributes: {} })
+  if (rest.length === 0)
+    emitReplacement(node, emitter, { op: 'Identity', inputs: [first.name], attributes: {} })
   let before = first
   return rest.map((value, index) => {
     const pair = { before, value }
     const inputs = [before.name, value.name]
     const isLast = index === rest.length - 1
-    if (isLast) emitInstead(node, emitter, { op, inputs, attributes: {} })
+    if (isLast) emitReplacement(node, emitter, { op, inputs, attributes: {} })
     before = {
       name: isLast ? output(node) : builder.add(op, inputs),
       shape: broadcastShape(before.shape, value.shape),
@@ -107,7 +108,7 @@ const topK: Operator = {
     const indices = named === '' ? builder.fresh(`${known}.indices`) : named
     builder.append({ ...node, outputs: [known, indices] })
     const x = shape(input(node, 0))
-    const axis = int(positiveAxis(intOf(node, 'axis', -1), x.length))
+    const axis = int(positiveAxis(getInt(node, 'axis', -1), x.length))
     return (dy) => [() => builder.add('ScatterElements', [zerosLike(builder, x), indices, dy], { axis })]
   },
 }

@@ -2,15 +2,15 @@
  * Operators that rearrange elements without changing them. Compiled graphs have fixed sizes, so Reshape, Flatten,
  * Squeeze and Unsqueeze all become a Reshape to a constant shape.
  */
-import { intOf, ints, intsOf } from '../model/graph.ts'
-import { emitAsIs, emitInstead, input, type Operator, output, positiveAxis } from './operator.ts'
+import { getInt, ints, getInts } from '../model/graph.ts'
+import { emitAsIs, emitReplacement, input, type Operator, output, positiveAxis } from './operator.ts'
 
 const reshape: Operator = {
   emit: (node, emitter) => {
     const { builder, shape } = emitter
     const x = input(node, 0)
     const target = shape(output(node))
-    emitInstead(node, emitter, { op: 'Reshape', inputs: [x, builder.int64(target)], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Reshape', inputs: [x, builder.int64(target)], attributes: {} })
     return (dy) => [() => builder.reshape(dy, shape(x))]
   },
 }
@@ -19,7 +19,7 @@ const transpose: Operator = {
   emit: (node, emitter) => {
     const { builder, shape } = emitter
     const rank = shape(input(node, 0)).length
-    const perm = intsOf(node, 'perm') ?? Array.from({ length: rank }, (_, axis) => rank - 1 - axis)
+    const perm = getInts(node, 'perm') ?? Array.from({ length: rank }, (_, axis) => rank - 1 - axis)
     // The passes do not know ranks, so make the default permutation explicit.
     emitAsIs({ ...node, attributes: { perm: ints(perm) } }, emitter)
     const inverse = perm.map((_, axis) => perm.indexOf(axis))
@@ -31,7 +31,7 @@ const concat: Operator = {
   emit: (node, emitter) => {
     const { builder, shape } = emitter
     emitAsIs(node, emitter)
-    const axis = positiveAxis(intOf(node, 'axis', 0), shape(output(node)).length)
+    const axis = positiveAxis(getInt(node, 'axis', 0), shape(output(node)).length)
     const sizes = node.inputs.map((name) => shape(name)[axis] ?? 0)
     const starts = sizes.map((_, index) => sizes.slice(0, index).reduce((sum, size) => sum + size, 0))
     return (dy) =>

@@ -1,14 +1,14 @@
 /* Slice with arbitrary steps, and Split. The gradient scatters elements back to their positions and fills in zeros. */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
-import { int, intOf, type Node } from '../model/graph.ts'
-import { integersOf } from './constants.ts'
+import { int, getInt, type Node } from '../model/graph.ts'
+import { readConstantInts } from './constants.ts'
 import { emitAsIs, type Emitter, input, type Operator, output, positiveAxis } from './operator.ts'
 import { zerosLike } from './zeros.ts'
 
 /**
  * The elements selected along one axis: first, first + step, … `step` is positive; `reversed` marks a negative step.
  */
-interface Taken {
+interface AxisSlice {
   axis: number
   first: number
   step: number
@@ -21,14 +21,14 @@ const slice: Operator = {
     emitAsIs(node, emitter)
     const { builder, shape } = emitter
     const [x, y] = [shape(input(node, 0)), shape(output(node))]
-    const taken = takenBy(node, emitter, { x, y })
-    return (dy) => [() => putBack(builder, dy, { taken, from: y, to: x })]
+    const taken = resolveSlices(node, emitter, { x, y })
+    return (dy) => [() => emitSliceGradient(builder, dy, { taken, from: y, to: x })]
   },
 }
 
-function takenBy(node: Node, emitter: Emitter, { x, y }: { x: Shape; y: Shape }): Taken[] {
+function resolveSlices(node: Node, emitter: Emitter, { x, y }: { x: Shape; y: Shape }): AxisSlice[] {
   const numbers = (index: number, what: string): number[] | undefined =>
-    integersOf(node, index, { emitter, what })
+    readConstantInts(node, index, { emitter, what })
   const starts = numbers(1, 'starts') ?? []
   numbers(2, 'ends')
   const axes = numbers(3, 'axes') ?? starts.map((_, axis) => axis)
@@ -49,31 +49,31 @@ function clampedStart(start: number, size: number, step: number): number {
   return Math.min(Math.max(counted, 0), step < 0 ? size - 1 : size)
 }
 
-function putBack(
+function emitSliceGradient(
   builder: GraphBuilder,
   dy: string,
-  { taken, from, to }: { taken: readonly Taken[]; from: Shape; to: Shape },
+  { taken, from, to }: { taken: readonly AxisSlice[]; from: Shape; to: Shape },
 ): string {
   const reversed = taken.filter(({ reversed }) => reversed).map(({ axis }) => axis)
-  const ordered = reversed.length === 0 ? dy : reversedAlong(builder, dy, reversed)
-  const { value, shape } = apart(builder, ordered, { taken, shape: from })
+  const ordered = reversed.length === 0 ? dy : reverseAxes(builder, dy, reversed)
+  const { value, shape } = insertZeros(builder, ordered, { taken, shape: from })
   const before = to.map((_, axis) => taken.find((other) => other.axis === axis)?.first ?? 0)
   const after = to.map((size, axis) => size - (before[axis] ?? 0) - (shape[axis] ?? 0))
   const pads = [...before, ...after]
   return pads.every((size) => size === 0) ? value : builder.add('Pad', [value, builder.int64(pads)])
 }
 
-function reversedAlong(builder: GraphBuilder, value: string, axes: readonly number[]): string {
+function reverseAxes(builder: GraphBuilder, value: string, axes: readonly number[]): string {
   const every = (number: number): string => builder.int64(axes.map(() => number))
   const [from, to] = [every(-1), every(-Number.MAX_SAFE_INTEGER)]
   return builder.add('Slice', [value, from, to, builder.int64(axes), every(-1)])
 }
 
 /** Inserts step - 1 zeros between elements. */
-function apart(
+function insertZeros(
   builder: GraphBuilder,
   value: string,
-  { taken, shape }: { taken: readonly Taken[]; shape: Shape },
+  { taken, shape }: { taken: readonly AxisSlice[]; shape: Shape },
 ): { value: string; shape: Shape } {
   const stepped = taken.filter(({ step, count }) => step > 1 && count > 1)
   return stepped.reduce(
@@ -95,8 +95,8 @@ const split: Operator = {
   emit: (node, emitter) => {
     const { builder, shape } = emitter
     const x = shape(input(node, 0))
-    const axis = positiveAxis(intOf(node, 'axis', 0), x.length)
-    const sizes = sizesOf(node, emitter, x[axis] ?? 0)
+    const axis = positiveAxis(getInt(node, 'axis', 0), x.length)
+    const sizes = getSplitSizes(node, emitter, x[axis] ?? 0)
     const outputs = node.outputs.map((name) => (name === '' ? builder.fresh('part') : name))
     const attributes = { axis: int(axis) }
     builder.append({ ...node, inputs: [input(node, 0), builder.int64(sizes)], outputs, attributes })
@@ -112,8 +112,8 @@ const split: Operator = {
 }
 
 /** Returns the given sizes, or equal sizes of which the last may be smaller. */
-function sizesOf(node: Node, emitter: Emitter, size: number): number[] {
-  const given = integersOf(node, 1, { emitter, what: 'sizes' })
+function getSplitSizes(node: Node, emitter: Emitter, size: number): number[] {
+  const given = readConstantInts(node, 1, { emitter, what: 'sizes' })
   if (given) return given
   const part = Math.ceil(size / node.outputs.length)
   return node.outputs.map((_, index) => Math.min(part, size - index * part))

@@ -1,7 +1,7 @@
 /* Smooth activations: Gelu (exact and tanh), Softplus, Softsign, Mish and Swish. */
 import type { GraphBuilder } from '../compiler/builder.ts'
-import { floatOf, type Node, stringOf } from '../model/graph.ts'
-import { emitInstead, type Emitter, input, type Operator, output } from './operator.ts'
+import { getFloat, type Node, getString } from '../model/graph.ts'
+import { emitReplacement, type Emitter, input, type Operator, output } from './operator.ts'
 import { unary } from './unary.ts'
 
 function chain(builder: GraphBuilder): Record<'add' | 'multiply', (a: string, b: string | number) => string> {
@@ -39,7 +39,7 @@ function tanhGeluSlope(builder: GraphBuilder, x: string): string {
 
 const gelu = unary(({ dy, x, builder }, node) => {
   const slope =
-    stringOf(node, 'approximate', 'none') === 'tanh' ? tanhGeluSlope(builder, x) : exactGeluSlope(builder, x)
+    getString(node, 'approximate', 'none') === 'tanh' ? tanhGeluSlope(builder, x) : exactGeluSlope(builder, x)
   return builder.add('Mul', [dy, slope])
 })
 
@@ -67,9 +67,9 @@ const swish: Operator = {
     const { builder } = emitter
     const { add, multiply } = chain(builder)
     const x = input(node, 0)
-    const alpha = floatOf(node, 'alpha', 1)
+    const alpha = getFloat(node, 'alpha', 1)
     const s = builder.add('Sigmoid', [alpha === 1 ? x : multiply(x, alpha)])
-    emitInstead(node, emitter, { op: 'Mul', inputs: [x, s], attributes: {} })
+    emitReplacement(node, emitter, { op: 'Mul', inputs: [x, s], attributes: {} })
     return (dy) => [
       () => {
         // s + α·y·(1 - s)

@@ -8,11 +8,11 @@ import { describe, expect, it } from 'vitest'
 import { GraphBuilder, type Shape } from '../compiler/builder.ts'
 import { type Graph, ints, type Node } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { optimized, PASSES } from '../compiler/passes/index.ts'
+import { optimizeGraph, PASSES } from '../compiler/passes/index.ts'
 import { Random } from '../runtime/random.ts'
 import { COMPILED_OPSET, writeModel } from '../model/write.ts'
-import { spatialFirst, batchFirst } from './spatial-first.ts'
-import { Winograd, winogradPays } from './winograd.ts'
+import { toSpatialFirst, toBatchFirst } from './spatial-first.ts'
+import { Winograd, shouldUseWinograd } from './winograd.ts'
 
 describe('Winograd convolution', () => {
   const table = [
@@ -56,23 +56,23 @@ describe('Winograd convolution', () => {
   it.each(table)('matches the output and gradients of Conv $name', async (shapes) => {
     const { batch, inputs, before, outputs, channels, made } = shapes
     const kernel = [made, channels, 5, 5]
-    expect(winogradPays({ outputs, kernel })).toBe(true)
+    expect(shouldUseWinograd({ outputs, kernel })).toBe(true)
     const [x, w, dy] = [[batch, channels, ...inputs], kernel, [batch, made, ...outputs]]
     const values = { x: numbers(x, 1), w: numbers(w, 2), dy: numbers(dy, 3) }
     const fast = await run({ x, w, dy }, values, (builder) => {
       const winograd = new Winograd({ builder, inputs, outputs, before, batch, kernel })
-      const forward = winograd.forward(spatialFirst(builder, 'x'), 'w')
-      const gradients = winograd.backward(spatialFirst(builder, 'dy'), forward)
-      return [batchFirst(builder, forward.y), batchFirst(builder, gradients.x()), gradients.w()]
+      const forward = winograd.forward(toSpatialFirst(builder, 'x'), 'w')
+      const gradients = winograd.backward(toSpatialFirst(builder, 'dy'), forward)
+      return [toBatchFirst(builder, forward.y), toBatchFirst(builder, gradients.x()), gradients.w()]
     })
     const plain = await run({ x, w, dy }, values, (builder) => plainConvolution(builder, shapes))
     for (const [index, want] of plain.entries()) expect(distance(fast[index] ?? [], want)).toBeLessThan(5e-6)
   })
 
   it('is not used for kernels and images where it would be slower', () => {
-    expect(winogradPays({ outputs: [14, 14], kernel: [64, 32, 3, 3] })).toBe(false)
-    expect(winogradPays({ outputs: [13, 14], kernel: [64, 32, 5, 5] })).toBe(false)
-    expect(winogradPays({ outputs: [14, 14], kernel: [64, 8, 5, 5] })).toBe(false)
+    expect(shouldUseWinograd({ outputs: [14, 14], kernel: [64, 32, 3, 3] })).toBe(false)
+    expect(shouldUseWinograd({ outputs: [13, 14], kernel: [64, 32, 5, 5] })).toBe(false)
+    expect(shouldUseWinograd({ outputs: [14, 14], kernel: [64, 8, 5, 5] })).toBe(false)
   })
 })
 
@@ -80,10 +80,14 @@ describe('transpose and duplicate elimination', () => {
   it('removes transposes between elementwise operators and keeps results bit-identical', async () => {
     const builder = new GraphBuilder([])
     for (const name of ['a', 'b']) builder.input(name, [2, 3, 4, 5])
-    const [a, b] = [spatialFirst(builder, 'a'), spatialFirst(builder, 'b')]
-    const sum = builder.add('Relu', [builder.add('Add', [batchFirst(builder, a), batchFirst(builder, b)])])
+    const [a, b] = [toSpatialFirst(builder, 'a'), toSpatialFirst(builder, 'b')]
+    const sum = builder.add('Relu', [
+      builder.add('Add', [toBatchFirst(builder, a), toBatchFirst(builder, b)]),
+    ])
     const twice = builder.add('Mul', [sum, builder.scalar(2)])
-    const again = builder.add('Relu', [builder.add('Add', [batchFirst(builder, a), batchFirst(builder, b)])])
+    const again = builder.add('Relu', [
+      builder.add('Add', [toBatchFirst(builder, a), toBatchFirst(builder, b)]),
+    ])
     const y = builder.add('Sub', [twice, again])
     const outputs = [{ name: y }]
     const graph: Graph = {
@@ -92,11 +96,11 @@ describe('transpose and duplicate elimination', () => {
       initializers: builder.initializers,
       nodes: builder.nodes,
     }
-    const optimizedGraph = optimized(graph)
+    const optimizedGraph = optimizeGraph(graph)
     expect(operators(optimizedGraph)).toEqual(['Add', 'Relu', 'Mul', 'Sub'])
     const values = { a: numbers([2, 3, 4, 5], 1), b: numbers([2, 3, 4, 5], 2) }
     const want = await runGraph(graph, values, { a: [2, 3, 4, 5], b: [2, 3, 4, 5] })
-    for (const pass of [...Object.values(PASSES), optimized]) {
+    for (const pass of [...Object.values(PASSES), optimizeGraph]) {
       expect(await runGraph(pass(graph), values, { a: [2, 3, 4, 5], b: [2, 3, 4, 5] })).toEqual(want)
     }
   })
@@ -104,7 +108,7 @@ describe('transpose and duplicate elimination', () => {
   it('sinks a transpose through an elementwise operator', () => {
     const builder = new GraphBuilder([])
     builder.input('a', [2, 3, 4, 5])
-    const y = builder.add('MatMul', [builder.add('Exp', [spatialFirst(builder, 'a')]), builder.scalar(1)])
+    const y = builder.add('MatMul', [builder.add('Exp', [toSpatialFirst(builder, 'a')]), builder.scalar(1)])
     const outputs = [{ name: y }]
     const graph = {
       inputs: builder.inputs,
@@ -112,7 +116,7 @@ describe('transpose and duplicate elimination', () => {
       initializers: builder.initializers,
       nodes: builder.nodes,
     }
-    expect(operators(optimized(graph))).toEqual(['Exp', 'Transpose', 'MatMul'])
+    expect(operators(optimizeGraph(graph))).toEqual(['Exp', 'Transpose', 'MatMul'])
   })
 
   const mixed = [
@@ -128,10 +132,10 @@ describe('transpose and duplicate elimination', () => {
     builder.input('a', [4, 5, 2, 3])
     builder.input('b', [elementCount(shape)])
     const sum = builder.add('Add', [
-      batchFirst(builder, builder.add('Exp', ['a'])),
+      toBatchFirst(builder, builder.add('Exp', ['a'])),
       builder.reshape('b', shape),
     ])
-    const y = builder.add('Exp', [spatialFirst(builder, sum)])
+    const y = builder.add('Exp', [toSpatialFirst(builder, sum)])
     const outputs = [{ name: y }]
     const graph = {
       inputs: builder.inputs,
@@ -139,18 +143,20 @@ describe('transpose and duplicate elimination', () => {
       initializers: builder.initializers,
       nodes: builder.nodes,
     }
-    const transpositions = operators(optimized(graph)).filter((op) => op === 'Transpose')
+    const transpositions = operators(optimizeGraph(graph)).filter((op) => op === 'Transpose')
     expect(transpositions.length).toBe(turned ? 1 : 2)
     const shapes = { a: [4, 5, 2, 3], b: [elementCount(shape)] }
     const values = { a: numbers(shapes.a, 1), b: numbers(shapes.b, 2) }
-    expect(await runGraph(optimized(graph), values, shapes)).toEqual(await runGraph(graph, values, shapes))
+    expect(await runGraph(optimizeGraph(graph), values, shapes)).toEqual(
+      await runGraph(graph, values, shapes),
+    )
   })
 
   it('keeps the names of graph outputs', () => {
     const builder = new GraphBuilder([])
     builder.input('a', [2, 3, 4, 5])
     const same = [builder.add('Exp', ['a']), builder.add('Exp', ['a'])]
-    const back = batchFirst(builder, spatialFirst(builder, 'a'))
+    const back = toBatchFirst(builder, toSpatialFirst(builder, 'a'))
     const outputs = [...same, back].map((name) => ({ name }))
     const graph = {
       inputs: builder.inputs,
@@ -158,7 +164,7 @@ describe('transpose and duplicate elimination', () => {
       initializers: builder.initializers,
       nodes: builder.nodes,
     }
-    const made = optimized(graph).nodes.flatMap((node: Node) => node.outputs)
+    const made = optimizeGraph(graph).nodes.flatMap((node: Node) => node.outputs)
     for (const { name } of outputs) expect(made).toContain(name)
   })
 })

@@ -5,32 +5,36 @@
  */
 import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { int, ints, type Node } from '../model/graph.ts'
-import { type Emitter, emitInstead } from './operator.ts'
+import { type Emitter, emitReplacement } from './operator.ts'
 
 /** [batch, channels, height, width] ↔ [height, width, batch, channels]: the same permutation both ways. */
 export const SPATIAL_FIRST = { perm: ints([2, 3, 0, 1]) }
 
-export function spatialFirst(builder: GraphBuilder, value: string): string {
+export function toSpatialFirst(builder: GraphBuilder, value: string): string {
   return builder.add('Transpose', [value], SPATIAL_FIRST)
 }
 
-export function batchFirst(builder: GraphBuilder, value: string): string {
+export function toBatchFirst(builder: GraphBuilder, value: string): string {
   return builder.add('Transpose', [value], SPATIAL_FIRST)
 }
 
 /** Emits the node's output by transposing a spatial-first value back to batch-first. */
 export function emitBatchFirst(node: Node, emitter: Emitter, value: string): void {
-  emitInstead(node, emitter, { op: 'Transpose', inputs: [value], attributes: SPATIAL_FIRST })
+  emitReplacement(node, emitter, { op: 'Transpose', inputs: [value], attributes: SPATIAL_FIRST })
 }
 
-export interface Cut {
+export interface SliceBounds {
   starts: Shape
   ends: Shape
   axes: Shape
   steps: Shape
 }
 
-export function slice(builder: GraphBuilder, value: string, { starts, ends, axes, steps }: Cut): string {
+export function slice(
+  builder: GraphBuilder,
+  value: string,
+  { starts, ends, axes, steps }: SliceBounds,
+): string {
   return builder.add('Slice', [value, ...[starts, ends, axes, steps].map((each) => builder.int64(each))])
 }
 

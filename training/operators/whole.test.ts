@@ -3,16 +3,16 @@ import { describe, expect, it } from 'vitest'
 import { GraphBuilder } from '../compiler/builder.ts'
 import type { Node } from '../model/graph.ts'
 
-import { sumOfGradients } from './whole.ts'
+import { sumGradients } from './whole.ts'
 
 /** Returns the node that sums the gradients of a [6, 2] value. Each has the given padding, or none if undefined. */
-function sumOf(...pads: (readonly number[] | undefined)[]): Node | undefined {
+function sumNode(...pads: (readonly number[] | undefined)[]): Node | undefined {
   const builder = new GraphBuilder([])
   const gradients = pads.map((given, index) => {
     const value = builder.input(`g${index}`, [])
     return given ? builder.add('Pad', [value, builder.int64(given)]) : value
   })
-  return builder.producer(sumOfGradients(builder, gradients, [6, 2]))
+  return builder.producer(sumGradients(builder, gradients, [6, 2]))
 }
 
 /** Pads that place a slice at rows [from, to) of 6. */
@@ -20,7 +20,7 @@ const rows = (from: number, to: number): number[] => [from, 0, 6 - to, 0]
 
 describe('sumGradients', () => {
   it('concatenates slices in order if they tile the value', () => {
-    const whole = sumOf(rows(0, 1), rows(4, 6), rows(1, 4))
+    const whole = sumNode(rows(0, 1), rows(4, 6), rows(1, 4))
     expect(whole).toMatchObject({ op: 'Concat', inputs: ['g0', 'g2', 'g1'] })
     expect(whole?.attributes).toEqual({ axis: { kind: 'int', value: 0 } })
   })
@@ -37,6 +37,6 @@ describe('sumGradients', () => {
     { name: 'have negative padding', pads: [rows(0, 3), [3, 0, 0, -1]] },
   ]
   it.each(added)('adds the slices if they $name', ({ pads }) => {
-    expect(sumOf(...pads)?.op).toBe('Sum')
+    expect(sumNode(...pads)?.op).toBe('Sum')
   })
 })

@@ -7,7 +7,7 @@ import { int } from '../model/graph.ts'
 import { elementCount } from '../manifest.ts'
 
 /** A gradient that was zero-padded along one axis. */
-interface Part {
+interface PaddedPart {
   value: string
   axis: number
   start: number
@@ -15,10 +15,10 @@ interface Part {
 }
 
 /** Sums two or more gradients, each of which has the value's full shape. */
-export function sumOfGradients(builder: GraphBuilder, gradients: readonly string[], shape: Shape): string {
+export function sumGradients(builder: GraphBuilder, gradients: readonly string[], shape: Shape): string {
   if (elementCount(shape) === 0) return builder.sum(gradients)
   const parts = gradients
-    .map((gradient) => partOf(builder, gradient, shape))
+    .map((gradient) => matchPadded(builder, gradient, shape))
     .filter((part) => part !== undefined)
     .toSorted((a, b) => a.start - b.start)
   const [first] = parts
@@ -35,7 +35,7 @@ export function sumOfGradients(builder: GraphBuilder, gradients: readonly string
   )
 }
 
-function partOf(builder: GraphBuilder, gradient: string, shape: Shape): Part | undefined {
+function matchPadded(builder: GraphBuilder, gradient: string, shape: Shape): PaddedPart | undefined {
   const pad = builder.producer(gradient)
   if (pad?.op !== 'Pad' || pad.inputs.length !== 2 || Object.keys(pad.attributes).length > 0) return undefined
   const [value = '', given = ''] = pad.inputs

@@ -3,7 +3,7 @@
  * to explicit pads. Supports one to three spatial dimensions.
  */
 import type { Shape } from '../compiler/builder.ts'
-import { type Attributes, ints, intsOf, type Node, stringOf } from '../model/graph.ts'
+import { type Attributes, ints, getInts, type Node, getString } from '../model/graph.ts'
 import type { Emitter } from './operator.ts'
 
 export interface Window {
@@ -28,16 +28,16 @@ export interface Convolution {
 }
 
 /** `x` and `y` are the shapes of input and output, batch and channels first. */
-export function windowOf(node: Node, kernel: Shape, shapes: { x: Shape; y: Shape }): Window {
+export function getWindow(node: Node, kernel: Shape, shapes: { x: Shape; y: Shape }): Window {
   const ones = kernel.map(() => 1)
-  const strides = intsOf(node, 'strides') ?? ones
-  const dilations = intsOf(node, 'dilations') ?? ones
-  const autoPad = stringOf(node, 'auto_pad', 'NOTSET')
+  const strides = getInts(node, 'strides') ?? ones
+  const dilations = getInts(node, 'dilations') ?? ones
+  const autoPad = getString(node, 'auto_pad', 'NOTSET')
   if (autoPad.startsWith('SAME')) {
     const total = samePadding({ kernel, strides, dilations }, shapes)
-    return { kernel, strides, dilations, ...divided(total, autoPad === 'SAME_UPPER') }
+    return { kernel, strides, dilations, ...splitPadding(total, autoPad === 'SAME_UPPER') }
   }
-  const given = autoPad === 'VALID' ? undefined : intsOf(node, 'pads')
+  const given = autoPad === 'VALID' ? undefined : getInts(node, 'pads')
   const pads = given ?? [...kernel, ...kernel].map(() => 0)
   const rank = kernel.length
   return { kernel, strides, dilations, before: pads.slice(0, rank), after: pads.slice(rank) }
@@ -47,26 +47,26 @@ export function windowOf(node: Node, kernel: Shape, shapes: { x: Shape; y: Shape
  * Returns the window of the convolution that a ConvTranspose reverses. `x` is the ConvTranspose's output shape and `y`
  * its input shape. With output_shape or auto_pad, the padding is derived from the shapes.
  */
-export function transposedWindowOf(node: Node, kernel: Shape, { x, y }: { x: Shape; y: Shape }): Window {
+export function getTransposedWindow(node: Node, kernel: Shape, { x, y }: { x: Shape; y: Shape }): Window {
   const ones = kernel.map(() => 1)
-  const strides = intsOf(node, 'strides') ?? ones
-  const dilations = intsOf(node, 'dilations') ?? ones
-  const autoPad = stringOf(node, 'auto_pad', 'NOTSET')
-  const given = intsOf(node, 'output_shape') === undefined && autoPad === 'NOTSET'
+  const strides = getInts(node, 'strides') ?? ones
+  const dilations = getInts(node, 'dilations') ?? ones
+  const autoPad = getString(node, 'auto_pad', 'NOTSET')
+  const given = getInts(node, 'output_shape') === undefined && autoPad === 'NOTSET'
   if (given || autoPad === 'VALID') {
-    const pads = (given ? intsOf(node, 'pads') : undefined) ?? [...kernel, ...kernel].map(() => 0)
+    const pads = (given ? getInts(node, 'pads') : undefined) ?? [...kernel, ...kernel].map(() => 0)
     const rank = kernel.length
     return { kernel, strides, dilations, before: pads.slice(0, rank), after: pads.slice(rank) }
   }
-  const extra = intsOf(node, 'output_padding') ?? kernel.map(() => 0)
+  const extra = getInts(node, 'output_padding') ?? kernel.map(() => 0)
   const total = kernel.map((size, axis) => {
     const full = (at(y, axis + 2) - 1) * at(strides, axis) + (size - 1) * at(dilations, axis) + 1
     return Math.max(0, full + at(extra, axis) - at(x, axis + 2))
   })
-  return { kernel, strides, dilations, ...divided(total, autoPad === 'SAME_UPPER') }
+  return { kernel, strides, dilations, ...splitPadding(total, autoPad === 'SAME_UPPER') }
 }
 
-function divided(total: Shape, moreAfter: boolean): Pick<Window, 'before' | 'after'> {
+function splitPadding(total: Shape, moreAfter: boolean): Pick<Window, 'before' | 'after'> {
   const less = total.map((size) => Math.floor(size / 2))
   const more = total.map((size) => Math.ceil(size / 2))
   return moreAfter ? { before: less, after: more } : { before: more, after: less }
@@ -105,23 +105,23 @@ export function transposeAttributes(window: Window, outputs: Shape, inputs: Shap
   }
 }
 
-export function refuseSpatial(rank: number): string | undefined {
+export function validateSpatialRank(rank: number): string | undefined {
   if (rank >= 1 && rank <= 3) return undefined
   return `it has ${rank} spatial dimensions; supported are 1 to 3`
 }
 
 /** Every axis but one. */
-export function allBut(axis: number, rank: number): number[] {
+export function axesExcept(axis: number, rank: number): number[] {
   return Array.from({ length: rank }, (_, index) => index).filter((index) => index !== axis)
 }
 
 /** Returns the extent that all windows together cover along an axis, including padding. */
-export function reachOf({ kernel, strides, dilations }: Window, y: Shape, axis: number): number {
+export function getExtent({ kernel, strides, dilations }: Window, y: Shape, axis: number): number {
   return (at(y, axis + 2) - 1) * at(strides, axis) + (at(kernel, axis) - 1) * at(dilations, axis) + 1
 }
 
 /** Lists all positions within these sizes in row-major order. */
-export function positionsIn(kernel: Shape): number[][] {
+export function listPositions(kernel: Shape): number[][] {
   return kernel.reduce<number[][]>(
     (outer, size) =>
       outer.flatMap((position) => Array.from({ length: size }, (_, next) => [...position, next])),

@@ -10,7 +10,7 @@ import type { GraphBuilder, Shape } from '../compiler/builder.ts'
 import { floatTensor, int, ints } from '../model/graph.ts'
 import { concat, slice } from './spatial-first.ts'
 
-export interface Filtering {
+export interface WinogradOptions {
   builder: GraphBuilder
   /** [height, width] of input and output. */
   inputs: Shape
@@ -28,17 +28,17 @@ const SWAPPED = { perm: ints([0, 2, 1]) }
 const TILE = 2
 const POINTS: Readonly<Record<number, readonly number[]>> = { 3: [0, 1, -1], 5: [0, 1, -1, 2, -0.5] }
 const CACHE_ELEMENTS = 3 * 2 ** 18
-const FEWEST_CHANNELS = 32
+const MIN_CHANNELS = 32
 
 /** Whether the transforms cost less than the multiplications they save, and the tiles cover the output exactly. */
-export function winogradPays({ outputs, kernel }: Pick<Filtering, 'outputs' | 'kernel'>): boolean {
+export function shouldUseWinograd({ outputs, kernel }: Pick<WinogradOptions, 'outputs' | 'kernel'>): boolean {
   const [made = 0, channels = 0, rows = 0, columns = 0] = kernel
   const fits = outputs.every((size) => size % TILE === 0 && size >= 8)
-  return rows === 5 && columns === 5 && fits && Math.min(made, channels) >= FEWEST_CHANNELS
+  return rows === 5 && columns === 5 && fits && Math.min(made, channels) >= MIN_CHANNELS
 }
 
 export class Winograd {
-  private readonly filtering: Filtering
+  private readonly filtering: WinogradOptions
   private readonly builder: GraphBuilder
   /** Side length of a transformed tile. */
   private readonly size: number
@@ -46,24 +46,24 @@ export class Winograd {
   private readonly matrices: Matrices
   private readonly samples: number[]
 
-  constructor(filtering: Filtering) {
+  constructor(filtering: WinogradOptions) {
     const { builder, outputs, kernel, batch } = filtering
     const [made = 1, channels = 1, taps = 1] = kernel
     this.filtering = filtering
     this.builder = builder
     this.size = TILE + taps - 1
     this.tiles = outputs.map((extent) => extent / TILE)
-    this.matrices = matricesFor(taps)
+    this.matrices = buildMatrices(taps)
     const elements = product(this.tiles) * this.size ** 2 * (made + channels)
-    this.samples = parts(batch, Math.max(1, Math.floor(CACHE_ELEMENTS / elements)))
+    this.samples = splitEvenly(batch, Math.max(1, Math.floor(CACHE_ELEMENTS / elements)))
   }
 
   /** Emits the convolution of x with w. */
   forward(x: string, w: string): { y: string; tiles: string[]; kernel: string } {
     const kernel = this.transformedKernel(w)
-    const turned = this.builder.add('Transpose', [kernel], SWAPPED)
-    const tiles = this.cut(x).map((part, index) => this.transformedInput(part, index))
-    const made = tiles.map((tile, index) => this.output(this.builder.add('MatMul', [tile, turned]), index))
+    const swapped = this.builder.add('Transpose', [kernel], SWAPPED)
+    const tiles = this.splitBatch(x).map((part, index) => this.transformedInput(part, index))
+    const made = tiles.map((tile, index) => this.output(this.builder.add('MatMul', [tile, swapped]), index))
     return { y: concat(this.builder, made, 2), tiles, kernel }
   }
 
@@ -73,7 +73,7 @@ export class Winograd {
     { tiles, kernel }: { tiles: readonly string[]; kernel: string },
   ): { x: () => string; w: () => string } {
     const { builder } = this
-    const products = this.cut(dy).map((part, index) => this.gradientOfProducts(part, index))
+    const products = this.splitBatch(dy).map((part, index) => this.gradientOfProducts(part, index))
     return {
       x: () => {
         const made = products.map((each, index) =>
@@ -134,8 +134,8 @@ export class Winograd {
     const [down = 1, across = 1] = this.tiles
     const { run, rows, columns } = this.inputs(index)
     const split = builder.reshape(gradient, [size, size, down, across * run])
-    const turned = builder.add('Transpose', [split], { perm: ints([0, 2, 1, 3]) })
-    const both = builder.reshape(turned, [size * down, size * across, run])
+    const swapped = builder.add('Transpose', [split], { perm: ints([0, 2, 1, 3]) })
+    const both = builder.reshape(swapped, [size * down, size * across, run])
     const tall = builder.add('MatMul', [this.matrix(transposed(columns)), both])
     const flat = builder.reshape(tall, [size * down, width * run])
     const x = builder.add('MatMul', [this.matrix(transposed(rows)), flat])
@@ -147,27 +147,27 @@ export class Winograd {
     const { builder, size } = this
     const [height = 1, width = 1] = this.filtering.outputs
     const [down = 1, across = 1] = this.tiles
-    const run = this.count(index) * this.made
+    const run = this.count(index) * this.outputChannels
     const flat = builder.reshape(products, [size ** 2, down * across * run])
     const made = builder.add('MatMul', [this.matrix(transposed(kronecker(this.matrices.output))), flat])
     const split = builder.reshape(made, [TILE, TILE, down, across, run])
     const y = builder.add('Transpose', [split], { perm: ints([2, 0, 3, 1, 4]) })
-    return builder.reshape(y, [height, width, this.count(index), this.made])
+    return builder.reshape(y, [height, width, this.count(index), this.outputChannels])
   }
 
   private gradientOfProducts(dy: string, index: number): string {
     const { builder, size } = this
     const [down = 1, across = 1] = this.tiles
-    const run = this.count(index) * this.made
+    const run = this.count(index) * this.outputChannels
     const split = builder.reshape(dy, [down, TILE, across, TILE, run])
-    const turned = builder.add('Transpose', [split], { perm: ints([1, 3, 0, 2, 4]) })
-    const flat = builder.reshape(turned, [TILE ** 2, down * across * run])
+    const swapped = builder.add('Transpose', [split], { perm: ints([1, 3, 0, 2, 4]) })
+    const flat = builder.reshape(swapped, [TILE ** 2, down * across * run])
     const products = builder.add('MatMul', [this.matrix(kronecker(this.matrices.output)), flat])
-    return builder.reshape(products, [size ** 2, down * across * this.count(index), this.made])
+    return builder.reshape(products, [size ** 2, down * across * this.count(index), this.outputChannels])
   }
 
   /** Splits a value into the batch chunks. */
-  private cut(value: string): string[] {
+  private splitBatch(value: string): string[] {
     if (this.samples.length === 1) return [value]
     let start = 0
     return this.samples.map((count) => {
@@ -189,7 +189,7 @@ export class Winograd {
     return this.samples[index] ?? 0
   }
 
-  private get made(): number {
+  private get outputChannels(): number {
     return this.filtering.kernel[0] ?? 1
   }
 
@@ -211,7 +211,7 @@ interface Matrices {
   output: Matrix
 }
 
-function matricesFor(taps: number): Matrices {
+function buildMatrices(taps: number): Matrices {
   const points = POINTS[taps] ?? []
   const others = points.map((point) => points.filter((other) => other !== point))
   const powers = (point: number, count: number): number[] =>
@@ -222,7 +222,7 @@ function matricesFor(taps: number): Matrices {
     (others[index] ?? []).reduce((total, other) => total * (point - other), 1),
   )
   return {
-    input: [...others.map((roots) => [...withRoots(roots), 0]), withRoots(points)],
+    input: [...others.map((roots) => [...polynomialFromRoots(roots), 0]), polynomialFromRoots(points)],
     kernel: [
       ...points.map((point, index) => powers(point, taps).map((each) => each / (scale[index] ?? 1))),
       last(taps),
@@ -232,7 +232,7 @@ function matricesFor(taps: number): Matrices {
 }
 
 /** Returns the coefficients, in ascending order, of the monic polynomial with these roots. */
-function withRoots(roots: readonly number[]): number[] {
+function polynomialFromRoots(roots: readonly number[]): number[] {
   return roots.reduce(
     (polynomial, root) =>
       Array.from(
@@ -265,7 +265,7 @@ function kronecker(matrix: Matrix): Matrix {
 }
 
 /** Splits `total` into nearly equal parts of at most `limit`. */
-function parts(total: number, limit: number): number[] {
+function splitEvenly(total: number, limit: number): number[] {
   const count = Math.ceil(total / limit)
   return Array.from({ length: count }, (_, index) => {
     return Math.floor(((index + 1) * total) / count) - Math.floor((index * total) / count)

@@ -25,38 +25,38 @@ export function assemble(
   const results = new Set(nodes.map(({ outputs }) => outputs[0] ?? ''))
   const read = new Set(nodes.flatMap(({ inputs }) => inputs))
   const scalars = [...read].filter((name) => !results.has(name) && !vectors.includes(name))
-  const places = new Map([
+  const slots = new Map([
     ...vectors.map((name, index) => [name, index] as const),
     ...scalars.map((name, index) => [name, -1 - index] as const),
   ])
   const lastUse = new Map(nodes.flatMap(({ inputs }, index) => inputs.map((name) => [name, index] as const)))
   const registers = new Registers(vectors.length)
   const code: number[] = []
-  const atTheEnd: number[] = []
+  const finalCopies: number[] = []
   for (const [index, { op, inputs, outputs }] of nodes.entries()) {
     const [result = ''] = outputs
-    const [left = NaN, right = left] = inputs.map((name) => places.get(name) ?? NaN)
+    const [left = NaN, right = left] = inputs.map((name) => slots.get(name) ?? NaN)
     for (const name of new Set(inputs)) {
-      if (lastUse.get(name) === index && !targets.has(name)) registers.release(places.get(name) ?? NaN)
+      if (lastUse.get(name) === index && !targets.has(name)) registers.release(slots.get(name) ?? NaN)
     }
     const target = targets.get(result)
     const isOverwritten = target !== undefined && (lastUse.get(target) ?? -1) <= index
-    const place = isOverwritten ? (places.get(target) ?? NaN) : registers.take()
-    places.set(result, place)
-    code.push(numberOf(op), place, left, right)
+    const slot = isOverwritten ? (slots.get(target) ?? NaN) : registers.take()
+    slots.set(result, slot)
+    code.push(getOpcode(op), slot, left, right)
     if (target !== undefined && !isOverwritten)
-      atTheEnd.push(numberOf('Copy'), places.get(target) ?? NaN, place, place)
+      finalCopies.push(getOpcode('Copy'), slots.get(target) ?? NaN, slot, slot)
   }
   const program = {
     vectors: vectors.length,
     registers: registers.count,
     scalars: scalars.length,
-    code: Int32Array.from([...code, ...atTheEnd]),
+    code: Int32Array.from([...code, ...finalCopies]),
   }
   return { program, scalars }
 }
 
-function numberOf(op: string): number {
+function getOpcode(op: string): number {
   const number = OPERATIONS.indexOf(op as Operation)
   if (number < 0) throw new Error(`unreachable: ${op} is not an elementwise operator`)
   return number
@@ -76,7 +76,7 @@ class Registers {
   }
 
   /** No-op if the slot is a vector or a scalar. */
-  release(place: number): void {
-    if (place >= this.first) this.free.push(place)
+  release(slot: number): void {
+    if (slot >= this.first) this.free.push(slot)
   }
 }

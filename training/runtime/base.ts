@@ -5,7 +5,7 @@ import { elementCount, type TrainingManifest } from '../manifest.ts'
 import type { Tensors } from './feeds.ts'
 
 /** Validates the size. Copies the data if it is misaligned for float32, or if shards need it in shared memory. */
-export function usableBase(
+export function prepareBaseWeights(
   { base, shards }: TrainingManifest,
   file: Uint8Array = new Uint8Array(),
 ): Uint8Array {

@@ -2,7 +2,7 @@
  * Computes the state that a participant keeps between rounds (SCAFFOLD, FedDyn). Vectors cover only the trainable
  * parameters (`trainableCount` float32 elements). Arithmetic is float64. Arguments are not modified.
  */
-import type { OptimizerOf } from '../compiler/optimizers/optimizer.ts'
+import type { OptimizerOptions } from '../compiler/optimizers/optimizer.ts'
 
 export interface LocalResult {
   /** The global parameters that training started from. */
@@ -15,7 +15,7 @@ export interface LocalSteps {
   /** Number of optimizer steps. */
   steps: number
   learningRate: number
-  optimizer: Pick<OptimizerOf<'SGD'>, 'momentum' | 'nesterov'>
+  optimizer: Pick<OptimizerOptions<'SGD'>, 'momentum' | 'nesterov'>
 }
 
 export interface Controls {

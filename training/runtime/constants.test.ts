@@ -8,7 +8,7 @@ import { readModel } from '../model/model.ts'
 import { LocalTrainer } from './session.ts'
 import { MLP, modelBytes, someNumbers } from '../testdata/models.ts'
 
-async function loaded(objective: Objective, frozen?: string[]) {
+async function loadTrainer(objective: Objective, frozen?: string[]) {
   const compiled = await compileTraining(readModel(modelBytes(MLP)), {
     loss: { type: 'MeanSquaredError' },
     optimizer: { type: 'SGD' },
@@ -35,24 +35,24 @@ async function loaded(objective: Objective, frozen?: string[]) {
   return { manifest: compiled.manifest, parameters, train }
 }
 
-const rolesOf = ({ constants }: TrainingManifest) =>
+const listRoles = ({ constants }: TrainingManifest) =>
   constants.map(({ role, parameter }) => `${role} ${parameter}`)
 
 describe('objective constants', () => {
   it('declares one constant per trainable parameter', async () => {
-    const { manifest } = await loaded({ type: 'Proximal', mu: 1 }, ['w1', 'b2'])
-    expect(rolesOf(manifest)).toEqual(['reference b1', 'reference w2'])
+    const { manifest } = await loadTrainer({ type: 'Proximal', mu: 1 }, ['w1', 'b2'])
+    expect(listRoles(manifest)).toEqual(['reference b1', 'reference w2'])
     expect(manifest.trainableCount).toBe(12)
   })
 
   it('declares no constants for the Plain objective', async () => {
-    const { manifest } = await loaded({ type: 'Plain' })
+    const { manifest } = await loadTrainer({ type: 'Plain' })
     expect(manifest.constants).toEqual([])
   })
 
   it('pulls each parameter toward its reference in proportion to the distance', async () => {
-    const plain = await loaded({ type: 'Plain' })
-    const pulled = await loaded({ type: 'Proximal', mu: 0.5 })
+    const plain = await loadTrainer({ type: 'Plain' })
+    const pulled = await loadTrainer({ type: 'Proximal', mu: 0.5 })
     const start = plain.parameters
     const reference = Float32Array.from(someNumbers(start.length, 3))
     const [without, withTerm] = [await plain.train(), await pulled.train({ reference })]
@@ -62,7 +62,7 @@ describe('objective constants', () => {
     }
   })
 
-  const refused: { name: string; objective: Objective; constants?: Constants; want: string }[] = [
+  const invalidCases: { name: string; objective: Objective; constants?: Constants; want: string }[] = [
     {
       name: 'a missing vector',
       objective: { type: 'Scaffold' },
@@ -87,8 +87,8 @@ describe('objective constants', () => {
       want: 'constants.reference has 25 elements, expected 26',
     },
   ]
-  it.each(refused)('rejects $name', async ({ objective, constants, want }) => {
-    const { train } = await loaded(objective)
+  it.each(invalidCases)('rejects $name', async ({ objective, constants, want }) => {
+    const { train } = await loadTrainer(objective)
     await expect(train(constants)).rejects.toThrow(want)
   })
 })

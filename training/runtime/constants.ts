@@ -27,13 +27,13 @@ export function checkConstants(
   { constants, objective, trainableCount }: TrainingManifest,
   given: Constants,
 ): void {
-  const wanted = new Set(constants.map(({ role }) => role))
+  const required = new Set(constants.map(({ role }) => role))
   for (const role of ConstantRole.options) {
     const vector = given[role]
-    if (vector && !wanted.has(role)) {
+    if (vector && !required.has(role)) {
       throw new RangeError(`constants.${role} was given, but objective ${objective.type} does not use it`)
     }
-    if (!vector && wanted.has(role)) {
+    if (!vector && required.has(role)) {
       throw new RangeError(
         `constants.${role} is missing; objective ${objective.type} needs ${trainableCount} elements`,
       )

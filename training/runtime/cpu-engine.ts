@@ -1,9 +1,9 @@
 /* Loads a compiled model on the CPU, either on this thread or sharded across worker threads. */
 import { referenceKernels } from '#kernels/reference-kernels.ts'
 
-import { fittedToMachine } from '../compiler/blocked/index.ts'
-import { baseTensors, usableBase } from './base.ts'
-import { Crew } from './data-parallel/crew.ts'
+import { specializeForCpu } from '../compiler/blocked/index.ts'
+import { baseTensors, prepareBaseWeights } from './base.ts'
+import { ShardPool } from './data-parallel/crew.ts'
 import { DataParallelRun } from './data-parallel/run.ts'
 import type { Engine, TrainingArtifacts } from './engine.ts'
 import { loadOnCpu } from './loaded-graph.ts'
@@ -19,8 +19,8 @@ export interface TrainerOptions {
 
 export async function loadCpuEngine(artifacts: TrainingArtifacts, options: TrainerOptions): Promise<Engine> {
   const { manifest } = artifacts
-  const base = usableBase(manifest, artifacts.base)
-  const file = await fittedToMachine(artifacts.evaluation)
+  const base = prepareBaseWeights(manifest, artifacts.base)
+  const file = await specializeForCpu(artifacts.evaluation)
   const evaluation = await loadOnCpu(file, manifest.threads, baseTensors(manifest, base))
   // Load this last, so that no later failure can leak its worker threads.
   const training = await loadTraining(artifacts, base, options)
@@ -40,13 +40,13 @@ async function loadTraining(
   base: Uint8Array,
   { kernels = referenceKernels, threadEntry }: TrainerOptions,
 ): Promise<Pick<Engine, 'begin' | 'close'>> {
-  const graph = await fittedToMachine(trainingStep)
+  const graph = await specializeForCpu(trainingStep)
   const host = { kernels, threads: manifest.threads }
   if (manifest.shards > 1) {
-    const crew = await Crew.start(graph, manifest, base, threadEntry)
+    const pool = await ShardPool.start(graph, manifest, base, threadEntry)
     return {
-      begin: (request) => new DataParallelRun(manifest, crew, request, host),
-      close: async () => await crew.close(),
+      begin: (request) => new DataParallelRun(manifest, pool, request, host),
+      close: async () => await pool.close(),
     }
   }
   const session = await loadOnCpu(graph, manifest.threads, baseTensors(manifest, base))

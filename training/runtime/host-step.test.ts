@@ -7,12 +7,12 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 
 import { ensureAddon } from '#kernels/native/build.ts'
-import { compiledKernels } from '#kernels/native-kernels.ts'
+import { loadCompiledKernels } from '#kernels/native-kernels.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
 
 import { type CompiledModel, compileTraining } from '../compiler/compile.ts'
 import { Optimizer, type TrainingConfigurationInput } from '../configuration.ts'
-import { hostStep } from './host-step.ts'
+import { buildHostStep } from './host-step.ts'
 import { readModel } from '../model/model.ts'
 import type { TrainResult } from './requests.ts'
 import type { TrainerOptions } from './cpu-engine.ts'
@@ -20,7 +20,7 @@ import { LocalTrainer } from './session.ts'
 import { filled, modelBytes, type ModelParts, node, someNumbers, weight, x } from '../testdata/models.ts'
 
 await ensureAddon()
-const [compiledKernel] = compiledKernels()
+const [compiledKernel] = loadCompiledKernels()
 
 const OPTIMIZERS: { name: string; optimizer: TrainingConfigurationInput['optimizer'] }[] = [
   { name: 'SGD with weight decay', optimizer: { type: 'SGD', weightDecay: 0.01 } },
@@ -56,12 +56,12 @@ const CNN = readFileSync(new URL('../testdata/cnn.onnx', import.meta.url))
 
 describe('host-side optimizer step', () => {
   it.each(OPTIMIZERS)('is bit-identical to the in-graph step for $name', async ({ optimizer }) => {
-    const [want, got] = await bothWays(CNN, { ...ADAM, optimizer })
+    const [want, got] = await trainInBothModes(CNN, { ...ADAM, optimizer })
     expect(got).toEqual(want)
   })
 
   it('is close to the in-graph step for plain SGD, whose learning rate is folded into products', async () => {
-    const [want, got] = await bothWays(CNN, { ...ADAM, optimizer: { type: 'SGD' } })
+    const [want, got] = await trainInBothModes(CNN, { ...ADAM, optimizer: { type: 'SGD' } })
     for (const [index, value] of want.parameters.entries())
       expect(got.parameters[index]).toBeCloseTo(value, 5)
   })
@@ -72,13 +72,13 @@ describe('host-side optimizer step', () => {
     { name: 'a proximal term', more: { objective: { type: 'Proximal', mu: 0.5 } } },
     { name: 'a frozen parameter', more: { frozen: ['*bias'] } },
   ])('is bit-identical to the in-graph step with $name', async ({ more }) => {
-    const [want, got] = await bothWays(CNN, { ...ADAM, ...more })
+    const [want, got] = await trainInBothModes(CNN, { ...ADAM, ...more })
     expect(got).toEqual(want)
   })
 
   it('is bit-identical to the in-graph step when two parameters share a gradient', async () => {
     const configuration = { ...ADAM, loss: { type: 'MeanSquaredError' } } as const
-    const [want, got] = await bothWays(modelBytes(TWO_BIASES), configuration)
+    const [want, got] = await trainInBothModes(modelBytes(TWO_BIASES), configuration)
     expect(got).toEqual(want)
   })
 })
@@ -135,7 +135,7 @@ it.each(['Graph', 'Host'] as const)(
 )
 
 it('computes a weighted sum of the gradients of several shards', () => {
-  const { program, scalars } = hostStep(Optimizer.parse({ type: 'SGD' }), 3)
+  const { program, scalars } = buildHostStep(Optimizer.parse({ type: 'SGD' }), 3)
   const vectors = [
     [10, 20],
     [4, 8],
@@ -148,13 +148,13 @@ it('computes a weighted sum of the gradients of several shards', () => {
 })
 
 it("uses two registers for Adam and initializes Yogi's state from initialAccumulator", () => {
-  const adam = hostStep(Optimizer.parse({ type: 'Adam' }))
+  const adam = buildHostStep(Optimizer.parse({ type: 'Adam' }))
   expect(adam.state).toEqual([0, 0])
   expect(adam.program).toMatchObject({ vectors: 4, registers: 2, scalars: 4 })
-  expect(hostStep(Optimizer.parse({ type: 'Yogi', initialAccumulator: 0.5 })).state).toEqual([0, 0.5])
+  expect(buildHostStep(Optimizer.parse({ type: 'Yogi', initialAccumulator: 0.5 })).state).toEqual([0, 0.5])
 })
 
-async function bothWays(
+async function trainInBothModes(
   model: Uint8Array,
   configuration: TrainingConfigurationInput,
 ): Promise<[want: TrainResult, got: TrainResult]> {

@@ -25,12 +25,15 @@ export interface HostStep {
 }
 
 /** Adam's bias corrections 1/(1 - beta1^t) and 1/(1 - beta2^t). Both are 1 for optimizers without them. */
-export function correctionsAt(optimizer: Optimizer, step: number): { first: number; second: number } {
+export function computeBiasCorrections(
+  optimizer: Optimizer,
+  step: number,
+): { first: number; second: number } {
   if (!('beta1' in optimizer)) return { first: 1, second: 1 }
   return { first: 1 / (1 - optimizer.beta1 ** step), second: 1 / (1 - optimizer.beta2 ** step) }
 }
 
-export function hostStep(optimizer: Optimizer, shards = 1): HostStep {
+export function buildHostStep(optimizer: Optimizer, shards = 1): HostStep {
   const builder = new GraphBuilder([])
   const name = builder.input('parameter', [])
   const gradients = Array.from({ length: shards }, () => builder.input('gradient', []))
@@ -38,19 +41,22 @@ export function hostStep(optimizer: Optimizer, shards = 1): HostStep {
   const gradient = weightedSum(builder, gradients, shareNames)
   const update = emitOptimizer(builder, optimizer, [{ name, gradient, shape: [] }])
   const vectors = [name, ...gradients, ...update.state.map((entry) => entry.name)]
-  const { ofVectors, ofScalars } = divided(builder.nodes, vectors)
+  const { vectorNodes, scalarNodes } = partitionNodes(builder.nodes, vectors)
   const targets = new Map([
     [update.parameters.get(name) ?? '', name],
     ...update.state.map((entry) => [entry.output, entry.name] as const),
   ])
-  const { program, scalars } = assemble(ofVectors, vectors, targets)
+  const { program, scalars } = assemble(vectorNodes, vectors, targets)
   return {
     program,
     state: update.state.map(({ initial }) => initial),
     scalars: (learningRate, step, shares = []) => {
-      const values = givenScalars(builder, update, { learningRate, ...correctionsAt(optimizer, step) })
+      const values = collectScalars(builder, update, {
+        learningRate,
+        ...computeBiasCorrections(optimizer, step),
+      })
       for (const [index, each] of shareNames.entries()) values.set(each, Math.fround(shares[index] ?? NaN))
-      for (const node of ofScalars) values.set(node.outputs[0] ?? '', scalarResult(node, values))
+      for (const node of scalarNodes) values.set(node.outputs[0] ?? '', evaluateScalarNode(node, values))
       return Float32Array.from(scalars, (each) => values.get(each) ?? NaN)
     },
   }
@@ -66,23 +72,23 @@ function weightedSum(builder: GraphBuilder, gradients: readonly string[], shares
 }
 
 /** Partitions the nodes into those that depend on a vector and those that depend only on scalars. */
-function divided(
+function partitionNodes(
   nodes: readonly Node[],
   vectors: readonly string[],
-): { ofVectors: Node[]; ofScalars: Node[] } {
+): { vectorNodes: Node[]; scalarNodes: Node[] } {
   const known = new Set(vectors)
-  const ofVectors: Node[] = []
-  const ofScalars: Node[] = []
+  const vectorNodes: Node[] = []
+  const scalarNodes: Node[] = []
   for (const node of nodes) {
     const isVector = node.inputs.some((name) => known.has(name))
-    ;(isVector ? ofVectors : ofScalars).push(node)
+    ;(isVector ? vectorNodes : scalarNodes).push(node)
     if (isVector) known.add(node.outputs[0] ?? '')
   }
-  return { ofVectors, ofScalars }
+  return { vectorNodes, scalarNodes }
 }
 
 /** Collects the constants and per-step scalars, rounded to float32 as they would be in a graph. */
-function givenScalars(
+function collectScalars(
   { initializers }: GraphBuilder,
   { learningRate, corrections }: Update,
   given: { learningRate: number; first: number; second: number },
@@ -97,7 +103,7 @@ function givenScalars(
 }
 
 /** Evaluates a node in float32. For these operations, rounding the float64 result gives the exact float32 result. */
-function scalarResult({ op, inputs }: Node, values: ReadonlyMap<string, number>): number {
+function evaluateScalarNode({ op, inputs }: Node, values: ReadonlyMap<string, number>): number {
   const [a = NaN, b = NaN] = inputs.map((name) => values.get(name))
   switch (op) {
     case 'Add':

@@ -2,7 +2,7 @@
  * Reuses large arrays across training runs. A participant trains the same model every round, and reallocating would
  * cost more in page faults and garbage collection than a short training run itself.
  */
-export class TrainingMemory {
+export class BufferPool {
   private readonly arrays: Float32Array<ArrayBuffer>[] = []
   private taken = 0
 
@@ -14,10 +14,10 @@ export class TrainingMemory {
   /** Returns an array of the given length with unspecified contents. */
   take(length: number): Float32Array<ArrayBuffer> {
     const index = this.taken++
-    const kept = this.arrays[index]
-    if (kept?.length === length) return kept
-    const made = new Float32Array(length)
-    this.arrays[index] = made
-    return made
+    const cached = this.arrays[index]
+    if (cached?.length === length) return cached
+    const allocated = new Float32Array(length)
+    this.arrays[index] = allocated
+    return allocated
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 
 import { Random } from './random.ts'
-import { ascending } from './samples.ts'
+import { sequentialIndices } from './samples.ts'
 
 function first(random: Random, count: number): number[] {
   return Array.from({ length: count }, () => random.uint32())
@@ -44,10 +44,10 @@ describe('Random', () => {
   })
 
   it('shuffles into a permutation of the input', () => {
-    const order = ascending(100)
+    const order = sequentialIndices(100)
     new Random(9).shuffle(order)
-    expect([...order]).not.toEqual([...ascending(100)])
-    expect([...order].sort((a, b) => a - b)).toEqual([...ascending(100)])
+    expect([...order]).not.toEqual([...sequentialIndices(100)])
+    expect([...order].sort((a, b) => a - b)).toEqual([...sequentialIndices(100)])
   })
 
   it.each([-1, 0.5, 2 ** 53, NaN])('rejects the seed %d', (seed) => {

@@ -1,7 +1,7 @@
 /* Request and result types of LocalTrainer. */
 import type { Constants } from './constants.ts'
 import type { Metric } from '../manifest.ts'
-import type { TrainingMemory } from './memory.ts'
+import type { BufferPool } from './memory.ts'
 import type { Samples } from './samples.ts'
 
 export interface Progress {
@@ -30,7 +30,7 @@ export interface TrainRequest {
   /** Whether to evaluate the initial parameters on the samples first, as q-FedAvg requires. */
   measureInitialLoss?: boolean
   /** Pool for this run's arrays. If set, the result's parameters are valid only until the pool is used again. */
-  memory?: TrainingMemory
+  memory?: BufferPool
   onProgress?: (progress: Progress) => void
   signal?: AbortSignal
 }

@@ -2,7 +2,7 @@
 import { TrainingDiverged } from '../errors.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import type { TrainRequest } from './requests.ts'
-import { firstNotFinite } from './samples.ts'
+import { findNonFinite } from './samples.ts'
 
 /** The `Random` stream used for Dropout. */
 export const DROPOUT_STREAM = 1
@@ -28,13 +28,13 @@ export interface Run {
 /** Throws if a parameter is infinite or NaN, which means that training diverged. */
 export function checkFinite(manifest: TrainingManifest, parameters: Float32Array, steps: number): void {
   for (const { name, offset, shape } of manifest.parameters) {
-    const at = firstNotFinite(parameters.subarray(offset, offset + elementCount(shape)))
+    const at = findNonFinite(parameters.subarray(offset, offset + elementCount(shape)))
     if (at >= 0) throw new TrainingDiverged(steps, `parameter ${name}[${at}] is not finite`)
   }
 }
 
 /** Returns the noise seed, after checking that it is set if and only if the model adds noise. */
-export function noiseSeedOf({ noiseSeed }: TrainRequest, { normals }: TrainingManifest): number {
+export function resolveNoiseSeed({ noiseSeed }: TrainRequest, { normals }: TrainingManifest): number {
   const isNoisy = normals.length > 0
   if (isNoisy !== (noiseSeed !== undefined)) {
     throw new RangeError(

@@ -32,8 +32,8 @@ export function checkSamples(samples: Samples, manifest: TrainingManifest): void
     throw new TypeError(`samples.y is a ${y.constructor.name}, expected ${manifest.label.type} labels`)
   }
   // NaN is allowed in x: it marks a missing value, which the model may impute.
-  for (const infinite of [Infinity, -Infinity]) refuseAt(x.indexOf(infinite), 'samples.x', x)
-  refuseAt(firstNotFinite(y), 'samples.y', y)
+  for (const infinite of [Infinity, -Infinity]) throwIfNonFinite(x.indexOf(infinite), 'samples.x', x)
+  throwIfNonFinite(findNonFinite(y), 'samples.y', y)
   for (const range of manifest.input.integers ?? []) checkIntegers(samples, range)
   const { classes } = manifest.label
   if (classes !== undefined) checkClasses(y, classes)
@@ -72,7 +72,7 @@ export function fillBatch(batch: Batch, samples: Samples, order: Uint32Array, fr
 }
 
 /** The numbers 0 … count - 1. */
-export function ascending(count: number): Uint32Array {
+export function sequentialIndices(count: number): Uint32Array {
   return Uint32Array.from({ length: count }, (_, index) => index)
 }
 
@@ -85,7 +85,7 @@ function checkLength(field: string, length: number, want: number): void {
 }
 
 /** Returns the index of the first infinite or NaN element, or -1. */
-export function firstNotFinite(values: Float32Array | Int32Array): number {
+export function findNonFinite(values: Float32Array | Int32Array): number {
   // A plain loop, because a callback per element would take longer than a training step.
   for (let index = 0; index < values.length; index++) {
     const value = values[index] ?? 0
@@ -95,7 +95,7 @@ export function firstNotFinite(values: Float32Array | Int32Array): number {
 }
 
 /** @param at index of the non-finite value, or -1 if there is none */
-function refuseAt(at: number, field: string, values: Float32Array | Int32Array): void {
+function throwIfNonFinite(at: number, field: string, values: Float32Array | Int32Array): void {
   if (at >= 0) throw new RangeError(`${field}[${at}] is ${values[at]}, expected finite numbers`)
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { z } from 'zod'
 
-import { learningRateAt, LearningRateSchedule, LOWEST_LEARNING_RATE } from './schedule.ts'
+import { learningRateAt, LearningRateSchedule, MIN_LEARNING_RATE } from './schedule.ts'
 
 interface Row {
   name: string
@@ -82,7 +82,7 @@ describe('learning rate', () => {
   ] as const)('is clamped to the smallest normal float32 in a long $type schedule', (value) => {
     const schedule = LearningRateSchedule.parse(value)
     const last = learningRateAt(schedule, 0.4, 5000, 5000)
-    expect(last).toBe(LOWEST_LEARNING_RATE)
+    expect(last).toBe(MIN_LEARNING_RATE)
     expect(Math.fround(last)).toBe(last)
     expect(learningRateAt(schedule, 1e-40, 5000, 5000)).toBe(1e-40)
   })

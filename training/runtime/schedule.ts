@@ -4,10 +4,10 @@
  * multiplicative decay is clamped to MIN_LEARNING_RATE.
  */
 import { z } from 'zod'
-import { configurationOf, type Table } from '../choice.ts'
+import { choiceSchema, type Table } from '../choice.ts'
 
 /** The smallest normal float32. Graphs take the rate as float32, where smaller values lose precision and underflow. */
-export const LOWEST_LEARNING_RATE = 2 ** -126
+export const MIN_LEARNING_RATE = 2 ** -126
 
 const factor = z.number().gt(0).max(1)
 const minimumFactor = z
@@ -42,7 +42,7 @@ export const warmupRounds = z
   .default(0)
   .describe('Number of initial rounds in which the learning rate increases linearly.')
 
-export const LearningRateSchedule = configurationOf(SCHEDULES, { warmupRounds })
+export const LearningRateSchedule = choiceSchema(SCHEDULES, { warmupRounds })
 export type LearningRateSchedule = z.infer<typeof LearningRateSchedule>
 
 /**
@@ -59,9 +59,9 @@ export function learningRateAt(
   if (!Number.isInteger(round) || round < 1) throw new RangeError(`round is ${round}, expected 1 or more`)
   if (round <= warmupRounds) return (base * round) / (warmupRounds + 1)
   const passed = round - warmupRounds - 1
-  const declining = Math.max(1, rounds - warmupRounds)
-  const rate = base * decay(schedule, passed, Math.min(passed, declining - 1) / declining)
-  return Math.max(rate, Math.min(base, LOWEST_LEARNING_RATE))
+  const decayRounds = Math.max(1, rounds - warmupRounds)
+  const rate = base * decay(schedule, passed, Math.min(passed, decayRounds - 1) / decayRounds)
+  return Math.max(rate, Math.min(base, MIN_LEARNING_RATE))
 }
 
 /** @param progress 0 in the first round after warm-up, 1 in the round after the last */
@@ -74,12 +74,12 @@ function decay(schedule: LearningRateSchedule, passed: number, progress: number)
     case 'Exponential':
       return schedule.factor ** passed
     case 'Cosine':
-      return between(schedule.minimumFactor, (1 + Math.cos(Math.PI * progress)) / 2)
+      return interpolate(schedule.minimumFactor, (1 + Math.cos(Math.PI * progress)) / 2)
     case 'Linear':
-      return between(schedule.minimumFactor, 1 - progress)
+      return interpolate(schedule.minimumFactor, 1 - progress)
   }
 }
 
-function between(minimum: number, share: number): number {
+function interpolate(minimum: number, share: number): number {
   return minimum + (1 - minimum) * share
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { compileTraining } from '../compiler/compile.ts'
 import type { TrainingConfigurationInput } from '../configuration.ts'
 import { TrainingDiverged } from '../errors.ts'
-import { TrainingMemory } from './memory.ts'
+import { BufferPool } from './memory.ts'
 import { readModel } from '../model/model.ts'
 import type { TrainRequest } from './requests.ts'
 import { LocalTrainer } from './session.ts'
@@ -21,7 +21,10 @@ const SAMPLES = {
   count: 10,
 }
 
-async function prepared(configuration: Partial<TrainingConfigurationInput> = {}, parts: ModelParts = MLP) {
+async function setUpTrainer(
+  configuration: Partial<TrainingConfigurationInput> = {},
+  parts: ModelParts = MLP,
+) {
   const compiled = await compileTraining(readModel(modelBytes(parts)), { ...CLASSIFIER, ...configuration })
   const parameters = new Float32Array(compiled.initialParameters.buffer)
   const trainer = await LocalTrainer.load(compiled)
@@ -31,7 +34,7 @@ async function prepared(configuration: Partial<TrainingConfigurationInput> = {},
 
 describe('LocalTrainer.trainEpochs', () => {
   it('is deterministic and does not modify its input', async () => {
-    const { trainer, parameters, request } = await prepared()
+    const { trainer, parameters, request } = await setUpTrainer()
     const before = Float32Array.from(parameters)
     const first = await trainer.trainEpochs(request)
     const second = await trainer.trainEpochs(request)
@@ -44,9 +47,9 @@ describe('LocalTrainer.trainEpochs', () => {
   it.each(['SGD', 'Adam'] as const)(
     'gives identical results when it reuses the buffers of an earlier run: %s',
     async (type) => {
-      const { trainer, request } = await prepared({ optimizer: { type } })
+      const { trainer, request } = await setUpTrainer({ optimizer: { type } })
       const fresh = await trainer.trainEpochs(request)
-      const kept = { ...request, memory: new TrainingMemory() }
+      const kept = { ...request, memory: new BufferPool() }
       const { parameters } = await trainer.trainEpochs(kept)
       parameters.fill(NaN)
       const again = await trainer.trainEpochs(kept)
@@ -61,7 +64,7 @@ describe('LocalTrainer.trainEpochs', () => {
       nodes: [node('Mul', ['x', 'w'], 'h'), node('Mul', ['h', 'w'], 'k'), node('Add', ['k', 'h'], 'y')],
       initializers: { w: filled(2, 1) },
     }
-    const { trainer, request } = await prepared(
+    const { trainer, request } = await setUpTrainer(
       { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' }, batchSize: 1 },
       parts,
     )
@@ -72,15 +75,15 @@ describe('LocalTrainer.trainEpochs', () => {
   })
 
   it('gives different results for different seeds', async () => {
-    const { trainer, request } = await prepared()
+    const { trainer, request } = await setUpTrainer()
     const first = await trainer.trainEpochs(request)
     const second = await trainer.trainEpochs({ ...request, seed: 2 })
     expect(second.parameters).not.toEqual(first.parameters)
   })
 
   it('ignores padding rows', async () => {
-    const small = await prepared({ batchSize: 10 })
-    const padded = await prepared({ batchSize: 64 })
+    const small = await setUpTrainer({ batchSize: 10 })
+    const padded = await setUpTrainer({ batchSize: 64 })
     const want = await small.trainer.trainEpochs(small.request)
     const got = await padded.trainer.trainEpochs(padded.request)
     for (const [index, value] of want.parameters.entries())
@@ -88,7 +91,7 @@ describe('LocalTrainer.trainEpochs', () => {
   })
 
   it('returns the initial loss on request without affecting training', async () => {
-    const { trainer, parameters, request } = await prepared()
+    const { trainer, parameters, request } = await setUpTrainer()
     const { metrics } = await trainer.evaluate({ parameters, samples: SAMPLES })
     const measured = await trainer.trainEpochs({ ...request, measureInitialLoss: true })
     expect(measured.initialLoss).toBe(metrics.loss)
@@ -98,7 +101,7 @@ describe('LocalTrainer.trainEpochs', () => {
   })
 
   it('reports progress after every step', async () => {
-    const { trainer, request } = await prepared()
+    const { trainer, request } = await setUpTrainer()
     const seen: string[] = []
     await trainer.trainEpochs({
       ...request,
@@ -109,7 +112,7 @@ describe('LocalTrainer.trainEpochs', () => {
   })
 
   it('stops when the signal is aborted', async () => {
-    const { trainer, request } = await prepared()
+    const { trainer, request } = await setUpTrainer()
     const controller = new AbortController()
     const onProgress = ({ step }: { step: number }): void => {
       if (step === 2) controller.abort(new Error('the round is over'))
@@ -120,7 +123,7 @@ describe('LocalTrainer.trainEpochs', () => {
   })
 
   it('reports the step at which training diverged', async () => {
-    const { trainer, request } = await prepared({ loss: { type: 'MeanSquaredError' } })
+    const { trainer, request } = await setUpTrainer({ loss: { type: 'MeanSquaredError' } })
     const samples = { ...SAMPLES, y: Float32Array.from(someNumbers(20)) }
     const diverging = trainer.trainEpochs({ ...request, samples, epochs: 200, learningRate: 1e10 })
     await expect(diverging).rejects.toThrow(TrainingDiverged)
@@ -128,7 +131,7 @@ describe('LocalTrainer.trainEpochs', () => {
   })
 
   it('throws instead of returning non-finite parameters', async () => {
-    const { trainer, request } = await prepared({ loss: { type: 'MeanSquaredError' }, batchSize: 10 })
+    const { trainer, request } = await setUpTrainer({ loss: { type: 'MeanSquaredError' }, batchSize: 10 })
     const samples = { ...SAMPLES, y: new Float32Array(20).fill(1000) }
     await expect(trainer.trainEpochs({ ...request, samples, epochs: 1, learningRate: 3e38 })).rejects.toThrow(
       /diverged at step 1: parameter .* is not finite/,
@@ -147,14 +150,14 @@ describe('Dropout', () => {
   }
 
   it('depends on the seed in training and is disabled in evaluation', async () => {
-    const { trainer, parameters, request } = await prepared({ batchSize: 10 }, parts)
+    const { trainer, parameters, request } = await setUpTrainer({ batchSize: 10 }, parts)
     const first = await trainer.trainEpochs(request)
     expect(await trainer.trainEpochs(request)).toEqual(first)
     const other = await trainer.trainEpochs({ ...request, seed: 2 })
     // All samples fit in one batch, so the seed affects only Dropout.
     expect(Math.abs(other.loss - first.loss)).toBeGreaterThan(1e-3)
 
-    const plain = await prepared(
+    const plain = await setUpTrainer(
       { batchSize: 10 },
       { ...parts, nodes: parts.nodes.map((n) => (n.op === 'Dropout' ? node('Identity', ['h'], 'd') : n)) },
     )
@@ -165,8 +168,8 @@ describe('Dropout', () => {
 
 describe('LocalTrainer.evaluate', () => {
   it('does not depend on the evaluation batch size', async () => {
-    const whole = await prepared({ evaluationBatchSize: 10 })
-    const cut = await prepared({ evaluationBatchSize: 3 })
+    const whole = await setUpTrainer({ evaluationBatchSize: 10 })
+    const cut = await setUpTrainer({ evaluationBatchSize: 3 })
     const { parameters } = whole
     const want = await whole.trainer.evaluate({ parameters, samples: SAMPLES })
     const got = await cut.trainer.evaluate({ parameters, samples: SAMPLES })
@@ -181,7 +184,7 @@ describe('LocalTrainer.evaluate', () => {
       nodes: [node('Mul', ['x', 'w'], 'y')],
       initializers: { w: filled(2, 1) },
     }
-    const { trainer, parameters } = await prepared({ loss: { type: 'Huber', delta: 1 } }, parts)
+    const { trainer, parameters } = await setUpTrainer({ loss: { type: 'Huber', delta: 1 } }, parts)
     const samples = { x: Float32Array.of(1, 2, 3), y: Float32Array.of(2, 3.5, 9), count: 3 }
     const { sums, metrics } = await trainer.evaluate({ parameters, samples })
     // Errors 0, 0.5, -3: Huber 0, 0.125, 2.5.
@@ -222,7 +225,7 @@ describe('request validation', () => {
     { name: 'with a learning rate of 0', change: { learningRate: 0 }, want: /learningRate is 0/ },
   ]
   it.each(table)('rejects a request $name', async ({ change, want }) => {
-    const { trainer, request } = await prepared()
+    const { trainer, request } = await setUpTrainer()
     await expect(trainer.trainEpochs({ ...request, ...change })).rejects.toThrow(want)
   })
 })

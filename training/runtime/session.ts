@@ -21,7 +21,7 @@ import type {
   TrainRequest,
   TrainResult,
 } from './requests.ts'
-import { ascending, checkSamples, fillBatch, newBatch } from './samples.ts'
+import { sequentialIndices, checkSamples, fillBatch, newBatch } from './samples.ts'
 import type { Run } from './run.ts'
 
 const SHUFFLE_STREAM = 0
@@ -43,8 +43,8 @@ export class LocalTrainer {
    * Only one thread of a process may use the GPU at a time.
    * @param scratchDir holds a temporary file until the first step completes
    */
-  static async loadOnGpu(artifacts: TrainingArtifacts, scratchFolder: string): Promise<LocalTrainer> {
-    return new LocalTrainer(await loadGpuEngine(artifacts, scratchFolder))
+  static async loadOnGpu(artifacts: TrainingArtifacts, scratchDir: string): Promise<LocalTrainer> {
+    return new LocalTrainer(await loadGpuEngine(artifacts, scratchDir))
   }
 
   /** GPU only, valid after the first step: the operators that fell back to the CPU. */
@@ -57,17 +57,17 @@ export class LocalTrainer {
     const initialLoss = request.measureInitialLoss ? (await this.evaluate(request)).metrics.loss : undefined
     const run = this.engine.begin(request)
     try {
-      return { ...(await this.takeEpochs(run, request)), ...(initialLoss !== undefined && { initialLoss }) }
+      return { ...(await this.runEpochs(run, request)), ...(initialLoss !== undefined && { initialLoss }) }
     } finally {
       run.release?.()
     }
   }
 
-  private async takeEpochs(run: Run, request: TrainRequest): Promise<TrainResult> {
+  private async runEpochs(run: Run, request: TrainRequest): Promise<TrainResult> {
     const { samples, epochs, seed } = request
     const shuffle = new Random(seed, SHUFFLE_STREAM)
-    const order = ascending(samples.count)
-    const stepsAnEpoch = Math.ceil(samples.count / this.manifest.batchSize)
+    const order = sequentialIndices(samples.count)
+    const stepsPerEpoch = Math.ceil(samples.count / this.manifest.batchSize)
     const epochLosses: number[] = []
     for (let epoch = 1; epoch <= epochs; epoch++) {
       shuffle.shuffle(order)
@@ -78,7 +78,7 @@ export class LocalTrainer {
         for (const { rows, loss } of await run.call(order, first)) {
           lossSum += loss * rows
           step += 1
-          request.onProgress?.({ epoch, epochs, step, steps: stepsAnEpoch * epochs, loss })
+          request.onProgress?.({ epoch, epochs, step, steps: stepsPerEpoch * epochs, loss })
         }
         await nextTurn()
       }
@@ -104,14 +104,14 @@ export class LocalTrainer {
       ...parameterTensors(manifest, request.parameters, 'name'),
     }
     const sums: EvaluationSums = { loss: 0, weight: 0 }
-    const order = ascending(request.samples.count)
+    const order = sequentialIndices(request.samples.count)
     for (let first = 0; first < order.length; first += manifest.evaluationBatchSize) {
       request.signal?.throwIfAborted()
       fillBatch(batch, request.samples, order, first)
       addSums(sums, await this.engine.evaluate(feeds), manifest)
       await nextTurn()
     }
-    return { samples: request.samples.count, sums, metrics: metricsOf(sums) }
+    return { samples: request.samples.count, sums, metrics: computeMetrics(sums) }
   }
 
   /** Releases the ONNX Runtime sessions. The trainer cannot be used afterwards. */
@@ -150,7 +150,7 @@ function addSums(
 }
 
 /** Derives the metrics from sums, which may have been accumulated over several evaluations. */
-function metricsOf(sums: EvaluationSums): Partial<Record<Metric, number>> {
+function computeMetrics(sums: EvaluationSums): Partial<Record<Metric, number>> {
   const { loss, weight, correct, absoluteError, squaredError } = sums
   return {
     loss: loss / weight,

@@ -1,10 +1,10 @@
 /* Per-step graph inputs: row indices, sample weights and random numbers. Each has one slice per step of a call. */
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { tensor, type Tensors } from './feeds.ts'
-import { correctionsAt } from './host-step.ts'
+import { computeBiasCorrections } from './host-step.ts'
 import { Random } from './random.ts'
 import type { TrainRequest } from './requests.ts'
-import { DROPOUT_STREAM, noiseSeedOf } from './run.ts'
+import { DROPOUT_STREAM, resolveNoiseSeed } from './run.ts'
 
 const NOISE_STREAM = 2
 
@@ -24,7 +24,7 @@ export class StepInputs {
 
   constructor(manifest: TrainingManifest, request: TrainRequest) {
     const { stepsPerCall, batchSize, corrections } = manifest
-    const fed = (name: string | undefined, shape: readonly number[] = []): Float32Array => {
+    const addFeed = (name: string | undefined, shape: readonly number[] = []): Float32Array => {
       const data = new Float32Array(stepsPerCall * elementCount(shape))
       if (name !== undefined) this.feeds[name] = tensor(data, [stepsPerCall, ...shape])
       return data
@@ -32,13 +32,13 @@ export class StepInputs {
     this.manifest = manifest
     this.labels = request.samples.y
     this.dropout = new Random(request.seed, DROPOUT_STREAM)
-    this.noise = new Random(noiseSeedOf(request, manifest), NOISE_STREAM)
+    this.noise = new Random(resolveNoiseSeed(request, manifest), NOISE_STREAM)
     this.rows = new Int32Array(stepsPerCall * batchSize)
-    this.weight = fed(manifest.sampleWeight, [batchSize])
-    this.corrections = { first: fed(corrections?.first), second: fed(corrections?.second) }
-    this.uniforms = manifest.uniforms.map(({ name, shape }) => fed(name, shape))
-    this.normals = manifest.normals.map(({ name, shape }) => fed(name, shape))
-    fed(manifest.learningRate).fill(request.learningRate)
+    this.weight = addFeed(manifest.sampleWeight, [batchSize])
+    this.corrections = { first: addFeed(corrections?.first), second: addFeed(corrections?.second) }
+    this.uniforms = manifest.uniforms.map(({ name, shape }) => addFeed(name, shape))
+    this.normals = manifest.normals.map(({ name, shape }) => addFeed(name, shape))
+    addFeed(manifest.learningRate).fill(request.learningRate)
   }
 
   /**
@@ -47,19 +47,19 @@ export class StepInputs {
    */
   fill(index: number, batch: Uint32Array, step: number): number {
     const { stepsPerCall, batchSize, optimizer, classWeights } = this.manifest
-    const partOf = (all: Float32Array): Float32Array => {
+    const sliceStep = (all: Float32Array): Float32Array => {
       const size = all.length / stepsPerCall
       return all.subarray(index * size, (index + 1) * size)
     }
     const start = index * batchSize
     this.rows.fill(batch[0] ?? 0, start, start + batchSize).set(batch, start)
-    const weight = partOf(this.weight).fill(1).fill(0, batch.length)
+    const weight = sliceStep(this.weight).fill(1).fill(0, batch.length)
     if (classWeights) weight.set(Array.from(batch, (sample) => classWeights[this.labels[sample] ?? 0] ?? 1))
-    const { first, second } = correctionsAt(optimizer, step)
+    const { first, second } = computeBiasCorrections(optimizer, step)
     this.corrections.first[index] = first
     this.corrections.second[index] = second
-    for (const numbers of this.uniforms) this.dropout.fillUniform(partOf(numbers))
-    for (const numbers of this.normals) this.noise.fillNormal(partOf(numbers))
+    for (const numbers of this.uniforms) this.dropout.fillUniform(sliceStep(numbers))
+    for (const numbers of this.normals) this.noise.fillNormal(sliceStep(numbers))
     return batch.length
   }
 }

@@ -2,10 +2,10 @@
 import { constantTensors } from './constants.ts'
 import { TrainingDiverged } from '../errors.ts'
 import { tensor, type Tensors } from './feeds.ts'
-import { freeCopies } from './free-copies.ts'
+import { freeOutputCopies } from './free-copies.ts'
 import type { LoadedGraph } from './loaded-graph.ts'
 import type { TrainingManifest } from '../manifest.ts'
-import { TrainingMemory } from './memory.ts'
+import { BufferPool } from './memory.ts'
 import type { TrainRequest } from './requests.ts'
 import { checkFinite, type Run, type Step } from './run.ts'
 import { StepInputs } from './step-inputs.ts'
@@ -17,7 +17,7 @@ export class TrainingRun implements Run {
   private readonly manifest: TrainingManifest
   private readonly session: LoadedGraph
   private readonly inputs: StepInputs
-  private readonly stepsOfCall = BigInt64Array.of(1n)
+  private readonly stepsInCall = BigInt64Array.of(1n)
   private readonly shared: Tensors
   private readonly state: TrainingState
 
@@ -27,7 +27,7 @@ export class TrainingRun implements Run {
     this.session = session
     this.inputs = new StepInputs(manifest, request)
     this.shared = this.sharedFeeds()
-    const { parameters, learningRate, memory = new TrainingMemory() } = request
+    const { parameters, learningRate, memory = new BufferPool() } = request
     this.state = newTrainingState({ manifest, parameters, learningRate, memory }, host)
   }
 
@@ -43,13 +43,13 @@ export class TrainingRun implements Run {
         this.steps + index + 1,
       ),
     )
-    this.stepsOfCall[0] = BigInt(count)
+    this.stepsInCall[0] = BigInt(count)
     const { loss } = this.manifest.training
     const { feeds, fetches } = this.state
     const outputs = await this.session.run({ ...this.shared, ...feeds }, { ...fetches, [loss]: null })
-    this.state.renew(this.steps + count)
+    this.state.advance(this.steps + count)
     const losses = outputs[loss]?.data
-    freeCopies(outputs, fetches)
+    freeOutputCopies(outputs, fetches)
     return rows.map((samples, index) => {
       this.steps += 1
       const loss = Number(losses?.[index])
@@ -73,7 +73,7 @@ export class TrainingRun implements Run {
       [manifest.input.name]: tensor(samples.x, [samples.count, ...manifest.input.shape.slice(1)]),
       [manifest.label.name]: tensor(samples.y, [samples.count, ...manifest.label.shape.slice(1)]),
       [manifest.rows]: tensor(inputs.rows, [manifest.stepsPerCall, manifest.batchSize]),
-      ...(manifest.steps !== undefined && { [manifest.steps]: tensor(this.stepsOfCall, []) }),
+      ...(manifest.steps !== undefined && { [manifest.steps]: tensor(this.stepsInCall, []) }),
     }
   }
 }

@@ -8,9 +8,9 @@ import type { Tensor } from 'onnxruntime-node'
 import type { Kernels } from '#kernels/kernels.ts'
 
 import { parameterTensors, tensor, type Tensors } from './feeds.ts'
-import { hostStep } from './host-step.ts'
+import { buildHostStep } from './host-step.ts'
 import { elementCount, type StateTensor, type TrainingManifest } from '../manifest.ts'
-import type { TrainingMemory } from './memory.ts'
+import type { BufferPool } from './memory.ts'
 
 export interface TrainingState {
   /** The current parameters, updated by `advance`. */
@@ -19,15 +19,15 @@ export interface TrainingState {
   feeds: Tensors
   fetches: Record<string, Tensor | null>
   /** @param step the last step of the completed call, counted from 1 */
-  renew: (step: number) => void
+  advance: (step: number) => void
 }
 
-export interface Start {
+export interface StateOptions {
   manifest: TrainingManifest
   /** Initial parameters; copied, not modified. */
   parameters: Float32Array
   learningRate: number
-  memory: TrainingMemory
+  memory: BufferPool
 }
 
 /** Resources for host-side optimizer steps. */
@@ -36,16 +36,16 @@ export interface Host {
   threads: number
 }
 
-export function newTrainingState(start: Start, host: Host): TrainingState {
+export function newTrainingState(start: StateOptions, host: Host): TrainingState {
   start.memory.begin()
-  return start.manifest.update === 'Host' ? stateOnHost(start, host) : stateInGraph(start)
+  return start.manifest.update === 'Host' ? createHostState(start, host) : createGraphState(start)
 }
 
-function stateInGraph({ manifest, parameters: given, memory }: Start): TrainingState {
+function createGraphState({ manifest, parameters: given, memory }: StateOptions): TrainingState {
   const vectors = [memory.take(given.length), memory.take(given.length)]
   vectors[0]?.set(given)
   const [first, second] = vectors.map((parameters) => {
-    const state = manifest.state.map((entry) => ({ ...entry, value: filled(entry, memory) }))
+    const state = manifest.state.map((entry) => ({ ...entry, value: createStateTensor(entry, memory) }))
     const named = (key: 'name' | 'output'): Tensors => ({
       ...parameterTensors(manifest, parameters, key),
       ...Object.fromEntries(state.map((entry) => [entry[key], entry.value])),
@@ -58,7 +58,7 @@ function stateInGraph({ manifest, parameters: given, memory }: Start): TrainingS
     parameters: source.parameters,
     feeds: source.feeds,
     fetches: { ...target.outputs },
-    renew: () => {
+    advance: () => {
       ;[source, target] = [target, source]
       Object.assign(state, { parameters: source.parameters, feeds: source.feeds, fetches: target.outputs })
     },
@@ -66,31 +66,31 @@ function stateInGraph({ manifest, parameters: given, memory }: Start): TrainingS
   return state
 }
 
-function stateOnHost(
-  { manifest, parameters: given, learningRate, memory }: Start,
+function createHostState(
+  { manifest, parameters: given, learningRate, memory }: StateOptions,
   { kernels, threads }: Host,
 ): TrainingState {
-  const { program, state, scalars } = hostStep(manifest.optimizer)
+  const { program, state, scalars } = buildHostStep(manifest.optimizer)
   const parameters = memory.take(given.length)
   parameters.set(given)
-  const made = memory.take(given.length)
-  const learning = manifest.trainableCount
+  const outputs = memory.take(given.length)
+  const trainableCount = manifest.trainableCount
   const vectors = [
-    parameters.subarray(0, learning),
-    made.subarray(0, learning),
-    ...state.map((initial) => memory.take(learning).fill(initial)),
+    parameters.subarray(0, trainableCount),
+    outputs.subarray(0, trainableCount),
+    ...state.map((initial) => memory.take(trainableCount).fill(initial)),
   ]
   return {
     parameters,
     feeds: parameterTensors(manifest, parameters, 'name'),
-    fetches: parameterTensors(manifest, made, 'output'),
-    renew: (step) => {
+    fetches: parameterTensors(manifest, outputs, 'output'),
+    advance: (step) => {
       kernels.runElementwise(program, scalars(learningRate, step), vectors, threads)
-      parameters.set(made.subarray(learning), learning)
+      parameters.set(outputs.subarray(trainableCount), trainableCount)
     },
   }
 }
 
-function filled({ shape, initial }: StateTensor, memory: TrainingMemory): Tensor {
+function createStateTensor({ shape, initial }: StateTensor, memory: BufferPool): Tensor {
   return tensor(memory.take(elementCount(shape)).fill(initial), shape)
 }

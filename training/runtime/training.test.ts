@@ -60,17 +60,17 @@ describe('training', () => {
       learningRate: golden.learningRate,
       seed: golden.seed,
       ...(golden.noiseSeed !== undefined && { noiseSeed: golden.noiseSeed }),
-      ...(golden.constants && { constants: vectorsOf(compiled.manifest, golden.constants) }),
+      ...(golden.constants && { constants: toConstantVectors(compiled.manifest, golden.constants) }),
       onProgress: ({ loss }) => losses.push(loss),
     })
     const { metrics } = await trainer.evaluate({ parameters: result.parameters, samples })
     await trainer.close()
 
     expect(losses.length).toBe(golden.losses.length)
-    expect(worst(losses, golden.losses)).toBeLessThan(2e-6)
+    expect(maxAbsoluteError(losses, golden.losses)).toBeLessThan(2e-6)
     for (const { name, offset, shape } of compiled.manifest.parameters) {
       const trained = result.parameters.subarray(offset, offset + elementCount(shape))
-      expect(worst([...trained], golden.parameters[name] ?? []), name).toBeLessThan(5e-5)
+      expect(maxAbsoluteError([...trained], golden.parameters[name] ?? []), name).toBeLessThan(5e-5)
     }
     expect(Object.keys(metrics)).toEqual(Object.keys(golden.evaluation))
     for (const [metric, value] of Object.entries(golden.evaluation)) {
@@ -79,16 +79,16 @@ describe('training', () => {
   })
 })
 
-function vectorsOf(
+function toConstantVectors(
   { parameters }: TrainingManifest,
   constants: Partial<Record<ConstantRole, Record<string, number[]>>>,
 ): Constants {
-  const learning = parameters.filter(({ trainable }) => trainable)
+  const trainableParameters = parameters.filter(({ trainable }) => trainable)
   const flat = (values: Record<string, number[]>): Float32Array =>
-    Float32Array.from(learning.flatMap(({ name }) => values[name] ?? []))
+    Float32Array.from(trainableParameters.flatMap(({ name }) => values[name] ?? []))
   return Object.fromEntries(Object.entries(constants).map(([role, values]) => [role, flat(values)]))
 }
 
-function worst(got: readonly number[], want: readonly number[]): number {
+function maxAbsoluteError(got: readonly number[], want: readonly number[]): number {
   return Math.max(...want.map((value, index) => Math.abs((got[index] ?? NaN) - value)))
 }

@@ -3,10 +3,10 @@ import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 
 import { decodeModel } from '../model/model.ts'
-import { listInitializers } from '../model/listed-initializers.ts'
+import { addInitializerInputs } from '../model/listed-initializers.ts'
 import { filled, modelBytes, node, weight } from './models.ts'
 
-export function oldFile(): Uint8Array {
+export function buildIrVersion3Model(): Uint8Array {
   const nodes = [
     node('Gemm', ['x', 'w1', 'zeros'], 'h'),
     node('Dropout', ['h', 'ratio', 'on'], 'd'),
@@ -16,6 +16,6 @@ export function oldFile(): Uint8Array {
   const initializers = { w1: weight(3, 4), w2: weight(4, 4), zeros: filled(0, 4), ratio: filled(0.5), on }
   const model = decodeModel(modelBytes({ nodes, initializers }))
   model.irVersion = 3n
-  listInitializers(model)
+  addInitializerInputs(model)
   return toBinary(ModelProtoSchema, model)
 }

@@ -20,20 +20,22 @@ const STENCILS = {
   float32: { step: 8e-3, weights: [[1, 2 / 3] as const, [2, -1 / 12] as const], tolerance: 4e-3 },
 }
 
-export async function mismatches(cases: readonly NodeCase[]): Promise<Mismatch[]> {
-  const gradients = await gradientsOf(cases)
+export async function findGradientMismatches(cases: readonly NodeCase[]): Promise<Mismatch[]> {
+  const gradients = await computeGradients(cases)
   const found: Mismatch[] = []
   for (const precision of ['float64', 'float32'] as const) {
     const chosen: number[] = []
     for (const [index, given] of cases.entries()) {
-      if ((await precisionOf(given)) === precision) chosen.push(index)
+      if ((await choosePrecision(given)) === precision) chosen.push(index)
     }
     if (chosen.length === 0) continue
-    const differences = await differencesOf(cases, chosen, precision)
+    const differences = await computeDifferences(cases, chosen, precision)
     for (const index of chosen) {
       const given = cases[index]
       if (given)
-        found.push(...compared(given, gradients(index), differences(index), STENCILS[precision].tolerance))
+        found.push(
+          ...compareGradients(given, gradients(index), differences(index), STENCILS[precision].tolerance),
+        )
     }
   }
   return found
@@ -42,7 +44,7 @@ export async function mismatches(cases: readonly NodeCase[]): Promise<Mismatch[]
 /** Returns the gradient elements of one input. */
 type Gradients = (input: number) => readonly number[]
 
-function compared(given: NodeCase, got: Gradients, want: Gradients, tolerance: number): Mismatch[] {
+function compareGradients(given: NodeCase, got: Gradients, want: Gradients, tolerance: number): Mismatch[] {
   const scale = Math.max(1, ...given.learning.flatMap((input) => want(input).map(Math.abs)))
   return given.learning.flatMap((input) => {
     return want(input).flatMap((difference, element) => {
@@ -56,7 +58,7 @@ function compared(given: NodeCase, got: Gradients, want: Gradients, tolerance: n
 const inputName = (index: number, input: number): string => `case${index}.in${input}`
 const outputName = (index: number, output: number): string => `case${index}.out${output}`
 
-function nodeOf(given: NodeCase, index: number): Node {
+function buildNode(given: NodeCase, index: number): Node {
   const inputs = given.inputs.map((value, input) => (value ? inputName(index, input) : ''))
   const outputs = Array.from({ length: given.outputs ?? 1 }, (_, output) => outputName(index, output))
   // TopK's indices output is required.
@@ -64,10 +66,10 @@ function nodeOf(given: NodeCase, index: number): Node {
   return { op: given.op, name: `case${index}`, inputs, outputs, attributes: given.attributes ?? {} }
 }
 
-function inputsOf(cases: readonly NodeCase[], learning: boolean): Record<string, TensorValue> {
+function collectInputs(cases: readonly NodeCase[], trainable: boolean): Record<string, TensorValue> {
   const entries = cases.flatMap((given, index) =>
     given.inputs.flatMap((value, input) => {
-      return value && given.learning.includes(input) === learning
+      return value && given.learning.includes(input) === trainable
         ? [[inputName(index, input), value] as const]
         : []
     }),
@@ -76,27 +78,27 @@ function inputsOf(cases: readonly NodeCase[], learning: boolean): Record<string,
 }
 
 /** The upstream gradient, shared by the backward pass and the finite differences. */
-const seedOf = (count: number): number[] => someNumbers(count, 3)
+const upstreamGradient = (count: number): number[] => someNumbers(count, 3)
 
-async function gradientsOf(cases: readonly NodeCase[]): Promise<(index: number) => Gradients> {
+async function computeGradients(cases: readonly NodeCase[]): Promise<(index: number) => Gradients> {
   const outputs = cases.flatMap((given, index) =>
     Array.from({ length: given.outputs ?? 1 }, (_, output) => ({
       name: outputName(index, output),
-      dy: seedOf,
+      dy: upstreamGradient,
     })),
   )
   const run = await runGraph({
-    nodes: cases.map(nodeOf),
+    nodes: cases.map(buildNode),
     opset: OPSETS.highest,
-    parameters: inputsOf(cases, true),
-    constants: inputsOf(cases, false),
+    parameters: collectInputs(cases, true),
+    constants: collectInputs(cases, false),
     outputs,
   })
   return (index) => (input) => run.gradients.get(inputName(index, input)) ?? []
 }
 
 /** Cached precision per operator (and per approximation, for Gelu). */
-const known = new Map<string, Precision>()
+const precisionCache = new Map<string, Precision>()
 
 /**
  * Operators that must use float32. In float64, LSTM, GRU and RNN load but fail to run, GroupNormalization still
@@ -104,25 +106,25 @@ const known = new Map<string, Precision>()
  */
 const IN_FLOAT32: ReadonlySet<string> = new Set(['LSTM', 'GRU', 'RNN', 'GroupNormalization', 'Attention'])
 
-async function precisionOf(given: NodeCase): Promise<Precision> {
+async function choosePrecision(given: NodeCase): Promise<Precision> {
   const form = given.attributes?.['approximate']
   const kind = form?.kind === 'string' ? `${given.op} ${form.value}` : given.op
-  const found = known.get(kind)
+  const found = precisionCache.get(kind)
   if (found) return found
   let precision: Precision = IN_FLOAT32.has(given.op) ? 'float32' : 'float64'
   try {
-    const session = await sessionOf([[given, 0]], 'float64')
+    const session = await createSession([[given, 0]], 'float64')
     await session.release()
   } catch {
     precision = 'float32'
   }
-  known.set(kind, precision)
+  precisionCache.set(kind, precision)
   return precision
 }
 
 type Indexed = readonly (readonly [NodeCase, number])[]
 
-function sessionOf(cases: Indexed, precision: Precision): Promise<InferenceSession> {
+function createSession(cases: Indexed, precision: Precision): Promise<InferenceSession> {
   const inputs: ValueInfo[] = []
   const initializers = new Map<string, TensorValue>()
   for (const [given, index] of cases) {
@@ -134,7 +136,7 @@ function sessionOf(cases: Indexed, precision: Precision): Promise<InferenceSessi
       else initializers.set(name, cast)
     }
   }
-  const nodes = cases.map(([given, index]) => nodeOf(given, index))
+  const nodes = cases.map(([given, index]) => buildNode(given, index))
   const outputs = cases.flatMap(([given, index]) =>
     Array.from({ length: given.outputs ?? 1 }, (_, output) => ({ name: outputName(index, output) })),
   )
@@ -154,13 +156,13 @@ function inPrecision(value: TensorValue, precision: Precision): TensorValue {
 }
 
 /** One element of a trainable input. Write to `data` to perturb it. */
-interface Place {
+interface InputElement {
   data: Float64Array | Float32Array
   input: string
   element: number
 }
 
-async function differencesOf(
+async function computeDifferences(
   cases: readonly NodeCase[],
   chosen: readonly number[],
   precision: Precision,
@@ -169,14 +171,15 @@ async function differencesOf(
     const given = cases[index]
     return given ? [[given, index] as const] : []
   })
-  const session = await sessionOf(indexed, precision)
+  const session = await createSession(indexed, precision)
   const feeds: Record<string, Tensor> = {}
-  const places = new Map<number, Place[]>()
-  for (const [given, index] of indexed) places.set(index, placesOf(given, { index, precision, feeds }))
+  const places = new Map<number, InputElement[]>()
+  for (const [given, index] of indexed)
+    places.set(index, addTrainableFeeds(given, { index, precision, feeds }))
   const results = new Map(
     Object.entries(feeds).map(([name, { data }]) => [name, Array<number>(data.length).fill(0)] as const),
   )
-  const lossOf = (index: number, outputs: Outputs): number => {
+  const computeLoss = (index: number, outputs: Outputs): number => {
     const count = cases[index]?.outputs ?? 1
     const parts = Array.from({ length: count }, (_, output) =>
       dot(outputs[outputName(index, output)]?.data ?? []),
@@ -190,10 +193,10 @@ async function differencesOf(
       return place ? [{ index, place }] : []
     })
     for (const { by, weight } of stencilPoints(precision)) {
-      const outputs = await runMoved(session, feeds, { moving: moving.map(({ place }) => place), by })
+      const outputs = await runPerturbed(session, feeds, { moving: moving.map(({ place }) => place), by })
       for (const { index, place } of moving) {
         const result = results.get(place.input) ?? []
-        result[place.element] = (result[place.element] ?? 0) + weight * lossOf(index, outputs)
+        result[place.element] = (result[place.element] ?? 0) + weight * computeLoss(index, outputs)
       }
     }
   }
@@ -204,10 +207,10 @@ async function differencesOf(
 type Outputs = InferenceSession.ReturnType
 
 /** Adds a case's trainable inputs to `feeds` and returns their elements. */
-function placesOf(
+function addTrainableFeeds(
   given: NodeCase,
   { index, precision, feeds }: { index: number; precision: Precision; feeds: Record<string, Tensor> },
-): Place[] {
+): InputElement[] {
   return given.learning.flatMap((input) => {
     const value = given.inputs[input]
     if (!value) return []
@@ -228,10 +231,10 @@ function stencilPoints(precision: Precision): { by: number; weight: number }[] {
 }
 
 /** Runs the graph with one element of every case perturbed, then restores the elements. */
-async function runMoved(
+async function runPerturbed(
   session: InferenceSession,
   feeds: Record<string, Tensor>,
-  { moving, by }: { moving: readonly Place[]; by: number },
+  { moving, by }: { moving: readonly InputElement[]; by: number },
 ): Promise<Outputs> {
   const before = moving.map(({ data, element }) => data[element] ?? 0)
   for (const [index, { data, element }] of moving.entries()) data[element] = (before[index] ?? 0) + by
@@ -242,6 +245,6 @@ async function runMoved(
 
 function dot(data: Iterable<unknown>): number {
   const values = Array.from(data, Number)
-  const seed = seedOf(values.length)
+  const seed = upstreamGradient(values.length)
   return values.reduce((sum, value, index) => sum + value * (seed[index] ?? 0), 0)
 }

@@ -5,18 +5,18 @@
 import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
 
 import { emitBackward } from '../compiler/backward.ts'
-import { fittedToMachine } from '../compiler/blocked/index.ts'
-import { observe } from '../compiler/discover.ts'
+import { specializeForCpu } from '../compiler/blocked/index.ts'
+import { runDiscovery } from '../compiler/discover.ts'
 import { emitForward } from '../compiler/emit.ts'
-import { fittedToGpu } from '../gpu/fitting.ts'
-import { loweredForGpu } from '../gpu/lowering.ts'
-import { NO_NOTES } from '../model/exporter-notes.ts'
+import { specializeForGpu } from '../gpu/fitting.ts'
+import { lowerForGpu } from '../gpu/lowering.ts'
+import { EMPTY_METADATA } from '../model/exporter-notes.ts'
 import { floatTensor, type Graph, type Node, type TensorValue, type ValueInfo } from '../model/graph.ts'
-import { imagesIn, inferShapes } from '../model/infer.ts'
+import { listFeatureMaps, inferShapes } from '../model/infer.ts'
 import { elementCount } from '../manifest.ts'
-import type { Prepared } from '../compiler/prepare.ts'
+import type { PreparedModel } from '../compiler/prepare.ts'
 import { prune } from '../compiler/prune.ts'
-import { upgraded } from '../model/upgrade.ts'
+import { upgradeOpset } from '../model/upgrade.ts'
 import { COMPILED_OPSET, writeModel } from '../model/write.ts'
 
 export interface GraphCase {
@@ -47,9 +47,9 @@ export interface GraphRun {
 const UNUSED = 'unused input'
 
 export async function runGraph(given: GraphCase): Promise<GraphRun> {
-  const prepared = preparedFor(given)
+  const prepared = prepareCase(given)
   const batchSize = given.batchSize ?? 1
-  const discovered = await observe(prepared, prepared.model, batchSize)
+  const discovered = await runDiscovery(prepared, prepared.model, batchSize)
   const forward = emitForward(prepared, discovered, given.mode ?? 'training')
   const { builder } = forward
 
@@ -57,7 +57,7 @@ export async function runGraph(given: GraphCase): Promise<GraphRun> {
     [UNUSED]: floats(Array<number>(batchSize).fill(0), [batchSize]),
     [forward.sampleWeight]: floats(given.rowMask ?? Array<number>(batchSize).fill(1), [batchSize]),
   }
-  for (const { name, value } of prepared.parameters) feeds[name] = tensorOf(value)
+  for (const { name, value } of prepared.parameters) feeds[name] = toOrtTensor(value)
   for (const { name, shape } of forward.uniforms) feeds[name] = floats(given.uniform ?? [], shape)
   const seeds = new Map<string, string>()
   for (const { name, dy } of given.outputs) {
@@ -73,7 +73,7 @@ export async function runGraph(given: GraphCase): Promise<GraphRun> {
   const found = [...gradients].map(([name, value]) => [name, builder.add('Identity', [value])] as const)
   const state = [...forward.newState.values()]
   const outputs = [...names, ...found.map(([, value]) => value), ...state].map((name) => ({ name }))
-  const results = await run(await loaded(prune(builder, outputs), given.device), feeds)
+  const results = await run(await loadSession(prune(builder, outputs), given.device), feeds)
   return {
     outputs: new Map(names.map((name) => [name, read(results, name)])),
     gradients: new Map(found.map(([name, value]) => [name, Array.from(read(results, value).data, Number)])),
@@ -82,15 +82,15 @@ export async function runGraph(given: GraphCase): Promise<GraphRun> {
 }
 
 /** Loads the graph with the same device-specific rewrites that the trainer applies. */
-async function loaded(graph: Graph, device: GraphCase['device']): Promise<InferenceSession> {
+async function loadSession(graph: Graph, device: GraphCase['device']): Promise<InferenceSession> {
   if (device === 'GPU') {
-    const lowered = loweredForGpu(graph, await inferShapes(graph))
-    const { file, options } = fittedToGpu(writeModel(lowered, 'test', COMPILED_OPSET), 1)
+    const lowered = lowerForGpu(graph, await inferShapes(graph))
+    const { file, options } = specializeForGpu(writeModel(lowered, 'test', COMPILED_OPSET), 1)
     return InferenceSession.create(file, options)
   }
   const hasConvolution = graph.nodes.some(({ op }) => op === 'Conv')
-  const values = hasConvolution ? imagesIn(graph, await inferShapes(graph)) : []
-  const file = await fittedToMachine(writeModel({ ...graph, values }, 'test', COMPILED_OPSET))
+  const values = hasConvolution ? listFeatureMaps(graph, await inferShapes(graph)) : []
+  const file = await specializeForCpu(writeModel({ ...graph, values }, 'test', COMPILED_OPSET))
   return InferenceSession.create(file, { intraOpNumThreads: 1, logSeverityLevel: 3 })
 }
 
@@ -108,21 +108,31 @@ function read(results: ReadonlyMap<string, Tensor>, name: string): Tensor {
   return tensor
 }
 
-function preparedFor({
+function prepareCase({
   nodes,
   opset = COMPILED_OPSET,
   parameters,
   state = {},
   constants = {},
   outputs,
-}: GraphCase): Prepared {
+}: GraphCase): PreparedModel {
   const input: ValueInfo = { name: UNUSED, type: 'float32', shape: ['batch'] }
   const initializers = new Map(Object.entries({ ...parameters, ...state, ...constants }))
-  const model = upgraded({ opset, inputs: [input], outputs: [], initializers, nodes, notes: NO_NOTES })
+  const model = upgradeOpset({
+    opset,
+    inputs: [input],
+    outputs: [],
+    initializers,
+    nodes,
+    metadata: EMPTY_METADATA,
+  })
   const varying = new Set([...Object.keys(parameters), ...Object.keys(state)])
-  const made = new Set([...varying, ...model.nodes.flatMap((node) => node.outputs)])
-  const used = model.nodes.flatMap(({ inputs }) => inputs).filter((name) => name !== '' && !made.has(name))
-  const named = (values: Readonly<Record<string, TensorValue>>, trainable: boolean): Prepared['parameters'] =>
+  const defined = new Set([...varying, ...model.nodes.flatMap((node) => node.outputs)])
+  const used = model.nodes.flatMap(({ inputs }) => inputs).filter((name) => name !== '' && !defined.has(name))
+  const named = (
+    values: Readonly<Record<string, TensorValue>>,
+    trainable: boolean,
+  ): PreparedModel['parameters'] =>
     Object.entries(values).map(([name, value]) => ({ name, value, trainable, initializer: name }))
   return {
     model: { ...model, outputs: outputs.map(({ name }) => ({ name })) },
@@ -137,10 +147,10 @@ function preparedFor({
   }
 }
 
-export function tensorOf({ type, shape, data }: TensorValue): Tensor {
+export function toOrtTensor({ type, shape, data }: TensorValue): Tensor {
   return new Tensor(type, data, shape)
 }
 
 function floats(data: readonly number[], shape: readonly number[]): Tensor {
-  return tensorOf(floatTensor(data, shape))
+  return toOrtTensor(floatTensor(data, shape))
 }

@@ -5,13 +5,13 @@
  */
 import fc from 'fast-check'
 
-import { mismatches } from './differences.ts'
+import { findGradientMismatches } from './differences.ts'
 import { FAMILIES } from './families/index.ts'
 import { elementCount } from '../manifest.ts'
 import { describeMismatch, type NodeCase } from './node-case.ts'
 
 /** Counts the input elements that need a finite difference. */
-function elementsOf({ inputs, learning }: NodeCase): number {
+function countElements({ inputs, learning }: NodeCase): number {
   return learning.reduce((sum, input) => sum + elementCount(inputs[input]?.shape ?? []), 0)
 }
 
@@ -31,10 +31,10 @@ for (const family of families) {
   // Sort by size, because a batch needs as many runs as its largest case has elements.
   const drawn = fc
     .sample(family.cases, { numRuns: cases, seed })
-    .sort((a, b) => elementsOf(a) - elementsOf(b))
+    .sort((a, b) => countElements(a) - countElements(b))
   let wrong = 0
   for (let first = 0; first < drawn.length; first += BATCH) {
-    const found = await mismatches(drawn.slice(first, first + BATCH))
+    const found = await findGradientMismatches(drawn.slice(first, first + BATCH))
     for (const mismatch of found) console.error(describeMismatch(mismatch))
     wrong += new Set(found.map((mismatch) => mismatch.case)).size
   }

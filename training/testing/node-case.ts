@@ -24,15 +24,15 @@ export interface Family {
   cases: fc.Arbitrary<NodeCase>
 }
 
-export interface Numbers {
+export interface ValueRange {
   low: number
   high: number
   /** Non-differentiable points to avoid. */
   kinks?: readonly number[]
 }
 
-export const USUAL: Numbers = { low: -2, high: 2, kinks: [0] }
-export const POSITIVE: Numbers = { low: 0.3, high: 2 }
+export const DEFAULT_RANGE: ValueRange = { low: -2, high: 2, kinks: [0] }
+export const POSITIVE: ValueRange = { low: 0.3, high: 2 }
 
 const MARGIN = 0.04
 
@@ -40,7 +40,7 @@ const MARGIN = 0.04
 export function tensors(
   shapes: readonly (readonly number[])[],
   seed: number,
-  { low, high, kinks = [] }: Numbers = USUAL,
+  { low, high, kinks = [] }: ValueRange = DEFAULT_RANGE,
 ): TensorValue[] {
   const counts = shapes.map(elementCount)
   const total = counts.reduce((sum, count) => sum + count, 0)
@@ -83,7 +83,7 @@ export function someAxes(rank: number): fc.Arbitrary<number[]> {
     .chain((chosen) => fc.tuple(...chosen.map((axis) => fc.constantFrom(axis, axis - rank))))
 }
 
-export function axisOf(rank: number): fc.Arbitrary<number> {
+export function anyAxis(rank: number): fc.Arbitrary<number> {
   return fc.integer({ min: -rank, max: rank - 1 })
 }
 

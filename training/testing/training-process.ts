@@ -13,10 +13,10 @@ import type { TrainingArtifacts } from '../runtime/engine.ts'
 import { LocalTrainer } from '../runtime/session.ts'
 import { MLP, modelBytes } from '../testdata/models.ts'
 
-const folder = process.argv[2] ?? ''
-const file = (name: string): Uint8Array => readFileSync(path.join(folder, name))
+const dir = process.argv[2] ?? ''
+const file = (name: string): Uint8Array => readFileSync(path.join(dir, name))
 
-function samplesFor({ batchSize, input, label }: TrainingManifest): Samples {
+function generateSamples({ batchSize, input, label }: TrainingManifest): Samples {
   const count = 2 * batchSize
   const size = (shape: readonly number[]): number => count * elementCount(shape.slice(1))
   return {
@@ -41,7 +41,7 @@ async function trainOnce(
 }
 
 /** Reads a field of /proc/self/status, in kilobytes. */
-function status(key: string): number {
+function readStatusKb(key: string): number {
   const [, value] =
     new RegExp(`^${key}:\\s+(\\d+) kB`, 'm').exec(readFileSync('/proc/self/status', 'utf8')) ?? []
   return Number(value)
@@ -53,14 +53,14 @@ const first = await compileTraining(readModel(modelBytes(MLP)), {
   optimizer: { type: 'SGD' },
   batchSize: 2,
 })
-await trainOnce(first, new Float32Array(first.initialParameters.buffer), samplesFor(first.manifest))
+await trainOnce(first, new Float32Array(first.initialParameters.buffer), generateSamples(first.manifest))
 
 const manifest = readManifest(JSON.parse(Buffer.from(file('manifest.json')).toString()))
 const artifacts = { manifest, trainingStep: file('step.onnx'), evaluation: file('evaluation.onnx') }
 const parameters = new Float32Array(Uint8Array.from(file('parameters.bin')).buffer)
-const samples = samplesFor(manifest)
+const samples = generateSamples(manifest)
 globalThis.gc?.()
-const before = status('VmRSS')
+const before = readStatusKb('VmRSS')
 writeFileSync('/proc/self/clear_refs', '5')
 await trainOnce({ ...artifacts, base: manifest.base && file('base.bin') }, parameters, samples)
-process.stdout.write(String((status('VmHWM') - before) * 1024))
+process.stdout.write(String((readStatusKb('VmHWM') - before) * 1024))

@@ -35,14 +35,17 @@ export function zooFile(file: string): Uint8Array {
   return readFileSync(new URL(`../zoo/${file}`, import.meta.url))
 }
 
-export function goldenOf(file: string): Golden {
+export function getGolden(file: string): Golden {
   const found = ZOO.find((each) => each.file === file)
   if (!found) throw new Error(`the zoo has no ${file}`)
   return found.golden
 }
 
 /** Builds a request that mirrors the framework's training, with one full-batch step per epoch. */
-export function requestFor({ manifest, initialParameters }: CompiledModel, golden: Golden): TrainRequest {
+export function buildTrainRequest(
+  { manifest, initialParameters }: CompiledModel,
+  golden: Golden,
+): TrainRequest {
   const y = manifest.label.type === 'int32' ? Int32Array.from(golden.y) : Float32Array.from(golden.y)
   return {
     parameters: new Float32Array(initialParameters.buffer),
@@ -72,6 +75,6 @@ export async function predictions(model: Uint8Array, { x, count, configuration }
   return Array.from(output?.data ?? [], Number)
 }
 
-export function worst(got: readonly number[], want: readonly number[]): number {
+export function maxAbsoluteError(got: readonly number[], want: readonly number[]): number {
   return Math.max(...want.map((value, index) => Math.abs((got[index] ?? NaN) - value)))
 }

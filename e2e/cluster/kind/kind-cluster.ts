@@ -1,7 +1,7 @@
 // Cluster implementation for kind, where each node is a container. Files are copied through Docker instead of shared
 // directories, so no host file ends up owned by a container's root user.
 import path from 'node:path'
-import { archivedImage } from '../archived-image.ts'
+import { readImageArchive } from '../archived-image.ts'
 import { AGENT_PORT, type Cluster } from '../cluster.ts'
 import { clusterFolder } from '../paths.ts'
 import { run, tryRun } from '../run.ts'
@@ -75,7 +75,7 @@ export class KindCluster implements Cluster {
   }
 
   /** Drops packets with iptables, because taking the link down would delete the container's routes. */
-  async cutNode(node: string): Promise<void> {
+  async disconnectNode(node: string): Promise<void> {
     for (const [chain, direction] of cutRules) {
       const rule = [chain, direction, 'eth0', '--jump', 'DROP']
       if (!(await this.#hasRule(node, rule)))
@@ -83,7 +83,7 @@ export class KindCluster implements Cluster {
     }
   }
 
-  async joinNode(node: string): Promise<void> {
+  async reconnectNode(node: string): Promise<void> {
     for (const [chain, direction] of cutRules) {
       const rule = [chain, direction, 'eth0', '--jump', 'DROP']
       if (await this.#hasRule(node, rule))
@@ -100,7 +100,7 @@ export class KindCluster implements Cluster {
   }
 
   async loadImage(archive: string, nodes = this.nodes.map((node) => node.name)): Promise<void> {
-    const { reference, digest } = await archivedImage(archive)
+    const { reference, digest } = await readImageArchive(archive)
     const list = ['ctr', '--namespace=k8s.io', 'images', 'list', `name==${reference}`]
     const missing: string[] = []
     for (const node of nodes) {

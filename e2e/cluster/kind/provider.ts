@@ -10,7 +10,7 @@ import type { Progress } from '../progress.ts'
 import { run, tryRun } from '../run.ts'
 import { kindTools } from '../tool-list.ts'
 import { ensureTools, toolPath } from '../tools.ts'
-import { topologyFault, type NodeTopology } from '../topology.ts'
+import { validateTopology, type NodeTopology } from '../topology.ts'
 import { cloudOnlyPatch, kindConfig, labelArguments } from './config.ts'
 import { containerName, KindCluster } from './kind-cluster.ts'
 
@@ -25,7 +25,7 @@ export const kindProvider: ClusterProvider = {
   },
 
   up: async (settings) => {
-    const fault = topologyFault(settings.topology)
+    const fault = validateTopology(settings.topology)
     if (fault !== undefined) throw new Error(`topology of cluster "${settings.name}": ${fault}`)
     await ensureTools(kindTools, { cacheFolder: settings.toolCacheFolder, progress: settings.progress })
     return withLock(lockFile(settings.name), `cluster "${settings.name}"`, () => up(settings))
@@ -61,7 +61,7 @@ async function up(settings: ClusterSettings): Promise<Cluster> {
     const cluster = await connect(name, topology.nodes)
     for (const node of topology.nodes) {
       await cluster.kubectl(['label', '--overwrite', 'node', node.name, ...labelArguments(node)])
-      await cluster.joinNode(node.name)
+      await cluster.reconnectNode(node.name)
       await cluster.startKubelet(node.name)
     }
     const patch = ['patch', 'daemonset/kube-proxy', '--type=merge', `--patch=${cloudOnlyPatch}`]

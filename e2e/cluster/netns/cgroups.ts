@@ -14,10 +14,10 @@ interface Hierarchy {
 }
 
 export async function ensureNodeCgroup(cgroup: string): Promise<void> {
-  for (const hierarchy of hierarchiesInUse(await hierarchies())) {
+  for (const hierarchy of hierarchiesInUse(await readHierarchies())) {
     let folder = hierarchy.folder
     for (const part of [...cgroup.split('/').filter((name) => name !== ''), systemGroup]) {
-      if (hierarchy.version === 2) await passControllersOn(folder)
+      if (hierarchy.version === 2) await enableSubtreeControllers(folder)
       const parent = folder
       folder = path.join(folder, part)
       await mkdir(folder, { recursive: true })
@@ -28,7 +28,7 @@ export async function ensureNodeCgroup(cgroup: string): Promise<void> {
 
 /** The cgroup.procs files that a process writes its pid to in order to join the node's cgroup. */
 export async function systemProcsFiles(cgroup: string): Promise<string[]> {
-  const marking = hierarchiesInUse(await hierarchies()).filter(
+  const marking = hierarchiesInUse(await readHierarchies()).filter(
     (one) => one.version === 2 || one.controllers.includes('pids'),
   )
   return marking.map((one) => path.join(one.folder, cgroup, systemGroup, 'cgroup.procs'))
@@ -39,7 +39,7 @@ export async function systemProcsFiles(cgroup: string): Promise<string[]> {
  * @returns the cgroup.procs file that a process must join to be subject to the limit
  */
 export async function limitMemory(cgroup: string, bytes: number): Promise<string> {
-  const limiting = hierarchiesInUse(await hierarchies()).find(
+  const limiting = hierarchiesInUse(await readHierarchies()).find(
     (one) => one.version === 2 || one.controllers.includes('memory'),
   )
   if (!limiting) throw new Error('no cgroup hierarchy has the memory controller')
@@ -50,10 +50,10 @@ export async function limitMemory(cgroup: string, bytes: number): Promise<string
 }
 
 /** Lists the pids in the cgroup and its descendants. */
-export async function processesIn(cgroup: string): Promise<number[]> {
+export async function listCgroupProcesses(cgroup: string): Promise<number[]> {
   const found = new Set<number>()
-  for (const hierarchy of await hierarchies()) {
-    for (const folder of await groupsBelow(path.join(hierarchy.folder, cgroup))) {
+  for (const hierarchy of await readHierarchies()) {
+    for (const folder of await listCgroupTree(path.join(hierarchy.folder, cgroup))) {
       const pids = await readFile(path.join(folder, 'cgroup.procs'), 'utf8').catch(() => '')
       for (const pid of pids.split('\n').filter((line) => line !== '')) found.add(Number(pid))
     }
@@ -64,15 +64,15 @@ export async function processesIn(cgroup: string): Promise<number[]> {
 /** Kills every process in the cgroup and its descendants. */
 export async function killProcessesIn(cgroup: string): Promise<void> {
   await waitFor({ what: `the processes in cgroup ${cgroup} to exit`, timeoutMs: 30_000 }, async () => {
-    const pids = await processesIn(cgroup)
+    const pids = await listCgroupProcesses(cgroup)
     for (const pid of pids) kill(pid)
     return pids.length === 0 ? true : undefined
   })
 }
 
 export async function removeCgroup(cgroup: string): Promise<void> {
-  for (const hierarchy of await hierarchies()) {
-    const folders = await groupsBelow(path.join(hierarchy.folder, cgroup))
+  for (const hierarchy of await readHierarchies()) {
+    const folders = await listCgroupTree(path.join(hierarchy.folder, cgroup))
     for (const folder of folders.reverse()) {
       await waitFor({ what: `removal of cgroup ${folder}`, timeoutMs: 60_000, intervalMs: 50 }, async () => {
         await rmdir(folder)
@@ -82,13 +82,13 @@ export async function removeCgroup(cgroup: string): Promise<void> {
   }
 }
 
-export async function cgroupRemains(cgroup: string): Promise<string[]> {
-  const folders = (await hierarchies()).map((hierarchy) => path.join(hierarchy.folder, cgroup))
+export async function findLeftoverCgroups(cgroup: string): Promise<string[]> {
+  const folders = (await readHierarchies()).map((hierarchy) => path.join(hierarchy.folder, cgroup))
   const present = await Promise.all(folders.map(async (folder) => ((await exists(folder)) ? [folder] : [])))
   return present.flat()
 }
 
-async function hierarchies(): Promise<Hierarchy[]> {
+async function readHierarchies(): Promise<Hierarchy[]> {
   return parseHierarchies(await readFile('/proc/self/mountinfo', 'utf8'))
 }
 
@@ -110,11 +110,13 @@ export function hierarchiesInUse(all: readonly Hierarchy[]): readonly Hierarchy[
 }
 
 /** Lists the cgroup and its descendants, parents before children. */
-async function groupsBelow(folder: string): Promise<string[]> {
+async function listCgroupTree(folder: string): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => undefined)
   if (entries === undefined) return []
   const below = await Promise.all(
-    entries.filter((entry) => entry.isDirectory()).map((entry) => groupsBelow(path.join(folder, entry.name))),
+    entries
+      .filter((entry) => entry.isDirectory())
+      .map((entry) => listCgroupTree(path.join(folder, entry.name))),
   )
   return [folder, ...below.flat()]
 }
@@ -126,7 +128,7 @@ async function inheritCpuset(parent: string, folder: string): Promise<void> {
   }
 }
 
-async function passControllersOn(folder: string): Promise<void> {
+async function enableSubtreeControllers(folder: string): Promise<void> {
   const controllers = (await readFile(path.join(folder, 'cgroup.controllers'), 'utf8')).trim().split(' ')
   const wanted = controllers.filter((name) =>
     ['cpu', 'cpuset', 'io', 'memory', 'pids', 'hugetlb'].includes(name),

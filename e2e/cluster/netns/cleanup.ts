@@ -1,24 +1,25 @@
 // Tears down a netns cluster. Finds resources by process record or by name, so it also cleans up after an `up` that
 // crashed at any point. Never touches processes or links that belong to anything else.
 import { access, readFile, readdir, readlink, rm } from 'node:fs/promises'
-import { recordNames, stopProcess } from '../process-record.ts'
+import { listRecordNames, stopProcess } from '../process-record.ts'
 import type { Progress } from '../progress.ts'
-import { cgroupRemains, killProcessesIn, processesIn, removeCgroup } from './cgroups.ts'
+import { findLeftoverCgroups, killProcessesIn, listCgroupProcesses, removeCgroup } from './cgroups.ts'
 import { stopControlPlane } from './control-plane.ts'
 import type { NetnsLayout } from './layout.ts'
-import { networkRemains, removeNetwork } from './network.ts'
+import { listNetworkResources, removeNetwork } from './network.ts'
 
-export async function removeRemains(layout: NetnsLayout, progress: Progress): Promise<void> {
+export async function tearDownCluster(layout: NetnsLayout, progress: Progress): Promise<void> {
   const step = progress.begin(`taking down cluster "${layout.clusterName}"`)
   try {
     step.update('pods and nodes')
     // Killing the cgroup stops all node processes; their mount namespaces disappear with them.
     await killProcessesIn(layout.cgroup)
     // Commands that a killed `up` was running on a node are in its mount namespace, but not in its cgroup.
-    for (const pid of await processesMounting(layout.folder)) killNow(pid)
+    for (const pid of await findProcessesByMount(layout.folder)) killNow(pid)
     step.update('control plane')
     await stopControlPlane(layout)
-    for (const name of await recordNames(layout.recordsFolder)) await stopProcess(layout.recordsFolder, name)
+    for (const name of await listRecordNames(layout.recordsFolder))
+      await stopProcess(layout.recordsFolder, name)
     step.update('network and cgroups')
     await removeNetwork(layout)
     await removeCgroup(layout.cgroup)
@@ -31,7 +32,7 @@ export async function removeRemains(layout: NetnsLayout, progress: Progress): Pr
   }
 }
 
-export interface Remains {
+export interface ClusterResources {
   readonly processes: readonly number[]
   readonly links: readonly string[]
   readonly namespaces: readonly string[]
@@ -41,45 +42,45 @@ export interface Remains {
 }
 
 /** Lists the cluster's resources on the host. Every list is empty after `down`. */
-export async function remains(layout: NetnsLayout): Promise<Remains> {
-  const network = await networkRemains(layout)
+export async function listClusterResources(layout: NetnsLayout): Promise<ClusterResources> {
+  const network = await listNetworkResources(layout)
   return {
     processes: [
       ...new Set([
-        ...(await processesIn(layout.cgroup)),
-        ...(await processesNaming(layout.folder)),
-        ...(await processesMounting(layout.folder)),
+        ...(await listCgroupProcesses(layout.cgroup)),
+        ...(await findProcessesByPath(layout.folder)),
+        ...(await findProcessesByMount(layout.folder)),
       ]),
     ],
     links: network.links,
     namespaces: network.namespaces,
-    controlGroups: await cgroupRemains(layout.cgroup),
-    mounts: await mountsNaming([layout.folder, layout.netnsPrefix]),
+    controlGroups: await findLeftoverCgroups(layout.cgroup),
+    mounts: await findMounts([layout.folder, layout.netnsPrefix]),
     files: (await exists(layout.folder)) ? [layout.folder] : [],
   }
 }
 
 /** Finds processes whose command line contains the directory. */
-function processesNaming(folder: string): Promise<number[]> {
-  return otherProcesses(async (pid) => {
+function findProcessesByPath(folder: string): Promise<number[]> {
+  return findOtherProcesses(async (pid) => {
     const commandLine = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
     return commandLine.includes(`${folder}/`)
   })
 }
 
 /** Finds processes in another mount namespace that mounts part of the directory, i.e. processes on a node. */
-async function processesMounting(folder: string): Promise<number[]> {
+async function findProcessesByMount(folder: string): Promise<number[]> {
   const ours = await readlink('/proc/self/ns/mnt')
-  return otherProcesses(async (pid) => {
+  return findOtherProcesses(async (pid) => {
     const theirs = await readlink(`/proc/${pid}/ns/mnt`).catch(() => ours)
     if (theirs === ours) return false
     return (await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '')).includes(`${folder}/`)
   })
 }
 
-async function otherProcesses(is: (pid: string) => Promise<boolean>): Promise<number[]> {
+async function findOtherProcesses(matches: (pid: string) => Promise<boolean>): Promise<number[]> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
-  const found = await Promise.all(pids.map(async (pid) => ((await is(pid)) ? [Number(pid)] : [])))
+  const found = await Promise.all(pids.map(async (pid) => ((await matches(pid)) ? [Number(pid)] : [])))
   return found.flat()
 }
 
@@ -92,7 +93,7 @@ function killNow(pid: number): void {
   }
 }
 
-async function mountsNaming(parts: readonly string[]): Promise<string[]> {
+async function findMounts(parts: readonly string[]): Promise<string[]> {
   const mounts = (await readFile('/proc/self/mountinfo', 'utf8')).split('\n')
   return mounts.filter((mount) => parts.some((part) => mount.includes(part)))
 }

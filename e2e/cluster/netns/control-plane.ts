@@ -81,14 +81,14 @@ export async function ensureControlPlane(
   topology: Topology,
 ): Promise<void> {
   const etcdUrl = `http://${block.loopback}:2379`
-  await ensure(layout, 'etcd', () =>
+  await ensureRunning(layout, 'etcd', () =>
     etcdCommand({
       dataFolder: layout.etcdFolder,
       clientUrl: etcdUrl,
       peerUrl: `http://${block.loopback}:2380`,
     }),
   )
-  await ensure(layout, 'kube-apiserver', () => clusterApiServer(layout, block, etcdUrl))
+  await ensureRunning(layout, 'kube-apiserver', () => clusterApiServer(layout, block, etcdUrl))
   await waitFor(
     { what: `API server (log ${layout.logsFolder}/kube-apiserver.log)`, timeoutMs: 120_000 },
     () =>
@@ -96,8 +96,8 @@ export async function ensureControlPlane(
         timeoutMs: 5000,
       }),
   )
-  await ensure(layout, 'kube-controller-manager', () => controllerManager(layout, block, topology))
-  await ensure(layout, 'kube-scheduler', () => scheduler(layout, block))
+  await ensureRunning(layout, 'kube-controller-manager', () => controllerManager(layout, block, topology))
+  await ensureRunning(layout, 'kube-scheduler', () => scheduler(layout, block))
 }
 
 export async function missingControlPlane(layout: NetnsLayout): Promise<string[]> {
@@ -109,7 +109,7 @@ export async function stopControlPlane(layout: NetnsLayout): Promise<void> {
   for (const name of controlPlane) await stopProcess(layout.recordsFolder, name, 3000)
 }
 
-async function ensure(layout: NetnsLayout, name: string, command: () => string[]): Promise<void> {
+async function ensureRunning(layout: NetnsLayout, name: string, command: () => string[]): Promise<void> {
   if (await isRunning(layout.recordsFolder, name)) return
   const logFile = path.join(layout.logsFolder, `${name}.log`)
   await startProcess({ name, recordsFolder: layout.recordsFolder, logFile, command: command() })

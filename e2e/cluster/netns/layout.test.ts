@@ -14,12 +14,12 @@ describe('netnsLayout', () => {
   })
 
   it("keeps interface names within the kernel's 15-character limit", () => {
-    const names = [layout.bridge, `${layout.cablePrefix}27`]
+    const names = [layout.bridge, `${layout.vethPrefix}27`]
     expect(names.filter((name) => name.length > 15)).toEqual([])
   })
 
   it('gives each node a unique namespace, veth, cgroup and address', () => {
-    for (const key of ['netns', 'cable', 'cgroup', 'address', 'podRange', 'privateRoot'] as const) {
+    for (const key of ['netns', 'veth', 'cgroup', 'address', 'podRange', 'privateRoot'] as const) {
       expect([key, new Set(nodes.map((node) => node[key])).size]).toEqual([key, nodes.length])
     }
   })

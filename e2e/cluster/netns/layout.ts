@@ -18,7 +18,7 @@ export interface NetnsLayout {
   readonly nodesFolder: string
   readonly bridge: string
   /** Name prefix for the host side of each node's veth pair. */
-  readonly cablePrefix: string
+  readonly vethPrefix: string
   readonly netnsPrefix: string
   /** Name of the cluster's cgroup at the root of each hierarchy; the parent of the node cgroups. */
   readonly cgroup: string
@@ -28,7 +28,7 @@ export interface NodeLayout {
   readonly node: NodeTopology
   readonly netns: string
   readonly netnsPath: string
-  readonly cable: string
+  readonly veth: string
   /** Cgroup path in the kubelet's format, e.g. /tributary-0a1b2c3d/edge-a1. */
   readonly cgroup: string
   readonly folder: string
@@ -57,7 +57,7 @@ export function netnsLayout(clusterName: string): NetnsLayout {
     etcdFolder: path.join(folder, 'etcd'),
     nodesFolder: path.join(folder, 'nodes'),
     bridge: `tb${digest}`,
-    cablePrefix: `tc${digest}-`,
+    vethPrefix: `tc${digest}-`,
     netnsPrefix: `tributary-${digest}-`,
     cgroup: `tributary-${digest}`,
   }
@@ -75,7 +75,7 @@ export function nodeLayouts(
       node,
       netns,
       netnsPath: `/run/netns/${netns}`,
-      cable: `${layout.cablePrefix}${String(index)}`,
+      veth: `${layout.vethPrefix}${String(index)}`,
       cgroup: `/${layout.cgroup}/${node.name}`,
       folder,
       privateRoot: path.join(folder, 'root'),

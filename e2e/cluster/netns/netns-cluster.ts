@@ -1,13 +1,13 @@
 // Cluster implementation for the netns provider.
 import { copyFile, mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { archivedImage, type ArchivedImage } from '../archived-image.ts'
+import { readImageArchive, type ArchivedImage } from '../archived-image.ts'
 import { AGENT_PORT, type Cluster } from '../cluster.ts'
 import { run } from '../run.ts'
 import { toolPath } from '../tools.ts'
 import type { NodeTopology } from '../topology.ts'
 import { nodeLocalPath, type NetnsLayout, type NodeLayout } from './layout.ts'
-import { cutCable, joinCable } from './network.ts'
+import { setLinkDown, setLinkUp } from './network.ts'
 import { containerdSocket } from './node-config.ts'
 import { ensureKubelet, runInNode, stopKubelet } from './node-processes.ts'
 
@@ -50,12 +50,12 @@ export class NetnsCluster implements Cluster {
     return runInNode(this.#layout, this.#node(node), command)
   }
 
-  async cutNode(node: string): Promise<void> {
-    await cutCable(this.#node(node))
+  async disconnectNode(node: string): Promise<void> {
+    await setLinkDown(this.#node(node))
   }
 
-  async joinNode(node: string): Promise<void> {
-    await joinCable(this.#node(node))
+  async reconnectNode(node: string): Promise<void> {
+    await setLinkUp(this.#node(node))
   }
 
   async stopKubelet(node: string): Promise<void> {
@@ -67,7 +67,7 @@ export class NetnsCluster implements Cluster {
   }
 
   async loadImage(archive: string, nodes = this.nodes.map((node) => node.name)): Promise<void> {
-    const image = await archivedImage(archive)
+    const image = await readImageArchive(archive)
     // Import sequentially, because unpacking is disk-bound and all nodes share one disk.
     for (const name of nodes) await importImage(this.#layout, this.#node(name), image)
   }

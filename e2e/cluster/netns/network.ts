@@ -1,7 +1,7 @@
 // Sets up the cluster network: a bridge on the host, and a namespace with a veth pair for each node.
 // Edge pods are behind NAT: they can connect out, but are reachable only through hostPorts.
 import { readdir } from 'node:fs/promises'
-import { addressBlock, blockCount, leadsInto, type AddressBlock } from '../addresses.ts'
+import { addressBlock, blockCount, overlapsBlock, type AddressBlock } from '../addresses.ts'
 import { run, tryRun } from '../run.ts'
 import type { NetnsLayout, NodeLayout } from './layout.ts'
 
@@ -17,7 +17,7 @@ interface Link {
 export async function ensureBridge(layout: NetnsLayout, wanted: number | undefined): Promise<AddressBlock> {
   const exists = (await listLinks()).some((link) => link.ifname === layout.bridge)
   if (!exists) await run('ip', ['link', 'add', 'name', layout.bridge, 'type', 'bridge'])
-  const block = (await heldBlock(layout)) ?? (await takeBlock(layout, wanted))
+  const block = (await findClaimedBlock(layout)) ?? (await claimBlock(layout, wanted))
   await run('ip', ['address', 'replace', `${block.gateway}/24`, 'dev', layout.bridge])
   await run('ip', ['link', 'set', 'dev', layout.bridge, 'up'])
   return block
@@ -33,7 +33,7 @@ export async function ensureNodeNetwork(
     await removeNodeNetwork(node)
     await run('ip', ['netns', 'add', node.netns])
     const inside = ['type', 'veth', 'peer', 'name', 'eth0', 'netns', node.netns]
-    await run('ip', ['link', 'add', 'name', node.cable, 'master', layout.bridge, ...inside])
+    await run('ip', ['link', 'add', 'name', node.veth, 'master', layout.bridge, ...inside])
     await run('ip', ['-n', node.netns, 'link', 'set', 'dev', 'lo', 'up'])
     await run('ip', ['-n', node.netns, 'address', 'add', `${node.address}/24`, 'dev', 'eth0'])
     await run('ip', ['-n', node.netns, 'link', 'set', 'dev', 'eth0', 'up'])
@@ -41,7 +41,7 @@ export async function ensureNodeNetwork(
     // Add the default route last, because its presence marks the setup as complete.
     await run('ip', ['-n', node.netns, 'route', 'add', 'default', 'via', block.gateway])
   }
-  await joinCable(node)
+  await setLinkUp(node)
 }
 
 /** Routes cloud pod ranges from the host (the API server calls webhooks) and from the other cloud nodes. */
@@ -55,26 +55,26 @@ export async function ensureCloudRoutes(nodes: readonly NodeLayout[]): Promise<v
   }
 }
 
-export async function cutCable(node: NodeLayout): Promise<void> {
-  await run('ip', ['link', 'set', 'dev', node.cable, 'down'])
+export async function setLinkDown(node: NodeLayout): Promise<void> {
+  await run('ip', ['link', 'set', 'dev', node.veth, 'down'])
 }
 
-export async function joinCable(node: NodeLayout): Promise<void> {
-  await run('ip', ['link', 'set', 'dev', node.cable, 'up'])
+export async function setLinkUp(node: NodeLayout): Promise<void> {
+  await run('ip', ['link', 'set', 'dev', node.veth, 'up'])
 }
 
 async function removeNodeNetwork(node: NodeLayout): Promise<void> {
-  await tryRun('ip', ['link', 'delete', 'dev', node.cable])
+  await tryRun('ip', ['link', 'delete', 'dev', node.veth])
   await tryRun('ip', ['netns', 'delete', node.netns])
 }
 
 /** Lists the names of the cluster's existing links and namespaces. */
-export async function networkRemains(
+export async function listNetworkResources(
   layout: NetnsLayout,
 ): Promise<{ links: string[]; namespaces: string[] }> {
   const links = (await listLinks())
     .map((link) => link.ifname)
-    .filter((name) => name === layout.bridge || name.startsWith(layout.cablePrefix))
+    .filter((name) => name === layout.bridge || name.startsWith(layout.vethPrefix))
   const listed = await run('ip', ['netns', 'list'])
   const namespaces = listed
     .split('\n')
@@ -84,7 +84,7 @@ export async function networkRemains(
 }
 
 export async function removeNetwork(layout: NetnsLayout): Promise<void> {
-  const { links, namespaces } = await networkRemains(layout)
+  const { links, namespaces } = await listNetworkResources(layout)
   for (const link of links) await tryRun('ip', ['link', 'delete', 'dev', link])
   for (const namespace of namespaces) await run('ip', ['netns', 'delete', namespace])
   await removeNamespaceFolder()
@@ -96,14 +96,14 @@ async function removeNamespaceFolder(): Promise<void> {
   if (names.length === 0) await tryRun('umount', ['/run/netns'])
 }
 
-async function takeBlock(layout: NetnsLayout, wanted: number | undefined): Promise<AddressBlock> {
-  const routes = await machineRoutes()
+async function claimBlock(layout: NetnsLayout, wanted: number | undefined): Promise<AddressBlock> {
+  const routes = await listHostRoutes()
   const first = wanted ?? Number.parseInt(layout.cgroup.slice(-2), 16) % blockCount
   const candidates = Array.from({ length: wanted === undefined ? blockCount : 1 }, (_, step) =>
     addressBlock((first + step) % blockCount),
   )
   for (const block of candidates) {
-    if (routes.some((route) => leadsInto(route, block))) continue
+    if (routes.some((route) => overlapsBlock(route, block))) continue
     const taken = await tryRun('ip', [
       'link',
       'property',
@@ -121,7 +121,7 @@ async function takeBlock(layout: NetnsLayout, wanted: number | undefined): Promi
   )
 }
 
-async function heldBlock(layout: NetnsLayout): Promise<AddressBlock | undefined> {
+async function findClaimedBlock(layout: NetnsLayout): Promise<AddressBlock | undefined> {
   const bridge = (await listLinks()).find((link) => link.ifname === layout.bridge)
   const names = bridge?.altnames ?? []
   return Array.from({ length: blockCount }, (_, index) => addressBlock(index)).find((block) =>
@@ -129,7 +129,7 @@ async function heldBlock(layout: NetnsLayout): Promise<AddressBlock | undefined>
   )
 }
 
-async function machineRoutes(): Promise<string[]> {
+async function listHostRoutes(): Promise<string[]> {
   const routes = JSON.parse(await run('ip', ['-json', '-4', 'route', 'show', 'table', 'all'])) as {
     dst?: string
   }[]

@@ -34,12 +34,12 @@ interface NodeList {
 export async function waitUntilReady(cluster: Cluster): Promise<void> {
   await waitFor({ what: 'all nodes to be Ready', timeoutMs: 180_000, intervalMs: 1000 }, async () => {
     const list = JSON.parse(await cluster.kubectl(['get', 'nodes', '--output=json'])) as NodeList
-    const trouble = cluster.nodes.flatMap(({ name }) => {
+    const notReady = cluster.nodes.flatMap(({ name }) => {
       const found = list.items.find((item) => item.metadata.name === name)
       const ready = found?.status.conditions?.find((condition) => condition.type === 'Ready')
       return ready?.status === 'True' ? [] : [`${name}: ${ready?.message ?? 'no status reported'}`]
     })
-    if (trouble.length > 0) throw new Error(trouble.join('; '))
+    if (notReady.length > 0) throw new Error(notReady.join('; '))
     return true
   })
 }

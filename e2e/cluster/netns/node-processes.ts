@@ -3,7 +3,7 @@
 import { mkdir, readFile, readlink, rm, stat, symlink } from 'node:fs/promises'
 import path from 'node:path'
 import { stateFolder } from '../paths.ts'
-import { isRunning, readRecord, startProcess, stopProcess } from '../process-record.ts'
+import { isRunning, readProcessRecord, startProcess, stopProcess } from '../process-record.ts'
 import { run, tryRun } from '../run.ts'
 import { toolPath } from '../tools.ts'
 import { waitFor } from '../wait.ts'
@@ -46,14 +46,14 @@ export async function ensureKeeper(layout: NetnsLayout, node: NodeLayout): Promi
     recordsFolder: layout.recordsFolder,
     logFile: logFile(layout, node, 'keeper'),
     command: [
-      ...(await inGroups(node, ['nsenter', `--net=${node.netnsPath}`, '--'])),
+      ...(await wrapInCgroups(node, ['nsenter', `--net=${node.netnsPath}`, '--'])),
       ...['unshare', '--mount', '--propagation', 'private', 'sh', '-c', keeperScript, 'keeper'],
       ...[stateFolder, node.privateRoot, ...nodeLocalFolders],
     ],
   })
   // The namespace is ready once the keeper has exec'd `sleep`.
   await waitFor({ what: `mounts of node ${node.node.name}`, timeoutMs: 60_000, intervalMs: 20 }, async () => {
-    const record = await readRecord(layout.recordsFolder, name)
+    const record = await readProcessRecord(layout.recordsFolder, name)
     const command = await readFile(`/proc/${String(record?.pid)}/comm`, 'utf8')
     return command.trim() === 'sleep' ? true : undefined
   })
@@ -112,7 +112,7 @@ export async function runInNode(
   command: readonly string[],
   timeoutMs?: number,
 ): Promise<string> {
-  const entered = await enter(layout, node)
+  const entered = await getNsenterArgs(layout, node)
   return run('nsenter', [...entered, ...command], timeoutMs === undefined ? {} : { timeoutMs })
 }
 
@@ -121,7 +121,7 @@ async function tryRunInNode(
   node: NodeLayout,
   command: string[],
 ): Promise<string | undefined> {
-  return tryRun('nsenter', [...(await enter(layout, node)), ...command], { timeoutMs: 60_000 })
+  return tryRun('nsenter', [...(await getNsenterArgs(layout, node)), ...command], { timeoutMs: 60_000 })
 }
 
 async function ensureInNode(
@@ -136,24 +136,24 @@ async function ensureInNode(
     name,
     recordsFolder: layout.recordsFolder,
     logFile: logFile(layout, node, role),
-    command: await inGroups(node, ['nsenter', ...(await enter(layout, node)), ...command]),
+    command: await wrapInCgroups(node, ['nsenter', ...(await getNsenterArgs(layout, node)), ...command]),
   })
 }
 
 /** Returns the nsenter arguments for entering the node's namespaces. */
-async function enter(layout: NetnsLayout, node: NodeLayout): Promise<string[]> {
-  const keeper = await readRecord(layout.recordsFolder, recordName(node, 'keeper'))
+async function getNsenterArgs(layout: NetnsLayout, node: NodeLayout): Promise<string[]> {
+  const keeper = await readProcessRecord(layout.recordsFolder, recordName(node, 'keeper'))
   if (keeper === undefined) throw new Error(`node ${node.node.name} is not running`)
   return [`--target=${String(keeper.pid)}`, '--mount', '--net', '--']
 }
 
-async function inGroups(node: NodeLayout, command: readonly string[]): Promise<string[]> {
+async function wrapInCgroups(node: NodeLayout, command: readonly string[]): Promise<string[]> {
   const files = await systemProcsFiles(node.cgroup)
   return ['sh', '-c', joinGroups, String(files.length), ...files, ...command]
 }
 
 async function isInNetns(layout: NetnsLayout, node: NodeLayout): Promise<boolean> {
-  const record = await readRecord(layout.recordsFolder, recordName(node, 'keeper'))
+  const record = await readProcessRecord(layout.recordsFolder, recordName(node, 'keeper'))
   const actual = await readlink(`/proc/${String(record?.pid)}/ns/net`).catch(() => '')
   const wanted = await stat(node.netnsPath).catch(() => undefined)
   return wanted !== undefined && actual === `net:[${String(wanted.ino)}]`

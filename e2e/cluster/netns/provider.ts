@@ -2,18 +2,18 @@
 // container runtime and kubelet. Every step of `up` is idempotent.
 import { mkdir, statfs, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { pauseArchive } from '#e2e/images/pause.ts'
-import { architectureOf } from '#e2e/images/platform.ts'
+import { ensurePauseArchive } from '#e2e/images/pause.ts'
+import { toImageArchitecture } from '#e2e/images/platform.ts'
 import { addressBlock, type AddressBlock } from '../addresses.ts'
-import { archivedImage } from '../archived-image.ts'
+import { readImageArchive } from '../archived-image.ts'
 import type { Cluster, ClusterProvider, ClusterSettings } from '../cluster.ts'
 import { withLock } from '../lock.ts'
 import { clusterPackages, ensurePackages, imagePackages } from '../packages.ts'
 import { tryRun } from '../run.ts'
 import { netnsTools } from '../tool-list.ts'
 import { ensureTools } from '../tools.ts'
-import { topologyFault, type Topology } from '../topology.ts'
-import { removeRemains } from './cleanup.ts'
+import { validateTopology, type Topology } from '../topology.ts'
+import { tearDownCluster } from './cleanup.ts'
 import {
   ensureControlPlane,
   ensureCredentials,
@@ -48,7 +48,7 @@ export const netnsProvider: ClusterProvider = {
   },
 
   up: async (settings) => {
-    const fault = topologyFault(settings.topology)
+    const fault = validateTopology(settings.topology)
     if (fault !== undefined) throw new Error(`topology of cluster "${settings.name}": ${fault}`)
     const layout = netnsLayout(settings.name)
     await ensurePackages([...clusterPackages, ...imagePackages], settings.progress)
@@ -68,7 +68,7 @@ export const netnsProvider: ClusterProvider = {
 
   down: async ({ name, progress }) => {
     const layout = netnsLayout(name)
-    await withLock(lockFile(layout), `cluster "${name}"`, () => removeRemains(layout, progress))
+    await withLock(lockFile(layout), `cluster "${name}"`, () => tearDownCluster(layout, progress))
   },
 }
 
@@ -118,7 +118,7 @@ async function ensureNode(layout: NetnsLayout, node: NodeLayout): Promise<void> 
   const cniFolder = path.join(node.configFolder, 'cni')
   await mkdir(cniFolder, { recursive: true })
   await writeFile(path.join(cniFolder, '10-pods.conflist'), podNetwork(node))
-  const snapshotter = await snapshotterFor(node)
+  const snapshotter = await chooseSnapshotter(node)
   await writeFile(
     path.join(node.configFolder, 'containerd.toml'),
     containerdConfig({ cniFolder, snapshotter }),
@@ -133,12 +133,12 @@ async function ensureSandboxImage(layout: NetnsLayout, node: NodeLayout): Promis
   const images = ['ctr', '--address', containerdSocket, '--namespace', 'k8s.io', 'images']
   const present = await runInNode(layout, node, [...images, 'list', '--quiet'])
   if (present.split('\n').includes(sandboxImage)) return
-  const archive = await pauseArchive(sandboxImage, `linux/${architectureOf(process.arch)}`)
-  await importImage(layout, node, await archivedImage(archive))
+  const archive = await ensurePauseArchive(sandboxImage, `linux/${toImageArchitecture(process.arch)}`)
+  await importImage(layout, node, await readImageArchive(archive))
 }
 
 /** Overlayfs cannot be nested, so use the native (copying) snapshotter if the checkout is on overlayfs. */
-async function snapshotterFor(node: NodeLayout): Promise<'overlayfs' | 'native'> {
+async function chooseSnapshotter(node: NodeLayout): Promise<'overlayfs' | 'native'> {
   const overlayMagic = 0x794c7630
   await mkdir(node.privateRoot, { recursive: true })
   return (await statfs(node.privateRoot)).type === overlayMagic ? 'native' : 'overlayfs'

@@ -26,8 +26,8 @@ for (const release of RELEASES) {
 function printRejected(heading: string, outcomes: Outcomes): void {
   for (const [name, outcome] of Object.entries(outcomes)) {
     if (outcome.accepted) continue
-    const why = (outcome.why ?? '').replaceAll(/\s+/g, ' ').slice(0, 200)
-    process.stderr.write(`${heading}: "${name}" is rejected: ${why}\n`)
+    const reason = (outcome.why ?? '').replaceAll(/\s+/g, ' ').slice(0, 200)
+    process.stderr.write(`${heading}: "${name}" is rejected: ${reason}\n`)
   }
 }
 

@@ -6,11 +6,17 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { relativeDistance } from '#e2e/faults/tiers/distance.ts'
-import { digestOf } from '#federation/wire/digest.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 
 import { PRESENT, RELEASES } from '../release.ts'
-import { NODES, OPEN_ROUND, planOf, WITH_FINISHED_UPDATE, WITHOUT_EVALUATION } from '../testing/campaign.ts'
+import {
+  NODES,
+  OPEN_ROUND,
+  buildPlan,
+  WITH_FINISHED_UPDATE,
+  WITHOUT_EVALUATION,
+} from '../testing/campaign.ts'
 import { Site } from '../testing/site.ts'
 import { unpack } from './packed.ts'
 import { type Recording, readRecording } from './recording.ts'
@@ -18,7 +24,7 @@ import { type Recording, readRecording } from './recording.ts'
 /** The tests start a dozen processes, possibly on a busy machine. */
 const TIMEOUT_MS = 15 * 60_000
 /** Training results differ in the last bits between CPUs. Merging is exact. */
-const TRAINED_ALIKE = 1e-3
+const TRAINING_TOLERANCE = 1e-3
 
 let site: Site
 afterEach(async () => {
@@ -26,7 +32,7 @@ afterEach(async () => {
 })
 
 /** Returns the inodes of the finished updates. An inode changes if its node retrains. */
-async function finishedUpdates(): Promise<number[]> {
+async function readUpdateInodes(): Promise<number[]> {
   const path = (node: string): string => join(site.folder, `node-${node}`, 'work', 'outbox', 'update.json')
   return await Promise.all(WITH_FINISHED_UPDATE.map(async (node) => (await stat(path(node))).ino))
 }
@@ -41,42 +47,43 @@ describe.each(RELEASES)('state directories written by release %s', { timeout: TI
   it('completes an open round with its accepted updates, and nodes resume from their stored state', async () => {
     const { collecting, expected } = recording
     await unpack(collecting, site.folder)
-    const trained = await finishedUpdates()
+    const trained = await readUpdateInodes()
     await site.startHub(PRESENT)
-    await site.apply(planOf(OPEN_ROUND, NODES, WITHOUT_EVALUATION))
+    await site.apply(buildPlan(OPEN_ROUND, NODES, WITHOUT_EVALUATION))
     for (const zone of ['east', 'west'] as const) await site.startController(PRESENT, zone)
     for (const node of WITH_FINISHED_UPDATE) await site.startPod(PRESENT, node)
-    expect(await site.merged(OPEN_ROUND)).toBe(expected.merged)
-    expect(await finishedUpdates()).toEqual(trained)
+    expect(await site.waitForMerge(OPEN_ROUND)).toBe(expected.merged)
+    expect(await readUpdateInodes()).toEqual(trained)
 
-    await site.roundDone(OPEN_ROUND)
-    await site.apply(planOf(OPEN_ROUND + 1, WITH_FINISHED_UPDATE))
-    const next = await site.blob(await site.merged(OPEN_ROUND + 1), 'edge-f')
+    await site.waitForRound(OPEN_ROUND)
+    await site.apply(buildPlan(OPEN_ROUND + 1, WITH_FINISHED_UPDATE))
+    const next = await site.fetchBlob(await site.waitForMerge(OPEN_ROUND + 1), 'edge-f')
     const parameters = new Float32Array(Uint8Array.from(next).buffer)
-    expect(relativeDistance(Float32Array.from(expected.next), parameters)).toBeLessThan(TRAINED_ALIKE)
+    expect(relativeDistance(Float32Array.from(expected.next), parameters)).toBeLessThan(TRAINING_TOLERANCE)
   })
 
   it('merges a committed round with only the hub running, and keeps the published versions', async () => {
     const { committed, expected } = recording
     await unpack(committed, join(site.folder, 'hub'))
     await site.startHub(PRESENT)
-    expect(await site.merged(OPEN_ROUND)).toBe(expected.merged)
+    expect(await site.waitForMerge(OPEN_ROUND)).toBe(expected.merged)
     const { versions } = await site.model()
     expect(versions.map(({ version, digest }) => ({ version, digest }))).toEqual(expected.versions)
-    for (const { digest } of versions) expect(digestOf(await site.blob(digest, 'agent'))).toBe(digest)
+    for (const { digest } of versions)
+      expect(computeDigest(await site.fetchBlob(digest, 'agent'))).toBe(digest)
   })
 
   it('serves the installed version from an agent that has no hub', async () => {
     const { collecting, expected } = recording
     await unpack(collecting, site.folder)
-    const port = await lastingPort()
+    const port = await findStablePort()
     await site.startAgent(PRESENT, port, expected.signingKey)
-    const ask = async (): Promise<unknown> =>
+    const fetchMetadata = async (): Promise<unknown> =>
       await fetch(`http://127.0.0.1:${port}/v2/models/traffic`).then(
         async (answer) => (answer.ok ? await answer.json() : undefined),
         () => undefined,
       )
     const newest = String(expected.versions[0]?.version)
-    await expect.poll(ask).toMatchObject({ versions: [newest] })
+    await expect.poll(fetchMetadata).toMatchObject({ versions: [newest] })
   })
 })

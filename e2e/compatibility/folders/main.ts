@@ -6,14 +6,20 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { ModelState_Phase } from '#federation/wire/generated/tributary.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 import { run } from '#e2e/cluster/run.ts'
 
 import { type Packed, pack } from './packed.ts'
 import { RECORDED, parseRelease, sourcesOf } from '../release.ts'
 import type { Expected } from './recording.ts'
-import { NODES, OPEN_ROUND, planOf, WITH_FINISHED_UPDATE, WITHOUT_EVALUATION } from '../testing/campaign.ts'
-import { diesAfter } from '../testing/dies-after.ts'
+import {
+  NODES,
+  OPEN_ROUND,
+  buildPlan,
+  WITH_FINISHED_UPDATE,
+  WITHOUT_EVALUATION,
+} from '../testing/campaign.ts'
+import { crashAfter } from '../testing/dies-after.ts'
 import type { Program } from '../testing/program.ts'
 import { Site } from '../testing/site.ts'
 
@@ -21,61 +27,61 @@ const commit = parseRelease(process.argv[2])
 const sources = await sourcesOf(commit)
 const site = await Site.open()
 try {
-  await firstRounds()
-  await standStill()
+  await runFirstRounds()
+  await stopMidRound()
   const unixMs = Date.now()
-  const collecting = await packStanding()
+  const collecting = await packOpenRound()
   const committed = await commitRound()
-  await write({ collecting, committed, expected: { unixMs, ...(await finish()) } })
+  await writeRecording({ collecting, committed, expected: { unixMs, ...(await finishCampaign()) } })
 } finally {
   await site.close()
 }
 
 /** Runs two full rounds and publishes the second as a version, which the agent installs next to version 1. */
-async function firstRounds(): Promise<void> {
+async function runFirstRounds(): Promise<void> {
   await site.startHub(sources)
   await site.applyModel()
   await site.until(
     async () => (await site.model()).phase === ModelState_Phase.READY,
     'the model to be admitted',
   )
-  await site.startAgent(sources, await lastingPort())
-  await site.agentServes(1)
-  await site.apply(planOf(undefined))
+  await site.startAgent(sources, await findStablePort())
+  await site.waitForAgent(1)
+  await site.apply(buildPlan(undefined))
   await site.startController(sources, 'east')
   await site.startController(sources, 'west')
   for (const node of NODES) await site.startPod(sources, node)
   for (let round = 1; round < OPEN_ROUND; round++) {
-    await site.apply(planOf(round))
-    await site.roundDone(round)
-    say(`round ${round} is done`)
+    await site.apply(buildPlan(round))
+    await site.waitForRound(round)
+    log(`round ${round} is done`)
   }
   await site.publish(OPEN_ROUND - 1)
-  await site.agentServes(2)
+  await site.waitForAgent(2)
 }
 
-async function standStill(): Promise<void> {
+async function stopMidRound(): Promise<void> {
   await site.killAll()
   await site.startHub(sources)
-  const dying = [await site.startController(sources, 'east', [diesAfter('outgoing/sum.json')])]
+  const dying = [await site.startController(sources, 'east', [crashAfter('outgoing/sum.json')])]
   await site.startController(sources, 'west')
-  await site.apply(planOf(OPEN_ROUND))
+  await site.apply(buildPlan(OPEN_ROUND))
   for (const node of NODES) {
     const finished = WITH_FINISHED_UPDATE.includes(node)
-    const pod = await site.startPod(sources, node, finished ? [diesAfter('outbox/update.json')] : [])
+    const pod = await site.startPod(sources, node, finished ? [crashAfter('outbox/update.json')] : [])
     if (finished) dying.push(pod)
   }
-  await died(...dying)
+  await waitForExit(...dying)
   await site.until(async () => {
     const { current, tiers } = await site.campaign()
     return current?.received === 1 && tiers.some(({ name, received }) => name === 'west' && received === 1)
   }, 'the hub and the controller of zone west to accept one update each')
   await site.killAll()
-  say('the campaign is stopped mid-round')
+  log('the campaign is stopped mid-round')
 }
 
 /** Packs the state directories, except those of nodes whose update was accepted and that have no work left. */
-async function packStanding(): Promise<Packed> {
+async function packOpenRound(): Promise<Packed> {
   const done = NODES.filter((node) => !WITH_FINISHED_UPDATE.includes(node)).map((node) => `node-${node}/`)
   const files = Object.entries(await pack(site.folder))
   return Object.fromEntries(files.filter(([name]) => !done.some((folder) => name.startsWith(folder))))
@@ -83,39 +89,39 @@ async function packStanding(): Promise<Packed> {
 
 /** Returns the hub's volume after the round's commit record is persisted and before the merge. */
 async function commitRound(): Promise<Packed> {
-  const hub = await site.startHub(sources, [diesAfter(`rounds/${OPEN_ROUND}/commit.json`)])
-  await site.apply(planOf(OPEN_ROUND, NODES, WITHOUT_EVALUATION))
+  const hub = await site.startHub(sources, [crashAfter(`rounds/${OPEN_ROUND}/commit.json`)])
+  await site.apply(buildPlan(OPEN_ROUND, NODES, WITHOUT_EVALUATION))
   await site.startController(sources, 'east')
   await site.startController(sources, 'west')
   for (const node of WITH_FINISHED_UPDATE) await site.startPod(sources, node)
-  await died(hub)
-  say('the round is committed')
+  await waitForExit(hub)
+  log('the round is committed')
   return await pack(join(site.folder, 'hub'))
 }
 
-async function finish(): Promise<Omit<Expected, 'unixMs'>> {
+async function finishCampaign(): Promise<Omit<Expected, 'unixMs'>> {
   await site.startHub(sources)
-  const merged = await site.merged(OPEN_ROUND)
-  await site.roundDone(OPEN_ROUND)
-  await site.apply(planOf(OPEN_ROUND + 1, WITH_FINISHED_UPDATE))
-  const next = await site.merged(OPEN_ROUND + 1)
+  const merged = await site.waitForMerge(OPEN_ROUND)
+  await site.waitForRound(OPEN_ROUND)
+  await site.apply(buildPlan(OPEN_ROUND + 1, WITH_FINISHED_UPDATE))
+  const next = await site.waitForMerge(OPEN_ROUND + 1)
   const { versions } = await site.model()
   return {
     merged,
-    next: [...new Float32Array(Uint8Array.from(await site.blob(next, 'edge-f')).buffer)],
+    next: [...new Float32Array(Uint8Array.from(await site.fetchBlob(next, 'edge-f')).buffer)],
     versions: versions.map(({ version, digest }) => ({ version, digest })),
     signingKey: site.signingKey,
   }
 }
 
-async function died(...programs: readonly Program[]): Promise<void> {
+async function waitForExit(...programs: readonly Program[]): Promise<void> {
   await site.until(
     () => programs.every(({ isRunning }) => !isRunning),
     'the programs to crash at their injected points',
   )
 }
 
-async function write(parts: Record<string, unknown>): Promise<void> {
+async function writeRecording(parts: Record<string, unknown>): Promise<void> {
   const folder = join(RECORDED, commit)
   await mkdir(folder, { recursive: true })
   for (const [name, part] of Object.entries(parts)) {
@@ -123,9 +129,9 @@ async function write(parts: Record<string, unknown>): Promise<void> {
     await writeFile(path, JSON.stringify(part))
     await run('prettier', ['--write', path])
   }
-  say(`written to ${folder}`)
+  log(`written to ${folder}`)
 }
 
-function say(line: string): void {
+function log(line: string): void {
   process.stderr.write(`${line}\n`)
 }

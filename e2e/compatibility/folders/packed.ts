@@ -30,12 +30,12 @@ export async function unpack(packed: Packed, folder: string): Promise<void> {
 }
 
 function packFile(bytes: Buffer): PackedFile {
-  const candidates = [recordIn(bytes, 'record'), recordIn(bytes, 'json')]
+  const candidates = [tryParseJson(bytes, 'record'), tryParseJson(bytes, 'json')]
   const readable = candidates.find((file) => file && unpackFile(file).equals(bytes))
   return readable ?? { deflated: deflateRawSync(bytes, { level: 9 }).toString('base64') }
 }
 
-function recordIn(bytes: Buffer, kind: 'record' | 'json'): PackedFile | undefined {
+function tryParseJson(bytes: Buffer, kind: 'record' | 'json'): PackedFile | undefined {
   try {
     const value = JSON.parse(bytes.toString('utf8')) as unknown
     return kind === 'record' ? { record: value } : { json: value }

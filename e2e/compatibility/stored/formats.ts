@@ -46,7 +46,7 @@ function makeModel(step: number): Uint8Array {
 
 /** @param rolledOut 0 when reading, so that what is pending comes from the record */
 async function openExports(load: Load, directory: string, rolledOut: number, onChange = ignore) {
-  const { Publishing } = await load<typeof Exports>('operator/hub/publishing/publishing.ts')
+  const { ExportQueue } = await load<typeof Exports>('operator/hub/publishing/publishing.ts')
   const plan = { ...MODEL, publishing: { storageUris: ['oci://registry.example', 's3://away'], rolledOut } }
   const model = {
     directory,
@@ -54,22 +54,22 @@ async function openExports(load: Load, directory: string, rolledOut: number, onC
     versions: [{ version: 2, ...FILE, manifest: FILE }],
     deleted: new AbortController(),
   }
-  const publisher = async (uri: string): Promise<string> =>
+  const exporter = async (uri: string): Promise<string> =>
     uri.startsWith('oci')
       ? Promise.resolve('registry.example/city/traffic:v2')
       : Promise.reject(new Error('away'))
   const [blobs, clock] = [{ path: () => '' }, { now: () => 0, after: () => ignore }]
-  const context = { blobs, clock, publisher, onChange, logger: { info: ignore, warn: ignore, error: ignore } }
-  return { model, publishing: await Publishing.load(model as never, context as never) }
+  const context = { blobs, clock, exporter, onChange, logger: { info: ignore, warn: ignore, error: ignore } }
+  return { model, publishing: await ExportQueue.load(model as never, context as never) }
 }
 
 async function openStore(load: Load, folder: string): Promise<Store.ModelStore> {
   return new (await load<typeof Store>('edge-agent/agent/model-store.ts')).ModelStore(folder)
 }
 
-async function openDrift(load: Load, folder: string, now = () => 0): Promise<Drift.AnswerDrift> {
-  const { AnswerDrift } = await load<typeof Drift>('edge-agent/agent/answer-drift.ts')
-  return new AnswerDrift({ file: join(folder, 'answer-drift.json'), now })
+async function openDrift(load: Load, folder: string, now = () => 0): Promise<Drift.PredictionDrift> {
+  const { PredictionDrift } = await load<typeof Drift>('edge-agent/agent/answer-drift.ts')
+  return new PredictionDrift({ file: join(folder, 'answer-drift.json'), now })
 }
 
 export const FORMATS: Readonly<Record<string, Format>> = {
@@ -116,22 +116,22 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   },
   'owner.json': {
     write: async (load, folder) => {
-      const { giveOwnersWord } = await load<typeof Owner>('edge-agent/agent/owners-word.ts')
+      const { applyOverride } = await load<typeof Owner>('edge-agent/agent/owners-word.ts')
       const store = await openStore(load, folder)
       await writeFile(join(folder, 'download'), 'model')
-      await store.prepare(MANIFEST as never, Buffer.from('{}'), join(folder, 'download'))
+      await store.stage(MANIFEST as never, Buffer.from('{}'), join(folder, 'download'))
       for (const command of ['hold', 'confirm'] as const)
-        await giveOwnersWord(store, { command, path: 'city/traffic', nowMs: 8000 })
+        await applyOverride(store, { command, path: 'city/traffic', nowMs: 8000 })
     },
     read: async (load, folder) => {
-      const { readOwnersWord } = await load<typeof Owner>('edge-agent/agent/owners-word.ts')
+      const { readOverride } = await load<typeof Owner>('edge-agent/agent/owners-word.ts')
       const store = await openStore(load, folder)
-      return { ...(await readOwnersWord(store, MODEL)), prepared: (await store.prepared(MODEL))?.name }
+      return { ...(await readOverride(store, MODEL)), prepared: (await store.findStaged(MODEL))?.name }
     },
   },
   '.removed.json': {
-    write: async (load, folder) => (await openStore(load, folder)).removed.remember(MANIFEST),
-    read: async (load, folder) => (await openStore(load, folder)).removed.lastOf(MODEL),
+    write: async (load, folder) => (await openStore(load, folder)).removed.add(MANIFEST),
+    read: async (load, folder) => (await openStore(load, folder)).removed.findLast(MODEL),
   },
   'answer-drift.json': {
     write: async (load, folder) => {
@@ -146,7 +146,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
     read: async (load, folder) => {
       const drift = await openDrift(load, folder)
       await drift.load()
-      return drift.of(MANIFEST)
+      return drift.getIndex(MANIFEST)
     },
   },
   'samples.json': {
@@ -157,11 +157,11 @@ export const FORMATS: Readonly<Record<string, Format>> = {
         round: 3,
         border: 70,
       }
-      await new SampleRecords(join(folder, 'samples.json')).keep(undefined, record)
+      await new SampleRecords(join(folder, 'samples.json')).save(undefined, record)
     },
     read: async (load, folder) => {
       const { SampleRecords } = await load<typeof Samples>('edge-agent/train/sample-record.ts')
-      return await new SampleRecords(join(folder, 'samples.json')).of(undefined)
+      return await new SampleRecords(join(folder, 'samples.json')).load(undefined)
     },
   },
   'readings database': {

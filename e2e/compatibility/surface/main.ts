@@ -5,13 +5,13 @@ import { join } from 'node:path'
 import { run } from '#e2e/cluster/run.ts'
 
 import { RECORDED, fileOf, parseRelease, sourcesOf } from '../release.ts'
-import { surfaceOf } from './surface.ts'
+import { readSurface } from './surface.ts'
 
 const commit = parseRelease(process.argv[2])
 const folder = join(RECORDED, commit)
 await mkdir(join(folder, 'wire'), { recursive: true })
 const path = join(folder, 'surface.json')
-await writeFile(path, JSON.stringify(await surfaceOf(await sourcesOf(commit))))
+await writeFile(path, JSON.stringify(await readSurface(await sourcesOf(commit))))
 await run('prettier', ['--write', path])
 await writeFile(
   join(folder, 'wire', 'tributary.proto'),

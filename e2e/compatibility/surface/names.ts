@@ -20,18 +20,21 @@ const FLAG = /(?:(?<=')(?=--[a-z-]+ [<[])|(?<=ption\(\s*')(?=--[a-z-]+'))(--[a-z
 const IN_DOCUMENTATION = /`([A-Z][a-z]+[A-Za-z]*)`/g
 
 /** @param sources root directory of a release's sources */
-export async function namesIn(sources: string): Promise<Names> {
-  const code = await textOf(PRODUCT.map((folder) => join(sources, folder)).filter(existsSync), isProduct)
+export async function extractNames(sources: string): Promise<Names> {
+  const code = await readAllFiles(
+    PRODUCT.map((folder) => join(sources, folder)).filter(existsSync),
+    isProduct,
+  )
   const documentation = new Set(
-    matches(
-      await textOf([join(sources, 'docs')], (path) => /(^|\/)docs\/[a-z-]+\.md$/.test(path)),
+    findUniqueMatches(
+      await readAllFiles([join(sources, 'docs')], (path) => /(^|\/)docs\/[a-z-]+\.md$/.test(path)),
       IN_DOCUMENTATION,
     ),
   )
   return {
-    reasons: matches(code, REASON).filter((name) => documentation.has(name)),
-    metrics: matches(code, METRIC),
-    flags: matches(code, FLAG),
+    reasons: findUniqueMatches(code, REASON).filter((name) => documentation.has(name)),
+    metrics: findUniqueMatches(code, METRIC),
+    flags: findUniqueMatches(code, FLAG),
   }
 }
 
@@ -39,17 +42,17 @@ function isProduct(path: string): boolean {
   return path.endsWith('.ts') && !/\.test\.ts$|\/(testing|testdata|generated|zoo)\//.test(path)
 }
 
-async function textOf(folders: readonly string[], wanted: (path: string) => boolean): Promise<string> {
+async function readAllFiles(folders: readonly string[], include: (path: string) => boolean): Promise<string> {
   const texts: string[] = []
   for (const folder of folders) {
     for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
       const path = join(entry.parentPath, entry.name)
-      if (entry.isFile() && wanted(path)) texts.push(await readFile(path, 'utf8'))
+      if (entry.isFile() && include(path)) texts.push(await readFile(path, 'utf8'))
     }
   }
   return texts.join('\n')
 }
 
-function matches(text: string, pattern: RegExp): string[] {
+function findUniqueMatches(text: string, pattern: RegExp): string[] {
   return [...new Set([...text.matchAll(pattern)].map(([, name = '']) => name))].sort()
 }

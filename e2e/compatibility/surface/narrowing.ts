@@ -1,38 +1,42 @@
 // Detects whether a changed pattern or CEL rule is stricter than the released one, by testing it on sample values that
 // the release accepted. Too few accepted samples prove nothing, so that is reported as a break too.
-import { complete } from '#crds/judge/complete.ts'
-import { ruleFaults } from '#crds/judge/rules.ts'
+import { pruneAndDefault } from '#crds/judge/complete.ts'
+import { validateRules } from '#crds/judge/rules.ts'
 import type { Schema } from '#crds/judge/schema.ts'
 
 import { sampleMatches, sampleValues } from './samples.ts'
 
 const MIN_ACCEPTED = 30
 
-export function narrowedPattern(before: Schema, after: Schema): string[] {
+export function checkPattern(before: Schema, after: Schema): string[] {
   const { pattern } = after
   if (pattern === undefined || pattern === before.pattern) return []
   const accepted = before.enum ?? sampleMatches(before.pattern ?? '^.*$')
   const expression = new RegExp(pattern)
   const lost = accepted.filter((value) => typeof value === 'string' && !expression.test(value))
-  return lost.length === 0 ? [] : [`the pattern ${pattern} rejects ${shortest(lost)}, which was accepted`]
+  return lost.length === 0
+    ? []
+    : [`the pattern ${pattern} rejects ${formatShortest(lost)}, which was accepted`]
 }
 
-export function narrowedRules(before: Schema, after: Schema): string[] {
-  const [released, present] = [rulesOf(before), rulesOf(after)]
+export function checkRules(before: Schema, after: Schema): string[] {
+  const [released, present] = [getRules(before), getRules(after)]
   const replaced = released.filter((rule) => !present.includes(rule))
   return present
     .filter((rule) => !released.includes(rule))
     .flatMap((rule) => {
       // Ignore unchanged rules: they refer to other fields, which the samples do not contain.
       const related = replaced.filter((old) => replaced.length === 1 || shareFields(old, rule))
-      const accepted = changesOf(before, [rule, ...related]).filter((change) =>
-        holds(before, related, change),
+      const accepted = sampleChanges(before, [rule, ...related]).filter((change) =>
+        satisfiesRules(before, related, change),
       )
       if (accepted.length < MIN_ACCEPTED)
         return [`too few accepted values were found to test the rule ${rule}`]
-      const lost = accepted.filter((change) => !holds(after, [rule], change))
+      const lost = accepted.filter((change) => !satisfiesRules(after, [rule], change))
       if (lost.length === 0) return []
-      return [`the rule ${rule} rejects ${shortest(lost.map(({ value }) => value))}, which was accepted`]
+      return [
+        `the rule ${rule} rejects ${formatShortest(lost.map(({ value }) => value))}, which was accepted`,
+      ]
     })
 }
 
@@ -43,19 +47,19 @@ interface Change {
 }
 
 /** Samples updates. Every second one is a no-op, with the new value equal to the stored value. */
-function changesOf(schema: Schema, rules: readonly string[]): Change[] {
+function sampleChanges(schema: Schema, rules: readonly string[]): Change[] {
   const values = sampleValues({ ...schema, 'x-kubernetes-validations': [] }, rules)
   return values.map((value, index) => ({ value, stored: values[index - (index % 2)] }))
 }
 
 /** Evaluates `rules` after applying defaults, as the API server does. Nested rules are compared at their own level. */
-function holds(schema: Schema, rules: readonly string[], { value, stored }: Change): boolean {
+function satisfiesRules(schema: Schema, rules: readonly string[], { value, stored }: Change): boolean {
   const only = {
     ...withoutRules(schema),
     'x-kubernetes-validations': rules.map((rule) => ({ rule, message: '' })),
   }
-  const [self, oldSelf] = [value, stored].map((each) => complete(schema, each, '', []))
-  return ruleFaults(only, self, oldSelf).next().done === true
+  const [self, oldSelf] = [value, stored].map((each) => pruneAndDefault(schema, each, '', []))
+  return validateRules(only, self, oldSelf).next().done === true
 }
 
 const stripped = new WeakMap<Schema, Schema>()
@@ -68,7 +72,7 @@ function withoutRules(schema: Schema): Schema {
   return result
 }
 
-function rulesOf(schema: Schema): string[] {
+function getRules(schema: Schema): string[] {
   return (schema['x-kubernetes-validations'] ?? []).map(({ rule }) => rule)
 }
 
@@ -80,7 +84,7 @@ function shareFields(one: string, other: string): boolean {
   return first.length === 0 || second.length === 0 || first.some((name) => second.includes(name))
 }
 
-function shortest(values: readonly unknown[]): string {
+function formatShortest(values: readonly unknown[]): string {
   const withoutNull = (_: string, part: unknown): unknown => part ?? undefined
   const texts = values.map((value) => JSON.stringify(value, withoutNull))
   return texts.sort((a, b) => a.length - b.length)[0] ?? ''

@@ -2,13 +2,13 @@
 import fc from 'fast-check'
 
 import { type Schema, isFields } from '#crds/judge/schema.ts'
-import { structuralFaults } from '#crds/judge/structure.ts'
-import { ruleFaults } from '#crds/judge/rules.ts'
+import { validateStructure } from '#crds/judge/structure.ts'
+import { validateRules } from '#crds/judge/rules.ts'
 
 const SAMPLES = 3000
 const SEED = 1
-const LONGEST_TEXT = 5000
-const LONGEST_LIST = 130
+const MAX_TEXT_LENGTH = 5000
+const MAX_LIST_LENGTH = 130
 
 /** Field names and literals extracted from the rules. */
 interface Hints {
@@ -21,19 +21,19 @@ interface Hints {
 
 /** Sampled objects contain only the fields that `rules` mention. Samples need not satisfy `rules`. */
 export function sampleValues(schema: Schema, rules: readonly string[]): unknown[] {
-  return fc.sample(valuesOf(schema, hintsIn(rules)), { seed: SEED, numRuns: SAMPLES })
+  return fc.sample(arbitraryValue(schema, extractHints(rules)), { seed: SEED, numRuns: SAMPLES })
 }
 
 export function sampleMatches(pattern: string): string[] {
-  return fc.sample(matchesOf(pattern), { seed: SEED, numRuns: SAMPLES })
+  return fc.sample(arbitraryMatch(pattern), { seed: SEED, numRuns: SAMPLES })
 }
 
-function matchesOf(pattern: string): fc.Arbitrary<string> {
+function arbitraryMatch(pattern: string): fc.Arbitrary<string> {
   const sizes = ['xsmall', 'small', 'medium'] as const
   return fc.oneof(...sizes.map((size) => fc.stringMatching(new RegExp(pattern), { size })))
 }
 
-function hintsIn(rules: readonly string[]): Hints {
+function extractHints(rules: readonly string[]): Hints {
   const all = rules.join('\n')
   const found = (pattern: RegExp, text: string): string[] =>
     [...text.matchAll(pattern)].map(([, part = '']) => part)
@@ -51,63 +51,66 @@ function hintsIn(rules: readonly string[]): Hints {
   }
 }
 
-function valuesOf(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
+function arbitraryValue(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
   if (schema.enum) return fc.constantFrom(...schema.enum)
   if (schema.type === 'boolean') return fc.boolean()
-  if (schema.type === 'array') return listsOf(schema, hints)
-  if (schema.type === 'object') return objectsOf(schema, hints)
+  if (schema.type === 'array') return arbitraryArray(schema, hints)
+  if (schema.type === 'object') return arbitraryObject(schema, hints)
   // A parent's rules only see values that pass the field's own validation.
-  const candidates = fc.sample(scalarsOf(schema, hints), { seed: SEED, numRuns: SAMPLES })
+  const candidates = fc.sample(arbitraryScalar(schema, hints), { seed: SEED, numRuns: SAMPLES })
   const valid = candidates.filter((value) => isValid(schema, value))
   return fc.constantFrom(...(valid.length > 0 ? valid : candidates))
 }
 
 function isValid(schema: Schema, value: unknown): boolean {
-  return [...structuralFaults(schema, value, ''), ...ruleFaults(schema, value, undefined)].length === 0
+  return [...validateStructure(schema, value, ''), ...validateRules(schema, value, undefined)].length === 0
 }
 
-function scalarsOf(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
+function arbitraryScalar(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
   const limits = [schema.minimum, schema.maximum].filter((limit) => limit !== undefined)
   const numbers = [...hints.numbers, ...limits]
   const integers = fc.constantFrom(...numbers.map(Math.round))
   if (schema.type === 'integer') return integers
   if (schema.type === 'number') return fc.constantFrom(...numbers)
-  const texts = textsOf(schema, hints)
+  const texts = arbitraryString(schema, hints)
   return schema.type === 'string' ? texts : fc.oneof(integers, texts)
 }
 
-function textsOf(schema: Schema, hints: Hints): fc.Arbitrary<string> {
-  const own = hintsIn((schema['x-kubernetes-validations'] ?? []).map(({ rule }) => rule))
+function arbitraryString(schema: Schema, hints: Hints): fc.Arbitrary<string> {
+  const own = extractHints((schema['x-kubernetes-validations'] ?? []).map(({ rule }) => rule))
   const patterns = [...hints.patterns, ...own.patterns, ...(schema.pattern ? [schema.pattern] : [])]
   const pieces = fc.constantFrom('a', 'b', ...hints.texts, ...own.texts)
-  const lengths = [...hints.numbers, schema.maxLength ?? 0].filter((n) => n >= 0 && n <= LONGEST_TEXT)
+  const lengths = [...hints.numbers, schema.maxLength ?? 0].filter((n) => n >= 0 && n <= MAX_TEXT_LENGTH)
   return fc.oneof(
     pieces,
     fc.array(pieces, { maxLength: 4 }).map((parts) => parts.join('')),
     fc.constantFrom(...lengths).map((length) => 'a'.repeat(length)),
     fc.string(),
-    ...patterns.map(matchesOf),
+    ...patterns.map(arbitraryMatch),
   )
 }
 
-function listsOf({ items = {}, minItems = 0, maxItems = LONGEST_LIST }: Schema, hints: Hints) {
-  const item = valuesOf(items, hints)
+function arbitraryArray({ items = {}, minItems = 0, maxItems = MAX_LIST_LENGTH }: Schema, hints: Hints) {
+  const item = arbitraryValue(items, hints)
   const lengths = [minItems, 2, 3, ...hints.numbers.map(Math.round)].filter(
-    (length) => length >= minItems && length <= Math.min(maxItems, LONGEST_LIST),
+    (length) => length >= minItems && length <= Math.min(maxItems, MAX_LIST_LENGTH),
   )
   return fc.oneof(...lengths.map((length) => fc.array(item, { minLength: length, maxLength: length })))
 }
 
-function objectsOf(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
+function arbitraryObject(schema: Schema, hints: Hints): fc.Arbitrary<unknown> {
   const { properties = {}, additionalProperties, required = [] } = schema
   if (isFields(additionalProperties)) {
-    const keys = textsOf({}, hints)
-    return fc.dictionary(keys, valuesOf(additionalProperties, hints), { maxKeys: 3, noNullPrototype: true })
+    const keys = arbitraryString({}, hints)
+    return fc.dictionary(keys, arbitraryValue(additionalProperties, hints), {
+      maxKeys: 3,
+      noNullPrototype: true,
+    })
   }
   const fields = Object.entries(properties)
     .filter(([name]) => hints.words.has(name))
     .map(([name, field]) => {
-      const values = valuesOf(field, hints)
+      const values = arbitraryValue(field, hints)
       return [name, required.includes(name) ? values : fc.option(values, { freq: 3 })] as const
     })
   return fc.record(Object.fromEntries(fields), { noNullPrototype: true })

@@ -1,7 +1,7 @@
 // The schema comparison must report every kind of breaking change and no compatible change.
 import { describe, expect, it } from 'vitest'
 
-import { type Schema, lostBetween } from './schemas.ts'
+import { type Schema, findBreakingChanges } from './schemas.ts'
 
 const object = (properties: Record<string, Schema>, more: Schema = {}): Schema => ({
   type: 'object',
@@ -75,8 +75,8 @@ describe('findBreakingChanges', () => {
       lost: '(root): the pattern ^a$ rejects "", which was accepted',
     },
   ])('reports $name', ({ before, after, lost }) => {
-    expect(lostBetween(before, after)).toEqual([lost])
-    expect(lostBetween(before, before)).toEqual([])
+    expect(findBreakingChanges(before, after)).toEqual([lost])
+    expect(findBreakingChanges(before, before)).toEqual([])
   })
 })
 
@@ -86,7 +86,7 @@ it('reports no breaking change for a more permissive schema', () => {
     { a: { enum: ['x', 'y'] }, b: { type: 'number' }, c: { type: 'integer', default: 1 } },
     { required: ['c'], ...rules('!has(self.c) || self.c > 0') },
   )
-  expect(lostBetween(before, after)).toEqual([])
+  expect(findBreakingChanges(before, after)).toEqual([])
 })
 
 const text = (more: Schema): Schema => ({ type: 'string', ...more })
@@ -140,20 +140,24 @@ describe.each<{ name: string; narrow: Schema; wide: Schema }>([
   },
 ])('$name', ({ narrow, wide }) => {
   it('may be relaxed without a breaking change', () => {
-    expect(lostBetween(narrow, wide)).toEqual([])
+    expect(findBreakingChanges(narrow, wide)).toEqual([])
   })
 
   it('cannot be tightened without a breaking change', () => {
-    expect(lostBetween(wide, narrow)).toEqual([expect.stringMatching(/which was accepted|no alternative/)])
+    expect(findBreakingChanges(wide, narrow)).toEqual([
+      expect.stringMatching(/which was accepted|no alternative/),
+    ])
   })
 })
 
 it('reports a rule that requires a new field as a breaking change', () => {
   const after = object({ ...PAIR, b: { type: 'integer' } }, rules('!has(self.a) || has(self.b)'))
-  expect(lostBetween(object(PAIR), after)).toEqual([expect.stringContaining('which was accepted')])
+  expect(findBreakingChanges(object(PAIR), after)).toEqual([expect.stringContaining('which was accepted')])
 })
 
 it('reports a changed rule when too few accepted samples exist to test it', () => {
   const before = text(rules("self.startsWith('a') && self.endsWith('b') && size(self) == 7"))
-  expect(lostBetween(before, text(rules('size(self) > 0')))).toEqual([expect.stringContaining('too few')])
+  expect(findBreakingChanges(before, text(rules('size(self) > 0')))).toEqual([
+    expect.stringContaining('too few'),
+  ])
 })

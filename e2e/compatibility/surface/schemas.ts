@@ -2,45 +2,45 @@
 // patterns and rules are tested with sample values in narrowing.ts.
 import { isDeepStrictEqual } from 'node:util'
 
-import { narrowedPattern, narrowedRules } from './narrowing.ts'
+import { checkPattern, checkRules } from './narrowing.ts'
 
 export type Schema = Readonly<Record<string, unknown>>
 
 /** Returns one message per breaking change, prefixed with the field's path. */
-export function lostBetween(before: Schema, after: Schema, path = ''): string[] {
+export function findBreakingChanges(before: Schema, after: Schema, path = ''): string[] {
   return [
     ...KEYWORDS.flatMap((check) => check(before, after)).map((loss) => `${path || '(root)'}: ${loss}`),
-    ...lostFields(before, after, path),
-    ...lostBelow(before, after, { keyword: 'items', path: `${path}[]` }),
-    ...lostBelow(before, after, { keyword: 'additionalProperties', path: `${path}{}` }),
+    ...checkProperties(before, after, path),
+    ...checkSubschema(before, after, { keyword: 'items', path: `${path}[]` }),
+    ...checkSubschema(before, after, { keyword: 'additionalProperties', path: `${path}{}` }),
   ]
 }
 
 type Check = (before: Schema, after: Schema) => string[]
 
 const KEYWORDS: readonly Check[] = [
-  lostValues('type', (types) => (types.includes('number') ? [...types, 'integer'] : types)),
-  lostValues('enum'),
+  checkAllowedValues('type', (types) => (types.includes('number') ? [...types, 'integer'] : types)),
+  checkAllowedValues('enum'),
   ...['minimum', 'exclusiveMinimum', 'minLength', 'minItems', 'minProperties'].map((name) =>
-    stricter(name, (before, after) => before === undefined || after > before),
+    checkLimit(name, (before, after) => before === undefined || after > before),
   ),
   ...['maximum', 'exclusiveMaximum', 'maxLength', 'maxItems', 'maxProperties'].map((name) =>
-    stricter(name, (before, after) => before === undefined || after < before),
+    checkLimit(name, (before, after) => before === undefined || after < before),
   ),
-  ...['format', 'multipleOf', 'const', 'not', 'uniqueItems'].map(changed),
-  ...['oneOf', 'allOf'].map(changed),
-  lostAlternatives,
-  ...['x-kubernetes-list-type', 'x-kubernetes-list-map-keys', 'x-kubernetes-map-type'].map(changed),
-  changedDefault,
-  becameRequired,
-  narrowedPattern,
-  narrowedRules,
+  ...['format', 'multipleOf', 'const', 'not', 'uniqueItems'].map(checkUnchanged),
+  ...['oneOf', 'allOf'].map(checkUnchanged),
+  checkAlternatives,
+  ...['x-kubernetes-list-type', 'x-kubernetes-list-map-keys', 'x-kubernetes-map-type'].map(checkUnchanged),
+  checkDefault,
+  checkRequired,
+  checkPattern,
+  checkRules,
   (before, after) =>
     before['nullable'] === true && after['nullable'] !== true ? ['null is not accepted any more'] : [],
 ]
 
 /** Checks a keyword that lists the accepted values. An absent keyword accepts everything. */
-function lostValues(name: string, alsoAccepted = (values: unknown[]): unknown[] => values): Check {
+function checkAllowedValues(name: string, alsoAccepted = (values: unknown[]): unknown[] => values): Check {
   return (before, after) => {
     if (after[name] === undefined) return []
     const accepted = alsoAccepted([after[name]].flat())
@@ -53,7 +53,7 @@ function lostValues(name: string, alsoAccepted = (values: unknown[]): unknown[] 
   }
 }
 
-function stricter(name: string, isStricter: (before: number | undefined, after: number) => boolean): Check {
+function checkLimit(name: string, isStricter: (before: number | undefined, after: number) => boolean): Check {
   return (before, after) => {
     const [from, to] = [before[name], after[name]] as (number | undefined)[]
     if (to === undefined || !isStricter(from, to)) return []
@@ -61,7 +61,7 @@ function stricter(name: string, isStricter: (before: number | undefined, after: 
   }
 }
 
-function changed(name: string): Check {
+function checkUnchanged(name: string): Check {
   return (before, after) =>
     after[name] === undefined || isDeepStrictEqual(before[name], after[name])
       ? []
@@ -69,15 +69,15 @@ function changed(name: string): Check {
 }
 
 /** Each released `anyOf` alternative must be covered by a single current alternative. */
-function lostAlternatives(before: Schema, after: Schema): string[] {
+function checkAlternatives(before: Schema, after: Schema): string[] {
   const present = after['anyOf'] as Schema[] | undefined
   if (!present) return []
   return ((before['anyOf'] ?? [before]) as Schema[])
-    .filter((released) => present.every((each) => lostBetween(released, each).length > 0))
+    .filter((released) => present.every((each) => findBreakingChanges(released, each).length > 0))
     .map((released) => `no alternative accepts all of ${JSON.stringify(released)}`)
 }
 
-function changedDefault(before: Schema, after: Schema): string[] {
+function checkDefault(before: Schema, after: Schema): string[] {
   const [from, to] = [before['default'], after['default']]
   return from === undefined || isDeepStrictEqual(from, to)
     ? []
@@ -85,28 +85,28 @@ function changedDefault(before: Schema, after: Schema): string[] {
 }
 
 /** A newly required field is not a breaking change if it has a default. */
-function becameRequired(before: Schema, after: Schema): string[] {
+function checkRequired(before: Schema, after: Schema): string[] {
   const known = new Set((before['required'] ?? []) as string[])
   return ((after['required'] ?? []) as string[])
-    .filter((name) => !known.has(name) && fieldsOf(after)[name]?.['default'] === undefined)
+    .filter((name) => !known.has(name) && getProperties(after)[name]?.['default'] === undefined)
     .map((name) => `${name} was optional and is now required`)
 }
 
-function fieldsOf(schema: Schema): Record<string, Schema> {
+function getProperties(schema: Schema): Record<string, Schema> {
   return (schema['properties'] ?? {}) as Record<string, Schema>
 }
 
-function lostFields(before: Schema, after: Schema, path: string): string[] {
+function checkProperties(before: Schema, after: Schema, path: string): string[] {
   const others = after['additionalProperties']
-  return Object.entries(fieldsOf(before)).flatMap(([name, field]) => {
-    const now = fieldsOf(after)[name] ?? (typeof others === 'object' ? (others as Schema) : undefined)
+  return Object.entries(getProperties(before)).flatMap(([name, field]) => {
+    const now = getProperties(after)[name] ?? (typeof others === 'object' ? (others as Schema) : undefined)
     return now
-      ? lostBetween(field, now, `${path}.${name}`)
+      ? findBreakingChanges(field, now, `${path}.${name}`)
       : [`${path}.${name}: the field does not exist any more`]
   })
 }
 
-function lostBelow(
+function checkSubschema(
   before: Schema,
   after: Schema,
   { keyword, path }: { keyword: string; path: string },
@@ -114,5 +114,5 @@ function lostBelow(
   const [from, to] = [before[keyword], after[keyword]]
   if (to === undefined || to === true) return []
   if (to === false) return from === false ? [] : [`${path}: nothing is accepted here any more`]
-  return lostBetween(typeof from === 'object' ? (from as Schema) : {}, to as Schema, path)
+  return findBreakingChanges(typeof from === 'object' ? (from as Schema) : {}, to as Schema, path)
 }

@@ -5,12 +5,12 @@ import { readFile } from 'node:fs/promises'
 import { beforeAll, describe, expect, it } from 'vitest'
 
 import { PRESENT, RECORDED, RELEASES } from '../release.ts'
-import { lostBetween } from './schemas.ts'
-import { type Surface, surfaceOf } from './surface.ts'
+import { findBreakingChanges } from './schemas.ts'
+import { type Surface, readSurface } from './surface.ts'
 
 let present: Surface
 beforeAll(async () => {
-  present = await surfaceOf(PRESENT)
+  present = await readSurface(PRESENT)
 }, 60_000)
 
 /** Returns the removed names, so that a failure lists only those. */
@@ -28,7 +28,7 @@ describe.each(RELEASES)('the public API of release %s', (release) => {
       Object.entries(versions).flatMap(([version, schema]) => {
         const now = present.kinds[plural]?.versions[version]
         if (!now) return [`${plural}: version ${version} is not served any more`]
-        return lostBetween(schema, now).map((loss) => `${plural}/${version} ${loss}`)
+        return findBreakingChanges(schema, now).map((loss) => `${plural}/${version} ${loss}`)
       }),
     )
     expect(lost).toEqual([])
@@ -41,7 +41,7 @@ describe.each(RELEASES)('the public API of release %s', (release) => {
   })
 
   it('still accepts all released chart values, with the same defaults', () => {
-    expect(lostBetween(released.values, present.values)).toEqual([])
+    expect(findBreakingChanges(released.values, present.values)).toEqual([])
   })
 
   it('keeps every documented condition, reason and phase', () => {

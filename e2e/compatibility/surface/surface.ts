@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { parse } from 'yaml'
 
-import { type Names, namesIn } from './names.ts'
+import { type Names, extractNames } from './names.ts'
 import type { Schema } from './schemas.ts'
 
 export interface Surface {
@@ -36,20 +36,20 @@ interface Definition {
 const KINDS = ['deviceprofiles', 'edgemodels', 'federatedrounds']
 
 /** @param sources root directory of a release's sources */
-export async function surfaceOf(sources: string): Promise<Surface> {
+export async function readSurface(sources: string): Promise<Surface> {
   const read = async (path: string): Promise<string> => await readFile(join(sources, path), 'utf8')
   const definitions = await Promise.all(
     KINDS.map(async (plural) => parse(await read(`crds/yaml/tributary.dev_${plural}.yaml`)) as Definition),
   )
   const values = JSON.parse(await read('charts/tributary/values.schema.json')) as Schema
   return {
-    kinds: Object.fromEntries(definitions.map((each) => [each.spec.names.plural, kindOf(each)])),
+    kinds: Object.fromEntries(definitions.map((each) => [each.spec.names.plural, toKind(each)])),
     values: withoutProse(values) as Schema,
-    names: await namesIn(sources),
+    names: await extractNames(sources),
   }
 }
 
-function kindOf({ spec: { names, scope, versions } }: Definition): Kind {
+function toKind({ spec: { names, scope, versions } }: Definition): Kind {
   const served = versions.filter(({ served: isServed }) => isServed)
   const schemas = served.map(({ name, schema }) => [name, withoutProse(schema.openAPIV3Schema) as Schema])
   return { names, scope, versions: Object.fromEntries(schemas) as Record<string, Schema> }

@@ -23,7 +23,7 @@ interface TokenReview {
 export async function startClusterApi(kubeconfig: string, { keys }: TestIssuer): Promise<ClusterApi> {
   const answers: Record<string, (request: IncomingMessage) => Promise<object> | object> = {
     '/apis/authentication.k8s.io/v1/tokenreviews': async (request) =>
-      review(JSON.parse(await text(request)) as TokenReview),
+      reviewToken(JSON.parse(await text(request)) as TokenReview),
     '/.well-known/openid-configuration': () => ({ issuer: keys.issuer }),
     '/openid/v1/jwks': () => JSON.parse(keys.keySet) as object,
   }
@@ -51,7 +51,7 @@ export async function startClusterApi(kubeconfig: string, { keys }: TestIssuer):
 }
 
 /** Builds the API server's TokenReview response for a pod's token. */
-function review({ spec }: TokenReview): object {
+function reviewToken({ spec }: TokenReview): object {
   const claims = decodeJwt(spec.token)
   const { pod, node } = claims['kubernetes.io'] as Record<'pod' | 'node', { name: string; uid: string }>
   const extra = {

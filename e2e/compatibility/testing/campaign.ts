@@ -36,7 +36,7 @@ export const nodePod = (node: string): string => `pod-${node}`
 export const WITHOUT_EVALUATION: Partial<CampaignPlan> = { evaluationDeadlineSeconds: 1 }
 
 /** @param round the round to run, or undefined between rounds */
-export function planOf(
+export function buildPlan(
   round: number | undefined,
   participants: readonly NodeName[] = NODES,
   changes: Partial<CampaignPlan> = {},
@@ -80,7 +80,7 @@ export function planOf(
 }
 
 /** Generates a node's CSV data. Each node's labels are a different function of the same four features. */
-export function samplesOf(node: string): string {
+export function generateSamples(node: string): string {
   const index = NODES.indexOf(node as NodeName)
   const lines = ['first,target,second,third,other,fourth']
   for (let row = 0; row < ROWS + index; row++) {

@@ -2,7 +2,7 @@
 import { promises } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 
-export function diesAfter(file: string): URL {
+export function crashAfter(file: string): URL {
   return new URL(`?file=${encodeURIComponent(file)}`, import.meta.url)
 }
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 
-export async function isOpen(port: number): Promise<boolean> {
+export async function isPortOpen(port: number): Promise<boolean> {
   const socket = connect({ host: '127.0.0.1', port })
   return await once(socket, 'connect')
     .then(

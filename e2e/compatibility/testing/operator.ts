@@ -26,7 +26,7 @@ export interface Decisions {
 }
 
 /** @param rollout the EdgeModel's rollout spec, as already sent to the hub */
-export async function decisionsOn(hub: HubClient, rollout?: object): Promise<Decisions> {
+export async function computeDecisions(hub: HubClient, rollout?: object): Promise<Decisions> {
   const serving = { nodeSelector: { matchLabels: { site: 'north' } } }
   const model: EdgeModelResource = {
     ...{ ...PLACE, kind: 'EdgeModel', status: { observedGeneration: 1 } },
@@ -51,31 +51,31 @@ export async function decisionsOn(hub: HubClient, rollout?: object): Promise<Dec
   }
   const sources = {
     ...{
-      models: cacheOf(model),
-      campaigns: cacheOf(campaign),
-      profiles: cacheOf<DeviceProfileResource>(),
-      nodes: cacheOf(),
+      models: createCache(model),
+      campaigns: createCache(campaign),
+      profiles: createCache<DeviceProfileResource>(),
+      nodes: createCache(),
     },
-    ...{ pods: cacheOf(), ownPods: cacheOf(), listPods: async () => Promise.resolve([]) },
+    ...{ pods: createCache(), ownPods: createCache(), listPods: async () => Promise.resolve([]) },
     ...{ hub, now: () => Date.now() },
   }
   const [ofModel, ofCampaign] = [await observeModel(sources, NAMES), await observeCampaign(sources, NAMES)]
   if (!ofModel || !ofCampaign) throw new Error('unreachable: both are in the caches')
   const { status, actions } = decideCampaign(ofCampaign)
   return {
-    rolledOut: reasonOf(decideModel(ofModel).status, 'RolledOut'),
-    progressing: reasonOf(status, 'Progressing'),
+    rolledOut: getReason(decideModel(ofModel).status, 'RolledOut'),
+    progressing: getReason(status, 'Progressing'),
     publishes: actions.some(({ kind }) => kind === 'publishVersion'),
   }
 }
 
 type Conditioned = { conditions?: readonly { type: string; reason: string }[] | undefined } | undefined
 
-function reasonOf(status: Conditioned, condition: string): string | undefined {
+function getReason(status: Conditioned, condition: string): string | undefined {
   return status?.conditions?.find(({ type }) => type === condition)?.reason
 }
 
-function cacheOf<T extends KubeObject>(...objects: T[]): Cache<T> {
+function createCache<T extends KubeObject>(...objects: T[]): Cache<T> {
   const cache = new Cache<T>((error) => {
     throw error
   })

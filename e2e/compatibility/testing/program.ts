@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
-import { COMPILED_ONCE, startable } from '#federation/process/testing/startable.ts'
+import { COMPILE_CACHE_ENV, resolveEntry } from '#federation/process/testing/startable.ts'
 
 import { PRESENT } from '../release.ts'
 
@@ -19,7 +19,7 @@ export interface ProgramStart {
   readonly preloads?: readonly URL[]
 }
 
-const LAST_CHARACTERS = 4000
+const LOG_TAIL_LENGTH = 4000
 
 export class Program {
   readonly #child: ChildProcess
@@ -32,7 +32,7 @@ export class Program {
       ({ href }) => `--import=${href}`,
     )
     this.#child = spawn(process.execPath, [...imports, programFile(sources, entry), ...args], {
-      env: { ...environment, ...COMPILED_ONCE, ORT_DISABLE_TELEMETRY: '1' },
+      env: { ...environment, ...COMPILE_CACHE_ENV, ORT_DISABLE_TELEMETRY: '1' },
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     this.ended = once(this.#child, 'exit')
@@ -51,8 +51,8 @@ export class Program {
   }
 
   /** The end of the log, for error messages. */
-  get lastWords(): string {
-    return this.#log.slice(-LAST_CHARACTERS)
+  get logTail(): string {
+    return this.#log.slice(-LOG_TAIL_LENGTH)
   }
 
   /** Sends SIGKILL by default, which simulates a power failure. */
@@ -65,6 +65,6 @@ export class Program {
 
 /** Prefers the bundle, as in the release's images, because it starts faster than the sources. */
 function programFile(sources: string, entry: ProgramStart['entry']): string {
-  if (sources === PRESENT) return fileURLToPath(startable(pathToFileURL(join(sources, entry))))
+  if (sources === PRESENT) return fileURLToPath(resolveEntry(pathToFileURL(join(sources, entry))))
   return join(sources, 'dist', entry.replace(/\.ts$/, '.mjs'))
 }

@@ -16,22 +16,30 @@ import {
   RoundState_Phase,
 } from '#federation/wire/generated/tributary.ts'
 import { blobPath } from '#federation/wire/names.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 import { createControlClient, type HubClient } from '#operator/hub-client/hub-client.ts'
 import { http } from '#operator/hub/testing/clients.ts'
 
-import { CAMPAIGN, MODEL, type NodeName, type ZoneName, nodePod, samplesOf, zonePod } from './campaign.ts'
+import {
+  CAMPAIGN,
+  MODEL,
+  type NodeName,
+  type ZoneName,
+  nodePod,
+  generateSamples,
+  zonePod,
+} from './campaign.ts'
 import { clockAt } from './clock-at.ts'
 import { type Cluster, startCluster } from './cluster.ts'
-import { isOpen } from './is-open.ts'
-import { type Decisions, decisionsOn } from './operator.ts'
+import { isPortOpen } from './is-open.ts'
+import { type Decisions, computeDecisions } from './operator.ts'
 import { Program, type ProgramStart } from './program.ts'
 
 const SYSTEM = 'tributary-system'
 const AGENT_POD = { node: 'edge-a', pod: 'agent', namespace: SYSTEM, serviceAccount: 'tributary-agent' }
 const trainingPod = (node: string) => ({ node, pod: nodePod(node) })
 const POLL_MS = 50
-const PATIENCE_MS = 300_000
+const TIMEOUT_MS = 300_000
 
 /** The campaign and data for one training pod. */
 interface Job {
@@ -70,7 +78,7 @@ export class Site {
     const root = await mkdtemp(join(tmpdir(), 'tributary-site-'))
     const [folder, secrets] = [join(root, 'kept'), join(root, 'secrets')]
     for (const each of [folder, secrets]) await mkdir(each)
-    const [cluster, port] = await Promise.all([startCluster(secrets), lastingPort()])
+    const [cluster, port] = await Promise.all([startCluster(secrets), findStablePort()])
     const preloads = unixMs === undefined ? [] : [clockAt(unixMs)]
     return new Site({ ...cluster, folder, port, preloads })
   }
@@ -103,8 +111,8 @@ export class Site {
         ...environment,
       },
     })
-    await this.until(async () => !program.isRunning || (await isOpen(port)), 'the hub to listen')
-    if (!program.isRunning && preloads.length === 0) throw new Error(`the hub exited:\n${program.lastWords}`)
+    await this.until(async () => !program.isRunning || (await isPortOpen(port)), 'the hub to listen')
+    if (!program.isRunning && preloads.length === 0) throw new Error(`the hub exited:\n${program.logTail}`)
     this.#operator.close()
     this.#operator = this.#newOperator()
     return program
@@ -126,7 +134,12 @@ export class Site {
   }
 
   async startPod(sources: string, node: NodeName, preloads: readonly URL[] = []): Promise<Program> {
-    const job = { campaign: CAMPAIGN, csv: samplesOf(node), labelColumns: ['target', 'other'], preloads }
+    const job = {
+      campaign: CAMPAIGN,
+      csv: generateSamples(node),
+      labelColumns: ['target', 'other'],
+      preloads,
+    }
     return await this.startTraining(sources, node, job)
   }
 
@@ -167,7 +180,7 @@ export class Site {
   }
 
   /** @returns the `storageUri` from which the hub can read the model */
-  offerModel(name: string, onnx: Uint8Array): string {
+  addModel(name: string, onnx: Uint8Array): string {
     this.#parts.api.addModel(name, onnx)
     return `configmap://${name}/model.onnx`
   }
@@ -198,7 +211,7 @@ export class Site {
 
   /** Returns the current operator's decisions for the hub's state. */
   async decisions(rollout?: object): Promise<Decisions> {
-    return await decisionsOn(this.#operator, rollout)
+    return await computeDecisions(this.#operator, rollout)
   }
 
   async model(): Promise<ModelState> {
@@ -209,13 +222,13 @@ export class Site {
     return await this.#operator.publishVersion({ modelUid: MODEL, campaign: CAMPAIGN, round })
   }
 
-  async agentServes(version: number): Promise<void> {
+  async waitForAgent(version: number): Promise<void> {
     const served = async () => (await this.model()).agents.some((agent) => agent.version === version)
     await this.until(served, `the agent to serve version ${version}`)
   }
 
   /** Waits until the round is merged and returns the digest of its parameters. */
-  async merged(round: number): Promise<string> {
+  async waitForMerge(round: number): Promise<string> {
     let digest = ''
     await this.until(async () => {
       const { current } = await this.campaign()
@@ -225,7 +238,7 @@ export class Site {
     return digest
   }
 
-  async roundDone(round: number): Promise<void> {
+  async waitForRound(round: number): Promise<void> {
     await this.until(async () => {
       const { current } = await this.campaign()
       return current?.round === round && current.phase === RoundState_Phase.DONE
@@ -233,7 +246,7 @@ export class Site {
   }
 
   /** @param reader whose token to use: the agent's or that of a node's training pod */
-  async blob(digest: string, reader: NodeName | 'agent'): Promise<Buffer> {
+  async fetchBlob(digest: string, reader: NodeName | 'agent'): Promise<Buffer> {
     const { port, certificate } = this.#parts
     const endpoint = { port, authority: certificate.authority }
     const { status, body } = await http(endpoint, {
@@ -246,10 +259,10 @@ export class Site {
 
   /** Polls until `condition` is true. @param what completes "waiting for ..." in the timeout error */
   async until(condition: () => Promise<boolean> | boolean, what: string): Promise<void> {
-    const end = performance.now() + PATIENCE_MS
+    const end = performance.now() + TIMEOUT_MS
     while (!(await condition())) {
       if (performance.now() > end)
-        throw new Error(`timed out after ${PATIENCE_MS / 1000} s waiting for ${what}\n${this.#lastWords()}`)
+        throw new Error(`timed out after ${TIMEOUT_MS / 1000} s waiting for ${what}\n${this.#logTails()}`)
       await sleep(POLL_MS)
     }
   }
@@ -259,11 +272,13 @@ export class Site {
     const { port, certificate } = this.#parts
     const readToken = async (): Promise<string> => await this.#operatorToken()
     const endpoint = { host: '127.0.0.1', port, authority: certificate.authority, readToken }
-    return createControlClient({ endpoint, random: () => 0, onTrouble: () => undefined }, () => Date.now())
+    return createControlClient({ endpoint, random: () => 0, onStreamError: () => undefined }, () =>
+      Date.now(),
+    )
   }
 
-  #lastWords(): string {
-    return [...this.#programs.values()].map(({ lastWords }) => lastWords).join('\n')
+  #logTails(): string {
+    return [...this.#programs.values()].map(({ logTail: lastWords }) => lastWords).join('\n')
   }
 
   async #start(place: string, start: ProgramStart): Promise<Program> {

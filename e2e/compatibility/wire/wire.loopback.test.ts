@@ -3,14 +3,14 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 
 import { type CampaignPlan, ModelState_Phase } from '#federation/wire/generated/tributary.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 
 import { hasCommit, PRESENT, RELEASED, RELEASES, sourcesOf } from '../release.ts'
-import { type NodeName, planOf } from '../testing/campaign.ts'
+import { type NodeName, buildPlan } from '../testing/campaign.ts'
 import { Site } from '../testing/site.ts'
 
-const [OF_ZONE, OF_HUB] = ['edge-a', 'edge-e'] as const
-const MEMBERS: readonly NodeName[] = [OF_ZONE, OF_HUB]
+const [ZONE_NODE, DIRECT_NODE] = ['edge-a', 'edge-e'] as const
+const MEMBERS: readonly NodeName[] = [ZONE_NODE, DIRECT_NODE]
 /** The tests may install packages, and start a dozen processes on a possibly busy machine. */
 const TIMEOUT_MS = 15 * 60_000
 
@@ -23,11 +23,11 @@ afterEach(async () => {
 })
 
 function plan(round?: number): CampaignPlan {
-  const { tiers, ...others } = planOf(round, MEMBERS)
+  const { tiers, ...others } = buildPlan(round, MEMBERS)
   return { ...others, tiers: tiers.filter(({ name }) => name === 'east') }
 }
 
-async function begin(hub: string, nodes: string): Promise<void> {
+async function startCampaign(hub: string, nodes: string): Promise<void> {
   await site.startHub(hub)
   await site.applyModel()
   await site.until(
@@ -39,15 +39,15 @@ async function begin(hub: string, nodes: string): Promise<void> {
 }
 
 /** Waits for the round to finish and returns its update count, including updates sent through a controller. */
-async function finish(round: number): Promise<number | undefined> {
-  await site.roundDone(round)
+async function finishRound(round: number): Promise<number | undefined> {
+  await site.waitForRound(round)
   return (await site.campaign()).current?.received
 }
 
 async function publishTo(sources: string, round: number): Promise<void> {
   const { version } = await site.publish(round)
-  await site.startAgent(sources, await lastingPort())
-  await site.agentServes(version)
+  await site.startAgent(sources, await findStablePort())
+  await site.waitForAgent(version)
 }
 
 // A shallow clone lacks the release's sources. messages.test.ts and the recorded state still run there.
@@ -61,10 +61,10 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
     }, TIMEOUT_MS)
 
     it('completes a round with an older hub and newer nodes', async () => {
-      await begin(released, PRESENT)
+      await startCampaign(released, PRESENT)
       for (const node of MEMBERS) await site.startPod(PRESENT, node)
       await site.apply(plan(1))
-      expect(await finish(1)).toBe(MEMBERS.length)
+      expect(await finishRound(1)).toBe(MEMBERS.length)
 
       // The first release's hub does not support rollouts and would send a version to all nodes at once.
       await site.applyModel({})
@@ -77,8 +77,8 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
     })
 
     it('continues when the hub is upgraded mid-round and the nodes are upgraded afterwards', async () => {
-      await begin(released, released)
-      await site.startPod(released, OF_HUB)
+      await startCampaign(released, released)
+      await site.startPod(released, DIRECT_NODE)
       await site.apply(plan(1))
       await site.until(
         async () => (await site.campaign()).current?.received === 1,
@@ -86,19 +86,19 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       )
       await site.startHub(PRESENT)
       await site.apply(plan(1))
-      await site.startPod(released, OF_ZONE)
-      expect(await finish(1)).toBe(MEMBERS.length)
+      await site.startPod(released, ZONE_NODE)
+      expect(await finishRound(1)).toBe(MEMBERS.length)
       await publishTo(released, 1)
       // A released agent accepts a lower version only if its signature is newer.
       await site.applyModel({ version: 1 })
-      await site.agentServes(1)
+      await site.waitForAgent(1)
       await site.applyModel({})
-      await site.agentServes(2)
+      await site.waitForAgent(2)
 
       await site.apply(plan(2))
       await site.startController(PRESENT, 'east')
       for (const node of MEMBERS) await site.startPod(PRESENT, node)
-      expect(await finish(2)).toBe(MEMBERS.length)
+      expect(await finishRound(2)).toBe(MEMBERS.length)
     })
   },
 )

@@ -31,7 +31,7 @@ export class Device {
     this.#timer = setInterval(() => {
       this.#measure()
     }, READING_MS)
-    this.comeBack()
+    this.connect()
   }
 
   get state(): string | undefined {
@@ -42,7 +42,7 @@ export class Device {
     return this.#isSubscribed && this.#client?.connected === true
   }
 
-  comeBack(): void {
+  connect(): void {
     const { name, address, isPersistent, reconnectMs } = this.#options
     const client = connect(address, {
       ...{ clientId: name, protocolVersion: 5, clean: !isPersistent, reconnectPeriod: reconnectMs },
@@ -63,14 +63,14 @@ export class Device {
     })
   }
 
-  goAway(): void {
+  disconnect(): void {
     this.#client?.end(true)
     this.#client = undefined
   }
 
   stop(): void {
     clearInterval(this.#timer)
-    this.goAway()
+    this.disconnect()
   }
 
   #measure(): void {

@@ -1,11 +1,11 @@
 // Runs seeded outage sequences. Devices share broker and collector outages, and also disconnect individually.
 import { setTimeout as delay } from 'node:timers/promises'
 
-import { Dice } from '../ledger/dice.ts'
+import { Rng } from '../ledger/dice.ts'
 import { Device, READING_MS } from './device.ts'
 import { FAIL_SAFE_SECONDS, HOLD_SECONDS, Plant } from './plant.ts'
 
-export interface Storm {
+export interface OutageSettings {
   readonly seed: number
   readonly devices: number
   readonly stormMs: number
@@ -23,41 +23,50 @@ export interface History {
   readonly early: number
 }
 
-const PATIENCE_MS = 60_000
+const TIMEOUT_MS = 60_000
 /** Long enough to lose readings. Without device acknowledgments, a shorter outage is undetectable. */
-const SHORTEST_OUTAGE_MS = 3 * READING_MS
+const MIN_OUTAGE_MS = 3 * READING_MS
 
-export async function runHistories({ seed, devices: count, stormMs, watchMs }: Storm): Promise<History[]> {
-  const dice = new Dice(`actuators/${seed}`)
+export async function runHistories({
+  seed,
+  devices: count,
+  stormMs,
+  watchMs,
+}: OutageSettings): Promise<History[]> {
+  const rng = new Rng(`actuators/${seed}`)
   const options = { failSafe: seed % 3 === 0 ? 'OFF' : 'SAFE', hasTimestamps: seed % 2 === 0 }
   const plant = await Plant.create(options)
-  const devices = Array.from({ length: count }, (_, place) => {
-    const session = { isPersistent: dice.chance(0.5), reconnectMs: dice.between(200, 3_000) }
+  const devices = Array.from({ length: count }, (_, index) => {
+    const session = { isPersistent: rng.chance(0.5), reconnectMs: rng.between(200, 3_000) }
     return new Device({
-      name: `d${place}`,
+      name: `d${index}`,
       address: plant.address,
       hasBacklog: options.hasTimestamps,
       ...session,
     })
   })
-  const demandOf = ({ level }: Device) => (level === undefined ? options.failSafe : level > 5 ? 'ON' : 'OFF')
-  const areSettled = () => devices.every((device) => device.isConnected && device.state === demandOf(device))
+  const expectedState = ({ level }: Device) =>
+    level === undefined ? options.failSafe : level > 5 ? 'ON' : 'OFF'
+  const areSettled = () =>
+    devices.every((device) => device.isConnected && device.state === expectedState(device))
   try {
     await plant.startCollector()
     await waitUntil(areSettled)
     // A restarted collector only knows devices whose rows were persisted, so wait for a flush.
     await delay(2_000)
     const [backMs, ...decidedMs] = await Promise.all([
-      disturbPlant(plant, dice.fork('plant'), stormMs),
-      ...devices.map(async (device, place) => await disturbDevice(device, dice.fork(`d${place}`), stormMs)),
+      injectPlantOutages(plant, rng.fork('plant'), stormMs),
+      ...devices.map(
+        async (device, index) => await injectDeviceOutages(device, rng.fork(`d${index}`), stormMs),
+      ),
     ])
     await waitUntil(areSettled)
     await delay(watchMs)
-    return devices.map((device, place) => {
+    return devices.map((device, index) => {
       const demandedMs =
-        device.level === undefined ? device.sentMs + FAIL_SAFE_SECONDS * 1000 : decidedMs[place]
+        device.level === undefined ? device.sentMs + FAIL_SAFE_SECONDS * 1000 : decidedMs[index]
       const startMs = Math.max(backMs, device.connectedMs, demandedMs ?? 0)
-      return { demanded: demandOf(device), ...judge(device, startMs, options.failSafe) }
+      return { demanded: expectedState(device), ...evaluateDevice(device, startMs, options.failSafe) }
     })
   } finally {
     for (const device of devices) device.stop()
@@ -65,27 +74,31 @@ export async function runHistories({ seed, devices: count, stormMs, watchMs }: S
   }
 }
 
-function judge({ changes, state }: Device, startMs: number, failSafe: string): Omit<History, 'demanded'> {
+function evaluateDevice(
+  { changes, state }: Device,
+  startMs: number,
+  failSafe: string,
+): Omit<History, 'demanded'> {
   const early = changes.filter(
-    (change, place) =>
+    (change, index) =>
       change.state !== failSafe &&
-      change.atMs - (changes[place - 1]?.atMs ?? -Infinity) < HOLD_SECONDS * 1000,
+      change.atMs - (changes[index - 1]?.atMs ?? -Infinity) < HOLD_SECONDS * 1000,
   )
   const settleMs = Math.max(0, (changes.at(-1)?.atMs ?? Infinity) - startMs)
   return { state, settleMs, changes: changes.length, early: early.length }
 }
 
 /** Kills and restarts broker and collector at random. Returns the time of the collector's last recovery. */
-async function disturbPlant(plant: Plant, dice: Dice, stormMs: number): Promise<number> {
+async function injectPlantOutages(plant: Plant, rng: Rng, stormMs: number): Promise<number> {
   for (let leftMs = stormMs; leftMs > 0;) {
-    const [calmMs, awayMs] = [dice.between(0.1, 0.4) * stormMs, dice.between(0.05, 0.25) * stormMs]
-    const away = dice.pick({ broker: 2, collector: 2, both: 1 })
+    const [calmMs, awayMs] = [rng.between(0.1, 0.4) * stormMs, rng.between(0.05, 0.25) * stormMs]
+    const away = rng.pick({ broker: 2, collector: 2, both: 1 })
     leftMs -= calmMs + awayMs
     await delay(calmMs)
     if (away !== 'broker') await plant.killCollector()
-    if (away !== 'collector') await plant.broker.goAway()
+    if (away !== 'collector') await plant.broker.kill()
     await delay(awayMs)
-    if (away !== 'collector') await plant.broker.comeBack()
+    if (away !== 'collector') await plant.broker.launch()
     if (away !== 'broker') await plant.startCollector()
     await plant.waitForCollector()
   }
@@ -93,30 +106,30 @@ async function disturbPlant(plant: Plant, dice: Dice, stormMs: number): Promise<
 }
 
 /** Changes the level and disconnects at random; may end by going silent. Returns the time of the last level change. */
-async function disturbDevice(device: Device, dice: Dice, stormMs: number): Promise<number> {
-  const flip = () => (device.level = Number(dice.pick({ 0: 2, 5: 1, 9: 2 })))
+async function injectDeviceOutages(device: Device, rng: Rng, stormMs: number): Promise<number> {
+  const flip = () => (device.level = Number(rng.pick({ 0: 2, 5: 1, 9: 2 })))
   // Runs longer than the broker and collector outages, because their restarts take extra time.
-  for (let leftMs = dice.between(1, 2) * stormMs; leftMs > 0;) {
-    const isAway = dice.chance(0.3)
-    const ms = isAway ? SHORTEST_OUTAGE_MS + dice.between(0, 0.25) * stormMs : dice.between(300, 3_000)
+  for (let leftMs = rng.between(1, 2) * stormMs; leftMs > 0;) {
+    const isAway = rng.chance(0.3)
+    const ms = isAway ? MIN_OUTAGE_MS + rng.between(0, 0.25) * stormMs : rng.between(300, 3_000)
     leftMs -= ms
-    if (isAway) device.goAway()
+    if (isAway) device.disconnect()
     flip()
     await delay(ms)
-    if (isAway) device.comeBack()
+    if (isAway) device.connect()
   }
-  const endsAway = dice.chance(0.5)
-  if (endsAway) device.goAway()
-  device.level = { on: 9, off: 0, silent: undefined }[dice.pick({ on: 1, off: 1, silent: 1 })]
+  const endsAway = rng.chance(0.5)
+  if (endsAway) device.disconnect()
+  device.level = { on: 9, off: 0, silent: undefined }[rng.pick({ on: 1, off: 1, silent: 1 })]
   const decidedMs = performance.now()
   if (!endsAway) return decidedMs
-  await delay(SHORTEST_OUTAGE_MS + dice.between(0, 0.3) * stormMs)
-  device.comeBack()
+  await delay(MIN_OUTAGE_MS + rng.between(0, 0.3) * stormMs)
+  device.connect()
   return decidedMs
 }
 
 /** Times out without throwing, so that the returned histories show what went wrong. */
 async function waitUntil(isDone: () => boolean): Promise<void> {
-  const endMs = performance.now() + PATIENCE_MS
+  const endMs = performance.now() + TIMEOUT_MS
   while (!isDone() && performance.now() < endMs) await delay(100)
 }

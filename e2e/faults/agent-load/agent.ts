@@ -8,10 +8,10 @@ import { basename, join } from 'node:path'
 import { PROGRAM } from '#edge-agent/testing/edge-process.ts'
 import { publish, SIGNING } from '#edge-agent/testing/published.ts'
 import { ScriptedDistribution } from '#edge-agent/testing/scripted-distribution.ts'
-import { COMPILED_ONCE } from '#federation/process/testing/startable.ts'
+import { COMPILE_CACHE_ENV } from '#federation/process/testing/startable.ts'
 import { formatHubAddress } from '#federation/wire/endpoint.ts'
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 
 import { ensureNodeCgroup, killProcessesIn, limitMemory, removeCgroup } from '../../cluster/netns/cgroups.ts'
 import { waitFor } from '../../cluster/wait.ts'
@@ -41,7 +41,7 @@ export class LimitedAgent {
   /** Requires root. */
   static async start(): Promise<LimitedAgent> {
     const folder = await mkdtemp(join(tmpdir(), 'tributary-agent-load-'))
-    const agent = new LimitedAgent(await lastingPort(), folder, await ScriptedDistribution.start())
+    const agent = new LimitedAgent(await findStablePort(), folder, await ScriptedDistribution.start())
     await agent.#spawn()
     return agent
   }
@@ -61,7 +61,7 @@ export class LimitedAgent {
     const published = versions.map((version) => publish(version))
     for (const { envelope, model } of published)
       for (const blob of [envelope, model]) distribution.hub.addBlob(blob)
-    distribution.desire(published.map(({ wanted }) => ({ ...wanted, rules: CANARY })))
+    distribution.setDesired(published.map(({ wanted }) => ({ ...wanted, rules: CANARY })))
     const isLoaded = (wanted: ServedVersion) =>
       distribution.reports
         .at(-1)
@@ -117,7 +117,7 @@ export class LimitedAgent {
     const hub = { TRIBUTARY_HUB_ADDRESS: formatHubAddress(endpoint), TRIBUTARY_HUB_CA: endpoint.authority }
     // Node.js sizes its heap at startup, so the process must start inside the cgroup.
     this.#process = spawn('/bin/sh', ['-c', 'echo $$ > "$0" && exec "$@"', procs, ...command], {
-      env: { ...SIGNING, ...COMPILED_ONCE, ...hub },
+      env: { ...SIGNING, ...COMPILE_CACHE_ENV, ...hub },
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     for (const stream of [this.#process.stdout, this.#process.stderr])

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
 
-import { headOf, type Payload, send, stall } from './clients.ts'
+import { formatRequestHead, type Payload, send, stall } from './clients.ts'
 
 const MIB = 1024 * 1024
 const PIXELS = 784
@@ -23,25 +23,25 @@ function withData(images: number, data: string): Buffer {
   )
 }
 
-function repeated(element: string, count: number): string {
+function repeatElement(element: string, count: number): string {
   return `${element},`.repeat(count).slice(0, -1)
 }
 
 /** Builds a valid request of just under `bytes` bytes. */
-function imagesOf(bytes: number, pixel: string): Payload {
+function buildImageRequest(bytes: number, pixel: string): Payload {
   const images = Math.floor((bytes - 100) / (PIXELS * (pixel.length + 1)))
-  return { body: withData(images, repeated(pixel, images * PIXELS)) }
+  return { body: withData(images, repeatElement(pixel, images * PIXELS)) }
 }
 
-export const GOOD: Payload = { body: withData(1, repeated('0', PIXELS)) }
+export const VALID_PAYLOAD: Payload = { body: withData(1, repeatElement('0', PIXELS)) }
 const RAW = { 'Inference-Header-Content-Length': '0' }
-const gzipped = (body: string | Uint8Array): Payload => ({
+const toGzipPayload = (body: string | Uint8Array): Payload => ({
   body: gzipSync(body),
   headers: { 'Content-Encoding': 'gzip' },
 })
 
 /** A case that sends `count` concurrent requests. The payload is built lazily. */
-function sending(name: string, allowed: readonly string[], build: () => Payload, count = 1): Case {
+function requestCase(name: string, allowed: readonly string[], build: () => Payload, count = 1): Case {
   let payload: Payload | undefined
   const one = async (port: number) => await send(port, (payload ??= build()))
   return {
@@ -52,11 +52,11 @@ function sending(name: string, allowed: readonly string[], build: () => Payload,
 }
 
 /** A case that stalls `count` connections and reports the outcome of one valid request sent meanwhile. */
-function stalling(name: string, count: number, parts: () => (string | Uint8Array)[]): Case {
+function stallCase(name: string, count: number, parts: () => (string | Uint8Array)[]): Case {
   const run = async (port: number) => {
     const sockets = await stall(port, count, parts())
     await delay(200)
-    const outcome = await send(port, GOOD)
+    const outcome = await send(port, VALID_PAYLOAD)
     for (const socket of sockets) socket.destroy()
     return [outcome]
   }
@@ -103,31 +103,37 @@ const ANY_SIZE = ['200', '413', '503']
 const INVALID = ['400', '413', '503']
 
 export const CASES: readonly Case[] = [
-  sending('16 MiB of JSON, pixels with four digits', VALID, () => imagesOf(16 * MIB, '0.1234')),
-  sending('8 MiB of JSON, pixels of one digit', VALID, () => imagesOf(8 * MIB, '0')),
-  sending('16 MiB in binary', VALID, () => ({ body: Buffer.alloc(5_349 * PIXELS * 4), headers: RAW })),
-  sending('16 MiB of JSON, pixels of one digit', ANY_SIZE, () => imagesOf(16 * MIB, '0')),
-  sending('16 requests of 6 MB at once', VALID, () => imagesOf(6e6, '0'), 16),
-  stalling('10 aborted uploads', 10, () => [headOf(GOOD.body.length), GOOD.body.slice(0, 100)]),
-  stalling('22 uploads that lack their last bytes', 22, () => [
-    headOf(16 * MIB),
+  requestCase('16 MiB of JSON, pixels with four digits', VALID, () => buildImageRequest(16 * MIB, '0.1234')),
+  requestCase('8 MiB of JSON, pixels of one digit', VALID, () => buildImageRequest(8 * MIB, '0')),
+  requestCase('16 MiB in binary', VALID, () => ({ body: Buffer.alloc(5_349 * PIXELS * 4), headers: RAW })),
+  requestCase('16 MiB of JSON, pixels of one digit', ANY_SIZE, () => buildImageRequest(16 * MIB, '0')),
+  requestCase('16 requests of 6 MB at once', VALID, () => buildImageRequest(6e6, '0'), 16),
+  stallCase('10 aborted uploads', 10, () => [
+    formatRequestHead(VALID_PAYLOAD.body.length),
+    VALID_PAYLOAD.body.slice(0, 100),
+  ]),
+  stallCase('22 uploads that lack their last bytes', 22, () => [
+    formatRequestHead(16 * MIB),
     Buffer.alloc(16 * MIB - 10, ' '),
   ]),
-  stalling('3,000 half-sent requests', 3_000, () => [headOf(GOOD.body.length), GOOD.body.slice(0, 100)]),
+  stallCase('3,000 half-sent requests', 3_000, () => [
+    formatRequestHead(VALID_PAYLOAD.body.length),
+    VALID_PAYLOAD.body.slice(0, 100),
+  ]),
   endlessHeaders,
-  sending('a parameter nested 20,000 deep', ['400'], () => ({
+  requestCase('a parameter nested 20,000 deep', ['400'], () => ({
     body: `{"inputs":[],"parameters":{"binary_data_output":${'['.repeat(20_000)}${']'.repeat(20_000)}}}`,
   })),
-  sending('5 million empty objects, compressed', INVALID, () =>
-    gzipped(withData(1, repeated('{}', 5_592_000))),
+  requestCase('5 million empty objects, compressed', INVALID, () =>
+    toGzipPayload(withData(1, repeatElement('{}', 5_592_000))),
   ),
-  sending('a million empty inputs, compressed', INVALID, () =>
-    gzipped(`{"inputs":[${repeated('{}', 1e6)}]}`),
+  requestCase('a million empty inputs, compressed', INVALID, () =>
+    toGzipPayload(`{"inputs":[${repeatElement('{}', 1e6)}]}`),
   ),
-  sending('feedback of 5 million arrays, compressed', INVALID, () => ({
-    ...gzipped(`{"id":"a","outputs":[${repeated('[]', 5e6)}]}`),
+  requestCase('feedback of 5 million arrays, compressed', INVALID, () => ({
+    ...toGzipPayload(`{"id":"a","outputs":[${repeatElement('[]', 5e6)}]}`),
     path: '/v2/models/city.digits/feedback',
   })),
-  sending('inputs that are NaN', ['200', '400'], nonFiniteForJson, 10),
-  sending('bodies that are not JSON', ['400'], () => ({ body: '{"inputs":[' }), 10),
+  requestCase('inputs that are NaN', ['200', '400'], nonFiniteForJson, 10),
+  requestCase('bodies that are not JSON', ['400'], () => ({ body: '{"inputs":[' }), 10),
 ]

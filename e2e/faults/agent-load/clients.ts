@@ -5,9 +5,9 @@ import { connect, type Socket } from 'node:net'
 import { finished } from 'node:stream/promises'
 
 const HOST = '127.0.0.1'
-const PATIENCE_MS = 60_000
+const TIMEOUT_MS = 60_000
 /** The agent's listen backlog is 511. */
-const CONNECT_AT_ONCE = 250
+const CONNECT_BATCH_SIZE = 250
 
 export interface Payload {
   readonly body: string | Uint8Array
@@ -25,7 +25,7 @@ export async function send(port: number, { body, headers, path = INFER }: Payloa
   const outgoing = request({
     ...{ host: HOST, port, path, method: 'POST', agent: ONE_USE.agent },
     headers: { ...ONE_USE.headers, ...headers },
-    signal: AbortSignal.timeout(PATIENCE_MS),
+    signal: AbortSignal.timeout(TIMEOUT_MS),
   })
   outgoing.on('error', () => {})
   try {
@@ -37,7 +37,7 @@ export async function send(port: number, { body, headers, path = INFER }: Payloa
   }
 }
 
-export function headOf(contentLength: number): string {
+export function formatRequestHead(contentLength: number): string {
   return `POST ${INFER} HTTP/1.1\r\nHost: agent\r\nContent-Length: ${contentLength}\r\n\r\n`
 }
 
@@ -54,6 +54,6 @@ export async function stall(
     for (const part of parts) await new Promise((resolve) => socket.write(part, resolve))
   }
   while (sockets.length < count)
-    await Promise.all(Array.from({ length: Math.min(CONNECT_AT_ONCE, count - sockets.length) }, open))
+    await Promise.all(Array.from({ length: Math.min(CONNECT_BATCH_SIZE, count - sockets.length) }, open))
   return sockets
 }

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { slowModel } from '#edge-agent/testing/published.ts'
 
 import { LimitedAgent } from './agent.ts'
-import { type Case, CASES, GOOD } from './cases.ts'
+import { type Case, CASES, VALID_PAYLOAD } from './cases.ts'
 import { send } from './clients.ts'
 
 const GOOD_PAUSE_MS = 50
@@ -31,7 +31,7 @@ export interface LoadResult {
 export const GOOD_CLIENT: Case = {
   name: 'good requests',
   allowed: ['200', '503'],
-  run: async (port) => [await send(port, GOOD)],
+  run: async (port) => [await send(port, VALID_PAYLOAD)],
 }
 
 const SLOW_REQUEST = {
@@ -57,13 +57,13 @@ export async function loadAgent({ seconds, print = () => {} }: LoadOptions): Pro
     }
   }
   const ending = new AbortController()
-  const keepAsking = async () => {
+  const sendValidRequests = async () => {
     while (!ending.signal.aborted) await run(GOOD_CLIENT).then(async () => await delay(GOOD_PAUSE_MS))
   }
   try {
     const digits = { name: 'digits', model: await readFile(DIGITS) }
     for (const version of [1, 2]) await agent.serve([{ ...digits, version }])
-    const asking = keepAsking()
+    const validRequests = sendValidRequests()
     for (const each of CASES.filter(({ isSlow }) => seconds > 0 || !isSlow)) {
       await run(each)
       print(
@@ -77,18 +77,18 @@ export async function loadAgent({ seconds, print = () => {} }: LoadOptions): Pro
       ]
       await agent.serve(withSlow(1))
       await Promise.all([run(FULL_QUEUE), agent.serve(withSlow(2))])
-      await mix(run, seconds)
+      await runMixedTraffic(run, seconds)
     }
     // Loading a new version makes the agent report its counts immediately.
     await agent.serve([{ ...digits, version: 3 }])
     ending.abort()
-    await asking
+    await validRequests
     const { isRunning } = agent
     return {
       outcomes,
       wrongOutcomes,
       isRunning,
-      evidence: evidenceIn(agent),
+      evidence: findRollbackEvidence(agent),
       peakMebibytes: await agent.peakMebibytes(),
     }
   } finally {
@@ -98,7 +98,7 @@ export async function loadAgent({ seconds, print = () => {} }: LoadOptions): Pro
 }
 
 /** Runs two cases at a time, with different pairs in each cycle. */
-async function mix(run: (each: Case) => Promise<void>, seconds: number): Promise<void> {
+async function runMixedTraffic(run: (each: Case) => Promise<void>, seconds: number): Promise<void> {
   const end = performance.now() + seconds * 1000
   for (let turn = 0; performance.now() < end; turn++) {
     const indices = [turn, turn + 1 + Math.floor(turn / CASES.length)]
@@ -107,7 +107,7 @@ async function mix(run: (each: Case) => Promise<void>, seconds: number): Promise
   }
 }
 
-function evidenceIn({ reports }: LimitedAgent): string[] {
+function findRollbackEvidence({ reports }: LimitedAgent): string[] {
   const evidence = reports.flatMap(({ name, failureReason, failureMessage, details }) => [
     ...(failureReason === '' ? [] : [`${name}: ${failureReason}: ${failureMessage}`]),
     ...(details?.counts ?? []).filter(({ bad }) => bad > 0).map(({ metric }) => `${name}: ${metric}`),

@@ -14,11 +14,11 @@ const { outcomes, wrongOutcomes, isRunning, evidence, peakMebibytes } = await lo
   print,
 })
 
-const inWords = (counts: Record<string, number> = {}) =>
+const formatCounts = (counts: Record<string, number> = {}) =>
   Object.entries(counts)
     .map(([outcome, count]) => `${count} × ${outcome}`)
     .join(', ')
-for (const [name, counts] of Object.entries(outcomes)) print(`${name}: ${inWords(counts)}`)
+for (const [name, counts] of Object.entries(outcomes)) print(`${name}: ${formatCounts(counts)}`)
 
 const none = { goal: 0, direction: 'atMost' } as const
 report({
@@ -31,7 +31,9 @@ report({
     row({
       name: 'requests with a wrong status, or none',
       ...{ value: wrongOutcomes.length, unit: 'requests', ...none },
-      note: [`good requests: ${inWords(outcomes[GOOD_CLIENT.name])}`, ...new Set(wrongOutcomes)].join('; '),
+      note: [`good requests: ${formatCounts(outcomes[GOOD_CLIENT.name])}`, ...new Set(wrongOutcomes)].join(
+        '; ',
+      ),
     }),
     row({
       name: 'peak memory of the control group',

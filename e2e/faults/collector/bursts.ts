@@ -2,14 +2,14 @@
 // the collector acknowledges too slowly.
 import { setTimeout as delay } from 'node:timers/promises'
 
-import { CollectorStage } from '#edge-agent/testing/collector-stage.ts'
+import { CollectorFixture } from '#edge-agent/testing/collector-stage.ts'
 
 const BURST = 1_000
 /** If no new row is stored for this long, the remaining messages count as lost. */
 const QUIET_MS = 10_000
 
 export async function sendBursts(sent: number): Promise<{ sent: number; stored: number; perSecond: number }> {
-  const stage = await CollectorStage.set([])
+  const stage = await CollectorFixture.create([])
   try {
     const collector = await stage.startCollector()
     while (!collector.log().includes('"connected"')) await delay(10)
@@ -30,6 +30,6 @@ export async function sendBursts(sent: number): Promise<{ sent: number; stored: 
     }
     return { sent, stored, perSecond: (1000 * stored) / (grownMs - startMs) }
   } finally {
-    await stage.clear()
+    await stage.dispose()
   }
 }

@@ -10,12 +10,12 @@ import { connectAsync } from 'mqtt'
 import { type Row, row } from '#bench/rows.ts'
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
 import { AsyncuaPlc } from '#edge-agent/collect/testing/asyncua-plc.ts'
-import { readingsOf, startCollector } from '#edge-agent/testing/collector.ts'
+import { readReadings, startCollector } from '#edge-agent/testing/collector.ts'
 import { startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { SIGNING } from '#edge-agent/testing/published.ts'
 import { ScriptedDistribution } from '#edge-agent/testing/scripted-distribution.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
-import { describedModel } from '#training/data/described-model.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { applyDataSettings } from '#training/data/described-model.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 /** Each case is a sensor with a constant value, and an actuator that this value switches on. */
@@ -32,7 +32,7 @@ const PULSES = 20
 const PULSE_STEP_MS = 2_000
 const WAIT_MS = 120_000
 
-interface Stage {
+interface Fixture {
   readonly folder: string
   readonly plc: AsyncuaPlc
   /** Messages that the devices received, with Unix timestamps. */
@@ -41,31 +41,33 @@ interface Stage {
 
 export async function measureHungPlc(): Promise<Row[]> {
   await using stack = new AsyncDisposableStack()
-  const stage = await setStage(stack)
-  await waitForAll(stage, 'on')
+  const fixture = await createFixture(stack)
+  await waitForAll(fixture, 'on')
   const healthyMs = Date.now()
-  const pulses = await countPulses(stage)
-  const needless = stage.received.filter(({ payload, atMs }) => payload === 'safe' && atMs > healthyMs).length
+  const pulses = await countPulses(fixture)
+  const needless = fixture.received.filter(
+    ({ payload, atMs }) => payload === 'safe' && atMs > healthyMs,
+  ).length
   const freezes: Awaited<ReturnType<typeof freeze>>[] = []
-  for (const phaseMs of PHASES_MS) freezes.push(await freeze(stage, phaseMs))
-  const invented = freezes.reduce((sum, { rows }) => sum + rows, 0)
+  for (const phaseMs of PHASES_MS) freezes.push(await freeze(fixture, phaseMs))
+  const spurious = freezes.reduce((sum, { rows }) => sum + rows, 0)
   const delays = CASES.map(
-    (_, place) => Math.max(...freezes.map(({ lateMs }) => lateMs[place] ?? NaN)) / 1000,
+    (_, index) => Math.max(...freezes.map(({ lateMs }) => lateMs[index] ?? NaN)) / 1000,
   )
   const none = { goal: 0, direction: 'atMost' } as const
   return [
     row({ name: 'steps in which a pulse of 400 ms is found', value: pulses, goal: PULSES, unit: 'steps' }),
     row({ name: 'fail-safes while a PLC has a constant value', value: needless, unit: 'messages', ...none }),
-    row({ name: 'rows from the time in which a PLC is frozen', value: invented, unit: 'rows', ...none }),
+    row({ name: 'rows from the time in which a PLC is frozen', value: spurious, unit: 'rows', ...none }),
     row({
       name: 'delay of the fail-safe after a PLC is frozen, at the most',
       ...{ value: Math.max(...delays), goal: 2, unit: 's', direction: 'atMost' },
-      note: CASES.map(({ name }, place) => `${name} ${delays[place]?.toFixed(2)} s`).join(', '),
+      note: CASES.map(({ name }, index) => `${name} ${delays[index]?.toFixed(2)} s`).join(', '),
     }),
   ]
 }
 
-async function setStage(stack: AsyncDisposableStack): Promise<Stage> {
+async function createFixture(stack: AsyncDisposableStack): Promise<Fixture> {
   const folder = await mkdtemp(join(tmpdir(), 'hung-plc-'))
   stack.defer(async () => await rm(folder, { recursive: true }))
   const plc = stack.adopt(await AsyncuaPlc.start(folder), async (started) => await started.stop())
@@ -74,7 +76,7 @@ async function setStage(stack: AsyncDisposableStack): Promise<Stage> {
   const broker = stack.adopt(await Mosquitto.start(), async (started) => await started.remove())
   const brokerAddress = `mqtt://127.0.0.1:${broker.port}`
   const device = stack.adopt(await connectAsync(brokerAddress), async (client) => await client.endAsync(true))
-  const received: Stage['received'] = []
+  const received: Fixture['received'] = []
   device.on('message', (topic, bytes) =>
     received.push({ topic, payload: bytes.toString(), atMs: Date.now() }),
   )
@@ -82,9 +84,9 @@ async function setStage(stack: AsyncDisposableStack): Promise<Stage> {
 
   const distribution = stack.adopt(await ScriptedDistribution.start(), ({ hub }) => hub.close())
   const model = modelBytes({ nodes: [node('Identity', ['x'], 'y')], inputs: [x('batch', 1)] })
-  distribution.want({ model: describedModel(model, JSON.stringify({ columns: [{ name: 'value' }] })) })
+  distribution.rollOut({ model: applyDataSettings(model, JSON.stringify({ columns: [{ name: 'value' }] })) })
   const hub = distribution.hub.endpoint
-  const agentPort = await lastingPort()
+  const agentPort = await findStablePort()
   const flags = ['--state-folder', join(folder, 'agent'), '--port', String(agentPort), '--host', '127.0.0.1']
   const agent = await startEdgeProcess(folder, ['agent', ...flags], { hub, environment: SIGNING })
   stack.defer(async () => {
@@ -93,7 +95,7 @@ async function setStage(stack: AsyncDisposableStack): Promise<Stage> {
   const collector = await startCollector(folder, {
     hub,
     agentPort,
-    ...settingsOf(plc.address, brokerAddress),
+    ...buildCollectorSettings(plc.address, brokerAddress),
   })
   stack.defer(async () => {
     await collector.kill('SIGKILL')
@@ -101,15 +103,15 @@ async function setStage(stack: AsyncDisposableStack): Promise<Stage> {
   return { folder, plc, received }
 }
 
-function settingsOf(plc: string, broker: string): { sensors: object[]; actuators: object[] } {
-  const sensorOf = (name: string, stepSeconds: number | undefined, property: object) => ({
+function buildCollectorSettings(plc: string, broker: string): { sensors: object[]; actuators: object[] } {
+  const buildSensor = (name: string, stepSeconds: number | undefined, property: object) => ({
     ...{ name, stepSeconds, opcua: { address: plc, security: 'None' } },
     ...{ properties: [{ name: 'value', ...property }], retentionSeconds: 3600, maximumBytes: 2 ** 24 },
   })
   return {
     sensors: [
-      ...CASES.map(({ name, stepSeconds }) => sensorOf(name, stepSeconds, { field: 'ns=2;s=Pressure' })),
-      sensorOf('pulse', PULSE_STEP_MS / 1000, { field: 'ns=2;s=Pulse', aggregate: 'Maximum' }),
+      ...CASES.map(({ name, stepSeconds }) => buildSensor(name, stepSeconds, { field: 'ns=2;s=Pressure' })),
+      buildSensor('pulse', PULSE_STEP_MS / 1000, { field: 'ns=2;s=Pulse', aggregate: 'Maximum' }),
     ],
     actuators: CASES.map(({ name, afterSeconds }) => ({
       ...{ name, mqtt: { address: broker, topic: name } },
@@ -120,7 +122,7 @@ function settingsOf(plc: string, broker: string): { sensors: object[]; actuators
   }
 }
 
-async function countPulses({ plc, folder }: Stage): Promise<number> {
+async function countPulses({ plc, folder }: Fixture): Promise<number> {
   const firstMs = Math.ceil(Date.now() / PULSE_STEP_MS) * PULSE_STEP_MS
   const steps = Array.from({ length: PULSES }, (_, step) => firstMs + step * PULSE_STEP_MS)
   for (const [step, beginMs] of steps.entries()) {
@@ -130,23 +132,24 @@ async function countPulses({ plc, folder }: Stage): Promise<number> {
     await plc.set('Pulse', [false])
   }
   await delay(3 * PULSE_STEP_MS)
-  return readingsOf(folder, 'pulse').filter(({ time, value }) => value === 1 && steps.includes(Number(time)))
-    .length
+  return readReadings(folder, 'pulse').filter(
+    ({ time, value }) => value === 1 && steps.includes(Number(time)),
+  ).length
 }
 
 /** Freezes and resumes the PLC. `lateMs` is measured from the freeze plus afterSeconds, so it can be negative. */
-async function freeze(stage: Stage, phaseMs: number): Promise<{ rows: number; lateMs: number[] }> {
-  const { plc, folder, received } = stage
+async function freeze(fixture: Fixture, phaseMs: number): Promise<{ rows: number; lateMs: number[] }> {
+  const { plc, folder, received } = fixture
   await delay(10_000 - ((Date.now() - phaseMs) % 10_000))
   plc.freeze()
   const frozenMs = Date.now()
   await delay(FROZEN_MS)
-  await waitForAll(stage, 'safe')
+  await waitForAll(fixture, 'safe')
   const thawedMs = Date.now()
   plc.thaw()
-  await waitForAll(stage, 'on')
-  const invented = CASES.flatMap(({ name, stepSeconds = 0 }) =>
-    readingsOf(folder, name).filter(
+  await waitForAll(fixture, 'on')
+  const spurious = CASES.flatMap(({ name, stepSeconds = 0 }) =>
+    readReadings(folder, name).filter(
       ({ time }) => Number(time) > frozenMs && Number(time) + stepSeconds * 1000 < thawedMs,
     ),
   )
@@ -156,10 +159,10 @@ async function freeze(stage: Stage, phaseMs: number): Promise<{ rows: number; la
     const safe = own[own.findLastIndex(({ payload }) => payload !== 'safe') + 1]
     return (safe?.atMs ?? Infinity) - frozenMs - afterSeconds * 1000
   })
-  return { rows: invented.length, lateMs }
+  return { rows: spurious.length, lateMs }
 }
 
-async function waitForAll({ received }: Stage, payload: string): Promise<void> {
+async function waitForAll({ received }: Fixture, payload: string): Promise<void> {
   const endMs = Date.now() + WAIT_MS
   const hasArrived = ({ name }: { name: string }) =>
     received.findLast(({ topic }) => topic === name)?.payload === payload

@@ -2,9 +2,9 @@
 // order, and that no persisted value is lost.
 import { setTimeout as delay } from 'node:timers/promises'
 
-import type { CollectorStage } from '#edge-agent/testing/collector-stage.ts'
+import type { CollectorFixture } from '#edge-agent/testing/collector-stage.ts'
 
-export interface Kills {
+export interface KillStats {
   kills: number
   /** Values that were on disk before a kill and missing after it. */
   lost: number
@@ -15,39 +15,39 @@ export interface Kills {
   longestLossMs: number
 }
 
-const BETWEEN_MS = 5
+const PUBLISH_INTERVAL_MS = 5
 /** Spans two database commits. */
-const LONGEST_LIFE_MS = 2_500
+const MAX_LIFETIME_MS = 2_500
 
-export async function killCollectors(stage: CollectorStage, wanted: number): Promise<Kills> {
+export async function killCollectors(stage: CollectorFixture, killCount: number): Promise<KillStats> {
   const sentMs: number[] = []
   const counting = setInterval(() => {
     stage.device.publish('plant/press/count', `{"count":${sentMs.length}}`)
     sentMs.push(performance.now())
-  }, BETWEEN_MS)
-  const found: Kills = { kills: 0, lost: 0, doubled: 0, gaps: 0, longestLossMs: 0 }
+  }, PUBLISH_INTERVAL_MS)
+  const stats: KillStats = { kills: 0, lost: 0, doubled: 0, gaps: 0, longestLossMs: 0 }
   let kept: number[] = []
   try {
-    while (found.kills < wanted) {
+    while (stats.kills < killCount) {
       const firstNumber = sentMs.length
       const collector = await stage.startCollector()
       while (stage.counts().length === kept.length) await delay(50)
-      await delay(Math.random() * LONGEST_LIFE_MS)
+      await delay(Math.random() * MAX_LIFETIME_MS)
       const before = stage.counts()
       const killedMs = performance.now()
       await collector.kill('SIGKILL')
       const after = stage.counts()
       // The persistent session may redeliver a message from the previous kill. Later QoS 0 messages are not queued.
       const own = after.slice(kept.length).filter((number) => number >= firstNumber)
-      found.kills += 1
-      found.lost += before.filter((number, place) => after[place] !== number).length
-      found.doubled += after.length - new Set(after).size
-      found.gaps += own.filter((number, place) => place > 0 && number !== (own[place - 1] ?? 0) + 1).length
-      found.longestLossMs = Math.max(found.longestLossMs, killedMs - (sentMs[own.at(-1) ?? 0] ?? 0))
+      stats.kills += 1
+      stats.lost += before.filter((number, index) => after[index] !== number).length
+      stats.doubled += after.length - new Set(after).size
+      stats.gaps += own.filter((number, index) => index > 0 && number !== (own[index - 1] ?? 0) + 1).length
+      stats.longestLossMs = Math.max(stats.longestLossMs, killedMs - (sentMs[own.at(-1) ?? 0] ?? 0))
       kept = after
     }
   } finally {
     clearInterval(counting)
   }
-  return found
+  return stats
 }

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 
-import type { CollectorStage } from '#edge-agent/testing/collector-stage.ts'
+import type { CollectorFixture } from '#edge-agent/testing/collector-stage.ts'
 
 export interface Load {
   readonly sent: number
@@ -16,11 +16,11 @@ export interface Load {
 }
 
 const TICK_MS = 10
-const LONGEST_WAIT_MS = 150_000
+const TIMEOUT_MS = 150_000
 
 /** @param payload builds the payload of the n-th message */
 export async function loadCollector(
-  stage: CollectorStage,
+  stage: CollectorFixture,
   { perSecond, seconds, payload }: { perSecond: number; seconds: number; payload: (n: number) => string },
 ): Promise<Load> {
   const collector = await stage.startCollector()
@@ -33,13 +33,13 @@ export async function loadCollector(
     await delay(TICK_MS)
   }
   // The collector reports to the hub once a minute.
-  const endMs = performance.now() + LONGEST_WAIT_MS
-  while (stage.heard < sent && performance.now() < endMs) await delay(TICK_MS)
+  const endMs = performance.now() + TIMEOUT_MS
+  while (stage.processedCount < sent && performance.now() < endMs) await delay(TICK_MS)
   const status = await readFile(`/proc/${collector.pid}/status`, 'utf8')
   const kilobytes = Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1])
   const result = {
     sent,
-    accounted: stage.heard,
+    accounted: stage.processedCount,
     dropped: stage.report?.sensors[0]?.dropped ?? 0,
     stored: stage.counts().length,
     megabytes: (kilobytes * 1024) / 1e6,

@@ -4,7 +4,7 @@
  * Usage: node e2e/faults/collector/main.ts [--out FILE]
  */
 import { report, row } from '#bench/rows.ts'
-import { CollectorStage } from '#edge-agent/testing/collector-stage.ts'
+import { CollectorFixture } from '#edge-agent/testing/collector-stage.ts'
 import { restartUnderTraffic } from '#edge-agent/testing/restarts.ts'
 
 import { sendBursts } from './bursts.ts'
@@ -13,24 +13,24 @@ import { killCollectors } from './kills.ts'
 import { loadCollector } from './load.ts'
 
 const PER_SECOND = 10_000
-const WRONG = ['{"count":', 'text', '{"count":"text"}', '{"other":1}', '[]', 'null', '\0']
+const INVALID_PAYLOADS = ['{"count":', 'text', '{"count":"text"}', '{"other":1}', '[]', 'null', '\0']
 
-const kills = await onStage(async (stage) => await killCollectors(stage, 200))
+const kills = await withFixture(async (stage) => await killCollectors(stage, 200))
 const restarts = Array.from({ length: 60 }, (_, index) => ({
   signal: index % 3 === 0 ? ('SIGTERM' as const) : ('SIGKILL' as const),
   afterMs: Math.random() * 2_500,
 }))
-const { sent, rows, sums } = await onStage(async (stage) => await restartUnderTraffic(stage, restarts))
+const { sent, rows, sums } = await withFixture(async (stage) => await restartUnderTraffic(stage, restarts))
 const bursts = await sendBursts(100_000)
-const load = await onStage(
+const load = await withFixture(
   async (stage) =>
     await loadCollector(stage, { perSecond: PER_SECOND, seconds: 60, payload: (n) => `{"count":${n}}` }),
 )
-const wrong = await onStage(
+const wrong = await withFixture(
   async (stage) =>
     await loadCollector(stage, {
       ...{ perSecond: PER_SECOND, seconds: 1 },
-      payload: (n) => WRONG[n % WRONG.length] ?? '',
+      payload: (n) => INVALID_PAYLOADS[n % INVALID_PAYLOADS.length] ?? '',
     }),
 )
 const hungPlc = await measureHungPlc()
@@ -76,11 +76,11 @@ report({
   ],
 })
 
-async function onStage<Outcome>(work: (stage: CollectorStage) => Promise<Outcome>): Promise<Outcome> {
-  const stage = await CollectorStage.set()
+async function withFixture<Outcome>(work: (stage: CollectorFixture) => Promise<Outcome>): Promise<Outcome> {
+  const stage = await CollectorFixture.create()
   try {
     return await work(stage)
   } finally {
-    await stage.clear()
+    await stage.dispose()
   }
 }

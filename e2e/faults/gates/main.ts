@@ -3,22 +3,22 @@
  * Usage: node e2e/faults/gates/main.ts [--out FILE]
  */
 import { report, row } from '#bench/rows.ts'
-import { failAtTheLimit } from '#operator/hub/rollout/testing/at-the-limit.ts'
+import { countFalseFailures } from '#operator/hub/rollout/testing/at-the-limit.ts'
 
 const SETTING = { fleets: 1000, looks: 500, nodes: 5, answers: 10, limit: 0.02 }
 
-const even = failAtTheLimit({ ...SETTING, isUneven: false })
-const uneven = failAtTheLimit({ ...SETTING, isUneven: true })
+const even = countFalseFailures({ ...SETTING, isUneven: false })
+const uneven = countFalseFailures({ ...SETTING, isUneven: true })
 
 report({
   rows: [
-    wrongly('gates that failed, nodes alike', even.gates),
-    wrongly('gates that failed, some nodes up to twice as bad as others', uneven.gates),
-    wrongly('fleets of which a node was taken for a failed one, nodes alike', even.nodes),
+    falseFailureRow('gates that failed, nodes alike', even.gates),
+    falseFailureRow('gates that failed, some nodes up to twice as bad as others', uneven.gates),
+    falseFailureRow('fleets of which a node was taken for a failed one, nodes alike', even.nodes),
   ],
 })
 
-function wrongly(name: string, fleets: number) {
+function falseFailureRow(name: string, fleets: number) {
   const value = (100 * fleets) / SETTING.fleets
   return row({
     name: `${SETTING.fleets} fleets at the limit, ${SETTING.looks} looks: ${name}`,

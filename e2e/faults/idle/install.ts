@@ -9,7 +9,7 @@ import { helm, NAMESPACE } from '#charts/testing/helm.ts'
 import { CHART } from '#charts/testing/helm.ts'
 import type { Kubectl } from '#crds/testing/cluster.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
-import { freePorts } from '#local/free-ports.ts'
+import { findFreePorts } from '#local/free-ports.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { HUB_TLS_SECRET, SIGNING_SECRET } from '#operator/bootstrap/trust.ts'
 
@@ -42,7 +42,7 @@ const ENTRY = join(import.meta.dirname, '../../../operator/main.ts')
 const ACCOUNTS = `system:serviceaccount:${NAMESPACE}`
 const HOST = '127.0.0.1'
 
-interface Place {
+interface InstallContext {
   readonly server: ApiServer
   readonly kubectl: Kubectl
   readonly hubPort: number
@@ -54,8 +54,8 @@ export async function startInstall(
   kubectl: Kubectl,
   options: InstallOptions = {},
 ): Promise<Install> {
-  const [hubPort = 0, hubHealth = 0, operatorHealth = 0] = await freePorts(3)
-  const place = { server, kubectl, hubPort, healthPorts: { operator: operatorHealth, hub: hubHealth } }
+  const [hubPort = 0, hubHealth = 0, operatorHealth = 0] = await findFreePorts(3)
+  const context = { server, kubectl, hubPort, healthPorts: { operator: operatorHealth, hub: hubHealth } }
   await kubectl(['create', 'namespace', NAMESPACE])
   await helm(
     [
@@ -67,7 +67,7 @@ export async function startInstall(
   const launched = options.launched ?? ((_part, command) => command)
   const environments: Partial<Record<Part, Record<string, string>>> = {}
   const children: Partial<Record<Part, ChildProcess>> = {}
-  const begin = (part: Part): void => {
+  const startPart = (part: Part): void => {
     const command = launched(part, [process.execPath, ENTRY, part])
     // --pdeathsig makes the kernel kill the child when this process exits for any reason.
     children[part] = spawn('setpriv', ['--pdeathsig', 'KILL', ...command], {
@@ -75,20 +75,20 @@ export async function startInstall(
       stdio: ['ignore', 'inherit', 'inherit'],
     })
   }
-  environments.operator = await operatorEnvironment(place, options.operatorsHubPort)
-  begin('operator')
-  const tls = await secretInFolder(place, HUB_TLS_SECRET, 'tls')
-  await secretInFolder(place, SIGNING_SECRET, 'signing')
-  environments.hub = await hubEnvironment(place)
-  begin('hub')
+  environments.operator = await operatorEnvironment(context, options.operatorsHubPort)
+  startPart('operator')
+  const tls = await mountSecret(context, HUB_TLS_SECRET, 'tls')
+  await mountSecret(context, SIGNING_SECRET, 'signing')
+  environments.hub = await hubEnvironment(context)
+  startPart('hub')
   return {
     hub: { host: HOST, port: hubPort, authority: tls['ca.crt'] ?? '' },
     hubTls: { key: tls['tls.key'] ?? '', cert: tls['tls.crt'] ?? '' },
-    healthPorts: place.healthPorts,
+    healthPorts: context.healthPorts,
     pidOf: (part) => children[part]?.pid ?? 0,
     restart: async (part) => {
-      await end(children[part])
-      begin(part)
+      await killChild(children[part])
+      startPart(part)
     },
     ended: () =>
       PARTS.filter((part) => {
@@ -96,13 +96,13 @@ export async function startInstall(
         return child !== undefined && (child.exitCode !== null || child.signalCode !== null)
       }),
     stop: async () => {
-      await Promise.all(Object.values(children).map(end))
+      await Promise.all(Object.values(children).map(killChild))
     },
   }
 }
 
 async function operatorEnvironment(
-  { server, kubectl, hubPort, healthPorts }: Place,
+  { server, kubectl, hubPort, healthPorts }: InstallContext,
   operatorsHubPort = hubPort,
 ): Promise<Record<string, string>> {
   const token = await kubectl([
@@ -123,7 +123,11 @@ async function operatorEnvironment(
   }
 }
 
-async function hubEnvironment({ server, hubPort, healthPorts }: Place): Promise<Record<string, string>> {
+async function hubEnvironment({
+  server,
+  hubPort,
+  healthPorts,
+}: InstallContext): Promise<Record<string, string>> {
   return {
     ...(await sharedEnvironment(server, 'tributary-hub')),
     TRIBUTARY_LISTEN_PORT: String(hubPort),
@@ -145,19 +149,23 @@ async function sharedEnvironment(server: ApiServer, account: string): Promise<Re
 }
 
 /** Waits for the operator to create a Secret and writes its keys as files, as a volume mount would. */
-async function secretInFolder(place: Place, name: string, folder: string): Promise<Record<string, string>> {
+async function mountSecret(
+  context: InstallContext,
+  name: string,
+  folder: string,
+): Promise<Record<string, string>> {
   const data = await waitFor({ what: `Secret ${name}`, timeoutMs: 60_000 }, async () => {
-    const text = await place.kubectl(['get', 'secret', name, `--namespace=${NAMESPACE}`, '--output=json'])
+    const text = await context.kubectl(['get', 'secret', name, `--namespace=${NAMESPACE}`, '--output=json'])
     return (JSON.parse(text) as { data?: Record<string, string> }).data
   })
-  mkdirSync(join(place.server.folder, folder), { mode: 0o700 })
+  mkdirSync(join(context.server.folder, folder), { mode: 0o700 })
   const files = Object.entries(data).map(([key, content]) => [key, Buffer.from(content, 'base64').toString()])
   for (const [key = '', content = ''] of files)
-    writeFileSync(join(place.server.folder, folder, key), content, { mode: 0o600 })
+    writeFileSync(join(context.server.folder, folder, key), content, { mode: 0o600 })
   return Object.fromEntries(files) as Record<string, string>
 }
 
-async function end(child: ChildProcess | undefined): Promise<void> {
+async function killChild(child: ChildProcess | undefined): Promise<void> {
   if (child?.exitCode !== null || child.signalCode !== null) return
   const exited = once(child, 'exit')
   child.kill('SIGKILL')

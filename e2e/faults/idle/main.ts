@@ -8,12 +8,12 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { report, row } from '#bench/rows.ts'
-import { kubectlOf } from '#crds/testing/cluster.ts'
+import { createKubectl } from '#crds/testing/cluster.ts'
 import type { Kubectl } from '#crds/testing/cluster.ts'
 import { startApiServer } from '#e2e/cluster/api-server.ts'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { operatorWrites } from '#e2e/product/idle.ts'
+import { listOperatorWrites } from '#e2e/product/idle.ts'
 import { startInstall } from './install.ts'
 import type { Install } from './install.ts'
 import { heartbeat, manifests, NODES } from './objects.ts'
@@ -27,7 +27,7 @@ const minutes = Number(values.minutes)
 const SETTLED_MS = 40_000
 
 const server = await startApiServer()
-const kubectl = kubectlOf(server)
+const kubectl = createKubectl(server)
 let install: Install | undefined
 try {
   install = await startInstall(server, kubectl)
@@ -42,15 +42,20 @@ try {
 }
 
 async function watchIdle(api: ApiServer, running: Install): Promise<void> {
-  await beat(kubectl)
-  await phases(kubectl, { running: 'Training', waiting: 'Waiting', suspended: 'Suspended', failed: 'Failed' })
-  await makePodsRun(kubectl)
-  const before = await settled(api)
+  await sendHeartbeats(kubectl)
+  await waitForPhases(kubectl, {
+    running: 'Training',
+    waiting: 'Waiting',
+    suspended: 'Suspended',
+    failed: 'Failed',
+  })
+  await markPodsRunning(kubectl)
+  const before = await waitUntilSettled(api)
   const ends = performance.now() + minutes * 60_000
   const half = performance.now() + minutes * 30_000
   let isRestarted = false
   while (performance.now() < ends) {
-    await beat(kubectl)
+    await sendHeartbeats(kubectl)
     await sleep(10_000)
     if (isRestarted || performance.now() < half) continue
     await running.restart('operator')
@@ -58,8 +63,13 @@ async function watchIdle(api: ApiServer, running: Install): Promise<void> {
   }
   const ended = running.ended()
   if (ended.length > 0) throw new Error(`${ended.join(' and ')} exited while idle`)
-  const writes = (await operatorWrites(api)).slice(before)
-  await phases(kubectl, { running: 'Training', waiting: 'Waiting', suspended: 'Suspended', failed: 'Failed' })
+  const writes = (await listOperatorWrites(api)).slice(before)
+  await waitForPhases(kubectl, {
+    running: 'Training',
+    waiting: 'Waiting',
+    suspended: 'Suspended',
+    failed: 'Failed',
+  })
   report({
     rows: [
       row({
@@ -72,26 +82,26 @@ async function watchIdle(api: ApiServer, running: Install): Promise<void> {
 }
 
 /** Waits until writes stop, and returns the number of writes so far. */
-async function settled(api: ApiServer): Promise<number> {
-  let count = (await operatorWrites(api)).length
+async function waitUntilSettled(api: ApiServer): Promise<number> {
+  let count = (await listOperatorWrites(api)).length
   let since = performance.now()
   return waitFor({ what: 'writes to stop', timeoutMs: 300_000, intervalMs: 2_000 }, async () => {
-    const now = (await operatorWrites(api)).length
+    const now = (await listOperatorWrites(api)).length
     if (now !== count) since = performance.now()
     count = now
     return performance.now() - since > SETTLED_MS ? count : undefined
   })
 }
 
-async function beat(run: Kubectl): Promise<void> {
+async function sendHeartbeats(run: Kubectl): Promise<void> {
   for (const node of NODES) {
     const patch = JSON.stringify(heartbeat(new Date().toISOString().replace(/\.\d+Z$/, 'Z')))
     await run(['patch', 'node', node, '--subresource=status', '--type=merge', `--patch=${patch}`])
   }
 }
 
-async function phases(run: Kubectl, wanted: Record<string, string>): Promise<void> {
-  await waitFor({ what: `phases ${JSON.stringify(wanted)}`, timeoutMs: 120_000 }, async () => {
+async function waitForPhases(run: Kubectl, expected: Record<string, string>): Promise<void> {
+  await waitFor({ what: `phases ${JSON.stringify(expected)}`, timeoutMs: 120_000 }, async () => {
     const text = await run(['get', 'federatedrounds', '--namespace=city', '--output=json'])
     const { items } = JSON.parse(text) as {
       items: { metadata: { name: string }; status?: { phase?: string } }[]
@@ -99,14 +109,14 @@ async function phases(run: Kubectl, wanted: Record<string, string>): Promise<voi
     const found = Object.fromEntries(
       items.map(({ metadata, status }) => [metadata.name, status?.phase ?? '']),
     )
-    for (const [name, phase] of Object.entries(wanted))
+    for (const [name, phase] of Object.entries(expected))
       if (found[name] !== phase) throw new Error(`${name} is ${found[name] ?? 'missing'}`)
     return true
   })
 }
 
 /** Sets the pods' phase to Running, as their kubelets would. */
-async function makePodsRun(run: Kubectl): Promise<void> {
+async function markPodsRunning(run: Kubectl): Promise<void> {
   await waitFor({ what: 'three pods', timeoutMs: 60_000 }, async () => {
     const text = await run(['get', 'pods', '--namespace=city', '--output=name'])
     const names = text.split('\n').filter((line) => line !== '')

@@ -14,11 +14,11 @@ export function heartbeat(at: string): object {
 }
 
 export function manifests(model: Uint8Array): object[] {
-  const own = (kind: string, name: string, spec: object): object => ({
+  const resource = (kind: string, name: string, spec: object): object => ({
     ...{ apiVersion: API_VERSION, kind, metadata: { name, namespace: NAMESPACE }, spec },
   })
   const campaign = (name: string, spec: object): object =>
-    own('FederatedRound', name, {
+    resource('FederatedRound', name, {
       ...{ modelRef: { name: 'digits' }, dataset: 'digits', participants: { profiles: ['gateway'] } },
       ...{ rounds: 3, completion: { minUpdates: 2, deadlineSeconds: 7200 } },
       ...{ training: { loss: { type: 'SoftmaxCrossEntropy' } }, ...spec },
@@ -35,8 +35,8 @@ export function manifests(model: Uint8Array): object[] {
       ...{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'digits', namespace: NAMESPACE } },
       binaryData: { 'model.onnx': Buffer.from(model).toString('base64') },
     },
-    own('DeviceProfile', 'gateway', { nodeSelector: edge, datasets }),
-    own('EdgeModel', 'digits', {
+    resource('DeviceProfile', 'gateway', { nodeSelector: edge, datasets }),
+    resource('EdgeModel', 'digits', {
       source: { storageUri: 'configmap://digits/model.onnx' },
       serving: { nodeSelector: edge },
     }),

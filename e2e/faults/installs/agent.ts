@@ -4,39 +4,39 @@ import { join } from 'node:path'
 
 import { pino } from 'pino'
 
-import { Catalogue } from '#edge-agent/agent/catalogue.ts'
-import { FirstMinutes } from '#edge-agent/agent/first-minutes.ts'
+import { Catalog } from '#edge-agent/agent/catalogue.ts'
+import { CrashLoopGuard } from '#edge-agent/agent/first-minutes.ts'
 import type { InstallerContext } from '#edge-agent/agent/installation.ts'
 import type { ModelLoader } from '#edge-agent/agent/model-loader.ts'
 import { ModelStore } from '#edge-agent/agent/model-store.ts'
 import { ModelThread } from '#edge-agent/agent/model-thread.ts'
-import { UnseenTrials } from '#edge-agent/agent/unseen-trials.ts'
+import { ShadowTrials } from '#edge-agent/agent/unseen-trials.ts'
 import { KEYS } from '#edge-agent/testing/published.ts'
 import { digestHex } from '#federation/wire/digest.ts'
 
 const ENTRY = new URL('../../../edge-agent/agent/thread.ts', import.meta.url)
 
-export interface AgentFolders {
+export interface AgentDirs {
   /** The agent's state directory. */
   readonly state: string
   /** Stands in for the hub: files named by digest. */
   readonly blobs: string
 }
 
-export function agentOn(
-  { state, blobs }: AgentFolders,
+export function createInstallerContext(
+  { state, blobs }: AgentDirs,
   keys = [KEYS.publicKey],
   load: ModelLoader['load'] = async (bytes) => await ModelThread.load(ENTRY, bytes),
 ): InstallerContext {
   const store = new ModelStore(join(state, 'models'))
-  const catalogue = new Catalogue()
+  const catalogue = new Catalog()
   const downloadFolder = join(state, 'downloads')
   const circumstances = 'a pod'
   return {
     store,
-    catalogue,
-    firstMinutes: new FirstMinutes({ store, circumstances }),
-    trials: new UnseenTrials({ store, circumstances, counts: catalogue.counts }),
+    catalog: catalogue,
+    crashGuard: new CrashLoopGuard({ store, circumstances }),
+    trials: new ShadowTrials({ store, circumstances, counts: catalogue.counts }),
     keys,
     downloadFolder,
     download: async ({ digest }) => {
@@ -46,8 +46,8 @@ export function agentOn(
       return path
     },
     loader: {
-      guarded: async (_digest, work) => await work(),
-      tryOut: async () => await Promise.resolve(),
+      runGuarded: async (_digest, work) => await work(),
+      smokeTest: async () => await Promise.resolve(),
       rebuild: async () => await Promise.resolve(),
       load,
     },

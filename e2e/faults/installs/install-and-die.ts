@@ -4,29 +4,29 @@ import { createPublicKey } from 'node:crypto'
 import promises from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 
-import type { WantedModel } from '#edge-agent/agent/installation.ts'
+import type { InstallTarget } from '#edge-agent/agent/installation.ts'
 import type { ModelThread } from '#edge-agent/agent/model-thread.ts'
 
-import type { AgentFolders } from './agent.ts'
+import type { AgentDirs } from './agent.ts'
 
-export interface DyingInstall {
-  readonly folders: AgentFolders
-  readonly wanted: readonly WantedModel[]
+export interface CrashingInstall {
+  readonly folders: AgentDirs
+  readonly wanted: readonly InstallTarget[]
   readonly publicKey: string
   readonly step: number
   readonly isUnderWay: boolean
 }
 
-const { folders, wanted, publicKey, step, isUnderWay } = JSON.parse(process.argv[2] ?? '') as DyingInstall
+const { folders, wanted, publicKey, step, isUnderWay } = JSON.parse(process.argv[2] ?? '') as CrashingInstall
 
 let steps = 0
 let isCounting = false
 for (const name of ['mkdir', 'open', 'rename', 'rm', 'copyFile'] as const) {
-  const original = promises[name] as (...given: unknown[]) => Promise<unknown>
-  const counted = async (...given: unknown[]): Promise<unknown> => {
+  const original = promises[name] as (...args: unknown[]) => Promise<unknown>
+  const counted = async (...args: unknown[]): Promise<unknown> => {
     const isLast = isCounting && ++steps === step
     if (isLast && !isUnderWay) process.kill(process.pid, 'SIGKILL')
-    const operation = original(...given)
+    const operation = original(...args)
     if (isLast) setImmediate(() => process.kill(process.pid, 'SIGKILL'))
     return await operation
   }
@@ -34,7 +34,7 @@ for (const name of ['mkdir', 'open', 'rename', 'rm', 'copyFile'] as const) {
 }
 syncBuiltinESMExports()
 
-const { agentOn } = await import('./agent.ts')
+const { createInstallerContext } = await import('./agent.ts')
 const { installModels } = await import('#edge-agent/agent/installer.ts')
 const { restoreModels } = await import('#edge-agent/agent/restoring.ts')
 
@@ -44,7 +44,7 @@ const thread = {
   retire: async () => Promise.resolve(),
   terminate: async () => Promise.resolve(),
 }
-const agent = agentOn(folders, [createPublicKey(publicKey)], async () =>
+const agent = createInstallerContext(folders, [createPublicKey(publicKey)], async () =>
   Promise.resolve(thread as unknown as ModelThread),
 )
 await restoreModels(agent)

@@ -7,15 +7,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-import type { InstallerContext, WantedModel } from '#edge-agent/agent/installation.ts'
+import type { InstallerContext, InstallTarget } from '#edge-agent/agent/installation.ts'
 import { installModels } from '#edge-agent/agent/installer.ts'
 import { restoreModels } from '#edge-agent/agent/restoring.ts'
 import { KEYS, type PublishOptions, publish } from '#edge-agent/testing/published.ts'
-import { COMPILED_ONCE } from '#federation/process/testing/startable.ts'
+import { COMPILE_CACHE_ENV } from '#federation/process/testing/startable.ts'
 import { digestHex } from '#federation/wire/digest.ts'
 
-import { type AgentFolders, agentOn } from './agent.ts'
-import type { DyingInstall } from './install-and-die.ts'
+import { type AgentDirs, createInstallerContext } from './agent.ts'
+import type { CrashingInstall } from './install-and-die.ts'
 
 const PROGRAM = fileURLToPath(new URL('install-and-die.ts', import.meta.url))
 const TRAFFIC = { namespace: 'city', name: 'traffic' }
@@ -51,9 +51,9 @@ export async function killInstalls(
     for (const kind of kinds) {
       const node = await prepare(join(root, kind.replaceAll(' ', '-')), kind)
       for (let step = 1, isOver = false; !isOver; step += every) {
-        const judged = await killTwice(node, step)
-        isOver = judged.length === 0
-        const further = judged.map((point) => ({ kind, ...point }))
+        const results = await killTwice(node, step)
+        isOver = results.length === 0
+        const further = results.map((point) => ({ kind, ...point }))
         further.forEach(onPoint)
         points.push(...further)
       }
@@ -67,26 +67,26 @@ export async function killInstalls(
 /** Kills once before and once during operation `step`. Returns nothing if the install has fewer operations. */
 async function killTwice({ folders, wanted }: Node, step: number): Promise<Omit<Point, 'kind'>[]> {
   const ends = [false, true].map((isUnderWay) => ({ step, isUnderWay }))
-  const judged = await Promise.all(ends.map(async (end) => await killOnce(folders, wanted, end)))
-  return judged.flatMap((point) => point ?? [])
+  const results = await Promise.all(ends.map(async (end) => await killOnce(folders, wanted, end)))
+  return results.flatMap((point) => point ?? [])
 }
 
 interface Node {
-  readonly folders: AgentFolders
-  readonly wanted: WantedModel
+  readonly folders: AgentDirs
+  readonly wanted: InstallTarget
 }
 
 /** Sets up a node with versions 1 and 2 installed, and returns the version to install next. */
 async function prepare(root: string, kind: Kind): Promise<Node> {
   const folders = { state: join(root, 'state'), blobs: join(root, 'blobs') }
   await mkdir(folders.blobs, { recursive: true })
-  const offer = async (options: PublishOptions): Promise<WantedModel> => {
+  const offer = async (options: PublishOptions): Promise<InstallTarget> => {
     const { wanted, manifest, envelope, model } = publish(options)
     await writeFile(join(folders.blobs, digestHex(wanted.manifest.digest)), envelope)
     await writeFile(join(folders.blobs, digestHex(manifest.model.digest)), model)
     return wanted
   }
-  const agent = agentOn(folders)
+  const agent = createInstallerContext(folders)
   await restoreModels(agent)
   for (const version of [1, 2]) await installModels(agent, [await offer({ version })], never)
   const { after, prepared } = KINDS[kind]
@@ -99,24 +99,24 @@ async function prepare(root: string, kind: Kind): Promise<Node> {
 
 /** Returns undefined if the install finished before reaching the operation. */
 async function killOnce(
-  { state, blobs }: AgentFolders,
-  wanted: WantedModel,
+  { state, blobs }: AgentDirs,
+  wanted: InstallTarget,
   end: Pick<Point, 'step' | 'isUnderWay'>,
 ): Promise<Omit<Point, 'kind'> | undefined> {
   const folders = { blobs, state: `${state}-${end.step}-${end.isUnderWay}` }
   await cp(state, folders.state, { recursive: true })
   const publicKey = KEYS.publicKey.export({ type: 'spki', format: 'pem' }).toString()
-  const install: DyingInstall = { folders, wanted: [wanted], publicKey, ...end }
-  const env = { ...process.env, ...COMPILED_ONCE }
+  const install: CrashingInstall = { folders, wanted: [wanted], publicKey, ...end }
+  const env = { ...process.env, ...COMPILE_CACHE_ENV }
   const child = spawn(process.execPath, [PROGRAM, JSON.stringify(install)], { stdio: 'inherit', env })
   const [, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null]
   if (signal !== 'SIGKILL') return undefined
-  const agent = agentOn(folders)
+  const agent = createInstallerContext(folders)
   try {
     await restoreModels(agent)
-    const answers = await versionAnswering(agent)
+    const answers = await getServedVersion(agent)
     await installModels(agent, [wanted], never)
-    return { ...end, answers, later: await versionAnswering(agent) }
+    return { ...end, answers, later: await getServedVersion(agent) }
   } finally {
     await stop(agent)
     await rm(folders.state, { recursive: true })
@@ -124,19 +124,19 @@ async function killOnce(
 }
 
 /** Returns the served version. Each test model multiplies its input by its version number. */
-async function versionAnswering({ catalogue }: InstallerContext): Promise<number | undefined> {
+async function getServedVersion({ catalog: catalogue }: InstallerContext): Promise<number | undefined> {
   const input = { name: 'x', type: 'float32', shape: [1, 3], data: Float32Array.of(1, 1, 1) } as const
   const outputs = await catalogue.serving(TRAFFIC)?.thread.run([input], [])
   return (outputs?.[0]?.data as Float32Array | undefined)?.[0]
 }
 
-async function stop({ catalogue, firstMinutes }: InstallerContext): Promise<void> {
+async function stop({ catalog: catalogue, crashGuard: firstMinutes }: InstallerContext): Promise<void> {
   firstMinutes.close()
   for (const { thread } of catalogue.all()) await thread.terminate()
 }
 
 /** Describes the failure at a kill point, or returns undefined if there is none. */
-export function findingAt({ kind, answers, later }: Point): string | undefined {
+export function describeFailure({ kind, answers, later }: Point): string | undefined {
   const { before, after } = KINDS[kind]
   if (answers !== before && answers !== after) return `serves version ${answers} after the restart`
   return later === after ? undefined : `serves version ${later} after retrying the install`

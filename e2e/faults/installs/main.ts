@@ -4,13 +4,13 @@
  */
 import { report, row } from '#bench/rows.ts'
 
-import { KINDS, findingAt, type Kind, killInstalls, type Point } from './installs.ts'
+import { KINDS, describeFailure, type Kind, killInstalls, type Point } from './installs.ts'
 
 const points = await killInstalls({ every: 1, kinds: Object.keys(KINDS) as Kind[] }, (point) => {
   const { kind, step, isUnderWay, answers } = point
   const when = isUnderWay ? 'in' : 'before'
   process.stdout.write(
-    `${kind}: killed ${when} operation ${step}: version ${answers} ${findingAt(point) ?? ''}\n`,
+    `${kind}: killed ${when} operation ${step}: version ${answers} ${describeFailure(point) ?? ''}\n`,
   )
 })
 const isOld = ({ kind, answers }: Point): boolean => answers === KINDS[kind].before
@@ -25,7 +25,7 @@ report({
     }),
     row({
       name: 'no whole version after the start, or not the wanted one after another try',
-      ...{ value: points.filter(findingAt).length, goal: 0, unit: 'findings', direction: 'atMost' },
+      ...{ value: points.filter(describeFailure).length, goal: 0, unit: 'findings', direction: 'atMost' },
     }),
   ],
 })

@@ -1,7 +1,7 @@
 // Kills the hub and an edge controller at a few points, and checks that buggy mutants are detected. `make faults
 // T=e2e/faults/kills` runs hundreds of kills and measures recovery time.
 import { expect, it } from 'vitest'
-import { mutant } from '../ledger/testing/mutants.ts'
+import { mutantUrl } from '../ledger/testing/mutants.ts'
 import type { KillSettings } from './kill-settings.ts'
 import { killAtPoints } from './kills.ts'
 
@@ -35,7 +35,7 @@ it(
   'detects a hub that acknowledges an update without persisting it',
   async () => {
     // Only some kill points fall between an acknowledgment and the merge. The run stops at the first that does.
-    const wrong = { ...settings, participants: 6, points: 30, preloads: [mutant('forgetful')] }
+    const wrong = { ...settings, participants: 6, points: 30, preloads: [mutantUrl('forgetful')] }
     const points = await killAtPoints(wrong)
     const findings = points.flatMap((point) => point.findings)
     expect(findings).toContainEqual(expect.stringContaining('acknowledged'))
@@ -51,7 +51,7 @@ it(
       ...controller,
       // Several kills may be needed: a node that missed the acknowledgment resends its update, hiding the bug.
       ...{ points: 30, onceAccepted: true },
-      preloads: [mutant('amnesiac')],
+      preloads: [mutantUrl('amnesiac')],
     })
     const findings = points.flatMap((point) => point.findings)
     expect(findings).toContainEqual(expect.stringContaining('asked to train again'))

@@ -10,7 +10,7 @@ import { report, row, type Row } from '#bench/rows.ts'
 import { RECONNECT_BACKOFF } from '#federation/wire/backoff.ts'
 import type { KillSettings } from './kill-settings.ts'
 import { killAtPoints } from './kills.ts'
-import type { Point } from './point.ts'
+import type { KillPoint } from './point.ts'
 
 const { values } = parseArgs({
   strict: false,
@@ -25,62 +25,67 @@ const LANES: readonly Pick<KillSettings, 'victim' | 'controllers'>[] = [
   { victim: 'hub', controllers: CONTROLLERS },
   { victim: 'controller', controllers: CONTROLLERS },
 ]
-const LANES_OF_HUBS = LANES.filter(({ victim }) => victim === 'hub').length
+const HUB_LANES = LANES.filter(({ victim }) => victim === 'hub').length
 
-const each = Math.ceil(Number(values.points) / LANES_OF_HUBS)
+const each = Math.ceil(Number(values.points) / HUB_LANES)
 const campaigns = LANES.map(async (lane, index) => {
   const seed = `${String(values.seed)} ${index}`
   const settings = { seed, participants: PARTICIPANTS, points: each, backoff: RECONNECT_BACKOFF, ...lane }
-  const points = await killAtPoints(settings, (point) => say(`${seed}, ${lane.victim}`, point))
+  const points = await killAtPoints(settings, (point) => printPoint(`${seed}, ${lane.victim}`, point))
   return { ...lane, points }
 })
 const killed = await Promise.all(campaigns)
-const ofHubs = killed.filter(({ victim }) => victim === 'hub').flatMap(({ points }) => points)
-const ofControllers = killed.filter(({ victim }) => victim === 'controller').flatMap(({ points }) => points)
+const hubPoints = killed.filter(({ victim }) => victim === 'hub').flatMap(({ points }) => points)
+const controllerPoints = killed
+  .filter(({ victim }) => victim === 'controller')
+  .flatMap(({ points }) => points)
 
-function say(lane: string, { round, where, phase, accepted, resumedMs, endedMs, findings }: Point): void {
-  const times = `resumed after ${seconds(resumedMs)} s, finished after ${seconds(endedMs)} s`
+function printPoint(
+  lane: string,
+  { round, where, phase, accepted, resumedMs, endedMs, findings }: KillPoint,
+): void {
+  const times = `resumed after ${formatSeconds(resumedMs)} s, finished after ${formatSeconds(endedMs)} s`
   process.stdout.write(
     `${lane}, round ${round}: killed ${where} (${phase}, ${accepted} accepted): ${times}\n`,
   )
   for (const finding of findings) process.stdout.write(`  ${finding}\n`)
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return (ms / 1000).toFixed(1)
 }
 
-function phasesOf(points: readonly Point[]): string {
+function formatPhases(points: readonly KillPoint[]): string {
   const groups = Object.entries(Object.groupBy(points, ({ phase }) => phase))
   return groups.map(([phase, own]) => `${own?.length ?? 0} ${phase}`).join(', ')
 }
 
-function resumption(points: readonly Point[], name: string): Row {
+function resumeTimeRow(points: readonly KillPoint[], name: string): Row {
   const slowest = Math.max(...points.map(({ resumedMs }) => resumedMs))
   const slowestEnd = Math.max(...points.map(({ endedMs }) => endedMs))
   return row({
     ...{ name, value: slowest / 1000, goal: 10, unit: 's', direction: 'atMost' },
-    note: `to the end of the round at most ${seconds(slowestEnd)} s`,
+    note: `to the end of the round at most ${formatSeconds(slowestEnd)} s`,
   })
 }
 
-const findings = [...ofHubs, ...ofControllers].flatMap((point) => point.findings)
+const findings = [...hubPoints, ...controllerPoints].flatMap((point) => point.findings)
 const retrained = findings.filter((finding) => finding.includes('train again')).length
-const accepted = [...ofHubs, ...ofControllers].reduce((sum, point) => sum + point.accepted, 0)
+const accepted = [...hubPoints, ...controllerPoints].reduce((sum, point) => sum + point.accepted, 0)
 
 report({
   rows: [
     row({
       name: 'points of a round at which the hub was killed',
-      ...{ value: ofHubs.length, goal: 200, unit: 'points', note: phasesOf(ofHubs) },
+      ...{ value: hubPoints.length, goal: 200, unit: 'points', note: formatPhases(hubPoints) },
     }),
     row({
       name: 'points of a round at which an edge controller was killed',
-      ...{ value: ofControllers.length, goal: 100, unit: 'points', note: phasesOf(ofControllers) },
+      ...{ value: controllerPoints.length, goal: 100, unit: 'points', note: formatPhases(controllerPoints) },
     }),
-    resumption(ofHubs, 'longest time from the hub being back to the next step of its round'),
-    resumption(
-      ofControllers,
+    resumeTimeRow(hubPoints, 'longest time from the hub being back to the next step of its round'),
+    resumeTimeRow(
+      controllerPoints,
       'longest time from an edge controller being back to the next step of its round',
     ),
     row({

@@ -1,5 +1,5 @@
 /** One kill and its outcome. */
-export interface Point {
+export interface KillPoint {
   readonly round: number
   /** Describes when the kill happened: at which disk operation, or after what delay. */
   readonly where: string

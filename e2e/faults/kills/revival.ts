@@ -4,50 +4,50 @@
  */
 import type { Victim } from './victim.ts'
 
-export interface Death<Scene> {
+export interface Crash<Snapshot> {
   /** The state captured before the restart. */
-  readonly scene: Scene
+  readonly scene: Snapshot
   /** Resolves to the `performance.now()` time at which the restart completed. */
   readonly back: Promise<number>
 }
 
-export class Revival<Scene> {
+export class Restarter<Snapshot> {
   readonly #process: Victim['process']
-  readonly #inspect: () => Scene
-  readonly #whenOver: Promise<void>
-  #onDeath: (death: Death<Scene>) => void = () => undefined
+  readonly #inspect: () => Snapshot
+  readonly #watching: Promise<void>
+  #onCrash: (death: Crash<Snapshot>) => void = () => undefined
   #back: Promise<unknown> = Promise.resolve()
-  #isOver = false
+  #isStopped = false
 
   /** @param inspect called after each exit, before the restart */
-  constructor({ process }: Victim, inspect: () => Scene) {
+  constructor({ process }: Victim, inspect: () => Snapshot) {
     this.#process = process
     this.#inspect = inspect
-    this.#whenOver = this.#watch()
+    this.#watching = this.#watch()
   }
 
   /** Resolves at the next exit. */
-  async death(): Promise<Death<Scene>> {
-    return new Promise((resolve) => (this.#onDeath = resolve))
+  async nextCrash(): Promise<Crash<Snapshot>> {
+    return new Promise((resolve) => (this.#onCrash = resolve))
   }
 
   /** Kills the victim without restarting it. */
   async end(): Promise<void> {
-    this.#isOver = true
+    this.#isStopped = true
     // Wait for a pending start, which would retry if it were killed now.
     await this.#back
-    this.#process.strike()
-    await this.#whenOver
+    this.#process.sendKill()
+    await this.#watching
   }
 
   async #watch(): Promise<void> {
     for (;;) {
-      await this.#process.gone()
-      if (this.#isOver) return
+      await this.#process.waitForExit()
+      if (this.#isStopped) return
       const scene = this.#inspect()
       const back = this.#process.start().then(() => performance.now())
       this.#back = back
-      this.#onDeath({ scene, back })
+      this.#onCrash({ scene, back })
       await back
     }
   }

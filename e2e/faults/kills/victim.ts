@@ -1,37 +1,42 @@
 /* Describes the process to kill, its volume, and how to detect that its round has advanced. */
-import type { MortalProcess } from '#federation/coordinator/testing/mortal-process.ts'
+import type { KillableProcess } from '#federation/coordinator/testing/mortal-process.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
-import type { Tree } from '../ledger/tree.ts'
+import type { Topology } from '../ledger/tree.ts'
 
 export type VictimName = 'hub' | 'controller'
 
 export interface Victim {
-  readonly process: MortalProcess & { readonly start: () => Promise<void> }
+  readonly process: KillableProcess & { readonly start: () => Promise<void> }
   /** The victim's data directory. */
   readonly volume: string
   /** All volumes on which an accepted update means that its node must not retrain. */
   readonly accepts: readonly string[]
   /** Returns a key that changes when the round advances for the nodes that the victim serves. */
-  readonly stepOf: (state: CampaignState) => string
+  readonly progressKey: (state: CampaignState) => string
 }
 
 /** `controller` selects the first zone's edge controller. */
-export function victimOf(name: VictimName, { hub, seats }: Tree): Victim {
+export function selectVictim(name: VictimName, { hub, controllers: seats }: Topology): Victim {
   const accepts = [hub.directory, ...seats.map(({ folder }) => folder)]
-  if (name === 'hub') return { process: hub, volume: hub.directory, accepts, stepOf: stepOfAll }
+  if (name === 'hub') return { process: hub, volume: hub.directory, accepts, progressKey: hubProgressKey }
   const [seat] = seats
   if (!seat) throw new Error('cannot kill an edge controller: the topology has none')
   const { edgeController, folder, zone } = seat
-  return { process: edgeController, volume: folder, accepts, stepOf: (state) => stepOfZone(state, zone.name) }
+  return {
+    process: edgeController,
+    volume: folder,
+    accepts,
+    progressKey: (state) => zoneProgressKey(state, zone.name),
+  }
 }
 
-function stepOfAll({ current }: CampaignState): string {
+function hubProgressKey({ current }: CampaignState): string {
   const { round = 0, phase, received, evaluations } = current ?? {}
   return JSON.stringify([round, phase, received, evaluations])
 }
 
 /** Ignores deliveries from other zones. They only count once they advance the whole round. */
-function stepOfZone({ current, tiers }: CampaignState, zone: string): string {
+function zoneProgressKey({ current, tiers }: CampaignState, zone: string): string {
   const { round = 0, phase, evaluations } = current ?? {}
   const delivered = tiers.find(({ name }) => name === zone)?.delivered
   return JSON.stringify([round, phase, evaluations, delivered])

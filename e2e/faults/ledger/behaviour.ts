@@ -4,9 +4,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { UploadOutcome } from '#federation/wire/upload.ts'
-import type { Dice } from './dice.ts'
+import type { Rng } from './dice.ts'
 
-export const BEHAVIOURS = {
+export const BEHAVIORS = {
   /** Retries the upload until it gets a response. */
   plain: 34,
   /** Uploads the same update twice concurrently. */
@@ -24,51 +24,54 @@ export const BEHAVIOURS = {
   /** Uploads nothing and reports a training failure. */
   silent: 6,
 }
-export type Behaviour = keyof typeof BEHAVIOURS
+export type Behavior = keyof typeof BEHAVIORS
 
-export interface Means {
+export interface BehaviorContext {
   /** Uploads the update as a real pod does. Resolves to undefined if aborted. */
   readonly own: (patienceMs?: number) => Promise<UploadOutcome | undefined>
   /** Starts a background upload on a separate connection. */
   readonly aside: (variant: number, to: 'parent' | 'hub') => void
-  readonly dice: Dice
+  readonly rng: Rng
 }
 
 /** Performs the behavior. Returns false if the participant should report a training failure. */
-export async function act(behaviour: Behaviour, { own, aside, dice }: Means): Promise<boolean> {
-  const trained = async (): Promise<boolean> => (await own())?.kind !== 'refused'
-  await sleep(dice.between(0, 300))
-  switch (behaviour) {
+export async function runBehavior(
+  behavior: Behavior,
+  { own, aside, rng }: BehaviorContext,
+): Promise<boolean> {
+  const tryUpload = async (): Promise<boolean> => (await own())?.kind !== 'refused'
+  await sleep(rng.between(0, 300))
+  switch (behavior) {
     case 'plain':
-      return await trained()
+      return await tryUpload()
     case 'doubled':
       aside(0, 'parent')
-      return await trained()
+      return await tryUpload()
     case 'straying':
       aside(0, 'hub')
-      return await trained()
+      return await tryUpload()
     case 'rivalling':
-      aside(1, dice.chance(0.5) ? 'hub' : 'parent')
-      return await trained()
+      aside(1, rng.chance(0.5) ? 'hub' : 'parent')
+      return await tryUpload()
     case 'repeating': {
-      const done = await trained()
+      const done = await tryUpload()
       aside(0, 'parent')
       return done
     }
     case 'contradicting': {
-      const done = await trained()
+      const done = await tryUpload()
       aside(1, 'parent')
       return done
     }
     case 'quitting':
-      return (await own(dice.integer(1, 200))) !== undefined
+      return (await own(rng.integer(1, 200))) !== undefined
     case 'silent':
       return false
   }
 }
 
 /** Handles a repeated assignment (after a reconnect or failover) by uploading the same update again. */
-export async function actAgain(behaviour: Behaviour, { own }: Means): Promise<boolean> {
-  if (behaviour === 'quitting' || behaviour === 'silent') return false
+export async function rerunBehavior(behavior: Behavior, { own }: BehaviorContext): Promise<boolean> {
+  if (behavior === 'quitting' || behavior === 'silent') return false
   return (await own())?.kind !== 'refused'
 }

@@ -1,10 +1,10 @@
 // Settings and statistics of a chaos run.
-import type { Behaviour } from './behaviour.ts'
-import type { Tolls } from './disturbance.ts'
+import type { Behavior } from './behaviour.ts'
+import type { KillCounts } from './disturbance.ts'
 import type { Ledger } from './ledger.ts'
 import type { Finding } from './oracle.ts'
 
-export interface StormSettings {
+export interface ChaosSettings {
   readonly seed: string
   readonly participants: number
   /** Number of edge controllers, one per zone. With 0, all participants connect directly to the hub. */
@@ -18,17 +18,17 @@ export interface StormSettings {
    */
   readonly hubClockSpeed?: number
   /** Overrides the default behavior weights. */
-  readonly behaviours?: Record<Behaviour, number>
+  readonly behaviors?: Record<Behavior, number>
   /** Modules to preload into the processes. */
   readonly preloads?: { readonly hub?: readonly URL[]; readonly controller?: readonly URL[] }
 }
 
-export interface StormResult {
+export interface ChaosResult {
   readonly findings: readonly { readonly round: number; readonly finding: Finding | string }[]
-  readonly counts: StormCounts
+  readonly counts: ChaosCounts
 }
 
-export interface StormCounts extends Tolls {
+export interface ChaosCounts extends KillCounts {
   rounds: number
   /** Updates whose upload was started. */
   updates: number
@@ -49,7 +49,7 @@ export interface StormCounts extends Tolls {
 }
 
 /** The initial, all-zero counts. */
-export const NOTHING: StormCounts = {
+export const ZERO_COUNTS: ChaosCounts = {
   ...{
     rounds: 0,
     updates: 0,
@@ -64,7 +64,7 @@ export const NOTHING: StormCounts = {
 }
 
 /** Adds a merged round's ledger to `counts`. @param counted participants whose update was merged */
-export function addRound(counts: StormCounts, { entries }: Ledger, counted: ReadonlySet<number>): void {
+export function addRound(counts: ChaosCounts, { entries }: Ledger, counted: ReadonlySet<number>): void {
   counts.rounds += 1
   entries.forEach(({ sent, acknowledged, owed, refused }, participant) => {
     const wasAnswered = owed || acknowledged.size > 0

@@ -6,15 +6,15 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { BackoffOptions } from '#federation/wire/backoff.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import type { Sender } from '#federation/wire/http.ts'
 import { uploadUpdate, type Update, type UploadOutcome } from '#federation/wire/upload.ts'
-import type { Dice } from './dice.ts'
+import type { Rng } from './dice.ts'
 import type { Ledger } from './ledger.ts'
-import { bytesOf, vectorOf, type Shape } from './vectors.ts'
+import { toBytes, buildVector, type Shape } from './vectors.ts'
 
 /** A round from the participants' point of view. */
-export interface RoundAtEdge {
+export interface RoundContext {
   readonly seed: string
   readonly campaign: string
   readonly round: number
@@ -41,28 +41,28 @@ export interface Delivery {
   readonly to: Parent
   /** Aborts the upload. */
   readonly signal: AbortSignal
-  readonly dice: Dice
+  readonly rng: Rng
   /** Retry backoff; defaults to CHAOS_BACKOFF. */
   readonly backoff?: BackoffOptions
 }
 
 /** Weights for uploading in one chunk or in three. Three chunks exercise resumed uploads. */
-const PIECES = { one: 2, three: 1 }
-export const STORM_BACKOFF = { initialMs: 20, maximumMs: 2_000 }
+const CHUNK_WEIGHTS = { one: 2, three: 1 }
+export const CHAOS_BACKOFF = { initialMs: 20, maximumMs: 2_000 }
 /** Abandons a stalled connection before a long hold ends, but tolerates a machine that is merely busy. */
 const PACE = { windowMs: 1_000, minimumBytes: 1 }
 
 /** Returns the upload's outcome, or undefined if it was aborted first. */
-export async function deliver(at: RoundAtEdge, delivery: Delivery): Promise<UploadOutcome | undefined> {
-  const { participant, to, signal, dice, backoff = STORM_BACKOFF } = delivery
-  const update = await prepare(at, delivery)
-  const chunkBytes = dice.pick(PIECES) === 'one' ? update.size : Math.ceil(update.size / 3)
+export async function deliver(at: RoundContext, delivery: Delivery): Promise<UploadOutcome | undefined> {
+  const { participant, to, signal, rng, backoff = CHAOS_BACKOFF } = delivery
+  const update = await writeUpdate(at, delivery)
+  const chunkBytes = rng.pick(CHUNK_WEIGHTS) === 'one' ? update.size : Math.ceil(update.size / 3)
   at.ledger.sent(participant, update.digest)
   try {
     const outcome = await uploadUpdate(update, {
-      ...{ http: to.http, signal, random: dice.uniform, backoff, pace: PACE, chunkBytes },
+      ...{ http: to.http, signal, random: rng.uniform, backoff, pace: PACE, chunkBytes },
     })
-    at.ledger.answered(participant, update.digest, { outcome, by: to.answeredBy })
+    at.ledger.recordResponse(participant, update.digest, { outcome, by: to.answeredBy })
     return outcome
   } catch (error) {
     if (signal.aborted) return undefined
@@ -70,12 +70,12 @@ export async function deliver(at: RoundAtEdge, delivery: Delivery): Promise<Uplo
   }
 }
 
-async function prepare(at: RoundAtEdge, { participant, variant, dice }: Delivery): Promise<Update> {
+async function writeUpdate(at: RoundContext, { participant, variant, rng }: Delivery): Promise<Update> {
   const { seed, campaign, round, shape, parameters } = at
-  const bytes = bytesOf(vectorOf({ seed, round, participant, variant }, shape))
+  const bytes = toBytes(buildVector({ seed, round, participant, variant }, shape))
   const path = join(at.folder, `${round}-${participant}-${variant}`)
   await writeFile(path, bytes)
   const key = { campaign, round, participant: at.nameOf(participant) }
-  const facts = { samples: 1, steps: 1, loss: 0.5, parameters, neverSent: dice.chance(0.5) }
-  return { ...key, ...facts, path, size: bytes.byteLength, digest: digestOf(bytes) }
+  const facts = { samples: 1, steps: 1, loss: 0.5, parameters, neverSent: rng.chance(0.5) }
+  return { ...key, ...facts, path, size: bytes.byteLength, digest: computeDigest(bytes) }
 }

@@ -4,22 +4,22 @@
  */
 import { createHash } from 'node:crypto'
 
-export class Dice {
+export class Rng {
   readonly #seed: string
-  #thrown = 0
+  #draws = 0
 
   constructor(seed: string) {
     this.#seed = seed
   }
 
   /** Derives an independent generator for `name`. */
-  fork(name: string): Dice {
-    return new Dice(`${this.#seed}/${name}`)
+  fork(name: string): Rng {
+    return new Rng(`${this.#seed}/${name}`)
   }
 
   /** Uniform in [0, 1). */
   readonly uniform = (): number => {
-    const hash = createHash('sha256').update(`${this.#seed}#${this.#thrown++}`).digest()
+    const hash = createHash('sha256').update(`${this.#seed}#${this.#draws++}`).digest()
     return hash.readUInt32LE() / 2 ** 32
   }
 

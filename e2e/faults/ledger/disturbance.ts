@@ -8,31 +8,31 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CAMPAIGN } from '#federation/coordinator/testing/plans.ts'
-import type { Dice } from './dice.ts'
+import type { Rng } from './dice.ts'
 import type { Ledger } from './ledger.ts'
-import { nameOfSeat, type Seat, type Tree } from './tree.ts'
+import { controllerName, type ControllerInstance, type Topology } from './tree.ts'
 
-export interface DisturbanceSettings {
-  readonly tree: Tree
+export interface ProcessFaultSettings {
+  readonly topology: Topology
   readonly round: number
   readonly ledger: Ledger
-  readonly dice: Dice
+  readonly rng: Rng
   /** Number of randomly timed kills, of the hub and of controllers each. */
   readonly kills: number
   /** Sends the hub a plan with the current edge controllers. */
   readonly plan: () => Promise<void>
-  readonly counts: Tolls
+  readonly counts: KillCounts
   /** Stops further faults when aborted. */
   readonly end: AbortSignal
 }
 
-export interface Tolls {
+export interface KillCounts {
   hubKills: number
   controllerKills: number
   replacements: number
 }
 
-const REPLACED = 0.5
+const REPLACE_PROBABILITY = 0.5
 /** Weights of the ways in which a replaced controller is lost. */
 const LOSSES = {
   /** It is killed and its disk is deleted. */
@@ -44,68 +44,71 @@ const LOSSES = {
 }
 
 /** Resolves after the last fault, or soon after `end` is aborted. */
-export async function disturb(settings: DisturbanceSettings): Promise<void> {
+export async function injectProcessFaults(settings: ProcessFaultSettings): Promise<void> {
   await Promise.all([killHub(settings), killControllers(settings)])
 }
 
 async function killHub({
-  tree,
+  topology,
   round,
   ledger,
-  dice,
+  rng,
   kills,
   counts,
   end,
-}: DisturbanceSettings): Promise<void> {
-  const own = dice.fork('hub')
-  const folder = roundFolder(tree.hub.directory, round)
+}: ProcessFaultSettings): Promise<void> {
+  const own = rng.fork('hub')
+  const folder = roundDir(topology.hub.directory, round)
   const reached = (): boolean => ledger.acknowledgedByHub || existsSync(join(folder, 'tiers'))
   const moments = [
     ...Array.from({ length: kills }, () => () => pause(own.between(20, 500), end)),
-    () => seen(reached, end),
-    () => seen(() => existsSync(join(folder, 'commit.json')), end),
+    () => waitUntil(reached, end),
+    () => waitUntil(() => existsSync(join(folder, 'commit.json')), end),
   ]
   for (const moment of moments) {
     await moment()
     if (end.aborted) return
-    await tree.hub.kill()
+    await topology.hub.kill()
     counts.hubKills += 1
-    await tree.hub.start()
+    await topology.hub.start()
   }
 }
 
-async function killControllers(settings: DisturbanceSettings): Promise<void> {
-  const { tree, round, ledger, dice, kills, counts, end } = settings
-  if (tree.seats.length === 0) return
-  const own = dice.fork('controllers')
-  const kill = async (seat: Seat | undefined): Promise<void> => {
+async function killControllers(settings: ProcessFaultSettings): Promise<void> {
+  const { topology, round, ledger, rng, kills, counts, end } = settings
+  if (topology.controllers.length === 0) return
+  const own = rng.fork('controllers')
+  const kill = async (seat: ControllerInstance | undefined): Promise<void> => {
     if (!seat || end.aborted) return
     await seat.edgeController.kill()
     counts.controllerKills += 1
     await seat.edgeController.start()
   }
-  const anyOne = (): Seat | undefined => tree.seats[own.integer(0, tree.seats.length - 1)]
-  const acknowledged = (): Seat | undefined =>
-    tree.seats.find((seat) => nameOfSeat(seat) === ledger.firstAcknowledgedBy)
-  const sending = (): Seat | undefined =>
-    tree.seats.find(({ folder }) => existsSync(join(roundFolder(folder, round), 'batches', '1', 'outgoing')))
+  const randomController = (): ControllerInstance | undefined =>
+    topology.controllers[own.integer(0, topology.controllers.length - 1)]
+  const acknowledged = (): ControllerInstance | undefined =>
+    topology.controllers.find((seat) => controllerName(seat) === ledger.firstAcknowledgedBy)
+  const sending = (): ControllerInstance | undefined =>
+    topology.controllers.find(({ folder }) =>
+      existsSync(join(roundDir(folder, round), 'batches', '1', 'outgoing')),
+    )
   for (let count = 0; count < kills; count++) {
     await pause(own.between(20, 800), end)
-    await kill(anyOne())
+    await kill(randomController())
   }
-  await seen(() => ledger.firstAcknowledgedBy !== undefined, end)
+  await waitUntil(() => ledger.firstAcknowledgedBy !== undefined, end)
   await kill(acknowledged())
-  if (own.chance(REPLACED)) {
+  if (own.chance(REPLACE_PROBABILITY)) {
     await pause(own.between(0, 300), end)
     if (!end.aborted) await replace(settings, own)
   }
-  await seen(() => sending() !== undefined, end)
+  await waitUntil(() => sending() !== undefined, end)
   await kill(sending())
 }
 
-async function replace({ tree, plan, counts }: DisturbanceSettings, dice: Dice): Promise<void> {
-  const { before, next } = await tree.replace(dice.integer(0, tree.seats.length - 1))
-  const loss = dice.pick(LOSSES)
+async function replace({ topology, plan, counts }: ProcessFaultSettings, rng: Rng): Promise<void> {
+  const { before, next } = await topology.replace(rng.integer(0, topology.controllers.length - 1))
+  const loss = rng.pick(LOSSES)
   counts.replacements += 1
   if (loss !== 'running') await before.edgeController.kill()
   if (loss === 'gone') await rm(before.folder, { recursive: true, force: true })
@@ -113,7 +116,7 @@ async function replace({ tree, plan, counts }: DisturbanceSettings, dice: Dice):
   if (loss === 'returns') await before.edgeController.start()
 }
 
-function roundFolder(volume: string, round: number): string {
+function roundDir(volume: string, round: number): string {
   return join(volume, 'campaigns', CAMPAIGN, 'rounds', String(round))
 }
 
@@ -121,6 +124,6 @@ async function pause(milliseconds: number, end: AbortSignal): Promise<void> {
   await sleep(milliseconds, undefined, { signal: end }).catch(() => undefined)
 }
 
-async function seen(happened: () => boolean, end: AbortSignal): Promise<void> {
+async function waitUntil(happened: () => boolean, end: AbortSignal): Promise<void> {
   while (!happened() && !end.aborted) await pause(10, end)
 }

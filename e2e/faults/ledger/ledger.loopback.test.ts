@@ -1,15 +1,15 @@
 // Short chaos runs: the real hub and controllers must pass, and the oracle must detect each mutant. `make faults
 // T=e2e/faults/ledger` runs the long version.
 import { describe, expect, it } from 'vitest'
-import { BEHAVIOURS } from './behaviour.ts'
-import type { StormResult } from './counts.ts'
-import { storm } from './storm.ts'
-import { mutant, type CONTROLLER_MUTANTS, type HUB_MUTANTS } from './testing/mutants.ts'
+import { BEHAVIORS } from './behaviour.ts'
+import type { ChaosResult } from './counts.ts'
+import { runChaos } from './storm.ts'
+import { mutantUrl, type CONTROLLER_MUTANTS, type HUB_MUTANTS } from './testing/mutants.ts'
 
 /** Allows for a dozen process starts on a busy machine. */
 const TIMEOUT_MS = 10 * 60_000
 
-function kindsOf({ findings }: StormResult): string[] {
+function getFindingKinds({ findings }: ChaosResult): string[] {
   return findings.map(({ finding }) => (typeof finding === 'string' ? finding : finding.kind))
 }
 
@@ -18,7 +18,7 @@ describe('chaos run with a hub only', () => {
     'counts every acknowledged update exactly once and produces exact sums',
     async () => {
       const settings = { participants: 20, controllers: 0, rounds: 2, killsPerRound: 1 }
-      const { findings, counts } = await storm({ seed: 'short', ...settings })
+      const { findings, counts } = await runChaos({ seed: 'short', ...settings })
       expect(findings).toEqual([])
       expect(counts.rounds).toBe(2)
       // The run proves nothing unless every type of fault occurred.
@@ -38,8 +38,8 @@ describe('chaos run with a hub only', () => {
     'detects the %s hub mutant (%s)',
     async (name, kinds) => {
       const settings = { participants: 20, controllers: 0, rounds: 2, killsPerRound: 0 }
-      const result = await storm({ seed: name, ...settings, preloads: { hub: [mutant(name)] } })
-      expect(kinds).toContain(kindsOf(result)[0])
+      const result = await runChaos({ seed: name, ...settings, preloads: { hub: [mutantUrl(name)] } })
+      expect(kinds).toContain(getFindingKinds(result)[0])
     },
     TIMEOUT_MS,
   )
@@ -50,7 +50,7 @@ describe('chaos run with a hub and edge controllers', () => {
     'counts every acknowledged update exactly once and produces exact sums',
     async () => {
       const settings = { participants: 12, controllers: 2, rounds: 1, killsPerRound: 1 }
-      const { findings, counts } = await storm({ seed: 'short tree', ...settings })
+      const { findings, counts } = await runChaos({ seed: 'short tree', ...settings })
       expect(findings).toEqual([])
       const { acknowledged, throughControllers, hubKills, controllerKills } = counts
       expect(Math.min(acknowledged, throughControllers, hubKills, controllerKills)).toBeGreaterThan(0)
@@ -62,10 +62,10 @@ describe('chaos run with a hub and edge controllers', () => {
     'detects the %s edge controller mutant (%s)',
     async (name, kind) => {
       // Only an update that reaches both controller and hub can count twice, so most nodes send to both.
-      const behaviours = { ...BEHAVIOURS, straying: 200 }
-      const settings = { participants: 30, controllers: 1, rounds: 6, killsPerRound: 0, behaviours }
-      const result = await storm({ seed: name, ...settings, preloads: { controller: [mutant(name)] } })
-      expect(kindsOf(result)).toContain(kind)
+      const behaviors = { ...BEHAVIORS, straying: 200 }
+      const settings = { participants: 30, controllers: 1, rounds: 6, killsPerRound: 0, behaviors }
+      const result = await runChaos({ seed: name, ...settings, preloads: { controller: [mutantUrl(name)] } })
+      expect(getFindingKinds(result)).toContain(kind)
     },
     TIMEOUT_MS,
   )

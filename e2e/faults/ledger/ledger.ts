@@ -46,7 +46,7 @@ export class Ledger {
 
   /** The oracle's input, indexed by participant. */
   get entries(): readonly Entry[] {
-    return this.#accounts.map(entryOf)
+    return this.#accounts.map(toEntry)
   }
 
   /** The server that sent the first acknowledgment, if any. */
@@ -55,21 +55,21 @@ export class Ledger {
   }
 
   get acknowledgedByHub(): boolean {
-    return this.whoSawAcknowledgements().length > 0
+    return this.getAckedByHub().length > 0
   }
 
   sent(participant: number, digest: string): void {
-    this.#of(participant).sent.add(digest)
+    this.#getAccount(participant).sent.add(digest)
   }
 
   /** Records that the participant reported a training failure. */
   gaveUp(participant: number): void {
-    this.#of(participant).gaveUp = true
+    this.#getAccount(participant).gaveUp = true
   }
 
-  answered(participant: number, digest: string, { outcome, by }: Answer): void {
-    const account = this.#of(participant)
-    const said = (text: string): string => `participant ${participant}, by ${by}: ${text}`
+  recordResponse(participant: number, digest: string, { outcome, by }: Answer): void {
+    const account = this.#getAccount(participant)
+    const formatResponse = (text: string): string => `participant ${participant}, by ${by}: ${text}`
     switch (outcome.kind) {
       case 'accepted':
         this.#firstBy ??= by
@@ -77,14 +77,14 @@ export class Ledger {
         break
       case 'late':
         if (by === HUB) account.refused.add(digest)
-        else account.doubts.push(said(outcome.detail))
+        else account.doubts.push(formatResponse(outcome.detail))
         break
       case 'refused': {
         if (by === HUB) account.refused.add(digest)
-        const text = said(`${outcome.reason}: ${outcome.detail}`)
+        const text = formatResponse(`${outcome.reason}: ${outcome.detail}`)
         // This rejection is valid only if it names both the rejected and the accepted digest.
-        if (outcome.reason === 'OtherBytesAccepted' && namesBoth(outcome.detail, digest)) break
-        if (by === HUB || !BELOW.has(outcome.reason)) this.#wrongAnswers.push(text)
+        if (outcome.reason === 'OtherBytesAccepted' && hasBothDigests(outcome.detail, digest)) break
+        if (by === HUB || !CONTROLLER_REJECTIONS.has(outcome.reason)) this.#wrongAnswers.push(text)
         else account.doubts.push(text)
       }
     }
@@ -94,7 +94,7 @@ export class Ledger {
    * Returns responses that are invalid regardless of the sum.
    * @param counted participants whose update was merged
    */
-  wrongAnswers(counted: ReadonlySet<number>): string[] {
+  findInvalidResponses(counted: ReadonlySet<number>): string[] {
     const doubts = this.#accounts.flatMap(({ sent, doubts: own }, participant) =>
       sent.size === 1 && !counted.has(participant) ? own : [],
     )
@@ -105,11 +105,11 @@ export class Ledger {
    * Finds updates that the hub acknowledged but no longer lists while collecting. The round would wait forever.
    * @param acknowledged participants that had an acknowledgment before the hub's state was fetched
    */
-  unknownTo(
+  findLostUpdates(
     { current, participants }: CampaignState,
     round: number,
     nameOf: (participant: number) => string,
-    acknowledged = this.whoSawAcknowledgements(),
+    acknowledged = this.getAckedByHub(),
   ): Finding[] {
     if (current?.round !== round || current.phase !== RoundState_Phase.COLLECTING) return []
     const known = new Set(participants.filter((one) => one.updateAccepted).map(({ node }) => node))
@@ -120,7 +120,7 @@ export class Ledger {
   }
 
   /** Finds nodes for which the hub acknowledged two different updates. Such a round has already failed the test. */
-  contradictions(): Finding[] {
+  findConflictingAcks(): Finding[] {
     return this.#accounts.flatMap(({ acknowledged }, participant) => {
       const byHub = [...acknowledged].filter(([, by]) => by.has(HUB)).map(([digest]) => digest)
       const detail = `participant ${participant}: ${byHub.join(' and ')} were both acknowledged`
@@ -129,13 +129,13 @@ export class Ledger {
   }
 
   /** Returns the participants that the hub itself acknowledged. */
-  whoSawAcknowledgements(): number[] {
+  getAckedByHub(): number[] {
     return this.#accounts.flatMap(({ acknowledged }, participant) =>
       [...acknowledged.values()].some((by) => by.has(HUB)) ? [participant] : [],
     )
   }
 
-  #of(participant: number): Account {
+  #getAccount(participant: number): Account {
     const account = this.#accounts[participant]
     if (!account)
       throw new Error(`unknown participant ${participant}: the ledger has ${this.#accounts.length}`)
@@ -144,9 +144,9 @@ export class Ledger {
 }
 
 /** Rejections that a controller may send if the update is counted elsewhere or it does not know the round. */
-const BELOW = new Set(['NotThisParticipant', 'UnknownRound'])
+const CONTROLLER_REJECTIONS = new Set(['NotThisParticipant', 'UnknownRound'])
 
-function entryOf({ sent, acknowledged, refused, gaveUp }: Account): Entry {
+function toEntry({ sent, acknowledged, refused, gaveUp }: Account): Entry {
   const isHonest = sent.size === 1 && !gaveUp
   const binding = [...acknowledged].filter(([, by]) => isHonest || by.has(HUB))
   return {
@@ -155,7 +155,7 @@ function entryOf({ sent, acknowledged, refused, gaveUp }: Account): Entry {
   }
 }
 
-function namesBoth(detail: string, digest: string): boolean {
+function hasBothDigests(detail: string, digest: string): boolean {
   const named = new Set(detail.match(/sha256:[0-9a-f]{64}/g))
   return named.has(digest) && named.size === 2
 }

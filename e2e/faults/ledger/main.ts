@@ -6,8 +6,8 @@
  */
 import { parseArgs } from 'node:util'
 import { report, row } from '#bench/rows.ts'
-import { NOTHING, type StormCounts, type StormResult, type StormSettings } from './counts.ts'
-import { storm } from './storm.ts'
+import { ZERO_COUNTS, type ChaosCounts, type ChaosResult, type ChaosSettings } from './counts.ts'
+import { runChaos } from './storm.ts'
 
 const PARTICIPANTS = 50
 const ROUNDS = 2
@@ -15,7 +15,7 @@ const KILLS_PER_ROUND = 1
 /** Used for even seeds. Shortens the hub's 30 s timeout for treating a controller as unreachable from its nodes. */
 const HUB_CLOCK_SPEED = 20
 /** A run mostly waits, so several can share the machine. */
-const AT_ONCE = 3
+const CONCURRENCY = 3
 
 const { values } = parseArgs({
   strict: false,
@@ -31,15 +31,15 @@ const seeds = Array.from(
   (_, index) => `seed ${Number(values.first) + index}`,
 )
 
-const begun = Date.now()
-const results = new Map<string, StormResult>()
-await Promise.all(Array.from({ length: AT_ONCE }, work))
+const startMs = Date.now()
+const results = new Map<string, ChaosResult>()
+await Promise.all(Array.from({ length: CONCURRENCY }, work))
 
 async function work(): Promise<void> {
   for (let seed = seeds.shift(); seed !== undefined; seed = seeds.shift()) {
     const shared = { participants: PARTICIPANTS, rounds: ROUNDS, killsPerRound: KILLS_PER_ROUND }
     const hubClockSpeed = /[02468]$/.test(seed) ? HUB_CLOCK_SPEED : 1
-    const result = await stormOf({ seed, controllers, hubClockSpeed, ...shared })
+    const result = await tryChaosRun({ seed, controllers, hubClockSpeed, ...shared })
     results.set(seed, result)
     const { acknowledged, hubKills, controllerKills, replacements, connections } = result.counts
     const kills = `${hubKills} + ${controllerKills} kills, ${replacements} replaced`
@@ -51,23 +51,23 @@ async function work(): Promise<void> {
 }
 
 /** Reports a run that throws as a finding. */
-async function stormOf(settings: StormSettings): Promise<StormResult> {
+async function tryChaosRun(settings: ChaosSettings): Promise<ChaosResult> {
   try {
-    return await storm(settings)
+    return await runChaos(settings)
   } catch (error) {
     const finding = `chaos run aborted: ${error instanceof Error ? error.message : String(error)}`
-    return { findings: [{ round: 0, finding }], counts: NOTHING }
+    return { findings: [{ round: 0, finding }], counts: ZERO_COUNTS }
   }
 }
 
-const minutes = (Date.now() - begun) / 60_000
+const minutes = (Date.now() - startMs) / 60_000
 const all = [...results.values()]
 const found = all.flatMap(({ findings }) => findings.map(({ finding }) => finding))
-const ofKind = (kind: string): number =>
+const countFindings = (kind: string): number =>
   found.filter((finding) => typeof finding !== 'string' && finding.kind === kind).length
-const lost = ofKind('lost')
-const twice = ofKind('twice')
-const total = (name: keyof StormCounts): number => all.reduce((sum, { counts }) => sum + counts[name], 0)
+const lost = countFindings('lost')
+const twice = countFindings('twice')
+const total = (name: keyof ChaosCounts): number => all.reduce((sum, { counts }) => sum + counts[name], 0)
 
 report({
   rows: [

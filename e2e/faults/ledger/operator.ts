@@ -3,7 +3,7 @@
  * hub is down.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { call, clientsOf, http, type Endpoint } from '#operator/hub/testing/clients.ts'
+import { call, createClients, http, type Endpoint } from '#operator/hub/testing/clients.ts'
 import { operatorToken, podToken } from '#operator/hub/testing/fakes.ts'
 import { modelPlan } from '#operator/hub/testing/story.ts'
 import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
@@ -17,10 +17,10 @@ import {
   type RoundState,
   type TierNode,
 } from '#federation/wire/generated/tributary.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import { blobPath } from '#federation/wire/names.ts'
 
-type Clients = ReturnType<typeof clientsOf>
+type Clients = ReturnType<typeof createClients>
 
 export interface PlannedRound {
   readonly round: number
@@ -34,7 +34,7 @@ const PAUSE_MS = 25
 /** Longer than any run, even with a sped-up hub clock. */
 const DEADLINE_SECONDS = 20_000
 
-export class StormOperator {
+export class FakeOperator {
   readonly #endpoint: () => Endpoint
   readonly #campaign: string
   readonly #signal: AbortSignal
@@ -61,21 +61,21 @@ export class StormOperator {
       evaluationDeadlineSeconds: 1,
       tiers: [...zones],
     })
-    await this.#again(async ({ control }) => {
+    await this.#withRetry(async ({ control }) => {
       await call<ModelPlan, ModelState>(control.applyModel.bind(control), modelPlan(), operatorToken)
       await call<CampaignPlan, CampaignState>(control.applyCampaign.bind(control), plan, operatorToken)
     })
-    await this.until(({ current }) => current?.round === round)
+    await this.waitForState(({ current }) => current?.round === round)
   }
 
   async state(): Promise<CampaignState> {
     const request = { uid: this.#campaign }
-    return this.#again(({ control }) =>
+    return this.#withRetry(({ control }) =>
       call<CampaignReference, CampaignState>(control.getCampaign.bind(control), request, operatorToken),
     )
   }
 
-  async until(reached: (state: CampaignState) => boolean): Promise<CampaignState> {
+  async waitForState(reached: (state: CampaignState) => boolean): Promise<CampaignState> {
     let state: CampaignState | undefined
     try {
       for (;;) {
@@ -85,31 +85,33 @@ export class StormOperator {
         await this.#pause()
       }
     } catch (error) {
-      throw this.#signal.aborted && state ? new Error(missingFrom(state)) : error
+      throw this.#signal.aborted && state ? new Error(describeStuckRound(state)) : error
     }
   }
 
   /** Waits until the round's merged parameters are available. */
-  async merged(round: number): Promise<RoundState> {
-    const state = await this.until(
+  async waitForMerge(round: number): Promise<RoundState> {
+    const state = await this.waitForState(
       ({ current }) => current?.round === round && current.parametersDigest !== '',
     )
     return state.current as RoundState
   }
 
-  async closed(round: number): Promise<void> {
-    await this.until(({ current }) => current?.round === round && current.phase === RoundState_Phase.DONE)
+  async waitForClose(round: number): Promise<void> {
+    await this.waitForState(
+      ({ current }) => current?.round === round && current.phase === RoundState_Phase.DONE,
+    )
   }
 
-  async parameters(digest: string): Promise<Float32Array> {
-    const { body } = await this.#again(async () => {
+  async fetchParameters(digest: string): Promise<Float32Array> {
+    const { body } = await this.#withRetry(async () => {
       const answer = await http(this.#endpoint(), { path: blobPath(digest), token: podToken(this.#reader) })
       if (answer.status !== 200)
         throw new Error(`failed to download ${digest}: hub returned ${answer.status}`)
       return answer
     })
-    if (digestOf(body) !== digest)
-      throw new Error(`digest mismatch: hub sent ${digestOf(body)}, expected ${digest}`)
+    if (computeDigest(body) !== digest)
+      throw new Error(`digest mismatch: hub sent ${computeDigest(body)}, expected ${digest}`)
     return new Float32Array(body.buffer.slice(body.byteOffset, body.byteOffset + body.byteLength))
   }
 
@@ -118,16 +120,16 @@ export class StormOperator {
     this.#clients = undefined
   }
 
-  async #again<T>(work: (clients: Clients) => Promise<T>): Promise<T> {
+  async #withRetry<T>(work: (clients: Clients) => Promise<T>): Promise<T> {
     for (;;) {
-      const clients = (this.#clients ??= clientsOf(this.#endpoint()))
+      const clients = (this.#clients ??= createClients(this.#endpoint()))
       try {
         return await work(clients)
       } catch (error) {
         this.#signal.throwIfAborted()
         // Reconnect to skip the old channel's backoff, unless a concurrent call has already done so.
         if (this.#clients === clients) this.close()
-        if (!isPassing(error)) throw error
+        if (!isRetryable(error)) throw error
         await this.#pause()
       }
     }
@@ -139,7 +141,7 @@ export class StormOperator {
 }
 
 /** Describes which nodes and zones a stuck round is waiting for. */
-function missingFrom({ current, participants, tiers }: CampaignState): string {
+function describeStuckRound({ current, participants, tiers }: CampaignState): string {
   const silent = participants.filter(
     ({ updateAccepted, failureReason }) => !updateAccepted && failureReason === '',
   )
@@ -149,9 +151,9 @@ function missingFrom({ current, participants, tiers }: CampaignState): string {
 }
 
 /** Retryable gRPC codes. Others, such as INVALID_ARGUMENT or NOT_FOUND, indicate a bug in the test. */
-const PASSING_CODES = [1, 4, 8, 10, 13, 14]
+const RETRYABLE_CODES = [1, 4, 8, 10, 13, 14]
 
-function isPassing(error: unknown): boolean {
+function isRetryable(error: unknown): boolean {
   const { code } = error as { code?: number | string }
-  return typeof code === 'string' || code === undefined || PASSING_CODES.includes(code)
+  return typeof code === 'string' || code === undefined || RETRYABLE_CODES.includes(code)
 }

@@ -32,18 +32,18 @@ export interface Finding {
 const TOLERANCE = 0.1
 
 /** @param entries indexed by participant */
-export function judge(
+export function checkMerge(
   entries: readonly Entry[],
   merged: Merged,
-  vectorOf: (participant: number, digest: string) => Float32Array,
+  getVector: (participant: number, digest: string) => Float32Array,
 ): Finding[] {
-  const findings = entries.flatMap((entry, participant) => judgeOne(entry, participant, merged))
+  const findings = entries.flatMap((entry, participant) => checkParticipant(entry, participant, merged))
   // The expected payload can only be computed once the committed digests are known to be correct.
   if (findings.length > 0) return findings
-  return judgePayload(entries.length, merged, vectorOf)
+  return checkPayload(entries.length, merged, getVector)
 }
 
-function judgeOne(entry: Entry, participant: number, { sum, committed }: Merged): Finding[] {
+function checkParticipant(entry: Entry, participant: number, { sum, committed }: Merged): Finding[] {
   const value = sum[participant] ?? Number.NaN
   const count = Math.round(value)
   const finding = (kind: Finding['kind'], detail: string): Finding[] => [
@@ -56,12 +56,12 @@ function judgeOne(entry: Entry, participant: number, { sum, committed }: Merged)
   if (digests.length !== count)
     return finding('record', `counted ${count} times, but the commit record lists ${digests.length}`)
   const [digest] = digests
-  const problem = problemWith(entry, digest)
+  const problem = findViolation(entry, digest)
   return problem ? finding(...problem) : []
 }
 
 /** @param counted digest of the merged update, if any */
-function problemWith(
+function findViolation(
   { sent, acknowledged, refused, owed }: Entry,
   counted: string | undefined,
 ): [Finding['kind'], string] | undefined {
@@ -79,20 +79,20 @@ function problemWith(
   return undefined
 }
 
-function judgePayload(
+function checkPayload(
   participants: number,
   { sum, committed }: Merged,
-  vectorOf: (participant: number, digest: string) => Float32Array,
+  getVector: (participant: number, digest: string) => Float32Array,
 ): Finding[] {
-  const wanted = new Array<number>(sum.length).fill(0)
+  const expected = new Array<number>(sum.length).fill(0)
   for (const { participant, digest } of committed) {
-    vectorOf(participant, digest).forEach((value, at) => (wanted[at] = (wanted[at] ?? 0) + value))
+    getVector(participant, digest).forEach((value, at) => (expected[at] = (expected[at] ?? 0) + value))
   }
-  const wrong = wanted.findIndex((value, at) => !isNear(sum[at] ?? Number.NaN, value))
+  const wrong = expected.findIndex((value, at) => !isNear(sum[at] ?? Number.NaN, value))
   if (wrong < 0) return []
   const part = wrong < participants ? 'count' : 'payload'
   return [
-    { kind: 'payload', detail: `${part} at index ${wrong}: got ${sum[wrong]}, expected ${wanted[wrong]}` },
+    { kind: 'payload', detail: `${part} at index ${wrong}: got ${sum[wrong]}, expected ${expected[wrong]}` },
   ]
 }
 

@@ -6,7 +6,7 @@ import { mkdir } from 'node:fs/promises'
 import { pino } from 'pino'
 import { TrainingFailure } from '#edge-agent/train/failures.ts'
 import type { Work } from '#edge-agent/train/assignments.ts'
-import { Memory, RememberedParent } from '#edge-agent/train/memory.ts'
+import { JsonFile, ParentRecord } from '#edge-agent/train/memory.ts'
 import { Participant } from '#edge-agent/train/participant.ts'
 import { Uplink } from '#edge-agent/parent/uplink.ts'
 import type { BackoffOptions } from '#federation/wire/backoff.ts'
@@ -22,7 +22,11 @@ export interface PodOptions {
   readonly folder: string
   readonly nameOf: (endpoint: HubEndpoint) => string
   /** Uploads the update, or returns the reason why the node cannot train. */
-  readonly train: (assignment: TrainAssignment, way: Way, signal: AbortSignal) => Promise<string | undefined>
+  readonly train: (
+    assignment: TrainAssignment,
+    way: PodConnections,
+    signal: AbortSignal,
+  ) => Promise<string | undefined>
   /** Awaited before an evaluation result is sent. */
   readonly evaluate?: (signal: AbortSignal) => Promise<unknown>
   readonly random: () => number
@@ -34,7 +38,7 @@ export interface PodOptions {
 }
 
 /** The connections available to a pod. */
-export interface Way {
+export interface PodConnections {
   /** The pod's real uplink, which follows failovers. */
   readonly parent: Parent
   /** Opens a separate connection to the current upstream server. It does not follow failovers. */
@@ -46,48 +50,48 @@ export async function runPod(options: PodOptions): Promise<void> {
   const { hub, folder, nameOf, random, backoff, clockSpeed, signal } = options
   const log = pino({ level: 'silent' })
   await mkdir(folder, { recursive: true })
-  const memory = new Memory(folder, 'parent.json', RememberedParent, log)
-  let present = hub
+  const memory = new JsonFile(folder, 'parent.json', ParentRecord, log)
+  let currentEndpoint = hub
   let answeredBy = ''
   const connect = (endpoint: HubEndpoint): HubHttp => {
-    present = endpoint
-    return new TellingHttp(endpoint, () => (answeredBy = nameOf(endpoint)))
+    currentEndpoint = endpoint
+    return new ObservedHttp(endpoint, () => (answeredBy = nameOf(endpoint)))
   }
   const now = (): number => performance.now() * clockSpeed
-  const uplink = await Uplink.open({ hub, connect, memory, log, random, now, backoff })
-  const way: Way = {
+  const uplink = await Uplink.open({ hub, connect, stateFile: memory, log, random, now, backoff })
+  const way: PodConnections = {
     parent: {
       http: uplink,
       get answeredBy() {
         return answeredBy
       },
     },
-    aside: () => connectionTo(present, nameOf),
+    aside: () => openConnection(currentEndpoint, nameOf),
   }
   let newest = 0
-  const own = new Participant(async (work, _key, ended) => {
+  const participant = new Participant(async (work, _key, ended) => {
     newest = Math.max(newest, work.value.round)
-    return await carryOut(options, { work, way }, ended)
+    return await handleAssignment(options, { work, way }, ended)
   }, log)
   const listener = {
     hello: () => {
-      const round = own.trainingRound ?? newest
+      const round = participant.trainingRound ?? newest
       return { campaign: CAMPAIGN, softwareVersion: 'test', round }
     },
-    speakThrough: own.speakThrough.bind(own),
-    receive: own.receive.bind(own),
+    attachStream: participant.attachStream.bind(participant),
+    receive: participant.receive.bind(participant),
     settled: () => undefined,
     wanted: () => undefined,
   }
   await uplink.follow(listener, signal).catch((error: unknown) => {
     if (!signal.aborted) throw error
   })
-  own.stop('test finished')
-  await memory.written()
+  participant.stop('test finished')
+  await memory.flush()
 }
 
 /** Opens a dedicated connection to the hub or an edge controller. */
-export function connectionTo(
+export function openConnection(
   endpoint: HubEndpoint,
   nameOf: PodOptions['nameOf'],
 ): Parent & { readonly close: () => void } {
@@ -95,9 +99,9 @@ export function connectionTo(
   return { http, answeredBy: nameOf(endpoint), close: () => http.destroy() }
 }
 
-async function carryOut(
+async function handleAssignment(
   { train, evaluate }: PodOptions,
-  { work, way }: { work: Work; way: Way },
+  { work, way }: { work: Work; way: PodConnections },
   signal: AbortSignal,
 ): Promise<ParticipantMessage | undefined> {
   if (work.kind === 'train') {
@@ -113,7 +117,7 @@ async function carryOut(
 }
 
 /** Calls `onAnswer` after each response. */
-class TellingHttp extends HubHttp {
+class ObservedHttp extends HubHttp {
   readonly #onAnswer: () => void
 
   constructor(endpoint: HubEndpoint, onAnswer: () => void) {

@@ -4,8 +4,8 @@
  */
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
-import { listenOnLastingPort } from '#federation/wire/testing/lasting-port.ts'
-import type { Dice } from './dice.ts'
+import { listenOnStablePort } from '#federation/wire/testing/lasting-port.ts'
+import type { Rng } from './dice.ts'
 
 export type LinkFault =
   | { readonly kind: 'none' }
@@ -25,47 +25,47 @@ const LINGER_MS = 500
 const HEAD_BYTES = 2_500
 
 /** Draws a random fault for each connection until the fault budget is used up. */
-export class Weather {
-  readonly #dice: Dice
+export class NetworkFaults {
+  readonly #rng: Rng
   readonly #bodyBytes: number
-  #left = 0
+  #budget = 0
 
   /** @param bodyBytes size of an update */
-  constructor(dice: Dice, bodyBytes: number) {
-    this.#dice = dice
+  constructor(rng: Rng, bodyBytes: number) {
+    this.#rng = rng
     this.#bodyBytes = bodyBytes
   }
 
   /** Resets the budget. @param faults number of faults to inject */
   begin(faults: number): void {
-    this.#left = faults
+    this.#budget = faults
   }
 
   draw(): LinkFault {
-    const fault = this.#left > 0 ? this.#any() : ({ kind: 'none' } as const)
-    if (fault.kind !== 'none') this.#left -= 1
+    const fault = this.#budget > 0 ? this.#randomFault() : ({ kind: 'none' } as const)
+    if (fault.kind !== 'none') this.#budget -= 1
     return fault
   }
 
-  #any(): LinkFault {
-    const dice = this.#dice
-    const afterBytes = dice.integer(1, HEAD_BYTES + this.#bodyBytes)
-    switch (dice.pick({ none: 50, reset: 15, mute: 15, hold: 10, slow: 10 })) {
+  #randomFault(): LinkFault {
+    const rng = this.#rng
+    const afterBytes = rng.integer(1, HEAD_BYTES + this.#bodyBytes)
+    switch (rng.pick({ none: 50, reset: 15, mute: 15, hold: 10, slow: 10 })) {
       case 'none':
         return { kind: 'none' }
       case 'reset':
         return { kind: 'reset', afterBytes }
       case 'mute':
-        return { kind: 'mute', afterBytes, forMs: dice.between(20, 120) }
+        return { kind: 'mute', afterBytes, forMs: rng.between(20, 120) }
       case 'hold':
-        return { kind: 'hold', afterBytes, forMs: dice.between(200, 2_500) }
+        return { kind: 'hold', afterBytes, forMs: rng.between(200, 2_500) }
       case 'slow':
-        return { kind: 'slow', byMs: dice.between(1, 30) }
+        return { kind: 'slow', byMs: rng.between(1, 30) }
     }
   }
 }
 
-export class TroubledLink {
+export class FaultyLink {
   /** Number of connections by type of fault. */
   readonly counts: Record<LinkFault['kind'], number> = { none: 0, reset: 0, mute: 0, hold: 0, slow: 0 }
   readonly #server: Server
@@ -79,11 +79,11 @@ export class TroubledLink {
    * @param target returns the server's current port
    * @param host address to listen on
    */
-  static async open(target: () => number, draw: () => LinkFault, host = '127.0.0.1'): Promise<TroubledLink> {
+  static async open(target: () => number, draw: () => LinkFault, host = '127.0.0.1'): Promise<FaultyLink> {
     const server = createServer({ noDelay: true, allowHalfOpen: true })
-    const link = new TroubledLink(server)
-    server.on('connection', (near) => link.#connect(near, connect(target(), '127.0.0.1'), draw))
-    await listenOnLastingPort(server, host)
+    const link = new FaultyLink(server)
+    server.on('connection', (client) => link.#connect(client, connect(target(), '127.0.0.1'), draw))
+    await listenOnStablePort(server, host)
     return link
   }
 
@@ -99,43 +99,43 @@ export class TroubledLink {
   }
 
   /** Draws a fault only once the server accepts, so that no budget is spent while it is down. */
-  #connect(near: Socket, far: Socket, draw: () => LinkFault): void {
-    const away = (): void => resetOne(near)
-    near.on('error', () => near.destroy())
-    far.once('error', away)
-    far.once('connect', () => {
-      far.off('error', away)
-      this.#serve(near, far, draw())
+  #connect(client: Socket, upstreamSocket: Socket, draw: () => LinkFault): void {
+    const away = (): void => resetSocket(client)
+    client.on('error', () => client.destroy())
+    upstreamSocket.once('error', away)
+    upstreamSocket.once('connect', () => {
+      upstreamSocket.off('error', away)
+      this.#serve(client, upstreamSocket, draw())
     })
   }
 
-  #serve(near: Socket, far: Socket, fault: LinkFault): void {
+  #serve(client: Socket, upstreamSocket: Socket, fault: LinkFault): void {
     this.counts[fault.kind] += 1
-    far.setNoDelay(true)
+    upstreamSocket.setNoDelay(true)
     const reset = (): void => {
-      resetOne(near)
-      resetOne(far)
+      resetSocket(client)
+      resetSocket(upstreamSocket)
     }
     for (const [socket, other] of [
-      [near, far],
-      [far, near],
+      [client, upstreamSocket],
+      [upstreamSocket, client],
     ] as const) {
       this.#open.add(socket)
       socket.once('close', () => this.#open.delete(socket))
       // Held data must still reach the server after the client disconnects.
-      const outlives = fault.kind === 'hold' && socket === near
-      socket.on('error', () => (outlives ? near.destroy() : reset()))
+      const outlives = fault.kind === 'hold' && socket === client
+      socket.on('error', () => (outlives ? client.destroy() : reset()))
       socket.once('close', (hadError) => {
-        if (outlives) setTimeout(() => far.destroy(), fault.forMs + LINGER_MS)
+        if (outlives) setTimeout(() => upstreamSocket.destroy(), fault.forMs + LINGER_MS)
         else if (!hadError) other.end()
       })
     }
-    forward(near, far, { fault, reset })
+    forward(client, upstreamSocket, { fault, reset })
   }
 }
 
 /** A socket that is already shutting down cannot be reset and would stay open forever, so destroy it instead. */
-function resetOne(socket: Socket): void {
+function resetSocket(socket: Socket): void {
   if (socket.writableEnded) socket.destroy()
   else socket.resetAndDestroy()
 }
@@ -145,39 +145,39 @@ interface Forwarding {
   readonly reset: () => void
 }
 
-function forward(near: Socket, far: Socket, { fault, reset }: Forwarding): void {
+function forward(client: Socket, upstreamSocket: Socket, { fault, reset }: Forwarding): void {
   const threshold = 'afterBytes' in fault ? fault.afterBytes : Number.POSITIVE_INFINITY
   const delayMs = fault.kind === 'slow' ? fault.byMs : 0
   let passed = 0
   let muted = false
-  const upstream = new Gate(far, delayMs)
-  const downstream = new Gate(near, delayMs)
-  const strike = (): void => {
+  const upstream = new DelayedWriter(upstreamSocket, delayMs)
+  const downstream = new DelayedWriter(client, delayMs)
+  const injectFault = (): void => {
     if (fault.kind === 'reset') reset()
     if (fault.kind === 'mute' && !muted) setTimeout(reset, fault.forMs)
     if (fault.kind === 'hold') upstream.holdFor(fault.forMs)
     muted = fault.kind === 'mute'
   }
-  near.on('data', (piece: Buffer) => {
-    const room = threshold - passed
-    passed += piece.length
-    if (piece.length < room || room <= 0) {
-      upstream.pass(piece)
+  client.on('data', (chunk: Buffer) => {
+    const bytesLeft = threshold - passed
+    passed += chunk.length
+    if (chunk.length < bytesLeft || bytesLeft <= 0) {
+      upstream.pass(chunk)
       return
     }
-    upstream.pass(piece.subarray(0, room))
-    strike()
-    if (fault.kind !== 'reset') upstream.pass(piece.subarray(room))
+    upstream.pass(chunk.subarray(0, bytesLeft))
+    injectFault()
+    if (fault.kind !== 'reset') upstream.pass(chunk.subarray(bytesLeft))
   })
-  near.on('end', () => upstream.end())
-  far.on('data', (piece: Buffer) => {
-    if (!muted) downstream.pass(piece)
+  client.on('end', () => upstream.end())
+  upstreamSocket.on('data', (chunk: Buffer) => {
+    if (!muted) downstream.pass(chunk)
   })
-  far.on('end', () => downstream.end())
+  upstreamSocket.on('end', () => downstream.end())
 }
 
 /** Forwards chunks in order, either with a fixed delay each or all at once after a hold. */
-class Gate {
+class DelayedWriter {
   readonly #to: Socket
   readonly #delayMs: number
   #held: Promise<unknown> | undefined
@@ -191,8 +191,8 @@ class Gate {
     this.#held ??= new Promise((resolve) => setTimeout(resolve, milliseconds))
   }
 
-  pass(piece: Uint8Array): void {
-    this.#later(() => this.#to.write(piece))
+  pass(chunk: Uint8Array): void {
+    this.#later(() => this.#to.write(chunk))
   }
 
   end(): void {

@@ -23,7 +23,7 @@ export interface Submission {
 const HALF_RANGE = 512
 const BITS = 2 * HALF_RANGE - 1
 
-export function vectorOf({ seed, round, participant, variant }: Submission, shape: Shape): Float32Array {
+export function buildVector({ seed, round, participant, variant }: Submission, shape: Shape): Float32Array {
   const vector = new Float32Array(shape.length)
   vector[participant] = 1
   const key = createHash('sha256').update(`${seed}/${round}/${participant}/${variant}`).digest()
@@ -37,7 +37,7 @@ export function vectorOf({ seed, round, participant, variant }: Submission, shap
 }
 
 /** The little-endian wire format. */
-export function bytesOf(vector: Float32Array): Buffer {
+export function toBytes(vector: Float32Array): Buffer {
   return Buffer.from(vector.buffer, vector.byteOffset, vector.byteLength)
 }
 
@@ -45,6 +45,6 @@ export function bytesOf(vector: Float32Array): Buffer {
  * Recovers the unnormalized sum from the parameters before and after a mean was added.
  * @param weight total weight of the averaged updates
  */
-export function sumBehind(before: Float32Array, after: Float32Array, weight: number): number[] {
+export function recoverSum(before: Float32Array, after: Float32Array, weight: number): number[] {
   return Array.from(after, (value, at) => (value - (before[at] ?? Number.NaN)) * weight)
 }

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { describe, modelOf, type Ref, roundOf } from '#e2e/product/campaign.ts'
+import { describeStatus, getModel, type Ref, getRound } from '#e2e/product/campaign.ts'
 import type { Source } from './source.ts'
 
 export interface Verdict {
@@ -20,9 +20,9 @@ export interface Verdict {
 const API_VERSION = 'tributary.dev/v1alpha1'
 const MINUTE = 60_000
 /** Each hub job may take ten minutes, and a model may need two jobs. */
-const PATIENCE_MS = 25 * MINUTE
+const TIMEOUT_MS = 25 * MINUTE
 /** FederatedRound failure reasons that are caused by the model. */
-const ABOUT_MODELS = ['ModelRefused', 'TrainingNotPossible']
+const MODEL_FAILURE_REASONS = ['ModelRefused', 'TrainingNotPossible']
 
 /** Training data for the models in files.ts: three numeric features, or a token ID. */
 const DATA = {
@@ -37,24 +37,29 @@ function rows(cells: (row: number) => readonly number[]): string[] {
 /** Copies the training data to `node` and creates the DeviceProfile `trials` for it. */
 export async function placeTrialData(cluster: Cluster, namespace: string, node: string): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'tributary-trials-'))
-  const pathOf = (name: string): string => `/srv/tributary/trials/${name}.csv`
+  const dataPath = (name: string): string => `/srv/tributary/trials/${name}.csv`
   try {
     for (const [name, lines] of Object.entries(DATA)) {
       await writeFile(join(folder, name), `${lines.join('\n')}\n`)
-      await cluster.copyToNode(node, join(folder, name), pathOf(name))
+      await cluster.copyToNode(node, join(folder, name), dataPath(name))
     }
   } finally {
     await rm(folder, { recursive: true })
   }
   const datasets = Object.keys(DATA).map((name) => ({
     name,
-    hostPath: pathOf(name),
+    hostPath: dataPath(name),
     labelColumns: ['label'],
   }))
-  await apply(cluster, 'DeviceProfile', { namespace, name: 'trials' }, { nodeSelector: only(node), datasets })
+  await apply(
+    cluster,
+    'DeviceProfile',
+    { namespace, name: 'trials' },
+    { nodeSelector: selectNode(node), datasets },
+  )
 }
 
-const only = (node: string): object => ({ matchLabels: { 'kubernetes.io/hostname': node } })
+const selectNode = (node: string): object => ({ matchLabels: { 'kubernetes.io/hostname': node } })
 
 /** Applies the model and its campaign, waits for the outcome, and deletes both. Calls `look` on every poll. */
 export async function tryModel(
@@ -62,36 +67,37 @@ export async function tryModel(
   ref: Ref,
   { source, node, look }: { source: Source; node: string; look: () => Promise<void> },
 ): Promise<Verdict> {
-  await apply(cluster, 'EdgeModel', ref, { source, serving: { nodeSelector: only(node) } })
-  await apply(cluster, 'FederatedRound', ref, campaignOver(ref.name))
+  await apply(cluster, 'EdgeModel', ref, { source, serving: { nodeSelector: selectNode(node) } })
+  await apply(cluster, 'FederatedRound', ref, campaignSpec(ref.name))
   const until = async <T>(what: string, attempt: () => Promise<T | undefined>): Promise<T> =>
-    waitFor({ what: `${ref.name}: ${what}`, timeoutMs: PATIENCE_MS, intervalMs: 1000 }, async () => {
+    waitFor({ what: `${ref.name}: ${what}`, timeoutMs: TIMEOUT_MS, intervalMs: 1000 }, async () => {
       await look()
       return attempt()
     })
-  const verdict = await until('rejected or trained', async () => verdictOn(cluster, ref))
+  const verdict = await until('rejected or trained', async () => readVerdict(cluster, ref))
   const objects = [`federatedround/${ref.name}`, `edgemodel/${ref.name}`, `--namespace=${ref.namespace}`]
   await cluster.kubectl(['delete', ...objects, '--wait=false'])
   await until('deleted', async () => {
-    const left = [await roundOf(cluster, ref), await modelOf(cluster, ref)]
+    const left = [await getRound(cluster, ref), await getModel(cluster, ref)]
     return left.every((object) => object === undefined) || undefined
   })
   return { name: ref.name, ...verdict }
 }
 
-async function verdictOn(cluster: Cluster, ref: Ref): Promise<Omit<Verdict, 'name'> | undefined> {
-  const model = await modelOf(cluster, ref)
+async function readVerdict(cluster: Cluster, ref: Ref): Promise<Omit<Verdict, 'name'> | undefined> {
+  const model = await getModel(cluster, ref)
   const admitted = model?.status?.conditions?.find(({ type }) => type === 'Admitted')
   if (admitted?.reason === 'ModelRefused') return { outcome: 'refused', message: admitted.message }
-  const status = (await roundOf(cluster, ref))?.status
+  const status = (await getRound(cluster, ref))?.status
   if (status?.phase === 'Completed') return { outcome: 'trained', message: '' }
   if (status?.phase !== 'Failed') return undefined
   const failed = status.conditions?.find(({ type }) => type === 'Failed')
-  if (failed && ABOUT_MODELS.includes(failed.reason)) return { outcome: 'refused', message: failed.message }
-  return { outcome: 'neither', message: describe(status) }
+  if (failed && MODEL_FAILURE_REASONS.includes(failed.reason))
+    return { outcome: 'refused', message: failed.message }
+  return { outcome: 'neither', message: describeStatus(status) }
 }
 
-function campaignOver(model: string): object {
+function campaignSpec(model: string): object {
   return {
     modelRef: { name: model },
     dataset: model.startsWith('text') ? 'words' : 'numbers',

@@ -25,7 +25,7 @@ function plusConstant(nodes: readonly Node[], initializers: ModelParts['initiali
 }
 
 /** Builds a model with `products` multiplications of large constant matrices, which run at compile time. */
-function busy(products: number): Uint8Array {
+function slowToCompileModel(products: number): Uint8Array {
   const made = [node('ConstantOfShape', ['sides'], 'product0')]
   for (let i = 1; i <= products; i++) {
     made.push(node('MatMul', [`product${i - 1}`, 'product0'], i === products ? 'constant' : `product${i}`))
@@ -60,7 +60,7 @@ export function textModel(megabytes: number): Uint8Array {
   return modelBytes({ nodes, initializers, inputs: [{ name: 'x', type: 'int64', shape: ['batch'] }] })
 }
 
-function chainOf(length: number): Uint8Array {
+function chainModel(length: number): Uint8Array {
   const nodes = Array.from({ length }, (_, i) => node('Relu', [`h${i}`], `h${i + 1}`))
   return modelBytes({
     nodes: [node('MatMul', ['x', 'w'], 'h0'), ...nodes],
@@ -110,28 +110,28 @@ export const MODEL_FILES: Readonly<Record<string, () => Uint8Array>> = {
       ],
       initializers: { w: weight(3, 2), repeats: integers(1, 5e7), axes: integers(1) },
     }),
-  'busy-for-a-while': () => busy(5),
+  'busy-for-a-while': () => slowToCompileModel(5),
   circle: () =>
     modelBytes({
       nodes: [node('Add', ['x', 'b'], 'a'), node('Relu', ['a'], 'b'), node('MatMul', ['b', 'w'], 'y')],
       initializers: { w: weight(3, 2) },
     }),
-  'long-chain': () => chainOf(3000),
-  'very-long-chain': () => chainOf(100_000),
+  'long-chain': () => chainModel(3000),
+  'very-long-chain': () => chainModel(100_000),
   'text-50-mb': () => textModel(50),
   'text-250-mb': () => textModel(250),
   'text-500-mb': () => textModel(500),
   'cut-short': () => textModel(10).subarray(0, 5_000_000),
   noise: () => randomBytes(20_000_000),
   zeros: () => new Uint8Array(100_000_000),
-  nested: () => nested(20_000),
+  nested: () => nestedModel(20_000),
   empty: () => new Uint8Array(),
 }
 
 /**
  * Builds deeply nested protobuf messages: model.graph (7), then graph.node (1), node.attribute (5), attribute.g (6).
  */
-function nested(depth: number): Uint8Array {
+function nestedModel(depth: number): Uint8Array {
   const pieces: number[][] = []
   const fields = [6, 5, 1]
   for (let level = 0, size = 0; level <= depth; level++) {

@@ -1,11 +1,11 @@
 /* Tracks the background campaign that runs while models are tested: polls its status for round completion times. */
 import { row, type Row } from '#bench/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { type Ref, roundOf, waitForRound } from '#e2e/product/campaign.ts'
+import { type Ref, getRound, waitForRound } from '#e2e/product/campaign.ts'
 
 const MINUTE = 60_000
 
-export class GoingCampaign {
+export class BackgroundCampaign {
   readonly #cluster: Cluster
   readonly #ref: Ref
   /** Completion time by round number. */
@@ -16,21 +16,21 @@ export class GoingCampaign {
     this.#ref = ref
   }
 
-  async look(): Promise<void> {
-    const status = (await roundOf(this.#cluster, this.#ref))?.status
+  async poll(): Promise<void> {
+    const status = (await getRound(this.#cluster, this.#ref))?.status
     for (const { round, completedAt } of status?.history ?? [])
       this.#doneAt.set(round, Date.parse(completedAt))
   }
 
   /** Waits for one more round to complete. */
-  async another(): Promise<void> {
-    await this.look()
+  async waitForNextRound(): Promise<void> {
+    await this.poll()
     const last = Math.max(...this.#doneAt.keys())
     await waitForRound(this.#cluster, this.#ref, {
       ...{ what: `round ${String(last + 1)}`, timeoutMs: 5 * MINUTE },
       when: ({ history }) => (history?.[0]?.round ?? 0) > last,
     })
-    await this.look()
+    await this.poll()
   }
 
   row(): Row {

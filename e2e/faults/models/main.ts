@@ -9,11 +9,11 @@ import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { EXAMPLE, startCampaign } from '#e2e/product/campaign-namespace.ts'
 import { waitForRound } from '#e2e/product/campaign.ts'
 import { edgeNodes } from '#e2e/product/install.ts'
-import { onCluster } from '../on-cluster.ts'
+import { runOnCluster } from '../on-cluster.ts'
 import { placeTrialData, tryModel, type Verdict } from './applied.ts'
 import { MODEL_FILES } from './files.ts'
-import { GoingCampaign } from './going-campaign.ts'
-import { restartsSince, startsOf } from './restarts.ts'
+import { BackgroundCampaign } from './going-campaign.ts'
+import { restartsSince, countStarts } from './restarts.ts'
 import { installWithServer, withModelFile } from './source.ts'
 
 /** Two edge nodes keep rounds short, and leave one node that neither trains nor serves the test models. */
@@ -22,9 +22,9 @@ const TOPOLOGY = { ...defaultTopology, nodes: defaultTopology.nodes.slice(0, 3) 
 const NAMESPACE = 'models'
 const MINUTE = 60_000
 
-await onCluster({ name: 'models', topology: TOPOLOGY }, play, installWithServer)
+await runOnCluster({ name: 'models', topology: TOPOLOGY }, runSuite, installWithServer)
 
-async function play(cluster: Cluster, progress: Progress): Promise<{ rows: Row[] }> {
+async function runSuite(cluster: Cluster, progress: Progress): Promise<{ rows: Row[] }> {
   const names = Object.keys(MODEL_FILES)
   const [node = ''] = edgeNodes(cluster)
   const ref = { namespace: NAMESPACE, name: EXAMPLE }
@@ -37,22 +37,22 @@ async function play(cluster: Cluster, progress: Progress): Promise<{ rows: Row[]
     ...{ what: 'its first rounds', timeoutMs: 5 * MINUTE },
     when: ({ history }) => (history?.length ?? 0) > 1,
   })
-  const starts = await startsOf(cluster)
-  const going = new GoingCampaign(cluster, ref)
+  const starts = await countStarts(cluster)
+  const background = new BackgroundCampaign(cluster, ref)
   const verdicts: Verdict[] = []
   for (const name of names) {
     const model = { namespace: NAMESPACE, name }
     const verdict = await withModelFile(cluster, model, async (source) =>
-      tryModel(cluster, model, { source, node, look: async () => going.look() }),
+      tryModel(cluster, model, { source, node, look: async () => background.poll() }),
     )
     verdicts.push(verdict)
     progress.note(`${name}: ${verdict.outcome}. ${verdict.message}`)
   }
-  await going.another()
-  return { rows: [...rowsOf(verdicts), going.row(), ...(await restartsSince(cluster, starts))] }
+  await background.waitForNextRound()
+  return { rows: [...toRows(verdicts), background.row(), ...(await restartsSince(cluster, starts))] }
 }
 
-function rowsOf(verdicts: readonly Verdict[]): Row[] {
+function toRows(verdicts: readonly Verdict[]): Row[] {
   const count = (outcome: Verdict['outcome']): number =>
     verdicts.filter((verdict) => verdict.outcome === outcome).length
   const neither = verdicts.filter(({ outcome }) => outcome === 'neither')

@@ -1,16 +1,16 @@
 /* Measures the anonymous resident memory of this process's children, which excludes file-backed pages. */
 import { readdirSync, readFileSync } from 'node:fs'
 
-const parentOf = (status: string): number => Number(/^PPid:\s*(\d+)$/m.exec(status)?.[1])
-const bytesOf = (status: string): number => 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(status)?.[1] ?? 0)
+const parseParentPid = (status: string): number => Number(/^PPid:\s*(\d+)$/m.exec(status)?.[1])
+const parseRssAnon = (status: string): number => 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(status)?.[1] ?? 0)
 
-export function memoryOfChildren(): number {
+export function measureChildMemory(): number {
   const all = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
-  const children = all.map(statusOf).filter((status) => parentOf(status) === process.pid)
-  return children.reduce((sum, status) => sum + bytesOf(status), 0)
+  const children = all.map(readProcStatus).filter((status) => parseParentPid(status) === process.pid)
+  return children.reduce((sum, status) => sum + parseRssAnon(status), 0)
 }
 
-function statusOf(name: string): string {
+function readProcStatus(name: string): string {
   try {
     return readFileSync(`/proc/${name}/status`, 'utf8')
   } catch {

@@ -5,13 +5,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Made } from '#federation/coordinator/compiler.ts'
+import type { CompilerOutput } from '#federation/coordinator/compiler.ts'
 import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
 import { textModel } from './files.ts'
-import { memoryOfChildren } from './memory-in-use.ts'
+import { measureChildMemory } from './memory-in-use.ts'
 
-const asked = process.argv.slice(2).map(Number)
-const sizes = asked.length > 0 ? asked : [10, 50, 100, 250]
+const requestedSizes = process.argv.slice(2).map(Number)
+const sizes = requestedSizes.length > 0 ? requestedSizes : [10, 50, 100, 250]
 const configuration = JSON.stringify({
   loss: { type: 'SoftmaxCrossEntropy' },
   optimizer: { type: 'SGD' },
@@ -21,25 +21,25 @@ const folder = mkdtempSync(join(tmpdir(), 'tributary-needs-'))
 const compiler = startModelCompiler({ folder })
 
 /** Measures the compiler process's peak memory while `work` runs. */
-async function peakOf<T>(work: Promise<T>): Promise<{ result: T; mebibytes: number }> {
+async function measurePeak<T>(work: Promise<T>): Promise<{ result: T; mebibytes: number }> {
   let peak = 0
-  const watch = setInterval(() => (peak = Math.max(peak, memoryOfChildren())), 10)
+  const watch = setInterval(() => (peak = Math.max(peak, measureChildMemory())), 10)
   const result = await work.finally(() => clearInterval(watch))
   return { result, mebibytes: Math.ceil(peak / 1024 / 1024) }
 }
 
-const pathOf = (made: Made): string => ('path' in made ? made.path : '')
+const getPath = (made: CompilerOutput): string => ('path' in made ? made.path : '')
 
 try {
   process.stdout.write('| model | admission | compiling | publishing |\n|---|---|---|---|\n')
   for (const size of sizes) {
     const model = join(folder, `${size}.onnx`)
     writeFileSync(model, textModel(size))
-    const admission = await peakOf(compiler.admit(model))
-    const compiling = await peakOf(compiler.compile(model, { configuration }))
+    const admission = await measurePeak(compiler.admit(model))
+    const compiling = await measurePeak(compiler.compile(model, { configuration }))
     const { manifest, parameters } = compiling.result
-    const parts = { model, manifest: pathOf(manifest), parameters: pathOf(parameters) }
-    const publishing = await peakOf(compiler.publish(parts))
+    const parts = { model, manifest: getPath(manifest), parameters: getPath(parameters) }
+    const publishing = await measurePeak(compiler.publish(parts))
     const peaks = [admission, compiling, publishing].map(({ mebibytes }) => `${mebibytes} MiB`)
     process.stdout.write(`| ${size} MB | ${peaks.join(' | ')} |\n`)
   }

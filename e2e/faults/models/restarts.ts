@@ -13,7 +13,7 @@ type Starts = ReadonlyMap<string, number>
 
 const PROGRAMS = { 'the hub': ['hub'], 'the agents': ['agent', 'agent-fetcher'] }
 
-export async function startsOf(
+export async function countStarts(
   cluster: Cluster,
   components = Object.values(PROGRAMS).flat(),
 ): Promise<Starts> {
@@ -31,7 +31,7 @@ export async function startsOf(
 export async function restartsSince(cluster: Cluster, before: Starts): Promise<Row[]> {
   return Promise.all(
     Object.entries(PROGRAMS).map(async ([name, components]) => {
-      const now = [...(await startsOf(cluster, components))]
+      const now = [...(await countStarts(cluster, components))]
       const restarts = now.reduce((sum, [uid, starts]) => sum + starts - (before.get(uid) ?? 0), 0)
       return row({
         ...{ name: `restarts of ${name}`, value: restarts, goal: 0 },

@@ -25,7 +25,7 @@ const PORT = 9443
 /** The same path on the cloud node and in the server's pod. */
 const FOLDER = '/srv/model-server'
 /** Safely below the ConfigMap size limit. */
-const SMALL_BYTES = 1_000_000
+const MAX_CONFIGMAP_BYTES = 1_000_000
 
 /** Installs the model server, and Tributary with the server's CA. */
 export async function installWithServer(cluster: Cluster, progress: Progress): Promise<void> {
@@ -93,7 +93,7 @@ export async function withModelFile<T>(
     const path = join(folder, `${name}.onnx`)
     const bytes = await readFile(path)
     const digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`
-    if (bytes.byteLength <= SMALL_BYTES) {
+    if (bytes.byteLength <= MAX_CONFIGMAP_BYTES) {
       const binaryData = { 'model.onnx': bytes.toString('base64') }
       await apply(cluster, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace }, binaryData })
       return await use({ storageUri: `configmap://${name}/model.onnx`, digest })

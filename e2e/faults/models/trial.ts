@@ -18,7 +18,7 @@ import {
 import { type ModelCompilerOptions, startModelCompiler } from '#operator/hub/compiler-worker.ts'
 import { call, patch, type TestParticipant } from '#operator/hub/testing/clients.ts'
 import { operatorToken, podToken } from '#operator/hub/testing/fakes.ts'
-import { modelPlan, Story, until } from '#operator/hub/testing/story.ts'
+import { modelPlan, Scenario, until } from '#operator/hub/testing/story.ts'
 
 export interface Verdict {
   readonly name: string
@@ -35,74 +35,74 @@ export async function tryModels(
   names: readonly string[],
   limits: ModelCompilerOptions,
 ): Promise<Verdict[]> {
-  const story = await Story.begin({
+  const fixture = await Scenario.start({
     compiler: startModelCompiler(limits),
     modelSource: {
       load: ({ storageUri }) => createReadStream(join(folder, storageUri.replace('configmap://model/', ''))),
     },
   })
   try {
-    await story.modelReady()
-    const going = new GoingCampaign(story)
-    await going.round()
+    await fixture.modelReady()
+    const background = new BackgroundCampaign(fixture)
+    await background.round()
     const verdicts: Verdict[] = []
     for (const [index, name] of names.entries()) {
-      const before = going.rounds
-      const trial = tryModel(story, name, index)
-      const outcome = await going.until(trial)
-      verdicts.push({ name, ...outcome, rounds: going.rounds - before })
+      const before = background.rounds
+      const trial = tryModel(fixture, name, index)
+      const outcome = await background.until(trial)
+      verdicts.push({ name, ...outcome, rounds: background.rounds - before })
     }
     return verdicts
   } finally {
-    await story.end()
+    await fixture.stop()
   }
 }
 
 type Outcome = Pick<Verdict, 'outcome' | 'message'>
 
-async function tryModel({ clients }: Story, name: string, index: number): Promise<Outcome> {
+async function tryModel({ clients }: Scenario, name: string, index: number): Promise<Outcome> {
   const { control } = clients
   const uid = `e1000000-0000-4000-8000-${String(index).padStart(12, '0')}`
-  const ask = async <Request, Answer>(
+  const callHub = async <Request, Answer>(
     method: Parameters<typeof call<Request, Answer>>[0],
     request: Request,
   ): Promise<Answer> => call<Request, Answer>(method, request, operatorToken)
   const storageUri = `configmap://model/${name}.onnx`
-  await ask<ModelPlan, ModelState>(
+  await callHub<ModelPlan, ModelState>(
     control.applyModel.bind(control),
     modelPlan({ uid, name, storageUri, servingNodes: [] }),
   )
   const model = async (): Promise<ModelState> =>
-    ask<ModelReference, ModelState>(control.getModel.bind(control), { uid })
+    callHub<ModelReference, ModelState>(control.getModel.bind(control), { uid })
   const isDecided = ({ phase }: ModelState): boolean =>
     phase === ModelState_Phase.READY || phase === ModelState_Phase.REFUSED
   await until(async () => isDecided(await model()))
   const { phase, message } = await model()
   if (phase === ModelState_Phase.REFUSED) return { outcome: 'refused', message }
   const plan = campaignPlan({ uid, name, modelUid: uid, round: undefined })
-  await ask<CampaignPlan, CampaignState>(control.applyCampaign.bind(control), plan)
+  await callHub<CampaignPlan, CampaignState>(control.applyCampaign.bind(control), plan)
   const campaign = async (): Promise<CampaignState> =>
-    ask<CampaignReference, CampaignState>(control.getCampaign.bind(control), { uid })
+    callHub<CampaignReference, CampaignState>(control.getCampaign.bind(control), { uid })
   await until(async () => {
     const { baseVersion, failureReason } = await campaign()
     return baseVersion > 0 || failureReason !== ''
   })
   const { failureReason, failureMessage } = await campaign()
-  await ask(control.deleteCampaign.bind(control), { uid })
-  await ask(control.deleteModel.bind(control), { uid })
+  await callHub(control.deleteCampaign.bind(control), { uid })
+  await callHub(control.deleteModel.bind(control), { uid })
   return { outcome: failureReason === '' ? 'trains' : 'refused', message: failureMessage }
 }
 
 const NODES = ['a', 'b']
 
-class GoingCampaign {
-  readonly #story: Story
+class BackgroundCampaign {
+  readonly #fixture: Scenario
   /** Pods connect in the first round, because the hub disconnects pods of an unknown campaign. */
   readonly #pods = new Map<string, TestParticipant>()
   rounds = 0
 
-  constructor(story: Story) {
-    this.#story = story
+  constructor(fixture: Scenario) {
+    this.#fixture = fixture
   }
 
   /** Runs rounds, at least one, until `end` settles. */
@@ -120,18 +120,18 @@ class GoingCampaign {
     const number = this.rounds + 1
     const { round } = campaignPlan()
     if (!round) throw new Error('unreachable: the plan has a round')
-    await this.#story.applyCampaign({ round: { ...round, round: number, rounds: 1_000_000 } })
+    await this.#fixture.applyCampaign({ round: { ...round, round: number, rounds: 1_000_000 } })
     for (const node of NODES) {
-      const pod = this.#pods.get(node) ?? this.#story.participant(node)
+      const pod = this.#pods.get(node) ?? this.#fixture.participant(node)
       this.#pods.set(node, pod)
-      const { parameters } = await pod.told('train', number)
+      const { parameters } = await pod.waitFor('train', number)
       const bytes = Buffer.alloc(parameters?.size ?? 0)
-      const update = await this.#story.updateOf(pod, node, bytes)
-      const { status, body } = await patch(this.#story.endpoint, update, { token: podToken(node) })
+      const update = await this.#fixture.buildUpdate(pod, node, bytes)
+      const { status, body } = await patch(this.#fixture.endpoint, update, { token: podToken(node) })
       if (status !== 201) throw new Error(`${CAMPAIGN}: hub returned ${status}: ${body.toString()}`)
     }
-    for (const pod of this.#pods.values()) await this.#story.evaluate(pod, 10, { loss: 1 })
-    await this.#story.phase(RoundState_Phase.DONE)
+    for (const pod of this.#pods.values()) await this.#fixture.evaluate(pod, 10, { loss: 1 })
+    await this.#fixture.waitForPhase(RoundState_Phase.DONE)
     this.rounds = number
   }
 }

@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs, promisify } from 'node:util'
 import { report, row } from '#bench/rows.ts'
-import { openLaboratory } from '../reconcilers/laboratory.ts'
-import { learn } from '../reconcilers/run.ts'
+import { startTestEnv } from '../reconcilers/laboratory.ts'
+import { recordGoldenRuns } from '../reconcilers/run.ts'
 import { MUTANTS, NO_MUTANT } from './mutants.ts'
 import type { Mutant } from './mutants.ts'
 import type { Outcome, TrialSettings } from './settings.ts'
@@ -25,31 +25,34 @@ const { values } = parseArgs({
 })
 
 /** Long enough for a busy machine, short enough for mutants that hang. */
-const TRIAL = { patienceMs: 20_000, requestTimeoutMs: 2_500 }
+const TIMEOUTS = { patienceMs: 20_000, requestTimeoutMs: 2_500 }
 const TRIAL_TIMEOUT_MS = 900_000
 
 const mutants = MUTANTS.filter(({ name }) => name.includes(values.only))
-const laboratory = await openLaboratory(2)
+const env = await startTestEnv(2)
 const folder = mkdtempSync(join(tmpdir(), 'tributary-mutants-'))
 try {
   await tryAll()
 } finally {
-  await laboratory.stop()
+  await env.stop()
   rmSync(folder, { recursive: true })
 }
 
 async function tryAll(): Promise<void> {
   const golden = join(folder, 'golden.json')
   const scenarios = [...new Set(MUTANTS.map(({ scenario }) => scenario))]
-  writeFileSync(golden, JSON.stringify(await learn(laboratory, scenarios, { ...TRIAL, patienceMs: 60_000 })))
+  writeFileSync(
+    golden,
+    JSON.stringify(await recordGoldenRuns(env, scenarios, { ...TIMEOUTS, patienceMs: 60_000 })),
+  )
   const outcomes: Outcome[] = []
   for (const [index, mutant] of mutants.entries()) {
-    const outcome = await trial(mutant, `m${index}`, golden)
+    const outcome = await runTrial(mutant, `m${index}`, golden)
     outcomes.push(outcome)
     const verdict = outcome.killedBy === undefined ? 'LIVES' : `killed by ${outcome.killedBy}`
     process.stdout.write(`${mutant.name}: ${verdict} (${outcome.how?.slice(0, 200) ?? ''})\n`)
   }
-  const right = await trial(NO_MUTANT, 'right', golden)
+  const baseline = await runTrial(NO_MUTANT, 'right', golden)
   const alive = mutants.filter((_, index) => outcomes[index]?.killedBy === undefined)
   const table = mutants.map(({ name }, index) => `${name}: ${outcomes[index]?.killedBy ?? 'lives'}`)
   report({
@@ -60,24 +63,27 @@ async function tryAll(): Promise<void> {
       }),
       row({
         ...{ name: 'the operator as it is, killed by the same plans', goal: 0, unit: 'times' },
-        value: right.killedBy === undefined ? 0 : 1,
+        value: baseline.killedBy === undefined ? 0 : 1,
         direction: 'atMost',
-        note: right.killedBy === undefined ? `${right.plans} plans` : `${right.killedBy}: ${right.how ?? ''}`,
+        note:
+          baseline.killedBy === undefined
+            ? `${baseline.plans} plans`
+            : `${baseline.killedBy}: ${baseline.how ?? ''}`,
       }),
     ],
   })
 }
 
-async function trial(mutant: Mutant, prefix: string, golden: string): Promise<Outcome> {
+async function runTrial(mutant: Mutant, prefix: string, golden: string): Promise<Outcome> {
   const settings: TrialSettings = {
     ...{
       mutant: mutant.name,
-      kubeconfig: laboratory.kubeconfig,
+      kubeconfig: env.kubeconfig,
       golden,
       prefix,
       plans: Number(values.plans),
     },
-    ...TRIAL,
+    ...TIMEOUTS,
   }
   const entry = join(import.meta.dirname, 'trial/main.ts')
   const { stdout } = await promisify(execFile)(process.execPath, [entry, JSON.stringify(settings)], {

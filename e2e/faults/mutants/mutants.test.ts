@@ -1,7 +1,7 @@
 import { stripTypeScriptTypes } from 'node:module'
 import { describe, expect, it } from 'vitest'
 import { SCENARIOS } from '../reconcilers/scenarios.ts'
-import { mutated, sourceOf } from './mutate.ts'
+import { applyEdits, readSource } from './mutate.ts'
 import { MUTANTS } from './mutants.ts'
 
 describe('operator mutants', () => {
@@ -12,8 +12,8 @@ describe('operator mutants', () => {
 
   it.each(MUTANTS)('mutant $name applies to the current source and still parses', ({ edits, scenario }) => {
     for (const [file, own] of Object.entries(Object.groupBy(edits, (edit) => edit.file))) {
-      const source = sourceOf(file)
-      const changed = mutated(source, own ?? [])
+      const source = readSource(file)
+      const changed = applyEdits(source, own ?? [])
       expect(changed).not.toBe(source)
       expect(() => stripTypeScriptTypes(changed)).not.toThrow()
     }
@@ -21,8 +21,8 @@ describe('operator mutants', () => {
   })
 
   it('are rejected unless the text to replace occurs exactly once', () => {
-    expect(() => mutated('a', [{ file: 'x.ts', from: 'b', to: 'c' }])).toThrow('"b" occurs 0 times')
-    expect(() => mutated('b b', [{ file: 'x.ts', from: 'b', to: 'c' }])).toThrow('"b" occurs 2 times')
-    expect(mutated('a b', [{ file: 'x.ts', from: 'b', to: '$&c' }])).toBe('a $&c')
+    expect(() => applyEdits('a', [{ file: 'x.ts', from: 'b', to: 'c' }])).toThrow('"b" occurs 0 times')
+    expect(() => applyEdits('b b', [{ file: 'x.ts', from: 'b', to: 'c' }])).toThrow('"b" occurs 2 times')
+    expect(applyEdits('a b', [{ file: 'x.ts', from: 'b', to: '$&c' }])).toBe('a $&c')
   })
 })

@@ -10,19 +10,19 @@ const ROOT = join(import.meta.dirname, '../../..')
 
 /** Affects only modules that are loaded after this call. */
 export function loadMutated({ edits }: Mutant): void {
-  const byUrl = new Map(Object.entries(Object.groupBy(edits, ({ file }) => urlOf(file))))
+  const byUrl = new Map(Object.entries(Object.groupBy(edits, ({ file }) => toFileUrl(file))))
   registerHooks({
     load: (url, context, next) => {
       const loaded = next(url, context)
       const own = byUrl.get(url)
       if (!own) return loaded
-      return { ...loaded, source: mutated(textOf(loaded.source), own) }
+      return { ...loaded, source: applyEdits(toText(loaded.source), own) }
     },
   })
 }
 
 /** Returns `source` with the edits applied. */
-export function mutated(source: string, edits: readonly Edit[]): string {
+export function applyEdits(source: string, edits: readonly Edit[]): string {
   return edits.reduce((text, { file, from, to }) => {
     const found = text.split(from).length - 1
     if (found !== 1) throw new Error(`${file}: "${from}" occurs ${found} times, expected exactly once`)
@@ -30,14 +30,14 @@ export function mutated(source: string, edits: readonly Edit[]): string {
   }, source)
 }
 
-export function sourceOf(file: string): string {
+export function readSource(file: string): string {
   return readFileSync(join(ROOT, file), 'utf8')
 }
 
-function urlOf(file: string): string {
+function toFileUrl(file: string): string {
   return pathToFileURL(join(ROOT, file)).href
 }
 
-function textOf(source: unknown): string {
+function toText(source: unknown): string {
   return typeof source === 'string' ? source : Buffer.from(source as Uint8Array).toString('utf8')
 }

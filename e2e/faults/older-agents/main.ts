@@ -6,12 +6,12 @@ import { row } from '#bench/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { EXAMPLE, placeModel, startRound } from '#e2e/product/campaign-namespace.ts'
-import { modelOf, waitForCompletion, waitForRollout } from '#e2e/product/campaign.ts'
+import { EXAMPLE, deployModel, startRound } from '#e2e/product/campaign-namespace.ts'
+import { getModel, waitForCompletion, waitForRollout } from '#e2e/product/campaign.ts'
 import { predictClasses } from '#e2e/product/inference.ts'
 import { CHART, edgeNodes, installRelease } from '#e2e/product/install.ts'
 import { step } from '#e2e/product/up.ts'
-import { onCluster } from '../on-cluster.ts'
+import { runOnCluster } from '../on-cluster.ts'
 import { installReleased } from '../upgrade/released.ts'
 
 const MINUTE = 60_000
@@ -23,26 +23,26 @@ const STEPS = [
   { nodes: '50%', minReadySeconds: 5 },
 ]
 
-await onCluster(
+await runOnCluster(
   { name: 'older-agents', topology: defaultTopology },
   async (cluster, progress) => {
     const nodes = edgeNodes(cluster)
     await step(progress, 'helm upgrade: chart, operator and hub', () =>
-      installRelease(cluster, { chart: CHART, agentsStay: true }),
+      installRelease(cluster, { chart: CHART, keepAgents: true }),
     )
-    await placeModel(cluster, REF.namespace)
+    await deployModel(cluster, REF.namespace)
     await waitForRollout(cluster, REF, 3 * MINUTE, 'v1')
-    await rollOut(cluster, { steps: STEPS })
+    await patchRollout(cluster, { steps: STEPS })
     await startRound(cluster, REF.namespace, { rounds: 1 })
     await waitForCompletion(cluster, REF, 10 * MINUTE)
-    await reason(cluster, 'AwaitingPin')
-    const inSteps = await answering(cluster, 2)
-    await rollOut(cluster, { steps: STEPS, version: 2 })
-    await reason(cluster, 'Pinned', 'v2')
-    const pinned = await answering(cluster, 2)
-    await rollOut(cluster, { steps: STEPS, version: 1 })
-    await reason(cluster, 'Pinned', 'v1')
-    const back = await answering(cluster, 1)
+    await waitForReason(cluster, 'AwaitingPin')
+    const inSteps = await countNodesServing(cluster, 2)
+    await patchRollout(cluster, { steps: STEPS, version: 2 })
+    await waitForReason(cluster, 'Pinned', 'v2')
+    const pinned = await countNodesServing(cluster, 2)
+    await patchRollout(cluster, { steps: STEPS, version: 1 })
+    await waitForReason(cluster, 'Pinned', 'v1')
+    const back = await countNodesServing(cluster, 1)
     return {
       rows: [
         row({
@@ -64,26 +64,26 @@ await onCluster(
   installReleased,
 )
 
-async function rollOut(cluster: Cluster, rollout: object): Promise<void> {
+async function patchRollout(cluster: Cluster, rollout: object): Promise<void> {
   const patch = JSON.stringify({ spec: { rollout } })
   const object = ['edgemodel', REF.name, `--namespace=${REF.namespace}`]
   await cluster.kubectl(['patch', ...object, '--type=merge', `--patch=${patch}`])
 }
 
-async function reason(cluster: Cluster, wanted: string, version = 'v2'): Promise<void> {
+async function waitForReason(cluster: Cluster, expected: string, version = 'v2'): Promise<void> {
   await waitFor(
-    { what: `RolledOut: ${wanted} ${version}`, timeoutMs: 5 * MINUTE, intervalMs: 1000 },
+    { what: `RolledOut: ${expected} ${version}`, timeoutMs: 5 * MINUTE, intervalMs: 1000 },
     async () => {
-      const status = (await modelOf(cluster, REF))?.status
+      const status = (await getModel(cluster, REF))?.status
       const found = status?.conditions?.find(({ type }) => type === 'RolledOut')
-      if (found?.reason === wanted && status?.latestVersion === version) return true
+      if (found?.reason === expected && status?.latestVersion === version) return true
       throw new Error(`${status?.latestVersion} ${status?.updated}, ${found?.reason}: ${found?.message}`)
     },
   )
 }
 
 /** Counts the nodes whose agent serves this version. */
-async function answering(cluster: Cluster, version: number): Promise<number> {
+async function countNodesServing(cluster: Cluster, version: number): Promise<number> {
   const sample = [Array.from({ length: PIXELS }, () => 0)]
   const answers = await Promise.all(
     edgeNodes(cluster).map((node) => predictClasses(cluster, node, `${REF.namespace}.${REF.name}`, sample)),

@@ -6,37 +6,37 @@ import { row, type Row } from '#bench/rows.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { deleteNamespace, EXAMPLE } from '#e2e/product/campaign-namespace.ts'
 import {
-  type ControllerLost,
-  controllerNodeLost,
-  type ZoneCutOff,
-  zoneCutOff,
+  type ControllerLossResult,
+  loseControllerNode,
+  type ZonePartitionResult,
+  partitionZone,
 } from '#e2e/product/zone-stories.ts'
 import { step } from '#e2e/product/up.ts'
-import { onCluster } from '../on-cluster.ts'
+import { runOnCluster } from '../on-cluster.ts'
 
 /** Number of nodes per zone, and in total. */
 const ZONE = 2
 const ALL = 4
 
-await onCluster({ name: 'outages', topology: defaultTopology }, async (cluster, progress) => {
-  const tell = async <T>(what: string, story: (namespace: string) => Promise<T>): Promise<T> =>
+await runOnCluster({ name: 'outages', topology: defaultTopology }, async (cluster, progress) => {
+  const runScenario = async <T>(what: string, scenario: (namespace: string) => Promise<T>): Promise<T> =>
     await step(progress, what, async () => {
       const namespace = `outages-${what.replaceAll(' ', '-')}`
       await deleteNamespace(cluster, namespace)
-      const seen = await story(namespace)
+      const result = await scenario(namespace)
       await deleteNamespace(cluster, namespace)
-      return seen
+      return result
     })
-  const cutOff = await tell('zone cut off', async (namespace) =>
-    zoneCutOff(cluster, { namespace, name: EXAMPLE }, 'zone-b'),
+  const cutOff = await runScenario('zone cut off', async (namespace) =>
+    partitionZone(cluster, { namespace, name: EXAMPLE }, 'zone-b'),
   )
-  const lost = await tell('controller lost', async (namespace) =>
-    controllerNodeLost(cluster, { namespace, name: EXAMPLE }, 'zone-a'),
+  const lost = await runScenario('controller lost', async (namespace) =>
+    loseControllerNode(cluster, { namespace, name: EXAMPLE }, 'zone-a'),
   )
-  return { rows: [...rowsOfCutOff(cutOff), ...rowsOfLost(lost)] }
+  return { rows: [...partitionRows(cutOff), ...controllerLossRows(lost)] }
 })
 
-function rowsOfCutOff({ missed, late, served }: ZoneCutOff): Row[] {
+function partitionRows({ missed, late, served }: ZonePartitionResult): Row[] {
   const answered = served.asked - served.failures.length
   return [
     row({
@@ -57,7 +57,7 @@ function rowsOfCutOff({ missed, late, served }: ZoneCutOff): Row[] {
   ]
 }
 
-function rowsOfLost({ before, after, without, surplus }: ControllerLost): Row[] {
+function controllerLossRows({ before, after, without, surplus }: ControllerLossResult): Row[] {
   return [
     row({
       name: 'updates of a round without the node of a controller, of 3 nodes that reach any parent',

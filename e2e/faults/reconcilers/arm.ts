@@ -15,7 +15,7 @@ const DELAY_MS = 1_000
 /** How many changes a stale list lags behind. */
 const LIST_BEHIND = 3
 
-export interface Armed {
+export interface FaultInjector {
   readonly hit: boolean
   /** True while an event is being delayed, so the operator has not reacted to it yet. */
   readonly isHolding: boolean
@@ -23,18 +23,18 @@ export interface Armed {
   call: (method: string, detail: string) => HubFate
 }
 
-export interface Parts {
+export interface InjectorContext {
   proxy: FaultProxy
   tracker: Tracker
   history: History
   crash: () => void
 }
 
-export function arm(plan: Plan | undefined, parts: Parts): Armed {
+export function installFault(plan: Plan | undefined, parts: InjectorContext): FaultInjector {
   const { proxy, tracker } = parts
   let isHit = false
-  const holding = new Holding()
-  const strikes = (on: Plan['on'], key: string): boolean => {
+  const holding = new EventDelay()
+  const shouldFire = (on: Plan['on'], key: string): boolean => {
     if (isHit || plan?.on !== on || plan.target !== key) return false
     isHit = true
     return true
@@ -43,16 +43,16 @@ export function arm(plan: Plan | undefined, parts: Parts): Armed {
     match: { watch: true },
     fault: {
       kind: 'events',
-      fate: (event) => (strikes('event', tracker.event(event)) ? fateOf(plan, holding) : 'pass'),
+      fate: (event) => (shouldFire('event', tracker.event(event)) ? toEventFate(plan, holding) : 'pass'),
     },
   })
   // This rule never matches. It assigns each request its key exactly once, before the fault rule is evaluated.
-  let named = ''
+  let requestKey = ''
   proxy.add({
     match: {
       watch: false,
       request: (request) => {
-        named = tracker.request(request)
+        requestKey = tracker.request(request)
         return false
       },
     },
@@ -65,12 +65,12 @@ export function arm(plan: Plan | undefined, parts: Parts): Armed {
       match: {
         watch: false,
         request: (request) => {
-          if (!strikes(target.on, named)) return false
-          fault.push(faultOf(target, request, parts))
+          if (!shouldFire(target.on, requestKey)) return false
+          fault.push(toProxyFault(target, request, parts))
           return true
         },
       },
-      fault: lazily(() => fault[0]),
+      fault: lazyFault(() => fault[0]),
       times: 1,
     })
   }
@@ -83,13 +83,13 @@ export function arm(plan: Plan | undefined, parts: Parts): Armed {
     },
     call: (method, detail) => {
       const key = tracker.call(method, detail)
-      return plan?.on === 'call' && strikes('call', key) ? plan.fault : 'pass'
+      return plan?.on === 'call' && shouldFire('call', key) ? plan.fault : 'pass'
     },
   }
 }
 
 /** A proxy for a fault whose details are only known when it fires. */
-function lazily(fault: () => Fault | undefined): Fault {
+function lazyFault(fault: () => Fault | undefined): Fault {
   return new Proxy(
     { kind: 'reset' },
     {
@@ -99,7 +99,7 @@ function lazily(fault: () => Fault | undefined): Fault {
 }
 
 /** Tracks until when an event is delayed. */
-class Holding {
+class EventDelay {
   #until = 0
 
   begin(milliseconds: number): void {
@@ -111,7 +111,7 @@ class Holding {
   }
 }
 
-function fateOf(plan: Plan | undefined, holding: Holding): EventFate {
+function toEventFate(plan: Plan | undefined, holding: EventDelay): EventFate {
   switch (plan?.fault) {
     case 'drop':
       return { lostForMs: LOST_FOR_MS }
@@ -127,8 +127,12 @@ function fateOf(plan: Plan | undefined, holding: Holding): EventFate {
 
 type Target = Plan & { on: 'write' | 'read' }
 
-function faultOf(plan: Target, request: ProxiedRequest, { proxy, history, crash }: Parts): Fault {
-  if (plan.on === 'read') return olderRead(plan.fault, request, history)
+function toProxyFault(
+  plan: Target,
+  request: ProxiedRequest,
+  { proxy, history, crash }: InjectorContext,
+): Fault {
+  if (plan.on === 'read') return staleReadFault(plan.fault, request, history)
   switch (plan.fault) {
     case '409':
       return { kind: 'status', status: 409, reason: 'Conflict' }
@@ -140,18 +144,18 @@ function faultOf(plan: Target, request: ProxiedRequest, { proxy, history, crash 
       return { kind: 'crash', committed: false, crash }
     case 'crashAfter': {
       const stale = 'thenStale' in plan ? plan.thenStale : undefined
-      const crashIntoThePast = (): void => {
-        if (stale) showOlderList(stale, proxy, history)
+      const crashWithStaleList = (): void => {
+        if (stale) serveStaleList(stale, proxy, history)
         crash()
       }
-      return { kind: 'crash', committed: true, crash: crashIntoThePast }
+      return { kind: 'crash', committed: true, crash: crashWithStaleList }
     }
     default:
       return { kind: plan.fault }
   }
 }
 
-function olderRead(
+function staleReadFault(
   fault: (Plan & { on: 'read' })['fault'],
   { path }: ProxiedRequest,
   history: History,
@@ -163,20 +167,20 @@ function olderRead(
 }
 
 /** Serves a stale response to the next list request. The watch that follows replays the later changes. */
-function showOlderList(resource: string, proxy: FaultProxy, history: History): void {
+function serveStaleList(resource: string, proxy: FaultProxy, history: History): void {
   const body = history.olderList(resource, LIST_BEHIND)
   if (!body) return
   proxy.add({
     match: {
       method: 'GET',
-      request: ({ path }) => !isWatch(path) && isListOf(path, resource),
+      request: ({ path }) => !isWatch(path) && isListRequest(path, resource),
     },
     fault: { kind: 'answer', body },
     times: 1,
   })
 }
 
-function isListOf(path: string, resource: string): boolean {
+function isListRequest(path: string, resource: string): boolean {
   const parsed = parsePath(path)
   return parsed.resource === resource && parsed.name === ''
 }

@@ -18,15 +18,15 @@ export class History {
   /** By resource, oldest first. */
   readonly #views = new Map<string, View[]>()
 
-  listed(resource: string, body: Buffer): void {
+  recordList(resource: string, body: Buffer): void {
     const { apiVersion, kind, metadata, items } = JSON.parse(body.toString('utf8')) as ListBody
     const named = (items ?? []).map((item): [string, KubeObject] => [item.metadata.name, item])
     const { resourceVersion } = metadata
-    this.#viewsOf(resource).push({ resourceVersion, items: new Map(named), head: { apiVersion, kind } })
+    this.#getViews(resource).push({ resourceVersion, items: new Map(named), head: { apiVersion, kind } })
   }
 
-  changed(resource: string, type: string, object: KubeObject): void {
-    const views = this.#viewsOf(resource)
+  recordEvent(resource: string, type: string, object: KubeObject): void {
+    const views = this.#getViews(resource)
     const last = views.at(-1)
     const resourceVersion = object.metadata.resourceVersion
     if (!last || resourceVersion === undefined) return
@@ -38,7 +38,7 @@ export class History {
 
   /** Returns the list as of `changes` changes ago, or the oldest known. Undefined before the first list. */
   olderList(resource: string, changes: number): Buffer | undefined {
-    const views = this.#viewsOf(resource)
+    const views = this.#getViews(resource)
     const view = views[Math.max(0, views.length - 1 - changes)]
     if (!view) return undefined
     const { head, resourceVersion, items } = view
@@ -48,7 +48,7 @@ export class History {
   /** Returns the object as of `changes` versions ago, or its oldest known version. */
   olderObject(resource: string, name: string, changes: number): Buffer | undefined {
     const versions: KubeObject[] = []
-    for (const view of this.#viewsOf(resource)) {
+    for (const view of this.#getViews(resource)) {
       const object = view.items.get(name)
       const last = versions.at(-1)
       if (object && object.metadata.resourceVersion !== last?.metadata.resourceVersion) versions.push(object)
@@ -57,7 +57,7 @@ export class History {
     return object && Buffer.from(JSON.stringify(object))
   }
 
-  #viewsOf(resource: string): View[] {
+  #getViews(resource: string): View[] {
     const known = this.#views.get(resource) ?? []
     this.#views.set(resource, known)
     return known

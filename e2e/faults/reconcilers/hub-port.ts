@@ -11,12 +11,12 @@ import type {
   ModelVersion,
   PublishRequest,
 } from '#federation/wire/generated/tributary.ts'
-import type { HubClient, HubNews } from '#operator/hub-client/hub-client.ts'
+import type { HubClient, HubListener } from '#operator/hub-client/hub-client.ts'
 import type { ScriptedHub } from '#operator/testing/scripted-hub.ts'
 
 export type HubFate = 'pass' | 'refuse' | 'loseAnswer' | 'crashBefore' | 'crashAfter'
 
-export interface HubPortOptions {
+export interface FaultyHubOptions {
   hub: ScriptedHub
   /** Decides the outcome of a call. */
   fate: (method: string, detail: string) => HubFate
@@ -25,14 +25,14 @@ export interface HubPortOptions {
   /** Called before the hub receives a plan. `opens` is true if the plan contains a round. */
   planned: (uid: string, opens: boolean) => void
   /** Called with the campaign's state after the hub has applied a plan. */
-  took: (state: CampaignState) => void
+  onApplied: (state: CampaignState) => void
 }
 
-export class HubPort implements HubClient {
-  readonly #options: HubPortOptions
+export class FaultyHubClient implements HubClient {
+  readonly #options: FaultyHubOptions
   #dead = false
 
-  constructor(options: HubPortOptions) {
+  constructor(options: FaultyHubOptions) {
     this.#options = options
   }
 
@@ -66,7 +66,7 @@ export class HubPort implements HubClient {
     return this.#call('applyCampaign', detail, async () => {
       this.#options.planned(plan.uid, round !== undefined)
       await this.#options.hub.applyCampaign(plan)
-      this.#options.took(await this.#options.hub.getCampaign(plan.uid))
+      this.#options.onApplied(await this.#options.hub.getCampaign(plan.uid))
     })
   }
 
@@ -91,13 +91,13 @@ export class HubPort implements HubClient {
     return this.#call('readCollection', '', () => this.#options.hub.readCollection(request))
   }
 
-  watch(news: HubNews, signal: AbortSignal): Promise<void> {
-    const alive: HubNews = {
-      changed: (change) => {
-        if (!this.#dead) news.changed(change)
+  watch(news: HubListener, signal: AbortSignal): Promise<void> {
+    const alive: HubListener = {
+      onChange: (change) => {
+        if (!this.#dead) news.onChange(change)
       },
-      returned: () => {
-        if (!this.#dead) news.returned()
+      onReconnect: () => {
+        if (!this.#dead) news.onReconnect()
       },
     }
     return this.#options.hub.watch(alive, signal)

@@ -2,7 +2,7 @@
 // that no other running plan sees. Leftover objects stay in etcd and are harmless.
 import { KubeConfig } from '@kubernetes/client-node'
 import { Registry } from 'prom-client'
-import { installKinds, kubectlOf } from '#crds/testing/cluster.ts'
+import { installCrds, createKubectl } from '#crds/testing/cluster.ts'
 import { startApiServer } from '#e2e/cluster/api-server.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
@@ -16,7 +16,7 @@ export interface Lane {
   nodes: readonly string[]
 }
 
-export interface Laboratory {
+export interface TestEnv {
   /** The API server's real address and credentials, for the proxies. */
   kubeConfig: KubeConfig
   /** A client that bypasses the fault proxy, for the test's own requests. */
@@ -40,27 +40,27 @@ const serviceAccounts = resourceType<KubeObject>({
 })
 
 /** Starts a new API server and creates the lanes on it. */
-export async function openLaboratory(lanes: number): Promise<Laboratory & { kubeconfig: string }> {
+export async function startTestEnv(lanes: number): Promise<TestEnv & { kubeconfig: string }> {
   const server = await startApiServer()
-  await installKinds(kubectlOf(server))
-  const laboratory = await joinLaboratory(server.kubeconfig, { lanes, prefix: 'a' })
+  await installCrds(createKubectl(server))
+  const env = await joinTestEnv(server.kubeconfig, { lanes, prefix: 'a' })
   const stop = async (): Promise<void> => {
-    await laboratory.stop()
+    await env.stop()
     await server.stop()
   }
-  return { ...laboratory, kubeconfig: server.kubeconfig, stop }
+  return { ...env, kubeconfig: server.kubeconfig, stop }
 }
 
 /** Creates lanes on an existing API server. `prefix` keeps their names unique. */
-export async function joinLaboratory(
+export async function joinTestEnv(
   kubeconfig: string,
   { lanes, prefix }: { lanes: number; prefix: string },
-): Promise<Laboratory> {
+): Promise<TestEnv> {
   const kubeConfig = new KubeConfig()
   kubeConfig.loadFromFile(kubeconfig)
   const direct = createKubeClient(kubeConfig, { metrics: createKubeMetrics(new Registry()) })
   const names = Array.from({ length: lanes }, (_, index) => `lane-${prefix}${String(index)}`)
-  const made = await Promise.all(names.map((name) => makeLane(direct, name)))
+  const made = await Promise.all(names.map((name) => createLane(direct, name)))
   let count = 0
   return {
     kubeConfig,
@@ -81,7 +81,7 @@ export async function joinLaboratory(
   }
 }
 
-async function makeLane(direct: KubeClient, name: string): Promise<Lane> {
+async function createLane(direct: KubeClient, name: string): Promise<Lane> {
   const own = ZONES.map((_, index) => `edge-${String(index + 1)}-${name}`)
   for (const [index, node] of own.entries()) {
     const zone = { 'topology.kubernetes.io/zone': ZONES[index] ?? '' }

@@ -13,10 +13,10 @@
 import { parseArgs } from 'node:util'
 import { report, row } from '#bench/rows.ts'
 import type { Row } from '#bench/rows.ts'
-import { openLaboratory } from './laboratory.ts'
-import { familyOf, inWords, selection, shuffle } from './plan.ts'
+import { startTestEnv } from './laboratory.ts'
+import { getFamily, formatPlan, samplePlans, shuffle } from './plan.ts'
 import type { Family, Plan } from './plan.ts'
-import { allPlans, learn, runPlans } from './run.ts'
+import { allPlans, recordGoldenRuns, runPlans } from './run.ts'
 import type { Verdict } from './run.ts'
 import { SCENARIOS } from './scenarios.ts'
 
@@ -33,84 +33,84 @@ const { values } = parseArgs({
 })
 
 /** Generous, so that a slow response on a busy machine is not reported as a failure. */
-const PATIENCE = { patienceMs: 60_000, requestTimeoutMs: 2_500 }
+const TIMEOUTS = { patienceMs: 60_000, requestTimeoutMs: 2_500 }
 
-const laboratory = await openLaboratory(Number(values.lanes))
+const env = await startTestEnv(Number(values.lanes))
 try {
-  await campaign()
+  await runSuite()
 } finally {
-  await laboratory.stop()
+  await env.stop()
 }
 // On a natural exit, Node.js was seen to hang in node::Environment::CleanupHandles while freeing thousands of reset
 // connections. An explicit exit skips that. Remove it once a full run terminates without it.
 process.exit()
 
-async function campaign(): Promise<void> {
+async function runSuite(): Promise<void> {
   const startedAt = performance.now()
-  const golden = await learn(
-    laboratory,
+  const golden = await recordGoldenRuns(
+    env,
     SCENARIOS.map(({ name }) => name),
-    PATIENCE,
+    TIMEOUTS,
   )
-  const plans = chosen(allPlans(golden))
+  const plans = selectPlans(allPlans(golden))
   process.stdout.write(`${plans.length} plans over ${golden.length} scenarios\n`)
   if (values.list) {
-    for (const plan of plans) process.stdout.write(`${familyOf(plan)}  ${inWords(plan)}\n`)
+    for (const plan of plans) process.stdout.write(`${getFamily(plan)}  ${formatPlan(plan)}\n`)
     return
   }
   let done = 0
   const verdicts = await runPlans(plans, {
-    ...{ laboratory, golden, ...PATIENCE },
+    ...{ laboratory: env, golden, ...TIMEOUTS },
     onVerdict: (verdict) => {
       done += 1
       const { plan, failure, hit, ms } = verdict
-      if (failure !== undefined) process.stdout.write(`FAILED ${inWords(plan)} (${ms} ms): ${failure}\n`)
-      else if (!hit) process.stdout.write(`missed ${inWords(plan)}\n`)
+      if (failure !== undefined) process.stdout.write(`FAILED ${formatPlan(plan)} (${ms} ms): ${failure}\n`)
+      else if (!hit) process.stdout.write(`missed ${formatPlan(plan)}\n`)
       if (done % 50 === 0) process.stdout.write(`${done} of ${plans.length}\n`)
       return 'continue'
     },
   })
   const minutes = (performance.now() - startedAt) / 60_000
-  report({ rows: rowsOf(verdicts, minutes) })
+  report({ rows: toRows(verdicts, minutes) })
 }
 
-function chosen(all: readonly Plan[]): Plan[] {
+function selectPlans(all: readonly Plan[]): Plan[] {
   const text = values.only
   const { family } = values
-  if (family !== undefined && !all.some((plan) => familyOf(plan) === family))
+  if (family !== undefined && !all.some((plan) => getFamily(plan) === family))
     throw new Error(`--family ${family}: expected crash, apiError, watch, staleRead or hub`)
   const named = all.filter(
     (plan) =>
-      (text === undefined || inWords(plan).includes(text)) &&
-      (family === undefined || familyOf(plan) === family),
+      (text === undefined || formatPlan(plan).includes(text)) &&
+      (family === undefined || getFamily(plan) === family),
   )
   const seed = Number(values.seed)
-  return values.plans === undefined ? shuffle(named, seed) : selection(named, Number(values.plans), seed)
+  return values.plans === undefined ? shuffle(named, seed) : samplePlans(named, Number(values.plans), seed)
 }
 
-function rowsOf(verdicts: readonly Verdict[], minutes: number): Row[] {
-  const of = (family: Family): Verdict[] => verdicts.filter(({ plan }) => familyOf(plan) === family)
-  const good = (some: readonly Verdict[]): number =>
+function toRows(verdicts: readonly Verdict[], minutes: number): Row[] {
+  const byFamily = (family: Family): Verdict[] => verdicts.filter(({ plan }) => getFamily(plan) === family)
+  const countPassed = (some: readonly Verdict[]): number =>
     some.filter(({ hit, failure }) => hit && failure === undefined).length
-  const shown = (name: string, family: Family, goal: number): Row => {
-    const some = of(family)
+  const familyRow = (name: string, family: Family, goal: number): Row => {
+    const some = byFamily(family)
     const missed = some.filter(({ hit, failure }) => !hit && failure === undefined).length
     const note = `${some.length} run, ${missed} of them without meeting what they were aimed at`
-    return row({ name, value: good(some), goal, unit: 'plans', note })
+    return row({ name, value: countPassed(some), goal, unit: 'plans', note })
   }
   const failed = verdicts.filter(({ failure }) => failure !== undefined)
   return [
-    shown('crash plans that end in the golden state', 'crash', 300),
-    shown('API-error plans that end in the golden state', 'apiError', 600),
-    shown('watch plans that end in the golden state', 'watch', 300),
-    shown('stale-read plans that end in the golden state', 'staleRead', 200),
-    shown('hub-error plans that end in the golden state', 'hub', 50),
+    familyRow('crash plans that end in the golden state', 'crash', 300),
+    familyRow('API-error plans that end in the golden state', 'apiError', 600),
+    familyRow('watch plans that end in the golden state', 'watch', 300),
+    familyRow('stale-read plans that end in the golden state', 'staleRead', 200),
+    familyRow('hub-error plans that end in the golden state', 'hub', 50),
     row({
       ...{ name: 'plans that end in another state', value: failed.length, goal: 0, unit: 'plans' },
       direction: 'atMost',
       note: `${verdicts.length} plans in ${minutes.toFixed(0)} minutes${failed
         .slice(0, 5)
-        .map(({ plan }) => `; ${inWords(plan)}`)
+        .map(({ plan }) => `; ${formatPlan(plan)}`)
         .join('')}`,
     }),
   ]

@@ -10,7 +10,7 @@ const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g
 const UID = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g
 const POD_HASH = /digits-[0-9a-f]{12}/g
 
-export function masked(text: string, { namespace, lane }: Mask): string {
+export function applyMask(text: string, { namespace, lane }: Mask): string {
   return text
     .replaceAll(namespace, '<namespace>')
     .replaceAll(`-${lane}`, '')

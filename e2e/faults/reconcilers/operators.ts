@@ -7,14 +7,14 @@ import { createKubeClient } from '#operator/kube/client.ts'
 import type { Leadership } from '#operator/kube/lease.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
 import { startCaches } from '#operator/caches.ts'
-import { lead } from '#operator/run-operator.ts'
+import { startControllers } from '#operator/run-operator.ts'
 import type { OperatorOptions } from '#operator/run-operator.ts'
-import type { HubPort } from './hub-port.ts'
+import type { FaultyHubClient } from './hub-port.ts'
 
-export interface OperatorsOptions {
+export interface OperatorRunnerOptions {
   /** Points at the fault proxy. */
   kubeConfig: KubeConfig
-  port: () => HubPort
+  port: () => FaultyHubClient
   /** Resets all of the operator's open connections. */
   cut: () => void
   clock: Clock
@@ -23,36 +23,36 @@ export interface OperatorsOptions {
   requestTimeoutMs: number
 }
 
-interface Life {
+interface Instance {
   kill: () => void
   /** Resolves once the instance has fully stopped. */
-  over: () => Promise<void>
+  waitForExit: () => Promise<void>
 }
 
 /** Simulates a container's restart delay, which lets the crashed instance's in-flight requests arrive. */
 const RESTART_AFTER_MS = 30
 
-export class Operators {
-  readonly #options: OperatorsOptions
-  readonly #lives: Life[] = []
+export class OperatorRunner {
+  readonly #options: OperatorRunnerOptions
+  readonly #instances: Instance[] = []
   #restart: NodeJS.Timeout | undefined
   #stopped = false
   /** Recent errors logged by the operator, newest last. */
-  readonly troubles: string[] = []
+  readonly errors: string[] = []
 
-  constructor(options: OperatorsOptions) {
+  constructor(options: OperatorRunnerOptions) {
     this.#options = options
   }
 
   start(): void {
-    this.#lives.push(this.#live())
+    this.#instances.push(this.#startInstance())
   }
 
   /** Crashes the operator and schedules a restart. */
   crash(): void {
     // A late request may trigger its fault after the plan has finished. An instance started then would leak.
     if (this.#stopped) return
-    this.#lives.at(-1)?.kill()
+    this.#instances.at(-1)?.kill()
     this.#options.cut()
     clearTimeout(this.#restart)
     this.#restart = setTimeout(() => {
@@ -63,16 +63,16 @@ export class Operators {
   async stop(): Promise<void> {
     this.#stopped = true
     clearTimeout(this.#restart)
-    this.#lives.at(-1)?.kill()
-    await Promise.all(this.#lives.map((life) => life.over()))
+    this.#instances.at(-1)?.kill()
+    await Promise.all(this.#instances.map((instance) => instance.waitForExit()))
   }
 
-  #live(): Life {
+  #startInstance(): Instance {
     const { kubeConfig, clock, namespace, requestTimeoutMs } = this.#options
     const harness = createHarness(clock)
     const hub = this.#options.port()
     const client = createKubeClient(kubeConfig, { metrics: harness.metrics, timeoutMs: requestTimeoutMs })
-    const log = { ...harness.log, error: this.#note }
+    const log = { ...harness.log, error: this.#recordError }
     const options: OperatorOptions = {
       ...harness,
       ...{ client, hub, log, instance: 'operator', podSettings: POD_SETTINGS },
@@ -86,10 +86,10 @@ export class Operators {
       },
     }
     const watches = startCaches(options)
-    const leading = lead(options, watches.caches, leadership)
+    const leading = startControllers(options, watches.caches, leadership)
     // An instance that crashes before its caches sync never becomes leader.
     const led = leading.catch((error: unknown) => {
-      if (!ended.signal.aborted) this.#note({ err: error }, 'operator failed to start')
+      if (!ended.signal.aborted) this.#recordError({ err: error }, 'operator failed to start')
       return undefined
     })
     let stopped: Promise<void> = Promise.resolve()
@@ -99,7 +99,7 @@ export class Operators {
         hub.die()
         stopped = watches.stop()
       },
-      over: async () => {
+      waitForExit: async () => {
         await led.then((running) => running?.stop())
         await stopped
         client.close()
@@ -107,10 +107,10 @@ export class Operators {
     }
   }
 
-  readonly #note = (fields: object, message: string): void => {
+  readonly #recordError = (fields: object, message: string): void => {
     const { key = '', err } = fields as { key?: string; err?: unknown }
-    this.troubles.push(`${message} ${key} ${err instanceof Error ? err.message : ''}`)
-    if (this.troubles.length > 20) this.troubles.shift()
+    this.errors.push(`${message} ${key} ${err instanceof Error ? err.message : ''}`)
+    if (this.errors.length > 20) this.errors.shift()
   }
 }
 

@@ -1,8 +1,16 @@
 import { describe, expect, it } from 'vitest'
-import { common, EMPTY_TRACE, familyOf, inWords, plansFor, selection, shuffle } from './plan.ts'
+import {
+  intersectTraces,
+  EMPTY_TRACE,
+  getFamily,
+  formatPlan,
+  generatePlans,
+  samplePlans,
+  shuffle,
+} from './plan.ts'
 import { confine, parsePath, Tracker } from './tracker.ts'
-import { firstDifferenceOf } from './state.ts'
-import { masked } from './mask.ts'
+import { findFirstDifference } from './state.ts'
+import { applyMask } from './mask.ts'
 
 const lane = { name: 'lane-a0', nodes: ['edge-1-lane-a0', 'edge-2-lane-a0'] }
 const request = (method: string, path: string, body: object = {}) => ({
@@ -18,33 +26,37 @@ describe('fault plans', () => {
     reads: ['GET pods #1', 'GET federatedrounds/digits #1'],
     calls: ['applyModel #1', 'getModel #1', 'getModel #5'],
   }
-  const words = plansFor('campaign', trace).map((plan) => `${familyOf(plan)} ${inWords(plan)}`)
+  const descriptions = generatePlans('campaign', trace).map(
+    (plan) => `${getFamily(plan)} ${formatPlan(plan)}`,
+  )
 
   it('target each recorded operation with every applicable fault', () => {
-    expect(words.filter((line) => line.includes('POST pods'))).toHaveLength(11)
-    expect(words.filter((line) => line.startsWith('watch'))).toHaveLength(3)
-    expect(words).toContain('staleRead campaign: crashAfter at POST pods/edge-1 #1, then older pods')
-    expect(words).toContain('staleRead campaign: absent at GET federatedrounds/digits #1')
-    expect(words).toContain('crash campaign: crashBefore at applyModel #1')
+    expect(descriptions.filter((line) => line.includes('POST pods'))).toHaveLength(11)
+    expect(descriptions.filter((line) => line.startsWith('watch'))).toHaveLength(3)
+    expect(descriptions).toContain('staleRead campaign: crashAfter at POST pods/edge-1 #1, then older pods')
+    expect(descriptions).toContain('staleRead campaign: absent at GET federatedrounds/digits #1')
+    expect(descriptions).toContain('crash campaign: crashBefore at applyModel #1')
   })
 
   it('skip list requests and most repeats of a hub call', () => {
-    expect(words.filter((line) => line.includes('GET pods #'))).toEqual([])
-    expect(words.filter((line) => line.includes('getModel'))).toEqual(['hub campaign: refuse at getModel #1'])
+    expect(descriptions.filter((line) => line.includes('GET pods #'))).toEqual([])
+    expect(descriptions.filter((line) => line.includes('getModel'))).toEqual([
+      'hub campaign: refuse at getModel #1',
+    ])
   })
 
   it('target only operations that occur in both golden runs', () => {
     const other = { ...EMPTY_TRACE, writes: ['POST pods/edge-2 #1', 'POST pods/edge-1 #1'] }
-    expect(common(trace, other)).toEqual({ ...EMPTY_TRACE, writes: ['POST pods/edge-1 #1'] })
+    expect(intersectTraces(trace, other)).toEqual({ ...EMPTY_TRACE, writes: ['POST pods/edge-1 #1'] })
   })
 
   it('are sampled evenly across families and deterministically by seed', () => {
-    const all = plansFor('campaign', trace)
-    const chosen = selection(all, 5, 7)
-    expect(new Set(chosen.map(familyOf)).size).toBe(5)
-    expect(selection(all, 5, 7)).toEqual(chosen)
-    expect(selection(all, 5, 8)).not.toEqual(chosen)
-    expect(selection(all, 1000, 7)).toHaveLength(all.length)
+    const all = generatePlans('campaign', trace)
+    const chosen = samplePlans(all, 5, 7)
+    expect(new Set(chosen.map(getFamily)).size).toBe(5)
+    expect(samplePlans(all, 5, 7)).toEqual(chosen)
+    expect(samplePlans(all, 5, 8)).not.toEqual(chosen)
+    expect(samplePlans(all, 1000, 7)).toHaveLength(all.length)
   })
 
   it('are shuffled without losing elements', () => {
@@ -83,16 +95,16 @@ describe('request tracking', () => {
 
 describe('state comparison', () => {
   it('reports the first field that differs', () => {
-    expect(firstDifferenceOf({ a: { b: 1 } }, { a: { b: 1 } })).toBeUndefined()
-    expect(firstDifferenceOf({ a: [1, { b: 2 }] }, { a: [1, { b: 3 }] })).toBe('a.1.b: expected 2, found 3')
-    expect(firstDifferenceOf({ a: 1 }, {})).toBe('a: expected 1, found nothing')
-    expect(firstDifferenceOf({}, { a: {} })).toBe('a: expected nothing, found {}')
+    expect(findFirstDifference({ a: { b: 1 } }, { a: { b: 1 } })).toBeUndefined()
+    expect(findFirstDifference({ a: [1, { b: 2 }] }, { a: [1, { b: 3 }] })).toBe('a.1.b: expected 2, found 3')
+    expect(findFirstDifference({ a: 1 }, {})).toBe('a: expected 1, found nothing')
+    expect(findFirstDifference({}, { a: {} })).toBe('a: expected nothing, found {}')
   })
 
   it('masks values that vary between runs', () => {
     const text =
       'plan-a1 edge-1-lane-a0 2026-01-01T00:00:00Z digits-0123456789ab 01234567-89ab-cdef-0123-456789abcdef'
-    expect(masked(text, { namespace: 'plan-a1', lane: 'lane-a0' })).toBe(
+    expect(applyMask(text, { namespace: 'plan-a1', lane: 'lane-a0' })).toBe(
       '<namespace> edge-1 <time> digits-<hash> <uid>',
     )
   })

@@ -10,14 +10,14 @@ export const STALE_LISTS = ['federatedrounds', 'edgemodels', 'pods'] as const
 
 export type Family = 'crash' | 'apiError' | 'watch' | 'staleRead' | 'hub'
 
-export type Aim =
+export type FaultSpec =
   | { on: 'write'; fault: (typeof WRITE_FAULTS)[number] | (typeof CRASHES)[number] }
   | { on: 'write'; fault: 'crashAfter'; thenStale: (typeof STALE_LISTS)[number] }
   | { on: 'event'; fault: (typeof EVENT_FAULTS)[number] }
   | { on: 'read'; fault: (typeof READ_FAULTS)[number] }
   | { on: 'call'; fault: (typeof CALL_FAULTS)[number] | (typeof CRASHES)[number] }
 
-export type Plan = Aim & { scenario: string; target: string }
+export type Plan = FaultSpec & { scenario: string; target: string }
 
 export interface Trace {
   writes: string[]
@@ -29,14 +29,14 @@ export interface Trace {
 export const EMPTY_TRACE: Trace = { writes: [], reads: [], events: [], calls: [] }
 
 /** Calls that change the hub's state. A crash around any other call is equivalent to a crash between two writes. */
-const CHANGING = /^(apply|delete|orphan|publish)/
+const MUTATING_CALLS = /^(apply|delete|orphan|publish)/
 /**
  * Every reconcile calls the hub, so only these occurrences of each call are targeted. They are dense enough to hit
  * every stage of a scenario, however many reconciles a run performs.
  */
-const CALLS = [1, 2, 3, 4, 6, 8, 12, 16, 24, 32]
+const TARGETED_OCCURRENCES = [1, 2, 3, 4, 6, 8, 12, 16, 24, 32]
 
-export function plansFor(scenario: string, { writes, reads, events, calls }: Trace): Plan[] {
+export function generatePlans(scenario: string, { writes, reads, events, calls }: Trace): Plan[] {
   const write = (target: string): Plan[] => [
     ...[...CRASHES, ...WRITE_FAULTS].map((fault): Plan => ({ scenario, target, on: 'write', fault })),
     ...STALE_LISTS.map((thenStale): Plan => ({
@@ -48,9 +48,9 @@ export function plansFor(scenario: string, { writes, reads, events, calls }: Tra
     })),
   ]
   const gets = reads.filter((key) => /^GET \w+\/./.test(key))
-  const some = calls.filter((key) => CALLS.includes(Number(key.split('#')[1])))
+  const some = calls.filter((key) => TARGETED_OCCURRENCES.includes(Number(key.split('#')[1])))
   const call = (target: string): Plan[] => {
-    const faults = CHANGING.test(target) ? [...CRASHES, ...CALL_FAULTS] : (['refuse'] as const)
+    const faults = MUTATING_CALLS.test(target) ? [...CRASHES, ...CALL_FAULTS] : (['refuse'] as const)
     return faults.map((fault) => ({ scenario, target, on: 'call', fault }))
   }
   return [
@@ -63,20 +63,20 @@ export function plansFor(scenario: string, { writes, reads, events, calls }: Tra
   ]
 }
 
-export function familyOf(plan: Plan): Family {
+export function getFamily(plan: Plan): Family {
   if (plan.on === 'event') return 'watch'
   if (plan.on === 'read' || 'thenStale' in plan) return 'staleRead'
   if (plan.fault === 'crashBefore' || plan.fault === 'crashAfter') return 'crash'
   return plan.on === 'call' ? 'hub' : 'apiError'
 }
 
-export function inWords(plan: Plan): string {
+export function formatPlan(plan: Plan): string {
   const stale = 'thenStale' in plan ? `, then older ${plan.thenStale}` : ''
   return `${plan.scenario}: ${plan.fault} at ${plan.target}${stale}`
 }
 
 /** Returns the operations that occur in both traces, in the order of `a`. Only these can be targeted reliably. */
-export function common(a: Trace, b: Trace): Trace {
+export function intersectTraces(a: Trace, b: Trace): Trace {
   const both = (x: string[], y: string[]): string[] => {
     const other = new Set(y)
     return x.filter((key) => other.has(key))
@@ -90,10 +90,10 @@ export function common(a: Trace, b: Trace): Trace {
 }
 
 /** Samples up to `count` plans evenly across families, in a seeded random order. */
-export function selection(plans: readonly Plan[], count: number, seed: number): Plan[] {
+export function samplePlans(plans: readonly Plan[], count: number, seed: number): Plan[] {
   const shuffled = shuffle(plans, seed)
   const byFamily = new Map<Family, Plan[]>()
-  for (const plan of shuffled) byFamily.set(familyOf(plan), [...(byFamily.get(familyOf(plan)) ?? []), plan])
+  for (const plan of shuffled) byFamily.set(getFamily(plan), [...(byFamily.get(getFamily(plan)) ?? []), plan])
   const queues = [...byFamily.values()]
   const chosen: Plan[] = []
   for (let index = 0; chosen.length < Math.min(count, plans.length); index++) {
@@ -104,7 +104,7 @@ export function selection(plans: readonly Plan[], count: number, seed: number): 
 }
 
 export function shuffle<T>(items: readonly T[], seed: number): T[] {
-  const random = generator(seed)
+  const random = createRandom(seed)
   const result = [...items]
   for (let last = result.length - 1; last > 0; last--) {
     const other = Math.floor(random() * (last + 1))
@@ -114,7 +114,7 @@ export function shuffle<T>(items: readonly T[], seed: number): T[] {
 }
 
 /** The mulberry32 PRNG, which is deterministic across platforms. */
-function generator(seed: number): () => number {
+function createRandom(seed: number): () => number {
   let state = seed >>> 0
   return () => {
     state = (state + 0x6d2b79f5) >>> 0

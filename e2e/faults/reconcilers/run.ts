@@ -1,10 +1,10 @@
 // Records golden runs and executes fault plans concurrently, one per lane.
-import type { Laboratory, Lane } from './laboratory.ts'
-import { common, inWords, plansFor } from './plan.ts'
+import type { TestEnv, Lane } from './laboratory.ts'
+import { intersectTraces, formatPlan, generatePlans } from './plan.ts'
 import type { Plan, Trace } from './plan.ts'
-import { scenarioOf } from './scenarios.ts'
-import { Stage } from './stage.ts'
-import type { StageOptions } from './stage.ts'
+import { getScenario } from './scenarios.ts'
+import { Fixture } from './stage.ts'
+import type { FixtureOptions } from './stage.ts'
 import type { State } from './state.ts'
 
 export interface Golden {
@@ -22,46 +22,46 @@ export interface Verdict {
   ms: number
 }
 
-export interface Patience {
+export interface Timeouts {
   patienceMs: number
   requestTimeoutMs: number
 }
 
 /** Runs each scenario twice without faults. Both runs must end in the same state; shared operations become targets. */
-export async function learn(
-  laboratory: Laboratory,
+export async function recordGoldenRuns(
+  laboratory: TestEnv,
   scenarios: readonly string[],
-  patience: Patience,
+  timeouts: Timeouts,
 ): Promise<Golden[]> {
-  return inLanes(laboratory, scenarios, async (scenario, lane) => {
-    const first = await rehearse({ laboratory, lane, ...patience }, scenario)
-    const second = await rehearse({ laboratory, lane, ...patience, golden: first.states }, scenario)
-    return { scenario, states: first.states, trace: common(first.trace, second.trace) }
+  return mapOverLanes(laboratory, scenarios, async (scenario, lane) => {
+    const first = await runWithoutFaults({ laboratory, lane, ...timeouts }, scenario)
+    const second = await runWithoutFaults({ laboratory, lane, ...timeouts, golden: first.states }, scenario)
+    return { scenario, states: first.states, trace: intersectTraces(first.trace, second.trace) }
   })
 }
 
 /** Runs a scenario without faults, and compares it with the golden states if they are given. */
-export async function rehearse(options: StageOptions, scenario: string): Promise<Golden> {
-  const stage = await Stage.open(options)
+export async function runWithoutFaults(options: FixtureOptions, scenario: string): Promise<Golden> {
+  const fixture = await Fixture.open(options)
   try {
-    await scenarioOf(scenario).play(stage)
-    if (stage.safety.violations.size > 0) throw new Error([...stage.safety.violations].join('; '))
-    return { scenario, states: stage.states, trace: stage.trace }
+    await getScenario(scenario).play(fixture)
+    if (fixture.invariants.violations.size > 0) throw new Error([...fixture.invariants.violations].join('; '))
+    return { scenario, states: fixture.states, trace: fixture.trace }
   } catch (error) {
-    throw new Error(`${scenario} failed without an injected fault: ${explained(error, stage)}`, {
+    throw new Error(`${scenario} failed without an injected fault: ${describeFailure(error, fixture)}`, {
       cause: error,
     })
   } finally {
-    await stage.close()
+    await fixture.close()
   }
 }
 
 export function allPlans(golden: readonly Golden[]): Plan[] {
-  return golden.flatMap(({ scenario, trace }) => plansFor(scenario, trace))
+  return golden.flatMap(({ scenario, trace }) => generatePlans(scenario, trace))
 }
 
-export interface RunOptions extends Patience {
-  laboratory: Laboratory
+export interface RunOptions extends Timeouts {
+  laboratory: TestEnv
   golden: readonly Golden[]
   /** Called with each verdict. Returning 'stop' skips the remaining plans. */
   onVerdict: (verdict: Verdict) => 'continue' | 'stop'
@@ -69,7 +69,7 @@ export interface RunOptions extends Patience {
 
 export async function runPlans(plans: readonly Plan[], options: RunOptions): Promise<Verdict[]> {
   let isOver = false
-  const verdicts = await inLanes(options.laboratory, plans, async (plan, lane) => {
+  const verdicts = await mapOverLanes(options.laboratory, plans, async (plan, lane) => {
     if (isOver) return []
     const verdict = await runPlan(plan, lane, options)
     if (options.onVerdict(verdict) === 'stop') isOver = true
@@ -80,36 +80,38 @@ export async function runPlans(plans: readonly Plan[], options: RunOptions): Pro
 
 /** Retries once if the fault did not fire, because timing decides whether some operations occur. */
 async function runPlan(plan: Plan, lane: Lane, options: RunOptions): Promise<Verdict> {
-  const first = await attempt(plan, lane, options)
-  return first.hit || first.failure !== undefined ? first : attempt(plan, lane, options)
+  const first = await runPlanOnce(plan, lane, options)
+  return first.hit || first.failure !== undefined ? first : runPlanOnce(plan, lane, options)
 }
 
-async function attempt(plan: Plan, lane: Lane, options: RunOptions): Promise<Verdict> {
+async function runPlanOnce(plan: Plan, lane: Lane, options: RunOptions): Promise<Verdict> {
   const { laboratory, golden, patienceMs, requestTimeoutMs } = options
   const states = golden.find(({ scenario }) => scenario === plan.scenario)?.states
-  if (!states) throw new Error(`${inWords(plan)}: no golden run for scenario ${plan.scenario}`)
+  if (!states) throw new Error(`${formatPlan(plan)}: no golden run for scenario ${plan.scenario}`)
   const startedAt = performance.now()
-  const stage = await Stage.open({ laboratory, lane, plan, golden: states, patienceMs, requestTimeoutMs })
+  const fixture = await Fixture.open({ laboratory, lane, plan, golden: states, patienceMs, requestTimeoutMs })
   let failure: string | undefined
   try {
-    await scenarioOf(plan.scenario).play(stage)
-    if (stage.safety.violations.size > 0) failure = [...stage.safety.violations].join('; ')
+    await getScenario(plan.scenario).play(fixture)
+    if (fixture.invariants.violations.size > 0) failure = [...fixture.invariants.violations].join('; ')
   } catch (error) {
-    failure = explained(error, stage)
+    failure = describeFailure(error, fixture)
   } finally {
-    await stage.close()
+    await fixture.close()
   }
-  const verdict = { plan, hit: stage.hit, ms: Math.round(performance.now() - startedAt) }
+  const verdict = { plan, hit: fixture.hit, ms: Math.round(performance.now() - startedAt) }
   return failure === undefined ? verdict : { ...verdict, failure }
 }
 
-function explained(error: unknown, stage: Stage): string {
-  const said = [...stage.safety.violations, ...stage.troubles.slice(-2)].map((each) => each.slice(0, 400))
-  return [error instanceof Error ? error.message : String(error), ...said].join('; ')
+function describeFailure(error: unknown, fixture: Fixture): string {
+  const details = [...fixture.invariants.violations, ...fixture.errors.slice(-2)].map((each) =>
+    each.slice(0, 400),
+  )
+  return [error instanceof Error ? error.message : String(error), ...details].join('; ')
 }
 
-async function inLanes<Work, Result>(
-  laboratory: Laboratory,
+async function mapOverLanes<Work, Result>(
+  laboratory: TestEnv,
   work: readonly Work[],
   perform: (each: Work, lane: Lane) => Promise<Result>,
 ): Promise<Result[]> {

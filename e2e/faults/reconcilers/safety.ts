@@ -13,9 +13,9 @@ interface Body {
   items?: KubeObject[] | null
 }
 
-const TRAINS = ['Training', 'Merging', 'Evaluating']
+const ACTIVE_PHASES = ['Training', 'Merging', 'Evaluating']
 
-export class Safety {
+export class InvariantChecker {
   readonly #hub: ScriptedHub
   readonly violations = new Set<string>()
   /** UIDs of objects that were seen with the operator's finalizer. */
@@ -31,22 +31,23 @@ export class Safety {
     this.#hub = hub
   }
 
-  answered(request: ProxiedRequest, answer: { status: number; body: Buffer }): void {
+  onResponse(request: ProxiedRequest, answer: { status: number; body: Buffer }): void {
     if (answer.status >= 300) return
-    const committed = parsed(answer.body)
-    for (const object of (committed.items ?? [committed]) as Body[]) this.seen(object)
+    const committed = parseBody(answer.body)
+    for (const object of (committed.items ?? [committed]) as Body[]) this.onObject(object)
     const { resource, name, subresource } = parsePath(request.path)
     if (request.method === 'GET' || resource === 'events') return
-    const sent = parsed(request.body)
+    const sent = parseBody(request.body)
     if (resource === 'pods') this.#podWritten(request.method, name, sent)
     if (subresource === 'status' && sent.metadata?.resourceVersion === undefined) {
       this.violations.add(`status of ${resource} was written without a resourceVersion`)
     }
-    if (subresource === '' && committed.metadata?.deletionTimestamp !== undefined) this.#letGo(committed)
+    if (subresource === '' && committed.metadata?.deletionTimestamp !== undefined)
+      this.#checkFinalizerRemoval(committed)
   }
 
   /** Records an object that the operator received. */
-  seen({ metadata, status }: Body): void {
+  onObject({ metadata, status }: Body): void {
     const uid = metadata?.uid ?? ''
     if (metadata?.finalizers?.includes(FINALIZER)) this.#held.add(uid)
     for (const { zone, epoch } of status?.tiers ?? []) {
@@ -59,9 +60,9 @@ export class Safety {
   }
 
   /** Called before the hub receives a plan for this object. `opens` is true if the plan opens a round. */
-  planned(uid: string, opens: boolean): void {
+  onPlan(uid: string, opens: boolean): void {
     if (!this.#held.has(uid)) this.violations.add('hub received a plan for an object without a finalizer')
-    if (opens && !TRAINS.includes(this.#phases.get(uid)?.phase ?? ''))
+    if (opens && !ACTIVE_PHASES.includes(this.#phases.get(uid)?.phase ?? ''))
       this.violations.add('hub received a round before the status recorded it')
   }
 
@@ -82,7 +83,7 @@ export class Safety {
       this.violations.add('edge controller was created before the status recorded its epoch')
   }
 
-  #letGo({ kind, metadata }: Body): void {
+  #checkFinalizerRemoval({ kind, metadata }: Body): void {
     if (metadata?.finalizers?.includes(FINALIZER)) return
     const uid = metadata?.uid ?? ''
     if (this.#hub.campaigns.has(uid) || this.#hub.models.has(uid))
@@ -92,6 +93,6 @@ export class Safety {
   }
 }
 
-function parsed(body: Buffer): Body {
+function parseBody(body: Buffer): Body {
   return body.length === 0 ? {} : (JSON.parse(body.toString('utf8')) as Body)
 }

@@ -4,27 +4,27 @@ import { ModelState_Phase, RoundState_Phase } from '#federation/wire/generated/t
 import { AgentState } from '#federation/wire/generated/tributary.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
 import { setReady } from './laboratory.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 import {
   applyAll,
   edit,
-  ends,
+  waitForEnd,
   modelManifest,
-  modelOf,
+  getModel,
   NAME,
   PROFILE,
   profileManifest,
   remove,
   removeAll,
   roundManifest,
-  roundOf,
-  trains,
+  getRound,
+  waitForTraining,
 } from './steps.ts'
-import { placeOf } from './world.ts'
+import { getObjectKey } from './world.ts'
 
 export interface Scenario {
   name: string
-  play: (stage: Stage) => Promise<void>
+  play: (fixture: Fixture) => Promise<void>
 }
 
 export const SCENARIOS: readonly Scenario[] = [
@@ -40,7 +40,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'profile', play: profile },
 ]
 
-export function scenarioOf(name: string): Scenario {
+export function getScenario(name: string): Scenario {
   const found = SCENARIOS.find((scenario) => scenario.name === name)
   if (!found)
     throw new Error(
@@ -50,237 +50,237 @@ export function scenarioOf(name: string): Scenario {
 }
 
 /** Trains two rounds, publishes a version, and deletes everything. */
-async function campaign(stage: Stage): Promise<void> {
-  await applyAll(stage, { rounds: 2 })
-  await trains(stage, 1)
-  stage.hub.endRound(stage.namespace)
-  await trains(stage, 2)
-  stage.hub.endRound(stage.namespace)
-  await ends(stage, 'Completed')
-  await stage.until('the EdgeModel reports v2', () => modelOf(stage)?.status?.latestVersion === 'v2')
-  await stage.checkpoint('completed')
-  await removeAll(stage)
+async function campaign(fixture: Fixture): Promise<void> {
+  await applyAll(fixture, { rounds: 2 })
+  await waitForTraining(fixture, 1)
+  fixture.hub.endRound(fixture.namespace)
+  await waitForTraining(fixture, 2)
+  fixture.hub.endRound(fixture.namespace)
+  await waitForEnd(fixture, 'Completed')
+  await fixture.until('the EdgeModel reports v2', () => getModel(fixture)?.status?.latestVersion === 'v2')
+  await fixture.checkpoint('completed')
+  await removeAll(fixture)
 }
 
 /** The round misses its quorum twice, so the campaign fails. */
-async function short(stage: Stage): Promise<void> {
-  await applyAll(stage, { completion: { minUpdates: 2, maxAttempts: 2 } })
+async function short(fixture: Fixture): Promise<void> {
+  await applyAll(fixture, { completion: { minUpdates: 2, maxAttempts: 2 } })
   for (const attempt of [1, 2]) {
-    await trains(stage, 1, { attempt })
-    stage.hub.endRound(stage.namespace, { phase: RoundState_Phase.SHORT, received: 1 })
+    await waitForTraining(fixture, 1, { attempt })
+    fixture.hub.endRound(fixture.namespace, { phase: RoundState_Phase.SHORT, received: 1 })
   }
-  await ends(stage, 'Failed')
-  await stage.checkpoint('failed')
-  await removeAll(stage)
+  await waitForEnd(fixture, 'Failed')
+  await fixture.checkpoint('failed')
+  await removeAll(fixture)
 }
 
 /** The campaign is suspended in its first round, then resumed and completed. */
-async function suspended(stage: Stage): Promise<void> {
-  await applyAll(stage, { rounds: 2 })
-  await trains(stage, 1)
-  await edit(stage, federatedRounds, NAME, { suspend: true })
-  stage.hub.endRound(stage.namespace)
-  await ends(stage, 'Suspended')
-  await stage.checkpoint('suspended')
-  await edit(stage, federatedRounds, NAME, { suspend: false })
-  await trains(stage, 2)
-  stage.hub.endRound(stage.namespace)
-  await ends(stage, 'Completed')
-  await removeAll(stage)
+async function suspended(fixture: Fixture): Promise<void> {
+  await applyAll(fixture, { rounds: 2 })
+  await waitForTraining(fixture, 1)
+  await edit(fixture, federatedRounds, NAME, { suspend: true })
+  fixture.hub.endRound(fixture.namespace)
+  await waitForEnd(fixture, 'Suspended')
+  await fixture.checkpoint('suspended')
+  await edit(fixture, federatedRounds, NAME, { suspend: false })
+  await waitForTraining(fixture, 2)
+  fixture.hub.endRound(fixture.namespace)
+  await waitForEnd(fixture, 'Completed')
+  await removeAll(fixture)
 }
 
 /** A training pod fails and is recreated; then a node is temporarily unreachable. */
-async function repaired(stage: Stage): Promise<void> {
-  await applyAll(stage, {})
-  await trains(stage, 1)
-  const failing = stage.node(0)
-  await stage.world.fail(`Pod of ${failing}`)
-  await stage.until('the pod is recreated', () => stage.world.made.get(`Pod of ${failing}`)?.size === 2)
-  await trains(stage, 1)
-  await setReady(stage.direct, stage.node(1), 'Unknown')
-  const isNamed = (): boolean =>
-    roundOf(stage)?.status?.participants?.some(({ reason }) => reason === 'NodeUnreachable') ?? false
-  await stage.until('the status reports NodeUnreachable', isNamed)
-  await setReady(stage.direct, stage.node(1), 'True')
-  await stage.until('the status no longer reports NodeUnreachable', () => !isNamed())
-  await trains(stage, 1)
-  stage.hub.endRound(stage.namespace)
-  await ends(stage, 'Completed')
-  await stage.checkpoint('completed')
-  await removeAll(stage)
+async function repaired(fixture: Fixture): Promise<void> {
+  await applyAll(fixture, {})
+  await waitForTraining(fixture, 1)
+  const failing = fixture.node(0)
+  await fixture.world.fail(`Pod of ${failing}`)
+  await fixture.until('the pod is recreated', () => fixture.world.made.get(`Pod of ${failing}`)?.size === 2)
+  await waitForTraining(fixture, 1)
+  await setReady(fixture.direct, fixture.node(1), 'Unknown')
+  const isReported = (): boolean =>
+    getRound(fixture)?.status?.participants?.some(({ reason }) => reason === 'NodeUnreachable') ?? false
+  await fixture.until('the status reports NodeUnreachable', isReported)
+  await setReady(fixture.direct, fixture.node(1), 'True')
+  await fixture.until('the status no longer reports NodeUnreachable', () => !isReported())
+  await waitForTraining(fixture, 1)
+  fixture.hub.endRound(fixture.namespace)
+  await waitForEnd(fixture, 'Completed')
+  await fixture.checkpoint('completed')
+  await removeAll(fixture)
 }
 
 /** The campaign is deleted mid-round and recreated with the same name. */
-async function replaced(stage: Stage): Promise<void> {
-  await applyAll(stage, { rounds: 2 })
-  await trains(stage, 1)
-  await remove(stage, federatedRounds, NAME)
-  await stage.until('the pods are deleted', () => stage.world.truth.pods.size === 0)
-  await stage.checkpoint('deleted')
-  await stage.direct.create(federatedRounds, roundManifest(stage, {}))
-  await trains(stage, 1)
-  stage.hub.endRound(stage.namespace)
-  await ends(stage, 'Completed')
-  await stage.checkpoint('completed')
-  await removeAll(stage)
+async function replaced(fixture: Fixture): Promise<void> {
+  await applyAll(fixture, { rounds: 2 })
+  await waitForTraining(fixture, 1)
+  await remove(fixture, federatedRounds, NAME)
+  await fixture.until('the pods are deleted', () => fixture.world.truth.pods.size === 0)
+  await fixture.checkpoint('deleted')
+  await fixture.direct.create(federatedRounds, roundManifest(fixture, {}))
+  await waitForTraining(fixture, 1)
+  fixture.hub.endRound(fixture.namespace)
+  await waitForEnd(fixture, 'Completed')
+  await fixture.checkpoint('completed')
+  await removeAll(fixture)
 }
 
 /** A node drops out of the DeviceProfile mid-campaign. Every round is published. */
-async function narrowed(stage: Stage): Promise<void> {
-  await applyAll(stage, { rounds: 2, publish: 'EveryRound' })
-  await trains(stage, 1)
-  const places = [stage.node(0), stage.node(1)]
+async function narrowed(fixture: Fixture): Promise<void> {
+  await applyAll(fixture, { rounds: 2, publish: 'EveryRound' })
+  await waitForTraining(fixture, 1)
+  const places = [fixture.node(0), fixture.node(1)]
   const nodeSelector = {
     matchLabels: { tier: 'edge' },
     matchExpressions: [{ key: 'place', operator: 'In', values: places }],
   }
-  await edit(stage, deviceProfiles, PROFILE, { nodeSelector })
-  await stage.until('the pod is deleted', () => stage.world.truth.pods.size === 2)
-  stage.hub.endRound(stage.namespace)
-  await trains(stage, 2, { pods: 2 })
-  stage.hub.endRound(stage.namespace)
-  await ends(stage, 'Completed')
-  await stage.until('the EdgeModel reports v3', () => modelOf(stage)?.status?.latestVersion === 'v3')
-  await stage.checkpoint('completed')
-  await removeAll(stage)
+  await edit(fixture, deviceProfiles, PROFILE, { nodeSelector })
+  await fixture.until('the pod is deleted', () => fixture.world.truth.pods.size === 2)
+  fixture.hub.endRound(fixture.namespace)
+  await waitForTraining(fixture, 2, { pods: 2 })
+  fixture.hub.endRound(fixture.namespace)
+  await waitForEnd(fixture, 'Completed')
+  await fixture.until('the EdgeModel reports v3', () => getModel(fixture)?.status?.latestVersion === 'v3')
+  await fixture.checkpoint('completed')
+  await removeAll(fixture)
 }
 
 /** The campaign is created before its dependencies, and stops early when its metric reaches the target. */
-async function awaited(stage: Stage): Promise<void> {
+async function awaited(fixture: Fixture): Promise<void> {
   const until = { metric: 'accuracy', atLeast: 0.8 }
-  const waitsFor = (reason: string): Promise<void> =>
-    stage.until(
+  const waitUntilBlockedOn = (reason: string): Promise<void> =>
+    fixture.until(
       `the campaign waits for its ${reason}`,
       () =>
-        roundOf(stage)?.status?.conditions?.some(
+        getRound(fixture)?.status?.conditions?.some(
           ({ type, message }) => type === 'Progressing' && message.includes(reason),
         ) ?? false,
     )
-  await stage.direct.create(federatedRounds, roundManifest(stage, { rounds: 5, until }))
-  await waitsFor('EdgeModel')
-  await stage.direct.create(edgeModels, modelManifest(stage))
-  await waitsFor('DeviceProfile')
-  await stage.checkpoint('waiting')
-  await stage.direct.create(deviceProfiles, profileManifest(stage))
-  await trains(stage, 1)
-  stage.hub.endRound(stage.namespace)
-  await ends(stage, 'Completed')
-  await stage.checkpoint('completed')
-  await removeAll(stage)
+  await fixture.direct.create(federatedRounds, roundManifest(fixture, { rounds: 5, until }))
+  await waitUntilBlockedOn('EdgeModel')
+  await fixture.direct.create(edgeModels, modelManifest(fixture))
+  await waitUntilBlockedOn('DeviceProfile')
+  await fixture.checkpoint('waiting')
+  await fixture.direct.create(deviceProfiles, profileManifest(fixture))
+  await waitForTraining(fixture, 1)
+  fixture.hub.endRound(fixture.namespace)
+  await waitForEnd(fixture, 'Completed')
+  await fixture.checkpoint('completed')
+  await removeAll(fixture)
 }
 
 /**
  * Two zones. An edge controller's node is lost and the replacement's pod then fails. Controllers keep running until
  * their zones' agents serve the campaign's version.
  */
-async function zones(stage: Stage): Promise<void> {
+async function zones(fixture: Fixture): Promise<void> {
   const placedOn = (place: string): object => ({
     type: 'Zones',
     zones: {
       controller: {
         nodeSelector: {
-          matchExpressions: [{ key: 'place', operator: 'In', values: [place, stage.node(2)] }],
+          matchExpressions: [{ key: 'place', operator: 'In', values: [place, fixture.node(2)] }],
         },
       },
     },
   })
   const serve = (version: number): void => {
-    const agents = stage.lane.nodes.map((node) =>
+    const agents = fixture.lane.nodes.map((node) =>
       AgentState.fromPartial({ node, version, digest: `sha256:${version}`, connected: true }),
     )
-    stage.hub.report(stage.namespace, { agents })
+    fixture.hub.report(fixture.namespace, { agents })
   }
-  const isPlaced = async (zone: string, epoch: number): Promise<void> => {
+  const waitForController = async (zone: string, epoch: number): Promise<void> => {
     const runs = (): boolean =>
-      stage.world.running().some((pod) => placeOf(pod) === `Controller of ${zone}, epoch ${epoch}`)
+      fixture.world.running().some((pod) => getObjectKey(pod) === `Controller of ${zone}, epoch ${epoch}`)
     const isPlanned = (): boolean =>
-      stage.hub
-        .campaignOf(stage.namespace)
+      fixture.hub
+        .requireCampaign(fixture.namespace)
         .plan.tiers.some((tier) => tier.name === zone && tier.epoch === epoch)
-    await stage.until(`zone ${zone} has a controller of epoch ${epoch}`, () => runs() && isPlanned())
+    await fixture.until(`zone ${zone} has a controller of epoch ${epoch}`, () => runs() && isPlanned())
   }
-  await applyAll(stage, { rounds: 2, hierarchy: placedOn(stage.node(0)) })
-  await trains(stage, 1, { pods: 5 })
-  stage.hub.hear(stage.namespace)
-  await stage.checkpoint('in zones')
-  await edit(stage, federatedRounds, NAME, { hierarchy: placedOn(stage.node(1)) })
-  stage.hub.hear(stage.namespace, { silent: ['east'] })
-  await setReady(stage.direct, stage.node(0), 'False')
-  await isPlaced('east', 2)
-  stage.hub.hear(stage.namespace)
-  await setReady(stage.direct, stage.node(0), 'True')
-  await trains(stage, 1, { pods: 5 })
-  await stage.checkpoint('taken over')
-  await stage.world.fail('Controller of east, epoch 2')
-  await isPlaced('east', 3)
-  await trains(stage, 1, { pods: 5 })
-  stage.hub.hear(stage.namespace)
+  await applyAll(fixture, { rounds: 2, hierarchy: placedOn(fixture.node(0)) })
+  await waitForTraining(fixture, 1, { pods: 5 })
+  fixture.hub.connectControllers(fixture.namespace)
+  await fixture.checkpoint('in zones')
+  await edit(fixture, federatedRounds, NAME, { hierarchy: placedOn(fixture.node(1)) })
+  fixture.hub.connectControllers(fixture.namespace, { silent: ['east'] })
+  await setReady(fixture.direct, fixture.node(0), 'False')
+  await waitForController('east', 2)
+  fixture.hub.connectControllers(fixture.namespace)
+  await setReady(fixture.direct, fixture.node(0), 'True')
+  await waitForTraining(fixture, 1, { pods: 5 })
+  await fixture.checkpoint('taken over')
+  await fixture.world.fail('Controller of east, epoch 2')
+  await waitForController('east', 3)
+  await waitForTraining(fixture, 1, { pods: 5 })
+  fixture.hub.connectControllers(fixture.namespace)
   serve(1)
-  stage.hub.endRound(stage.namespace)
-  await trains(stage, 2, { pods: 5 })
-  stage.hub.endRound(stage.namespace)
-  await stage.until('the campaign is Completed', () => roundOf(stage)?.status?.phase === 'Completed')
-  await stage.until('only the edge controller pods remain', () => stage.world.truth.pods.size === 2)
+  fixture.hub.endRound(fixture.namespace)
+  await waitForTraining(fixture, 2, { pods: 5 })
+  fixture.hub.endRound(fixture.namespace)
+  await fixture.until('the campaign is Completed', () => getRound(fixture)?.status?.phase === 'Completed')
+  await fixture.until('only the edge controller pods remain', () => fixture.world.truth.pods.size === 2)
   serve(2)
-  await ends(stage, 'Completed')
-  await stage.checkpoint('completed')
-  await removeAll(stage)
+  await waitForEnd(fixture, 'Completed')
+  await fixture.checkpoint('completed')
+  await removeAll(fixture)
 }
 
 /** An EdgeModel is admitted, served, later rejected, and deleted. */
-async function model(stage: Stage): Promise<void> {
+async function model(fixture: Fixture): Promise<void> {
   const serving = { nodeSelector: { matchLabels: { tier: 'edge' } } }
-  await stage.direct.create(edgeModels, modelManifest(stage, { serving }))
-  const phaseIs = (phase: string): Promise<void> =>
-    stage.until(`the model is ${phase}`, () => modelOf(stage)?.status?.phase === phase)
-  await phaseIs('RollingOut')
-  await stage.checkpoint('rolling out')
-  const agents = stage.lane.nodes.map((node) =>
+  await fixture.direct.create(edgeModels, modelManifest(fixture, { serving }))
+  const waitForPhase = (phase: string): Promise<void> =>
+    fixture.until(`the model is ${phase}`, () => getModel(fixture)?.status?.phase === phase)
+  await waitForPhase('RollingOut')
+  await fixture.checkpoint('rolling out')
+  const agents = fixture.lane.nodes.map((node) =>
     AgentState.fromPartial({ node, version: 1, digest: 'sha256:1' }),
   )
-  stage.hub.report(stage.namespace, { agents })
-  await phaseIs('Ready')
-  await stage.checkpoint('served')
-  stage.hub.report(stage.namespace, { agents: agents.slice(1) })
-  await setReady(stage.direct, stage.node(0), 'Unknown')
-  await stage.until(
+  fixture.hub.report(fixture.namespace, { agents })
+  await waitForPhase('Ready')
+  await fixture.checkpoint('served')
+  fixture.hub.report(fixture.namespace, { agents: agents.slice(1) })
+  await setReady(fixture.direct, fixture.node(0), 'Unknown')
+  await fixture.until(
     'the status reports NodeUnreachable',
-    () => modelOf(stage)?.status?.agents?.[0]?.reason === 'NodeUnreachable',
+    () => getModel(fixture)?.status?.agents?.[0]?.reason === 'NodeUnreachable',
   )
-  await setReady(stage.direct, stage.node(0), 'True')
-  stage.hub.report(stage.namespace, { agents })
-  await phaseIs('Ready')
-  stage.hub.report(stage.namespace, {
+  await setReady(fixture.direct, fixture.node(0), 'True')
+  fixture.hub.report(fixture.namespace, { agents })
+  await waitForPhase('Ready')
+  fixture.hub.report(fixture.namespace, {
     phase: ModelState_Phase.REFUSED,
     reason: 'Unsupported',
     message: 'an operator without a gradient',
   })
-  await phaseIs('Refused')
-  await stage.checkpoint('refused')
-  await remove(stage, edgeModels, NAME)
-  await stage.checkpoint('removed')
+  await waitForPhase('Refused')
+  await fixture.checkpoint('refused')
+  await remove(fixture, edgeModels, NAME)
+  await fixture.checkpoint('removed')
 }
 
 /** A DeviceProfile's status tracks node readiness and selector changes. */
-async function profile(stage: Stage): Promise<void> {
-  await stage.direct.create(deviceProfiles, profileManifest(stage))
-  const shows = (matched: number, ready: number): Promise<void> =>
-    stage.until(`${ready} of ${matched} nodes are Ready`, () => {
-      const status = stage.world.truth.profiles.get({ namespace: stage.namespace, name: PROFILE })?.status
+async function profile(fixture: Fixture): Promise<void> {
+  await fixture.direct.create(deviceProfiles, profileManifest(fixture))
+  const waitForNodeCounts = (matched: number, ready: number): Promise<void> =>
+    fixture.until(`${ready} of ${matched} nodes are Ready`, () => {
+      const status = fixture.world.truth.profiles.get({ namespace: fixture.namespace, name: PROFILE })?.status
       return status?.matchedNodes === matched && status.readyNodes === ready
     })
-  await shows(3, 3)
-  await setReady(stage.direct, stage.node(2), 'False')
-  await shows(3, 2)
-  await stage.checkpoint('a node not ready')
-  await setReady(stage.direct, stage.node(2), 'True')
-  await shows(3, 3)
-  await edit(stage, deviceProfiles, PROFILE, { nodeSelector: { matchLabels: { tier: 'none' } } })
-  await shows(0, 0)
-  await stage.checkpoint('no node')
-  await edit(stage, deviceProfiles, PROFILE, { nodeSelector: { matchLabels: { tier: 'edge' } } })
-  await shows(3, 3)
-  await stage.checkpoint('all nodes')
-  await remove(stage, deviceProfiles, PROFILE)
-  await stage.checkpoint('removed')
+  await waitForNodeCounts(3, 3)
+  await setReady(fixture.direct, fixture.node(2), 'False')
+  await waitForNodeCounts(3, 2)
+  await fixture.checkpoint('a node not ready')
+  await setReady(fixture.direct, fixture.node(2), 'True')
+  await waitForNodeCounts(3, 3)
+  await edit(fixture, deviceProfiles, PROFILE, { nodeSelector: { matchLabels: { tier: 'none' } } })
+  await waitForNodeCounts(0, 0)
+  await fixture.checkpoint('no node')
+  await edit(fixture, deviceProfiles, PROFILE, { nodeSelector: { matchLabels: { tier: 'edge' } } })
+  await waitForNodeCounts(3, 3)
+  await fixture.checkpoint('all nodes')
+  await remove(fixture, deviceProfiles, PROFILE)
+  await fixture.checkpoint('removed')
 }

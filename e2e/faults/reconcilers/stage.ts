@@ -3,27 +3,27 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { nodes } from '#operator/kube/resources.ts'
 import { startFaultProxy } from '#operator/kube/testing/fault-proxy.ts'
-import type { FaultProxy, SeenRequest } from '#operator/kube/testing/fault-proxy.ts'
+import type { FaultProxy, RecordedRequest } from '#operator/kube/testing/fault-proxy.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { ScriptedHub } from '#operator/testing/scripted-hub.ts'
-import { arm } from './arm.ts'
-import type { Armed } from './arm.ts'
+import { installFault } from './arm.ts'
+import type { FaultInjector } from './arm.ts'
 import { fastClock } from './clock.ts'
 import { History } from './history.ts'
-import { HubPort } from './hub-port.ts'
-import type { Laboratory, Lane } from './laboratory.ts'
+import { FaultyHubClient } from './hub-port.ts'
+import type { TestEnv, Lane } from './laboratory.ts'
 import { setReady } from './laboratory.ts'
 import type { Mask } from './mask.ts'
-import { Operators } from './operators.ts'
+import { OperatorRunner } from './operators.ts'
 import type { Plan, Trace } from './plan.ts'
-import { Safety } from './safety.ts'
-import { firstDifferenceOf, stateOf } from './state.ts'
+import { InvariantChecker } from './safety.ts'
+import { findFirstDifference, snapshotState } from './state.ts'
 import type { State } from './state.ts'
 import { confine, parsePath, Tracker } from './tracker.ts'
 import { World } from './world.ts'
 
-export interface StageOptions {
-  laboratory: Laboratory
+export interface FixtureOptions {
+  laboratory: TestEnv
   lane: Lane
   /** Checkpoint states of the golden run; absent while that run is being recorded. */
   golden?: Readonly<Record<string, State>> | undefined
@@ -34,7 +34,7 @@ export interface StageOptions {
 }
 
 /** Speed-up of the operator's timers. */
-const FASTER = 20
+const CLOCK_SPEED = 20
 /** The operator counts as settled after this long without a write. */
 const QUIET_MS = { learning: 1_000, judging: 150 }
 
@@ -42,41 +42,41 @@ const QUIET_MS = { learning: 1_000, judging: 150 }
 const POKES = 8
 const POKE_MS = 120
 
-export class Stage {
+export class Fixture {
   readonly hub = new ScriptedHub()
   readonly namespace: string
   readonly lane: Lane
   readonly world: World
-  readonly safety = new Safety(this.hub)
+  readonly invariants = new InvariantChecker(this.hub)
   /** States at checkpoints, by name. */
   readonly states: Record<string, State> = {}
-  readonly #options: StageOptions
+  readonly #options: FixtureOptions
   readonly #tracker: Tracker
   readonly #opened = new Set<string>()
   #proxy!: FaultProxy
-  #operators!: Operators
-  #armed!: Armed
+  #runner!: OperatorRunner
+  #injector!: FaultInjector
   #pokes = 0
 
-  private constructor(options: StageOptions, namespace: string) {
+  private constructor(options: FixtureOptions, namespace: string) {
     this.#options = options
     this.namespace = namespace
     this.lane = options.lane
-    this.world = new World(options.laboratory.direct, namespace, fastClock(FASTER))
+    this.world = new World(options.laboratory.direct, namespace, fastClock(CLOCK_SPEED))
     this.#tracker = new Tracker(options.lane)
   }
 
-  static async open(options: StageOptions): Promise<Stage> {
+  static async open(options: FixtureOptions): Promise<Fixture> {
     const { direct } = options.laboratory
     for (const node of options.lane.nodes) await setReady(direct, node, 'True')
-    const stage = new Stage(options, await options.laboratory.namespace())
-    await stage.world.ready()
-    await stage.#build()
-    return stage
+    const fixture = new Fixture(options, await options.laboratory.namespace())
+    await fixture.world.ready()
+    await fixture.#build()
+    return fixture
   }
 
   async close(): Promise<void> {
-    await this.#operators.stop()
+    await this.#runner.stop()
     await this.#proxy.close()
     await this.world.stop()
   }
@@ -87,11 +87,11 @@ export class Stage {
 
   /** Whether the plan's fault has fired. */
   get hit(): boolean {
-    return this.#armed.hit
+    return this.#injector.hit
   }
 
-  get troubles(): readonly string[] {
-    return this.#operators.troubles
+  get errors(): readonly string[] {
+    return this.#runner.errors
   }
 
   get trace(): Trace {
@@ -106,7 +106,7 @@ export class Stage {
     return name
   }
 
-  get direct(): Laboratory['direct'] {
+  get direct(): TestEnv['direct'] {
     return this.#options.laboratory.direct
   }
 
@@ -124,9 +124,9 @@ export class Stage {
     const wanted = this.#options.golden?.[name]
     if (this.#options.golden && !wanted) throw new Error(`the golden run has no checkpoint ${name}`)
     const wasHit = this.hit
-    let late = await this.#reach(name, wanted)
+    let late = await this.#waitForState(name, wanted)
     // The fault may fire only while settling. In that case, give the operator time to recover.
-    if (late !== undefined && this.hit && !wasHit) late = await this.#reach(name, wanted)
+    if (late !== undefined && this.hit && !wasHit) late = await this.#waitForState(name, wanted)
     if (late !== undefined) throw new Error(`${name}: state changed after settling: ${late}`)
     await this.#poke(name)
     // Record the state last, because a slow response may have caused another write.
@@ -134,63 +134,68 @@ export class Stage {
   }
 
   /** @returns the first difference from `wanted` after settling, if any */
-  async #reach(name: string, wanted: State | undefined): Promise<string | undefined> {
+  async #waitForState(name: string, wanted: State | undefined): Promise<string | undefined> {
     let difference: string | undefined
     const isReached = (): boolean => {
-      difference = wanted && firstDifferenceOf(wanted, this.#state())
+      difference = wanted && findFirstDifference(wanted, this.#state())
       return difference === undefined
     }
     await this.until('', isReached).catch(() => undefined)
     if (difference !== undefined) throw new Error(`${name}: state differs from the golden run: ${difference}`)
     await this.#settle(wanted ? QUIET_MS.judging : QUIET_MS.learning)
-    return wanted && firstDifferenceOf(wanted, this.#state())
+    return wanted && findFirstDifference(wanted, this.#state())
   }
 
   #state(): State {
-    return stateOf(this.world, this.hub, this.#opened, this.mask)
+    return snapshotState(this.world, this.hub, this.#opened, this.mask)
   }
 
   async #build(): Promise<void> {
     const history = new History()
     this.#proxy = await startFaultProxy(this.#options.laboratory.kubeConfig, Date.now(), {
       rewrite: confine(this.mask),
-      answered: (request, answer) => {
-        this.safety.answered(request, answer)
+      onResponse: (request, answer) => {
+        this.invariants.onResponse(request, answer)
         const { resource, name } = parsePath(request.path)
         if (request.method === 'GET' && name === '' && answer.status === 200)
-          history.listed(resource, answer.body)
+          history.recordList(resource, answer.body)
       },
-      watched: (path, { type, object }) => {
-        this.safety.seen(object)
-        history.changed(parsePath(path).resource, type, object as KubeObject)
+      onWatchEvent: (path, { type, object }) => {
+        this.invariants.onObject(object)
+        history.recordEvent(parsePath(path).resource, type, object as KubeObject)
       },
     })
     const crash = (): void => {
-      this.#operators.crash()
+      this.#runner.crash()
     }
-    this.#armed = arm(this.#options.plan, { proxy: this.#proxy, tracker: this.#tracker, history, crash })
-    this.#operators = new Operators({
+    this.#injector = installFault(this.#options.plan, {
+      proxy: this.#proxy,
+      tracker: this.#tracker,
+      history,
+      crash,
+    })
+    this.#runner = new OperatorRunner({
       kubeConfig: this.#proxy.kubeConfig,
-      port: () => this.#port(crash),
+      port: () => this.#createHubClient(crash),
       cut: () => {
         this.#proxy.resetAll()
       },
-      clock: fastClock(FASTER),
+      clock: fastClock(CLOCK_SPEED),
       namespace: this.namespace,
       requestTimeoutMs: this.#options.requestTimeoutMs,
     })
-    this.#operators.start()
+    this.#runner.start()
   }
 
-  #port(crash: () => void): HubPort {
-    return new HubPort({
+  #createHubClient(crash: () => void): FaultyHubClient {
+    return new FaultyHubClient({
       hub: this.hub,
       crash,
-      fate: (method, detail) => this.#armed.call(method, detail),
+      fate: (method, detail) => this.#injector.call(method, detail),
       planned: (uid, opens) => {
-        this.safety.planned(uid, opens)
+        this.invariants.onPlan(uid, opens)
       },
-      took: ({ uid, current }) => {
+      onApplied: ({ uid, current }) => {
         if (current)
           this.#opened.add(
             `${uid} round ${current.round}.${current.attempt} of ${current.participants.join()}`,
@@ -200,7 +205,7 @@ export class Stage {
   }
 
   /** Excludes Events, because repeated ones are flushed on a timer that may fire at any time. */
-  get #writes(): SeenRequest[] {
+  get #writes(): RecordedRequest[] {
     return this.#proxy.requests.filter(
       ({ method, path }) => method !== 'GET' && parsePath(path).resource !== 'events',
     )
@@ -210,7 +215,7 @@ export class Stage {
     let before = -1
     let since = performance.now()
     const isQuiet = (): boolean => {
-      if (this.#writes.length !== before || this.#armed.isHolding) {
+      if (this.#writes.length !== before || this.#injector.isHolding) {
         before = this.#writes.length
         since = performance.now()
       }
@@ -224,7 +229,7 @@ export class Stage {
    * on every reconcile fails the check.
    */
   async #poke(name: string): Promise<void> {
-    let written: SeenRequest[] = []
+    let written: RecordedRequest[] = []
     for (let attempt = 0; attempt < POKES; attempt++) {
       this.#pokes += 1
       const before = this.#writes.length

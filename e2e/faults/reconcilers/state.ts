@@ -2,15 +2,15 @@
 // objects created and deleted. Equivalent runs produce equal values.
 import type { KubeObject } from '#operator/kube/types.ts'
 import type { ScriptedHub } from '#operator/testing/scripted-hub.ts'
-import { masked } from './mask.ts'
+import { applyMask } from './mask.ts'
 import type { Mask } from './mask.ts'
-import { placeOf } from './world.ts'
+import { getObjectKey } from './world.ts'
 import type { World } from './world.ts'
 
 export type State = Record<string, unknown>
 
 /** @param opened the distinct rounds that the hub was asked to open */
-export function stateOf(
+export function snapshotState(
   { truth, made, gone }: World,
   hub: ScriptedHub,
   opened: ReadonlySet<string>,
@@ -25,7 +25,7 @@ export function stateOf(
   const whole = {
     objects: Object.fromEntries(
       objects
-        .map((object): [string, KubeObject] => [placeOf(object), essence(object)])
+        .map((object): [string, KubeObject] => [getObjectKey(object), stripVolatileFields(object)])
         .sort(([a], [b]) => (a < b ? -1 : 1)),
     ),
     hub: { campaigns, models },
@@ -33,7 +33,7 @@ export function stateOf(
     gone: counts(gone),
     opened: [...opened].sort(),
   }
-  return JSON.parse(masked(JSON.stringify(whole).replace(DELETED_CAMPAIGNS, ''), mask)) as State
+  return JSON.parse(applyMask(JSON.stringify(whole).replace(DELETED_CAMPAIGNS, ''), mask)) as State
 }
 
 /**
@@ -53,7 +53,7 @@ function counts(uids: ReadonlyMap<string, ReadonlySet<string>>): Record<string, 
  * Strips fields that the API server maintains. Also strips `status.participants`, which for a finished campaign depends
  * on which pods happened to be connected at the end.
  */
-function essence(object: KubeObject): KubeObject {
+function stripVolatileFields(object: KubeObject): KubeObject {
   const metadata: Record<string, unknown> = { ...object.metadata }
   for (const field of ['resourceVersion', 'managedFields', 'generation'])
     Reflect.deleteProperty(metadata, field)
@@ -63,14 +63,14 @@ function essence(object: KubeObject): KubeObject {
 }
 
 /** Describes the first differing field with both values, or returns undefined if they are equal. */
-export function firstDifferenceOf(wanted: unknown, found: unknown, path = ''): string | undefined {
-  if (Object.is(wanted, found)) return undefined
-  if (!isObject(wanted) || !isObject(found)) {
-    return `${path}: expected ${shown(wanted)}, found ${shown(found)}`
+export function findFirstDifference(expected: unknown, found: unknown, path = ''): string | undefined {
+  if (Object.is(expected, found)) return undefined
+  if (!isObject(expected) || !isObject(found)) {
+    return `${path}: expected ${formatValue(expected)}, found ${formatValue(found)}`
   }
-  for (const field of new Set([...Object.keys(wanted), ...Object.keys(found)])) {
-    const difference = firstDifferenceOf(
-      wanted[field],
+  for (const field of new Set([...Object.keys(expected), ...Object.keys(found)])) {
+    const difference = findFirstDifference(
+      expected[field],
       found[field],
       path === '' ? field : `${path}.${field}`,
     )
@@ -83,6 +83,6 @@ function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   return value === undefined ? 'nothing' : JSON.stringify(value).slice(0, 300)
 }

@@ -6,15 +6,15 @@ import type { Applied, KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
 import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
 
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 
 export const NAME = 'digits'
 export const PROFILE = 'gateway'
 
-export async function applyAll(stage: Stage, spec: object): Promise<void> {
-  await stage.direct.create(deviceProfiles, profileManifest(stage))
-  await stage.direct.create(edgeModels, modelManifest(stage))
-  await stage.direct.create(federatedRounds, roundManifest(stage, spec))
+export async function applyAll(fixture: Fixture, spec: object): Promise<void> {
+  await fixture.direct.create(deviceProfiles, profileManifest(fixture))
+  await fixture.direct.create(edgeModels, modelManifest(fixture))
+  await fixture.direct.create(federatedRounds, roundManifest(fixture, spec))
 }
 
 export interface Attempt {
@@ -24,69 +24,69 @@ export interface Attempt {
 }
 
 /** Waits until the hub has opened the round and all pods are running. */
-export async function trains(
-  stage: Stage,
+export async function waitForTraining(
+  fixture: Fixture,
   round: number,
   { attempt = 1, pods = 3 }: Attempt = {},
 ): Promise<void> {
   const isOpen = (): boolean =>
-    [...stage.hub.campaigns.values()].some(
+    [...fixture.hub.campaigns.values()].some(
       ({ plan, state: { current } }) =>
-        plan.uid === roundOf(stage)?.metadata.uid &&
+        plan.uid === getRound(fixture)?.metadata.uid &&
         current?.round === round &&
         current.attempt === attempt &&
         current.phase === RoundState_Phase.COLLECTING,
     )
-  await stage.until(`round ${round}.${attempt} is open and ${pods} pods run`, () => {
-    return isOpen() && stage.world.running().length === pods && stage.world.truth.pods.size === pods
+  await fixture.until(`round ${round}.${attempt} is open and ${pods} pods run`, () => {
+    return isOpen() && fixture.world.running().length === pods && fixture.world.truth.pods.size === pods
   })
 }
 
-export async function ends(stage: Stage, phase: string): Promise<void> {
-  await stage.until(`the campaign is ${phase}`, () => roundOf(stage)?.status?.phase === phase)
-  await stage.until('no pod is left', () => stage.world.truth.pods.size === 0)
+export async function waitForEnd(fixture: Fixture, phase: string): Promise<void> {
+  await fixture.until(`the campaign is ${phase}`, () => getRound(fixture)?.status?.phase === phase)
+  await fixture.until('no pod is left', () => fixture.world.truth.pods.size === 0)
 }
 
-export async function removeAll(stage: Stage): Promise<void> {
-  await remove(stage, federatedRounds, NAME)
-  await remove(stage, edgeModels, NAME)
-  await remove(stage, deviceProfiles, PROFILE)
-  await stage.checkpoint('removed')
+export async function removeAll(fixture: Fixture): Promise<void> {
+  await remove(fixture, federatedRounds, NAME)
+  await remove(fixture, edgeModels, NAME)
+  await remove(fixture, deviceProfiles, PROFILE)
+  await fixture.checkpoint('removed')
 }
 
-export async function remove(stage: Stage, type: ResourceType<KubeObject>, name: string): Promise<void> {
+export async function remove(fixture: Fixture, type: ResourceType<KubeObject>, name: string): Promise<void> {
   const caches = { FederatedRound: 'rounds', EdgeModel: 'models', DeviceProfile: 'profiles' } as const
-  await stage.direct.delete(type, { namespace: stage.namespace, name })
-  const cache = stage.world.truth[caches[type.kind as keyof typeof caches]]
-  await stage.until(`${type.kind} ${name} is gone`, () => cache.size === 0)
+  await fixture.direct.delete(type, { namespace: fixture.namespace, name })
+  const cache = fixture.world.truth[caches[type.kind as keyof typeof caches]]
+  await fixture.until(`${type.kind} ${name} is gone`, () => cache.size === 0)
 }
 
 export async function edit(
-  stage: Stage,
+  fixture: Fixture,
   type: ResourceType<KubeObject>,
   name: string,
   spec: object,
 ): Promise<void> {
-  await stage.direct.mergePatch(type, { namespace: stage.namespace, name }, { spec })
+  await fixture.direct.mergePatch(type, { namespace: fixture.namespace, name }, { spec })
 }
 
-export const roundOf = ({ world, namespace }: Stage): FederatedRoundResource | undefined =>
+export const getRound = ({ world, namespace }: Fixture): FederatedRoundResource | undefined =>
   world.truth.rounds.get({ namespace, name: NAME })
-export const modelOf = ({ world, namespace }: Stage): EdgeModelResource | undefined =>
+export const getModel = ({ world, namespace }: Fixture): EdgeModelResource | undefined =>
   world.truth.models.get({ namespace, name: NAME })
 
-export function profileManifest({ namespace }: Stage): Applied<DeviceProfileResource> {
+export function profileManifest({ namespace }: Fixture): Applied<DeviceProfileResource> {
   const datasets = [{ name: NAME, hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }]
   const spec = { nodeSelector: { matchLabels: { tier: 'edge' } }, datasets }
   return { apiVersion: API_VERSION, kind: 'DeviceProfile', metadata: { name: PROFILE, namespace }, spec }
 }
 
-export function modelManifest({ namespace }: Stage, more: object = {}): Applied<EdgeModelResource> {
+export function modelManifest({ namespace }: Fixture, more: object = {}): Applied<EdgeModelResource> {
   const spec = { source: { storageUri: 'configmap://digits/model.onnx' }, ...more }
   return { apiVersion: API_VERSION, kind: 'EdgeModel', metadata: { name: NAME, namespace }, spec }
 }
 
-export function roundManifest({ namespace }: Stage, more: object): Applied<FederatedRoundResource> {
+export function roundManifest({ namespace }: Fixture, more: object): Applied<FederatedRoundResource> {
   const spec = {
     ...{ modelRef: { name: NAME }, dataset: NAME, rounds: 1, participants: { profiles: [PROFILE] } },
     ...{ completion: { minUpdates: 2 }, training: { loss: { type: 'SoftmaxCrossEntropy' } }, ...more },

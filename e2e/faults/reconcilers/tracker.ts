@@ -7,14 +7,14 @@ import type { Lane } from './laboratory.ts'
 import type { ProxiedRequest, WatchedEvent } from '#operator/kube/testing/fault-rules.ts'
 import type { Mask } from './mask.ts'
 
-export interface Parsed {
+export interface ParsedPath {
   resource: string
   name: string
   subresource: string
 }
 
 /** `/apis/GROUP/VERSION[/namespaces/NS]/RESOURCE[/NAME[/SUBRESOURCE]]`, or `/api/v1/…`. */
-export function parsePath(path: string): Parsed {
+export function parsePath(path: string): ParsedPath {
   const [plain = ''] = path.split('?')
   const parts = plain.split('/').filter((part) => part !== '')
   const rest = parts.slice(parts[0] === 'api' ? 2 : 3)
@@ -36,9 +36,9 @@ export class Tracker {
 
   request({ method, path, body }: ProxiedRequest): string {
     const { resource, name, subresource } = parsePath(path)
-    const object = method === 'POST' ? nameIn(body) : name
-    if (resource === 'pods' && method === 'POST') this.#learn(object, body.toString('utf8'))
-    const parts = [resource, this.#masked(resource, object), subresource].filter((part) => part !== '')
+    const object = method === 'POST' ? parseObjectName(body) : name
+    if (resource === 'pods' && method === 'POST') this.#registerPod(object, body.toString('utf8'))
+    const parts = [resource, this.#stableName(resource, object), subresource].filter((part) => part !== '')
     const key = this.#next(`${method} ${parts.join('/')}`)
     if (resource !== 'events') this.seen.push({ kind: method === 'GET' ? 'read' : 'write', key })
     return key
@@ -47,8 +47,8 @@ export class Tracker {
   event({ type, object }: WatchedEvent): string {
     const kind = object.kind ?? ''
     const name = object.metadata?.name ?? ''
-    if (kind === 'Pod') this.#learn(name, JSON.stringify(object))
-    const key = this.#next(`${type} ${kind} ${this.#masked(kind === 'Pod' ? 'pods' : kind, name)}`)
+    if (kind === 'Pod') this.#registerPod(name, JSON.stringify(object))
+    const key = this.#next(`${type} ${kind} ${this.#stableName(kind === 'Pod' ? 'pods' : kind, name)}`)
     if (type !== 'BOOKMARK') this.seen.push({ kind: 'event', key })
     return key
   }
@@ -65,7 +65,7 @@ export class Tracker {
     return `${name} #${String(count)}`
   }
 
-  #learn(pod: string, text: string): void {
+  #registerPod(pod: string, text: string): void {
     const { metadata } = JSON.parse(text) as Partial<KubeObject>
     const { [LABELS.zone]: zone, [LABELS.epoch]: epoch } = metadata?.labels ?? {}
     const node = this.#lane.nodes.find((each) => text.includes(`"${each}"`))
@@ -73,13 +73,13 @@ export class Tracker {
     else if (node !== undefined) this.#pods.set(pod, node)
   }
 
-  #masked(resource: string, name: string): string {
-    const shown = resource === 'pods' ? (this.#pods.get(name) ?? name) : name
-    return shown.replace(`-${this.#lane.name}`, '')
+  #stableName(resource: string, name: string): string {
+    const alias = resource === 'pods' ? (this.#pods.get(name) ?? name) : name
+    return alias.replace(`-${this.#lane.name}`, '')
   }
 }
 
-function nameIn(body: Buffer): string {
+function parseObjectName(body: Buffer): string {
   const object = JSON.parse(body.toString('utf8')) as { metadata?: { name?: string } }
   return object.metadata?.name ?? ''
 }

@@ -12,9 +12,9 @@ import { resourceType } from '#operator/kube/types.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
 import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
-import { podView } from '#operator/views.ts'
+import { toPodView } from '#operator/views.ts'
 
-export interface Truth {
+export interface LiveCaches {
   rounds: ReadonlyCache<FederatedRoundResource>
   models: ReadonlyCache<EdgeModelResource>
   profiles: ReadonlyCache<DeviceProfileResource>
@@ -29,7 +29,7 @@ const bindings = resourceType<KubeObject & { target?: object }>({
 })
 
 export class World {
-  readonly truth: Truth
+  readonly truth: LiveCaches
   /** UIDs of the objects that were created (`made`) and deleted (`gone`), by object key. */
   readonly made = new Map<string, Set<string>>()
   readonly gone = new Map<string, Set<string>>()
@@ -56,7 +56,7 @@ export class World {
       pods: watch(pods),
     }
     this.truth.pods.subscribe(({ type, object }) => {
-      if (type !== 'deleted') this.#attend(object)
+      if (type !== 'deleted') this.#enqueuePod(object)
     })
   }
 
@@ -73,9 +73,9 @@ export class World {
   }
 
   /** Marks the pod with this object key as Failed. */
-  async fail(place: string): Promise<void> {
-    const pod = this.running().find((each) => placeOf(each) === place)
-    if (!pod) throw new Error(`no running pod with key "${place}"`)
+  async fail(key: string): Promise<void> {
+    const pod = this.running().find((each) => getObjectKey(each) === key)
+    if (!pod) throw new Error(`no running pod with key "${key}"`)
     await this.#setPhase(pod, 'Failed')
   }
 
@@ -86,19 +86,19 @@ export class World {
   }
 
   /** Handles pods one at a time. A failed request is retried on the pod's next change. */
-  #attend(pod: Pod): void {
+  #enqueuePod(pod: Pod): void {
     this.#kubelet = this.#kubelet
-      .then(() => (this.#stopped ? undefined : this.#care(pod)))
+      .then(() => (this.#stopped ? undefined : this.#syncPod(pod)))
       .catch(() => undefined)
   }
 
-  async #care(pod: Pod): Promise<void> {
+  async #syncPod(pod: Pod): Promise<void> {
     const { name, uid, deletionTimestamp } = pod.metadata
     const ref = { namespace: this.#namespace, name }
     if (deletionTimestamp !== undefined) {
       await this.#direct.delete(pods, ref, { uid, gracePeriodSeconds: 0 })
     } else if (!pod.spec?.nodeName) {
-      const target = { apiVersion: 'v1', kind: 'Node', name: podView(pod).node }
+      const target = { apiVersion: 'v1', kind: 'Node', name: toPodView(pod).node }
       await this.#direct.create(bindings, { apiVersion: 'v1', kind: 'Binding', metadata: ref, target })
     } else if (pod.status?.phase === 'Pending') {
       await this.#setPhase(pod, 'Running')
@@ -115,7 +115,7 @@ export class World {
     cache.subscribe(({ type, object }) => {
       if (type === 'modified') return
       const counted = type === 'added' ? this.made : this.gone
-      const key = placeOf(object)
+      const key = getObjectKey(object)
       const uids = counted.get(key) ?? new Set()
       counted.set(key, uids.add(object.metadata.uid ?? ''))
     })
@@ -123,9 +123,9 @@ export class World {
 }
 
 /** Returns a stable key: the node for a training pod, zone and epoch for an edge controller, otherwise the name. */
-export function placeOf(object: KubeObject): string {
+export function getObjectKey(object: KubeObject): string {
   const { [LABELS.zone]: zone, [LABELS.epoch]: epoch } = object.metadata.labels ?? {}
   if (zone !== undefined) return `Controller of ${zone}, epoch ${epoch}`
   const isTraining = object.metadata.labels?.[LABELS.federatedRound] !== undefined
-  return isTraining ? `Pod of ${podView(object).node}` : `${object.kind} ${object.metadata.name}`
+  return isTraining ? `Pod of ${toPodView(object).node}` : `${object.kind} ${object.metadata.name}`
 }

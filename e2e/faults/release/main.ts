@@ -11,14 +11,14 @@ import type { Progress } from '#e2e/cluster/progress.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { imageArchive } from '#e2e/images/build.ts'
 import { images } from '#e2e/images/bundle.ts'
-import { architectureOf } from '#e2e/images/platform.ts'
+import { toImageArchitecture } from '#e2e/images/platform.ts'
 import { EXAMPLE, startCampaign } from '#e2e/product/campaign-namespace.ts'
 import { waitForCompletion, waitForRollout } from '#e2e/product/campaign.ts'
 import { edgeNodes, installRelease } from '#e2e/product/install.ts'
 import { step } from '#e2e/product/up.ts'
-import { programsOfImage } from '#e2e/release/processors.ts'
-import { buildRelease, released } from '#e2e/release/release.ts'
-import { onCluster } from '../on-cluster.ts'
+import { scanImageBinaries } from '#e2e/release/processors.ts'
+import { buildRelease, releaseFiles } from '#e2e/release/release.ts'
+import { runOnCluster } from '../on-cluster.ts'
 
 const MINUTE = 60_000
 const ROUNDS = 5
@@ -28,7 +28,7 @@ const REF = { namespace: 'release', name: EXAMPLE }
 
 const rows: Row[] = []
 
-await onCluster(
+await runOnCluster(
   { name: 'release', topology: TOPOLOGY },
   async (cluster) => {
     const nodes = edgeNodes(cluster).length
@@ -46,18 +46,18 @@ await onCluster(
     }
   },
   async (cluster, progress) => {
-    rows.push(await builtTwice(progress), await forArm64())
+    rows.push(await checkReproducible(progress), await checkArm64Images())
     await install(cluster, progress)
   },
 )
 
-async function builtTwice(progress: Progress): Promise<Row> {
+async function checkReproducible(progress: Progress): Promise<Row> {
   const sums: string[][] = []
   for (const _ of [1, 2]) {
     for (const architecture of ['amd64', 'arm64'] as const)
       for (const image of images) await rm(imageArchive(image, architecture), { force: true })
     await buildRelease(FOLDER, progress)
-    sums.push((await readFile(path.join(FOLDER, released.sums), 'utf8')).trimEnd().split('\n'))
+    sums.push((await readFile(path.join(FOLDER, releaseFiles.sums), 'utf8')).trimEnd().split('\n'))
   }
   const [first = [], second = []] = sums
   const differing = second.filter((line) => !first.includes(line))
@@ -68,9 +68,9 @@ async function builtTwice(progress: Progress): Promise<Row> {
   })
 }
 
-async function forArm64(): Promise<Row> {
+async function checkArm64Images(): Promise<Row> {
   const programs = await Promise.all(
-    images.map(async (image) => programsOfImage(path.join(FOLDER, released.image(image, 'arm64')))),
+    images.map(async (image) => scanImageBinaries(path.join(FOLDER, releaseFiles.image(image, 'arm64')))),
   )
   const processors = programs.flatMap((each) => [...each.values()])
   return row({
@@ -85,11 +85,11 @@ async function forArm64(): Promise<Row> {
 
 async function install(cluster: Cluster, progress: Progress): Promise<void> {
   await step(progress, 'load images onto the nodes', async () => {
-    const architecture = architectureOf(process.arch)
+    const architecture = toImageArchitecture(process.arch)
     for (const image of images)
-      await cluster.loadImage(path.join(FOLDER, released.image(image, architecture)))
+      await cluster.loadImage(path.join(FOLDER, releaseFiles.image(image, architecture)))
   })
   await step(progress, 'helm install: packaged chart', async () =>
-    installRelease(cluster, { chart: path.join(FOLDER, released.chart) }),
+    installRelease(cluster, { chart: path.join(FOLDER, releaseFiles.chart) }),
   )
 }

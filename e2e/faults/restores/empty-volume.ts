@@ -3,37 +3,45 @@
 import assert from 'node:assert/strict'
 import { HOLD_LABEL } from '#crds/names.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { placeModel } from '#e2e/product/campaign-namespace.ts'
+import { deployModel } from '#e2e/product/campaign-namespace.ts'
 import { emptyHubVolume } from '#e2e/product/losses.ts'
-import { servedVersions, underRequests, waitForServed } from '#e2e/product/requests.ts'
+import { servedVersions, withRequestLoad, waitForServed } from '#e2e/product/requests.ts'
 import {
-  placeTrainedModel,
+  deployTrainedModel,
   train,
   waitForDataLostEvent,
   waitForRecovery,
 } from '#e2e/product/restore-stories.ts'
-import { CANARY, digestOf, HELD, modelIn, patchSpec, waitForReason, type Scenario } from './scenario.ts'
+import {
+  CANARY,
+  getVersionDigest,
+  HELD,
+  modelRef,
+  patchSpec,
+  waitForReason,
+  type Scenario,
+} from './scenario.ts'
 
-const PLAIN = modelIn('empty-plain')
-const PINNED = modelIn('empty-pinned')
-const STAGED = modelIn('empty-staged')
+const PLAIN = modelRef('empty-plain')
+const PINNED = modelRef('empty-pinned')
+const STAGED = modelRef('empty-staged')
 const MODELS = [PLAIN, PINNED, STAGED]
 
 export const emptyVolume: Scenario = {
   name: 'empty volume',
   models: MODELS,
   run: async (cluster, log) => {
-    await Promise.all([placeTrainedModel(cluster, PLAIN), placePinned(cluster), placeStaged(cluster)])
+    await Promise.all([deployTrainedModel(cluster, PLAIN), placePinned(cluster), placeStaged(cluster)])
     await cluster.kubectl(['label', 'node', HELD, `${HOLD_LABEL}=yes`])
     await patchSpec(cluster, PINNED, { rollout: { version: 3 } })
     await waitForServed(cluster, PINNED, [3, 3, 2])
-    await underRequests(cluster, MODELS, () => loseAndRecover(cluster), log)
+    await withRequestLoad(cluster, MODELS, () => loseAndRecover(cluster), log)
   },
 }
 
 /** Sets up a model with version 2 pinned, and versions 3 and 4 published but not served. */
 async function placePinned(cluster: Cluster): Promise<void> {
-  await placeModel(cluster, PINNED.namespace)
+  await deployModel(cluster, PINNED.namespace)
   await waitForServed(cluster, PINNED, 1)
   await patchSpec(cluster, PINNED, { rollout: { version: 1 } })
   await train(cluster, PINNED, 'three-versions', 3)
@@ -43,7 +51,7 @@ async function placePinned(cluster: Cluster): Promise<void> {
 
 /** Sets up a model where version 2 is stable, 3 failed a gate, and 4 is soaking on the canary. */
 async function placeStaged(cluster: Cluster): Promise<void> {
-  await placeTrainedModel(cluster, STAGED)
+  await deployTrainedModel(cluster, STAGED)
   const steps = [
     { nodes: 1, nodeSelector: { matchLabels: { 'kubernetes.io/hostname': CANARY } }, minReadySeconds: 3600 },
     { nodes: '100%', minReadySeconds: 0 },
@@ -52,7 +60,7 @@ async function placeStaged(cluster: Cluster): Promise<void> {
   await patchSpec(cluster, STAGED, { rollout: { steps, gates: [impossible] } })
   await train(cluster, STAGED, 'rejected')
   // The gate needs requests. This rollback is intended, so they are not counted.
-  await underRequests(cluster, [STAGED], () => waitForReason(cluster, STAGED, 'RolledOut', 'RolledBack'))
+  await withRequestLoad(cluster, [STAGED], () => waitForReason(cluster, STAGED, 'RolledOut', 'RolledBack'))
   await patchSpec(cluster, STAGED, { rollout: { gates: null } })
   await train(cluster, STAGED, 'candidate')
   await waitForServed(cluster, STAGED, [4, 2, 2])
@@ -60,11 +68,11 @@ async function placeStaged(cluster: Cluster): Promise<void> {
 }
 
 async function loseAndRecover(cluster: Cluster): Promise<void> {
-  const digest = await digestOf(cluster, PLAIN, 2)
+  const digest = await getVersionDigest(cluster, PLAIN, 2)
   await emptyHubVolume(cluster)
 
   await waitForRecovery(cluster, PLAIN, 'v2')
-  assert.equal(await digestOf(cluster, PLAIN, 2), digest)
+  assert.equal(await getVersionDigest(cluster, PLAIN, 2), digest)
 
   await waitForDataLostEvent(cluster, STAGED)
   const { rollout } = (await waitForReason(cluster, STAGED, 'RolledOut', 'Soaking')).status

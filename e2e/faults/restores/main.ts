@@ -6,7 +6,7 @@ import { row, type Row } from '#bench/rows.ts'
 import { deleteNamespace } from '#e2e/product/campaign-namespace.ts'
 import { ResponseLog, type ResponseCounts } from '#e2e/product/response-log.ts'
 import { step } from '#e2e/product/up.ts'
-import { onCluster } from '../on-cluster.ts'
+import { runOnCluster } from '../on-cluster.ts'
 import { emptyVolume } from './empty-volume.ts'
 import { missingObject } from './missing-object.ts'
 import { newCluster } from './new-cluster.ts'
@@ -17,18 +17,18 @@ import { CLUSTER, type Scenario } from './scenario.ts'
 /** `newCluster` must be last, because it replaces the cluster. */
 const SCENARIOS = [emptyVolume, olderBackup, newUids, missingObject, newCluster]
 
-await onCluster(CLUSTER, async (cluster, progress) => {
+await runOnCluster(CLUSTER, async (cluster, progress) => {
   const rows: Row[] = []
   for (const scenario of SCENARIOS) {
     const log = new ResponseLog()
     await step(progress, scenario.name, () => scenario.run(cluster, log, progress))
     await Promise.all(scenario.models.map(({ namespace }) => deleteNamespace(cluster, namespace)))
-    rows.push(...rowsOf(scenario, log.counts))
+    rows.push(...toRows(scenario, log.counts))
   }
   return { rows }
 })
 
-function rowsOf({ name, downtime }: Scenario, counts: ResponseCounts): Row[] {
+function toRows({ name, downtime }: Scenario, counts: ResponseCounts): Row[] {
   const { answered, older, different, failed, examples } = counts
   const none = { goal: 0, unit: 'requests', direction: 'atMost' } as const
   const isWrong = older + different > 0

@@ -4,16 +4,16 @@ import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { runSection, withBackup } from '#e2e/product/backup-page.ts'
-import { placeModel } from '#e2e/product/campaign-namespace.ts'
+import { deployModel } from '#e2e/product/campaign-namespace.ts'
 import { waitForRollout } from '#e2e/product/campaign.ts'
 import { CHART, installRelease } from '#e2e/product/install.ts'
 import { loseObjects } from '#e2e/product/losses.ts'
-import { servedVersions, underRequests, waitForServed } from '#e2e/product/requests.ts'
-import { placeTrainedModel, TIMEOUT_MS, train } from '#e2e/product/restore-stories.ts'
-import { modelIn, patchSpec, waitForReason, type Scenario } from './scenario.ts'
+import { servedVersions, withRequestLoad, waitForServed } from '#e2e/product/requests.ts'
+import { deployTrainedModel, TIMEOUT_MS, train } from '#e2e/product/restore-stories.ts'
+import { modelRef, patchSpec, waitForReason, type Scenario } from './scenario.ts'
 
-const ORPHAN = modelIn('missing-object')
-const UNSERVED = modelIn('missing-version')
+const ORPHAN = modelRef('missing-object')
+const UNSERVED = modelRef('missing-version')
 const GRACE_SECONDS = 20
 
 export const missingObject: Scenario = {
@@ -22,9 +22,9 @@ export const missingObject: Scenario = {
   downtime: 'the model leaves the nodes until its object is back',
   run: async (cluster, log) => {
     await installRelease(cluster, { chart: CHART, hubValues: { orphanGraceSeconds: GRACE_SECONDS } })
-    await placeModel(cluster, UNSERVED.namespace)
+    await deployModel(cluster, UNSERVED.namespace)
     await patchSpec(cluster, UNSERVED, { serving: null })
-    await placeTrainedModel(cluster, ORPHAN)
+    await deployTrainedModel(cluster, ORPHAN)
     const loseAndRestore = async (backup: string): Promise<void> => {
       await loseUnservedVersion(cluster, backup)
       await loseObjects(cluster, ORPHAN.namespace)
@@ -40,7 +40,7 @@ export const missingObject: Scenario = {
       await runSection(cluster, backup, 'Restore the objects')
       await waitForServed(cluster, ORPHAN, 2)
     }
-    await underRequests(cluster, [ORPHAN], () => withBackup(cluster, loseAndRestore), log)
+    await withRequestLoad(cluster, [ORPHAN], () => withBackup(cluster, loseAndRestore), log)
     await installRelease(cluster, { chart: CHART })
   },
 }

@@ -7,18 +7,23 @@ import { parse, stringify } from 'yaml'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import type { Progress } from '#e2e/cluster/progress.ts'
 import { loadBusybox, runSection, withBackup } from '#e2e/product/backup-page.ts'
-import { EXAMPLE, placeModel } from '#e2e/product/campaign-namespace.ts'
+import { EXAMPLE, deployModel } from '#e2e/product/campaign-namespace.ts'
 import { waitForRollout } from '#e2e/product/campaign.ts'
-import { placeData } from '#e2e/product/example.ts'
+import { copyDataToNodes } from '#e2e/product/example.ts'
 import { restartEverything } from '#e2e/product/idle.ts'
 import { CHART, cloudNode, edgeNodes, hubAddress, NAMESPACE } from '#e2e/product/install.ts'
-import { underRequests, waitForServed } from '#e2e/product/requests.ts'
-import { completionReason, placeTrainedModel, TIMEOUT_MS, train } from '#e2e/product/restore-stories.ts'
+import { withRequestLoad, waitForServed } from '#e2e/product/requests.ts'
+import {
+  waitForCompletionReason,
+  deployTrainedModel,
+  TIMEOUT_MS,
+  train,
+} from '#e2e/product/restore-stories.ts'
 import { clusterDown, clusterUp, imagesUp } from '#e2e/product/up.ts'
-import { CLUSTER, modelIn, waitForReason, type Scenario } from './scenario.ts'
+import { CLUSTER, modelRef, waitForReason, type Scenario } from './scenario.ts'
 
-const SAVED = modelIn('moved-saved')
-const UNSAVED = modelIn('moved-unsaved')
+const SAVED = modelRef('moved-saved')
+const UNSAVED = modelRef('moved-unsaved')
 const AGENT_STORE = '/var/lib/tributary'
 
 export const newCluster: Scenario = {
@@ -26,17 +31,17 @@ export const newCluster: Scenario = {
   models: [],
   downtime: 'no agent runs between the two clusters',
   run: async (old, log, progress) => {
-    await placeTrainedModel(old, SAVED)
+    await deployTrainedModel(old, SAVED)
     await withBackup(old, async (backup) => {
       const [unsaved] = await Promise.all([
-        placeTrainedModel(old, UNSAVED),
+        deployTrainedModel(old, UNSAVED),
         train(old, SAVED, 'not-in-backup'),
       ])
       await waitForServed(old, SAVED, 3)
       // One log spans both clusters, so a node is compared with what it served in the old one.
-      const stores = await underRequests(old, [SAVED, UNSAVED], () => readAgentStores(old), log)
+      const stores = await withRequestLoad(old, [SAVED, UNSAVED], () => readAgentStores(old), log)
       const cluster = await replaceCluster(stores.result, backup, progress)
-      await underRequests(
+      await withRequestLoad(
         cluster,
         [SAVED, UNSAVED],
         () => restore(cluster, backup, unsaved.metadata.uid),
@@ -49,9 +54,9 @@ export const newCluster: Scenario = {
 async function restore(cluster: Cluster, backup: string, earlierUid: string): Promise<void> {
   await runSection(cluster, backup, 'Restore into a new cluster', { CHART })
   await waitForRollout(cluster, SAVED, TIMEOUT_MS, 'v3')
-  assert.equal(await completionReason(cluster, SAVED), 'Restored')
+  assert.equal(await waitForCompletionReason(cluster, SAVED), 'Restored')
 
-  await placeModel(cluster, UNSAVED.namespace)
+  await deployModel(cluster, UNSAVED.namespace)
   const { condition } = await waitForReason(cluster, UNSAVED, 'Stalled', 'AdoptionRequired')
   assert.ok(condition.message.includes(earlierUid), condition.message)
   const variables = { MODEL_NS: UNSAVED.namespace, MODEL: UNSAVED.name, EARLIER_UID: earlierUid }
@@ -96,7 +101,7 @@ async function replaceCluster(
   const cluster = await clusterUp(progress, CLUSTER)
   await imagesUp(cluster, progress)
   await loadBusybox(cluster)
-  await placeData(cluster, EXAMPLE, 1)
+  await copyDataToNodes(cluster, EXAMPLE, 1)
   for (const [node, archive] of stores) {
     const file = path.join(backup, `${node}.tar`)
     await writeFile(file, archive, 'base64')

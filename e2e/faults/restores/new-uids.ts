@@ -2,40 +2,40 @@
 import assert from 'node:assert/strict'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { runSection, withBackup } from '#e2e/product/backup-page.ts'
-import { placeModel } from '#e2e/product/campaign-namespace.ts'
+import { deployModel } from '#e2e/product/campaign-namespace.ts'
 import { waitForRollout } from '#e2e/product/campaign.ts'
 import { loseObjects } from '#e2e/product/losses.ts'
-import { underRequests, waitForServed } from '#e2e/product/requests.ts'
+import { withRequestLoad, waitForServed } from '#e2e/product/requests.ts'
 import {
-  completionReason,
+  waitForCompletionReason,
   FIRST_CAMPAIGN,
-  placeTrainedModel,
+  deployTrainedModel,
   TIMEOUT_MS,
   train,
 } from '#e2e/product/restore-stories.ts'
-import { modelIn, type Scenario } from './scenario.ts'
+import { modelRef, type Scenario } from './scenario.ts'
 
-const MODEL = modelIn('new-uids')
+const MODEL = modelRef('new-uids')
 
 export const newUids: Scenario = {
   name: 'objects with new UIDs',
   models: [MODEL],
   run: async (cluster, log) => {
-    const before = await placeTrainedModel(cluster, MODEL)
+    const before = await deployTrainedModel(cluster, MODEL)
     const restoreAndTrain = async (backup: string): Promise<void> => {
       await loseObjects(cluster, MODEL.namespace)
       await runSection(cluster, backup, 'Restore the objects')
       const after = await waitForRollout(cluster, MODEL, TIMEOUT_MS, 'v2')
       assert.notEqual(after.metadata.uid, before.metadata.uid)
       assert.partialDeepStrictEqual(after.status, { history: { uid: before.metadata.uid } })
-      assert.equal(await completionReason(cluster, MODEL), 'Restored')
+      assert.equal(await waitForCompletionReason(cluster, MODEL), 'Restored')
 
       // If the completed campaign had trained again, it would already have published version 3.
       const { status } = await train(cluster, MODEL, 'after')
       assert.partialDeepStrictEqual(status, { baseVersion: 2, modelVersion: 'v3' })
       await waitForServed(cluster, MODEL, 3)
     }
-    await underRequests(cluster, [MODEL], () => withBackup(cluster, restoreAndTrain), log)
+    await withRequestLoad(cluster, [MODEL], () => withBackup(cluster, restoreAndTrain), log)
     await deleteAndCreateAgain(cluster)
   },
 }
@@ -44,9 +44,9 @@ async function deleteAndCreateAgain(cluster: Cluster): Promise<void> {
   await cluster.kubectl(['delete', 'federatedrounds,edgemodels', '--all', `--namespace=${MODEL.namespace}`])
   await waitForServed(cluster, MODEL, 0)
 
-  await placeModel(cluster, MODEL.namespace)
+  await deployModel(cluster, MODEL.namespace)
   await waitForServed(cluster, MODEL, 1)
   const { status } = await train(cluster, MODEL, FIRST_CAMPAIGN)
   assert.partialDeepStrictEqual(status, { baseVersion: 1, modelVersion: 'v2' })
-  assert.equal(await completionReason(cluster, MODEL), 'RoundsDone')
+  assert.equal(await waitForCompletionReason(cluster, MODEL), 'RoundsDone')
 }

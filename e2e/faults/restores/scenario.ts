@@ -5,7 +5,7 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import type { Progress } from '#e2e/cluster/progress.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { EXAMPLE } from '#e2e/product/campaign-namespace.ts'
-import { modelOf, type Ref } from '#e2e/product/campaign.ts'
+import { getModel, type Ref } from '#e2e/product/campaign.ts'
 import type { ResponseLog } from '#e2e/product/response-log.ts'
 import { TIMEOUT_MS } from '#e2e/product/restore-stories.ts'
 import type { ClusterChoice } from '#e2e/product/up.ts'
@@ -33,7 +33,7 @@ export interface Scenario {
   readonly run: (cluster: Cluster, log: ResponseLog, progress: Progress) => Promise<void>
 }
 
-export function modelIn(namespace: string): Ref {
+export function modelRef(namespace: string): Ref {
   return { namespace, name: EXAMPLE }
 }
 
@@ -51,15 +51,15 @@ export async function waitForReason(
 ): Promise<{ status: EdgeModelStatus; condition: Condition }> {
   const what = `EdgeModel in ${ref.namespace}: ${type} ${reason}`
   return waitFor({ what, timeoutMs: TIMEOUT_MS, intervalMs: 1000 }, async () => {
-    const status = (await modelOf(cluster, ref))?.status
+    const status = (await getModel(cluster, ref))?.status
     const condition = status?.conditions?.find((entry) => entry.type === type)
     if (status && condition?.reason === reason) return { status, condition }
     throw new Error(JSON.stringify(status?.conditions))
   })
 }
 
-export async function digestOf(cluster: Cluster, ref: Ref, version: number): Promise<string> {
-  const versions = (await modelOf(cluster, ref))?.status?.versions
+export async function getVersionDigest(cluster: Cluster, ref: Ref, version: number): Promise<string> {
+  const versions = (await getModel(cluster, ref))?.status?.versions
   const digest = versions?.find((entry) => entry.version === version)?.digest
   if (digest === undefined) throw new Error(`EdgeModel in ${ref.namespace} does not list version ${version}`)
   return digest

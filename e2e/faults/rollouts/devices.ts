@@ -11,20 +11,20 @@ import { type LocalCampaign, startLocalCampaign } from '#cli/run/local-campaign.
 import { writeCampaign } from '#cli/testing/campaign-folder.ts'
 import { Rollout } from '#crds/rollout.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { COMPILED_ONCE, startable } from '#federation/process/testing/startable.ts'
+import { COMPILE_CACHE_ENV, resolveEntry } from '#federation/process/testing/startable.ts'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import { createClock } from '#operator/kube/clock.ts'
 import { edgeModels } from '#operator/resources.ts'
 
-const ENTRY = startable(new URL('../../../cli/main.ts', import.meta.url))
-const PATIENCE_MS = 600_000
+const ENTRY = resolveEntry(new URL('../../../cli/main.ts', import.meta.url))
+const TIMEOUT_MS = 600_000
 
 /** This model rolls out to all nodes at once, and follows pins. */
 export const MODEL = 'forecast'
 /** This model's second version reaches one node and then waits for a pin. */
 export const WAITING = 'waiting'
 
-export class Devices {
+export class LocalFleet {
   readonly #root: string
   readonly #campaign: LocalCampaign
 
@@ -34,7 +34,7 @@ export class Devices {
   }
 
   /** Resolves when both models have published their second version. */
-  static async start(): Promise<Devices> {
+  static async start(): Promise<LocalFleet> {
     const root = await mkdtemp(join(tmpdir(), 'tributary-devices-'))
     writeCampaign(join(root, 'campaign'), { rounds: 1 })
     const folder = await readCampaignFolder(join(root, 'campaign'))
@@ -53,15 +53,15 @@ export class Devices {
       ...{ random: Math.random, log: pino({ level: 'fatal' }), entry: ENTRY },
       fetch: () => Promise.reject(new Error('fetch is disabled in this test')),
       program: [process.execPath, fileURLToPath(ENTRY), 'edge'],
-      environment: { PATH, ...COMPILED_ONCE },
+      environment: { PATH, ...COMPILE_CACHE_ENV },
     })
-    const devices = new Devices(root, campaign)
+    const fleet = new LocalFleet(root, campaign)
     try {
-      await devices.told(MODEL, 'AllAgentsUpdated', 2)
-      await devices.told(WAITING, 'AwaitingPin', 2)
-      return devices
+      await fleet.waitForRollout(MODEL, 'AllAgentsUpdated', 2)
+      await fleet.waitForRollout(WAITING, 'AwaitingPin', 2)
+      return fleet
     } catch (error) {
-      await devices.stop()
+      await fleet.stop()
       throw error
     }
   }
@@ -80,18 +80,19 @@ export class Devices {
     const ref = this.#model(MODEL).metadata
     const spec = { rollout: Rollout.parse({ version }) }
     const { metadata } = await this.#campaign.client.mergePatch(edgeModels, ref, { spec })
-    await this.told(MODEL, 'Pinned', version, metadata.generation)
+    await this.waitForRollout(MODEL, 'Pinned', version, metadata.generation)
   }
 
   /** Waits until the EdgeModel reports this RolledOut reason and version. */
-  async told(name: string, reason: string, version: number, generation = 1): Promise<void> {
-    const wanted = `${reason} v${version}`
-    await waitFor({ what: `${name}: ${wanted}`, timeoutMs: PATIENCE_MS, intervalMs: 50 }, async () => {
+  async waitForRollout(name: string, reason: string, version: number, generation = 1): Promise<void> {
+    const expected = `${reason} v${version}`
+    await waitFor({ what: `${name}: ${expected}`, timeoutMs: TIMEOUT_MS, intervalMs: 50 }, async () => {
       const { status = {} } = this.#model(name)
       const rolledOut = status.conditions?.find(({ type }) => type === 'RolledOut')
-      const said = `${rolledOut?.reason ?? ''} ${status.latestVersion ?? ''}`
+      const actual = `${rolledOut?.reason ?? ''} ${status.latestVersion ?? ''}`
       const isNew = (status.observedGeneration ?? 0) >= generation
-      if (!isNew || said !== wanted) throw new Error(`status is ${said}, ${status.updated ?? ''} updated`)
+      if (!isNew || actual !== expected)
+        throw new Error(`status is ${actual}, ${status.updated ?? ''} updated`)
       return await Promise.resolve(true)
     })
   }

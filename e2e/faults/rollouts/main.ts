@@ -7,42 +7,42 @@ import { parseArgs } from 'node:util'
 
 import { report, row } from '#bench/rows.ts'
 
-import { Devices, MODEL } from './devices.ts'
-import { countWrites, writtenAtRest } from './rest.ts'
-import { askDuring } from './switches.ts'
+import { LocalFleet, MODEL } from './devices.ts'
+import { countWrites, measureIdleWrites } from './rest.ts'
+import { sendRequestsDuring } from './switches.ts'
 
 const { values } = parseArgs({
   options: { out: { type: 'string' }, minutes: { type: 'string', default: '5' } },
 })
 const minutes = Number(values.minutes)
 const REQUESTS = 10_000
-const LEAST_SWITCHES = 20
+const MIN_SWITCHES = 20
 
 const writes = countWrites()
-const devices = await Devices.start()
+const fleet = await LocalFleet.start()
 try {
   let switches = 0
-  const asked = await askDuring(devices.agents, MODEL, async (requests) => {
-    while (switches < LEAST_SWITCHES || switches % 2 > 0 || requests() < REQUESTS) {
+  const load = await sendRequestsDuring(fleet.agents, MODEL, async (requests) => {
+    while (switches < MIN_SWITCHES || switches % 2 > 0 || requests() < REQUESTS) {
       switches += 1
-      await devices.pin(switches % 2 === 0 ? 2 : 1)
+      await fleet.pin(switches % 2 === 0 ? 2 : 1)
     }
   })
   process.stdout.write(
-    `${asked.requests} requests during ${switches} switches, ${asked.failures.length} failed, served by versions ${asked.versions.join(' and ')}\n`,
+    `${load.requests} requests during ${switches} switches, ${load.failures.length} failed, served by versions ${load.versions.join(' and ')}\n`,
   )
-  const written = await writtenAtRest(writes, devices.hubFolder, minutes * 60_000)
+  const written = await measureIdleWrites(writes, fleet.hubFolder, minutes * 60_000)
   report({
     rows: [
       row({
         name: 'requests while two agents changed their version again and again',
-        ...{ value: asked.requests, goal: REQUESTS, unit: 'requests' },
+        ...{ value: load.requests, goal: REQUESTS, unit: 'requests' },
         note: `${switches} times`,
       }),
       row({
         name: 'requests that failed meanwhile',
-        ...{ value: asked.failures.length, goal: 0, unit: 'requests', direction: 'atMost' },
-        note: asked.failures.slice(0, 3).join('; '),
+        ...{ value: load.failures.length, goal: 0, unit: 'requests', direction: 'atMost' },
+        note: load.failures.slice(0, 3).join('; '),
       }),
       row({
         name: `writes to the API server in ${minutes} minutes with a rollout that has ended and one that waits`,
@@ -57,5 +57,5 @@ try {
     ],
   })
 } finally {
-  await devices.stop()
+  await fleet.stop()
 }

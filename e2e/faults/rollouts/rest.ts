@@ -5,63 +5,63 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { ObjectStore } from '#local/kube/store.ts'
 
-const LOOK_EVERY_MS = 5_000
+const POLL_MS = 5_000
 /** The measurement starts after this long without a write. */
 const SETTLED_MS = 30_000
-const PATIENCE_MS = 300_000
+const TIMEOUT_MS = 300_000
 
 /** Returns a live list of this process's object writes from now on, including no-op writes. */
 export function countWrites(): readonly string[] {
   const writes: string[] = []
   for (const name of ['create', 'update', 'delete'] as const) {
-    const original = Reflect.get(ObjectStore.prototype, name) as (...given: unknown[]) => unknown
-    const counted = function (this: ObjectStore, ...given: unknown[]): unknown {
-      const [{ plural }, ref] = given as [{ plural: string }, { name: string }]
+    const original = Reflect.get(ObjectStore.prototype, name) as (...args: unknown[]) => unknown
+    const counted = function (this: ObjectStore, ...args: unknown[]): unknown {
+      const [{ plural }, ref] = args as [{ plural: string }, { name: string }]
       writes.push(`${name} ${plural}/${ref.name}`)
-      return Reflect.apply(original, this, given)
+      return Reflect.apply(original, this, args)
     }
     Object.assign(ObjectStore.prototype, { [name]: counted })
   }
   return writes
 }
 
-export interface Written {
+export interface IdleWrites {
   readonly objects: readonly string[]
   readonly files: readonly string[]
 }
 
-export async function writtenAtRest(
+export async function measureIdleWrites(
   writes: readonly string[],
   folder: string,
-  restMs: number,
-): Promise<Written> {
-  const end = performance.now() + PATIENCE_MS
-  let [objects, files, sinceMs] = [writes.length, await filesOf(folder), performance.now()]
+  idleMs: number,
+): Promise<IdleWrites> {
+  const end = performance.now() + TIMEOUT_MS
+  let [objects, files, sinceMs] = [writes.length, await snapshotFiles(folder), performance.now()]
   while (performance.now() - sinceMs < SETTLED_MS) {
     if (performance.now() > end)
       throw new Error(`timed out waiting for writes to stop: ${writes.slice(-5).join(', ')}`)
-    await sleep(LOOK_EVERY_MS)
-    const now = await filesOf(folder)
-    if (writes.length === objects && changed(files, now).length === 0) continue
+    await sleep(POLL_MS)
+    const now = await snapshotFiles(folder)
+    if (writes.length === objects && diffSnapshots(files, now).length === 0) continue
     ;[objects, files, sinceMs] = [writes.length, now, performance.now()]
   }
-  await sleep(restMs)
-  return { objects: writes.slice(objects), files: changed(files, await filesOf(folder)) }
+  await sleep(idleMs)
+  return { objects: writes.slice(objects), files: diffSnapshots(files, await snapshotFiles(folder)) }
 }
 
 /** Fingerprints each entry by inode, size and mtime. A directory's fingerprint changes when its entries do. */
-async function filesOf(folder: string): Promise<Map<string, string>> {
+async function snapshotFiles(folder: string): Promise<Map<string, string>> {
   const names = ['.', ...(await readdir(folder, { recursive: true }))]
   const found = await Promise.all(
     names.map(async (name) => {
-      const facts = await lstat(join(folder, name)).catch(() => undefined)
-      return [name, facts ? `${facts.ino} ${facts.size} ${facts.mtimeMs}` : ''] as const
+      const stats = await lstat(join(folder, name)).catch(() => undefined)
+      return [name, stats ? `${stats.ino} ${stats.size} ${stats.mtimeMs}` : ''] as const
     }),
   )
   return new Map(found)
 }
 
-function changed(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): string[] {
+function diffSnapshots(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): string[] {
   const names = new Set([...before.keys(), ...after.keys()])
   return [...names].filter((name) => before.get(name) !== after.get(name))
 }

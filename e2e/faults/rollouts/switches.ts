@@ -1,7 +1,7 @@
 // Sends continuous inference requests to agents while their served version changes.
 import { predict } from '#cli/run/inference.ts'
 
-export interface Asked {
+export interface LoadResult {
   readonly requests: number
   /** Error messages of the failed requests. */
   readonly failures: readonly string[]
@@ -13,15 +13,15 @@ export interface Asked {
  * @param agents agent addresses; each gets two concurrent clients
  * @param switching switches versions and can read the request count; the load stops when it settles
  */
-export async function askDuring(
+export async function sendRequestsDuring(
   agents: readonly string[],
   model: string,
   switching: (requests: () => number) => Promise<void>,
-): Promise<Asked> {
+): Promise<LoadResult> {
   const [failures, versions] = [[] as string[], new Set<string>()]
   let requests = 0
   let isOver = false
-  const ask = async (agent: string): Promise<void> => {
+  const runClient = async (agent: string): Promise<void> => {
     while (!isOver) {
       requests += 1
       await predict(agent, model, [[0.1, 0.2, 0.3, 0.4]]).then(
@@ -31,6 +31,6 @@ export async function askDuring(
     }
   }
   const switched = switching(() => requests).finally(() => (isOver = true))
-  await Promise.all([switched, ...[...agents, ...agents].map(ask)])
+  await Promise.all([switched, ...[...agents, ...agents].map(runClient)])
   return { requests, failures, versions: [...versions].sort() }
 }

@@ -10,8 +10,8 @@ describe('relativeDistance', () => {
     ['zero for all-zero vectors', [0, 0], [0, 0], 0],
     ['infinite if only the expected vector is all zeros', [0, 0], [0, 1], Infinity],
     ['NaN if any value is NaN', [1, 2], [Number.NaN, 2], Number.NaN],
-  ])('is %s', (_, wanted, found, distance) => {
-    expect(relativeDistance(Float32Array.from(wanted), Float32Array.from(found))).toBe(distance)
+  ])('is %s', (_, expected, actual, distance) => {
+    expect(relativeDistance(Float32Array.from(expected), Float32Array.from(actual))).toBe(distance)
   })
 
   it('throws if the lengths differ', () => {

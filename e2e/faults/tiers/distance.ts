@@ -4,14 +4,14 @@
  * Returns max |expected - actual| / max |expected|, since rounding error scales with the largest values. Throws if the
  * lengths differ, and returns NaN if any value is NaN.
  */
-export function relativeDistance(wanted: Float32Array, found: Float32Array): number {
-  if (wanted.length !== found.length)
-    throw new RangeError(`${found.length} parameters, expected ${wanted.length}`)
+export function relativeDistance(expected: Float32Array, actual: Float32Array): number {
+  if (expected.length !== actual.length)
+    throw new RangeError(`${actual.length} parameters, expected ${expected.length}`)
   let largest = 0
   let distance = 0
-  for (const [index, value] of wanted.entries()) {
+  for (const [index, value] of expected.entries()) {
     largest = Math.max(largest, Math.abs(value))
-    distance = Math.max(distance, Math.abs(value - (found[index] ?? Number.NaN)))
+    distance = Math.max(distance, Math.abs(value - (actual[index] ?? Number.NaN)))
   }
   return distance === 0 ? 0 : distance / largest
 }

@@ -1,6 +1,6 @@
 /* Inspects the hub from outside: its traffic metrics and the files on its volume. */
 import { join } from 'node:path'
-import { askOnNode } from '#e2e/cluster/ask-on-node.ts'
+import { fetchOnNode } from '#e2e/cluster/ask-on-node.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { cloudNode, hubVolume, listObjects, NAMESPACE } from '#e2e/product/install.ts'
 import { ResultRecord, StartRecord, VersionRecord } from '#federation/coordinator/store/records.ts'
@@ -17,7 +17,7 @@ export interface Traffic {
 }
 
 /** The artifacts of a campaign that nodes download. */
-export interface Artefacts {
+export interface Artifacts {
   /** Total size, counting each artifact once. */
   bytes: number
   count: number
@@ -25,7 +25,7 @@ export interface Artefacts {
   parameters: Float32Array
 }
 
-export async function trafficOf(cluster: Cluster): Promise<Traffic> {
+export async function readTraffic(cluster: Cluster): Promise<Traffic> {
   const [pod] = await listObjects<{ status: { podIP: string } }>(
     cluster,
     'pods',
@@ -34,14 +34,14 @@ export async function trafficOf(cluster: Cluster): Promise<Traffic> {
   )
   if (!pod) throw new Error(`no hub pod in namespace ${NAMESPACE}`)
   const url = `http://${pod.status.podIP}:${HEALTH_PORT}/metrics`
-  const { body: text } = await askOnNode(cluster, cloudNode(cluster), url)
+  const { body: text } = await fetchOnNode(cluster, cloudNode(cluster), url)
   return {
-    received: counter(text, 'tributary_hub_received_bytes_total'),
-    sent: counter(text, 'tributary_hub_sent_bytes_total'),
+    received: parseCounter(text, 'tributary_hub_received_bytes_total'),
+    sent: parseCounter(text, 'tributary_hub_sent_bytes_total'),
   }
 }
 
-function counter(metrics: string, name: string): number {
+function parseCounter(metrics: string, name: string): number {
   const line = metrics.split('\n').find((each) => each.startsWith(`${name} `))
   if (line === undefined) throw new Error(`hub metric ${name} not found`)
   return Number(line.slice(name.length))
@@ -51,10 +51,10 @@ function counter(metrics: string, name: string): number {
  * @param campaign UID of the FederatedRound
  * @param model UID of the EdgeModel; the campaign published its version 2
  */
-export async function artefactsOf(
+export async function readArtifacts(
   cluster: Cluster,
   { campaign, model, rounds }: { campaign: string; model: string; rounds: number },
-): Promise<Artefacts> {
+): Promise<Artifacts> {
   const volume = await hubVolume(cluster)
   const bytes = async (...path: string[]): Promise<Buffer> =>
     Buffer.from(await cluster.execOnNode(cloudNode(cluster), ['base64', join(volume, ...path)]), 'base64')

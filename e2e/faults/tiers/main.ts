@@ -5,20 +5,20 @@
 import { row, type Row } from '#bench/rows.ts'
 import type { Topology } from '#e2e/cluster/topology.ts'
 import { step } from '#e2e/product/up.ts'
-import { onCluster } from '../on-cluster.ts'
+import { runOnCluster } from '../on-cluster.ts'
 import { relativeDistance } from './distance.ts'
-import { measure, type Measured } from './measure.ts'
+import { measureCampaign, type Measurement } from './measure.ts'
 
 const ZONES = ['north', 'east', 'south', 'west']
-const NODES_OF_A_ZONE = 2
-const NODES = ZONES.length * NODES_OF_A_ZONE
-const MOST_ROUNDS = 3
+const NODES_PER_ZONE = 2
+const NODES = ZONES.length * NODES_PER_ZONE
+const MAX_ROUNDS = 3
 
 const TOPOLOGY: Topology = {
   nodes: [
     { name: 'cloud-1', role: 'cloud' },
     ...ZONES.flatMap((zone) =>
-      Array.from({ length: NODES_OF_A_ZONE }, (_, index) => {
+      Array.from({ length: NODES_PER_ZONE }, (_, index) => {
         return { name: `${zone}-${String(index + 1)}`, role: 'edge', zone } as const
       }),
     ),
@@ -31,16 +31,16 @@ const HIERARCHIES = {
 }
 
 interface Pair {
-  flat: Measured
-  zones: Measured
+  flat: Measurement
+  zones: Measurement
 }
 
-function rowsOf(one: Pair, more: Pair): Row[] {
+function toRows(one: Pair, more: Pair): Row[] {
   const all = [one.flat, one.zones, more.flat, more.zones]
   const distance = ({ flat, zones }: Pair): number =>
-    relativeDistance(flat.artefacts.parameters, zones.artefacts.parameters)
+    relativeDistance(flat.artifacts.parameters, zones.artifacts.parameters)
   const { flat, zones } = more
-  const { bytes, count } = zones.artefacts
+  const { bytes, count } = zones.artifacts
   return [
     row({
       name: `fewest updates that a round was merged of, ${NODES} nodes`,
@@ -49,7 +49,7 @@ function rowsOf(one: Pair, more: Pair): Row[] {
     row({
       name: 'distance of the model in zones from the flat one after one merge',
       ...{ value: distance(one), goal: 1e-6, unit: 'of its largest value', direction: 'atMost' },
-      note: `${distance(more).toExponential(1)} after ${MOST_ROUNDS} rounds, each of which trains on from the rounding of the one before`,
+      note: `${distance(more).toExponential(1)} after ${MAX_ROUNDS} rounds, each of which trains on from the rounding of the one before`,
     }),
     row({
       name: 'times that a zone downloaded an artefact',
@@ -58,26 +58,26 @@ function rowsOf(one: Pair, more: Pair): Row[] {
     }),
     row({
       name: 'bytes that the hub sent, flat over in zones',
-      ...{ value: flat.traffic.sent / zones.traffic.sent, goal: NODES_OF_A_ZONE },
+      ...{ value: flat.traffic.sent / zones.traffic.sent, goal: NODES_PER_ZONE },
       note: `${flat.traffic.sent} and ${zones.traffic.sent} bytes`,
     }),
     row({
       name: 'bytes of updates that the hub received, flat over in zones',
-      ...{ value: flat.traffic.received / zones.traffic.received, goal: NODES_OF_A_ZONE },
+      ...{ value: flat.traffic.received / zones.traffic.received, goal: NODES_PER_ZONE },
       note: `${flat.traffic.received} and ${zones.traffic.received} bytes`,
     }),
   ]
 }
 
-await onCluster({ name: 'tiers', topology: TOPOLOGY }, async (cluster, progress) => {
-  const campaign = async (name: keyof typeof HIERARCHIES, rounds: number): Promise<Measured> => {
+await runOnCluster({ name: 'tiers', topology: TOPOLOGY }, async (cluster, progress) => {
+  const campaign = async (name: keyof typeof HIERARCHIES, rounds: number): Promise<Measurement> => {
     const namespace = `tiers-${name}-${String(rounds)}`
     const hierarchy = HIERARCHIES[name]
     return await step(progress, `${name}, ${String(rounds)} rounds`, async () => {
-      return await measure(cluster, { namespace, rounds, hierarchy })
+      return await measureCampaign(cluster, { namespace, rounds, hierarchy })
     })
   }
   const one = { flat: await campaign('flat', 1), zones: await campaign('zones', 1) }
-  const more = { flat: await campaign('flat', MOST_ROUNDS), zones: await campaign('zones', MOST_ROUNDS) }
-  return { rows: rowsOf(one, more) }
+  const more = { flat: await campaign('flat', MAX_ROUNDS), zones: await campaign('zones', MAX_ROUNDS) }
+  return { rows: toRows(one, more) }
 })

@@ -1,30 +1,30 @@
 /* Runs and measures one digits campaign that requires an update from every edge node in every round. */
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { deleteNamespace, EXAMPLE, placeModel, startRound } from '#e2e/product/campaign-namespace.ts'
+import { deleteNamespace, EXAMPLE, deployModel, startRound } from '#e2e/product/campaign-namespace.ts'
 import { waitForCompletion, waitForRollout } from '#e2e/product/campaign.ts'
 import { edgeNodes } from '#e2e/product/install.ts'
-import { type Artefacts, artefactsOf, type Traffic, trafficOf } from './hub.ts'
+import { type Artifacts, readArtifacts, type Traffic, readTraffic } from './hub.ts'
 
 const MINUTE = 60_000
 
-export interface Measured {
+export interface Measurement {
   /** The smallest number of updates merged in any round. */
   updates: number
-  artefacts: Artefacts
+  artifacts: Artifacts
   /** Hub traffic from the start of the campaign until all agents serve its version. */
   traffic: Traffic
 }
 
 /** @param hierarchy spec.hierarchy of the FederatedRound */
-export async function measure(
+export async function measureCampaign(
   cluster: Cluster,
   { namespace, rounds, hierarchy }: { namespace: string; rounds: number; hierarchy: object },
-): Promise<Measured> {
+): Promise<Measurement> {
   await deleteNamespace(cluster, namespace)
-  await placeModel(cluster, namespace)
+  await deployModel(cluster, namespace)
   const ref = { namespace, name: EXAMPLE }
   const { metadata: model } = await waitForRollout(cluster, ref, 10 * MINUTE, 'v1')
-  const before = await trafficOf(cluster)
+  const before = await readTraffic(cluster)
   await startRound(cluster, namespace, {
     rounds,
     hierarchy,
@@ -32,13 +32,13 @@ export async function measure(
   })
   const round = await waitForCompletion(cluster, ref, 30 * MINUTE)
   await waitForRollout(cluster, ref, 10 * MINUTE, 'v2')
-  const after = await trafficOf(cluster)
+  const after = await readTraffic(cluster)
   const ids = { campaign: round.metadata.uid, model: model.uid, rounds }
-  const artefacts = await artefactsOf(cluster, ids)
+  const artifacts = await readArtifacts(cluster, ids)
   await deleteNamespace(cluster, namespace)
   return {
     updates: Math.min(...(round.status?.history ?? []).map(({ updates }) => updates)),
-    artefacts,
+    artifacts,
     traffic: { received: after.received - before.received, sent: after.sent - before.sent },
   }
 }

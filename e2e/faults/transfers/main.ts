@@ -11,10 +11,12 @@ const MIB = 1024 * 1024
 const SIZE = 100 * MIB
 const NAMES: Record<Direction, string> = { up: 'upload', down: 'download' }
 
-const cut = await inBoth((transfers, direction) =>
+const cut = await runBothDirections((transfers, direction) =>
   transfers[direction]({ cutEvery: { direction, bytes: 5 * MIB } }),
 )
-const silent = await inBoth((transfers, direction) => transfers[direction]({ silentAfter: SIZE / 2 }))
+const silent = await runBothDirections((transfers, direction) =>
+  transfers[direction]({ silentAfter: SIZE / 2 }),
+)
 
 report({
   rows: [
@@ -44,7 +46,7 @@ report({
 })
 
 /** Starts a fresh hub for each call, because a hub accepts only one update per node and round. */
-async function inBoth(
+async function runBothDirections(
   work: (transfers: Transfers, direction: Direction) => Promise<Outcome>,
 ): Promise<[Direction, Outcome][]> {
   const outcomes: [Direction, Outcome][] = []

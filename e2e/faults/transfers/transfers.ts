@@ -11,14 +11,14 @@ import type { CampaignState } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/http.ts'
 import { type Direction, Link, type LinkOptions } from '#federation/wire/testing/link.ts'
 import { uploadUpdate } from '#federation/wire/upload.ts'
-import { call, clientsOf } from '#operator/hub/testing/clients.ts'
+import { call, createClients } from '#operator/hub/testing/clients.ts'
 import { operatorToken, podToken, tinyModel } from '#operator/hub/testing/fakes.ts'
-import { MortalHub } from '#operator/hub/testing/mortal-hub.ts'
+import { KillableHub } from '#operator/hub/testing/mortal-hub.ts'
 import { modelPlan, until } from '#operator/hub/testing/story.ts'
 
 /** 100 Mbit/s. */
 const LINK_BYTES_PER_SECOND = 12_500_000
-const LIMIT_MS = 10 * 60_000
+const TIMEOUT_MS = 10 * 60_000
 const NODE = 'a'
 
 export interface Outcome {
@@ -34,14 +34,14 @@ export interface Outcome {
 }
 
 /** The fault to inject during a transfer. */
-export type Disturbance = Pick<LinkOptions, 'cutEvery'> & {
+export type TransferFault = Pick<LinkOptions, 'cutEvery'> & {
   /** Silently drops all traffic after this many bytes. */
   readonly silentAfter?: number
 }
 
 /** A hub with an open round, whose parameters and expected update have the same size. */
 export class Transfers {
-  readonly #hub: MortalHub
+  readonly #hub: KillableHub
   readonly #folder: string
   readonly #size: number
   readonly #parameters: BlobReference
@@ -49,15 +49,15 @@ export class Transfers {
 
   /** @param size bytes of the update and of the parameters, a multiple of 4 */
   static async open(size: number, bytesPerSecond = LINK_BYTES_PER_SECOND): Promise<Transfers> {
-    const parameters = valuesOf(size, 1)
-    const hub = await MortalHub.create(tinyModel(parameters))
+    const parameters = randomValues(size, 1)
+    const hub = await KillableHub.create(tinyModel(parameters))
     await openRound(hub)
     const folder = await mkdtemp(join(tmpdir(), 'transfers-'))
-    const reference = { size, digest: digestOf(bytesOf(parameters)) }
+    const reference = { size, digest: sha256Digest(toBytes(parameters)) }
     return new Transfers(hub, folder, reference, bytesPerSecond)
   }
 
-  private constructor(hub: MortalHub, folder: string, parameters: BlobReference, bytesPerSecond: number) {
+  private constructor(hub: KillableHub, folder: string, parameters: BlobReference, bytesPerSecond: number) {
     this.#bytesPerSecond = bytesPerSecond
     this.#hub = hub
     this.#folder = folder
@@ -71,11 +71,11 @@ export class Transfers {
   }
 
   /** Uploads an update. Call at most once per instance, because the hub accepts one update per node. */
-  async up(disturbance: Disturbance): Promise<Outcome> {
-    const bytes = bytesOf(valuesOf(this.#size, 2))
+  async up(fault: TransferFault): Promise<Outcome> {
+    const bytes = toBytes(randomValues(this.#size, 2))
     const path = join(this.#folder, 'update')
     await writeFile(path, bytes)
-    const digest = digestOf(bytes)
+    const digest = sha256Digest(bytes)
     const facts = { samples: 10, steps: 10, loss: 0.5, parameters: this.#parameters.digest }
     const update = {
       campaign: CAMPAIGN,
@@ -86,24 +86,24 @@ export class Transfers {
       digest,
       ...facts,
     }
-    return await this.#over('up', disturbance, async (http, signal) => {
+    return await this.#transfer('up', fault, async (http, signal) => {
       const outcome = await uploadUpdate(update, { http, signal, random: () => 0.5 })
       // The hub verifies the digest before it accepts, so acceptance implies intact data.
       return outcome.kind === 'accepted'
     })
   }
 
-  async down(disturbance: Disturbance): Promise<Outcome> {
-    return await this.#over('down', disturbance, async (http, signal) => {
+  async down(fault: TransferFault): Promise<Outcome> {
+    return await this.#transfer('down', fault, async (http, signal) => {
       const folder = await mkdtemp(join(this.#folder, 'blobs-'))
       const path = await downloadBlob(this.#parameters, folder, { http, signal, random: () => 0.5 })
-      return digestOf(await readFile(path)) === this.#parameters.digest
+      return sha256Digest(await readFile(path)) === this.#parameters.digest
     })
   }
 
-  async #over(
+  async #transfer(
     direction: Direction,
-    { cutEvery, silentAfter }: Disturbance,
+    { cutEvery, silentAfter }: TransferFault,
     work: (http: HubHttp, signal: AbortSignal) => Promise<boolean>,
   ): Promise<Outcome> {
     const { port, authority } = this.#hub.endpoint
@@ -111,14 +111,14 @@ export class Transfers {
     const link = await Link.open({ port, bytesPerSecond, ...(cutEvery && { cutEvery }) })
     const readToken = async (): Promise<string> => Promise.resolve(podToken(NODE))
     const http = new HubHttp({ host: '127.0.0.1', port: link.port, authority, readToken })
-    const watch = new Watch(link, direction, silentAfter)
+    const monitor = new LinkMonitor(link, direction, silentAfter)
     try {
-      const intact = await work(http, AbortSignal.timeout(LIMIT_MS))
+      const intact = await work(http, AbortSignal.timeout(TIMEOUT_MS))
       const { cuts, crossed } = link
-      const longestPauseMs = watch.longestPauseMs
+      const longestPauseMs = monitor.longestPauseMs
       return { size: this.#size, crossed: crossed[direction], cuts, intact, longestPauseMs }
     } finally {
-      watch.stop()
+      monitor.stop()
       http.destroy()
       link.close()
     }
@@ -126,7 +126,7 @@ export class Transfers {
 }
 
 /** Polls a link to measure the longest pause, and silences it after `silentAfter` bytes. */
-class Watch {
+class LinkMonitor {
   longestPauseMs = 0
   readonly #timer: NodeJS.Timeout
 
@@ -150,8 +150,8 @@ class Watch {
   }
 }
 
-async function openRound(hub: MortalHub): Promise<void> {
-  const clients = clientsOf(hub.endpoint)
+async function openRound(hub: KillableHub): Promise<void> {
+  const clients = createClients(hub.endpoint)
   const { control } = clients
   const { round: planned } = campaignPlan()
   if (!planned) throw new Error('the test plan has no round')
@@ -167,7 +167,7 @@ async function openRound(hub: MortalHub): Promise<void> {
 }
 
 /** Generates finite pseudo-random values that do not compress. */
-function valuesOf(size: number, seed: number): Float32Array<ArrayBuffer> {
+function randomValues(size: number, seed: number): Float32Array<ArrayBuffer> {
   const values = new Float32Array(size / Float32Array.BYTES_PER_ELEMENT)
   let state = seed
   for (let i = 0; i < values.length; i++) {
@@ -177,10 +177,10 @@ function valuesOf(size: number, seed: number): Float32Array<ArrayBuffer> {
   return values
 }
 
-function bytesOf({ buffer, byteLength }: Float32Array<ArrayBuffer>): Uint8Array {
+function toBytes({ buffer, byteLength }: Float32Array<ArrayBuffer>): Uint8Array {
   return new Uint8Array(buffer, 0, byteLength)
 }
 
-function digestOf(bytes: Uint8Array): string {
+function sha256Digest(bytes: Uint8Array): string {
   return `sha256:${createHash('sha256').update(bytes).digest('hex')}`
 }

@@ -10,15 +10,15 @@ import { EXAMPLE, startCampaign } from '#e2e/product/campaign-namespace.ts'
 import { waitForCompletion, waitForRollout, waitForRound } from '#e2e/product/campaign.ts'
 import { CHART, edgeNodes, installRelease } from '#e2e/product/install.ts'
 import { step } from '#e2e/product/up.ts'
-import { onCluster } from '../on-cluster.ts'
+import { runOnCluster } from '../on-cluster.ts'
 import { installReleased } from './released.ts'
 
 const MINUTE = 60_000
 const ROUNDS = 8
 const REF = { namespace: 'upgrade', name: EXAMPLE }
-type Done = NonNullable<FederatedRoundStatus['history']>[number]
+type CompletedRound = NonNullable<FederatedRoundStatus['history']>[number]
 
-await onCluster(
+await runOnCluster(
   { name: 'upgrade', topology: defaultTopology },
   async (cluster, progress) => {
     const nodes = edgeNodes(cluster).length
@@ -28,11 +28,11 @@ await onCluster(
       training: { epochs: 8 },
       hierarchy: { type: 'Zones' },
     })
-    await inRound(cluster, 2)
+    await waitUntilTraining(cluster, 2)
     await step(progress, 'helm upgrade: chart, operator and hub', () =>
-      installRelease(cluster, { chart: CHART, agentsStay: true }),
+      installRelease(cluster, { chart: CHART, keepAgents: true }),
     )
-    await inRound(cluster, 4)
+    await waitUntilTraining(cluster, 4)
     await step(progress, 'helm upgrade: agents, controllers and training pods', async () => {
       await installRelease(cluster, { chart: CHART })
       await cluster.kubectl(['delete', 'pods', '--all', `--namespace=${REF.namespace}`, '--timeout=120s'], {
@@ -41,19 +41,19 @@ await onCluster(
     })
     const { status } = await waitForCompletion(cluster, REF, 20 * MINUTE)
     const { status: model } = await waitForRollout(cluster, REF, 5 * MINUTE, 'v2')
-    return { rows: rowsOf(status?.history ?? [], nodes, model?.updated ?? '') }
+    return { rows: toRows(status?.history ?? [], nodes, model?.updated ?? '') }
   },
   installReleased,
 )
 
-async function inRound(cluster: Cluster, round: number): Promise<void> {
+async function waitUntilTraining(cluster: Cluster, round: number): Promise<void> {
   await waitForRound(cluster, REF, {
     ...{ what: `trains in round ${round}`, timeoutMs: 10 * MINUTE },
     when: (status) => (status.round ?? 0) >= round && status.phase === 'Training',
   })
 }
 
-function rowsOf(history: readonly Done[], nodes: number, updated: string) {
+function toRows(history: readonly CompletedRound[], nodes: number, updated: string) {
   const fewest = Math.min(...history.map(({ updates }) => updates))
   const [serving = 0] = updated.split('/').map(Number)
   return [

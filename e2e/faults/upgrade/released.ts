@@ -23,7 +23,7 @@ export async function installReleased(cluster: Cluster, progress: Progress): Pro
     await run(process.execPath, ['e2e/images/build.ts'], { cwd: sources, timeoutMs: BUILD_TIMEOUT_MS })
     for (const image of images) {
       await cluster.loadImage(path.join(sources, '.tributary', 'images', `${image}.tar`))
-      await nameAnew(cluster, `docker.io/tributary/${image}`)
+      await retagImage(cluster, `docker.io/tributary/${image}`)
     }
   })
   await imagesUp(cluster, progress)
@@ -33,7 +33,7 @@ export async function installReleased(cluster: Cluster, progress: Progress): Pro
   })
 }
 
-async function nameAnew(cluster: Cluster, repository: string): Promise<void> {
+async function retagImage(cluster: Cluster, repository: string): Promise<void> {
   const tag = ['ctr', '--namespace', 'k8s.io', 'images', 'tag', '--force']
   for (const { name } of cluster.nodes) {
     await cluster.execOnNode(name, [...tag, `${repository}:${BUILD_TAG}`, `${repository}:${RELEASED_TAG}`])

@@ -13,7 +13,7 @@ import type { LocalTrainer } from '#training/index.ts'
 import { LOCAL } from './local-campaign.ts'
 
 /** Returns deltas as the hub would decode them, and tracks each node's error-feedback residual. */
-export class Channel {
+export class CodecChannel {
   readonly #residuals = new Map<string, Float32Array>()
   readonly #transfer: TransferConfigurationInput
   readonly #layout: Layout
@@ -23,7 +23,7 @@ export class Channel {
     this.#layout = updateLayout(manifest.parameters)
   }
 
-  async carry(node: string, round: number, change: Float64Array): Promise<Float64Array> {
+  async transmit(node: string, round: number, change: Float64Array): Promise<Float64Array> {
     const { codec, errorFeedback } = readTransferConfiguration(this.#transfer).upload
     const settings = { layout: this.#layout, codec, seed: roundingSeed(LOCAL.seed, round, node) }
     const before = errorFeedback ? this.#residuals.get(node) : undefined

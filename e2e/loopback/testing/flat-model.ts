@@ -23,13 +23,13 @@ async function runFlatCampaign(rounds: number): Promise<Float32Array> {
   const campaign = await LocalCampaign.begin(SETTINGS)
   try {
     for (const node of NODES) campaign.startPod(node).catch(() => undefined)
-    return await modelAfter(campaign, rounds)
+    return await runRounds(campaign, rounds)
   } finally {
     await campaign.end()
   }
 }
 
-export async function modelAfter(campaign: LocalCampaign, rounds: number): Promise<Float32Array> {
+export async function runRounds(campaign: LocalCampaign, rounds: number): Promise<Float32Array> {
   let digest = ''
   for (let round = 1; round <= rounds; round++) {
     digest = (await campaign.finishRound(round)).current?.parametersDigest ?? ''
@@ -38,7 +38,7 @@ export async function modelAfter(campaign: LocalCampaign, rounds: number): Promi
 }
 
 /** Allows an error of 1e-6 relative to the largest value, because rounding differences carry over between rounds. */
-export function expectClose(found: Float32Array, wanted: Float32Array): void {
-  expect(found).toHaveLength(wanted.length)
-  expect(relativeDistance(wanted, found)).toBeLessThanOrEqual(1e-6)
+export function expectClose(actual: Float32Array, expected: Float32Array): void {
+  expect(actual).toHaveLength(expected.length)
+  expect(relativeDistance(expected, actual)).toBeLessThanOrEqual(1e-6)
 }

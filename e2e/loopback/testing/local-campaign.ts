@@ -9,11 +9,11 @@ import { type Logger, pino } from 'pino'
 import { expect } from 'vitest'
 
 import { ENTRY } from '#edge-agent/testing/edge-process.ts'
-import { HurriedClock } from '#edge-agent/testing/hurried-clock.ts'
+import { AcceleratedClock } from '#edge-agent/testing/hurried-clock.ts'
 import { roundSeed } from '#edge-agent/train/seed.ts'
 import { runTraining } from '#edge-agent/train/train.ts'
 import type { StrategyConfigurationInput } from '#federation/aggregation/configuration.ts'
-import { startable } from '#federation/process/testing/startable.ts'
+import { resolveEntry } from '#federation/process/testing/startable.ts'
 import type { TransferConfigurationInput } from '#federation/tensors/configuration.ts'
 import {
   type CompiledModel,
@@ -37,10 +37,10 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
-import { call, clientsOf } from '#operator/hub/testing/clients.ts'
+import { call, createClients } from '#operator/hub/testing/clients.ts'
 import { operatorToken, podToken } from '#operator/hub/testing/fakes.ts'
 import type { HubOptions } from '#operator/hub/options.ts'
 import { MODEL_URI, type TestHub, startTestHub } from '#operator/hub/testing/harness.ts'
@@ -71,7 +71,7 @@ export interface CampaignSettings {
 }
 
 /** Generates a node's samples. The row count and one label's offset differ per node. */
-function rowsOf(node: string): Samples {
+function generateRows(node: string): Samples {
   const index = NODES.indexOf(node as (typeof NODES)[number])
   const count = 30 + 7 * index
   const x = new Float32Array(count * FEATURES)
@@ -84,7 +84,7 @@ function rowsOf(node: string): Samples {
   return { x, y, count }
 }
 
-function csvOf({ x, y, count }: Samples): string {
+function toCsv({ x, y, count }: Samples): string {
   const lines = ['first,target,second,third,other,fourth']
   for (let row = 0; row < count; row++) {
     const [a, b, c, d] = x.subarray(row * FEATURES, (row + 1) * FEATURES)
@@ -98,7 +98,7 @@ type LocalRequest = Pick<TrainRequest, 'samples' | 'epochs' | 'learningRate' | '
 
 /** Returns a node's training request for a round, for computing reference results. */
 export function localRequest(node: string, round: number): LocalRequest {
-  const rows = rowsOf(node)
+  const rows = generateRows(node)
   const count = rows.count - Math.floor(rows.count * LOCAL.holdoutFraction)
   const samples = { x: rows.x.subarray(0, count * FEATURES), y: rows.y.subarray(0, count * LABELS), count }
   const { epochs, learningRate } = LOCAL
@@ -113,9 +113,9 @@ export class LocalCampaign {
   readonly stop = new AbortController()
   /** Tasks that end() waits for. */
   readonly running: Promise<unknown>[] = []
-  readonly clients: ReturnType<typeof clientsOf>
+  readonly clients: ReturnType<typeof createClients>
   /** The clock used by the pods. */
-  readonly clock = new HurriedClock(50)
+  readonly clock = new AcceleratedClock(50)
 
   readonly #compiler: ModelCompiler
 
@@ -129,20 +129,20 @@ export class LocalCampaign {
     this.hub = hub
     this.folder = folder
     this.log = pino({ level: process.env['EDGE_TEST_LOG'] ?? 'silent' })
-    this.clients = clientsOf({ port: hub.hub.port, authority: hub.authority })
+    this.clients = createClients({ port: hub.hub.port, authority: hub.authority })
   }
 
   /** Admits the model and applies the campaign, without starting a round. */
   static async begin(settings: CampaignSettings, changes: Partial<HubOptions> = {}): Promise<LocalCampaign> {
     // Share one compiler across hub restarts. A hub closes its compiler, so it gets a no-op close().
-    const compiler = startModelCompiler({ entry: startable(TOOL) })
-    const lasting = { ...compiler, close: () => Promise.resolve() }
-    const hub = await startTestHub({ compiler: lasting, port: await lastingPort(), ...changes })
+    const compiler = startModelCompiler({ entry: resolveEntry(TOOL) })
+    const shared = { ...compiler, close: () => Promise.resolve() }
+    const hub = await startTestHub({ compiler: shared, port: await findStablePort(), ...changes })
     hub.files.set(MODEL_URI, modelFile)
     const folder = await mkdtemp(join(tmpdir(), 'campaign-'))
     const campaign = new LocalCampaign(settings, { hub, compiler }, folder)
     await campaign.#admitModel()
-    await campaign.apply(campaign.planOf(1, { round: undefined }))
+    await campaign.apply(campaign.buildPlan(1, { round: undefined }))
     return campaign
   }
 
@@ -167,7 +167,7 @@ export class LocalCampaign {
     parent: HubEndpoint = this.endpoint(podToken(node)),
   ): Promise<string> {
     const path = join(this.folder, `${node}.csv`)
-    await writeFile(path, csvOf(rowsOf(node)))
+    await writeFile(path, toCsv(generateRows(node)))
     const pod = runTraining({
       hub: parent,
       campaign: CAMPAIGN,
@@ -191,7 +191,7 @@ export class LocalCampaign {
     return join(this.folder, `work-${node}`)
   }
 
-  planOf(round: number, changes: Partial<CampaignPlan> = {}): CampaignPlan {
+  buildPlan(round: number, changes: Partial<CampaignPlan> = {}): CampaignPlan {
     const { training, strategy, transfer, personalization, lateUpdates } = this.settings
     const size = NODES.length
     return {
@@ -244,13 +244,13 @@ export class LocalCampaign {
     return await call<ModelReference, ModelState>(get, { uid: MODEL }, operatorToken)
   }
 
-  async compileByHand(): Promise<CompiledModel> {
+  async compileReference(): Promise<CompiledModel> {
     return await compileTraining(readModel(modelFile), this.settings.training)
   }
 
   /** Runs a round and returns the final state. */
   async finishRound(round: number): Promise<CampaignState> {
-    await this.apply(this.planOf(round))
+    await this.apply(this.buildPlan(round))
     const done = async () => {
       const { current } = await this.state()
       return [current?.round, current?.phase]
@@ -260,10 +260,10 @@ export class LocalCampaign {
   }
 
   /** Like finishRound(), but restarts the hub and the first node's pod after the first update arrives. */
-  async finishDisturbedRound(round: number): Promise<CampaignState> {
+  async finishRoundWithRestarts(round: number): Promise<CampaignState> {
     const killed = new AbortController()
     const first = this.startPod(NODES[0], killed.signal)
-    await this.apply(this.planOf(round))
+    await this.apply(this.buildPlan(round))
     await expect.poll(async () => (await this.state()).current?.received).toBeGreaterThan(0)
     killed.abort(new Error('the pod is stopped'))
     await expect(first).rejects.toThrow('the pod is stopped')

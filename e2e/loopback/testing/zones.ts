@@ -9,7 +9,7 @@ import { expect } from 'vitest'
 import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { runAggregation } from '#edge-agent/controller/aggregate.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { reviewByKeys } from '#federation/coordinator/server/token-keys.ts'
+import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import { type TestIssuer, testIssuer } from '#federation/coordinator/testing/issuer.ts'
 import { tierNode } from '#federation/coordinator/testing/plans.ts'
 import { type HubEndpoint, controllerEndpoint, parseHubAddress } from '#federation/wire/endpoint.ts'
@@ -25,7 +25,7 @@ import { reviewTestToken } from '#operator/hub/testing/fakes.ts'
 import { CAMPAIGN, type CampaignSettings, LocalCampaign, NODES } from './local-campaign.ts'
 
 /** The address and certificate that a controller registered with the hub. */
-interface Introduction {
+interface Registration {
   readonly address: string
   readonly certificate: string
 }
@@ -49,7 +49,7 @@ export class Zone {
   /** Starts the controller in-process and waits until it is connected to the hub. */
   async start(): Promise<void> {
     await this.launch()
-    await this.isThere()
+    await this.waitUntilConnected()
   }
 
   /** Starts the controller in-process without waiting for it to connect. */
@@ -69,7 +69,7 @@ export class Zone {
   }
 
   /** Starts the controller as a child process, so that it can be killed. */
-  async startProgram(): Promise<EdgeProcess> {
+  async startProcess(): Promise<EdgeProcess> {
     const hub = await this.#endpoint()
     const environment = {
       TRIBUTARY_CAMPAIGN: CAMPAIGN,
@@ -81,7 +81,7 @@ export class Zone {
     // Each controller needs its own token file.
     await mkdir(`${this.folder}-token`, { recursive: true })
     this.#process = await startEdgeProcess(`${this.folder}-token`, args, { hub, environment })
-    await this.isThere()
+    await this.waitUntilConnected()
     return this.#process
   }
 
@@ -98,7 +98,7 @@ export class Zone {
     )
   }
 
-  async isThere(): Promise<void> {
+  async waitUntilConnected(): Promise<void> {
     const connected = async (): Promise<boolean | undefined> => {
       const { tiers } = await this.#zones.campaign.state()
       return tiers.find(({ name }) => name === this.node.name)?.connected
@@ -120,13 +120,13 @@ export class Zone {
   /** Returns the controller's endpoint, authenticated as the node's pod. */
   async endpointFor(node: string): Promise<HubEndpoint> {
     const token = await this.#zones.podToken(node)
-    const { address, certificate } = await this.introduction()
+    const { address, certificate } = await this.registration()
     const parent = { tier: this.node.name, epoch: this.node.epoch, address, certificate }
     return controllerEndpoint(parent, async () => await Promise.resolve(token))
   }
 
-  async introduction(): Promise<Introduction> {
-    return await this.#zones.introductionOf(this.node.name)
+  async registration(): Promise<Registration> {
+    return await this.#zones.readRegistration(this.node.name)
   }
 
   /** Returns the total size of the controller's cached blobs. */
@@ -165,7 +165,7 @@ export class Zones {
 
   static async begin(settings: CampaignSettings, changes: Partial<HubOptions> = {}): Promise<Zones> {
     const issuer = await testIssuer()
-    const signed = reviewByKeys(() => issuer.keys, { now: () => Date.now() })
+    const signed = createKeyReviewer(() => issuer.keys, { now: () => Date.now() })
     const campaign = await LocalCampaign.begin(settings, {
       reviewToken: async (token) => (await signed(token)) ?? (await reviewTestToken(token)),
       tokenKeys: async () => await Promise.resolve(issuer.keys),
@@ -185,8 +185,8 @@ export class Zones {
   /** Includes these zones in all later plans. */
   planWith(...zones: readonly Zone[]): void {
     const { campaign } = this
-    const planOf = campaign.planOf.bind(campaign)
-    campaign.planOf = (round, changes) => {
+    const planOf = campaign.buildPlan.bind(campaign)
+    campaign.buildPlan = (round, changes) => {
       return { ...planOf(round), tiers: zones.map(({ node }) => node), ...changes }
     }
   }
@@ -207,10 +207,10 @@ export class Zones {
   }
 
   /** Waits until a round has finished with updates from all nodes, and returns the state. */
-  async roundDone(): Promise<CampaignState> {
+  async waitForRound(): Promise<CampaignState> {
     const done = async (): Promise<number | undefined> => {
       const { current, history } = await this.campaign.state()
-      if (current?.phase === RoundState_Phase.SHORT) await this.#tryAgain(current)
+      if (current?.phase === RoundState_Phase.SHORT) await this.#retryRound(current)
       return history[0]?.received
     }
     await expect.poll(done).toBe(NODES.length)
@@ -218,8 +218,8 @@ export class Zones {
   }
 
   /** Retries after a missed quorum, as the operator does. Nodes that a controller timed out may then reach the hub. */
-  async #tryAgain({ round: number, attempt, minimumUpdates }: RoundState): Promise<void> {
-    const planned = this.campaign.planOf(number)
+  async #retryRound({ round: number, attempt, minimumUpdates }: RoundState): Promise<void> {
+    const planned = this.campaign.buildPlan(number)
     const round = planned.round && { ...planned.round, attempt: attempt + 1, minimumUpdates }
     await this.campaign.apply({ ...planned, round })
   }
@@ -235,9 +235,9 @@ export class Zones {
   }
 
   /** Reads the controller's registration from the hub's volume. */
-  async introductionOf(tier: string): Promise<Introduction> {
+  async readRegistration(tier: string): Promise<Registration> {
     const path = join(this.campaign.hub.directory, 'campaigns', CAMPAIGN, 'controllers', `${tier}.json`)
-    const { hello } = JSON.parse(await readFile(path, 'utf8')) as { hello: Introduction }
+    const { hello } = JSON.parse(await readFile(path, 'utf8')) as { hello: Registration }
     parseHubAddress(hello.address)
     return hello
   }

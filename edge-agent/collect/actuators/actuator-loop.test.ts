@@ -4,14 +4,14 @@ import { beforeEach, describe, expect, it } from 'vitest'
 
 import { CollectionConfiguration } from '../configuration.ts'
 import type { Actuator } from './settings.ts'
-import type { Trouble } from '../problems.ts'
-import { sensorOf } from '../testing/sensors.ts'
+import type { Problem } from '../problems.ts'
+import { makeSensor } from '../testing/sensors.ts'
 import { ActuatorLoop, type LoopOptions } from './actuator-loop.ts'
-import type { Question } from './agent.ts'
-import type { Answer } from './decide.ts'
+import type { PredictionRequest } from './agent.ts'
+import type { Prediction } from './decide.ts'
 
-const sensor = sensorOf({})
-const SILENT: Trouble = { reason: 'AgentUnreachable', message: 'the agent does not respond' }
+const sensor = makeSensor({})
+const SILENT: Problem = { reason: 'AgentUnreachable', message: 'the agent does not respond' }
 const SWITCH = {
   on: { level: 50, payload: 'on' },
   off: { level: 40, payload: 'off' },
@@ -20,28 +20,28 @@ const SWITCH = {
 }
 
 let seconds: number
-let asked: Question[]
+let requests: PredictionRequest[]
 /** The agent's response. Defaults to the row's speed. */
-let answer: Answer | Trouble | undefined
+let response: Prediction | Problem | undefined
 let connection: object | undefined
 /** If set, sending fails with this error. */
-let refusal: Error | undefined
+let sendError: Error | undefined
 let sent: string[]
 /** Sent payloads, each prefixed with the time in seconds. */
 let timeline: string[]
 let expiries: (number | undefined)[]
 beforeEach(() => {
   seconds = 0
-  asked = []
-  answer = undefined
+  requests = []
+  response = undefined
   connection = {}
-  refusal = undefined
+  sendError = undefined
   sent = []
   timeline = []
   expiries = []
 })
 
-function loopOf(fields: object = SWITCH, options: Partial<LoopOptions> = {}): ActuatorLoop {
+function createLoop(fields: object = SWITCH, options: Partial<LoopOptions> = {}): ActuatorLoop {
   const common = {
     name: 'signals',
     model: 'city.traffic',
@@ -54,21 +54,21 @@ function loopOf(fields: object = SWITCH, options: Partial<LoopOptions> = {}): Ac
     actuator: parsed[0] as Actuator,
     sensor,
     agent: {
-      ask: async (question) => {
-        asked.push(question)
-        return answer ?? { level: question.sample[0]?.values[0] ?? NaN }
+      predict: async (question) => {
+        requests.push(question)
+        return response ?? { level: question.sample[0]?.values[0] ?? NaN }
       },
     },
     target: {
       get connection() {
         return connection
       },
-      trouble: undefined,
+      problem: undefined,
       send: async (device, payload, expirySeconds) => {
         timeline.push(`${seconds} ${payload}`)
         expiries.push(expirySeconds)
         sent.push(`${device} ${payload}`)
-        if (refusal) throw refusal
+        if (sendError) throw sendError
       },
     },
     clock: () => seconds * 1000,
@@ -76,29 +76,29 @@ function loopOf(fields: object = SWITCH, options: Partial<LoopOptions> = {}): Ac
   })
 }
 
-const rowOf = (speed: number, device = 'a') => {
+const makeRow = (speed: number, device = 'a') => {
   return { sensor: sensor.name, device, timeMs: seconds * 1000, values: [speed] }
 }
 
 async function take(loop: ActuatorLoop, speed: number, device?: string): Promise<void> {
-  loop.take(rowOf(speed, device), seconds * 1000)
+  loop.take(makeRow(speed, device), seconds * 1000)
   await setImmediate()
 }
 
 /** Advances the clock and ticks the loop. */
-async function look(loop: ActuatorLoop, until: number): Promise<void> {
+async function tickAt(loop: ActuatorLoop, until: number): Promise<void> {
   seconds = until
-  loop.look()
+  loop.tick()
   await setImmediate()
 }
 
 it('sends each device the command for the prediction on its newest row', async () => {
-  const loop = loopOf()
+  const loop = createLoop()
   await take(loop, 55)
   await take(loop, 35, 'b')
   await take(loop, 45)
   expect(sent).toEqual(['a on', 'b off'])
-  expect(asked[0]).toMatchObject({ model: 'city.traffic', columns: ['speed'], patienceMs: 10_000 })
+  expect(requests[0]).toMatchObject({ model: 'city.traffic', columns: ['speed'], patienceMs: 10_000 })
   expect(loop.report()).toEqual({
     name: 'signals',
     sent: 2,
@@ -110,67 +110,67 @@ it('sends each device the command for the prediction on its newest row', async (
 })
 
 it('sends the fail-safe to devices without predictions, and reports the cause', async () => {
-  const loop = loopOf()
+  const loop = createLoop()
   await take(loop, 55)
-  answer = SILENT
+  response = SILENT
   seconds = 30
   await take(loop, 35)
   await take(loop, 55, 'b')
-  await look(loop, 59)
+  await tickAt(loop, 59)
   // The state is resent because the row arrived after a gap.
   expect(sent.splice(1)).toEqual(['a on'])
-  await look(loop, 60)
-  await look(loop, 90)
+  await tickAt(loop, 60)
+  await tickAt(loop, 90)
   expect(sent).toEqual(['a on', 'a safe', 'b safe'])
   expect(loop.report()).toMatchObject({ failSafe: 2, problemReason: 'AgentUnreachable' })
-  answer = undefined
+  response = undefined
   await take(loop, 35)
-  await look(loop, 150)
+  await tickAt(loop, 150)
   expect(sent.slice(3)).toEqual(['a off', 'a safe'])
   expect(loop.report()).toMatchObject({ failSafe: 2, problemReason: '' })
 })
 
 it("times the fail-safe from each device's last stored row after a restart", async () => {
-  const loop = loopOf()
-  loop.recall(rowOf(55), 50_000)
-  loop.recall(rowOf(55, 'b'), 500_000)
-  await look(loop, 5)
+  const loop = createLoop()
+  loop.restoreRow(makeRow(55), 50_000)
+  loop.restoreRow(makeRow(55, 'b'), 500_000)
+  await tickAt(loop, 5)
   expect(sent).toEqual(['b safe'])
-  await look(loop, 9)
+  await tickAt(loop, 9)
   expect(sent).toEqual(['b safe'])
-  await look(loop, 10)
+  await tickAt(loop, 10)
   expect(sent).toEqual(['b safe', 'a safe'])
 })
 
 it('does not trigger the fail-safe when readings arrive right after a long downtime', async () => {
-  const loop = loopOf()
-  loop.recall({ ...rowOf(55), timeMs: -500_000 }, 500_000)
-  await look(loop, 4)
+  const loop = createLoop()
+  loop.restoreRow({ ...makeRow(55), timeMs: -500_000 }, 500_000)
+  await tickAt(loop, 4)
   await take(loop, 55)
-  await look(loop, 30)
+  await tickAt(loop, 30)
   expect(sent).toEqual(['a on'])
 })
 
 it('sends the fail-safe to a registered device that never sent a row', async () => {
-  const loop = loopOf()
-  loop.expect('press')
-  await look(loop, 59)
+  const loop = createLoop()
+  loop.register('press')
+  await tickAt(loop, 59)
   expect(sent).toEqual([])
-  await look(loop, 60)
+  await tickAt(loop, 60)
   expect(sent).toEqual(['press safe'])
 })
 
 it('applies the hold after a restart, because the device may just have been switched', async () => {
-  const loop = loopOf({ ...SWITCH, holdSeconds: 20 }, { isRestart: true })
+  const loop = createLoop({ ...SWITCH, holdSeconds: 20 }, { isRestart: true })
   await take(loop, 35)
-  await look(loop, 21)
+  await tickAt(loop, 21)
   expect(sent).toEqual([])
-  await look(loop, 22)
+  await tickAt(loop, 22)
   expect(sent).toEqual(['a off'])
 })
 
 it('reports a problem when the windows of further devices no longer fit in memory', async () => {
-  const loop = loopOf({ ...SWITCH, input: { columns: ['speed'], rows: 10_000 } })
+  const loop = createLoop({ ...SWITCH, input: { columns: ['speed'], rows: 10_000 } })
   for (let device = 0; device < 72; device++) await take(loop, 55, `d${device}`)
   expect(loop.report().problemReason).toBe('')
   await take(loop, 55, 'one more')
@@ -178,19 +178,19 @@ it('reports a problem when the windows of further devices no longer fit in memor
 })
 
 it('ignores readings that are older than failSafe.afterSeconds', async () => {
-  const loop = loopOf()
-  loop.take(rowOf(55), 60_000)
-  await look(loop, 59)
-  expect([asked, sent]).toEqual([[], []])
+  const loop = createLoop()
+  loop.take(makeRow(55), 60_000)
+  await tickAt(loop, 59)
+  expect([requests, sent]).toEqual([[], []])
   expect(loop.report()).toMatchObject({ problemReason: 'MessagesRefused' })
-  await look(loop, 60)
+  await tickAt(loop, 60)
   expect(sent).toEqual(['a safe'])
   await take(loop, 55)
   expect(sent).toEqual(['a safe', 'a on'])
 })
 
 it("resends only each device's latest state after a reconnect", async () => {
-  const loop = loopOf()
+  const loop = createLoop()
   await take(loop, 55)
   await take(loop, 55, 'c')
   connection = undefined
@@ -199,33 +199,33 @@ it("resends only each device's latest state after a reconnect", async () => {
   await take(loop, 35)
   await take(loop, 35, 'b')
   connection = {}
-  await look(loop, 1)
-  await look(loop, 2)
+  await tickAt(loop, 1)
+  await tickAt(loop, 2)
   expect(sent.slice(0, 2)).toEqual(['a on', 'c on'])
   expect(sent.slice(2).toSorted()).toEqual(['a off', 'b off', 'c on'])
 })
 
 it('retries a rejected command after a delay', async () => {
-  const loop = loopOf()
-  refusal = new Error('not authorized')
+  const loop = createLoop()
+  sendError = new Error('not authorized')
   await take(loop, 55)
-  await look(loop, 1)
+  await tickAt(loop, 1)
   expect(loop.report()).toMatchObject({
     sent: 0,
     problemReason: 'SourceUnreachable',
     problemMessage: 'failed to send a command: not authorized',
   })
-  refusal = undefined
-  await look(loop, 5)
+  sendError = undefined
+  await tickAt(loop, 5)
   expect(sent).toEqual(['a on', 'a on'])
   expect(loop.report()).toMatchObject({ sent: 1, problemReason: '' })
 })
 
 it('sends every prediction exactly once when no thresholds are set', async () => {
-  const loop = loopOf({})
+  const loop = createLoop({})
   await take(loop, 55)
   connection = {}
-  await look(loop, 1)
+  await tickAt(loop, 1)
   await take(loop, 55)
   expect(sent).toEqual([
     'a {"device":"a","time":"1970-01-01T00:00:00.000Z","value":55}',
@@ -234,10 +234,10 @@ it('sends every prediction exactly once when no thresholds are set', async () =>
 })
 
 it('reports a column that the sensor lacks, and sends the fail-safe without running inference', async () => {
-  const loop = loopOf({ ...SWITCH, input: { columns: ['speed', 'density'] } })
+  const loop = createLoop({ ...SWITCH, input: { columns: ['speed', 'density'] } })
   await take(loop, 55)
-  await look(loop, 60)
-  expect(asked).toEqual([])
+  await tickAt(loop, 60)
+  expect(requests).toEqual([])
   expect(sent).toEqual(['a safe'])
   expect(loop.report()).toMatchObject({
     problemReason: 'ModelMismatch',
@@ -250,7 +250,7 @@ async function run(loop: ActuatorLoop, until: number, speed?: number): Promise<v
   while (seconds < until) {
     seconds += 1
     if (speed !== undefined) await take(loop, speed)
-    await look(loop, seconds)
+    await tickAt(loop, seconds)
   }
 }
 
@@ -268,7 +268,7 @@ describe('the current state', () => {
     { name: 'rebooted before the fail-safe', back: 4, speed: 55, want: ['1 on', '5 on'] },
     { name: 'needs a different state when it returns', back: 4, speed: 35, want: ['1 on', '5 off'] },
   ])('is resent to a device that $name', async ({ back, speed, want }) => {
-    const loop = loopOf({ ...SWITCH, failSafe })
+    const loop = createLoop({ ...SWITCH, failSafe })
     await run(loop, 2, 55)
     await run(loop, back)
     await run(loop, 20, speed)
@@ -282,7 +282,7 @@ describe('the current state', () => {
   ])(
     'is repeated, even to a silent device, with repeatSeconds $repeatSeconds',
     async ({ repeatSeconds, want }) => {
-      const loop = loopOf({ ...SWITCH, failSafe, repeatSeconds })
+      const loop = createLoop({ ...SWITCH, failSafe, repeatSeconds })
       await run(loop, 40, 55)
       await run(loop, 80)
       expect(timeline).toEqual(want)
@@ -290,15 +290,15 @@ describe('the current state', () => {
   )
 
   it('is sent and repeated as a clamped number for a set point', async () => {
-    const loop = loopOf({ setPoint: { maximum: 50 }, failSafe, repeatSeconds: 4 })
+    const loop = createLoop({ setPoint: { maximum: 50 }, failSafe, repeatSeconds: 4 })
     await run(loop, 5, 21.5)
     await run(loop, 6, 99)
     expect(timeline).toEqual(['1 21.5', '5 21.5', '6 50'])
   })
 
   it('is unknown after a restart, so nothing is sent between the thresholds', async () => {
-    const loop = loopOf({ ...SWITCH, repeatSeconds: 5 }, { isRestart: true })
-    loop.recall(rowOf(55), 0)
+    const loop = createLoop({ ...SWITCH, repeatSeconds: 5 }, { isRestart: true })
+    loop.restoreRow(makeRow(55), 0)
     await run(loop, 70, 45)
     await run(loop, 71, 35)
     expect(timeline).toEqual(['71 off'])
@@ -310,7 +310,7 @@ describe('the current state', () => {
     { fields: SWITCH, want: undefined },
     { fields: {}, want: undefined },
   ])('expires at the broker after $want s', async ({ fields, want }) => {
-    await take(loopOf(fields), 55)
+    await take(createLoop(fields), 55)
     expect(expiries).toEqual([want])
   })
 })
@@ -319,7 +319,7 @@ describe('holdSeconds', () => {
   const HELD = { ...SWITCH, holdSeconds: 15 }
 
   it('counts from the first send while the device stays online', async () => {
-    const loop = loopOf({ ...HELD, repeatSeconds: 4 })
+    const loop = createLoop({ ...HELD, repeatSeconds: 4 })
     await run(loop, 10, 55)
     await run(loop, 11, 35)
     await run(loop, 18, 45)
@@ -327,7 +327,7 @@ describe('holdSeconds', () => {
   })
 
   it('drops a state change that is reverted during the hold', async () => {
-    const loop = loopOf(HELD)
+    const loop = createLoop(HELD)
     await run(loop, 1, 55)
     await run(loop, 5, 35)
     await run(loop, 30, 55)
@@ -335,7 +335,7 @@ describe('holdSeconds', () => {
   })
 
   it('counts from delivery after a broker outage', async () => {
-    const loop = loopOf(HELD)
+    const loop = createLoop(HELD)
     connection = undefined
     await run(loop, 9, 55)
     connection = {}
@@ -345,7 +345,7 @@ describe('holdSeconds', () => {
   })
 
   it('counts from each resend while the device may still be reconnecting to the broker', async () => {
-    const loop = loopOf({ ...HELD, repeatSeconds: 4 })
+    const loop = createLoop({ ...HELD, repeatSeconds: 4 })
     await run(loop, 2, 55)
     connection = {}
     await run(loop, 8, 55)
@@ -354,7 +354,7 @@ describe('holdSeconds', () => {
   })
 
   it('counts from the last resend to a device that was offline', async () => {
-    const loop = loopOf({ ...HELD, repeatSeconds: 20 })
+    const loop = createLoop({ ...HELD, repeatSeconds: 20 })
     await run(loop, 1, 55)
     await run(loop, 22)
     await run(loop, 40, 35)
@@ -362,16 +362,16 @@ describe('holdSeconds', () => {
   })
 
   it('counts from a failed send, which may still have arrived', async () => {
-    const loop = loopOf(HELD)
-    refusal = new Error('the connection ended')
+    const loop = createLoop(HELD)
+    sendError = new Error('the connection ended')
     await run(loop, 7, 55)
-    refusal = undefined
+    sendError = undefined
     await run(loop, 30, 35)
     expect(timeline).toEqual(['1 on', '6 on', '23 off'])
   })
 
   it('does not delay the fail-safe, and restarts when the fail-safe is sent', async () => {
-    const loop = loopOf({ ...HELD, failSafe: { afterSeconds: 3, payload: 'safe' } })
+    const loop = createLoop({ ...HELD, failSafe: { afterSeconds: 3, payload: 'safe' } })
     await run(loop, 1, 55)
     await run(loop, 5)
     await run(loop, 30, 55)
@@ -380,7 +380,7 @@ describe('holdSeconds', () => {
 
   it('counts from the first write to an OPC UA server, regardless of gaps in the rows', async () => {
     const opcua = { address: 'opc.tcp://127.0.0.1', security: 'None', nodeId: 'ns=2;s=Valve' }
-    const loop = loopOf({ ...HELD, opcua, repeatSeconds: 10 })
+    const loop = createLoop({ ...HELD, opcua, repeatSeconds: 10 })
     await run(loop, 1, 55)
     await run(loop, 12)
     await run(loop, 20, 35)
@@ -390,21 +390,21 @@ describe('holdSeconds', () => {
 
 describe('stale rows', () => {
   const late = async (loop: ActuatorLoop, speed: number, ageSeconds: number) => {
-    loop.take({ ...rowOf(speed), timeMs: (seconds - ageSeconds) * 1000 }, seconds * 1000)
-    await look(loop, seconds)
+    loop.take({ ...makeRow(speed), timeMs: (seconds - ageSeconds) * 1000 }, seconds * 1000)
+    await tickAt(loop, seconds)
   }
 
   it('ignores queued rows and does not let them postpone the fail-safe', async () => {
-    const loop = loopOf()
+    const loop = createLoop()
     await take(loop, 55)
     seconds = 59
-    loop.take({ ...rowOf(35), isQueued: true }, seconds * 1000)
+    loop.take({ ...makeRow(35), isQueued: true }, seconds * 1000)
     await run(loop, 60)
     expect([timeline, loop.report().ignored]).toEqual([['0 on', '60 safe'], { queued: 1 }])
   })
 
   it('acts only on the newest row of a backlog', async () => {
-    const loop = loopOf()
+    const loop = createLoop()
     for (let age = 50; age >= 0; age--) {
       seconds += 1 / 16
       await late(loop, age % 2 === 0 && age > 0 ? 55 : 35, age)
@@ -415,13 +415,13 @@ describe('stale rows', () => {
   })
 
   it('stops deferring rows once the device clock proves to be steadily behind', async () => {
-    const loop = loopOf()
+    const loop = createLoop()
     for (seconds = 1; seconds < 8; seconds++) await late(loop, seconds < 5 ? 55 : 35, 20)
     expect(timeline).toEqual(['2 on', '5 off'])
   })
 
   it('counts and reports rows from a clock that lags by more than failSafe.afterSeconds', async () => {
-    const loop = loopOf({ ...SWITCH, failSafe: { afterSeconds: 5, payload: 'safe' } })
+    const loop = createLoop({ ...SWITCH, failSafe: { afterSeconds: 5, payload: 'safe' } })
     for (seconds = 1; seconds < 8; seconds++) await late(loop, 55, 20)
     expect([timeline, loop.report().ignored]).toEqual([['6 safe'], { outdated: 7 }])
     expect(loop.report().problemMessage).toContain('compare the clocks')
@@ -430,12 +430,12 @@ describe('stale rows', () => {
 
 it("times the fail-safe from an OPC UA server's last value, not from when its step closed", async () => {
   const opcua = { address: 'opc.tcp://127.0.0.1', security: 'None' } as const
-  const loop = loopOf(
+  const loop = createLoop(
     { failSafe: { afterSeconds: 10, payload: 'safe' } },
     { sensor: { ...sensor, opcua, stepSeconds: 5 } },
   )
   await take(loop, 55)
-  const last = { ...rowOf(55), timeMs: 1_000, heardMs: 2_000 }
+  const last = { ...makeRow(55), timeMs: 1_000, heardMs: 2_000 }
   seconds = 7
   loop.take(last, 7_000)
   await run(loop, 20)
@@ -444,9 +444,9 @@ it("times the fail-safe from an OPC UA server's last value, not from when its st
 
 it('clears the fail-safe only for readings that arrived after it triggered', async () => {
   const failSafe = { afterSeconds: 12, payload: 'safe' }
-  const loop = loopOf({ ...SWITCH, failSafe }, { sensor: { ...sensor, stepSeconds: 10 } })
+  const loop = createLoop({ ...SWITCH, failSafe }, { sensor: { ...sensor, stepSeconds: 10 } })
   const close = async (timeMs: number, heardMs: number) => {
-    loop.take({ ...rowOf(55), timeMs, heardMs }, seconds * 1000)
+    loop.take({ ...makeRow(55), timeMs, heardMs }, seconds * 1000)
     await setImmediate()
   }
   await close(-10_000, 0)
@@ -461,26 +461,26 @@ it('clears the fail-safe only for readings that arrived after it triggered', asy
 describe('a constant value confirmed by its source', () => {
   const confirm = async (loop: ActuatorLoop, until: number) => {
     while (seconds < until) {
-      await look(loop, seconds + 1)
+      await tickAt(loop, seconds + 1)
       loop.confirm('a')
       await setImmediate()
     }
   }
 
   it('triggers the fail-safe only while the agent is down or confirmations stop', async () => {
-    const loop = loopOf()
+    const loop = createLoop()
     await take(loop, 55)
     await confirm(loop, 100)
-    answer = SILENT
+    response = SILENT
     await confirm(loop, 170)
-    answer = undefined
+    response = undefined
     await confirm(loop, 171)
     await run(loop, 240)
     expect(timeline).toEqual(['0 on', '160 safe', '171 on', '231 safe'])
   })
 
   it('produces one event, not one per confirmation', async () => {
-    const loop = loopOf({ failSafe: SWITCH.failSafe })
+    const loop = createLoop({ failSafe: SWITCH.failSafe })
     await take(loop, 55)
     await confirm(loop, 100)
     expect(sent).toHaveLength(1)
@@ -488,7 +488,7 @@ describe('a constant value confirmed by its source', () => {
 })
 
 it('counts rows that are superseded while an inference request is in flight', async () => {
-  const loop = loopOf({})
+  const loop = createLoop({})
   for (const timeMs of [1, 2, 3, 4, 5])
     loop.take({ sensor: sensor.name, device: 'a', timeMs, values: [1] }, timeMs)
   await setImmediate()
@@ -496,28 +496,28 @@ it('counts rows that are superseded while an inference request is in flight', as
 })
 
 it('does not postpone the fail-safe for a step that stayed open across a restart', async () => {
-  const loop = loopOf(SWITCH, { sensor: sensorOf({ stepSeconds: 5 }) })
+  const loop = createLoop(SWITCH, { sensor: makeSensor({ stepSeconds: 5 }) })
   seconds = 40
-  loop.recall({ sensor: sensor.name, device: 'a', timeMs: -5_000, values: [55] }, 40_000)
+  loop.restoreRow({ sensor: sensor.name, device: 'a', timeMs: -5_000, values: [55] }, 40_000)
   loop.take({ sensor: sensor.name, device: 'a', timeMs: 0, values: [55], heardMs: 1_000 }, 40_000)
-  for (const second of [41, 71, 72]) await look(loop, second)
+  for (const second of [41, 71, 72]) await tickAt(loop, second)
   expect(timeline).toEqual(['41 on', '72 safe'])
 })
 
 it('triggers the fail-safe when the target cannot represent the set point', async () => {
-  const mismatch: Trouble = { reason: 'PayloadMismatch', message: 'too large' }
+  const mismatch: Problem = { reason: 'PayloadMismatch', message: 'too large' }
   const target: LoopOptions['target'] = {
     connection,
-    trouble: undefined,
-    mismatchOf: (payload) => (payload === '1000000' ? mismatch : undefined),
+    problem: undefined,
+    checkPayload: (payload) => (payload === '1000000' ? mismatch : undefined),
     send: async (_device, payload) => {
       timeline.push(`${seconds} ${payload}`)
     },
   }
-  const loop = loopOf({ setPoint: {}, failSafe: SWITCH.failSafe, repeatSeconds: 0 }, { target })
+  const loop = createLoop({ setPoint: {}, failSafe: SWITCH.failSafe, repeatSeconds: 0 }, { target })
   await take(loop, 70)
   for (let second = 1; second <= 60; second++) {
-    await look(loop, second)
+    await tickAt(loop, second)
     await take(loop, 1e6)
   }
   expect(timeline).toEqual(['0 70', '60 safe'])

@@ -5,22 +5,22 @@ import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
 import type { Sensor } from '../configuration.ts'
 import type { Actuator } from './settings.ts'
 import { MAXIMUM_DEVICES } from '../devices.ts'
-import type { Trouble } from '../problems.ts'
-import { type Row, endOf } from '../row.ts'
-import type { Agent } from './agent.ts'
+import type { Problem } from '../problems.ts'
+import { type Row, getRowEndMs } from '../row.ts'
+import type { AgentClient } from './agent.ts'
 import { Backlog } from './backlog.ts'
-import { type Answer, type DeviceState, afterAnswer, afterTime, awaitingAnswer } from './decide.ts'
-import { Delivery, expirySecondsOf } from './delivery.ts'
-import { lastHeard } from './last-heard.ts'
-import { Line } from './line.ts'
-import { type SampleRow, Samples } from './samples.ts'
+import { type Prediction, type DeviceState, applyPrediction, applyTimeout, initialState } from './decide.ts'
+import { DeliveryTracker, getExpirySeconds } from './delivery.ts'
+import { touchLruEntry } from './last-heard.ts'
+import { CoalescingQueue } from './line.ts'
+import { type SampleRow, SampleBuffer } from './samples.ts'
 import type { Target } from './target.ts'
 
 export interface LoopOptions {
   readonly actuator: Actuator
   /** The sensor whose rows are the model's input. */
   readonly sensor: Sensor
-  readonly agent: Pick<Agent, 'ask'>
+  readonly agent: Pick<AgentClient, 'predict'>
   readonly target: Target
   /** Monotonic clock, in milliseconds. */
   readonly clock: () => number
@@ -32,7 +32,7 @@ interface Device {
   state: DeviceState
   /** When the fail-safe last triggered. */
   failSafeMs: number
-  readonly delivery: Delivery
+  readonly delivery: DeliveryTracker
   readonly backlog: Backlog<Sample>
   /** The sample that ends with the device's newest row, if the sample is complete. */
   rows?: readonly SampleRow[] | undefined
@@ -49,13 +49,13 @@ interface Sample {
 }
 
 /** Why a row was ignored. */
-type Ignored = 'queued' | 'outdated' | 'backlog'
+type IgnoreReason = 'queued' | 'outdated' | 'backlog'
 
 /** The agent queues at most 64 requests per model, and has other clients too. */
-const MOST_QUESTIONS = 16
-const MOST_PATIENCE_MS = 10_000
+const MAX_CONCURRENT_REQUESTS = 16
+const MAX_TIMEOUT_MS = 10_000
 /** Inference timeout as a fraction of failSafe.afterSeconds. */
-const PATIENCE_SHARE = 0.25
+const TIMEOUT_SHARE = 0.25
 /** After a restart the fail-safe waits this long for the first prediction, so that it does not trip healthy devices. */
 const GRACE_MS = 5_000
 /** A silent device's step closes at most one step plus this long after its last reading. */
@@ -63,9 +63,9 @@ const CLOSING_MS = 6_000
 /** Devices may take this long to reconnect after a broker outage. */
 const SETTLE_MS = 120_000
 /** A failure is reported until the next success, and at least this long: the success may be another device's. */
-const TROUBLED_MS = 60_000
+const MIN_PROBLEM_MS = 60_000
 /** Stale rows (from a device's buffer, or old steps closed after a restart) must not drive actuators. */
-const OUTDATED: Trouble = {
+const OUTDATED: Problem = {
   reason: 'MessagesRefused',
   message:
     'readings are older than failSafe.afterSeconds on arrival: compare the clocks of device and node, or increase failSafe.afterSeconds',
@@ -73,67 +73,71 @@ const OUTDATED: Trouble = {
 
 export class ActuatorLoop {
   readonly #options: LoopOptions
-  readonly #samples: Samples | undefined
-  readonly #line: Line<Sample>
+  readonly #samples: SampleBuffer | undefined
+  readonly #queue: CoalescingQueue<Sample>
   /** Ordered from least to most recently seen. */
   readonly #devices = new Map<string, Device>()
-  readonly #missing: string | undefined
-  readonly #ignored: Partial<Record<Ignored, number>> = {}
+  readonly #missingColumn: string | undefined
+  readonly #ignored: Partial<Record<IgnoreReason, number>> = {}
   #sent = 0
   readonly #restartedMs: number
   #connection: object | undefined
   /** When the target was last known or suspected to be disconnected. */
-  #disturbedMs: number
-  #refusal: Trouble | undefined
-  #failure: (Trouble & { readonly atMs: number; readonly isOver: boolean }) | undefined
+  #disconnectedMs: number
+  #sendProblem: Problem | undefined
+  #failure: (Problem & { readonly atMs: number; readonly isOver: boolean }) | undefined
 
   constructor(options: LoopOptions) {
     this.#options = options
     const { actuator, sensor } = options
-    this.#restartedMs = this.#disturbedMs = options.isRestart ? options.clock() : -Infinity
+    this.#restartedMs = this.#disconnectedMs = options.isRestart ? options.clock() : -Infinity
     const { input } = actuator
     const names = sensor.properties.map(({ name }) => name)
     const places = input?.columns.map((column) => names.indexOf(column)) ?? []
-    this.#missing = input?.columns.find((_, column) => places[column] === -1)
+    this.#missingColumn = input?.columns.find((_, column) => places[column] === -1)
     const isStepped = sensor.stepSeconds !== undefined
-    if (input && this.#missing === undefined) this.#samples = new Samples({ ...input, places, isStepped })
-    this.#line = new Line(async (device, sample) => await this.#ask(device, sample), MOST_QUESTIONS)
+    if (input && this.#missingColumn === undefined)
+      this.#samples = new SampleBuffer({ ...input, places, isStepped })
+    this.#queue = new CoalescingQueue(
+      async (device, sample) => await this.#predict(device, sample),
+      MAX_CONCURRENT_REQUESTS,
+    )
   }
 
   /** The devices whose fail-safe has not triggered. */
-  get guarded(): string[] {
+  get activeDevices(): string[] {
     return [...this.#devices].filter(([, { state }]) => !state.isSilent).map(([name]) => name)
   }
 
   /** Registers a device so that it gets the fail-safe even if it never sends a row. */
-  expect(device: string): void {
-    this.#heard(device)
+  register(device: string): void {
+    this.#markSeen(device)
   }
 
   /** Restores a row stored before the restart. Call with the oldest row first. */
-  recall(row: Row, ageMs: number): void {
+  restoreRow(row: Row, ageMs: number): void {
     const { actuator, clock } = this.#options
-    const mostMs = (actuator.failSafe?.afterSeconds ?? Infinity) * 1000 - GRACE_MS
-    this.#heard(row.device).state = awaitingAnswer(clock() - Math.max(0, Math.min(ageMs, mostMs)))
+    const maxAgeMs = (actuator.failSafe?.afterSeconds ?? Infinity) * 1000 - GRACE_MS
+    this.#markSeen(row.device).state = initialState(clock() - Math.max(0, Math.min(ageMs, maxAgeMs)))
     this.#samples?.add(row)
   }
 
   /** @param unixMs the node's wall clock */
   take(row: Row, unixMs: number): void {
     const { clock, sensor } = this.#options
-    const device = this.#heard(row.device)
+    const device = this.#markSeen(row.device)
     if (row.isQueued) {
       this.#ignore('queued')
       return
     }
     const nowMs = clock()
-    device.delivery.noteRow(nowMs)
+    device.delivery.recordRow(nowMs)
     const rows = this.#samples?.add(row, unixMs)
-    const isOvertaken = row.timeMs < (this.#samples?.newestTimeOf(row.device) ?? -Infinity)
-    const overMs = nowMs - Math.max(0, unixMs - endOf(row, sensor))
-    if (isOvertaken) this.#ignore('backlog')
+    const isOutOfOrder = row.timeMs < (this.#samples?.getNewestTime(row.device) ?? -Infinity)
+    const overMs = nowMs - Math.max(0, unixMs - getRowEndMs(row, sensor))
+    if (isOutOfOrder) this.#ignore('backlog')
     else device.rows = rows
-    if (isOvertaken || this.#rejectOutdated(overMs) || !rows) return
+    if (isOutOfOrder || this.#rejectOutdated(overMs) || !rows) return
     const heardMs = nowMs - (unixMs - (row.heardMs ?? unixMs))
     this.#submit(row.device, device, { rows, overMs, heardMs })
   }
@@ -142,19 +146,19 @@ export class ActuatorLoop {
   confirm(name: string): void {
     const { actuator, clock } = this.#options
     if (!this.#devices.has(name)) return
-    const { delivery, rows } = this.#heard(name)
-    delivery.noteRow(clock())
+    const { delivery, rows } = this.#markSeen(name)
+    delivery.recordRow(clock())
     if (rows && actuator.failSafe)
-      this.#line.add(name, { rows, overMs: clock(), heardMs: clock(), isConfirmation: true })
+      this.#queue.add(name, { rows, overMs: clock(), heardMs: clock(), isConfirmation: true })
   }
 
   /** Sends messages that became due through a timeout or a reconnect. Call several times a second. */
-  look(): void {
+  tick(): void {
     const { actuator, target, clock } = this.#options
     const nowMs = clock()
-    if (target.trouble && !target.connection) this.#disturbedMs = nowMs
+    if (target.problem && !target.connection) this.#disconnectedMs = nowMs
     for (const [name, device] of this.#devices) {
-      const state = afterTime(actuator, device.state, nowMs)
+      const state = applyTimeout(actuator, device.state, nowMs)
       if (state !== device.state) device.failSafeMs = nowMs
       device.state = state
       // Do not resend a state that a pending backlog is about to replace.
@@ -165,46 +169,46 @@ export class ActuatorLoop {
   }
 
   report(): ActuatorReport {
-    const trouble = this.#trouble()
+    const problem = this.#currentProblem()
     return {
       name: this.#options.actuator.name,
       sent: this.#sent,
       ignored: { ...this.#ignored },
       failSafe: [...this.#devices.values()].filter(({ state }) => state.isSilent).length,
-      problemReason: trouble?.reason ?? '',
-      problemMessage: trouble?.message ?? '',
+      problemReason: problem?.reason ?? '',
+      problemMessage: problem?.message ?? '',
     }
   }
 
-  #trouble(): Trouble | undefined {
+  #currentProblem(): Problem | undefined {
     const { target, sensor, clock } = this.#options
-    if (this.#missing !== undefined) {
-      const message = `sensor ${sensor.name} has no property ${this.#missing}, which the model requires`
+    if (this.#missingColumn !== undefined) {
+      const message = `sensor ${sensor.name} has no property ${this.#missingColumn}, which the model requires`
       return { reason: 'ModelMismatch', message }
     }
-    const most = this.#samples?.crowdedAt
-    if (most !== undefined) {
-      const message = `windows of this size fit for ${most} devices; further devices get no predictions: use fewer rows or columns, or more nodes`
+    const maxDevices = this.#samples?.exceededLimit
+    if (maxDevices !== undefined) {
+      const message = `windows of this size fit for ${maxDevices} devices; further devices get no predictions: use fewer rows or columns, or more nodes`
       return { reason: 'MessagesRefused', message }
     }
     const failure = this.#failure
-    const isPast = failure?.isOver && clock() - failure.atMs >= TROUBLED_MS
-    return target.trouble ?? this.#refusal ?? (isPast ? undefined : failure)
+    const isPast = failure?.isOver && clock() - failure.atMs >= MIN_PROBLEM_MS
+    return target.problem ?? this.#sendProblem ?? (isPast ? undefined : failure)
   }
 
-  #heard(name: string): Device {
+  #markSeen(name: string): Device {
     const { actuator, sensor, clock } = this.#options
     const begin = (): Device => ({
-      state: awaitingAnswer(clock()),
+      state: initialState(clock()),
       failSafeMs: -Infinity,
-      delivery: new Delivery(actuator, (sensor.stepSeconds ?? 1) * 1000, this.#restartedMs),
+      delivery: new DeliveryTracker(actuator, (sensor.stepSeconds ?? 1) * 1000, this.#restartedMs),
       backlog: new Backlog(),
     })
     // A sensor has the same device limit per hour, so an evicted device got its fail-safe long ago.
-    return lastHeard(this.#devices, name, { most: MAXIMUM_DEVICES, begin })
+    return touchLruEntry(this.#devices, name, { capacity: MAXIMUM_DEVICES, create: begin })
   }
 
-  #ignore(reason: Ignored): void {
+  #ignore(reason: IgnoreReason): void {
     this.#ignored[reason] = (this.#ignored[reason] ?? 0) + 1
   }
 
@@ -227,26 +231,31 @@ export class ActuatorLoop {
   }
 
   #enqueue(name: string, sample: Sample): void {
-    const replaced = this.#line.add(name, sample)
+    const replaced = this.#queue.add(name, sample)
     if (replaced && !replaced.isConfirmation) this.#ignore('backlog')
   }
 
-  async #ask(name: string, sample: Sample): Promise<void> {
+  async #predict(name: string, sample: Sample): Promise<void> {
     const { actuator, agent, clock } = this.#options
     const { model, input, failSafe } = actuator
     if (this.#rejectOutdated(sample.overMs)) return
     const allowedMs = (failSafe?.afterSeconds ?? Infinity) * 1000
-    const patienceMs = Math.min(MOST_PATIENCE_MS, allowedMs * PATIENCE_SHARE)
-    const answer = await agent.ask({ model, columns: input?.columns ?? [], sample: sample.rows, patienceMs })
-    if ('reason' in answer) {
-      this.#failure = { ...answer, atMs: clock(), isOver: false }
+    const timeoutMs = Math.min(MAX_TIMEOUT_MS, allowedMs * TIMEOUT_SHARE)
+    const prediction = await agent.predict({
+      model,
+      columns: input?.columns ?? [],
+      sample: sample.rows,
+      patienceMs: timeoutMs,
+    })
+    if ('reason' in prediction) {
+      this.#failure = { ...prediction, atMs: clock(), isOver: false }
       return
     }
     if (this.#failure) this.#failure = { ...this.#failure, isOver: true }
-    this.#apply(name, sample, answer)
+    this.#apply(name, sample, prediction)
   }
 
-  #apply(name: string, { rows, overMs, heardMs, isConfirmation }: Sample, answer: Answer): void {
+  #apply(name: string, { rows, overMs, heardMs, isConfirmation }: Sample, prediction: Prediction): void {
     const { actuator, sensor, clock } = this.#options
     const device = this.#devices.get(name)
     if (!device) return
@@ -256,20 +265,20 @@ export class ActuatorLoop {
       return
     }
     const { message } = device.state
-    const about = { ...answer, device: name, timeMs: rows.at(-1)?.timeMs ?? 0 }
+    const devicePrediction = { ...prediction, device: name, timeMs: rows.at(-1)?.timeMs ?? 0 }
     // A step closes late after a restart or a server hang. That must not postpone the fail-safe.
     const dueMs = sensor.opcua ? overMs : heardMs + (sensor.stepSeconds ?? 0) * 1000 + CLOSING_MS
     const answeredMs = Math.max(Math.min(dueMs, clock()), device.state.answeredMs)
-    const state = afterAnswer(actuator, device.state, about, answeredMs)
+    const state = applyPrediction(actuator, device.state, devicePrediction, answeredMs)
     // Discard an unwritable prediction, or the device would keep an old value and never get the fail-safe.
-    const mismatch = state.message && this.#options.target.mismatchOf?.(state.message.payload)
+    const mismatch = state.message && this.#options.target.checkPayload?.(state.message.payload)
     if (mismatch) {
       this.#failure = { ...mismatch, atMs: clock(), isOver: false }
       return
     }
     const isDuplicate = isConfirmation && state.message?.payload === message?.payload
     device.state = isDuplicate ? { ...state, message } : state
-    device.delivery.noteAnswer()
+    device.delivery.recordPrediction()
     this.#send(name, device, clock())
   }
 
@@ -277,19 +286,19 @@ export class ActuatorLoop {
     const { actuator, target, clock } = this.#options
     const { connection } = target
     if (!message || !connection || !delivery.isDue(message, connection, nowMs)) return
-    if (connection !== (this.#connection ?? connection)) this.#disturbedMs = nowMs
+    if (connection !== (this.#connection ?? connection)) this.#disconnectedMs = nowMs
     this.#connection = connection
     const end = delivery.begin(message, connection, nowMs)
-    target.send(name, message.payload, expirySecondsOf(actuator, message)).then(
+    target.send(name, message.payload, getExpirySeconds(actuator, message)).then(
       () => {
-        end(nowMs - this.#disturbedMs < SETTLE_MS ? 'unsettled' : 'acknowledged', clock())
+        end(nowMs - this.#disconnectedMs < SETTLE_MS ? 'unsettled' : 'acknowledged', clock())
         this.#sent += 1
-        this.#refusal = undefined
+        this.#sendProblem = undefined
       },
       (error: unknown) => {
         end('failed', clock())
         const cause = error instanceof Error ? error.message : String(error)
-        this.#refusal = { reason: 'SourceUnreachable', message: `failed to send a command: ${cause}` }
+        this.#sendProblem = { reason: 'SourceUnreachable', message: `failed to send a command: ${cause}` }
       },
     )
   }

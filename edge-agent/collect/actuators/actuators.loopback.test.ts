@@ -8,8 +8,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
-import { describedModel } from '#training/data/described-model.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { applyDataSettings } from '#training/data/described-model.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 import { startCollector } from '../../testing/collector.ts'
@@ -24,18 +24,20 @@ let distribution: ScriptedDistribution
 let agentPort: number
 let processes: EdgeProcess[]
 /** Commands received by the device. */
-let told: string[]
+let commands: string[]
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'actuators-'))
   broker = await Mosquitto.start()
   device = await connectAsync(`mqtt://127.0.0.1:${broker.port}`)
-  told = []
-  device.on('message', (topic, payload) => told.push(`${topic} ${payload.toString()}`))
+  commands = []
+  device.on('message', (topic, payload) => commands.push(`${topic} ${payload.toString()}`))
   await device.subscribeAsync('press/+/valve')
   distribution = await ScriptedDistribution.start()
   const model = modelBytes({ nodes: [node('Identity', ['x'], 'y')], inputs: [x('batch', 1)] })
-  distribution.want({ model: describedModel(model, JSON.stringify({ columns: [{ name: 'pressure' }] })) })
-  agentPort = await lastingPort()
+  distribution.rollOut({
+    model: applyDataSettings(model, JSON.stringify({ columns: [{ name: 'pressure' }] })),
+  })
+  agentPort = await findStablePort()
   processes = []
 })
 afterEach(async () => {
@@ -78,11 +80,11 @@ async function start(agent?: object, sensorName = 'gauges'): Promise<EdgeProcess
 }
 
 /** Publishes readings until the device receives the expected command. */
-async function tells(pressure: number, want: string): Promise<void> {
+async function expectCommand(pressure: number, want: string): Promise<void> {
   await expect
     .poll(async () => {
       await device.publishAsync('press/a/pressure', String(pressure))
-      return told.at(-1)
+      return commands.at(-1)
     })
     .toBe(`press/a/valve ${want}`)
 }
@@ -90,18 +92,18 @@ async function tells(pressure: number, want: string): Promise<void> {
 it('sends predicted commands, and the fail-safe when the agent is killed, even across a collector restart', async () => {
   const agent = await startAgent()
   const collector = await start()
-  await tells(9, 'open')
-  await tells(1, 'close')
-  await tells(9, 'open')
+  await expectCommand(9, 'open')
+  await expectCommand(1, 'close')
+  await expectCommand(9, 'open')
   await agent.kill('SIGKILL')
   // Readings continue; only the predictions are missing.
-  await tells(9, 'safe')
-  const before = told.length
+  await expectCommand(9, 'safe')
+  const before = commands.length
   await collector.kill('SIGKILL')
   await start()
-  await expect.poll(() => told.slice(before)).toEqual(['press/a/valve safe'])
+  await expect.poll(() => commands.slice(before)).toEqual(['press/a/valve safe'])
   await startAgent()
-  await tells(9, 'open')
+  await expectCommand(9, 'open')
 })
 
 it('sends the fail-safe to a device that was seen only before its sensor was renamed', async () => {
@@ -109,34 +111,34 @@ it('sends the fail-safe to a device that was seen only before its sensor was ren
   const collector = await start()
   await expect
     .poll(async () => {
-      await tells(9, 'open')
+      await expectCommand(9, 'open')
       return (await readdir(folder, { recursive: true })).join('\n')
     })
     .toMatch(/valves.devices-v1.json$/m)
   await collector.kill('SIGKILL')
   await start(undefined, 'renamed')
-  await expect.poll(() => told.at(-1)).toBe('press/a/valve safe')
+  await expect.poll(() => commands.at(-1)).toBe('press/a/valve safe')
 })
 
 it('connects to an agent with TLS and tokens, even after both are rotated', async () => {
-  const [ofAgent, ofCollector] = [join(folder, 'protection'), join(folder, 'secrets', 'access')]
+  const [agentDir, collectorDir] = [join(folder, 'protection'), join(folder, 'secrets', 'access')]
   const write = async (into: string, files: Record<string, string>) => {
     await mkdir(into, { recursive: true })
     for (const [name, text] of Object.entries(files)) await writeFile(join(into, name), text)
   }
   const rotate = async (inference: string) => {
     const { certificate, key, authority } = await testCertificate('agent.example')
-    await write(ofAgent, { 'tls.crt': certificate, 'tls.key': key, inference, feedback: 'labels' })
-    return async () => await write(ofCollector, { 'tls.crt': certificate, 'ca.crt': authority, inference })
+    await write(agentDir, { 'tls.crt': certificate, 'tls.key': key, inference, feedback: 'labels' })
+    return async () => await write(collectorDir, { 'tls.crt': certificate, 'ca.crt': authority, inference })
   }
   const updateCollector = await rotate('first')
   await updateCollector()
-  await startAgent('--tls-folder', ofAgent, '--tokens-folder', ofAgent)
+  await startAgent('--tls-folder', agentDir, '--tokens-folder', agentDir)
   await start({ secret: 'access', tls: true })
-  await tells(9, 'open')
+  await expectCommand(9, 'open')
   const updateAgain = await rotate('second')
   // The agent has the new token and the collector the old one.
-  await tells(9, 'safe')
+  await expectCommand(9, 'safe')
   await updateAgain()
-  await tells(1, 'close')
+  await expectCommand(1, 'close')
 })

@@ -8,12 +8,12 @@ import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
 
 import type { CollectionConfiguration, Sensor } from '../configuration.ts'
 import type { Actuator } from './settings.ts'
-import { onlyDeviceOf } from '../reading.ts'
+import { getFixedDevice } from '../reading.ts'
 import type { Row } from '../row.ts'
 import { ActuatorLoop } from './actuator-loop.ts'
-import { Agent } from './agent.ts'
+import { AgentClient } from './agent.ts'
 import { newestRows } from './recall.ts'
-import { Roster } from './roster.ts'
+import { DeviceList } from './roster.ts'
 import type { Target } from './target.ts'
 
 export interface ActuatorsOptions {
@@ -24,11 +24,11 @@ export interface ActuatorsOptions {
   readonly agent: string
   /** Contains one directory per mounted Secret. */
   readonly secretsFolder: string
-  readonly targetOf: (actuator: Actuator) => Target
+  readonly createTarget: (actuator: Actuator) => Target
   /** The DeviceProfile's directory on the node. */
   readonly readingsFolder: string
   /** Returns the path of a sensor's database. */
-  readonly fileOf: (sensor: Sensor) => string
+  readonly getDatabasePath: (sensor: Sensor) => string
   readonly log: Logger
   /** Unix milliseconds. */
   readonly now: () => number
@@ -38,38 +38,38 @@ export interface ActuatorsOptions {
 /** Rows scanned at startup, enough to rebuild complete samples immediately. */
 const RECENT_ROWS = 100_000
 
-interface Running {
+interface RunningActuator {
   readonly sensor: string
   readonly loop: ActuatorLoop
   /** Set only if the actuator has a fail-safe. */
-  readonly roster: Roster | undefined
+  readonly roster: DeviceList | undefined
 }
 
 export class Actuators {
-  readonly #loops: readonly Running[]
+  readonly #loops: readonly RunningActuator[]
   readonly #now: () => number
 
   /** Restores recent rows from the sensor databases, which may block for a second. */
   constructor(options: ActuatorsOptions) {
-    const { configuration, targetOf, signal } = options
+    const { configuration, createTarget: targetOf, signal } = options
     const protection = configuration.agent && {
       folder: join(options.secretsFolder, configuration.agent.secret),
       tls: configuration.agent.tls,
     }
-    const agent = new Agent(options.agent, signal, protection)
+    const agent = new AgentClient(options.agent, signal, protection)
     this.#now = options.now
     this.#loops = configuration.actuators.flatMap((actuator) => {
       const sensor = configuration.sensors.find(({ name }) => name === actuator.sensor)
       if (!sensor) return []
       const clock = () => performance.now()
-      const roster = actuator.failSafe && new Roster(options.readingsFolder, actuator.name, options.log)
+      const roster = actuator.failSafe && new DeviceList(options.readingsFolder, actuator.name, options.log)
       const known = roster?.restored ?? []
-      const isRestart = known.length > 0 || existsSync(options.fileOf(sensor))
+      const isRestart = known.length > 0 || existsSync(options.getDatabasePath(sensor))
       const loop = new ActuatorLoop({ actuator, sensor, agent, target: targetOf(actuator), clock, isRestart })
-      const device = onlyDeviceOf(sensor, options.node)
-      if (device !== undefined) loop.expect(device)
-      for (const name of known) loop.expect(name)
-      recall(loop, actuator, sensor, options)
+      const device = getFixedDevice(sensor, options.node)
+      if (device !== undefined) loop.register(device)
+      for (const name of known) loop.register(name)
+      restoreRecentRows(loop, actuator, sensor, options)
       return [{ sensor: sensor.name, loop, roster }]
     })
   }
@@ -88,26 +88,26 @@ export class Actuators {
   }
 
   /** Sends due fail-safes and retries unsent commands. Call several times a second. */
-  look(): void {
+  tick(): void {
     for (const { loop, roster } of this.#loops) {
-      loop.look()
-      roster?.update(() => loop.guarded)
+      loop.tick()
+      roster?.update(() => loop.activeDevices)
     }
   }
 }
 
-function recall(
+function restoreRecentRows(
   loop: ActuatorLoop,
   { input, failSafe }: Actuator,
   sensor: Sensor,
-  { fileOf, now }: ActuatorsOptions,
+  { getDatabasePath: fileOf, now }: ActuatorsOptions,
 ): void {
   const beforeMs = (failSafe?.afterSeconds ?? 0) * 1000
-  const reach = { rows: input?.rows ?? 1, among: RECENT_ROWS, beforeMs }
+  const limits = { rows: input?.rows ?? 1, among: RECENT_ROWS, beforeMs }
   // A step's timestamp is its start, so its age is counted from one step later.
   const stepMs = (sensor.stepSeconds ?? 0) * 1000
   // An OPC UA sensor without steps stores only changes, so an old row may have been valid until the restart.
   const isOnChange = sensor.opcua !== undefined && sensor.stepSeconds === undefined
-  for (const row of newestRows(fileOf(sensor), sensor, reach))
-    loop.recall(row, isOnChange ? 0 : now() - row.timeMs - stepMs)
+  for (const row of newestRows(fileOf(sensor), sensor, limits))
+    loop.restoreRow(row, isOnChange ? 0 : now() - row.timeMs - stepMs)
 }

@@ -15,7 +15,7 @@ import {
   testCertificate,
 } from '#federation/wire/testing/certificate.ts'
 
-import { Agent } from './agent.ts'
+import { AgentClient } from './agent.ts'
 import { AgentConnection } from './agent-connection.ts'
 
 const NAME = 'agent.example'
@@ -47,7 +47,7 @@ async function start(served: TestCertificate | undefined, files: Record<string, 
   return { address: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, folder, received }
 }
 
-async function outcome(connection: AgentConnection): Promise<unknown> {
+async function sendRequest(connection: AgentConnection): Promise<unknown> {
   return await connection.send('/', undefined, AbortSignal.timeout(60_000)).then(
     (response) => response.resume().statusCode,
     (error: unknown) => String(error),
@@ -83,7 +83,7 @@ it.each([
   },
 ])('accepts $what', async ({ served, chain, ca }) => {
   const { address, folder } = await start(served, { 'tls.crt': chain, 'ca.crt': ca, inference: 'good' })
-  expect(await outcome(new AgentConnection(address, { folder, tls: true }))).toBe(200)
+  expect(await sendRequest(new AgentConnection(address, { folder, tls: true }))).toBe(200)
 })
 
 it.each([
@@ -122,7 +122,7 @@ it.each([
     'ca.crt': ca,
     inference: 'good',
   })
-  expect(await outcome(new AgentConnection(address, { folder, tls: true }))).toContain(says)
+  expect(await sendRequest(new AgentConnection(address, { folder, tls: true }))).toContain(says)
   expect(received).toEqual([])
 })
 
@@ -131,8 +131,8 @@ it('tries the next token after a rejection, and keeps the one that works', async
     inference: 'revoked\r\n\nnot a token\ngood\nother\n',
   })
   const connection = new AgentConnection(address, { folder, tls: false })
-  expect(await outcome(connection)).toContain("rejects the collector's token")
-  expect([await outcome(connection), await outcome(connection)]).toEqual([200, 200])
+  expect(await sendRequest(connection)).toContain("rejects the collector's token")
+  expect([await sendRequest(connection), await sendRequest(connection)]).toEqual([200, 200])
   expect(received).toEqual(['Bearer revoked', 'Bearer good', 'Bearer good'])
 })
 
@@ -141,11 +141,11 @@ it.each([
   { inference: '', says: 'requires a token, but the collector has none' },
 ])('reports that the agent $says', async ({ inference, says }) => {
   const { address, folder, received } = await start(undefined, { inference })
-  const ending = new AbortController()
-  const agent = new Agent(address, ending.signal, { folder, tls: false })
-  const asked = agent.ask({ model: 'city.traffic', columns: [], sample: [], patienceMs: 60_000 })
+  const controller = new AbortController()
+  const agent = new AgentClient(address, controller.signal, { folder, tls: false })
+  const asked = agent.predict({ model: 'city.traffic', columns: [], sample: [], patienceMs: 60_000 })
   await expect.poll(() => received.length).toBeGreaterThan(1)
-  ending.abort()
+  controller.abort()
   const message = `the agent at ${address} ${says}: see the chart value agent.tokens`
   expect(await asked).toEqual({ reason: 'AgentUnreachable', message })
 })

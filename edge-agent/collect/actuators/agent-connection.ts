@@ -54,22 +54,22 @@ export class AgentConnection {
     const outgoing = request(`${this.address}${path}`, {
       method: body === undefined ? 'GET' : 'POST',
       headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
-      agent: this.#socketsFor(files),
+      agent: this.#getPool(files),
       signal,
     })
     // Errors after the response has started are raised on the response stream instead.
     outgoing.on('error', () => {})
     outgoing.end(body)
     const [response] = (await once(outgoing, 'response').catch((error: unknown) => {
-      throw tlsErrorOf(error, outgoing.socket as TLSSocket | null) ?? error
+      throw toTlsError(error, outgoing.socket as TLSSocket | null) ?? error
     })) as [IncomingMessage]
     if (response.statusCode !== 401) return response
     response.resume()
-    throw this.#rejected(token, files)
+    throw this.#handleUnauthorized(token, files)
   }
 
   /** During a rotation the agent may know only some of the tokens, so the next request tries the next one. */
-  #rejected(token: string | undefined, { tokens }: Files): AgentAccessError {
+  #handleUnauthorized(token: string | undefined, { tokens }: Files): AgentAccessError {
     if (token === undefined)
       return new AgentAccessError(
         'requires a token, but the collector has none: see the chart value agent.tokens',
@@ -85,7 +85,7 @@ export class AgentConnection {
     return await this.#files.content
   }
 
-  #socketsFor(files: Files): Sockets {
+  #getPool(files: Files): Sockets {
     if (!this.#protection?.tls) return this.#pool.sockets
     const trusted = files.chain + files.authorities
     if (files.chain === '')
@@ -93,7 +93,7 @@ export class AgentConnection {
         'cannot be verified: the collector has no certificate from the chart value agent.tls',
       )
     if (trusted !== this.#pool.trusted) {
-      const sockets = verifyingSockets(files)
+      const sockets = createVerifyingPool(files)
       // Open connections and cached sessions were verified against the previous certificates.
       this.#pool.sockets.destroy()
       this.#pool = { trusted, sockets }
@@ -115,7 +115,7 @@ async function readFiles(folder: string): Promise<Files> {
  * All nodes share one certificate, so it rarely names this node's address. Accepts the Secret's certificates, or a
  * renewal from a trusted CA that shares a name with the current one. Without `ca.crt`, public CAs are trusted.
  */
-function verifyingSockets({ chain, authorities }: Files): Sockets {
+function createVerifyingPool({ chain, authorities }: Files): Sockets {
   const given = [...(chain + authorities).matchAll(CERTIFICATE)].map(([pem]) => pem)
   const known = given.map((pem) => new X509Certificate(pem))
   const names = known[0]?.subjectAltName?.split(', ') ?? []
@@ -130,7 +130,7 @@ function verifyingSockets({ chain, authorities }: Files): Sockets {
   })
 }
 
-function tlsErrorOf(error: unknown, socket: TLSSocket | null): AgentAccessError | undefined {
+function toTlsError(error: unknown, socket: TLSSocket | null): AgentAccessError | undefined {
   const remedy = 'see the chart value agent.tls'
   // At runtime this is a code such as CERT_HAS_EXPIRED, although Node.js types it as an Error.
   const failure: unknown = socket?.authorizationError

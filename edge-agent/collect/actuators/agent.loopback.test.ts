@@ -5,24 +5,24 @@ import type { AddressInfo } from 'node:net'
 import { type ServerType, createAdaptorServer } from '@hono/node-server'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 
-import { describedModel } from '#training/data/described-model.ts'
+import { applyDataSettings } from '#training/data/described-model.ts'
 import { floatTensor } from '#training/model/graph.ts'
 import { modelBytes, node } from '#training/testdata/models.ts'
 
 import { scalingModel } from '../../testing/published.ts'
 import { ServedModels } from '../../testing/served.ts'
-import { Agent } from './agent.ts'
+import { AgentClient } from './agent.ts'
 
 const columns = ['a', 'b', 'c']
 const served = new ServedModels()
-const ending = new AbortController()
+const controller = new AbortController()
 let server: ServerType
 let address: string
-let agent: Agent
+let agent: AgentClient
 
 beforeAll(async () => {
   const described = (model: Uint8Array, data: object = {}) =>
-    describedModel(model, JSON.stringify({ columns: columns.map((name) => ({ name })), ...data }))
+    applyDataSettings(model, JSON.stringify({ columns: columns.map((name) => ({ name })), ...data }))
   /** Builds a model that applies `op` to the last column. */
   const endingIn = (op: string) =>
     modelBytes({
@@ -38,15 +38,15 @@ beforeAll(async () => {
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  agent = new Agent(address, ending.signal)
+  agent = new AgentClient(address, controller.signal)
 })
 afterAll(async () => {
-  ending.abort()
+  controller.abort()
   server.close()
   await served.close()
 })
 
-const question = (model: string, values: (number | null)[] = [0.25, -3, 5]) => {
+const makeRequest = (model: string, values: (number | null)[] = [0.25, -3, 5]) => {
   return { model: `city.${model}`, columns, sample: [{ timeMs: 0, values }], patienceMs: 60_000 }
 }
 
@@ -56,14 +56,14 @@ it.each([
   { model: 'value', what: 'a regression value', want: { level: 5 } },
   { model: 'probability', what: 'the more likely of two classes', want: { level: 1, name: 'loud' } },
 ])('returns $what', async ({ model, want }) => {
-  expect(await agent.ask(question(model))).toEqual(want)
-  expect(await agent.ask(question(model))).toEqual(want)
+  expect(await agent.predict(makeRequest(model))).toEqual(want)
+  expect(await agent.predict(makeRequest(model))).toEqual(want)
 })
 
 it.each([
   {
     what: 'a required value is missing',
-    asked: question('plain', [1, null, 3]),
+    asked: makeRequest('plain', [1, null, 3]),
     want: {
       reason: 'ModelMismatch',
       message: expect.stringMatching(/^city\.plain requires b, which is missing from a row: /) as string,
@@ -71,7 +71,7 @@ it.each([
   },
   {
     what: 'the model has different columns',
-    asked: { ...question('plain'), columns: ['a', 'b', 'd'] },
+    asked: { ...makeRequest('plain'), columns: ['a', 'b', 'd'] },
     want: {
       reason: 'ModelMismatch',
       message: expect.stringMatching(/^city\.plain does not accept the sensor's data: /) as string,
@@ -79,15 +79,15 @@ it.each([
   },
   {
     what: 'the model is not loaded before the timeout',
-    asked: { ...question('other'), patienceMs: 1 },
+    asked: { ...makeRequest('other'), patienceMs: 1 },
     want: { reason: 'AgentUnreachable', message: expect.stringMatching(/^the agent at /) as string },
   },
 ])('returns a problem when $what', async ({ asked, want }) => {
-  expect(await agent.ask(asked)).toEqual(want)
+  expect(await agent.predict(asked)).toEqual(want)
 })
 
 it.each([-1, 0])('returns no prediction for the logarithm of %d, which is not finite', async (value) => {
-  const answer = await agent.ask({ ...question('logarithm', [0, 0, value]), patienceMs: 500 })
+  const answer = await agent.predict({ ...makeRequest('logarithm', [0, 0, value]), patienceMs: 500 })
   expect(answer).not.toHaveProperty('level')
 })
 
@@ -96,7 +96,7 @@ it('retries until a restarting agent is back', async () => {
   server.close()
   if ('closeAllConnections' in server) server.closeAllConnections()
   await once(server, 'close')
-  const asked = agent.ask(question('value'))
+  const asked = agent.predict(makeRequest('value'))
   server.listen(port, '127.0.0.1')
   expect(await asked).toEqual({ level: 5 })
 })

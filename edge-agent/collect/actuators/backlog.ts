@@ -11,7 +11,7 @@ const TOLERANCE_MS = 2_000
 /** The backlog has ended when the rows' age shrinks by less than half of this interval between two checks. */
 const CHECK_MS = 1_000
 /** Caps the wait, because a device with a fast clock appears to catch up forever. */
-const MOST_WAIT_MS = 10_000
+const MAX_WAIT_MS = 10_000
 
 export class Backlog<Sample extends Dated> {
   #usualAgeMs = 0
@@ -44,7 +44,7 @@ export class Backlog<Sample extends Dated> {
     const { sample, ageMs } = this.#newest
     const isCatchingUp = this.#checked.ageMs - ageMs > CHECK_MS / 2
     this.#checked = { atMs: nowMs, ageMs }
-    if (isCatchingUp && nowMs - this.#sinceMs < MOST_WAIT_MS) return undefined
+    if (isCatchingUp && nowMs - this.#sinceMs < MAX_WAIT_MS) return undefined
     if (!isCatchingUp) this.#usualAgeMs = ageMs
     this.#newest = undefined
     return sample

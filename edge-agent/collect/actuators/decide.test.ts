@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { type DeviceState, afterAnswer, afterTime, awaitingAnswer } from './decide.ts'
+import { type DeviceState, applyPrediction, applyTimeout, initialState } from './decide.ts'
 
 const SWITCH = {
   on: { level: 2, payload: 'relief' },
@@ -12,16 +12,16 @@ const SWITCH = {
 type Event = readonly [seconds: number, level?: number]
 
 /** Returns the commands for the device, each prefixed with its time in seconds. */
-function told(rules: Parameters<typeof afterTime>[0], events: readonly Event[]): string[] {
-  let state: DeviceState = awaitingAnswer(0)
+function collectCommands(rules: Parameters<typeof applyTimeout>[0], events: readonly Event[]): string[] {
+  let state: DeviceState = initialState(0)
   return events.flatMap(([seconds, level]) => {
     const before = state.message
     const nowMs = seconds * 1000
     const answer = { device: 'a', timeMs: nowMs }
     state =
       level === undefined
-        ? afterTime(rules, state, nowMs)
-        : afterAnswer(rules, state, { ...answer, level }, nowMs)
+        ? applyTimeout(rules, state, nowMs)
+        : applyPrediction(rules, state, { ...answer, level }, nowMs)
     return state.message === before ? [] : [`${seconds} ${state.message?.payload}`]
   })
 }
@@ -65,7 +65,7 @@ describe('a device with on and off thresholds', () => {
       want: ['1 relief', '61 safe', '80 relief'],
     },
   ])('$name', ({ events, want }) => {
-    expect(told(SWITCH, events)).toEqual(want)
+    expect(collectCommands(SWITCH, events)).toEqual(want)
   })
 })
 
@@ -74,13 +74,13 @@ it.each([
   { setPoint: { minimum: 0, maximum: 30 }, want: ['1 21.5', '3 0', '4 30', '64 20'] },
 ])('sends a set point as a plain number clamped to $setPoint', ({ setPoint, want }) => {
   const rules = { setPoint, failSafe: { afterSeconds: 60, payload: '20' } }
-  expect(told(rules, [[1, 21.5], [2, 21.5], [3, -400], [4, 1000], [64]])).toEqual(want)
+  expect(collectCommands(rules, [[1, 21.5], [2, 21.5], [3, -400], [4, 1000], [64]])).toEqual(want)
 })
 
 describe('a device without thresholds', () => {
   it('gets every prediction, and the fail-safe when predictions stop', () => {
     const rules = { failSafe: { afterSeconds: 60, payload: 'none' } }
-    expect(told(rules, [[1, 0.25], [2, 0.25], [61], [62], [63, 1]])).toEqual([
+    expect(collectCommands(rules, [[1, 0.25], [2, 0.25], [61], [62], [63, 1]])).toEqual([
       '1 {"device":"a","time":"1970-01-01T00:00:01.000Z","value":0.25}',
       '2 {"device":"a","time":"1970-01-01T00:00:02.000Z","value":0.25}',
       '62 none',
@@ -90,7 +90,7 @@ describe('a device without thresholds', () => {
 
   it('gets the class name if the class has one', () => {
     const answer = { device: 'a', timeMs: 0, level: 2, name: 'jammed' }
-    const { message } = afterAnswer({}, awaitingAnswer(0), answer, 0)
+    const { message } = applyPrediction({}, initialState(0), answer, 0)
     expect(message?.payload).toBe(
       '{"device":"a","time":"1970-01-01T00:00:00.000Z","value":2,"class":"jammed"}',
     )

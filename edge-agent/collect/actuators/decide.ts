@@ -2,7 +2,7 @@
 // send it. Times are monotonic milliseconds.
 import type { Actuator } from './settings.ts'
 
-export interface Answer {
+export interface Prediction {
   /** Zero-based class index, or the value of a single-output model. Always finite. */
   readonly level: number
   /** Name of the class, if it has one. */
@@ -10,14 +10,14 @@ export interface Answer {
 }
 
 /** A prediction for a device's newest row. */
-export interface DeviceAnswer extends Answer {
+export interface DevicePrediction extends Prediction {
   readonly device: string
   /** Unix time of the row. */
   readonly timeMs: number
 }
 
 /** Compared by identity: two objects are distinct messages even if their payloads are equal. */
-export interface Message {
+export interface Command {
   readonly payload: string
   /** An event is sent once. The other kinds stay valid until replaced, so they are resent. */
   readonly kind: 'event' | 'state' | 'failSafe'
@@ -29,34 +29,34 @@ export interface DeviceState {
   /** The fail-safe has triggered, and no prediction has arrived since. */
   readonly isSilent: boolean
   /** The desired message. Absent as long as all predictions have been between the two thresholds. */
-  readonly message?: Message | undefined
+  readonly message?: Command | undefined
 }
 
 type Rules = Pick<Actuator, 'on' | 'off' | 'setPoint' | 'failSafe'>
 
-export function awaitingAnswer(sinceMs: number): DeviceState {
+export function initialState(sinceMs: number): DeviceState {
   return { answeredMs: sinceMs, isSilent: false }
 }
 
-export function afterAnswer(
+export function applyPrediction(
   rules: Rules,
   state: DeviceState,
-  answer: DeviceAnswer,
+  prediction: DevicePrediction,
   nowMs: number,
 ): DeviceState {
-  const demanded = messageFor(rules, answer)
-  const isNew = demanded && (demanded.payload !== state.message?.payload || demanded.kind === 'event')
-  return { answeredMs: nowMs, isSilent: false, message: isNew ? demanded : state.message }
+  const desired = toCommand(rules, prediction)
+  const isNew = desired && (desired.payload !== state.message?.payload || desired.kind === 'event')
+  return { answeredMs: nowMs, isSilent: false, message: isNew ? desired : state.message }
 }
 
-export function afterTime({ failSafe }: Rules, state: DeviceState, nowMs: number): DeviceState {
+export function applyTimeout({ failSafe }: Rules, state: DeviceState, nowMs: number): DeviceState {
   if (!failSafe || state.isSilent || nowMs - state.answeredMs < failSafe.afterSeconds * 1000) return state
   return { ...state, isSilent: true, message: { payload: failSafe.payload, kind: 'failSafe' } }
 }
 
 /** Returns undefined between the two thresholds. */
-function messageFor({ on, off, setPoint }: Rules, answer: DeviceAnswer): Message | undefined {
-  const { level, name, device, timeMs } = answer
+function toCommand({ on, off, setPoint }: Rules, prediction: DevicePrediction): Command | undefined {
+  const { level, name, device, timeMs } = prediction
   if (setPoint) {
     const { minimum = -Infinity, maximum = Infinity } = setPoint
     return { payload: String(Math.min(maximum, Math.max(minimum, level))), kind: 'state' }

@@ -4,14 +4,14 @@
 // A broker's acknowledgment does not prove delivery. Each resend therefore restarts the hold, until one is sent
 // between two on-time rows; the hold then counts from that send. Resends pause while a change is waiting, so the change
 // cannot starve.
-import type { Message } from './decide.ts'
+import type { Command } from './decide.ts'
 import { Presence } from './presence.ts'
 import type { Actuator } from './settings.ts'
 
 type Rules = Pick<Actuator, 'holdSeconds' | 'repeatSeconds' | 'opcua'>
 
 interface Attempt {
-  readonly message: Message
+  readonly message: Command
   readonly connection: object
   readonly startedMs: number
   /** When the send was acknowledged or failed. A failed send may still have arrived. */
@@ -26,7 +26,7 @@ const RETRY_MS = 5_000
 /** Repeats are sent this much early, because due times are checked only a few times a second. */
 const EARLY_MS = 400
 /** A resend to a returning device waits this long for the prediction on its first row, which may replace the state. */
-const ANSWER_WAIT_MS = 1_000
+const PREDICTION_WAIT_MS = 1_000
 /** Assumed latency from the broker to a connected device. */
 const TRANSIT_MS = 250
 /** With holdSeconds, messages expire quickly so that a persistent session cannot queue several changes. */
@@ -35,16 +35,16 @@ const HELD_EXPIRY_SECONDS = 1
 const QUEUED_MS = (HELD_EXPIRY_SECONDS + 1) * 1000
 
 /** How long a broker may queue a message for an offline device. Undefined means no limit. */
-export function expirySecondsOf(
+export function getExpirySeconds(
   { holdSeconds, repeatSeconds }: Rules,
-  { kind }: Message,
+  { kind }: Command,
 ): number | undefined {
   if (kind === 'event') return undefined
   if (holdSeconds > 0) return HELD_EXPIRY_SECONDS
   return repeatSeconds > 0 ? repeatSeconds : undefined
 }
 
-export class Delivery {
+export class DeliveryTracker {
   readonly #rules: Rules
   readonly #presence: Presence
   readonly #restartedMs: number
@@ -65,32 +65,32 @@ export class Delivery {
     this.#restartedMs = restartedMs
   }
 
-  noteRow(nowMs: number): void {
+  recordRow(nowMs: number): void {
     // An OPC UA server is the device itself, so its acknowledgment proves delivery.
     if (this.#rules.opcua) return
     if (this.#presence.isOverdue(nowMs)) {
       this.#receivedMs = undefined
-      this.#resendMs = Math.min(this.#resendMs, nowMs + ANSWER_WAIT_MS)
+      this.#resendMs = Math.min(this.#resendMs, nowMs + PREDICTION_WAIT_MS)
     } else this.#receivedMs ??= this.#acknowledgedMs
     this.#acknowledgedMs = undefined
     this.#presence.record(nowMs)
   }
 
-  noteAnswer(): void {
+  recordPrediction(): void {
     if (this.#resendMs < Infinity) this.#resendMs = -Infinity
   }
 
-  isDue(message: Message, connection: object, nowMs: number): boolean {
+  isDue(message: Command, connection: object, nowMs: number): boolean {
     const last = this.#last
     if (last && last.connection !== connection) last.endedMs ??= nowMs
     if (message.kind !== 'state' && message !== last?.message) return true
     if (message.kind === 'event') return false
     if (message.payload !== last?.message.payload) return nowMs >= this.#holdEndMs(nowMs)
-    return last.connection !== connection || nowMs >= this.#nextCopyMs(last)
+    return last.connection !== connection || nowMs >= this.#nextResendMs(last)
   }
 
   /** Call before sending, then call the returned function with the outcome. */
-  begin(message: Message, connection: object, nowMs: number): (outcome: Outcome, endedMs: number) => void {
+  begin(message: Command, connection: object, nowMs: number): (outcome: Outcome, endedMs: number) => void {
     // After a reconnect, the peer may have restarted and lost the state.
     if (message.payload !== this.#last?.message.payload || connection !== this.#last.connection)
       this.#receivedMs = this.#acknowledgedMs = undefined
@@ -106,7 +106,7 @@ export class Delivery {
     }
   }
 
-  #nextCopyMs({ startedMs, endedMs, hasFailed }: Attempt): number {
+  #nextResendMs({ startedMs, endedMs, hasFailed }: Attempt): number {
     if (endedMs === undefined) return Infinity
     const { repeatSeconds } = this.#rules
     const repeatMs = repeatSeconds > 0 ? repeatSeconds * 1000 - EARLY_MS : Infinity

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 
-import { Echoes } from './echoes.ts'
+import { EchoFilter } from './echoes.ts'
 
 it.each([
   ['mqtt://a', 'plant/d/set', '21.5', 9_999, true],
@@ -10,7 +10,7 @@ it.each([
   ['mqtt://b', 'plant/d/set', '21.5', 0, false],
 ])('classifies %s %s %s after %d ms as an echo: %s', (...[address, topic, payload, laterMs, want]) => {
   let nowMs = 0
-  const echoes = new Echoes(() => nowMs)
+  const echoes = new EchoFilter(() => nowMs)
   echoes.expect('mqtt://a', 'plant/d/set', '21.5')
   nowMs = laterMs
   expect(echoes.has(address, topic, Buffer.from(payload))).toBe(want)

@@ -1,12 +1,12 @@
 // Recognizes an actuator's own commands when a sensor's subscription receives them, which would otherwise create a
 // feedback loop. Broker address, topic and payload must all match, so a device's readings on the same topic are kept.
-import { lastHeard } from './last-heard.ts'
+import { touchLruEntry } from './last-heard.ts'
 
 /** A broker is assumed to echo a message within this time. */
 const ECHO_MS = 10_000
-const MOST_COMMANDS = 10_000
+const MAX_COMMANDS = 10_000
 
-export class Echoes {
+export class EchoFilter {
   readonly #clock: () => number
   readonly #commands = new Map<string, { sentMs: number }>()
 
@@ -18,7 +18,7 @@ export class Echoes {
   /** Call before publishing. */
   expect(address: string, topic: string, payload: string): void {
     const key = `${address}\0${topic}\0${payload}`
-    lastHeard(this.#commands, key, { most: MOST_COMMANDS, begin: () => ({ sentMs: 0 }) }).sentMs =
+    touchLruEntry(this.#commands, key, { capacity: MAX_COMMANDS, create: () => ({ sentMs: 0 }) }).sentMs =
       this.#clock()
   }
 

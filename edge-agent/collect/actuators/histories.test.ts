@@ -4,14 +4,14 @@ import { setImmediate } from 'node:timers/promises'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 
-import { sensorOf } from '../testing/sensors.ts'
+import { makeSensor } from '../testing/sensors.ts'
 import { ActuatorLoop } from './actuator-loop.ts'
 import { Actuator } from './settings.ts'
 
 const TICK_MS = 250
 const ROW_MS = 500
 const FAIL_SAFE_SECONDS = 4
-const sensor = sensorOf({})
+const sensor = makeSensor({})
 
 /** `broker` affects only the actuator's broker: rows continue, and the device reconnects later than the collector. */
 const Phase = fc.record({
@@ -33,7 +33,7 @@ class Plant {
   readonly changes: { readonly atMs: number; readonly payload: string }[] = []
   readonly #history: ValueOf<typeof History>
   #nowMs = 0
-  #away = 'nothing'
+  #outage = 'nothing'
   #linkBackMs = 0
   #connection: object | undefined = {}
   #queue: { readonly payload: string; readonly untilMs: number }[] = []
@@ -45,7 +45,7 @@ class Plant {
   }
 
   async run({ away, level, seconds }: ValueOf<typeof Phase>): Promise<void> {
-    this.#away = away
+    this.#outage = away
     this.#connection = away === 'broker' ? undefined : (this.#connection ?? {})
     for (const endMs = this.#nowMs + seconds * 1000; this.#nowMs < endMs; this.#nowMs += TICK_MS) {
       if (away === 'broker') this.#linkBackMs = this.#nowMs + this.#history.reconnectMs
@@ -53,14 +53,14 @@ class Plant {
       if (away === 'collector') continue
       const row = { sensor: sensor.name, device: 'a', timeMs: this.#nowMs, values: [level] }
       if (away !== 'device' && this.#nowMs % ROW_MS === 0) this.#loop.take(row, this.#nowMs)
-      this.#loop.look()
+      this.#loop.tick()
       await setImmediate()
     }
     if (away === 'collector') this.#loop = this.#start()
   }
 
   #flush(): void {
-    if (this.#away !== 'device' && this.#nowMs >= this.#linkBackMs) {
+    if (this.#outage !== 'device' && this.#nowMs >= this.#linkBackMs) {
       for (const { payload, untilMs } of this.#queue.splice(0)) {
         const isChange = this.#nowMs < untilMs && payload !== this.changes.at(-1)?.payload
         if (isChange) this.changes.push({ atMs: this.#nowMs, payload })
@@ -79,8 +79,8 @@ class Plant {
     const loop = new ActuatorLoop({
       ...{ actuator, sensor, clock: () => this.#nowMs, isRestart: this.#nowMs > 0 },
       agent: {
-        ask: async ({ sample }) =>
-          this.#away === 'agent'
+        predict: async ({ sample }) =>
+          this.#outage === 'agent'
             ? { reason: 'AgentUnreachable', message: '' }
             : { level: sample[0]?.values[0] ?? NaN },
       },
@@ -88,17 +88,17 @@ class Plant {
         get connection() {
           return connection()
         },
-        get trouble() {
+        get problem() {
           return connection() ? undefined : ({ reason: 'SourceUnreachable', message: '' } as const)
         },
         send: async (_device, payload, expirySeconds = Infinity) => {
           this.#queue.push({ payload, untilMs: this.#nowMs + (expirySeconds + 1) * 1000 })
           this.#flush()
-          if (this.#away === 'acknowledgements') throw new Error('lost')
+          if (this.#outage === 'acknowledgements') throw new Error('lost')
         },
       },
     })
-    loop.expect('a')
+    loop.register('a')
     return loop
   }
 }

@@ -2,13 +2,13 @@ import { setImmediate } from 'node:timers/promises'
 
 import { expect, it } from 'vitest'
 
-import { Line } from './line.ts'
+import { CoalescingQueue } from './line.ts'
 
 it('limits concurrency, runs one item per device at a time and keeps only the newest waiting item', async () => {
-  const begun: string[] = []
+  const started: string[] = []
   const ends: (() => void)[] = []
-  const line = new Line<number>(async (device, item) => {
-    begun.push(`${device}${item}`)
+  const queue = new CoalescingQueue<number>(async (device, item) => {
+    started.push(`${device}${item}`)
     await new Promise<void>((resolve) => ends.push(resolve))
   }, 2)
   for (const [device, item] of [
@@ -19,11 +19,11 @@ it('limits concurrency, runs one item per device at a time and keeps only the ne
     ['a', 3],
     ['c', 2],
   ] as const)
-    line.add(device, item)
-  expect(begun).toEqual(['a1', 'b1'])
+    queue.add(device, item)
+  expect(started).toEqual(['a1', 'b1'])
   while (ends.length > 0) {
     ends.shift()?.()
     await setImmediate()
   }
-  expect(begun).toEqual(['a1', 'b1', 'a3', 'c2'])
+  expect(started).toEqual(['a1', 'b1', 'a3', 'c2'])
 })

@@ -1,33 +1,33 @@
 // A work queue with limited concurrency. Per device, one item runs at a time and only the newest one waits.
-export class Line<Item> {
+export class CoalescingQueue<Item> {
   readonly #work: (device: string, item: Item) => Promise<void>
-  readonly #most: number
+  readonly #maxConcurrent: number
   readonly #waiting = new Map<string, Item>()
   readonly #busy = new Set<string>()
 
   /** @param work must not reject: a rejection crashes the process */
-  constructor(work: (device: string, item: Item) => Promise<void>, most: number) {
+  constructor(work: (device: string, item: Item) => Promise<void>, maxConcurrent: number) {
     this.#work = work
-    this.#most = most
+    this.#maxConcurrent = maxConcurrent
   }
 
   /** Queues the item. Returns the device's waiting item that it replaces, if any. */
   add(device: string, item: Item): Item | undefined {
     const replaced = this.#waiting.get(device)
     this.#waiting.set(device, item)
-    this.#begin()
+    this.#startNext()
     return replaced
   }
 
-  #begin(): void {
+  #startNext(): void {
     for (const [device, item] of this.#waiting) {
-      if (this.#busy.size >= this.#most) return
+      if (this.#busy.size >= this.#maxConcurrent) return
       if (this.#busy.has(device)) continue
       this.#waiting.delete(device)
       this.#busy.add(device)
       const end = () => {
         this.#busy.delete(device)
-        this.#begin()
+        this.#startNext()
       }
       this.#work(device, item).then(end, (error: unknown) => {
         throw error

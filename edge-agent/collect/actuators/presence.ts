@@ -9,7 +9,7 @@ const JITTER_MS = 250
 export class Presence {
   readonly #intervals: number[] = []
   #usualMs: number
-  #heardMs = -Infinity
+  #lastSeenMs = -Infinity
 
   /** @param usualMs assumed interval between rows until one has been measured */
   constructor(usualMs: number) {
@@ -18,14 +18,14 @@ export class Presence {
 
   /** Also true before the first row. */
   isOverdue(nowMs: number): boolean {
-    return nowMs - this.#heardMs > GAP_FACTOR * this.#usualMs + JITTER_MS
+    return nowMs - this.#lastSeenMs > GAP_FACTOR * this.#usualMs + JITTER_MS
   }
 
   record(nowMs: number): void {
     const intervals = this.#intervals
-    if (Number.isFinite(this.#heardMs)) intervals.push(nowMs - this.#heardMs)
+    if (Number.isFinite(this.#lastSeenMs)) intervals.push(nowMs - this.#lastSeenMs)
     if (intervals.length > INTERVALS) intervals.shift()
     this.#usualMs = intervals.toSorted((a, b) => a - b)[(intervals.length - 1) >> 1] ?? this.#usualMs
-    this.#heardMs = nowMs
+    this.#lastSeenMs = nowMs
   }
 }

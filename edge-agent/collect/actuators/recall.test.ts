@@ -6,10 +6,10 @@ import { DatabaseSync } from 'node:sqlite'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { SensorDatabase } from '../store/database.ts'
-import { sensorOf } from '../testing/sensors.ts'
-import { type Reach, newestRows } from './recall.ts'
+import { makeSensor } from '../testing/sensors.ts'
+import { type ScanLimits, newestRows } from './recall.ts'
 
-const sensor = sensorOf({ properties: [{ name: 'speed' }, { name: 'later' }] })
+const sensor = makeSensor({ properties: [{ name: 'speed' }, { name: 'later' }] })
 
 let folder: string
 let file: string
@@ -22,7 +22,7 @@ afterEach(() => {
 })
 
 /** Stores one row per character of `devices`, and returns the restored rows as device plus time. */
-function recalled(devices: string, reach: Partial<Reach>): string[] {
+function storeAndRestore(devices: string, limits: Partial<ScanLimits>): string[] {
   const settings = {
     file,
     columns: ['speed'],
@@ -36,29 +36,29 @@ function recalled(devices: string, reach: Partial<Reach>): string[] {
   })
   database.append(rows)
   database.close()
-  const found = newestRows(file, sensor, { rows: 2, among: 100, beforeMs: 0, ...reach })
+  const found = newestRows(file, sensor, { rows: 2, among: 100, beforeMs: 0, ...limits })
   expect(found.every(({ timeMs, values }) => values[0] === timeMs && values[1] === null)).toBe(true)
   return found.map(({ device, timeMs }) => `${device}${timeMs}`)
 }
 
 it('returns the latest rows of each device, oldest first', () => {
-  expect(recalled('abaabb', {})).toEqual(['a2', 'a3', 'b4', 'b5'])
+  expect(storeAndRestore('abaabb', {})).toEqual(['a2', 'a3', 'b4', 'b5'])
 })
 
 it('returns the last row of devices that have been silent for a while', () => {
-  expect(recalled('ccdaaa', { among: 3, beforeMs: 4 })).toEqual(['c1', 'd2', 'a4', 'a5'])
-  expect(recalled('', { among: 3, beforeMs: 3 })).toEqual(['d2', 'a4', 'a5'])
+  expect(storeAndRestore('ccdaaa', { among: 3, beforeMs: 4 })).toEqual(['c1', 'd2', 'a4', 'a5'])
+  expect(storeAndRestore('', { among: 3, beforeMs: 3 })).toEqual(['d2', 'a4', 'a5'])
 })
 
 it('returns no rows if the database is missing or corrupt', () => {
-  const reach = { rows: 2, among: 100, beforeMs: 0 }
-  expect(newestRows(file, sensor, reach)).toEqual([])
+  const limits = { rows: 2, among: 100, beforeMs: 0 }
+  expect(newestRows(file, sensor, limits)).toEqual([])
   writeFileSync(file, 'no database at all '.repeat(100))
-  expect(newestRows(file, sensor, reach)).toEqual([])
+  expect(newestRows(file, sensor, limits)).toEqual([])
 })
 
 it('returns no rows from a database written by a newer release', () => {
-  expect(recalled('a', {})).toEqual(['a0'])
+  expect(storeAndRestore('a', {})).toEqual(['a0'])
   using database = new DatabaseSync(file)
   database.exec('PRAGMA user_version = 2')
   expect(newestRows(file, sensor, { rows: 2, among: 100, beforeMs: 0 })).toEqual([])

@@ -6,7 +6,7 @@ import { NewerReadingsError, checkReadingsFormat } from '../../train/formats/rea
 import type { Sensor } from '../configuration.ts'
 import type { Row } from '../row.ts'
 
-export interface Reach {
+export interface ScanLimits {
   /** Maximum rows per device. */
   readonly rows: number
   /** Number of newest rows to scan in full. Older rows only supply one row for each device not yet seen. */
@@ -15,25 +15,25 @@ export interface Reach {
   readonly beforeMs: number
 }
 
-const MOST_ROWS = 1_000_000
+const MAX_ROWS = 1_000_000
 
 /** Returns rows oldest first, or none if the database is missing, corrupt or too new (the writer reports errors). */
-export function newestRows(file: string, { name, properties }: Sensor, reach: Reach): Row[] {
+export function newestRows(file: string, { name, properties }: Sensor, limits: ScanLimits): Row[] {
   if (!existsSync(file)) return []
   const found: Row[] = []
   const counts = new Map<string, number>()
   try {
     using database = new DatabaseSync(file)
     checkReadingsFormat(database)
-    const newest = database.prepare('SELECT * FROM readings ORDER BY rowid DESC LIMIT ?').iterate(MOST_ROWS)
-    let [looked, newestMs] = [0, -Infinity]
+    const newest = database.prepare('SELECT * FROM readings ORDER BY rowid DESC LIMIT ?').iterate(MAX_ROWS)
+    let [scanned, newestMs] = [0, -Infinity]
     for (const row of newest) {
       const [timeMs, device] = [Number(row['time']), String(row['device'])]
       newestMs = Math.max(newestMs, timeMs)
-      looked += 1
-      if (looked > reach.among && timeMs < newestMs - reach.beforeMs) break
+      scanned += 1
+      if (scanned > limits.among && timeMs < newestMs - limits.beforeMs) break
       const count = counts.get(device) ?? 0
-      if (count >= (looked > reach.among ? 1 : reach.rows)) continue
+      if (count >= (scanned > limits.among ? 1 : limits.rows)) continue
       counts.set(device, count + 1)
       const values = properties.map((property) => (row[property.name] ?? null) as number | null)
       found.push({ sensor: name, device, timeMs, values })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { expect, it, onTestFinished } from 'vitest'
 
-import { Roster } from './roster.ts'
+import { DeviceList } from './roster.ts'
 
 it.each([
   { content: undefined, restored: [], warnings: 0 },
@@ -19,7 +19,7 @@ it.each([
   })
   if (content !== undefined) writeFileSync(join(folder, 'valves.devices-v1.json'), content)
   const lines: string[] = []
-  const roster = new Roster(folder, 'valves', pino({}, { write: (line) => lines.push(line) }))
+  const roster = new DeviceList(folder, 'valves', pino({}, { write: (line) => lines.push(line) }))
   expect(roster.restored).toEqual(restored)
   expect(lines).toHaveLength(warnings)
   // Device names are user data and must not be logged.

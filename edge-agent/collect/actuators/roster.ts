@@ -9,7 +9,7 @@ import { z } from 'zod'
 const Names = z.array(z.string())
 const SAVE_MS = 1_000
 
-export class Roster {
+export class DeviceList {
   /** Device names saved by the previous process. */
   readonly restored: readonly string[]
   readonly #file: string
@@ -17,8 +17,8 @@ export class Roster {
   #nextMs = 0
 
   /** @param dir the DeviceProfile's directory on the node */
-  constructor(folder: string, actuator: string, log: Logger) {
-    this.#file = join(folder, `${actuator}.devices-v1.json`)
+  constructor(dir: string, actuator: string, log: Logger) {
+    this.#file = join(dir, `${actuator}.devices-v1.json`)
     this.restored = readNames(this.#file, log.child({ actuator }))
     this.#saved = new Set(this.restored)
   }

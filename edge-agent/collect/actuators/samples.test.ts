@@ -11,10 +11,10 @@ import { DatasetConfiguration } from '../../train/dataset-configuration.ts'
 import { readDataset } from '../../train/dataset.ts'
 import type { Row } from '../row.ts'
 import { SensorDatabase } from '../store/database.ts'
-import { sensorOf } from '../testing/sensors.ts'
-import { tensorsOf } from './agent.ts'
+import { makeSensor } from '../testing/sensors.ts'
+import { toInputTensors } from './agent.ts'
 import { newestRows } from './recall.ts'
-import { type SampleRow, Samples } from './samples.ts'
+import { type SampleRow, SampleBuffer } from './samples.ts'
 
 const MINUTE = 60_000
 
@@ -43,20 +43,20 @@ describe('SampleBuffer', () => {
       want: ['1 2 3'],
     },
   ])('$name', ({ minutes, isStepped = false, want }) => {
-    const samples = new Samples({ rows: 3, maximumGapSeconds: 60, places: [0], isStepped })
+    const samples = new SampleBuffer({ rows: 3, maximumGapSeconds: 60, places: [0], isStepped })
     const found = minutes.map((minute) => samples.add(rowAt(minute)))
     const shown = found.map((sample) => sample?.map(({ values }) => values[0]).join(' '))
     expect(shown.filter((sample) => sample !== undefined)).toEqual(want)
   })
 
   it("uses new rows after the node's clock is corrected backward", () => {
-    const samples = new Samples({ rows: 1, places: [0], isStepped: false })
+    const samples = new SampleBuffer({ rows: 1, places: [0], isStepped: false })
     const found = [9_000_000, 1, 2].map((minute) => samples.add(rowAt(minute), minute * MINUTE))
     expect(found.map((sample) => sample?.[0]?.values[0])).toEqual([9_000_000, 1, 2])
   })
 
   it('keeps the rows of different devices separate', () => {
-    const samples = new Samples({ rows: 2, places: [0], isStepped: false })
+    const samples = new SampleBuffer({ rows: 2, places: [0], isStepped: false })
     const found = [rowAt(1), rowAt(2, 'b'), rowAt(3), rowAt(4, 'b')].map((row) => samples.add(row))
     expect(found.map((sample) => sample?.map(({ timeMs }) => timeMs / MINUTE))).toEqual([
       undefined,
@@ -68,7 +68,7 @@ describe('SampleBuffer', () => {
 })
 
 describe('inference input', () => {
-  const sensor = sensorOf({ properties: [{ name: 'speed' }, { name: 'count' }, { name: 'other' }] })
+  const sensor = makeSensor({ properties: [{ name: 'speed' }, { name: 'count' }, { name: 'other' }] })
   const columns = ['count', 'speed']
   const window = { rows: 4, order: 'ColumnsFirst', maximumGapSeconds: 60 } as const
   const form = { ...window, places: [1, 0], isStepped: false }
@@ -106,25 +106,27 @@ describe('inference input', () => {
   }
 
   /** Returns the model's input tensor as hex. */
-  function bitsOf(sample: readonly SampleRow[]): string {
-    const tensors = JSON.parse(JSON.stringify(tensorsOf(columns, sample))) as ReturnType<typeof tensorsOf>
+  function toInputHex(sample: readonly SampleRow[]): string {
+    const tensors = JSON.parse(JSON.stringify(toInputTensors(columns, sample))) as ReturnType<
+      typeof toInputTensors
+    >
     const described = columns.map((name) => ({ name, optional: true }))
     const input = { name: 'x', type: 'float32', shape: [-1, 2, 4], columns: described, window } as const
-    const [asked] = fromTable(tensors, [input])
-    return Buffer.from((asked?.data as Float32Array).buffer).toString('hex')
+    const [served] = fromTable(tensors, [input])
+    return Buffer.from((served?.data as Float32Array).buffer).toString('hex')
   }
 
-  function askedOf(samples: Samples, rows: readonly Row[]): string[] {
+  function collectInputs(samples: SampleBuffer, rows: readonly Row[]): string[] {
     return rows.flatMap((row) => {
       const sample = samples.add(row)
-      return sample ? [bitsOf(sample)] : []
+      return sample ? [toInputHex(sample)] : []
     })
   }
 
   it('matches the training sample bit for bit, for more than 1,000 windows', async () => {
     const rows = manyRows()
-    const samples = new Samples(form)
-    const asked = askedOf(samples, rows)
+    const samples = new SampleBuffer(form)
+    const served = collectInputs(samples, rows)
     const configuration = {
       path: store(rows),
       ...{ labelColumns: ['other'], featureColumns: columns, optionalColumns: columns, window },
@@ -135,16 +137,16 @@ describe('inference input', () => {
     const trained = Array.from({ length: table.rows }, (_, row) =>
       Buffer.from(table.features.slice(row * width, (row + 1) * width).buffer).toString('hex'),
     )
-    expect(asked.length).toBeGreaterThan(1000)
-    expect(asked.toSorted()).toEqual(trained.toSorted())
+    expect(served.length).toBeGreaterThan(1000)
+    expect(served.toSorted()).toEqual(trained.toSorted())
   })
 
   it('is unaffected by a collector restart', () => {
     const rows = manyRows().slice(0, 100)
-    const [before, after] = [new Samples(form), new Samples(form)]
+    const [before, after] = [new SampleBuffer(form), new SampleBuffer(form)]
     for (const row of rows.slice(0, 60)) before.add(row)
     const known = newestRows(store(rows.slice(0, 60)), sensor, { rows: window.rows, among: 60, beforeMs: 0 })
     for (const row of known) after.add(row)
-    expect(askedOf(after, rows.slice(60))).toEqual(askedOf(before, rows.slice(60)))
+    expect(collectInputs(after, rows.slice(60))).toEqual(collectInputs(before, rows.slice(60)))
   })
 })

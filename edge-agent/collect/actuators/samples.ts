@@ -1,10 +1,10 @@
 // Buffers each device's newest rows and builds from them the same sample that training would cut from the stored rows.
 import { cutWindows } from '../../train/windows/cut.ts'
-import { FUTURE_MS, MAXIMUM_DEVICES } from '../devices.ts'
+import { MAX_CLOCK_SKEW_MS, MAXIMUM_DEVICES } from '../devices.ts'
 import type { Row } from '../row.ts'
-import { lastHeard } from './last-heard.ts'
+import { touchLruEntry } from './last-heard.ts'
 
-export interface SampleForm {
+export interface SampleShape {
   /** Rows per sample. */
   readonly rows: number
   readonly maximumGapSeconds?: number | undefined
@@ -21,32 +21,32 @@ export interface SampleRow {
 }
 
 /** Memory budget for all devices, counted in numbers. */
-const MOST_VALUES = 8_000_000
+const MAX_VALUES = 8_000_000
 /** Object overhead per row, counted in numbers. */
-const ROW_ITSELF = 10
+const ROW_OVERHEAD = 10
 /** A device that is silent for this long can be evicted. */
 const SILENT_MS = 3_600_000
 
-export class Samples {
-  readonly #form: SampleForm
+export class SampleBuffer {
+  readonly #shape: SampleShape
   readonly #maximumDevices: number
   /** Each device's rows in time order. Devices are ordered from least to most recently seen. */
   readonly #devices = new Map<string, SampleRow[]>()
   #newestMs = -Infinity
-  #turnedAwayMs = -Infinity
+  #rejectedMs = -Infinity
 
-  constructor(form: SampleForm) {
-    this.#form = form
-    const values = form.rows * (form.places.length + ROW_ITSELF)
-    this.#maximumDevices = Math.max(1, Math.min(MAXIMUM_DEVICES, Math.floor(MOST_VALUES / values)))
+  constructor(form: SampleShape) {
+    this.#shape = form
+    const values = form.rows * (form.places.length + ROW_OVERHEAD)
+    this.#maximumDevices = Math.max(1, Math.min(MAXIMUM_DEVICES, Math.floor(MAX_VALUES / values)))
   }
 
   /** The device limit, if a device was recently rejected because of it. */
-  get crowdedAt(): number | undefined {
-    return this.#newestMs - this.#turnedAwayMs < SILENT_MS ? this.#maximumDevices : undefined
+  get exceededLimit(): number | undefined {
+    return this.#newestMs - this.#rejectedMs < SILENT_MS ? this.#maximumDevices : undefined
   }
 
-  newestTimeOf(device: string): number | undefined {
+  getNewestTime(device: string): number | undefined {
     return this.#devices.get(device)?.at(-1)?.timeMs
   }
 
@@ -55,15 +55,15 @@ export class Samples {
    * @param nowMs the node's wall clock
    */
   add({ device, timeMs, values }: Row, nowMs = Infinity): readonly SampleRow[] | undefined {
-    const { rows: length, places, isStepped, maximumGapSeconds = Infinity } = this.#form
-    if (!this.#admits(device, timeMs)) return undefined
-    const rows = lastHeard(this.#devices, device, { most: this.#maximumDevices, begin: () => [] })
+    const { rows: length, places, isStepped, maximumGapSeconds = Infinity } = this.#shape
+    if (!this.#admit(device, timeMs)) return undefined
+    const rows = touchLruEntry(this.#devices, device, { capacity: this.#maximumDevices, create: () => [] })
     // Drop rows dated before a backward clock correction; otherwise every new row would look older than them.
-    while ((rows.at(-1)?.timeMs ?? -Infinity) > nowMs + FUTURE_MS) rows.pop()
-    const place = rows.findLastIndex((row) => row.timeMs <= timeMs) + 1
-    const isOlderThanAll = place === 0 && rows.length === length
-    if (isOlderThanAll || (isStepped && rows[place - 1]?.timeMs === timeMs)) return undefined
-    rows.splice(place, 0, { timeMs, values: places.map((column) => values[column] ?? null) })
+    while ((rows.at(-1)?.timeMs ?? -Infinity) > nowMs + MAX_CLOCK_SKEW_MS) rows.pop()
+    const index = rows.findLastIndex((row) => row.timeMs <= timeMs) + 1
+    const isOlderThanAll = index === 0 && rows.length === length
+    if (isOlderThanAll || (isStepped && rows[index - 1]?.timeMs === timeMs)) return undefined
+    rows.splice(index, 0, { timeMs, values: places.map((column) => values[column] ?? null) })
     if (rows.length > length) rows.shift()
     const times = Float64Array.from(rows, (row) => row.timeMs)
     const form = { rows: length, ahead: 0, maximumGap: maximumGapSeconds * 1000 }
@@ -71,12 +71,12 @@ export class Samples {
   }
 
   /** Rejects new devices when full. With plain LRU, devices would evict each other before any window is complete. */
-  #admits(device: string, timeMs: number): boolean {
+  #admit(device: string, timeMs: number): boolean {
     this.#newestMs = timeMs
     if (this.#devices.has(device) || this.#devices.size < this.#maximumDevices) return true
-    const [longestSilent] = this.#devices.values()
-    if (timeMs - (longestSilent?.at(-1)?.timeMs ?? -Infinity) >= SILENT_MS) return true
-    this.#turnedAwayMs = timeMs
+    const [leastRecent] = this.#devices.values()
+    if (timeMs - (leastRecent?.at(-1)?.timeMs ?? -Infinity) >= SILENT_MS) return true
+    this.#rejectedMs = timeMs
     return false
   }
 }

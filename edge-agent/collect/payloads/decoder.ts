@@ -23,7 +23,7 @@ export interface Entry {
   /** A Sparkplug death message: it invalidates the fields in `content` and is not a reading. */
   readonly isDeath?: boolean
   /** Identifies a field's sender, if the format has one. A device's property should always have the same origin. */
-  readonly originOf?: (field: string) => Origin | undefined
+  readonly getOrigin?: (field: string) => Origin | undefined
 }
 
 export interface Origin {

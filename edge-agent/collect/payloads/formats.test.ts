@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 
 import { Intake } from '../intake.ts'
 import type { Row as SensorRow } from '../row.ts'
-import { ARRIVED, bytesOf, readerOf, sensorOf } from '../testing/sensors.ts'
+import { ARRIVED, toPayloadBytes, createRecordingReader, makeSensor } from '../testing/sensors.ts'
 
 const SECONDS = ARRIVED / 1000
 const _ = undefined
@@ -21,7 +21,7 @@ interface Case {
 }
 
 function check({ payload, fields, want, reasons = [] }: Case): void {
-  const reader = readerOf({ properties, ...fields }, 'plant')
+  const reader = createRecordingReader({ properties, ...fields }, 'plant')
   const readings = reader.send('plant', payload)
   const rows = readings.map(({ device, timeMs, values }) => [device, (timeMs - ARRIVED) / 1000, ...values])
   expect({ rows, reasons: reader.reasons, warning: reader.warning() }).toEqual({ rows: want, reasons })
@@ -217,7 +217,7 @@ describe('single values', () => {
   ])('reads $name', check)
 
   it('does not treat a command on a wildcard topic as a value', () => {
-    const { send, reasons } = readerOf(one, 'plant/{device}/#')
+    const { send, reasons } = createRecordingReader(one, 'plant/{device}/#')
     expect([send('plant/a/set', 'ON'), reasons]).toEqual([[], ['unrelatedMessage']])
   })
 })
@@ -305,8 +305,8 @@ describe('SenML', () => {
     { t: SECONDS - 5, isQueued: undefined },
   ])('marks a queued record as undated unless its time is absolute: $t', ({ t, isQueued }) => {
     const rows: SensorRow[] = []
-    const intake = new Intake(sensorOf(one), 'edge-a', (row) => rows.push(row))
-    const payload = bytesOf([{ n: 't', t, v: 1 }])
+    const intake = new Intake(makeSensor(one), 'edge-a', (row) => rows.push(row))
+    const payload = toPayloadBytes([{ n: 't', t, v: 1 }])
     intake.take({ topic: 'traffic/a/minute', payload, arrivedMs: ARRIVED, queuedSinceMs: ARRIVED - 1000 })
     expect(rows.map((row) => row.isQueued)).toEqual([isQueued])
   })
@@ -359,8 +359,8 @@ describe('line protocol', () => {
 })
 
 describe('timestamps without an offset', () => {
-  const timeOf = (Time: string, timeZone?: string, arrivedMs = ARRIVED) => {
-    const reader = readerOf({ ...one, timestamp: 'Time', timeZone }, 'plant')
+  const readTime = (Time: string, timeZone?: string, arrivedMs = ARRIVED) => {
+    const reader = createRecordingReader({ ...one, timestamp: 'Time', timeZone }, 'plant')
     return { ...reader, timeMs: reader.send('plant', { Time, t: 1 }, { arrivedMs })[0]?.timeMs }
   }
 
@@ -371,31 +371,31 @@ describe('timestamps without an offset', () => {
     ['2026-12-22T12:00:00Z', 'Europe/Berlin'],
     ['2026-12-22T13:00:00+01:00', undefined],
   ])('reads %s in %s without a warning', (time, zone) => {
-    const { timeMs, warning } = timeOf(time, zone)
+    const { timeMs, warning } = readTime(time, zone)
     expect([timeMs, warning()]).toEqual([ARRIVED, undefined])
   })
 
   it.each([0, 1])('resolves the repeated daylight saving hour from an arrival at %i:30 UTC', (hour) => {
     const timeMs = Date.UTC(2026, 9, 25, hour, 30)
-    expect(timeOf('2026-10-25T02:30:00', 'Europe/Berlin', timeMs + 2000).timeMs).toBe(timeMs)
+    expect(readTime('2026-10-25T02:30:00', 'Europe/Berlin', timeMs + 2000).timeMs).toBe(timeMs)
   })
 
   it('assumes UTC, and warns for an hour if the timestamp suggests another time zone', () => {
-    const { timeMs, warning } = timeOf('2026-12-22T05:00:00')
+    const { timeMs, warning } = readTime('2026-12-22T05:00:00')
     expect(timeMs).toBe(ARRIVED - 7 * 3_600_000)
     expect(warning()).toBe('times in field Time have no offset and are read as UTC: set timeZone')
     expect(warning(ARRIVED + 3_600_000)).toBeUndefined()
   })
 
   it('counts assumed UTC without warning for a device in UTC, even in a backlog', () => {
-    const intake = new Intake(sensorOf({ ...one, timestamp: 'Time' }), 'edge-a', () => {})
+    const intake = new Intake(makeSensor({ ...one, timestamp: 'Time' }), 'edge-a', () => {})
     for (const Time of ['2026-12-22T11:59:30', '2026-12-22T11:00:00'])
-      intake.take({ topic: 'traffic/a/minute', payload: bytesOf({ Time, t: 1 }), arrivedMs: ARRIVED })
-    expect([intake.guessed, intake.trouble(ARRIVED)?.message]).toEqual([{ assumedUtc: 2 }, undefined])
+      intake.take({ topic: 'traffic/a/minute', payload: toPayloadBytes({ Time, t: 1 }), arrivedMs: ARRIVED })
+    expect([intake.guessed, intake.getProblem(ARRIVED)?.message]).toEqual([{ assumedUtc: 2 }, undefined])
   })
 
   it('reports an unknown time zone', () => {
-    expect(timeOf('2026-12-22T12:00:00', 'Europe/Atlantis').details).toEqual([
+    expect(readTime('2026-12-22T12:00:00', 'Europe/Atlantis').details).toEqual([
       'timeZone Europe/Atlantis is unknown: use an IANA name, such as Europe/Berlin',
     ])
   })
@@ -415,7 +415,10 @@ describe('different quantities in one column', () => {
   ])(
     'warns when field $field receives values from different sources',
     ({ field, payloads: [first, second], want }) => {
-      const { send, warning } = readerOf({ properties: [{ name: 't', field }] }, 'plant/{device}')
+      const { send, warning } = createRecordingReader(
+        { properties: [{ name: 't', field }] },
+        'plant/{device}',
+      )
       send('plant/a', first)
       send('plant/a', first)
       send('plant/b', second)
@@ -427,7 +430,7 @@ describe('different quantities in one column', () => {
   )
 
   it('warns when a wildcard topic matches unrelated entities', () => {
-    const { send, warning } = readerOf(
+    const { send, warning } = createRecordingReader(
       { properties: [{ name: 'temperature' }] },
       'homeassistant/sensor/{device}/state',
     )
@@ -449,7 +452,7 @@ describe('batches', () => {
 
   it.each(Object.entries(writers))('reads or counts every entry of a %s batch', (_name, write) => {
     const row = fc.record({ t: fc.option(fc.integer()), ms: fc.integer({ min: ARRIVED - 5, max: ARRIVED }) })
-    const { send, reasons } = readerOf(one, 'plant')
+    const { send, reasons } = createRecordingReader(one, 'plant')
     fc.assert(
       fc.property(fc.array(row, { minLength: 1 }), (rows) => {
         reasons.length = 0
@@ -461,7 +464,7 @@ describe('batches', () => {
 
   it.each(Object.entries(writers))('accepts a %s batch larger than 64 KiB', (_name, write) => {
     const rows = Array.from({ length: 6000 }, (_row, t) => ({ t: 1e6 + t, ms: ARRIVED - t }))
-    expect(readerOf(one, 'plant').send('plant', write(rows))).toHaveLength(6000)
+    expect(createRecordingReader(one, 'plant').send('plant', write(rows))).toHaveLength(6000)
   })
 
   // A quadratic scan of any of these would run into the test's timeout.
@@ -476,7 +479,7 @@ describe('batches', () => {
     ['', '1'],
     ['[', '{},'],
   ])('rejects a megabyte of %s%s without a quadratic scan', (start, unit) => {
-    const { send, reasons } = readerOf(one, 'plant')
+    const { send, reasons } = createRecordingReader(one, 'plant')
     const payload = start + unit.repeat(1e6 / unit.length) + (unit === '{},' ? '{}]' : 'x')
     expect([send('plant', payload), reasons]).toEqual([[], ['invalidPayload']])
   })

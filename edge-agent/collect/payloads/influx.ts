@@ -1,6 +1,6 @@
 // Influx line protocol. Each line becomes an entry in the shape of Telegraf's JSON, so the same field paths work for both.
 import type { DecoderContext, Entry } from './decoder.ts'
-import { unixNumberMs } from './timestamps.ts'
+import { toUnixMs } from './timestamps.ts'
 
 // These patterns are sticky and unambiguous, so each line is scanned once. A backslash escapes the next character.
 const MEASUREMENT = /[^,\\ ]*(?:\\.[^,\\ ]*)*/y
@@ -48,13 +48,13 @@ function parseLine(line: string): Entry | undefined {
   const end = take(END)
   if (name === '' || pairs.length === 0 || !end) return undefined
   const [, timestamp] = end
-  const timeMs = timestamp === undefined ? undefined : unixNumberMs(Number(timestamp))
+  const timeMs = timestamp === undefined ? undefined : toUnixMs(Number(timestamp))
   if (timestamp !== undefined && timeMs === undefined) return undefined
   const fields = Object.fromEntries(pairs)
   return {
     content: { ...fields, name, tags, fields, timestamp },
     timeMs,
-    originOf: () => ({ id: name, conflict: CONFLICT }),
+    getOrigin: () => ({ id: name, conflict: CONFLICT }),
   }
 }
 

@@ -1,6 +1,6 @@
 // Decodes JSON payloads: one reading, a list of readings, or a single value.
 import type { Sensor } from '../configuration.ts'
-import { Refused, fieldIn, findFields, hasFields, hasPath } from '../fields.ts'
+import { PayloadError, getField, findFields, hasFields, hasPath } from '../fields.ts'
 import type { Entry } from './decoder.ts'
 
 /** Matches strings too, to leave words inside them alone. The closing quote is optional to keep the scan linear. */
@@ -27,11 +27,11 @@ function parseStrictly(text: string): unknown {
 /** Whether the message is a single reading because the properties address it as a whole, such as a list by index. */
 export function isOneReading(content: unknown, sensor: Sensor): boolean {
   // Every array has a `length`. The field refers to that only if the entries have no value named "length".
-  const isOfEntries = (field: string) =>
+  const isEntryField = (field: string) =>
     field === 'length' && Array.isArray(content) && content.some(hasLength)
   const fields = sensor.properties
     .map(({ name, field = name }) => field)
-    .filter((field) => !isOfEntries(field))
+    .filter((field) => !isEntryField(field))
   if (sensor.batch !== undefined || !fields.some((field) => hasPath(content, field))) return false
   if (!Array.isArray(content) || !fields.every((field) => field.startsWith('['))) return true
   // Selectors match both a list and its entries. It is a batch if names repeat or the entries contain device or time.
@@ -42,15 +42,15 @@ export function isOneReading(content: unknown, sensor: Sensor): boolean {
 }
 
 function hasLength(entry: unknown): boolean {
-  return !Array.isArray(entry) && (hasPath(entry, 'length') || fieldIn(entry, 'n') === 'length')
+  return !Array.isArray(entry) && (hasPath(entry, 'length') || getField(entry, 'n') === 'length')
 }
 
 export function splitJson(content: unknown, sensor: Sensor): Entry[] {
   if (isOneReading(content, sensor)) return [{ content }]
   const { batch } = sensor
-  const list = Array.isArray(content) ? content : fieldIn(content, batch ?? DEFAULT_BATCH)
+  const list = Array.isArray(content) ? content : getField(content, batch ?? DEFAULT_BATCH)
   if (Array.isArray(list) && (batch !== undefined || list.some(hasFields)))
     return list.map((entry: unknown) => ({ content: entry, envelope: content }))
-  if (batch !== undefined && list !== undefined) throw new Refused(`field ${batch} is not a list`)
+  if (batch !== undefined && list !== undefined) throw new PayloadError(`field ${batch} is not a list`)
   return [{ content }]
 }

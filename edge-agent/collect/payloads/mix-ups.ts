@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto'
 
 import type { Property } from '../configuration.ts'
-import { fieldIn } from '../fields.ts'
+import { getField } from '../fields.ts'
 import type { Entry, Origin } from './decoder.ts'
-import { RecentMap } from './recent-map.ts'
+import { LruMap } from './recent-map.ts'
 
 /** Keys that name a list entry in EdgeX, SenML and most other JSON formats. */
 const NAME_KEYS = ['resourceName', 'n', 'name']
@@ -13,9 +13,9 @@ const INDEXED = /^((?:.*\.)?\d+)\./
 /** Home Assistant and ESPHome publish every entity to a topic of this form. */
 const ENTITY_TOPIC = 'sensor/{device}/state'
 
-export class MixUps {
+export class ColumnConflictDetector {
   /** Last origin id, keyed by property and device. */
-  readonly #origins = new RecentMap<string>()
+  readonly #origins = new LruMap<string>()
   readonly #hasEntityTopic: boolean
   /** Contains true and false once entities both with and without the property's name have been seen. */
   readonly #entityKinds = new Set<boolean>()
@@ -40,7 +40,7 @@ export class MixUps {
 
   #checkOrigin(property: Property, device: string, entry: Entry): string | undefined {
     const field = property.field ?? property.name
-    const origin = entry.originOf?.(field) ?? listOrigin(field, entry.content)
+    const origin = entry.getOrigin?.(field) ?? getListOrigin(field, entry.content)
     if (!origin) return undefined
     const key = `${property.name}"${device}`
     const id = origin.id.length > 128 ? createHash('sha256').update(origin.id).digest('hex') : origin.id
@@ -51,11 +51,11 @@ export class MixUps {
 }
 
 /** Returns the name of the list entry that a field selects by index. */
-function listOrigin(field: string, content: unknown): Origin | undefined {
+function getListOrigin(field: string, content: unknown): Origin | undefined {
   const [, path] = INDEXED.exec(field) ?? []
-  const item = path === undefined ? undefined : fieldIn(content, path)
-  const key = NAME_KEYS.find((candidate) => typeof fieldIn(item, candidate) === 'string')
+  const item = path === undefined ? undefined : getField(content, path)
+  const key = NAME_KEYS.find((candidate) => typeof getField(item, candidate) === 'string')
   if (key === undefined) return undefined
   const remedy = key === 'n' ? 'the SenML name as field' : `[${key}=NAME] in place of the index`
-  return { id: fieldIn(item, key) as string, conflict: `list entries with different names: use ${remedy}` }
+  return { id: getField(item, key) as string, conflict: `list entries with different names: use ${remedy}` }
 }

@@ -13,7 +13,7 @@ export interface NamedValue {
 }
 
 /** The names that the sensor's properties select. */
-export function selectedNames({ properties }: Sensor): Set<string> {
+export function getSelectedNames({ properties }: Sensor): Set<string> {
   return new Set(properties.map(({ name, field = name }) => field))
 }
 
@@ -32,7 +32,7 @@ export function groupByTime(values: readonly NamedValue[], groupField: string): 
       const origins = new Map<string, Origin>()
       entry = { content, origins }
       open.set(key, entry)
-      entries.push({ content, timeMs, isRelative, originOf: (field) => origins.get(field) })
+      entries.push({ content, timeMs, isRelative, getOrigin: (field) => origins.get(field) })
     }
     entry.content[name] = value
     entry.origins.set(name, origin)

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 
-import { RecentMap } from './recent-map.ts'
+import { LruMap } from './recent-map.ts'
 
 it('evicts the least recently used key', () => {
-  const map = new RecentMap<number>()
+  const map = new LruMap<number>()
   for (let key = 0; key < 10_000; key++) map.set(String(key), key)
   map.get('0')
   map.set('new', -1)

@@ -1,7 +1,7 @@
 // An LRU map. Its size is bounded because the keys come from devices.
 const MAXIMUM_KEYS = 10_000
 
-export class RecentMap<Value> {
+export class LruMap<Value> {
   readonly #values = new Map<string, Value>()
 
   get(key: string): Value | undefined {

@@ -1,9 +1,9 @@
 // SenML packs in JSON (RFC 8428). A property selects a record by its name, with or without the base name.
 import { z } from 'zod'
 
-import { Refused, fieldIn } from '../fields.ts'
+import { PayloadError, getField } from '../fields.ts'
 import type { DecoderContext, Entry } from './decoder.ts'
-import { type NamedValue, groupByTime, selectedNames } from './named-values.ts'
+import { type NamedValue, groupByTime, getSelectedNames } from './named-values.ts'
 
 /** Section 4.5.3: smaller times are relative to now. */
 const FIRST_ABSOLUTE_SECONDS = 2 ** 28
@@ -25,15 +25,15 @@ const SenmlRecord = z.looseObject({
 type SenmlRecord = z.infer<typeof SenmlRecord>
 
 export function isSenml(content: unknown): boolean {
-  const isNamed = (record: unknown) => ['n', 'bn'].some((key) => typeof fieldIn(record, key) === 'string')
+  const isNamed = (record: unknown) => ['n', 'bn'].some((key) => typeof getField(record, key) === 'string')
   const hasValue = (record: unknown) =>
-    ['v', 'vb', 'vs', 'vd', 's'].some((key) => fieldIn(record, key) !== undefined)
+    ['v', 'vb', 'vs', 'vd', 's'].some((key) => getField(record, key) !== undefined)
   return Array.isArray(content) && content.some(isNamed) && content.some(hasValue)
 }
 
 export function decodeSenml(content: unknown, arrivedMs: number, { sensor }: DecoderContext): Entry[] {
-  if (!Array.isArray(content)) throw new Refused('payload is not a SenML pack (a JSON list)')
-  const selected = selectedNames(sensor)
+  if (!Array.isArray(content)) throw new PayloadError('payload is not a SenML pack (a JSON list)')
+  const selected = getSelectedNames(sensor)
   const values: NamedValue[] = []
   let base = { bn: '', bt: 0, bv: 0, bs: 0 }
   for (const item of content) {
@@ -55,10 +55,12 @@ export function decodeSenml(content: unknown, arrivedMs: number, { sensor }: Dec
 function parseRecord(item: unknown): SenmlRecord {
   const { data } = SenmlRecord.safeParse(item)
   if (!data)
-    throw new Refused(`a SenML record has an invalid name, time or base field, or a version above ${VERSION}`)
+    throw new PayloadError(
+      `a SenML record has an invalid name, time or base field, or a version above ${VERSION}`,
+    )
   // Section 4.4: a receiver must reject fields ending in "_" that it does not understand.
   if (Object.keys(data).some((key) => key.endsWith('_')))
-    throw new Refused('a SenML record has a mandatory extension, which is not supported')
+    throw new PayloadError('a SenML record has a mandatory extension, which is not supported')
   return data
 }
 

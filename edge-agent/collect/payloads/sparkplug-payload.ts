@@ -3,7 +3,7 @@ import { unzipSync } from 'node:zlib'
 
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
 
-import { Refused } from '../fields.ts'
+import { PayloadError } from '../fields.ts'
 import { MAXIMUM_BYTES } from './decoder.ts'
 
 export interface Metric {
@@ -43,7 +43,7 @@ export function decodePayload(bytes: Uint8Array): Payload {
     // Recognizes both DEFLATE and GZIP by their headers.
     return readPayload(unzipSync(payload.body, { maxOutputLength: MAXIMUM_BYTES }))
   } catch {
-    throw new Refused(`payload is not valid Sparkplug B, or exceeds ${MAXIMUM_BYTES} bytes`)
+    throw new PayloadError(`payload is not valid Sparkplug B, or exceeds ${MAXIMUM_BYTES} bytes`)
   }
 }
 

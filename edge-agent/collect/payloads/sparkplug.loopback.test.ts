@@ -2,16 +2,16 @@
 import { decodePayload } from 'sparkplug-payload/lib/sparkplugbpayload.js'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
-import { readingsOf } from '../../testing/collector.ts'
-import { COUNTER, CollectorStage } from '../../testing/collector-stage.ts'
+import { readReadings } from '../../testing/collector.ts'
+import { COUNTER, CollectorFixture } from '../../testing/collector-stage.ts'
 import { rawSparkplugPayload, sparkplugPayload } from '../testing/sparkplug.ts'
 
-let stage: CollectorStage
+let stage: CollectorFixture
 beforeEach(async () => {
-  stage = await CollectorStage.set()
+  stage = await CollectorFixture.create()
 })
 afterEach(async () => {
-  await stage.clear()
+  await stage.dispose()
 })
 
 it('requests a rebirth after missing the birth, then stores aliased data', async () => {
@@ -32,7 +32,7 @@ it('requests a rebirth after missing the birth, then stores aliased data', async
   await expect
     .poll(() => {
       publish('DDATA/gw/press', rawSparkplugPayload([{ alias: 5, intValue: 2 ** 16 - 7 }]))
-      return readingsOf(folder, 'sparkplug').slice(0, 2)
+      return readReadings(folder, 'sparkplug').slice(0, 2)
     })
     .toMatchObject([
       { device: 'plant:gw:press', count: 1 },

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { type UMetric, decodePayload } from 'sparkplug-payload/lib/sparkplugbpayload.js'
 import { describe, expect, it } from 'vitest'
 
-import { ARRIVED, readerOf } from '../testing/sensors.ts'
+import { ARRIVED, createRecordingReader } from '../testing/sensors.ts'
 import { rawSparkplugPayload as raw, sparkplugPayload as encode } from '../testing/sparkplug.ts'
 
 const SENT = ARRIVED - 1000
@@ -16,7 +16,7 @@ const OTHER: UMetric = { name: 'other', alias: 3, type: 'Double', value: 9 }
 
 function host(fields: object = {}, filter = 'spBv1.0/plant/#') {
   const properties = [{ name: 't', field: 'Oil/Temperature' }, { name: 'speed' }]
-  const reader = readerOf({ device: 'sparkplugId', properties, ...fields }, filter)
+  const reader = createRecordingReader({ device: 'sparkplugId', properties, ...fields }, filter)
   const requests: [string, Uint8Array][] = []
   const reply = (...request: [string, Uint8Array]) => requests.push(request)
   const send = (to: string, payload: unknown, arrivedMs = ARRIVED) =>

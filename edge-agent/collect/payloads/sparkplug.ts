@@ -1,9 +1,9 @@
 // Decodes Sparkplug B. Birth messages declare the aliases and datatypes that later data messages rely on. Data whose
 // birth is missing is counted as skipped and triggers a rebirth request.
-import { Refused } from '../fields.ts'
+import { PayloadError } from '../fields.ts'
 import type { DecoderContext, Entry, Message } from './decoder.ts'
-import { type NamedValue, groupByTime, selectedNames } from './named-values.ts'
-import { RecentMap } from './recent-map.ts'
+import { type NamedValue, groupByTime, getSelectedNames } from './named-values.ts'
+import { LruMap } from './recent-map.ts'
 import { type Metric, type Payload, decodePayload, encodeRebirthRequest } from './sparkplug-payload.ts'
 
 const NAMESPACE = 'spBv1.0'
@@ -54,16 +54,16 @@ export class SparkplugDecoder {
   readonly #selected: ReadonlySet<string>
   /** The selected names, and the templates that may contain them. */
   readonly #prefixes: ReadonlySet<string>
-  readonly #sessions = new RecentMap<Session>()
-  readonly #births = new RecentMap<Birth>()
-  readonly #requestedMs = new RecentMap<number>()
+  readonly #sessions = new LruMap<Session>()
+  readonly #births = new LruMap<Birth>()
+  readonly #requestedMs = new LruMap<number>()
 
   constructor(context: DecoderContext) {
     this.#context = context
-    this.#selected = selectedNames(context.sensor)
-    const prefixesOf = (name: string) =>
+    this.#selected = getSelectedNames(context.sensor)
+    const listPrefixes = (name: string) =>
       name.split('/').map((_, last, parts) => parts.slice(0, last + 1).join('/'))
-    this.#prefixes = new Set([...this.#selected].flatMap(prefixesOf))
+    this.#prefixes = new Set([...this.#selected].flatMap(listPrefixes))
   }
 
   decode(message: Message): Entry[] {
@@ -74,14 +74,14 @@ export class SparkplugDecoder {
     if (address.kind === 'DEATH') {
       const names = this.#births.get(address.key)?.datatypes.keys()
       this.#births.delete(address.key)
-      return deathOf(address, names)
+      return toDeathEntries(address, names)
     }
     if (address.kind === 'BIRTH') this.#births.set(address.key, this.#readBirth(payload, session))
     const birth = this.#births.get(address.key)
     const values = this.#readValues(payload, address, birth?.session === session ? birth : undefined)
     if (!values) {
       this.#requestRebirth(address, message)
-      throw new Refused(
+      throw new PayloadError(
         'Sparkplug data arrived without its birth message: the topic must match births too, and the edge node must resend them',
         'unknownAlias',
       )
@@ -92,15 +92,15 @@ export class SparkplugDecoder {
   #endSession(address: Address, payload: Payload): Entry[] {
     const session = this.#sessions.get(address.nodeKey)
     // The broker may deliver an old connection's will message after the new connection's birth.
-    if (session?.bdSeq !== undefined && session.bdSeq !== bdSeqOf(payload)) return []
+    if (session?.bdSeq !== undefined && session.bdSeq !== getBdSeq(payload)) return []
     this.#sessions.delete(address.nodeKey)
-    return deathOf(address, session?.declared)
+    return toDeathEntries(address, session?.declared)
   }
 
   #advanceSession(address: Address, payload: Payload, message: Message): Session {
     const isNodeBirth = address.kind === 'BIRTH' && address.device === undefined
     const known = isNodeBirth ? undefined : this.#sessions.get(address.nodeKey)
-    const bdSeq = isNodeBirth ? bdSeqOf(payload) : undefined
+    const bdSeq = isNodeBirth ? getBdSeq(payload) : undefined
     const session = known ?? { bdSeq, seq: undefined, declared: new Set<string>() }
     if (this.#isGap(session.seq, payload.seq)) {
       this.#context.skip(
@@ -147,17 +147,17 @@ export class SparkplugDecoder {
   /** Returns undefined if the values cannot be interpreted without a birth message. */
   #readValues(payload: Payload, address: Address, birth: Birth | undefined): NamedValue[] | undefined {
     // Some encoders send an empty name along with an alias.
-    const nameOf = ({ name = '', alias }: Metric) => (name === '' ? birth?.names.get(alias) : name)
-    const metrics = payload.metrics.flatMap((metric) => this.#select(metric, nameOf(metric)))
+    const resolveName = ({ name = '', alias }: Metric) => (name === '' ? birth?.names.get(alias) : name)
+    const metrics = payload.metrics.flatMap((metric) => this.#select(metric, resolveName(metric)))
     const lacksType = ({ name, value, datatype }: NamedMetric) =>
       typeof value === 'bigint' && datatype === undefined && !birth?.datatypes.has(name)
     if (metrics.some(lacksType) || (!birth && payload.metrics.some(({ name }) => !name))) return undefined
     return metrics.map((metric) => ({
       name: metric.name,
-      value: valueOf(metric, birth?.datatypes.get(metric.name) ?? metric.datatype),
-      timeMs: timeOf(metric, payload, address),
+      value: getMetricValue(metric, birth?.datatypes.get(metric.name) ?? metric.datatype),
+      timeMs: getMetricTime(metric, payload, address),
       origin: { id: address.key, conflict: CONFLICT },
-      group: idOf(address),
+      group: toSparkplugId(address),
     }))
   }
 
@@ -173,29 +173,32 @@ function parseTopic(topic: string): Address {
   const match = TOPIC.exec(topic)
   if (!match) {
     if (OTHER_TOPIC.test(topic))
-      throw new Refused('message is a Sparkplug command or host state', 'unrelatedMessage')
-    throw new Refused(`topic is not ${NAMESPACE}/GROUP/TYPE/NODE or ${NAMESPACE}/GROUP/TYPE/NODE/DEVICE`)
+      throw new PayloadError('message is a Sparkplug command or host state', 'unrelatedMessage')
+    throw new PayloadError(`topic is not ${NAMESPACE}/GROUP/TYPE/NODE or ${NAMESPACE}/GROUP/TYPE/NODE/DEVICE`)
   }
   const [, group = '', nodeKind, ownNode, kind = nodeKind ?? '', node = ownNode ?? '', device] = match
   const nodeKey = `${group}/${node}`
   return { kind, group, node, device, nodeKey, key: device === undefined ? nodeKey : `${nodeKey}/${device}` }
 }
 
-function idOf({ key }: Address): string {
+function toSparkplugId({ key }: Address): string {
   return key.replaceAll('/', ':')
 }
 
 /** On a death message, the specification requires a host to mark the birth's metrics as stale. */
-function deathOf(address: Address, names: Iterable<string> = []): Entry[] {
+function toDeathEntries(address: Address, names: Iterable<string> = []): Entry[] {
   const fields = Object.fromEntries([...names].map((name) => [name, null]))
-  return [{ content: { ...fields, [ID_FIELD]: idOf(address) }, isDeath: true }]
+  return [{ content: { ...fields, [ID_FIELD]: toSparkplugId(address) }, isDeath: true }]
 }
 
-function bdSeqOf({ metrics }: Payload): Metric['value'] {
+function getBdSeq({ metrics }: Payload): Metric['value'] {
   return metrics.find(({ name }) => name === 'bdSeq')?.value
 }
 
-function valueOf({ value, isNull, hasBadQuality, isHistorical, timeMs }: Metric, datatype = 0): unknown {
+function getMetricValue(
+  { value, isNull, hasBadQuality, isHistorical, timeMs }: Metric,
+  datatype = 0,
+): unknown {
   if (isNull) return null
   // A historical value without a timestamp would be mistaken for a current one.
   if (hasBadQuality || (isHistorical && !timeMs)) return NaN
@@ -204,7 +207,7 @@ function valueOf({ value, isNull, hasBadQuality, isHistorical, timeMs }: Metric,
 }
 
 /** A birth reports current values, but their own timestamps may be old. Encoders write 0 for "no timestamp". */
-function timeOf(metric: Metric, payload: Payload, { kind }: Address): number | undefined {
+function getMetricTime(metric: Metric, payload: Payload, { kind }: Address): number | undefined {
   const times = kind === 'BIRTH' && !metric.isHistorical ? [payload.timeMs] : [metric.timeMs, payload.timeMs]
   return times.find((timeMs) => timeMs !== undefined && timeMs > 0)
 }

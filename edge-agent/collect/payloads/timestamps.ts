@@ -1,9 +1,9 @@
 // Reads the timestamp field of a message.
-import { TimeReader } from '../../train/windows/time-reader.ts'
-import { Refused } from '../fields.ts'
+import { TimeParser } from '../../train/windows/time-reader.ts'
+import { PayloadError } from '../fields.ts'
 
 /** Larger numbers are read in the next finer unit. 1e11 is the year 5138 in seconds and 1973 in milliseconds. */
-const LARGEST_SECONDS = 1e11
+const MAX_SECONDS = 1e11
 const UNITS_MS = [1000, 1, 1e-3, 1e-6]
 const MAXIMUM_CHARACTERS = 256
 const HOUR_MS = 3_600_000
@@ -14,22 +14,22 @@ export interface Timestamp {
   readonly isAssumedUtc: boolean
 }
 
-const readerIn = (timeZone: string) => new TimeReader({ column: '', format: 'Auto', timeZone })
+const createTimeReader = (timeZone: string) => new TimeParser({ column: '', format: 'Auto', timeZone })
 
 export class TimestampReader {
   readonly #timeZone: string | undefined
-  readonly #utc = readerIn('UTC')
+  readonly #utc = createTimeReader('UTC')
   /** A string has no offset if this reader and the UTC reader parse it differently. */
-  readonly #shifted = readerIn('Etc/GMT-1')
+  readonly #shifted = createTimeReader('Etc/GMT-1')
   /** Undefined without a valid timeZone. */
-  readonly #local: { reader: TimeReader; clock: Intl.DateTimeFormat } | undefined
+  readonly #local: { reader: TimeParser; clock: Intl.DateTimeFormat } | undefined
 
   constructor(timeZone: string | undefined) {
     this.#timeZone = timeZone
     if (timeZone === undefined) return
     try {
       const clock = new Intl.DateTimeFormat('en', { timeZone, timeStyle: 'medium' })
-      this.#local = { reader: readerIn(timeZone), clock }
+      this.#local = { reader: createTimeReader(timeZone), clock }
     } catch (error) {
       // `read` reports an unknown time zone later, so that the other sensors keep running.
       if (!(error instanceof RangeError)) throw error
@@ -40,7 +40,7 @@ export class TimestampReader {
   read(value: unknown, arrivedMs: number): Timestamp | undefined {
     if (typeof value === 'string' && !/^\d+(\.\d+)?$/.test(value)) return this.#readText(value, arrivedMs)
     const isNumeric = typeof value === 'string' || typeof value === 'number'
-    const timeMs = isNumeric ? unixNumberMs(Number(value)) : undefined
+    const timeMs = isNumeric ? toUnixMs(Number(value)) : undefined
     return timeMs === undefined ? undefined : { timeMs, isAssumedUtc: false }
   }
 
@@ -51,7 +51,7 @@ export class TimestampReader {
     if (hasOffset || this.#timeZone === undefined)
       return { timeMs: Math.round(utcMs), isAssumedUtc: !hasOffset }
     if (!this.#local)
-      throw new Refused(`timeZone ${this.#timeZone} is unknown: use an IANA name, such as Europe/Berlin`)
+      throw new PayloadError(`timeZone ${this.#timeZone} is unknown: use an IANA name, such as Europe/Berlin`)
     const { reader, clock } = this.#local
     const firstMs = Math.round(reader.read(text) ?? utcMs)
     // When daylight saving time ends, an hour occurs twice. The arrival time resolves the ambiguity.
@@ -63,7 +63,7 @@ export class TimestampReader {
 }
 
 /** Converts a Unix time in s, ms, µs or ns to milliseconds, inferring the unit from the magnitude. */
-export function unixNumberMs(number: number): number | undefined {
-  const unit = UNITS_MS.find((_, smaller) => Math.abs(number) < LARGEST_SECONDS * 1000 ** smaller)
+export function toUnixMs(number: number): number | undefined {
+  const unit = UNITS_MS.find((_, smaller) => Math.abs(number) < MAX_SECONDS * 1000 ** smaller)
   return unit === undefined ? undefined : Math.round(number * unit)
 }

@@ -1,10 +1,10 @@
 // Wraps an OPC UA connection whose module is loaded on demand, so that MQTT-only collectors use less memory.
-import type { Trouble } from '../problems.ts'
+import type { Problem } from '../problems.ts'
 import type { OpcUaConnection } from './opcua.ts'
 
 export class LazyOpcUa<Connection extends OpcUaConnection> {
   #loaded: Connection | undefined
-  #failure: Trouble | undefined
+  #failure: Problem | undefined
 
   /** Once loaded, keeps the connection open until the signal aborts. */
   constructor(address: string, loading: Promise<Connection>, signal: AbortSignal) {
@@ -23,7 +23,7 @@ export class LazyOpcUa<Connection extends OpcUaConnection> {
     return this.#loaded
   }
 
-  get trouble(): Trouble | undefined {
-    return this.#failure ?? this.#loaded?.trouble
+  get problem(): Problem | undefined {
+    return this.#failure ?? this.#loaded?.problem
   }
 }

@@ -7,7 +7,7 @@ const PORTS = { mqtt: 1883, mqtts: 8883, ws: 80, wss: 443 }
 /** Size limit of a WebSocket message, which may contain several MQTT packets. */
 const MAXIMUM_FRAME_BYTES = 16 * 1024 * 1024
 
-export function clientOptionsOf(address: string, secret: Secret): IClientOptions {
+export function toClientOptions(address: string, secret: Secret): IClientOptions {
   const { protocol: scheme, hostname, port, pathname } = new URL(address)
   const protocol = scheme.slice(0, -1) as keyof typeof PORTS
   const { username, password, authority, certificate, key } = secret

@@ -3,13 +3,13 @@
 import { createHash } from 'node:crypto'
 
 import type { SensorState } from '../store/state.ts'
-import { topicOf } from '../topic.ts'
+import { parseTopicTemplate } from '../topic.ts'
 import { MqttConnection, type MqttOptions } from './mqtt.ts'
 import type { Subscription } from './mqtt-inbox.ts'
 import { Receipts } from './mqtt-receipts.ts'
 import { MqttSession } from './mqtt-session.ts'
 import type { MqttSettings } from './mqtt-settings.ts'
-import { type ConnectionsOptions, standingOptionsOf } from './options.ts'
+import { type ConnectionsOptions, toReconnectOptions } from './options.ts'
 
 export interface MqttConnectionsOptions extends ConnectionsOptions {
   /** UID of the DeviceProfile. */
@@ -49,11 +49,11 @@ export class MqttConnections {
     { name, state, maximumBytes, ...subscriber }: Subscriber,
   ): MqttConnection {
     const { address, topic, sessionExpirySeconds: expirySeconds = SESSION_EXPIRY_SECONDS } = settings
-    const { filter } = topicOf(topic, this.#options.node)
+    const { filter } = parseTopicTemplate(topic, this.#options.node)
     // A recreated DeviceProfile has a new UID but the same database. Keep the first UID to resume the session.
     const profile = state.restore<string>(FIRST_PROFILE)[0]?.[1] ?? this.#options.profile
     state.set(FIRST_PROFILE, () => profile)
-    const identity = this.#identify(settings, `sensor ${name}`, profile)
+    const identity = this.#assignClientId(settings, `sensor ${name}`, profile)
     const session = new MqttSession(state, { address, clientId: identity.clientId }, filter)
     // Evaluated after connecting: by then all connections have their ids, and another one may now be using the old id.
     const oldClientId = () =>
@@ -70,15 +70,16 @@ export class MqttConnections {
   }
 
   /** Returns the shared publish-only connection to a broker. */
-  to(broker: Broker): MqttConnection {
+  getPublisher(broker: Broker): MqttConnection {
     const key = `${broker.address} ${broker.secret ?? ''} ${broker.clientId ?? ''}`
-    const connection = this.#shared.get(key) ?? this.#open(broker, this.#identify(broker, `actuators ${key}`))
+    const connection =
+      this.#shared.get(key) ?? this.#open(broker, this.#assignClientId(broker, `actuators ${key}`))
     this.#shared.set(key, connection)
     return connection
   }
 
   /** @param purpose distinguishes the connections of a profile */
-  #identify(
+  #assignClientId(
     { address, clientId: template }: Broker,
     purpose: string,
     profile = this.#options.profile,
@@ -86,9 +87,9 @@ export class MqttConnections {
     const { node } = this.#options
     // 23 characters, the length that every broker must accept.
     const generated = `tributary-${createHash('sha256').update(`${node} ${profile} ${purpose}`).digest('hex').slice(0, 13)}`
-    const wanted = template?.replaceAll('{node}', node) ?? generated
-    const isTaken = this.#clients.has(`${address} ${wanted}`)
-    const clientId = isTaken ? generated : wanted
+    const preferred = template?.replaceAll('{node}', node) ?? generated
+    const isTaken = this.#clients.has(`${address} ${preferred}`)
+    const clientId = isTaken ? generated : preferred
     this.#clients.add(`${address} ${clientId}`)
     return { clientId, ...(isTaken && { warning: SAME_CLIENT_ID }) }
   }
@@ -97,7 +98,7 @@ export class MqttConnections {
     broker: Broker,
     own: Pick<MqttOptions, 'clientId' | 'oldClientId' | 'warning' | 'subscription'>,
   ): MqttConnection {
-    const connection = new MqttConnection({ ...standingOptionsOf(broker, this.#options), ...own })
+    const connection = new MqttConnection({ ...toReconnectOptions(broker, this.#options), ...own })
     // Rejects only when the signal aborts.
     connection.run(this.#options.signal).catch(() => {})
     return connection

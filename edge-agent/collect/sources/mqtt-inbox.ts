@@ -24,7 +24,7 @@ export interface Subscription {
 /** Maximum time a message waits to share a commit with later messages. */
 const BATCH_MS = 100
 /** Half of the 20 unacknowledged messages that Mosquitto allows an MQTT 3.1.1 client. */
-const SMALLEST_BATCH = 10
+const MIN_BATCH = 10
 /** The queue counts as drained after this many empty checks in a row, in case the broker is slow to start. */
 const [EMPTY_CHECKS, CHECK_MS] = [2, 150]
 /** A message that arrives this soon after an acknowledgment was probably blocked by flow control. */
@@ -32,7 +32,7 @@ const WAITED_MS = 50
 /** Values of the Retain Handling subscription option. */
 const [SEND_RETAINED, NO_RETAINED] = [0, 2]
 /** Makes MQTT.js move on without acknowledging the packet. Delaying the callback would block the connection. */
-const NOT_YET = new Error('acknowledged later')
+const DEFER_ACK = new Error('acknowledged later')
 
 export class MqttInbox {
   readonly #client: MqttClient
@@ -57,8 +57,8 @@ export class MqttInbox {
     this.#client = client
     this.#subscription = subscription
     client.handleMessage = (packet, done) => {
-      this.#take(packet)
-      done(packet.qos === 1 ? NOT_YET : undefined)
+      this.#handlePublish(packet)
+      done(packet.qos === 1 ? DEFER_ACK : undefined)
     }
     client.on('packetreceive', (packet) => {
       if (packet.cmd === 'connack' && packet.sessionPresent)
@@ -90,7 +90,7 @@ export class MqttInbox {
     }
     this.#queuedSinceMs = undefined
     this.markOnline()
-    if (!this.#hasOldFilters) this.#subscription.session.forgetOldFilters()
+    if (!this.#hasOldFilters) this.#subscription.session.clearOldFilters()
   }
 
   /** Records the current time as online, unless queued messages are still arriving. */
@@ -119,12 +119,12 @@ export class MqttInbox {
     return inFlight === 0 || inFlight < this.#window
   }
 
-  #take(packet: IPublishPacket): void {
+  #handlePublish(packet: IPublishPacket): void {
     const { session, receipts, sink, now } = this.#subscription
     const { topic, payload, retain, qos, messageId = 0 } = packet
     if (qos === 1 && !receipts.record(packet, this.#window))
       sink.skip('duplicate', 'the broker redelivered the message')
-    else if (session.isOfOldFilter(topic))
+    else if (session.matchesOnlyOldFilter(topic))
       sink.skip('oldSubscription', "message matches only the sensor's previous topic")
     else if (!retain || this.#subscription.wantsRetained) {
       sink.take({
@@ -147,7 +147,7 @@ export class MqttInbox {
     this.#window = Math.max(this.#window, this.#received - this.#acknowledged)
     this.#batch.push(messageId)
     // The broker can send the other half of its window during the commit.
-    const isFull = this.#batch.length >= Math.max(SMALLEST_BATCH, this.#window / 2)
+    const isFull = this.#batch.length >= Math.max(MIN_BATCH, this.#window / 2)
     // A broker with a smaller window sends nothing more until these are acknowledged.
     const isBlocked =
       this.#batch.length >= this.#window && performance.now() - this.#acknowledgedMs < WAITED_MS
@@ -165,7 +165,7 @@ export class MqttInbox {
     this.#timer = undefined
     this.#acknowledging = Promise.all([this.#acknowledging, this.#subscription.persist()]).then(() => {
       if (!this.#client.connected || !this.#client.stream.writable) return
-      this.#client.stream.write(Buffer.from(batch.flatMap((id) => pubackOf(id))))
+      this.#client.stream.write(Buffer.from(batch.flatMap((id) => encodePuback(id))))
       this.#acknowledged += batch.length
       this.#acknowledgedMs = performance.now()
     })
@@ -173,6 +173,6 @@ export class MqttInbox {
 }
 
 /** The same four bytes in MQTT 3.1.1 and 5 (section 3.4). MQTT.js has no public method that sends one. */
-function pubackOf(messageId: number): number[] {
+function encodePuback(messageId: number): number[] {
   return [0x40, 2, messageId >> 8, messageId & 0xff]
 }

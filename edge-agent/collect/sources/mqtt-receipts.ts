@@ -19,32 +19,32 @@ interface Chunk {
 const PREFIX = 'receipts/'
 /** Keys are reused, so that deletions do not pile up in memory while the disk is full. */
 const KEYS = 2_048
-const keyOf = (chunk: number) => `${PREFIX}${chunk % KEYS}`
+const toChunkKey = (chunk: number) => `${PREFIX}${chunk % KEYS}`
 /** Receipts are stored in numbered chunks, so that a commit writes only the newest. */
 const CHUNK_LENGTH = 64
 /** Bounds on the receipts kept. A broker cannot have more unacknowledged messages than there are packet identifiers. */
-const [FEWEST, MOST] = [2_048, 65_535]
+const [MIN_RECEIPTS, MAX_RECEIPTS] = [2_048, 65_535]
 /** Limits receipts to about a tenth of the database. */
 const BYTES_PER_RECEIPT = 160
 
 export class Receipts {
   readonly #state: SensorState
-  readonly #most: number
+  readonly #capacity: number
   /** Oldest first. A receipt packs a message's packet identifier and checksum into one number. */
   readonly #chunks: Chunk[]
   /** Maps each receipt to the newest chunk that contains it. */
-  readonly #chunkOf = new Map<number, number>()
+  readonly #chunkByReceipt = new Map<number, number>()
 
   /** @param maximumBytes size limit of the sensor's database */
   constructor(state: SensorState, maximumBytes: number) {
     this.#state = state
-    this.#most = Math.min(MOST, maximumBytes / BYTES_PER_RECEIPT)
+    this.#capacity = Math.min(MAX_RECEIPTS, maximumBytes / BYTES_PER_RECEIPT)
     this.#chunks = state
       .restore<Chunk>(PREFIX)
       .map(([, chunk]) => chunk)
       .sort((one, other) => one.number - other.number)
     for (const { number, receipts } of this.#chunks)
-      for (const receipt of receipts) this.#chunkOf.set(receipt, number)
+      for (const receipt of receipts) this.#chunkByReceipt.set(receipt, number)
   }
 
   /**
@@ -55,25 +55,26 @@ export class Receipts {
    */
   record({ topic, payload, messageId = 0, dup }: Packet, window: number): boolean {
     const receipt = messageId * 2 ** 32 + crc32(payload, crc32(topic))
-    if (dup && this.#chunkOf.has(receipt)) return false
+    if (dup && this.#chunkByReceipt.has(receipt)) return false
     let chunk = this.#chunks.at(-1)
     if (!chunk || chunk.receipts.length >= CHUNK_LENGTH) {
-      this.#keep(Math.min(this.#most, Math.max(FEWEST, 2 * window)))
+      this.#trimTo(Math.min(this.#capacity, Math.max(MIN_RECEIPTS, 2 * window)))
       chunk = { number: (chunk?.number ?? 0) + 1, receipts: [] }
       this.#chunks.push(chunk)
     }
     const { number, receipts } = chunk
     receipts.push(receipt)
-    this.#chunkOf.set(receipt, number)
-    this.#state.set(keyOf(number), () => ({ number, receipts }))
+    this.#chunkByReceipt.set(receipt, number)
+    this.#state.set(toChunkKey(number), () => ({ number, receipts }))
     return true
   }
 
-  #keep(count: number): void {
-    const tooMany = this.#chunks.length - Math.ceil(count / CHUNK_LENGTH)
-    for (const { number, receipts } of this.#chunks.splice(0, Math.max(0, tooMany))) {
-      for (const receipt of receipts) if (this.#chunkOf.get(receipt) === number) this.#chunkOf.delete(receipt)
-      this.#state.delete(keyOf(number))
+  #trimTo(count: number): void {
+    const excess = this.#chunks.length - Math.ceil(count / CHUNK_LENGTH)
+    for (const { number, receipts } of this.#chunks.splice(0, Math.max(0, excess))) {
+      for (const receipt of receipts)
+        if (this.#chunkByReceipt.get(receipt) === number) this.#chunkByReceipt.delete(receipt)
+      this.#state.delete(toChunkKey(number))
     }
   }
 }

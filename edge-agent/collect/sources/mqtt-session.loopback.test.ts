@@ -6,25 +6,25 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
 
 import { SensorState } from '../store/state.ts'
-import { type PacketRule, PACKET, withoutVersion5, proxyOf } from '../testing/broker-proxy.ts'
+import { type PacketRule, PACKET, withoutVersion5, startProxy } from '../testing/broker-proxy.ts'
 import { MqttConnections } from './mqtt-connections.ts'
 import type { MqttSettings } from './mqtt-settings.ts'
-import type { Delivery } from './source.ts'
+import type { ReceivedMessage } from './source.ts'
 
 let broker: Mosquitto
 let device: MqttClient
 let address: string
 let disk: Map<string, unknown>
-let endings: AbortController[]
+let controllers: AbortController[]
 beforeEach(async () => {
   broker = await Mosquitto.start({ settings: ['set_tcp_nodelay true'] })
   address = `mqtt://127.0.0.1:${broker.port}`
   device = await connectAsync(address)
   disk = new Map()
-  endings = []
+  controllers = []
 })
 afterEach(async () => {
-  for (const ending of endings) ending.abort()
+  for (const controller of controllers) controller.abort()
   await device.endAsync(true)
   await broker.remove()
 })
@@ -43,8 +43,8 @@ async function start(
   settings: Partial<MqttSettings> = {},
   { node = 'edge-a', profile = 'p', wantsRetained = false, logs = '"connected"', persist }: Process = {},
 ) {
-  const ending = new AbortController()
-  endings.push(ending)
+  const controller = new AbortController()
+  controllers.push(controller)
   const lines: string[] = []
   const log = pino({}, { write: (line) => lines.push(line) })
   const folders = { certificatesFolder: '', secretsFolder: '' }
@@ -54,7 +54,7 @@ async function start(
     profile,
     log,
     random: () => 0,
-    signal: ending.signal,
+    signal: controller.signal,
   })
   const state = new SensorState(disk)
   const commit = () => {
@@ -63,7 +63,7 @@ async function start(
       else disk.set(key, JSON.parse(json))
     }
   }
-  const [messages, skipped] = [[] as Delivery[], [] as string[]]
+  const [messages, skipped] = [[] as ReceivedMessage[], [] as string[]]
   const connection = brokers.subscribe(
     { address, topic: 'plant/{device}', ...settings },
     {
@@ -86,7 +86,7 @@ async function start(
     lines,
     commit,
     stop: () => {
-      ending.abort()
+      controller.abort()
     },
   }
 }
@@ -120,7 +120,7 @@ it("receives a burst beyond the broker's queue limit during a slow commit, and d
 it.each(['5', '3.1.1'])(
   'marks backlog messages as queued and later messages as live, with MQTT %s',
   async (version) => {
-    if (version !== '5') address = await proxyOf(broker.port, withoutVersion5)
+    if (version !== '5') address = await startProxy(broker.port, withoutVersion5)
     ;(await start()).stop()
     const queue = Array.from({ length: 900 }, (_, number) => String(number))
     await Promise.all(
@@ -151,15 +151,15 @@ it.each([
     skipped: ['duplicate'],
   },
 ])('accepts an unacknowledged message $name', async ({ isStored, texts, skipped }) => {
-  const asked = Promise.withResolvers<undefined>()
+  const persistCalled = Promise.withResolvers<undefined>()
   const persist = async (commit: () => void) => {
     if (isStored) commit()
-    asked.resolve(undefined)
+    persistCalled.resolve(undefined)
     await forever
   }
   const first = await start({}, { persist })
   await send('1')
-  await asked.promise
+  await persistCalled.promise
   first.stop()
   const second = await start()
   await send('1')
@@ -227,35 +227,35 @@ it('gives each node its own session, and shares a $share subscription between th
 
 it('keeps two connections with the same clientId working, and reports the conflict', async () => {
   const { brokers, connection, texts } = await start({ clientId: 'same' })
-  const actuator = brokers.to({ address, clientId: 'same' })
+  const actuator = brokers.getPublisher({ address, clientId: 'same' })
   await expect.poll(() => actuator.connection).toBeDefined()
   await actuator.publish('plant/a', 'command')
   await expect.poll(texts).toEqual(['command'])
-  expect(actuator.trouble?.message).toContain('the same clientId')
-  expect(connection.trouble).toBeUndefined()
+  expect(actuator.problem?.message).toContain('the same clientId')
+  expect(connection.problem).toBeUndefined()
 })
 
 it('reports repeated session takeovers by another client', async () => {
   const { connection } = await start({ clientId: 'same' })
   const other = await connectAsync(address, { clientId: 'same', reconnectPeriod: 10 })
-  await expect.poll(() => connection.trouble?.message).toContain('the same client id')
+  await expect.poll(() => connection.problem?.message).toContain('the same client id')
   await other.endAsync(true)
 })
 
 it("publishes in order and within the broker's Receive Maximum", async () => {
   await broker.remove()
   broker = await Mosquitto.start({ settings: ['max_inflight_messages 2', 'set_tcp_nodelay true'] })
-  let [unacknowledged, most] = [0, 0]
+  let [unacknowledged, peak] = [0, 0]
   const count: PacketRule = ({ type }) => {
-    if (type === PACKET.publish) most = Math.max(most, ++unacknowledged)
+    if (type === PACKET.publish) peak = Math.max(peak, ++unacknowledged)
     return undefined
   }
-  const counted = await proxyOf(broker.port, count, ({ type }) => {
+  const counted = await startProxy(broker.port, count, ({ type }) => {
     if (type === PACKET.puback) unacknowledged -= 1
   })
   address = `mqtt://127.0.0.1:${broker.port}`
   const { brokers, texts } = await start()
-  const actuator = brokers.to({ address: counted })
+  const actuator = brokers.getPublisher({ address: counted })
   await expect.poll(() => actuator.connection).toBeDefined()
   const commands = Array.from({ length: 50 }, (_, number) => String(number))
   const publishAll = () =>
@@ -264,9 +264,9 @@ it("publishes in order and within the broker's Receive Maximum", async () => {
     })
   await Promise.all(publishAll())
   await expect.poll(texts).toEqual(commands)
-  expect(most).toBe(2)
+  expect(peak).toBe(2)
   // Queued publishes must fail when the connection ends.
-  await broker.goAway()
+  await broker.kill()
   const outcomes = await Promise.allSettled(publishAll())
   expect(outcomes.filter(({ status }) => status === 'fulfilled')).toEqual([])
 })
@@ -289,7 +289,7 @@ it('forwards an oversized message so that it can be counted', async () => {
 })
 
 it('keeps running and skips the old topic if the broker rejects the unsubscribe', async () => {
-  address = await proxyOf(broker.port, ({ type, bytes }) =>
+  address = await startProxy(broker.port, ({ type, bytes }) =>
     type === PACKET.unsubscribe ? { reply: [0xb0, 4, ...bytes.subarray(2, 4), 0, 0x87] } : undefined,
   )
   ;(await start()).stop()
@@ -324,31 +324,31 @@ describe.each<{ name: string; rule: PacketRule }>([
   },
 ])('a broker that $name', ({ rule }) => {
   it('gets a clean session and QoS 0', async () => {
-    address = await proxyOf(broker.port, rule)
+    address = await startProxy(broker.port, rule)
     const { texts, connection, lines } = await start()
     await send('1')
     await expect.poll(texts).toEqual(['1'])
-    expect(connection.trouble).toBeUndefined()
+    expect(connection.problem).toBeUndefined()
     expect(lines.join()).toContain('using a clean session')
     expect(connection.guessed).toEqual({ cleanSession: 1 })
   })
 
   it('is reported as a problem if sessionExpirySeconds is set', async () => {
-    address = await proxyOf(broker.port, rule)
+    address = await startProxy(broker.port, rule)
     const { connection } = await start({ sessionExpirySeconds: 60 }, { logs: 'connection failed' })
-    expect(connection.trouble?.reason).toBe('SourceUnreachable')
+    expect(connection.problem?.reason).toBe('SourceUnreachable')
   })
 
   it('does not cause the loss of an existing session if the rejection is temporary', async () => {
-    let isRefusing = false
-    address = await proxyOf(broker.port, (packet) => (isRefusing ? rule(packet) : undefined))
+    let isRejecting = false
+    address = await startProxy(broker.port, (packet) => (isRejecting ? rule(packet) : undefined))
     const first = await start()
     first.commit()
     first.stop()
-    isRefusing = true
+    isRejecting = true
     await send('queued')
     const { texts } = await start({}, { logs: 'connection failed' })
-    isRefusing = false
+    isRejecting = false
     await expect.poll(texts).toContain('queued')
   })
 })
@@ -356,7 +356,7 @@ describe.each<{ name: string; rule: PacketRule }>([
 it('does not wait for a batch when the broker allows one unacknowledged message', async () => {
   await broker.remove()
   broker = await Mosquitto.start({ settings: ['max_inflight_messages 1', 'set_tcp_nodelay true'] })
-  address = await proxyOf(broker.port, withoutVersion5)
+  address = await startProxy(broker.port, withoutVersion5)
   const { messages } = await start()
   const publisher = await connectAsync(address)
   // At one message per batch interval, these would exceed the test timeout.

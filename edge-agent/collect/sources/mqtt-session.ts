@@ -2,18 +2,18 @@
 import type { SensorState } from '../store/state.ts'
 import { matchesFilter } from '../topic.ts'
 
-export interface SessionName {
+export interface SessionIdentity {
   readonly address: string
   readonly clientId: string
 }
 
-interface SavedSession extends SessionName {
+interface SavedSession extends SessionIdentity {
   readonly filters: readonly string[]
 }
 
 export class MqttSession {
   readonly #state: SensorState
-  readonly #name: SessionName
+  readonly #name: SessionIdentity
   readonly #filter: string
   /** Filters that the previous process subscribed to and this one does not. */
   readonly #oldFilters: readonly string[] = []
@@ -23,7 +23,7 @@ export class MqttSession {
   /** The address that last granted a persistent session with QoS 1. */
   #persistentAt: unknown
 
-  constructor(state: SensorState, name: SessionName, filter: string) {
+  constructor(state: SensorState, name: SessionIdentity, filter: string) {
     this.#state = state
     this.#name = name
     this.#filter = filter
@@ -63,11 +63,11 @@ export class MqttSession {
   }
 
   /** Call once the old subscriptions are removed and their queued messages are drained. */
-  forgetOldFilters(): void {
+  clearOldFilters(): void {
     if (this.#oldFilters.length > 0) this.#saveFilters([this.#filter])
   }
 
-  isOfOldFilter(topic: string): boolean {
+  matchesOnlyOldFilter(topic: string): boolean {
     return this.#oldFilters.some((old) => matchesFilter(old, topic)) && !matchesFilter(this.#filter, topic)
   }
 

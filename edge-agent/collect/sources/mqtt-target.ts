@@ -1,24 +1,24 @@
 // Actuator target that publishes to an MQTT broker.
-import type { Echoes } from '../actuators/echoes.ts'
+import type { EchoFilter } from '../actuators/echoes.ts'
 import type { Actuator } from '../actuators/settings.ts'
 import type { Target } from '../actuators/target.ts'
 import type { MqttConnections } from './mqtt-connections.ts'
 import type { MqttSettings } from './mqtt-settings.ts'
 
 /** @param node Kubernetes node name */
-export function mqttTarget(
+export function createMqttTarget(
   { mqtt }: Actuator & { readonly mqtt: MqttSettings },
   node: string,
-  { brokers, echoes }: { readonly brokers: MqttConnections; readonly echoes: Echoes },
+  { brokers, echoes }: { readonly brokers: MqttConnections; readonly echoes: EchoFilter },
 ): Target {
-  const broker = brokers.to(mqtt)
+  const broker = brokers.getPublisher(mqtt)
   const levels = mqtt.topic.split('/')
   return {
     get connection() {
       return broker.connection
     },
-    get trouble() {
-      return broker.trouble
+    get problem() {
+      return broker.problem
     },
     send: async (device, payload, expirySeconds) => {
       const names = new Map([

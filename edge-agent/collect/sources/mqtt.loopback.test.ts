@@ -11,28 +11,28 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { type BrokerOptions, Mosquitto } from '#e2e/broker/mosquitto.ts'
 import { CertificateAuthority } from '#e2e/cluster/certificates.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 
 import { SensorState } from '../store/state.ts'
 import { MqttConnection, type MqttOptions } from './mqtt.ts'
 import { Receipts } from './mqtt-receipts.ts'
 import { MqttSession } from './mqtt-session.ts'
-import type { Delivery } from './source.ts'
+import type { ReceivedMessage } from './source.ts'
 
 const log = pino({ level: 'silent' })
 
 let folder: string
-let ending: AbortController
+let controller: AbortController
 let broker: Mosquitto | undefined
-let heard: string[]
+let received: string[]
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'secret-'))
-  ending = new AbortController()
+  controller = new AbortController()
   broker = undefined
-  heard = []
+  received = []
 })
 afterEach(async () => {
-  ending.abort()
+  controller.abort()
   await broker?.remove()
   await rm(folder, { recursive: true })
 })
@@ -43,7 +43,8 @@ async function startBroker(options: BrokerOptions = {}): Promise<Mosquitto> {
 }
 
 function connectTo(port: number, more: Partial<MqttOptions> = {}): MqttConnection {
-  const take = ({ topic, payload }: Delivery) => heard.push(`${topic} ${Buffer.from(payload).toString()}`)
+  const take = ({ topic, payload }: ReceivedMessage) =>
+    received.push(`${topic} ${Buffer.from(payload).toString()}`)
   const name = { address: `mqtt://127.0.0.1:${port}`, clientId: 'collector' }
   const connection = new MqttConnection({
     ...name,
@@ -58,16 +59,16 @@ function connectTo(port: number, more: Partial<MqttOptions> = {}): MqttConnectio
     random: Math.random,
     ...more,
   })
-  connection.run(ending.signal).catch(() => {})
+  connection.run(controller.signal).catch(() => {})
   return connection
 }
 
 /** Publishes until the message is received, which is the only sign that the subscription is active. */
-async function hears(connection: MqttConnection, text: string): Promise<void> {
+async function expectRoundTrip(connection: MqttConnection, text: string): Promise<void> {
   await expect
     .poll(async () => {
       await connection.publish('plant/a', text).catch(() => {})
-      return heard.at(-1)
+      return received.at(-1)
     })
     .toBe(`plant/a ${text}`)
 }
@@ -80,18 +81,18 @@ async function writeSecret(keys: Record<string, string>): Promise<void> {
 it('reports a broker outage, and receives messages again after the broker restarts', async () => {
   const { port } = await startBroker()
   const connection = connectTo(port)
-  await hears(connection, 'one')
-  await broker?.goAway()
+  await expectRoundTrip(connection, 'one')
+  await broker?.kill()
   await expect
-    .poll(() => connection.trouble)
+    .poll(() => connection.problem)
     .toMatchObject({
       reason: 'SourceUnreachable',
       message: expect.stringContaining(`mqtt://127.0.0.1:${port}: `) as string,
     })
   await expect(connection.publish('plant/a', 'lost')).rejects.toThrow(`127.0.0.1:${port}`)
-  await broker?.comeBack()
-  await hears(connection, 'two')
-  expect(connection.trouble).toBeUndefined()
+  await broker?.launch()
+  await expectRoundTrip(connection, 'two')
+  expect(connection.problem).toBeUndefined()
 })
 
 it("authenticates with the Secret's current contents over verified TLS", async () => {
@@ -101,7 +102,7 @@ it("authenticates with the Secret's current contents over verified TLS", async (
   const tls = { ...server, clientAuthority: authority.certificate }
   const { port } = await startBroker({ tls, user: { name: 'edge', password: 'good' } })
   const connection = connectTo(port, { address: `mqtts://127.0.0.1:${port}`, secretFolder: folder })
-  const message = async () => connection.trouble?.message
+  const message = async () => connection.problem?.message
   await expect.poll(message).toContain('its Secret is missing')
   await writeSecret({
     username: 'edge\n',
@@ -113,7 +114,7 @@ it("authenticates with the Secret's current contents over verified TLS", async (
   await writeSecret({ 'ca.crt': authority.certificate })
   await expect.poll(message).toMatch(/not authorized/i)
   await writeSecret({ password: 'good\n' })
-  await hears(connection, 'one')
+  await expectRoundTrip(connection, 'one')
 })
 
 it('retries after the Secret contained invalid certificates', async () => {
@@ -123,10 +124,10 @@ it('retries after the Secret contained invalid certificates', async () => {
   const wrong = '-----BEGIN CERTIFICATE-----\nbm9uZQ==\n-----END CERTIFICATE-----\n'
   await writeSecret({ 'ca.crt': wrong, 'tls.crt': wrong, 'tls.key': 'none' })
   const connection = connectTo(port, { address: `mqtts://127.0.0.1:${port}`, secretFolder: folder })
-  await expect.poll(() => connection.trouble?.reason).toBe('SourceUnreachable')
+  await expect.poll(() => connection.problem?.reason).toBe('SourceUnreachable')
   for (const key of ['tls.crt', 'tls.key']) await rm(join(folder, key))
   await writeSecret({ 'ca.crt': authority.certificate })
-  await hears(connection, 'one')
+  await expectRoundTrip(connection, 'one')
 })
 
 it('ignores retained messages by default', async () => {
@@ -134,18 +135,18 @@ it('ignores retained messages by default', async () => {
   const device = await connectAsync(`mqtt://127.0.0.1:${port}`)
   await device.publishAsync('plant/a', 'old', { qos: 1, retain: true })
   await device.endAsync()
-  await hears(connectTo(port), 'new')
-  expect(new Set(heard)).toEqual(new Set(['plant/a new']))
+  await expectRoundTrip(connectTo(port), 'new')
+  expect(new Set(received)).toEqual(new Set(['plant/a new']))
 })
 
 it.each(['ws', 'wss'])('connects over %s with a path', async (scheme) => {
   const authority = await CertificateAuthority.create('authority of the plant')
   const server = await authority.server('broker', { dns: [], addresses: ['127.0.0.1'] })
-  const webSocketPort = await lastingPort()
+  const webSocketPort = await findStablePort()
   await startBroker({ webSocketPort, ...(scheme === 'wss' && { tls: server }) })
   await writeSecret({ 'ca.crt': authority.certificate })
   const address = `${scheme}://127.0.0.1:${webSocketPort}/mqtt`
-  await hears(connectTo(webSocketPort, { address, secretFolder: folder }), 'one')
+  await expectRoundTrip(connectTo(webSocketPort, { address, secretFolder: folder }), 'one')
 })
 
 it('reports the HTTP status of a server that has no WebSocket endpoint at the path', async () => {
@@ -157,20 +158,20 @@ it('reports the HTTP status of a server that has no WebSocket endpoint at the pa
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as { port: number }
   const connection = connectTo(port, { address: `ws://127.0.0.1:${port}/a/b` })
-  await expect.poll(() => connection.trouble?.message).toContain('404')
+  await expect.poll(() => connection.problem?.message).toContain('404')
   expect(paths[0]).toBe('/a/b')
   server.close()
 })
 
 it('publishes and subscribes with a broker whose Maximum QoS is 0', async () => {
   const { port } = await startBroker({ settings: ['max_qos 0'] })
-  await hears(connectTo(port), 'one')
+  await expectRoundTrip(connectTo(port), 'one')
 })
 
 it('publishes with a message expiry interval', async () => {
   const { port } = await startBroker()
   const connection = connectTo(port)
-  await hears(connection, 'one')
+  await expectRoundTrip(connection, 'one')
   const device = await connectAsync(`mqtt://127.0.0.1:${port}`, { protocolVersion: 5 })
   const expiries: (number | undefined)[] = []
   device.on('message', (_topic, _payload, { properties }) => expiries.push(properties?.messageExpiryInterval))

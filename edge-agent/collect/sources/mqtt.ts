@@ -4,14 +4,14 @@ import { Socket } from 'node:net'
 
 import { ErrorWithSubackPacket, type IClientOptions, type MqttClient, connect } from 'mqtt'
 
-import type { Trouble } from '../problems.ts'
-import { clientOptionsOf } from './mqtt-address.ts'
+import type { Problem } from '../problems.ts'
+import { toClientOptions } from './mqtt-address.ts'
 import { MqttInbox, type Subscription } from './mqtt-inbox.ts'
 import { MqttPublisher, type PublishOptions, RECEIVE_MAXIMUM } from './mqtt-publisher.ts'
 import type { Secret } from './secret.ts'
-import { StandingConnection, type StandingOptions } from './standing.ts'
+import { ReconnectingClient, type ReconnectOptions } from './standing.ts'
 
-export interface MqttOptions extends StandingOptions {
+export interface MqttOptions extends ReconnectOptions {
   readonly clientId: string
   /** Returns a previous client id whose session should be removed from the broker. */
   readonly oldClientId?: () => string | undefined
@@ -24,7 +24,7 @@ const CONNECT_MS = 15_000
 const KEEPALIVE_SECONDS = 30
 /** An MQTT 5 broker discards larger messages. Smaller ones above the payload limit are received and counted. */
 const MAXIMUM_PACKET_BYTES = 8 * 1024 * 1024
-const COMMON: IClientOptions = {
+const BASE_OPTIONS: IClientOptions = {
   // ReconnectingClient handles reconnects, so that each attempt uses the current Secret.
   reconnectPeriod: 0,
   connectTimeout: CONNECT_MS,
@@ -39,15 +39,15 @@ const TEMPORARY = new Set<unknown>([3, 136, 137, 139, 159])
 const SESSION_TAKEN_OVER = 142
 /** Many brokers give no reason code for a session takeover, so this many disconnects within this time count as one. */
 const [SUSPICIOUS_LOSSES, SUSPICIOUS_MS] = [4, 120_000]
-const TAKEN_OVER =
+const TAKEOVER_MESSAGE =
   'another client may be using the same client id: give each connection its own clientId, with {node}'
 
-const FALLEN_BACK =
+const FALLBACK_WARNING =
   'broker rejected a persistent session or QoS 1; using a clean session, so messages are lost while disconnected'
 
 type Version = 4 | 5
 
-export class MqttConnection extends StandingConnection<MqttOptions> {
+export class MqttConnection extends ReconnectingClient<MqttOptions> {
   #client: MqttClient | undefined
   /** Protocol version of the last accepted connection. */
   #version: Version | undefined
@@ -68,11 +68,11 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
   }
 
   /** A takeover is still reported after reconnecting, because two clients with the same id keep evicting each other. */
-  override get trouble(): Trouble | undefined {
+  override get problem(): Problem | undefined {
     const { address, warning } = this.options
     const isTakenOver = performance.now() - this.#takenOverMs < SUSPICIOUS_MS
-    if (isTakenOver) return { reason: 'SourceUnreachable', message: `${address}: ${TAKEN_OVER}` }
-    if (super.trouble || warning === undefined) return super.trouble
+    if (isTakenOver) return { reason: 'SourceUnreachable', message: `${address}: ${TAKEOVER_MESSAGE}` }
+    if (super.problem || warning === undefined) return super.problem
     return { reason: 'SourceUnreachable', message: `${address}: ${warning}` }
   }
 
@@ -82,26 +82,31 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
    */
   async publish(topic: string, payload: string, options: PublishOptions = {}): Promise<void> {
     if (!this.#client?.connected || !this.#publisher)
-      throw new Error(this.trouble?.message ?? 'not connected to the broker yet')
+      throw new Error(this.problem?.message ?? 'not connected to the broker yet')
     await this.#publisher.publish(topic, payload, options)
   }
 
   protected override async connectOnce(secret: Secret, signal: AbortSignal): Promise<string> {
-    const options = { ...COMMON, ...clientOptionsOf(this.options.address, secret) }
+    const options = { ...BASE_OPTIONS, ...toClientOptions(this.options.address, secret) }
     const { subscription } = this.options
     let end = await this.#negotiate(options, subscription, signal)
     // A clean session discards the stored one, so never fall back if the broker has granted persistence before.
-    if (subscription?.mayFallBack && !subscription.session.wasPersistent && isRefusal(end) && !signal.aborted)
+    if (
+      subscription?.mayFallBack &&
+      !subscription.session.wasPersistent &&
+      isRejection(end) &&
+      !signal.aborted
+    )
       end = await this.#negotiate(options, { ...subscription, expirySeconds: 0 }, signal)
-    this.#noteEnd(end)
-    return wordsOf(end.cause)
+    this.#recordDisconnect(end)
+    return describeCause(end.cause)
   }
 
   async #negotiate(
     options: IClientOptions,
     subscription: Subscription | undefined,
     signal: AbortSignal,
-  ): Promise<End> {
+  ): Promise<Disconnect> {
     // Always try MQTT 5 first: a restarting broker closes connections just like one that lacks MQTT 5.
     const end = await this.#connect({ ...options, protocolVersion: 5 }, subscription, signal)
     const isWrongVersion = end.cause ? WRONG_VERSION.has(end.cause.code) || isReset(end.cause) : true
@@ -114,7 +119,7 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
     options: IClientOptions,
     subscription: Subscription | undefined,
     signal: AbortSignal,
-  ): Promise<End> {
+  ): Promise<Disconnect> {
     const { address, clientId, log } = this.options
     const sessionExpiryInterval = subscription?.expirySeconds ?? 0
     const client = connect({
@@ -129,16 +134,16 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
     this.#client = client
     const inbox = subscription && new MqttInbox(client, subscription)
     this.#publisher = new MqttPublisher(client)
-    const end = await endOf(client, signal, async () => {
+    const end = await waitForDisconnect(client, signal, async () => {
       // Disable Nagle's algorithm so that actuator commands are sent immediately.
       if (client.stream instanceof Socket) client.stream.setNoDelay(true)
-      this.#noteVersion(options.protocolVersion === 5 ? 5 : 4, sessionExpiryInterval > 0)
+      this.#recordVersion(options.protocolVersion === 5 ? 5 : 4, sessionExpiryInterval > 0)
       await inbox?.subscribe()
       if (subscription !== this.options.subscription) {
         this.#cleanSessions += 1
-        log.warn({ address, clientId }, FALLEN_BACK)
+        log.warn({ address, clientId }, FALLBACK_WARNING)
       }
-      this.works()
+      this.markConnected()
       await Promise.all([inbox?.drain(), this.#removeOldSession(options, signal)])
     })
     if (signal.aborted && client.connected) inbox?.markOnline()
@@ -152,13 +157,13 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
     if (clientId === undefined || this.#isOldSessionRemoved) return
     this.#isOldSessionRemoved = true
     const client = connect({ ...options, clientId, clean: true })
-    await endOf(client, signal, async () => {
+    await waitForDisconnect(client, signal, async () => {
       await client.endAsync()
     })
     client.end(true)
   }
 
-  #noteVersion(version: Version, isPersistent: boolean): void {
+  #recordVersion(version: Version, isPersistent: boolean): void {
     const { address, clientId, log } = this.options
     if (version === 4 && this.#version !== 4 && isPersistent)
       log.warn(
@@ -168,7 +173,7 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
     this.#version = version
   }
 
-  #noteEnd({ cause, wasConnected }: End): void {
+  #recordDisconnect({ cause, wasConnected }: Disconnect): void {
     const nowMs = performance.now()
     const isLoss = wasConnected && (cause === undefined || isReset(cause))
     this.#lossesMs = isLoss
@@ -182,14 +187,18 @@ export class MqttConnection extends StandingConnection<MqttOptions> {
 
 type Cause = Error & { readonly code?: unknown }
 
-interface End {
+interface Disconnect {
   /** Undefined if the broker closed the connection without a reason. */
   readonly cause: Cause | undefined
   readonly wasConnected: boolean
 }
 
 /** Resolves when the connection ends. */
-async function endOf(client: MqttClient, signal: AbortSignal, onConnect: () => Promise<void>): Promise<End> {
+async function waitForDisconnect(
+  client: MqttClient,
+  signal: AbortSignal,
+  onConnect: () => Promise<void>,
+): Promise<Disconnect> {
   let wasConnected = false
   const { promise, resolve } = Promise.withResolvers<Cause | undefined>()
   const abort = () => {
@@ -216,7 +225,7 @@ async function endOf(client: MqttClient, signal: AbortSignal, onConnect: () => P
 }
 
 /** Whether the broker was reachable but closed the connection or returned a permanent error code. */
-function isRefusal({ cause }: End): boolean {
+function isRejection({ cause }: Disconnect): boolean {
   if (!cause || isReset(cause) || cause instanceof ErrorWithSubackPacket) return true
   return typeof cause.code === 'number' && !TEMPORARY.has(cause.code)
 }
@@ -226,7 +235,7 @@ function isReset({ code }: Cause): boolean {
 }
 
 /** Falls back to the code, because an AggregateError from trying several addresses has no message. */
-function wordsOf(error: Cause | undefined): string {
+function describeCause(error: Cause | undefined): string {
   if (!error) return 'the broker closed the connection'
   return error.message || String(error.code)
 }

@@ -9,12 +9,12 @@ import { pino } from 'pino'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 
 import { AsyncuaPlc, type Variable } from '../testing/asyncua-plc.ts'
-import { RecordingSink, opcUaSensorOf } from '../testing/opcua-sensor.ts'
+import { RecordingSink, makeOpcUaSensor } from '../testing/opcua-sensor.ts'
 import { createClient, resetConnection } from './opcua-client.ts'
 import { OpcUaConnections } from './opcua-connections.ts'
 import { watchSensor } from './opcua-sensor.ts'
 import type { OpcUaSettings } from './opcua-settings.ts'
-import { opcUaTarget } from './opcua-target.ts'
+import { createOpcUaTarget } from './opcua-target.ts'
 
 const PRESS = 'nsu=urn:press;i=1001'
 const SEVEN = { value: 7, type: 'Double' }
@@ -22,22 +22,22 @@ const STATUS = { goodLocalOverride: 0x96_0000, highLimit: 0x600, overflow: 0x480
 
 let folder: string
 let plc: AsyncuaPlc
-let ending: AbortController
+let controller: AbortController
 let servers: OpcUaConnections
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'asyncua-'))
   plc = await AsyncuaPlc.start(folder)
 })
 beforeEach(() => {
-  ending = new AbortController()
+  controller = new AbortController()
   servers = new OpcUaConnections({
     ...{ node: 'edge-a', certificatesFolder: join(folder, 'own'), secretsFolder: folder },
-    ...{ log: pino({ level: 'silent' }), random: () => 0.2, signal: ending.signal, retryMs: 200 },
+    ...{ log: pino({ level: 'silent' }), random: () => 0.2, signal: controller.signal, retryMs: 200 },
   })
 })
 afterEach(() => {
   plc.thaw()
-  ending.abort()
+  controller.abort()
 })
 afterAll(async () => {
   await plc.stop()
@@ -47,14 +47,14 @@ afterAll(async () => {
 function watch(properties: object[], stepSeconds?: number, security: OpcUaSettings['security'] = 'None') {
   const sink = new RecordingSink()
   const context = { servers, sink, node: 'edge-a', now: Date.now }
-  const sensor = opcUaSensorOf(properties, { stepSeconds })
+  const sensor = makeOpcUaSensor(properties, { stepSeconds })
   return { sink, source: watchSensor(sensor, { address: plc.address, security }, context) }
 }
 
 function createTarget(nodeId: string, failSafe?: string) {
   const opcua = { address: plc.address, security: 'None', nodeId } as const
   const settings = failSafe === undefined ? {} : { failSafe: { afterSeconds: 5, payload: failSafe } }
-  return opcUaTarget({ opcua, ...settings }, servers)
+  return createOpcUaTarget({ opcua, ...settings }, servers)
 }
 
 it('reads all types and Good statuses, and reports nodes without a value until they have one', async () => {
@@ -82,12 +82,12 @@ it('reads all types and Good statuses, and reports nodes without a value until t
   await plc.set('Limit', [7], STATUS.highLimit)
   const { sink, source } = watch(cases.map(([property]) => property))
   await expect.poll(() => sink.newest).toEqual(cases.map(([, value]) => value))
-  await expect.poll(() => source.trouble?.message).toContain('no value for 4 of 13 properties')
-  expect(source.trouble?.reason).toBe('ValuesUnavailable')
+  await expect.poll(() => source.problem?.message).toContain('no value for 4 of 13 properties')
+  expect(source.problem?.reason).toBe('ValuesUnavailable')
   await plc.add('Later', SEVEN)
   await plc.set('Uncertain', [8], STATUS.overflow)
   await expect.poll(() => sink.newest?.slice(0, 2)).toEqual([8, 7])
-  await expect.poll(() => source.trouble?.message).toContain('no value for 2 of 13 properties')
+  await expect.poll(() => source.problem?.message).toContain('no value for 2 of 13 properties')
   expect(sink.skipped).toEqual(['badStatus', 'queueOverflow'])
 })
 
@@ -123,7 +123,7 @@ it("writes values in each node's data type, and reports mismatched payloads on c
     [{ value: 0.5, type: 'Double', declared: 'Number' }, '2.7', '2.7'],
     [{ value: 0, type: 'Int32', declared: 'ServerState' }, '4', '4'],
   ]
-  const unfitting: [nodeId: string, failSafe: string, message: string][] = [
+  const mismatched: [nodeId: string, failSafe: string, message: string][] = [
     [await plc.add('Whole', int16), '2.7', 'failSafe.payload "2.7" does not fit: Int16 requires an integer'],
     ['ns=2;s=Whole', '70000', 'Int16 requires -32768 to 32767'],
     [await plc.add('Locked', { ...int16, writable: false }), '0', 'node is read-only'],
@@ -132,21 +132,21 @@ it("writes values in each node's data type, and reports mismatched payloads on c
   ]
   for (const [place, [variable]] of fitting.entries()) await plc.add(`Out${place}`, variable)
   const good = fitting.map((_, place) => createTarget(`ns=2;s=Out${place}`))
-  const bad = unfitting.map(([nodeId, failSafe]) => createTarget(nodeId, failSafe))
+  const bad = mismatched.map(([nodeId, failSafe]) => createTarget(nodeId, failSafe))
   await expect.poll(() => good[0]?.connection).toBeDefined()
-  for (const [place, [, failSafe, message]] of unfitting.entries()) {
-    expect(bad[place]?.trouble?.reason).toBe('PayloadMismatch')
-    expect(bad[place]?.trouble?.message).toContain(message)
+  for (const [place, [, failSafe, message]] of mismatched.entries()) {
+    expect(bad[place]?.problem?.reason).toBe('PayloadMismatch')
+    expect(bad[place]?.problem?.message).toContain(message)
     await expect(bad[place]?.send('a', failSafe)).rejects.toThrow()
   }
   expect(await plc.get('Whole')).toBe('0')
   await expect(good[0]?.send('a', '40000.5')).rejects.toThrow("the model's output does not fit")
-  expect(good[0]?.trouble?.message).toMatch(
+  expect(good[0]?.problem?.message).toMatch(
     /Out0: the model's output does not fit: Int16 requires -32768 to 32767$/,
   )
   for (const [place, [, payload, written]] of fitting.entries()) {
     await good[place]?.send('a', payload)
-    expect([await plc.get(`Out${place}`), good[place]?.trouble]).toEqual([written, undefined])
+    expect([await plc.get(`Out${place}`), good[place]?.problem]).toEqual([written, undefined])
   }
 })
 
@@ -165,10 +165,10 @@ it('reports a frozen server, emits no readings for it, and never applies a stale
   const frozenMs = Date.now()
   const writes = Promise.allSettled([target.send('a', '1'), target.send('a', '2')])
   for (const { source } of [stepped, onChange])
-    await expect.poll(() => source.trouble?.message).toContain('the server has confirmed no values')
+    await expect.poll(() => source.problem?.message).toContain('the server has confirmed no values')
   const { confirmations } = onChange.sink
   expect((await writes).map(({ status }) => status)).toEqual(['rejected', 'rejected'])
-  await expect.poll(() => target.trouble?.message).toContain('the server did not respond within 5 s')
+  await expect.poll(() => target.problem?.message).toContain('the server did not respond within 5 s')
   expect(onChange.sink.confirmations).toBe(confirmations)
 
   const thawedMs = Date.now()

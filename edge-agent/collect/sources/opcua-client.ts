@@ -95,10 +95,11 @@ export function choosePolicy(security: Security, endpoints: readonly Endpoint[])
   const policy = findPolicy(security, endpoints)
   if (policy !== undefined) return policy
   const offered = [...new Set(endpoints.map(describeEndpoint))].join(', ') || 'nothing'
-  const wanted = security === 'None' ? 'None' : `${security} with one of ${POLICIES.map(nameOf).join(', ')}`
+  const required =
+    security === 'None' ? 'None' : `${security} with one of ${POLICIES.map(getPolicyName).join(', ')}`
   const usable = (['SignAndEncrypt', 'Sign', 'None'] as const).find((mode) => findPolicy(mode, endpoints))
   const alternative = usable === undefined ? '' : `, or set security: ${usable}`
-  throw new Error(`the server offers ${offered}: enable ${wanted} on it${alternative}`)
+  throw new Error(`the server offers ${offered}: enable ${required} on it${alternative}`)
 }
 
 function findPolicy(security: Security, endpoints: readonly Endpoint[]): SecurityPolicy | undefined {
@@ -112,10 +113,10 @@ function findPolicy(security: Security, endpoints: readonly Endpoint[]): Securit
 function describeEndpoint({ securityMode, securityPolicyUri }: Endpoint): string {
   if (securityMode === MessageSecurityMode.None) return 'None'
   const policy = Object.values(SecurityPolicy).find((uri: string) => uri === securityPolicyUri)
-  return `${MessageSecurityMode[securityMode]} (${policy ? nameOf(policy) : 'unknown policy'})`
+  return `${MessageSecurityMode[securityMode]} (${policy ? getPolicyName(policy) : 'unknown policy'})`
 }
 
-function nameOf(policy: SecurityPolicy): string {
+function getPolicyName(policy: SecurityPolicy): string {
   return policy.slice(policy.indexOf('#') + 1)
 }
 

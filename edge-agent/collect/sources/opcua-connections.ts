@@ -4,7 +4,7 @@ import type { OpcUaSettings } from './opcua-settings.ts'
 import type { SensorValues } from './opcua-values.ts'
 import type { OpcUaWriter, Output } from './opcua-writer.ts'
 import type { OpcUaOptions } from './opcua.ts'
-import { type ConnectionsOptions, standingOptionsOf } from './options.ts'
+import { type ConnectionsOptions, toReconnectOptions } from './options.ts'
 import type { Source } from './source.ts'
 
 type Options = ConnectionsOptions & Pick<OpcUaOptions, 'retryMs'>
@@ -21,7 +21,7 @@ export class OpcUaConnections {
   }
 
   watch(server: OpcUaSettings, values: SensorValues): Source {
-    const options = this.#optionsOf(server)
+    const options = this.#buildOptions(server)
     const loading = import('./opcua-reader.ts').then(({ OpcUaReader }) => new OpcUaReader(options, values))
     return new LazyOpcUa(server.address, loading, this.#options.signal)
   }
@@ -33,16 +33,16 @@ export class OpcUaConnections {
     shared?.outputs.push(output)
     if (shared) return shared.writer
     const outputs = [output]
-    const options = this.#optionsOf(server)
+    const options = this.#buildOptions(server)
     const loading = import('./opcua-writer.ts').then(({ OpcUaWriter }) => new OpcUaWriter(options, outputs))
     const writer = new LazyOpcUa(server.address, loading, this.#options.signal)
     this.#shared.set(key, { writer, outputs })
     return writer
   }
 
-  #optionsOf(server: OpcUaSettings): OpcUaOptions {
+  #buildOptions(server: OpcUaSettings): OpcUaOptions {
     const { node, certificatesFolder, retryMs } = this.#options
-    const common = standingOptionsOf(server, this.#options)
+    const common = toReconnectOptions(server, this.#options)
     return { ...common, security: server.security, certificatesFolder, node, retryMs }
   }
 }

@@ -15,7 +15,7 @@ import {
 
 import { sleep } from '#federation/wire/backoff.ts'
 
-import type { Trouble } from '../problems.ts'
+import type { Problem } from '../problems.ts'
 import { decodeVariant, readNamespaces, resolveNode } from './opcua-nodes.ts'
 import { type Change, SILENT_MS, type SensorValues } from './opcua-values.ts'
 import { type Link, OpcUaConnection, type OpcUaOptions, SETUP_MS } from './opcua.ts'
@@ -41,9 +41,9 @@ export class OpcUaReader extends OpcUaConnection {
     this.#values = values
   }
 
-  override get trouble(): Trouble | undefined {
+  override get problem(): Problem | undefined {
     const { address } = this.options
-    if (super.trouble) return super.trouble
+    if (super.problem) return super.problem
     if (performance.now() - (this.#confirmedMs ?? Infinity) > SILENT_MS) {
       const message = `${address}: the server has confirmed no values for more than ${SILENT_MS / 1000} s`
       return { reason: 'SourceUnreachable', message }
@@ -74,7 +74,7 @@ export class OpcUaReader extends OpcUaConnection {
       if (message.notificationData?.some((data) => data instanceof StatusChangeNotification))
         link.end('the server ended the subscription')
       watchdog.refresh()
-      this.#confirm(changesOf(message), link)
+      this.#confirm(extractChanges(message), link)
     })
     this.#confirmedMs = performance.now()
     try {
@@ -106,11 +106,11 @@ export class OpcUaReader extends OpcUaConnection {
   async #monitor(session: ClientSession, subscription: ClientSubscription, link: Link): Promise<never> {
     const add = async (nodes: number[]) =>
       await link.wait(this.#addItems(session, subscription, nodes), SETUP_MS)
-    let refused = await add([...this.#values.nodeIds.keys()])
-    this.works()
+    let rejected = await add([...this.#values.nodeIds.keys()])
+    this.markConnected()
     for (;;) {
       await this.waitForRetry(link)
-      if (refused.length > 0) refused = await add(refused)
+      if (rejected.length > 0) rejected = await add(rejected)
     }
   }
 
@@ -122,32 +122,32 @@ export class OpcUaReader extends OpcUaConnection {
   ): Promise<number[]> {
     const { nodeIds, isStepped } = this.#values
     const namespaces = await readNamespaces(session)
-    const refused: number[] = []
-    const refuse = (node: number, cause: string) => {
-      refused.push(node)
-      this.#values.refuse(node, cause)
+    const rejected: number[] = []
+    const reject = (node: number, cause: string) => {
+      rejected.push(node)
+      this.#values.markUnavailable(node, cause)
     }
     const itemsToCreate = nodes.flatMap((node) => {
       const nodeId = resolveNode(nodeIds[node] ?? '', namespaces)
       if (typeof nodeId === 'string') {
-        refuse(node, nodeId)
+        reject(node, nodeId)
         return []
       }
       const requestedParameters = { ...(isStepped ? EVERY_CHANGE : NEWEST_CHANGE), clientHandle: node }
       const itemToMonitor = { nodeId, attributeId: AttributeIds.Value }
       return [{ itemToMonitor, requestedParameters, monitoringMode: MonitoringMode.Reporting }]
     })
-    if (itemsToCreate.length === 0) return refused
+    if (itemsToCreate.length === 0) return rejected
     // Call the service directly: the library's monitored items report changes one by one, after their message.
     const service = session as ClientSession & Parameters<typeof createMonitoredItemsLimit>[1]
     const timestampsToReturn = TimestampsToReturn.Both
     const request = new CreateMonitoredItemsRequest({ subscriptionId, timestampsToReturn, itemsToCreate })
     const { results } = await createMonitoredItemsLimit(await readItemsPerCall(session), service, request)
-    for (const [place, { requestedParameters }] of itemsToCreate.entries()) {
-      const status = results?.[place]?.statusCode
-      if (!status?.isGoodish()) refuse(requestedParameters.clientHandle, status?.name ?? 'no result')
+    for (const [index, { requestedParameters }] of itemsToCreate.entries()) {
+      const status = results?.[index]?.statusCode
+      if (!status?.isGoodish()) reject(requestedParameters.clientHandle, status?.name ?? 'no result')
     }
-    return refused
+    return rejected
   }
 }
 
@@ -158,7 +158,7 @@ async function readItemsPerCall(session: ClientSession): Promise<number> {
   return typeof value.value === 'number' ? value.value : 0
 }
 
-function changesOf({ notificationData, publishTime }: NotificationMessage): Change[] {
+function extractChanges({ notificationData, publishTime }: NotificationMessage): Change[] {
   const items = (notificationData ?? []).flatMap((data) =>
     data instanceof DataChangeNotification ? (data.monitoredItems ?? []) : [],
   )

@@ -15,7 +15,7 @@ interface Summary {
 
 const SECOND_MS = 1_000
 
-export class Seconds {
+export class SecondResampler {
   readonly #aggregates: readonly Property['aggregate'][]
   readonly #onSecond: (beginMs: number, values: Values) => void
   readonly #current: (number | undefined)[] = []
@@ -42,9 +42,9 @@ export class Seconds {
   }
 
   /** Sets the property's value from the current time on. */
-  set(place: number, value: number | undefined): void {
-    this.#current[place] = value
-    this.#hold(place, 0)
+  set(index: number, value: number | undefined): void {
+    this.#current[index] = value
+    this.#hold(index, 0)
   }
 
   /** Extends the current values up to `timeMs`. Earlier times are ignored. */
@@ -52,17 +52,17 @@ export class Seconds {
     while (this.#atMs < timeMs) {
       const endMs = (Math.floor(this.#atMs / SECOND_MS) + 1) * SECOND_MS
       const untilMs = Math.min(endMs, timeMs)
-      for (const place of this.#aggregates.keys()) this.#hold(place, untilMs - this.#atMs)
+      for (const index of this.#aggregates.keys()) this.#hold(index, untilMs - this.#atMs)
       this.#atMs = untilMs
       if (untilMs === endMs) this.#finish(endMs - SECOND_MS)
     }
   }
 
-  #hold(place: number, durationMs: number): void {
-    const value = this.#current[place]
+  #hold(index: number, durationMs: number): void {
+    const value = this.#current[index]
     if (value === undefined) return
-    const summary = this.#summaries[place] ?? { smallest: value, largest: value, last: 0, mean: 0, heldMs: 0 }
-    this.#summaries[place] = summary
+    const summary = this.#summaries[index] ?? { smallest: value, largest: value, last: 0, mean: 0, heldMs: 0 }
+    this.#summaries[index] = summary
     summary.smallest = Math.min(summary.smallest, value)
     summary.largest = Math.max(summary.largest, value)
     summary.last = value
@@ -74,8 +74,8 @@ export class Seconds {
 
   #finish(beginMs: number): void {
     if (!this.hasValues) return
-    const values = this.#aggregates.map((aggregate, place) => {
-      const { mean, smallest, largest, last } = this.#summaries[place] ?? {}
+    const values = this.#aggregates.map((aggregate, index) => {
+      const { mean, smallest, largest, last } = this.#summaries[index] ?? {}
       return { Mean: mean, Sum: mean, Minimum: smallest, Maximum: largest, Last: last }[aggregate]
     })
     this.#summaries = []

@@ -6,7 +6,7 @@ import type { OpcUaTargetSettings } from './opcua-settings.ts'
 
 type Settings = Pick<Actuator, 'on' | 'off' | 'failSafe'> & { readonly opcua: OpcUaTargetSettings }
 
-export function opcUaTarget({ opcua, on, off, failSafe }: Settings, servers: OpcUaConnections): Target {
+export function createOpcUaTarget({ opcua, on, off, failSafe }: Settings, servers: OpcUaConnections): Target {
   // The fail-safe is first, because only the first mismatch is reported.
   const payloads = {
     ...(failSafe && { failSafe: failSafe.payload }),
@@ -19,10 +19,10 @@ export function opcUaTarget({ opcua, on, off, failSafe }: Settings, servers: Opc
     get connection() {
       return writer.loaded?.connection
     },
-    get trouble() {
-      return writer.trouble ?? writer.loaded?.troubleOf(output)
+    get problem() {
+      return writer.problem ?? writer.loaded?.getOutputProblem(output)
     },
-    mismatchOf: (payload) => writer.loaded?.mismatchOf(output, payload),
+    checkPayload: (payload) => writer.loaded?.checkPayload(output, payload),
     send: async (_device, payload) => {
       if (!writer.loaded) throw new Error('not connected to the server yet')
       await writer.loaded.write(output, payload)

@@ -2,14 +2,14 @@ import { describe, expect, it } from 'vitest'
 
 import { Intake } from '../intake.ts'
 import type { Row } from '../row.ts'
-import { RecordingSink, opcUaSensorOf } from '../testing/opcua-sensor.ts'
+import { RecordingSink, makeOpcUaSensor } from '../testing/opcua-sensor.ts'
 import { type Change, SensorValues } from './opcua-values.ts'
 
 const START_MS = 1_700_000_000_000
 const FIELD = 'ns=2;s=P'
 
 function createSensor(properties: readonly object[], stepSeconds?: number) {
-  const sensor = opcUaSensorOf(
+  const sensor = makeOpcUaSensor(
     properties.map((property) => ({ field: FIELD, ...property })),
     { stepSeconds },
   )
@@ -24,7 +24,7 @@ function createSensor(properties: readonly object[], stepSeconds?: number) {
     const made: Row[] = []
     const intake = new Intake(sensor, 'edge-a', (row) => made.push(row))
     for (const reading of sink.readings) intake.takeReading(reading, reading.timeMs + 1000)
-    intake.endSteps(nowMs + 600_000)
+    intake.closeDueSteps(nowMs + 600_000)
     return made.map((row) => [row.timeMs - START_MS, ...row.values])
   }
   return { sink, values, confirm, rows }

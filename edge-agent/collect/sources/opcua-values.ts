@@ -1,9 +1,9 @@
 // Builds a sensor's readings from OPC UA notifications. Only a server confirmation produces a reading, so a hung server
 // produces none. An unusable value is reported and recorded as missing; other nodes are unaffected.
 import type { Property, Sensor } from '../configuration.ts'
-import { Refused, propertyValue } from '../fields.ts'
+import { PayloadError, toPropertyValue } from '../fields.ts'
 import type { Reading } from '../reading.ts'
-import { Seconds } from './opcua-seconds.ts'
+import { SecondResampler } from './opcua-seconds.ts'
 import type { SensorSink } from './source.ts'
 
 /** One data change notification. */
@@ -29,17 +29,17 @@ export interface ValuesContext {
 
 /** Values are treated as unknown during a longer gap between two confirmations. */
 export const SILENT_MS = 3_000
-const MOST_NAMED = 3
+const MAX_LISTED_PROBLEMS = 3
 
 export class SensorValues {
   /** Distinct node ids. Several properties may read elements of the same array node. */
   readonly nodeIds: readonly string[]
   readonly #properties: readonly Property[]
   /** For each node, the indexes of its properties. */
-  readonly #places: readonly (readonly number[])[]
+  readonly #propertyIndexes: readonly (readonly number[])[]
   readonly #device: string
   readonly #context: ValuesContext
-  readonly #seconds: Seconds | undefined
+  readonly #resampler: SecondResampler | undefined
   readonly #values: (number | undefined)[]
   /** Why a property has no value, keyed by property index. */
   readonly #problems = new Map<number, string>()
@@ -48,26 +48,28 @@ export class SensorValues {
   constructor({ properties, device, stepSeconds }: Sensor, context: ValuesContext) {
     const fields = properties.map(({ name, field = name }) => field)
     this.nodeIds = [...new Set(fields)]
-    this.#places = this.nodeIds.map((id) => [...fields.keys()].filter((place) => fields[place] === id))
+    this.#propertyIndexes = this.nodeIds.map((id) =>
+      [...fields.keys()].filter((index) => fields[index] === id),
+    )
     this.#properties = properties
     this.#device = device ?? context.node
     this.#context = context
     this.#values = properties.map(() => undefined)
     if (stepSeconds === undefined) return
     const aggregates = properties.map(({ aggregate }) => aggregate)
-    this.#seconds = new Seconds(aggregates, (timeMs, values) => {
+    this.#resampler = new SecondResampler(aggregates, (timeMs, values) => {
       this.#deliver({ timeMs, values, completeUntilMs: timeMs + 1000 })
     })
   }
 
   get isStepped(): boolean {
-    return this.#seconds !== undefined
+    return this.#resampler !== undefined
   }
 
   /** Which properties have no value, and why. */
   get problem(): string | undefined {
     if (this.#problems.size === 0) return undefined
-    const named = [...this.#problems.values()].slice(0, MOST_NAMED).join('; ')
+    const named = [...this.#problems.values()].slice(0, MAX_LISTED_PROBLEMS).join('; ')
     return `no value for ${this.#problems.size} of ${this.#properties.length} properties: ${named}`
   }
 
@@ -79,19 +81,19 @@ export class SensorValues {
     if (gapMs > SILENT_MS || gapMs < 0) this.#interrupt(nowMs)
     this.#confirmedMs = nowMs
     // A message groups changes by node, so sort them by time.
-    for (const change of this.#inOrder(changes)) {
-      this.#seconds?.advance(nowMs - change.ageMs)
+    for (const change of this.#sortByTime(changes)) {
+      this.#resampler?.advance(nowMs - change.ageMs)
       this.#apply(change)
     }
-    this.#seconds?.advance(nowMs)
+    this.#resampler?.advance(nowMs)
     if (this.isStepped || this.#values.every((value) => value === undefined)) return
     if (changes.length > 0) this.#deliver({ timeMs: nowMs, values: [...this.#values] })
     this.#context.sink.confirm(this.#device)
   }
 
   /** Records that the node cannot be monitored. */
-  refuse(node: number, cause: string): void {
-    for (const place of this.#places[node] ?? []) this.#noteProblem(place, cause)
+  markUnavailable(node: number, cause: string): void {
+    for (const index of this.#propertyIndexes[node] ?? []) this.#recordProblem(index, cause)
   }
 
   /** Clears all values after the connection ends. */
@@ -99,11 +101,11 @@ export class SensorValues {
     this.#interrupt(this.#context.now())
     this.#confirmedMs = -Infinity
     this.#problems.clear()
-    for (const place of this.#properties.keys()) this.#set(place, undefined)
+    for (const index of this.#properties.keys()) this.#set(index, undefined)
   }
 
   /** Sorts by time, but preserves the order of each node's changes regardless of their timestamps. */
-  #inOrder(changes: readonly Change[]): Change[] {
+  #sortByTime(changes: readonly Change[]): Change[] {
     const ages = new Map<number, number>()
     const monotonic = changes.map((change) => {
       const ageMs = Math.min(Math.max(0, change.ageMs), ages.get(change.node) ?? Infinity)
@@ -114,33 +116,34 @@ export class SensorValues {
   }
 
   #interrupt(nowMs: number): void {
-    if (this.#seconds?.hasValues)
+    if (this.#resampler?.hasValues)
       this.#context.sink.skip('unconfirmed', 'the server did not confirm the end of a second')
-    this.#seconds?.restart(nowMs)
+    this.#resampler?.restart(nowMs)
   }
 
   #apply({ node, value, badStatus, isOverflow }: Change): void {
     const { sink } = this.#context
     if (isOverflow) sink.skip('queueOverflow', `the server discarded changes of ${this.nodeIds[node] ?? ''}`)
-    for (const place of this.#places[node] ?? []) {
-      const property = this.#properties[place]
+    for (const index of this.#propertyIndexes[node] ?? []) {
+      const property = this.#properties[index]
       if (!property) continue
       const number = badStatus === undefined ? readNumber(property, value) : `status is ${badStatus}`
-      this.#set(place, typeof number === 'number' ? number : undefined)
-      if (typeof number === 'number') this.#problems.delete(place)
-      else sink.skip(badStatus === undefined ? 'invalidValue' : 'badStatus', this.#noteProblem(place, number))
+      this.#set(index, typeof number === 'number' ? number : undefined)
+      if (typeof number === 'number') this.#problems.delete(index)
+      else
+        sink.skip(badStatus === undefined ? 'invalidValue' : 'badStatus', this.#recordProblem(index, number))
     }
   }
 
-  #set(place: number, value: number | undefined): void {
-    this.#values[place] = value
-    this.#seconds?.set(place, value)
+  #set(index: number, value: number | undefined): void {
+    this.#values[index] = value
+    this.#resampler?.set(index, value)
   }
 
-  #noteProblem(place: number, cause: string): string {
-    const { name = '', field = name } = this.#properties[place] ?? {}
+  #recordProblem(index: number, cause: string): string {
+    const { name = '', field = name } = this.#properties[index] ?? {}
     const problem = `${name} (${field}): ${cause}`
-    this.#problems.set(place, problem)
+    this.#problems.set(index, problem)
     return problem
   }
 
@@ -157,9 +160,9 @@ function readNumber(property: Property, value: unknown): number | string {
     return index === undefined ? 'value is an array: set index' : 'value is not an array: remove index'
   const element: unknown = index === undefined ? value : (value as unknown[])[index]
   try {
-    return propertyValue(property, element) ?? `array has no element ${index ?? 0}`
+    return toPropertyValue(property, element) ?? `array has no element ${index ?? 0}`
   } catch (error) {
-    if (!(error instanceof Refused)) throw error
+    if (!(error instanceof PayloadError)) throw error
     return typeof element === 'string'
       ? 'value is a string: map it with values'
       : 'value is not a finite number'

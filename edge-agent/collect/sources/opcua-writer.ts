@@ -10,10 +10,10 @@ import {
   VariantArrayType,
 } from 'node-opcua-client'
 
-import type { Trouble } from '../problems.ts'
+import type { Problem } from '../problems.ts'
 import { readNamespaces, resolveNode } from './opcua-nodes.ts'
-import { Mismatch, encodeOutput, encodePayload, isWritableType } from './opcua-payloads.ts'
-import { type Link, OpcUaConnection, type OpcUaOptions, firstLineOf } from './opcua.ts'
+import { MismatchError, encodeOutput, encodePayload, isWritableType } from './opcua-payloads.ts'
+import { type Link, OpcUaConnection, type OpcUaOptions, getFirstLine } from './opcua.ts'
 
 /** One actuator's node. */
 export interface Output {
@@ -44,7 +44,7 @@ interface Write {
 export class OpcUaWriter extends OpcUaConnection {
   readonly #outputs: readonly Output[]
   /** Why the last write of an output failed. */
-  readonly #refusals = new Map<Output, string>()
+  readonly #writeErrors = new Map<Output, string>()
   /** Keyed by node id: the newest write, and a promise that resolves when it has settled. */
   readonly #queues = new Map<string, { readonly newest: Write; readonly settled: Promise<void> }>()
   #connected: Connected | undefined
@@ -60,29 +60,29 @@ export class OpcUaWriter extends OpcUaConnection {
     return this.#connected
   }
 
-  troubleOf(output: Output): Trouble | undefined {
-    if (this.trouble) return this.trouble
+  getOutputProblem(output: Output): Problem | undefined {
+    if (this.problem) return this.problem
     const node = this.#connected?.nodes.get(output)
     const problem =
-      (typeof node === 'object' ? findMismatch(output, node) : node) ?? this.#refusals.get(output)
-    return problem === undefined ? undefined : this.#mismatch(output, problem)
+      (typeof node === 'object' ? findMismatch(output, node) : node) ?? this.#writeErrors.get(output)
+    return problem === undefined ? undefined : this.#toProblem(output, problem)
   }
 
   /** Returns why the node's type cannot represent the payload. Returns undefined while the type is unknown. */
-  mismatchOf(output: Output, payload: string): Trouble | undefined {
+  checkPayload(output: Output, payload: string): Problem | undefined {
     const node = this.#connected?.nodes.get(output)
     try {
       if (typeof node === 'object') encode({ output, payload }, node)
       return undefined
     } catch (error) {
-      return this.#mismatch(output, firstLineOf(error))
+      return this.#toProblem(output, getFirstLine(error))
     }
   }
 
   /** Resolves when the server accepts the value. Rejects if a newer write supersedes this one while it is queued. */
   async write(output: Output, payload: string): Promise<void> {
     const connected = this.#connected
-    if (!connected) throw new Error(this.trouble?.message ?? 'not connected to the server yet')
+    if (!connected) throw new Error(this.problem?.message ?? 'not connected to the server yet')
     const newest = { output, payload }
     const before = this.#queues.get(output.nodeId)?.settled ?? Promise.resolve()
     const written = before.then(async () => {
@@ -98,7 +98,7 @@ export class OpcUaWriter extends OpcUaConnection {
     try {
       await this.#inspect(connected)
       this.#connected = connected
-      this.works()
+      this.markConnected()
       // A PLC program download can change nodes. Polling also detects a hung server before a write does.
       for (;;) {
         await this.waitForRetry(link)
@@ -109,7 +109,7 @@ export class OpcUaWriter extends OpcUaConnection {
     }
   }
 
-  #mismatch({ nodeId }: Output, problem: string): Trouble {
+  #toProblem({ nodeId }: Output, problem: string): Problem {
     return { reason: 'PayloadMismatch', message: `${this.options.address}: ${nodeId}: ${problem}` }
   }
 
@@ -126,18 +126,18 @@ export class OpcUaWriter extends OpcUaConnection {
     const { output } = write
     try {
       const node = nodes.get(output) ?? 'node has not been inspected yet'
-      if (typeof node === 'string') throw new Mismatch(node)
+      if (typeof node === 'string') throw new MismatchError(node)
       const { nodeId, dataType } = node
       const value = new Variant({ dataType, arrayType: VariantArrayType.Scalar, value: encode(write, node) })
       const status = await link.wait(
         session.write({ nodeId, attributeId: AttributeIds.Value, value: { value } }),
       )
-      if (!status.isGoodish()) throw new Mismatch(`the server rejected a write: ${status.name}`)
-      this.#refusals.delete(output)
+      if (!status.isGoodish()) throw new MismatchError(`the server rejected a write: ${status.name}`)
+      this.#writeErrors.delete(output)
     } catch (error) {
-      if (error instanceof Mismatch) this.#refusals.set(output, error.message)
+      if (error instanceof MismatchError) this.#writeErrors.set(output, error.message)
       // End the connection, because the write may still be in flight.
-      else link.end(firstLineOf(error))
+      else link.end(getFirstLine(error))
       throw error
     }
   }
@@ -153,14 +153,14 @@ async function describeNode(session: ClientSession, nodeId: NodeId): Promise<Nod
     return `node is not a variable on the server: ${type?.statusCode.name ?? ''}`
   // A type that cannot be resolved is treated as abstract.
   const declared = await session.getBuiltInDataType(nodeId).catch(() => DataType.Variant)
-  const dataType = concreteType(declared, current?.value.dataType)
+  const dataType = resolveConcreteType(declared, current?.value.dataType)
   if (!isWritableType(DataType[dataType]))
     return `node has type ${DataType[dataType]}: choose a node with a number, a Boolean or a String`
   return { nodeId, dataType, obstacle: findObstacle(rank?.value.value, access?.value.value) }
 }
 
 /** Abstract types such as Number resolve to Variant. Servers then expect the type of the current value. */
-function concreteType(declared: DataType, current = DataType.Null): DataType {
+function resolveConcreteType(declared: DataType, current = DataType.Null): DataType {
   if (declared !== DataType.Variant && declared !== DataType.Null) return declared
   return current === DataType.Null ? DataType.Double : current
 }
@@ -177,7 +177,7 @@ function findMismatch(output: Output, node: Node): string | undefined {
     for (const payload of Object.values(output.payloads)) encode({ output, payload }, node)
     return node.obstacle
   } catch (error) {
-    return firstLineOf(error)
+    return getFirstLine(error)
   }
 }
 
@@ -187,7 +187,7 @@ function encode({ output, payload }: Write, { dataType }: Node): unknown {
   try {
     return (field === undefined ? encodeOutput : encodePayload)(payload, DataType[dataType])
   } catch (error) {
-    const what = field === undefined ? "the model's output" : `${field}.payload ${JSON.stringify(payload)}`
-    throw new Mismatch(`${what} does not fit: ${firstLineOf(error)}`)
+    const subject = field === undefined ? "the model's output" : `${field}.payload ${JSON.stringify(payload)}`
+    throw new MismatchError(`${subject} does not fit: ${getFirstLine(error)}`)
   }
 }

@@ -4,12 +4,12 @@ import { type ClientSession, type OPCUAClient, SecurityPolicy, UserTokenType } f
 
 import { sleep } from '#federation/wire/backoff.ts'
 
-import type { Trouble } from '../problems.ts'
+import type { Problem } from '../problems.ts'
 import { type ClientOptions, choosePolicy, createClient, resetConnection } from './opcua-client.ts'
 import type { Secret } from './secret.ts'
-import { StandingConnection, type StandingOptions } from './standing.ts'
+import { ReconnectingClient, type ReconnectOptions } from './standing.ts'
 
-export interface OpcUaOptions extends StandingOptions, ClientOptions {
+export interface OpcUaOptions extends ReconnectOptions, ClientOptions {
   /** Retry interval for a node that the server rejected. */
   readonly retryMs?: number | undefined
 }
@@ -22,14 +22,14 @@ const RETRY_MS = 5_000
 
 /** Tracks the lifetime of one connection and applies request timeouts. */
 export class Link {
-  readonly #over = new AbortController()
+  readonly #controller = new AbortController()
 
   get signal(): AbortSignal {
-    return this.#over.signal
+    return this.#controller.signal
   }
 
   end(cause: string): void {
-    this.#over.abort(new Error(cause))
+    this.#controller.abort(new Error(cause))
   }
 
   /** Awaits a request. Rejects if the connection ends, and ends the connection if the request times out. */
@@ -48,12 +48,12 @@ export class Link {
   }
 }
 
-export abstract class OpcUaConnection extends StandingConnection<OpcUaOptions> {
+export abstract class OpcUaConnection extends ReconnectingClient<OpcUaOptions> {
   /** Why the connection is closing. Reported right away, because closing is slow if the server hangs. */
-  #ending: Trouble | undefined
+  #closingProblem: Problem | undefined
 
-  override get trouble(): Trouble | undefined {
-    return this.#ending ?? super.trouble
+  override get problem(): Problem | undefined {
+    return this.#closingProblem ?? super.problem
   }
 
   /** Uses the session until the link ends, and then rejects. */
@@ -84,18 +84,18 @@ export abstract class OpcUaConnection extends StandingConnection<OpcUaOptions> {
       session.on('session_closed', () => link.end('the server closed the session'))
       return await this.serve(session, link)
     } catch (error) {
-      const cause = firstLineOf(error)
-      this.#ending = { reason: 'SourceUnreachable', message: `${address}: ${cause}` }
+      const cause = getFirstLine(error)
+      this.#closingProblem = { reason: 'SourceUnreachable', message: `${address}: ${cause}` }
       return cause
     } finally {
       link.end('the connection is closed')
       await close(client)
-      this.#ending = undefined
+      this.#closingProblem = undefined
     }
   }
 }
 
-export function firstLineOf(error: unknown): string {
+export function getFirstLine(error: unknown): string {
   return error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error)
 }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Logger } from 'pino'
 
 import type { Connection } from './settings.ts'
-import type { StandingOptions } from './standing.ts'
+import type { ReconnectOptions } from './standing.ts'
 
 export interface ConnectionsOptions {
   /** Kubernetes node name. */
@@ -19,10 +19,10 @@ export interface ConnectionsOptions {
   readonly signal: AbortSignal
 }
 
-export function standingOptionsOf(
+export function toReconnectOptions(
   { address, secret }: Connection,
   { secretsFolder, log, random }: ConnectionsOptions,
-): StandingOptions {
+): ReconnectOptions {
   const secretFolder = secret === undefined ? undefined : join(secretsFolder, secret)
   return { address, secretFolder, log, random }
 }

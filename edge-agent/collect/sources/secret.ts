@@ -12,9 +12,9 @@ export interface Secret {
 }
 
 /** Returns undefined if the directory has none of the keys, which means that the Secret is missing. */
-export async function readSecret(folder: string): Promise<Secret | undefined> {
+export async function readSecret(dir: string): Promise<Secret | undefined> {
   const keys = ['username', 'password', 'ca.crt', 'tls.crt', 'tls.key']
-  const texts = await Promise.all(keys.map(async (key) => await readOptional(join(folder, key))))
+  const texts = await Promise.all(keys.map(async (key) => await readOptional(join(dir, key))))
   if (texts.every((text) => text === undefined)) return undefined
   const [username, password, authority, certificate, key] = texts
   // Secrets created from files usually end with a newline.

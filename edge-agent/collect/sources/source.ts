@@ -1,8 +1,8 @@
 // Interfaces between a sensor's protocol and the rest of the collector.
-import type { Trouble } from '../problems.ts'
+import type { Problem } from '../problems.ts'
 import type { Message, Reading } from '../reading.ts'
 
-export interface Delivery extends Message {
+export interface ReceivedMessage extends Message {
   /** The broker retained the message from before the subscription. */
   readonly isRetained?: boolean
   /** Set if the broker may have queued the message: it was sent between this time and its arrival. */
@@ -12,7 +12,7 @@ export interface Delivery extends Message {
 /** Receives what one sensor's source delivers. */
 export interface SensorSink {
   /** Accepts a raw payload to decode. */
-  readonly take: (message: Delivery) => void
+  readonly take: (message: ReceivedMessage) => void
   /** Accepts values that are already decoded and scaled. */
   readonly takeReading: (reading: Reading, arrivedMs: number) => void
   /**
@@ -27,7 +27,7 @@ export interface SensorSink {
 
 export interface Source {
   /** Undefined while the source is healthy. */
-  readonly trouble: Trouble | undefined
+  readonly problem: Problem | undefined
   /** Counts of events that make the stored rows less reliable, by kind. */
   readonly guessed?: Readonly<Record<string, number>>
 }

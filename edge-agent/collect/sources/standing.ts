@@ -2,13 +2,13 @@
 import type { Logger } from 'pino'
 
 import { Backoff, sleep } from '#federation/wire/backoff.ts'
-import { GOOD_STREAM_MS } from '#federation/wire/stream.ts'
+import { STABLE_STREAM_MS } from '#federation/wire/stream.ts'
 
-import { causeWithoutData } from '../../train/causes.ts'
-import type { Trouble } from '../problems.ts'
+import { describeDataFreeError } from '../../train/causes.ts'
+import type { Problem } from '../problems.ts'
 import { type Secret, readSecret } from './secret.ts'
 
-export interface StandingOptions {
+export interface ReconnectOptions {
   readonly address: string
   /** The Secret's mount point. Omit it to connect without credentials. */
   readonly secretFolder?: string | undefined
@@ -17,17 +17,17 @@ export interface StandingOptions {
   readonly random: () => number
 }
 
-export abstract class StandingConnection<Options extends StandingOptions = StandingOptions> {
+export abstract class ReconnectingClient<Options extends ReconnectOptions = ReconnectOptions> {
   protected readonly options: Options
-  #trouble: Trouble | undefined
+  #problem: Problem | undefined
 
   constructor(options: Options) {
     this.options = options
   }
 
   /** Why the client is disconnected. */
-  get trouble(): Trouble | undefined {
-    return this.#trouble
+  get problem(): Problem | undefined {
+    return this.#problem
   }
 
   /** Runs until the signal aborts, then rejects with its reason. */
@@ -37,11 +37,11 @@ export abstract class StandingConnection<Options extends StandingOptions = Stand
     for (;;) {
       signal.throwIfAborted()
       const startMs = performance.now()
-      this.#trouble = await this.#troubleOfOne(signal)
+      this.#problem = await this.#runAttempt(signal)
       signal.throwIfAborted()
-      if (performance.now() - startMs > GOOD_STREAM_MS) backoff.reset()
+      if (performance.now() - startMs > STABLE_STREAM_MS) backoff.reset()
       const waitMs = backoff.next()
-      log.warn({ address, problem: this.#trouble.message, waitMs }, 'source connection failed; retrying')
+      log.warn({ address, problem: this.#problem.message, waitMs }, 'source connection failed; retrying')
       await sleep(waitMs, signal)
     }
   }
@@ -50,17 +50,17 @@ export abstract class StandingConnection<Options extends StandingOptions = Stand
   protected abstract connectOnce(secret: Secret, signal: AbortSignal): Promise<string>
 
   /** Call once the connection is fully working. */
-  protected works(): void {
-    this.#trouble = undefined
+  protected markConnected(): void {
+    this.#problem = undefined
     this.options.log.info({ address: this.options.address }, 'connected')
   }
 
-  async #troubleOfOne(signal: AbortSignal): Promise<Trouble> {
+  async #runAttempt(signal: AbortSignal): Promise<Problem> {
     const { address, secretFolder } = this.options
     const secret = secretFolder === undefined ? {} : await readSecret(secretFolder)
     if (secret) {
       // Libraries throw on an invalid certificate or key and may quote it. Redact the error, then retry.
-      const cause = await this.connectOnce(secret, signal).catch(causeWithoutData)
+      const cause = await this.connectOnce(secret, signal).catch(describeDataFreeError)
       return { reason: 'SourceUnreachable', message: `${address}: ${cause}` }
     }
     return {

@@ -23,13 +23,13 @@ export interface DatabaseSettings {
 const BUSY_MS = 10_000
 const PAGE_BYTES = 4096
 /** Largest share of the page limit in use, so that max_page_count is never reached. */
-const MOST_USED = 0.9
+const MAX_USED_SHARE = 0.9
 /** Largest share of the size limit written in one transaction. */
-const MOST_AT_ONCE = 0.05
+const MAX_BATCH_SHARE = 0.05
 /** Limits on rows deleted and pages freed at a time, so that new rows are not delayed for long. */
-const [DELETED_AT_ONCE, FREED_AT_ONCE] = [100_000, 10_000]
+const [MAX_DELETED_ROWS, MAX_FREED_PAGES] = [100_000, 10_000]
 /** SQLITE_CORRUPT and SQLITE_NOTADB. */
-const BROKEN = new Set([11, 26])
+const CORRUPT_CODES = new Set([11, 26])
 
 export class SensorDatabase {
   readonly #settings: DatabaseSettings
@@ -48,8 +48,8 @@ export class SensorDatabase {
     try {
       checkReadingsFormat(this.#database)
       this.#prepareTable()
-      this.#insert = this.#database.prepare(insertion(settings))
-      this.#revise = this.#database.prepare(revision(settings))
+      this.#insert = this.#database.prepare(buildInsertSql(settings))
+      this.#revise = this.#database.prepare(buildUpdateSql(settings))
       this.#setState = this.#database.prepare(`INSERT OR REPLACE INTO ${STATE_TABLE} VALUES (?, ?)`)
       this.#deleteState = this.#database.prepare(`DELETE FROM ${STATE_TABLE} WHERE key = ?`)
     } catch (error) {
@@ -59,10 +59,10 @@ export class SensorDatabase {
   }
 
   /** Maximum number of rows per `append` call. */
-  get mostAtOnce(): number {
+  get maxBatchRows(): number {
     const { columns, isStepped, maximumBytes } = this.#settings
     const rowBytes = 9 * columns.length + (isStepped ? 128 : 64)
-    return Math.max(1, Math.floor((MOST_AT_ONCE * maximumBytes) / rowBytes))
+    return Math.max(1, Math.floor((MAX_BATCH_SHARE * maximumBytes) / rowBytes))
   }
 
   /**
@@ -70,7 +70,7 @@ export class SensorDatabase {
    * @returns the number of new rows, and of readings dropped because their step already has a different row
    */
   append(rows: readonly StoredRow[], state: readonly StateChange[] = []): { stored: number; late: number } {
-    this.#makeRoom()
+    this.#enforceSizeLimit()
     this.#database.exec('BEGIN IMMEDIATE')
     try {
       const counts = this.#writeRows(rows)
@@ -90,8 +90,10 @@ export class SensorDatabase {
   /** Deletes expired rows by rowid. Rows are stored in arrival order, which is close to timestamp order. */
   deleteOld(nowMs: number): void {
     const oldestMs = nowMs - this.#settings.retentionMs
-    const kept = this.#number(`SELECT rowid FROM readings WHERE time >= ${oldestMs} ORDER BY rowid LIMIT 1`)
-    this.#deleteOldest(kept === undefined ? Infinity : kept - (this.#first() ?? kept))
+    const kept = this.#queryNumber(
+      `SELECT rowid FROM readings WHERE time >= ${oldestMs} ORDER BY rowid LIMIT 1`,
+    )
+    this.#deleteOldest(kept === undefined ? Infinity : kept - (this.#firstRowId() ?? kept))
   }
 
   close(): void {
@@ -133,67 +135,68 @@ export class SensorDatabase {
     )
   }
 
-  #makeRoom(): void {
+  #enforceSizeLimit(): void {
     const used = this.#usedPages()
-    const most = MOST_USED * this.#pages
-    if (used > most) this.#deleteOldest(Math.ceil((this.#count() * (used - most)) / used))
-    const tooMany = (this.#number('PRAGMA page_count') ?? 0) - this.#pages
-    if (tooMany > 0) this.#database.exec(`PRAGMA incremental_vacuum(${Math.min(tooMany, FREED_AT_ONCE)})`)
+    const maxPages = MAX_USED_SHARE * this.#pages
+    if (used > maxPages) this.#deleteOldest(Math.ceil((this.#count() * (used - maxPages)) / used))
+    const excessPages = (this.#queryNumber('PRAGMA page_count') ?? 0) - this.#pages
+    if (excessPages > 0)
+      this.#database.exec(`PRAGMA incremental_vacuum(${Math.min(excessPages, MAX_FREED_PAGES)})`)
   }
 
   #deleteOldest(count: number): void {
-    const first = this.#first()
+    const first = this.#firstRowId()
     if (count <= 0 || first === undefined) return
     this.#database
       .prepare('DELETE FROM readings WHERE rowid < ?')
-      .run(first + Math.min(count, DELETED_AT_ONCE))
+      .run(first + Math.min(count, MAX_DELETED_ROWS))
   }
 
   #usedPages(): number {
-    return (this.#number('PRAGMA page_count') ?? 0) - (this.#number('PRAGMA freelist_count') ?? 0)
+    return (this.#queryNumber('PRAGMA page_count') ?? 0) - (this.#queryNumber('PRAGMA freelist_count') ?? 0)
   }
 
   #count(): number {
-    return (this.#number('SELECT max(rowid) FROM readings') ?? 0) - (this.#first() ?? 1) + 1
+    return (this.#queryNumber('SELECT max(rowid) FROM readings') ?? 0) - (this.#firstRowId() ?? 1) + 1
   }
 
-  #first(): number | undefined {
-    return this.#number('SELECT min(rowid) FROM readings')
+  #firstRowId(): number | undefined {
+    return this.#queryNumber('SELECT min(rowid) FROM readings')
   }
 
-  #number(query: string): number | undefined {
+  #queryNumber(query: string): number | undefined {
     const [value] = Object.values(this.#database.prepare(query).get() ?? {})
     return typeof value === 'number' ? value : undefined
   }
 }
 
-function insertion({ columns, isStepped }: DatabaseSettings): string {
+function buildInsertSql({ columns, isStepped }: DatabaseSettings): string {
   const names = ['time', 'device', ...columns.map((column) => `"${column}"`)]
-  const values = names.map((_, place) => `?${place + 1}`).join(', ')
+  const values = names.map((_, index) => `?${index + 1}`).join(', ')
   const once = isStepped ? ' WHERE NOT EXISTS (SELECT 1 FROM readings WHERE device = ?2 AND time = ?1)' : ''
   return `INSERT INTO readings (${names.join(', ')}) SELECT ${values}${once}`
 }
 
 /** Matches the old values too: if the step's first row was dropped, the stored row has readings this one lacks. */
-function revision({ columns }: DatabaseSettings): string {
+function buildUpdateSql({ columns }: DatabaseSettings): string {
   const assignments = columns.map((column) => `"${column}" = ?`).join(', ')
   const unchanged = columns.map((column) => `"${column}" IS ?`).join(' AND ')
   return `UPDATE readings SET ${assignments} WHERE time = ? AND device = ? AND ${unchanged}`
 }
 
 /** Whether the error means that the database is permanently unreadable. */
-export function isBroken(error: unknown): boolean {
+export function isCorrupt(error: unknown): boolean {
   const { errcode } = error as { errcode?: number }
   // The low byte of an extended result code is the primary code.
-  return errcode !== undefined && BROKEN.has(errcode & 0xff)
+  return errcode !== undefined && CORRUPT_CODES.has(errcode & 0xff)
 }
 
 /** Renames the database to FILE.broken, replacing any previously quarantined file. */
-export function setAside(file: string): void {
-  const aside = `${file}.broken`
-  for (const end of ['', '-wal']) {
-    rmSync(`${aside}${end}`, { force: true })
-    if (existsSync(`${file}${end}`)) renameSync(`${file}${end}`, `${aside}${end}`)
+export function quarantine(file: string): void {
+  const target = `${file}.broken`
+  for (const suffix of ['', '-wal']) {
+    rmSync(`${target}${suffix}`, { force: true })
+    if (existsSync(`${file}${suffix}`)) renameSync(`${file}${suffix}`, `${target}${suffix}`)
   }
   rmSync(`${file}-shm`, { force: true })
 }

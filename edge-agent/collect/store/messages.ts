@@ -19,7 +19,7 @@ export interface Changes {
   readonly state: readonly StateChange[]
 }
 
-export interface Written {
+export interface WriteResult {
   /** Number of leading rows that were processed and need no retry. */
   readonly taken: number
   /** How many of the processed rows were newly inserted. */

@@ -39,7 +39,7 @@ export class SensorState {
   }
 
   /** Requeues changes that failed to write. Newer changes take precedence. */
-  putBack(changes: readonly StateChange[]): void {
+  requeue(changes: readonly StateChange[]): void {
     for (const [key, json] of changes) {
       if (!this.#changes.has(key)) this.#changes.set(key, json === null ? undefined : () => parse(json))
     }

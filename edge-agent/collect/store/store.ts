@@ -2,15 +2,15 @@
 // oldest rows when full.
 import { Worker } from 'node:worker_threads'
 
-import { causeOf } from '../../train/causes.ts'
+import { redactError } from '../../train/causes.ts'
 import type { DatabaseSettings, StoredRow } from './database.ts'
-import type { Batch, StoreThreadSettings, Written } from './messages.ts'
+import type { Batch, StoreThreadSettings, WriteResult } from './messages.ts'
 import { SensorState, readState } from './state.ts'
 
 /** Buffer budget for all sensors, counted in numbers: about ten seconds at 10,000 small rows per second. */
-const MAXIMUM_WAITING = 2_000_000
+const MAX_BUFFERED_VALUES = 2_000_000
 /** Object overhead per row, counted in numbers. */
-const ROW_ITSELF = 10
+const ROW_OVERHEAD = 10
 /** Share of a full buffer dropped at a time, to avoid shifting the array for every row. */
 const DROPPED_SHARE = 0.1
 
@@ -20,13 +20,13 @@ export interface StoreCounts {
 }
 
 /** Buffers one sensor's unwritten rows. */
-export class Waiting {
+export class RowBuffer {
   readonly counts: StoreCounts = { stored: 0, dropped: 0 }
-  readonly #most: number
+  readonly #capacity: number
   #rows: StoredRow[] = []
 
-  constructor(most: number) {
-    this.#most = Math.max(1, Math.floor(most))
+  constructor(capacity: number) {
+    this.#capacity = Math.max(1, Math.floor(capacity))
   }
 
   add(row: StoredRow): void {
@@ -41,58 +41,59 @@ export class Waiting {
   }
 
   /** Requeues rows that failed to write, ahead of the rows added since. */
-  putBack(rows: readonly StoredRow[]): void {
+  requeue(rows: readonly StoredRow[]): void {
     this.#rows = [...rows, ...this.#rows]
     this.#trim()
   }
 
   #trim(): void {
-    const tooMany = this.#rows.length - this.#most
-    if (tooMany <= 0) return
-    const dropped = Math.max(tooMany, Math.floor(this.#most * DROPPED_SHARE))
+    const excess = this.#rows.length - this.#capacity
+    if (excess <= 0) return
+    const dropped = Math.max(excess, Math.floor(this.#capacity * DROPPED_SHARE))
     this.#rows.splice(0, dropped)
     this.counts.dropped += dropped
   }
 }
 
 /** One result per sensor; undefined for a sensor excluded from the commit. */
-type Outcomes = readonly (Written | undefined)[]
+type Outcomes = readonly (WriteResult | undefined)[]
 
 export class Store {
   readonly #worker: Worker
-  readonly #waiting: readonly Waiting[]
+  readonly #buffers: readonly RowBuffer[]
   readonly #states: readonly SensorState[]
-  #answer: PromiseWithResolvers<Outcomes> | undefined
-  #ended: Error | undefined
+  #pending: PromiseWithResolvers<Outcomes> | undefined
+  #workerError: Error | undefined
 
   /** @param entry worker entry module that imports thread.ts for the `readings` role */
   constructor(entry: URL, databases: readonly DatabaseSettings[]) {
     this.#states = databases.map(({ file }) => readState(file))
     const workerData: StoreThreadSettings = { role: 'readings', databases }
     this.#worker = new Worker(entry, { workerData })
-    this.#worker.on('message', (written: Outcomes) => this.#answer?.resolve(written))
+    this.#worker.on('message', (written: Outcomes) => this.#pending?.resolve(written))
     this.#worker.on('error', (error) => {
-      this.#end(causeOf(error))
+      this.#fail(redactError(error))
     })
     this.#worker.on('exit', () => {
-      this.#end('exited')
+      this.#fail('exited')
     })
-    this.#waiting = databases.map(
-      ({ columns }) => new Waiting(MAXIMUM_WAITING / databases.length / (columns.length + ROW_ITSELF)),
+    this.#buffers = databases.map(
+      ({ columns }) =>
+        new RowBuffer(MAX_BUFFERED_VALUES / databases.length / (columns.length + ROW_OVERHEAD)),
     )
   }
 
   /** @param sensor index into `databases` */
   add(sensor: number, row: StoredRow): void {
-    this.#waiting[sensor]?.add(row)
+    this.#buffers[sensor]?.add(row)
   }
 
-  stateOf(sensor: number): SensorState {
+  getState(sensor: number): SensorState {
     return this.#states[sensor] ?? new SensorState()
   }
 
   counts(sensor: number): Readonly<StoreCounts> {
-    return this.#waiting[sensor]?.counts ?? { stored: 0, dropped: 0 }
+    return this.#buffers[sensor]?.counts ?? { stored: 0, dropped: 0 }
   }
 
   /**
@@ -100,20 +101,20 @@ export class Store {
    * @param includes selects the sensors to write
    */
   async commit(nowMs: number, includes: (sensor: number) => boolean = () => true): Promise<Outcomes> {
-    if (this.#ended) throw this.#ended
-    const changes = this.#waiting.map((waiting, sensor) =>
-      includes(sensor) ? { rows: waiting.takeAll(), state: this.stateOf(sensor).takeChanges() } : undefined,
+    if (this.#workerError) throw this.#workerError
+    const changes = this.#buffers.map((buffer, sensor) =>
+      includes(sensor) ? { rows: buffer.takeAll(), state: this.getState(sensor).takeChanges() } : undefined,
     )
-    this.#answer = Promise.withResolvers()
+    this.#pending = Promise.withResolvers()
     this.#worker.postMessage({ nowMs, changes } satisfies Batch)
-    const written = await this.#answer.promise
-    for (const [sensor, waiting] of this.#waiting.entries()) {
+    const written = await this.#pending.promise
+    for (const [sensor, buffer] of this.#buffers.entries()) {
       const [outcome, sent] = [written[sensor], changes[sensor]]
       if (!outcome || !sent) continue
-      waiting.counts.stored += outcome.stored
+      buffer.counts.stored += outcome.stored
       if (!outcome.failure) continue
-      waiting.putBack(sent.rows.slice(outcome.taken))
-      this.stateOf(sensor).putBack(sent.state)
+      buffer.requeue(sent.rows.slice(outcome.taken))
+      this.getState(sensor).requeue(sent.state)
     }
     return written
   }
@@ -122,8 +123,8 @@ export class Store {
     await this.#worker.terminate()
   }
 
-  #end(cause: string): void {
-    this.#ended ??= new Error(`readings writer thread failed: ${cause}`)
-    this.#answer?.reject(this.#ended)
+  #fail(cause: string): void {
+    this.#workerError ??= new Error(`readings writer thread failed: ${cause}`)
+    this.#pending?.reject(this.#workerError)
   }
 }

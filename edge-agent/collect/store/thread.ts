@@ -11,7 +11,7 @@ if (parentPort && settings?.role === 'readings') {
   const writers = (settings.databases ?? []).map((database) => new Writer(database))
   port.on('message', ({ changes, nowMs }: Batch) => {
     port.postMessage(
-      changes.map((some, place) => some && writers[place]?.write(some.rows, nowMs, some.state)),
+      changes.map((change, index) => change && writers[index]?.write(change.rows, nowMs, change.state)),
     )
   })
 }

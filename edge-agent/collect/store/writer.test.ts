@@ -25,7 +25,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true })
 })
 
-function writerOf(settings: Partial<DatabaseSettings> = {}): Writer {
+function createWriter(settings: Partial<DatabaseSettings> = {}): Writer {
   const common = { file, columns: ['speed'], isStepped: false, retentionMs: DAY, maximumBytes: 2 ** 30 }
   const writer = new Writer({ ...common, ...settings })
   writers.push(writer)
@@ -40,7 +40,7 @@ const row = (timeMs: number, ...values: (number | null)[]): Row => ({
 })
 
 /** Reads the database as training does, while the writer has it open. */
-function stored(query = 'SELECT * FROM readings'): Record<string, unknown>[] {
+function readStored(query = 'SELECT * FROM readings'): Record<string, unknown>[] {
   using database = new DatabaseSync(file, { readOnly: true })
   return database
     .prepare(query)
@@ -48,16 +48,16 @@ function stored(query = 'SELECT * FROM readings'): Record<string, unknown>[] {
     .map((one) => ({ ...one }))
 }
 
-const times = () => stored().map(({ time }) => ((time as number) - NOON) / 1000)
+const times = () => readStored().map(({ time }) => ((time as number) - NOON) / 1000)
 
 it('makes rows readable as soon as write returns', () => {
-  expect(writerOf().write([row(NOON, 0.1), row(NOON + 1, null)], NOON)).toEqual({
+  expect(createWriter().write([row(NOON, 0.1), row(NOON + 1, null)], NOON)).toEqual({
     taken: 2,
     stored: 2,
     late: 0,
     isReplaced: false,
   })
-  expect(stored()).toEqual([
+  expect(readStored()).toEqual([
     { time: NOON, device: 'a', speed: 0.1 },
     { time: NOON + 1, device: 'a', speed: null },
   ])
@@ -66,23 +66,28 @@ it('makes rows readable as soon as write returns', () => {
 it.each([0, 1])('treats user_version %i as format 1 and leaves it unchanged', (version) => {
   using database = new DatabaseSync(file)
   database.exec(`PRAGMA user_version = ${version}`)
-  expect(writerOf().write([row(NOON, 1)], NOON)).toEqual({ taken: 1, stored: 1, late: 0, isReplaced: false })
-  expect(stored('PRAGMA user_version')).toEqual([{ user_version: version }])
+  expect(createWriter().write([row(NOON, 1)], NOON)).toEqual({
+    taken: 1,
+    stored: 1,
+    late: 0,
+    isReplaced: false,
+  })
+  expect(readStored('PRAGMA user_version')).toEqual([{ user_version: version }])
 })
 
 it('neither writes nor replaces a database from a newer release', () => {
   using database = new DatabaseSync(file)
   database.exec('PRAGMA user_version = 2')
-  const { failure, ...counts } = writerOf().write([row(NOON, 1)], NOON)
+  const { failure, ...counts } = createWriter().write([row(NOON, 1)], NOON)
   expect(counts).toEqual({ taken: 0, stored: 0, late: 0, isReplaced: false })
   expect(failure?.message).toMatch(/format version 2 .* newer release/)
-  expect(stored('SELECT name FROM sqlite_schema')).toEqual([])
+  expect(readStored('SELECT name FROM sqlite_schema')).toEqual([])
 })
 
 it('adds a column for a new property, and keeps the column of a removed property', () => {
-  writerOf({ columns: ['speed', 'Wind "N'.replace('"', '')] }).write([row(NOON, 1, 2)], NOON)
-  writerOf({ columns: ['SPEED', 'rain'] }).write([row(NOON, 3, 4)], NOON)
-  expect(stored()).toEqual([
+  createWriter({ columns: ['speed', 'Wind "N'.replace('"', '')] }).write([row(NOON, 1, 2)], NOON)
+  createWriter({ columns: ['SPEED', 'rain'] }).write([row(NOON, 3, 4)], NOON)
+  expect(readStored()).toEqual([
     { time: NOON, device: 'a', speed: 1, 'Wind N': 2, rain: null },
     { time: NOON, device: 'a', speed: 3, 'Wind N': null, rain: 4 },
   ])
@@ -90,16 +95,16 @@ it('adds a column for a new property, and keeps the column of a removed property
 
 it('stores one row per device and step, even after a restart', () => {
   const steps = { isStepped: true }
-  writerOf(steps).write([row(NOON, 1)], NOON)
-  expect(writerOf(steps).write([row(NOON, 2), row(NOON + 60_000, 3)], NOON)).toMatchObject({
+  createWriter(steps).write([row(NOON, 1)], NOON)
+  expect(createWriter(steps).write([row(NOON, 2), row(NOON + 60_000, 3)], NOON)).toMatchObject({
     taken: 2,
     stored: 1,
   })
-  expect(stored('SELECT speed FROM readings')).toEqual([{ speed: 1 }, { speed: 3 }])
+  expect(readStored('SELECT speed FROM readings')).toEqual([{ speed: 1 }, { speed: 3 }])
 })
 
 it('applies a revised row only to the row that it was derived from', () => {
-  const writer = writerOf({ isStepped: true })
+  const writer = createWriter({ isStepped: true })
   writer.write([row(NOON, 1)], NOON)
   expect(writer.write([{ ...row(NOON, 3), replaces: [1] }], NOON)).toMatchObject({ stored: 0, late: 0 })
   const partial = [
@@ -107,11 +112,11 @@ it('applies a revised row only to the row that it was derived from', () => {
     { ...row(NOON, 8), readings: 1, replaces: [7] },
   ]
   expect(writer.write(partial, NOON)).toMatchObject({ stored: 0, late: 5 })
-  expect(stored('SELECT speed FROM readings')).toEqual([{ speed: 3 }])
+  expect(readStored('SELECT speed FROM readings')).toEqual([{ speed: 3 }])
 })
 
 it('deletes rows older than the retention period', () => {
-  const writer = writerOf()
+  const writer = createWriter()
   writer.write([row(NOON, 1), row(NOON + 1000, 1), row(NOON + 2000, 1)], NOON)
   writer.write([], NOON + DAY + 1000)
   expect(times()).toEqual([1, 2])
@@ -130,7 +135,7 @@ function largeRows(count: number, fromSecond = 0): Row[] {
 
 it('deletes the oldest rows to keep the file within the size limit', () => {
   const maximumBytes = 2 ** 20
-  const writer = writerOf({ maximumBytes })
+  const writer = createWriter({ maximumBytes })
   for (const second of [0, 6000, 12_000]) {
     expect(writer.write(largeRows(6000, second), NOON)).toEqual({
       taken: 6000,
@@ -146,11 +151,11 @@ it('deletes the oldest rows to keep the file within the size limit', () => {
 })
 
 it('shrinks the file when the size limit is lowered', () => {
-  const larger = writerOf()
+  const larger = createWriter()
   larger.write(largeRows(20_000), NOON)
   larger.close()
   expect(statSync(file).size).toBeGreaterThan(2 ** 21)
-  const smaller = writerOf({ maximumBytes: 2 ** 20 })
+  const smaller = createWriter({ maximumBytes: 2 ** 20 })
   for (const second of [30_000, 30_001, 30_002]) smaller.write(largeRows(1, second), NOON)
   smaller.close()
   expect(statSync(file).size).toBeLessThanOrEqual(2 ** 20)
@@ -158,15 +163,15 @@ it('shrinks the file when the size limit is lowered', () => {
 
 it('quarantines a corrupt database and writes the rows to a new one', () => {
   writeFileSync(file, 'no database '.repeat(1000))
-  const writer = writerOf()
+  const writer = createWriter()
   expect(writer.write([row(NOON, 1)], NOON)).toEqual({ taken: 1, stored: 1, late: 0, isReplaced: true })
   expect(writer.write([row(NOON, 2)], NOON)).toEqual({ taken: 1, stored: 1, late: 0, isReplaced: false })
-  expect(stored('SELECT speed FROM readings')).toEqual([{ speed: 1 }, { speed: 2 }])
+  expect(readStored('SELECT speed FROM readings')).toEqual([{ speed: 1 }, { speed: 2 }])
   expect(existsSync(`${file}.broken`)).toBe(true)
 })
 
 it('returns the reason when rows cannot be written', () => {
-  const writer = writerOf({ file: join(folder, 'none', 'segments.sqlite') })
+  const writer = createWriter({ file: join(folder, 'none', 'segments.sqlite') })
   expect(writer.write([row(NOON, 1)], NOON)).toEqual({
     taken: 0,
     stored: 0,

@@ -1,8 +1,8 @@
 // Writes one sensor's rows, replacing a corrupt database and returning SQLite failures as results.
-import { causeOf } from '../../train/causes.ts'
+import { redactError } from '../../train/causes.ts'
 import { NewerReadingsError } from '../../train/formats/readings-format.ts'
-import { type DatabaseSettings, SensorDatabase, type StoredRow, isBroken, setAside } from './database.ts'
-import type { Changes, Written } from './messages.ts'
+import { type DatabaseSettings, SensorDatabase, type StoredRow, isCorrupt, quarantine } from './database.ts'
+import type { Changes, WriteResult } from './messages.ts'
 import type { StateChange } from './state.ts'
 
 /** SQLITE_FULL. */
@@ -16,7 +16,7 @@ export class Writer {
     this.#settings = settings
   }
 
-  write(rows: readonly StoredRow[], nowMs: number, state: readonly StateChange[] = []): Written {
+  write(rows: readonly StoredRow[], nowMs: number, state: readonly StateChange[] = []): WriteResult {
     const written = { taken: 0, stored: 0, late: 0, isReplaced: false }
     for (;;) {
       try {
@@ -25,9 +25,9 @@ export class Writer {
       } catch (error) {
         // The next attempt reopens the database.
         this.close()
-        if (!isBroken(error) || written.isReplaced) return { ...written, failure: failureOf(error) }
+        if (!isCorrupt(error) || written.isReplaced) return { ...written, failure: toFailure(error) }
       }
-      setAside(this.#settings.file)
+      quarantine(this.#settings.file)
       written.isReplaced = true
     }
   }
@@ -44,22 +44,22 @@ export class Writer {
   ): void {
     this.#database ??= new SensorDatabase(this.#settings)
     this.#database.deleteOld(nowMs)
-    const { mostAtOnce } = this.#database
+    const { maxBatchRows: mostAtOnce } = this.#database
     if (rows.length === 0 && state.length === 0) return
     do {
-      const some = rows.slice(written.taken, written.taken + mostAtOnce)
-      const isLast = written.taken + some.length === rows.length
-      const { stored, late } = this.#database.append(some, isLast ? state : [])
+      const batch = rows.slice(written.taken, written.taken + mostAtOnce)
+      const isLast = written.taken + batch.length === rows.length
+      const { stored, late } = this.#database.append(batch, isLast ? state : [])
       written.stored += stored
       written.late += late
-      written.taken += some.length
+      written.taken += batch.length
     } while (written.taken < rows.length)
   }
 }
 
 /** Uses SQLite's generic text for the error code, which never quotes row data. */
-function failureOf(error: unknown): Written['failure'] {
+function toFailure(error: unknown): WriteResult['failure'] {
   if (error instanceof NewerReadingsError) return { isFull: false, message: error.message }
   const { errcode, errstr } = error as { errcode?: number; errstr?: string }
-  return { isFull: errcode === FULL, message: errstr ?? causeOf(error) }
+  return { isFull: errcode === FULL, message: errstr ?? redactError(error) }
 }

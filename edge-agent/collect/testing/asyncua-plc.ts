@@ -5,8 +5,8 @@ import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 
-import { clientsPython } from '#e2e/clients/python.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { ensureClientsPython } from '#e2e/clients/python.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 
 const SCRIPT = fileURLToPath(new URL('asyncua_plc.py', import.meta.url))
 
@@ -30,20 +30,23 @@ export class AsyncuaPlc {
   readonly address: string
   readonly #process: ChildProcessByStdio<Writable, Readable, null>
   readonly #closed: Promise<unknown>
-  readonly #answers: AsyncIterator<string>
+  readonly #replies: AsyncIterator<string>
 
   private constructor(python: string, port: number, more: readonly string[]) {
     this.port = port
     this.address = `opc.tcp://127.0.0.1:${port}/plc`
     this.#process = spawn(python, [SCRIPT, String(port), ...more], { stdio: ['pipe', 'pipe', 'inherit'] })
     this.#closed = once(this.#process, 'close')
-    this.#answers = createInterface(this.#process.stdout)[Symbol.asyncIterator]()
+    this.#replies = createInterface(this.#process.stdout)[Symbol.asyncIterator]()
   }
 
   /** @param dir where the server stores its certificate */
-  static async start(folder: string, { options = [], port }: Settings = {}): Promise<AsyncuaPlc> {
-    const plc = new AsyncuaPlc(await clientsPython(), port ?? (await lastingPort()), [folder, ...options])
-    await plc.#answer()
+  static async start(dir: string, { options = [], port }: Settings = {}): Promise<AsyncuaPlc> {
+    const plc = new AsyncuaPlc(await ensureClientsPython(), port ?? (await findStablePort()), [
+      dir,
+      ...options,
+    ])
+    await plc.#readReply()
     return plc
   }
 
@@ -78,11 +81,11 @@ export class AsyncuaPlc {
 
   async #run(command: object): Promise<unknown> {
     this.#process.stdin.write(`${JSON.stringify(command)}\n`)
-    return await this.#answer()
+    return await this.#readReply()
   }
 
-  async #answer(): Promise<unknown> {
-    const line = await this.#answers.next()
+  async #readReply(): Promise<unknown> {
+    const line = await this.#replies.next()
     if (line.done) throw new Error('asyncua_plc.py exited')
     return JSON.parse(line.value)
   }

@@ -18,7 +18,7 @@ export const withoutVersion5: PacketRule = ({ type, bytes }) =>
   type === PACKET.connect && bytes[8] === 5 ? { reply: [0x20, 2, 0, 1], closes: true } : undefined
 
 /** Starts a proxy that stops when the test ends. Packets must be under 16 KiB. @returns the proxy's address */
-export async function proxyOf(
+export async function startProxy(
   port: number,
   rule: PacketRule,
   onBrokerPacket: (packet: Packet) => void = () => {},

@@ -2,11 +2,11 @@
 import type { Sensor } from '../configuration.ts'
 import type { Reading } from '../reading.ts'
 import type { SensorSink } from '../sources/source.ts'
-import { sensorOf } from './sensors.ts'
+import { makeSensor } from './sensors.ts'
 
 /** @param properties named v0, v1 and so on by default */
-export function opcUaSensorOf(properties: readonly object[], more: object = {}): Sensor {
-  return sensorOf({
+export function makeOpcUaSensor(properties: readonly object[], more: object = {}): Sensor {
+  return makeSensor({
     mqtt: undefined,
     opcua: { address: 'opc.tcp://127.0.0.1', security: 'None' },
     properties: properties.map((property, place) => ({ name: `v${place}`, ...property })),

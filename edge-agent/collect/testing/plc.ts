@@ -5,7 +5,7 @@ import { OPCUACertificateManager } from 'node-opcua-certificate-manager'
 import { DataType, MessageSecurityMode, SecurityPolicy, Variant, VariantArrayType } from 'node-opcua-client'
 import { OPCUAServer } from 'node-opcua-server'
 
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 
 type Space = NonNullable<OPCUAServer['engine']['addressSpace']>
 type Variable = ReturnType<ReturnType<Space['getOwnNamespace']>['addVariable']>
@@ -13,31 +13,31 @@ type Variable = ReturnType<ReturnType<Space['getOwnNamespace']>['addVariable']>
 export class Plc {
   readonly address: string
   readonly #port: number
-  readonly #folder: string
+  readonly #dir: string
   #server: OPCUAServer | undefined
   #speed: Variable | undefined
 
-  private constructor(port: number, folder: string) {
+  private constructor(port: number, dir: string) {
     this.#port = port
     this.address = `opc.tcp://127.0.0.1:${port}/plc`
-    this.#folder = folder
+    this.#dir = dir
   }
 
   /** @param dir where the server stores its certificate */
-  static async start(folder: string): Promise<Plc> {
-    const plc = new Plc(await lastingPort(), folder)
-    await plc.comeBack()
+  static async start(dir: string): Promise<Plc> {
+    const plc = new Plc(await findStablePort(), dir)
+    await plc.listen()
     return plc
   }
 
   /** The server's certificate. The server trusts every client certificate but requires a password. */
   get certificateFile(): string {
-    return join(this.#folder, 'plc', 'certificate.pem')
+    return join(this.#dir, 'plc', 'certificate.pem')
   }
 
-  async comeBack(): Promise<void> {
+  async listen(): Promise<void> {
     const certificates = new OPCUACertificateManager({
-      rootFolder: join(this.#folder, 'plc'),
+      rootFolder: join(this.#dir, 'plc'),
       automaticallyAcceptUnknownCertificate: true,
       disableFileWatchers: true,
     })
@@ -74,11 +74,11 @@ export class Plc {
     this.#server = server
   }
 
-  turn(speed: number): void {
+  setSpeed(speed: number): void {
     this.#speed?.setValueFromSource({ dataType: DataType.Double, value: speed })
   }
 
-  async goAway(): Promise<void> {
+  async stop(): Promise<void> {
     await this.#server?.shutdown(0)
     this.#server = undefined
   }

@@ -4,7 +4,7 @@ import { type Message, MessageReader, type Reading } from '../reading.ts'
 
 export const ARRIVED = Date.UTC(2026, 11, 22, 12)
 
-export function sensorOf(fields: object): Sensor {
+export function makeSensor(fields: object): Sensor {
   const common = {
     name: 'segments',
     mqtt: { address: 'mqtt://127.0.0.1', topic: 'traffic/{device}/minute' },
@@ -24,20 +24,20 @@ export interface RecordingReader {
 }
 
 /** Creates a MessageReader that records its skips. Payloads other than strings and bytes are sent as JSON. */
-export function readerOf(fields: object, topicFilter?: string): RecordingReader {
+export function createRecordingReader(fields: object, topicFilter?: string): RecordingReader {
   const reasons: string[] = []
   const details: string[] = []
   const mqtt = topicFilter === undefined ? {} : { mqtt: { address: 'mqtt://127.0.0.1', topic: topicFilter } }
-  const reader = new MessageReader(sensorOf({ ...mqtt, ...fields }), 'edge-a', (reason, detail) => {
+  const reader = new MessageReader(makeSensor({ ...mqtt, ...fields }), 'edge-a', (reason, detail) => {
     reasons.push(reason)
     details.push(detail)
   })
   const send = (topic: string, payload: unknown, more: Partial<Message> = {}) =>
-    reader.readAll({ topic, payload: bytesOf(payload), arrivedMs: ARRIVED, ...more })
+    reader.readAll({ topic, payload: toPayloadBytes(payload), arrivedMs: ARRIVED, ...more })
   return { send, reasons, details, warning: (nowMs = ARRIVED) => reader.warning(nowMs) }
 }
 
-export function bytesOf(payload: unknown): Uint8Array {
+export function toPayloadBytes(payload: unknown): Uint8Array {
   if (payload instanceof Uint8Array) return payload
   return Buffer.from(typeof payload === 'string' ? payload : JSON.stringify(payload))
 }

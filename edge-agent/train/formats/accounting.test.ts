@@ -37,7 +37,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true })
 })
 
-function columnsOf(faults: readonly Fault[]): Columns {
+function createColumns(faults: readonly Fault[]): Columns {
   const rows = faults.map((fault, row) => ({
     ...{ x: row, at: new Date(START + row * 1000).toISOString(), id: `d${row % 3}`, y: row % 2 },
     ...fault?.cells,
@@ -65,7 +65,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
 
   it('reads or counts every row and keeps times and labels aligned with features', async () => {
     const property = fc.asyncProperty(files, async (faults) => {
-      const { rows, skipped = {}, features, labels, spans = [] } = await read(columnsOf(faults))
+      const { rows, skipped = {}, features, labels, spans = [] } = await read(createColumns(faults))
       const kept = [...faults.keys()].filter((row) => !faults[row])
       const want: Skipped = {}
       for (const fault of faults) if (fault) countSkipped(want, fault.reason)
@@ -79,18 +79,18 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
   })
 
   it('counts a row with several faults once', async () => {
-    const columns = columnsOf(goodRows(3))
+    const columns = createColumns(goodRows(3))
     const { rows, skipped = {} } = await read({ ...columns, id: ['a', null, 'a'], y: [0, null, 1] })
     expect([rows, Object.values(skipped)]).toEqual([2, [1]])
   })
 
   it('rejects more than 10 % bad rows', async () => {
     const faults = [...goodRows(17), FAULTS[0], FAULTS[2], FAULTS[3]]
-    await expect(read(columnsOf(faults))).rejects.toThrow('3 of 20 rows cannot be used')
+    await expect(read(createColumns(faults))).rejects.toThrow('3 of 20 rows cannot be used')
   })
 
   it('rejects a missing feature in a row that is not skipped', async () => {
-    const columns = { ...columnsOf([undefined, FAULTS[3], undefined]), x: [1, 2, null] }
+    const columns = { ...createColumns([undefined, FAULTS[3], undefined]), x: [1, 2, null] }
     await expect(read(columns)).rejects.toThrow(/(row 3|line [34]), column 1 /)
   })
 })

@@ -14,7 +14,7 @@ const BATCH = { length: 0, nodes: 1, buffers: 2, compression: 3, variadic: 4 }
 const DICTIONARY_BATCH = { id: 0, data: 1, isDelta: 2 }
 const FOOTER = { schema: 1, dictionaries: 2, batches: 3 }
 const [BLOCK_BYTES, PAIR_BYTES] = [24, 16]
-const MAXIMUM_HEADER_BYTES = 256 * 2 ** 20
+const MAX_HEADER_BYTES = 256 * 2 ** 20
 
 export interface Message {
   readonly start: number
@@ -25,7 +25,7 @@ export interface Message {
   readonly compression?: string
 }
 
-export interface Contents {
+export interface MessageIndex {
   /** The schema, encoded as a stream message. */
   readonly schema: Uint8Array
   /** Dictionaries come before the batches that use them. */
@@ -34,7 +34,7 @@ export interface Contents {
   readonly cutOff?: Pick<Message, 'rows'>
 }
 
-export async function readContents(file: FileHandle): Promise<Contents> {
+export async function indexMessages(file: FileHandle): Promise<MessageIndex> {
   const { size } = await file.stat()
   const start = await readView(file, 0, Math.min(size, MAGIC.length))
   return await (Buffer.from(start.buffer).toString('latin1') === MAGIC ? scanFile : scanStream)(file, size)
@@ -47,7 +47,7 @@ export async function loadMessage(
 ): Promise<{ bytes: Uint8Array; size: number }> {
   const view = await readView(file, start, end)
   const { head, body } = parsePrefix(view)
-  const batch = batchOf(new FlatTable(new DataView(view.buffer, head, body - head)))
+  const batch = getRecordBatch(new FlatTable(new DataView(view.buffer, head, body - head)))
   const offsets = batch.longs(BATCH.buffers, PAIR_BYTES)
   const isCompressed = batch.table(BATCH.compression) !== undefined
   let size = 0
@@ -60,7 +60,7 @@ export async function loadMessage(
 }
 
 /** Returns the Schema table of the message that starts at these bytes. */
-export function headerOf(bytes: Uint8Array): FlatTable {
+export function parseSchemaHeader(bytes: Uint8Array): FlatTable {
   const { head, body } = parsePrefix(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength))
   const { buffer, byteOffset, byteLength } = bytes.subarray(head, body)
   const message = new FlatTable(new DataView(buffer, byteOffset, byteLength))
@@ -69,11 +69,11 @@ export function headerOf(bytes: Uint8Array): FlatTable {
 }
 
 /** Only the footer is reliable: polars writes dictionaries last, and its first message has no prefix. */
-async function scanFile(file: FileHandle, size: number): Promise<Contents> {
+async function scanFile(file: FileHandle, size: number): Promise<MessageIndex> {
   const end = size - MAGIC.length - 4
   const tail = await readView(file, end, size)
   const length = tail.getUint32(0, true)
-  if (Buffer.from(tail.buffer, 4).toString('latin1') !== MAGIC || length > MAXIMUM_HEADER_BYTES)
+  if (Buffer.from(tail.buffer, 4).toString('latin1') !== MAGIC || length > MAX_HEADER_BYTES)
     throw new RangeError('no footer')
   const view = await readView(file, end - length, end)
   const footer = new FlatTable(view)
@@ -81,21 +81,21 @@ async function scanFile(file: FileHandle, size: number): Promise<Contents> {
   for (const start of [FOOTER.dictionaries, FOOTER.batches].flatMap((field) =>
     footer.longs(field, BLOCK_BYTES),
   )) {
-    const message = describe(required(await readHeader(file, start, size)))
+    const message = toMessage(required(await readHeader(file, start, size)))
     if (message.end > size) throw new RangeError('message extends past the end of the file')
     messages.push(message)
   }
   return { schema: toSchemaMessage(view, footer), messages }
 }
 
-async function scanStream(file: FileHandle, size: number): Promise<Contents> {
+async function scanStream(file: FileHandle, size: number): Promise<MessageIndex> {
   const { end } = required(await readHeader(file, 0, size))
   if (end > size) throw new RangeError('no schema')
   const contents = { schema: new Uint8Array(await readBytes(file, 0, end)), messages: [] as Message[] }
   for (let at = end; at < size;) {
     const header = await readHeader(file, at, size)
     if (!header) return (await isEndMarker(file, at, size)) ? contents : { ...contents, cutOff: { rows: 0 } }
-    const message = describe(header)
+    const message = toMessage(header)
     if (message.end > size) return { ...contents, cutOff: message }
     contents.messages.push(message)
     at = message.end
@@ -124,8 +124,8 @@ async function readHeader(file: FileHandle, start: number, size: number): Promis
   return { start, end: start + body + table.long(MESSAGE.bodyLength), table }
 }
 
-function describe({ start, end, table }: Header): Message {
-  const batch = batchOf(table)
+function toMessage({ start, end, table }: Header): Message {
+  const batch = getRecordBatch(table)
   // Bounds-check these counts, because the library trusts them.
   batch.count(BATCH.nodes, PAIR_BYTES)
   batch.count(BATCH.variadic, 8)
@@ -138,7 +138,7 @@ function describe({ start, end, table }: Header): Message {
   return { ...message, rows: 0, dictionary: { id: header.long(DICTIONARY_BATCH.id), isDelta } }
 }
 
-function batchOf(message: FlatTable): FlatTable {
+function getRecordBatch(message: FlatTable): FlatTable {
   const [type, header] = [message.byte(MESSAGE.type), message.table(MESSAGE.header)]
   if (type === RECORDS) return required(header)
   return required(type === DICTIONARY ? header?.table(DICTIONARY_BATCH.data) : undefined)
@@ -148,7 +148,7 @@ function batchOf(message: FlatTable): FlatTable {
 function parsePrefix(view: DataView): { head: number; body: number } {
   const head = view.getInt32(0, true) === CONTINUATION ? 8 : 4
   const length = view.getUint32(head - 4, true)
-  if (length > MAXIMUM_HEADER_BYTES) throw new RangeError('a header is too long')
+  if (length > MAX_HEADER_BYTES) throw new RangeError('a header is too long')
   return { head, body: head + length }
 }
 

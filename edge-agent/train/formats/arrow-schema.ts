@@ -1,10 +1,10 @@
 // The columns and time types of an Arrow schema.
 import { type DataType, Endianness, type Field, Type, tableFromIPC } from '@uwdata/flechette'
 
-import { Unreadable } from '../table/unreadable.ts'
-import { headerOf } from './arrow-messages.ts'
+import { UnreadableError } from '../table/unreadable.ts'
+import { parseSchemaHeader } from './arrow-messages.ts'
 import { NANOSECONDS, type TimeType } from './columnar-times.ts'
-import { MAXIMUM_NESTING, type SchemaField } from './columnar.ts'
+import { MAX_NESTING, type SchemaField } from './columnar.ts'
 import type { FlatTable } from './flatbuffer.ts'
 import { checkColumnCount } from './typed-layout.ts'
 
@@ -28,9 +28,10 @@ export class ArrowSchema {
 
   /** @param message the schema message that starts a stream */
   constructor(message: Uint8Array) {
-    checkSize(headerOf(message))
+    checkSize(parseSchemaHeader(message))
     const { schema } = tableFromIPC([message])
-    if (schema.endianness === Endianness.Big) throw new Unreadable('it is big-endian; write it little-endian')
+    if (schema.endianness === Endianness.Big)
+      throw new UnreadableError('it is big-endian; write it little-endian')
     this.columns = schema.fields
     this.fields = listFields(schema.fields, [])
   }
@@ -41,34 +42,36 @@ export class ArrowSchema {
     for (const key of path) {
       if (!type || !('children' in type)) return undefined
       const children = type.children as readonly Field[]
-      type = LISTS.has(type.typeId) ? children[0] && valueTypeOf(children[0].type) : this.#find(children, key)
+      type = LISTS.has(type.typeId)
+        ? children[0] && getValueType(children[0].type)
+        : this.#find(children, key)
     }
-    return type && timeTypeOf(type)
+    return type && toTimeType(type)
   }
 
   #find(fields: readonly Field[], name: string): DataType | undefined {
-    const types = this.#byName.get(fields) ?? new Map(fields.map((one) => [one.name, valueTypeOf(one.type)]))
+    const types = this.#byName.get(fields) ?? new Map(fields.map((one) => [one.name, getValueType(one.type)]))
     this.#byName.set(fields, types)
     return types.get(name)
   }
 }
 
 /** Unwraps dictionary and run-end encoding. */
-export function valueTypeOf(type: DataType): DataType {
-  if (type.typeId === Type.Dictionary) return valueTypeOf(type.dictionary)
-  return type.typeId === Type.RunEndEncoded ? valueTypeOf(type.children[1].type) : type
+export function getValueType(type: DataType): DataType {
+  if (type.typeId === Type.Dictionary) return getValueType(type.dictionary)
+  return type.typeId === Type.RunEndEncoded ? getValueType(type.children[1].type) : type
 }
 
 function listFields(fields: readonly Field[], parent: readonly string[]): SchemaField[] {
   return fields.flatMap((field) => {
-    const [type, path] = [valueTypeOf(field.type), [...parent, field.name]]
+    const [type, path] = [getValueType(field.type), [...parent, field.name]]
     return type.typeId === Type.Struct
       ? listFields(type.children, path)
       : [{ path, isList: LISTS.has(type.typeId) }]
   })
 }
 
-function timeTypeOf(type: DataType): TimeType | undefined {
+function toTimeType(type: DataType): TimeType | undefined {
   if (type.typeId === Type.Timestamp)
     return { kind: type.timezone ? 'instant' : 'local', nanoseconds: UNITS[type.unit] }
   if (type.typeId === Type.Time || type.typeId === Type.Duration)
@@ -81,8 +84,8 @@ function timeTypeOf(type: DataType): TimeType | undefined {
 function checkSize(schema: FlatTable): void {
   let fields = 0
   const visit = (table: FlatTable, { children, metadata }: typeof FIELD, depth: number): void => {
-    if (depth > MAXIMUM_NESTING)
-      throw new Unreadable(`its columns are nested more than ${MAXIMUM_NESTING} levels deep`)
+    if (depth > MAX_NESTING)
+      throw new UnreadableError(`its columns are nested more than ${MAX_NESTING} levels deep`)
     table.count(metadata, 4)
     fields += table.count(children, 4)
     checkColumnCount(fields)

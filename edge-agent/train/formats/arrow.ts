@@ -16,10 +16,10 @@ import { countSkipped } from '#federation/wire/skipped.ts'
 
 import type { Rows } from '../table/rows.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
-import { Unreadable } from '../table/unreadable.ts'
-import { type Contents, type Message, loadMessage, readContents } from './arrow-messages.ts'
-import { ArrowSchema, valueTypeOf } from './arrow-schema.ts'
-import { type Cells, type ColumnarFile, type ReadBatch, decoding, readColumnar } from './columnar.ts'
+import { UnreadableError } from '../table/unreadable.ts'
+import { type MessageIndex, type Message, loadMessage, indexMessages } from './arrow-messages.ts'
+import { ArrowSchema, getValueType } from './arrow-schema.ts'
+import { type Cells, type ColumnarFile, type ReadBatch, withSafeErrors, readColumnar } from './columnar.ts'
 import { decompressLz4Frame } from './lz4.ts'
 
 /** Small batches are decoded together, because each call decodes the schema and the dictionaries again. */
@@ -32,12 +32,12 @@ const BINARIES = new Set<number>([Type.Binary, Type.LargeBinary, Type.BinaryView
 
 export async function readArrow(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
   await using file = await open(path)
-  const contents = await decoding('Arrow', async () => await readContents(file))
+  const contents = await withSafeErrors('Arrow', async () => await indexMessages(file))
   if (contents.cutOff && !settings.grows)
-    throw new Unreadable(
+    throw new UnreadableError(
       'it is a truncated Arrow stream; write it again, or set reread to EachRound if it is still growing',
     )
-  const source = await decoding('Arrow', () => new ArrowFile(file, contents, limits.maximumBytes))
+  const source = await withSafeErrors('Arrow', () => new ArrowFile(file, contents, limits.maximumBytes))
   const rows = await readColumnar(source, settings, limits)
   const skipped = { ...rows.skipped }
   countSkipped(skipped, 'unterminatedLine', contents.cutOff?.rows ?? 0)
@@ -48,24 +48,25 @@ export async function readArrow(path: string, settings: TableSettings, limits: L
 class ArrowFile extends ArrowSchema implements ColumnarFile {
   readonly rows: number
   readonly #file: FileHandle
-  readonly #contents: Contents
+  readonly #contents: MessageIndex
   readonly #maximumBytes: number
-  readonly #places: ReadonlyMap<string, number>
+  readonly #columnIndices: ReadonlyMap<string, number>
   readonly #tables: AsyncGenerator<Table, undefined>
   /** The next table, if `firstCell` had to decode it early. */
   #peeked: Table | undefined
 
-  constructor(file: FileHandle, contents: Contents, maximumBytes: number) {
+  constructor(file: FileHandle, contents: MessageIndex, maximumBytes: number) {
     super(contents.schema)
     this.#file = file
     this.#contents = contents
     this.#maximumBytes = maximumBytes
     this.rows = contents.messages.reduce((sum, { rows }) => sum + rows, 0)
-    this.#places = new Map(this.columns.map(({ name }, place) => [name, place]))
-    if (this.#places.size < this.columns.length) throw new Unreadable('two of its columns have the same name')
+    this.#columnIndices = new Map(this.columns.map(({ name }, place) => [name, place]))
+    if (this.#columnIndices.size < this.columns.length)
+      throw new UnreadableError('two of its columns have the same name')
     this.#checkSize(contents.messages.reduce((sum, { start, end }) => sum + end - start, 0))
     if (contents.messages.filter(({ dictionary }) => dictionary?.isDelta).length > MAX_DELTAS)
-      throw new Unreadable(
+      throw new UnreadableError(
         `it has more than ${MAX_DELTAS} dictionary deltas; write larger batches, or plain strings instead of dictionaries`,
       )
     this.#tables = this.#decode()
@@ -73,8 +74,8 @@ class ArrowFile extends ArrowSchema implements ColumnarFile {
 
   async firstCell(column: string): Promise<unknown> {
     const table = (this.#peeked ??= await this.#next())
-    return await decoding('Arrow', () => {
-      const batch = table && this.#batchesOf(table, column).find(({ length }) => length > 0)
+    return await withSafeErrors('Arrow', () => {
+      const batch = table && this.#getBatches(table, column).find(({ length }) => length > 0)
       return batch && toPlain(batch.at(0))
     })
   }
@@ -91,10 +92,10 @@ class ArrowFile extends ArrowSchema implements ColumnarFile {
 
   async *#read(column: string, { table, first }: { table: Table; first: number }): AsyncGenerator<Cells> {
     let batchStart = first
-    for (const batch of await decoding('Arrow', () => this.#batchesOf(table, column))) {
+    for (const batch of await withSafeErrors('Arrow', () => this.#getBatches(table, column))) {
       const step = Math.ceil((PART_CELLS * batch.length) / countCells(batch))
       for (let start = 0; start < batch.length; start += step) {
-        const cells = await decoding('Arrow', () =>
+        const cells = await withSafeErrors('Arrow', () =>
           sliceCells(batch, start, Math.min(batch.length, start + step)),
         )
         yield { first: batchStart + start, cells }
@@ -103,14 +104,14 @@ class ArrowFile extends ArrowSchema implements ColumnarFile {
     }
   }
 
-  #batchesOf(table: Table, column: string): readonly Batch<unknown>[] {
-    const { data } = table.getChildAt(this.#places.get(column) ?? -1)
+  #getBatches(table: Table, column: string): readonly Batch<unknown>[] {
+    const { data } = table.getChildAt(this.#columnIndices.get(column) ?? -1)
     for (const batch of data) checkBatch(batch)
     return data
   }
 
   async #next(): Promise<Table | undefined> {
-    return await decoding('Arrow', async () => (await this.#tables.next()).value)
+    return await withSafeErrors('Arrow', async () => (await this.#tables.next()).value)
   }
 
   async *#decode(): AsyncGenerator<Table, undefined> {
@@ -126,7 +127,7 @@ class ArrowFile extends ArrowSchema implements ColumnarFile {
       pending.rows += message.rows
       pending.bytes += size
       if (message.dictionary) repeated += size
-      keepDictionary(dictionaries, message, bytes)
+      storeDictionary(dictionaries, message, bytes)
       if (pending.rows === 0 || pending.bytes < Math.max(MIN_DECODED_BYTES, repeated)) continue
       yield decodeTable(pending)
       pending = { messages: [schema, ...[...dictionaries.values()].flat()], rows: 0, bytes: 0 }
@@ -136,11 +137,11 @@ class ArrowFile extends ArrowSchema implements ColumnarFile {
 
   #checkSize(bytes: number): void {
     if (bytes > this.#maximumBytes)
-      throw new Unreadable(`its columns have more than ${this.#maximumBytes} bytes`)
+      throw new UnreadableError(`its columns have more than ${this.#maximumBytes} bytes`)
   }
 }
 
-function keepDictionary(all: Map<number, Uint8Array[]>, { dictionary }: Message, bytes: Uint8Array): void {
+function storeDictionary(all: Map<number, Uint8Array[]>, { dictionary }: Message, bytes: Uint8Array): void {
   if (dictionary?.isDelta) all.get(dictionary.id)?.push(bytes)
   else if (dictionary) all.set(dictionary.id, [bytes])
 }
@@ -166,7 +167,7 @@ function decompressZstd(input: Uint8Array, size: number): Uint8Array {
 
 function sliceCells(batch: Batch<unknown>, start: number, end: number): ArrayLike<unknown> {
   const cells = batch.slice(start, end) as ArrayLike<unknown>
-  const type = valueTypeOf(batch.type)
+  const type = getValueType(batch.type)
   if (BINARIES.has(type.typeId)) return Array.from(cells, decodeBytes)
   return 'children' in type && type.typeId !== Type.Map ? Array.from(cells, toPlain) : cells
 }

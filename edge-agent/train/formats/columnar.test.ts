@@ -17,8 +17,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 import type { Rows } from '../table/rows.ts'
 import type { TableSettings } from '../table/settings.ts'
-import { Unreadable } from '../table/unreadable.ts'
-import { readContents } from './arrow-messages.ts'
+import { UnreadableError } from '../table/unreadable.ts'
+import { indexMessages } from './arrow-messages.ts'
 import { readRows } from './format.ts'
 
 const LIMITS = { maximumBytes: 2 ** 26, maximumRows: 1e6 }
@@ -184,7 +184,7 @@ describe('Arrow', () => {
     expect(failures.length).toBeGreaterThan(3)
     expect(
       failures.filter(
-        (error) => !(error instanceof Unreadable) && !String(error).includes('not in the file'),
+        (error) => !(error instanceof UnreadableError) && !String(error).includes('not in the file'),
       ),
     ).toEqual([])
   })
@@ -217,7 +217,7 @@ it.each([binary(), fixedSizeBinary(2)])(
 it('rejects an Arrow stream with too many dictionary deltas', async () => {
   const stream = await readFile(fixture('delta.arrows'))
   await using file = await open(fixture('delta.arrows'))
-  const delta = (await readContents(file)).messages.find(({ dictionary }) => dictionary?.isDelta)
+  const delta = (await indexMessages(file)).messages.find(({ dictionary }) => dictionary?.isDelta)
   const repeated = Array.from({ length: 1001 }, () => stream.subarray(delta?.start, delta?.end))
   expect((await read(stream, { groupBy: ['id'] })).groups).toEqual(Uint32Array.of(0, 1))
   await expect(read(Buffer.concat([stream.subarray(0, delta?.start), ...repeated]))).rejects.toThrow(

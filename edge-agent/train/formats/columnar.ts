@@ -1,18 +1,18 @@
 // Shared reader for Parquet and Arrow: typed columns, possibly with records and lists, stored in row batches.
 import type { FileHandle } from 'node:fs/promises'
 
-import { placesOf, renamed } from '../table/places.ts'
+import { matchColumns, renameColumns } from '../table/places.ts'
 import type { Rows } from '../table/rows.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
-import { Unreadable } from '../table/unreadable.ts'
+import { UnreadableError } from '../table/unreadable.ts'
 import { type TimeType, convertTime } from './columnar-times.ts'
-import { type Field, fieldsOf, isGroup, valueAt } from './fields.ts'
+import { type Field, listLeafFields, isContainer, getAtPath } from './fields.ts'
 import { TypedColumns } from './typed-columns.ts'
 import { checkColumnCount } from './typed-layout.ts'
 
 /** Index columns written by pandas. */
-const ROW_LABELS = /^__index_level_\d+__$/
-export const MAXIMUM_NESTING = 100
+const PANDAS_INDEX = /^__index_level_\d+__$/
+export const MAX_NESTING = 100
 
 /** A column, or a field of a record. */
 export interface SchemaField {
@@ -50,35 +50,35 @@ export async function readColumnar(
   settings: TableSettings,
   limits: Limits,
 ): Promise<Rows> {
-  if (file.rows > limits.maximumRows) throw new Unreadable(`it has more than ${limits.maximumRows} rows`)
+  if (file.rows > limits.maximumRows) throw new UnreadableError(`it has more than ${limits.maximumRows} rows`)
   const columns = await listColumns(file)
   const names = columns.map(({ name }) => name)
   const table = new TypedColumns(names, file.rows, { settings, limits })
-  const forms = elapsedForms(names, settings)
-  const fillOf = (place: number): Fill => {
-    const { path, list } = columns[place] as Column
-    const select = selector(path.slice(1), file.timeTypeAt(path), forms.get(place))
+  const forms = getDurationUnits(names, settings)
+  const createFill = (columnIndex: number): Fill => {
+    const { path, list } = columns[columnIndex] as Column
+    const select = createSelector(path.slice(1), file.timeTypeAt(path), forms.get(columnIndex))
     return (part) => {
       // Longer lists are fine if the model names its inputs: it may use only the first elements.
-      if (list && !settings.featureColumns) checkLengths(part, list, place)
-      table.fill(place, part.first, select(part.cells))
+      if (list && !settings.featureColumns) checkLengths(part, list, columnIndex)
+      table.fill(columnIndex, part.first, select(part.cells))
     }
   }
-  const rootOf = (place: number): string => columns[place]?.path[0] ?? ''
+  const getRoot = (columnIndex: number): string => columns[columnIndex]?.path[0] ?? ''
   const wanted = [...table.columns]
   const steps = [true, false].flatMap((decides) => {
-    const places = wanted.filter((place) => table.decidesSkipping(place) === decides)
-    return [...Map.groupBy(places, rootOf)].map(([root, inside]) => ({
+    const places = wanted.filter((columnIndex) => table.decidesSkipping(columnIndex) === decides)
+    return [...Map.groupBy(places, getRoot)].map(([root, inside]) => ({
       root,
-      fill: inTurn(inside.map(fillOf)),
+      fill: combineFills(inside.map(createFill)),
     }))
   })
-  for await (const read of file.batches(new Set(wanted.map(rootOf))))
+  for await (const read of file.batches(new Set(wanted.map(getRoot))))
     for (const { root, fill } of steps) for await (const part of read(root)) fill(part)
   return table.end()
 }
 
-function inTurn<Part>(fills: readonly ((part: Part) => void)[]): (part: Part) => void {
+function combineFills<Part>(fills: readonly ((part: Part) => void)[]): (part: Part) => void {
   return (part) => {
     for (const fill of fills) fill(part)
   }
@@ -88,51 +88,51 @@ function inTurn<Part>(fills: readonly ((part: Part) => void)[]): (part: Part) =>
 async function listColumns(file: ColumnarFile): Promise<Column[]> {
   checkColumnCount(file.fields.length)
   const columns: Column[] = []
-  for (const { path, isList } of file.fields.filter(({ path }) => !ROW_LABELS.test(path[0] ?? ''))) {
+  for (const { path, isList } of file.fields.filter(({ path }) => !PANDAS_INDEX.test(path[0] ?? ''))) {
     const [root = '', ...inside] = path
-    const cell = isList ? valueAt(await file.firstCell(root), inside) : undefined
+    const cell = isList ? getAtPath(await file.firstCell(root), inside) : undefined
     const values = countValues(cell)
     checkColumnCount(columns.length + values)
-    const [first = { name: path.join('.'), path }, ...others] = fieldsOf(cell, path)
-    columns.push({ ...first, ...(isGroup(cell) && values > 0 && { list: { path: inside, values } }) })
+    const [first = { name: path.join('.'), path }, ...others] = listLeafFields(cell, path)
+    columns.push({ ...first, ...(isContainer(cell) && values > 0 && { list: { path: inside, values } }) })
     for (const other of others) columns.push(other)
   }
   return columns
 }
 
 function countValues(cell: unknown): number {
-  if (!isGroup(cell)) return 1
+  if (!isContainer(cell)) return 1
   let count = 0
   for (const inside of Array.isArray(cell) ? cell : Object.values(cell)) count += countValues(inside)
   return count
 }
 
-function checkLengths({ first, cells }: Cells, list: NonNullable<Column['list']>, place: number): void {
+function checkLengths({ first, cells }: Cells, list: NonNullable<Column['list']>, columnIndex: number): void {
   for (let row = 0; row < cells.length; row++) {
-    const values = countValues(valueAt(cells[row], list.path))
+    const values = countValues(getAtPath(cells[row], list.path))
     if (values > list.values)
-      throw new Unreadable(
-        `row ${first + row + 1}, column ${place + 1} begins a list of ${values} values, expected ${list.values} as in row 1; ` +
+      throw new UnreadableError(
+        `row ${first + row + 1}, column ${columnIndex + 1} begins a list of ${values} values, expected ${list.values} as in row 1; ` +
           "write lists of one length, or name the values to read in the EdgeModel's inputs, such as values.0",
       )
   }
 }
 
 /** Returns the unit for each time column, so that durations are converted as the data set's `time` expects. */
-function elapsedForms(
+function getDurationUnits(
   names: readonly string[],
   { time, rename }: TableSettings,
 ): Map<number | undefined, string> {
   if (!time) return new Map()
-  const placeOf = (name: string) => placesOf([name], renamed(names, rename)).places.get(name)
-  const forms = new Map<number | undefined, string>([[placeOf(time.column), time.format]])
-  return time.timeOfDayColumn === undefined ? forms : forms.set(placeOf(time.timeOfDayColumn), 'Clock')
+  const findColumn = (name: string) => matchColumns([name], renameColumns(names, rename)).positions.get(name)
+  const forms = new Map<number | undefined, string>([[findColumn(time.column), time.format]])
+  return time.timeOfDayColumn === undefined ? forms : forms.set(findColumn(time.timeOfDayColumn), 'Clock')
 }
 
-function selector(inside: readonly string[], time: TimeType | undefined, form: string | undefined) {
+function createSelector(inside: readonly string[], time: TimeType | undefined, form: string | undefined) {
   return (cells: ArrayLike<unknown>): ArrayLike<unknown> => {
-    if (time) return Array.from(cells, (cell) => convertTime(valueAt(cell, inside), time, form))
-    return inside.length === 0 ? cells : Array.from(cells, (cell) => valueAt(cell, inside))
+    if (time) return Array.from(cells, (cell) => convertTime(getAtPath(cell, inside), time, form))
+    return inside.length === 0 ? cells : Array.from(cells, (cell) => getAtPath(cell, inside))
   }
 }
 
@@ -142,22 +142,23 @@ export async function readBytes(file: FileHandle, start: number, end: number): P
     // Node.js reads less than 2 GiB at a time.
     const part = new Uint8Array(bytes, done, Math.min(bytes.byteLength - done, 2 ** 30))
     const { bytesRead } = await file.read(part, 0, part.length, start + done)
-    if (bytesRead === 0) throw new Unreadable('it was truncated while being read')
+    if (bytesRead === 0) throw new UnreadableError('it was truncated while being read')
     done += bytesRead
   }
   return bytes
 }
 
 /** Runs `work` and replaces library errors, which may quote file contents, with a generic one. */
-export async function decoding<Result>(
+export async function withSafeErrors<Result>(
   format: string,
   work: () => Result | Promise<Result>,
 ): Promise<Result> {
   try {
     return await work()
   } catch (error) {
-    if (error instanceof Unreadable || (error as NodeJS.ErrnoException).syscall !== undefined) throw error
-    throw new Unreadable(
+    if (error instanceof UnreadableError || (error as NodeJS.ErrnoException).syscall !== undefined)
+      throw error
+    throw new UnreadableError(
       `it is not a valid ${format} file (truncated, corrupt or unsupported); write it again`,
     )
   }

@@ -1,5 +1,5 @@
 // Decodes NumPy array elements by their dtype string, such as <f8.
-import { Unreadable } from '../table/unreadable.ts'
+import { UnreadableError } from '../table/unreadable.ts'
 import type { NumberArray } from './typed-part.ts'
 import { formatTime } from './typed-times.ts'
 
@@ -61,10 +61,10 @@ const UNITS: ReadonlyMap<string, bigint> = new Map([
   ['ns', 1n],
 ])
 /** NumPy's NaT. */
-const NO_TIME = -(2n ** 63n)
+const NOT_A_TIME = -(2n ** 63n)
 const NAME = /^([<>|=]?)([a-zA-Z])(\d*)(?:\[(\w+)\])?$/
 
-export function dtypeOf(name: string): DType {
+export function parseDType(name: string): DType {
   const [, order, kind = '', digits = '', unit = ''] = NAME.exec(name) ?? []
   const isLittle = order !== '>'
   const size = Number(digits)
@@ -72,10 +72,11 @@ export function dtypeOf(name: string): DType {
   if (number) return { ...numberType(number, size, isLittle), fitsFloat32: size <= (kind === 'f' ? 4 : 2) }
   const step = UNITS.get(unit)
   if (step && /^[Mm]8$/.test(kind + digits)) return timeType(kind, step, isLittle)
-  if (kind === 'S') return { size, read: (bytes, at) => textIn(bytes, { at, size }) }
-  if (kind === 'U') return { size: size * 4, read: (bytes, at) => wideTextIn(bytes, { at, size, isLittle }) }
+  if (kind === 'S') return { size, read: (bytes, at) => readByteString(bytes, { at, size }) }
+  if (kind === 'U')
+    return { size: size * 4, read: (bytes, at) => readUnicodeString(bytes, { at, size, isLittle }) }
   const what = kind === 'O' ? 'Python objects' : 'an unsupported dtype'
-  throw new Unreadable(`an array holds ${what}; save numbers, strings or datetime64`)
+  throw new UnreadableError(`an array holds ${what}; save numbers, strings or datetime64`)
 }
 
 function numberType({ read, view }: NumberType, size: number, isLittle: boolean): DType {
@@ -102,27 +103,30 @@ function widen(buffer: ArrayBufferLike, count: number, High: NumberArrayType): F
 function timeType(kind: string, step: bigint, isLittle: boolean): DType {
   const read = (bytes: DataView, at: number): string | number | undefined => {
     const count = bytes.getBigInt64(at, isLittle)
-    if (count === NO_TIME) return undefined
+    if (count === NOT_A_TIME) return undefined
     return kind === 'M' ? formatTime(count * step) : Number(count * step) / Number(SECOND)
   }
   return { size: 8, read }
 }
 
-interface Place {
+interface StringRange {
   readonly at: number
   /** In characters. */
   readonly size: number
 }
 
-function textIn(bytes: DataView, { at, size }: Place): string {
+function readByteString(bytes: DataView, { at, size }: StringRange): string {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset + at, size)
   return text.toString('utf8', 0, text.findLastIndex((byte) => byte !== 0) + 1)
 }
 
-function wideTextIn(bytes: DataView, { at, size, isLittle }: Place & { readonly isLittle: boolean }): string {
+function readUnicodeString(
+  bytes: DataView,
+  { at, size, isLittle }: StringRange & { readonly isLittle: boolean },
+): string {
   let text = ''
-  for (let letter = 0; letter < size; letter++) {
-    const code = bytes.getUint32(at + letter * 4, isLittle)
+  for (let index = 0; index < size; index++) {
+    const code = bytes.getUint32(at + index * 4, isLittle)
     if (code === 0) return text
     text += code > 0x10ffff ? '\uFFFD' : String.fromCodePoint(code)
   }

@@ -6,29 +6,29 @@ export interface Field {
 }
 
 /** The deepest path that fits a 256-character column name. Anything deeper is treated as one unusable value. */
-const MAXIMUM_DEPTH = 128
+const MAX_DEPTH = 128
 
 /** Whether a value at this depth is flattened into one column per field. */
-export function isOpened(value: unknown, depth: number): value is Record<string, unknown> {
-  return depth < MAXIMUM_DEPTH && isGroup(value)
+export function isFlattened(value: unknown, depth: number): value is Record<string, unknown> {
+  return depth < MAX_DEPTH && isContainer(value)
 }
 
 /** Lists the leaf fields in order. A Date is a leaf. */
-export function fieldsOf(value: unknown, path: readonly string[] = []): Field[] {
-  if (!isOpened(value, path.length)) return [{ name: path.join('.'), path }]
-  return Object.entries(value).flatMap(([key, inside]) => fieldsOf(inside, [...path, key]))
+export function listLeafFields(value: unknown, path: readonly string[] = []): Field[] {
+  if (!isFlattened(value, path.length)) return [{ name: path.join('.'), path }]
+  return Object.entries(value).flatMap(([key, inside]) => listLeafFields(inside, [...path, key]))
 }
 
 /** Returns undefined if the path does not exist. */
-export function valueAt(value: unknown, path: readonly string[]): unknown {
+export function getAtPath(value: unknown, path: readonly string[]): unknown {
   let inside = value
   for (const key of path) {
-    if (!isGroup(inside) || !Object.hasOwn(inside, key)) return undefined
+    if (!isContainer(inside) || !Object.hasOwn(inside, key)) return undefined
     inside = inside[key]
   }
   return inside
 }
 
-export function isGroup(value: unknown): value is Record<string, unknown> {
+export function isContainer(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !(value instanceof Date) && !ArrayBuffer.isView(value)
 }

@@ -3,17 +3,17 @@
 import { type SkipReason, sumSkipped } from '#federation/wire/skipped.ts'
 
 import { CellReader } from '../table/cell-reader.ts'
-import { type Role, readCell, rolesOf } from '../table/columns.ts'
+import { type ColumnRole, readCell, assignRoles } from '../table/columns.ts'
 import { isMissing } from '../table/missing.ts'
 import type { Rows } from '../table/rows.ts'
 import type { TableSettings } from '../table/settings.ts'
-import { Unreadable } from '../table/unreadable.ts'
-import { type Trouble, notAmong, troubleWith } from '../table/wording.ts'
+import { UnreadableError } from '../table/unreadable.ts'
+import { type Diagnosis, diagnoseUnknownClass, diagnoseCell } from '../table/wording.ts'
 import { RowKeyReader } from '../windows/row-keys.ts'
 
 type Values = ReadonlyMap<string, string>
 
-export async function readWithFolderValues(
+export async function readWithPartitionValues(
   values: Values,
   settings: TableSettings,
   read: (settings: TableSettings) => Promise<Rows>,
@@ -25,10 +25,10 @@ export async function readWithFolderValues(
     ...settings,
     labelColumns: inFile(labelColumns),
     featureColumns: featureColumns && inFile(featureColumns),
-    folderColumns: [...values.keys()],
+    partitionColumns: [...values.keys()],
   })
   const named = { ...table, featureColumns: featureColumns ?? table.featureColumns }
-  if (skipReason) return withoutRows(named, skipReason)
+  if (skipReason) return skipAllRows(named, skipReason)
   const fill = (own: Float32Array, names: readonly string[], constants: ReadonlyMap<string, number>) =>
     constants.size === 0
       ? own
@@ -47,16 +47,16 @@ export async function readWithFolderValues(
 function parseValues(values: Values, settings: TableSettings) {
   const [names, texts] = [[...values.keys()], [...values.values()]]
   const places = new Map(names.map((name, place) => [name, place]))
-  const keyColumns = new RowKeyReader({ ...settings, folderValues: undefined, groupNumbers: undefined })
+  const keyColumns = new RowKeyReader({ ...settings, partitionValues: undefined, groupNumbers: undefined })
     .columns
-  const inFolders = (all: readonly string[] = []): string[] => all.filter((name) => places.has(name))
-  const roles = rolesOf(
+  const inPartitions = (all: readonly string[] = []): string[] => all.filter((name) => places.has(name))
+  const roles = assignRoles(
     names,
     { places, keyColumns: keyColumns.filter(({ name }) => places.has(name)) },
     {
       ...settings,
-      labelColumns: inFolders(settings.labelColumns),
-      featureColumns: inFolders(settings.featureColumns),
+      labelColumns: inPartitions(settings.labelColumns),
+      featureColumns: inPartitions(settings.featureColumns),
     },
   )
   // Partition values always use a decimal point, regardless of the files.
@@ -68,8 +68,8 @@ function parseValues(values: Values, settings: TableSettings) {
     if (!reading) {
       const skipReason = isMissing(text) || role.isLabel ? cells.skipReason(text, role) : undefined
       if (skipReason) return { numbers, skipReason }
-      const { what, remedies } = describeTrouble(text, role)
-      throw new Unreadable(
+      const { what, remedies } = diagnoseValue(text, role)
+      throw new UnreadableError(
         [`the partition value of ${role.title} ${what}`, ...remedies.slice(0, 1)].join('; '),
       )
     }
@@ -78,9 +78,9 @@ function parseValues(values: Values, settings: TableSettings) {
   return { numbers }
 }
 
-function describeTrouble(text: string, { key, classes }: Role): Trouble {
-  if (key) return key.troubleWith(text)
-  return classes && !isMissing(text) ? notAmong(classes) : troubleWith(text)
+function diagnoseValue(text: string, { key, classes }: ColumnRole): Diagnosis {
+  if (key) return key.diagnose(text)
+  return classes && !isMissing(text) ? diagnoseUnknownClass(classes) : diagnoseCell(text)
 }
 
 /** @param constants one per output column; undefined takes the next value from `own` */
@@ -95,7 +95,7 @@ function interleave(
   return all
 }
 
-function withoutRows({ clockChanges: _changes, ...table }: Rows, reason: SkipReason): Rows {
+function skipAllRows({ clockChanges: _changes, ...table }: Rows, reason: SkipReason): Rows {
   return {
     ...table,
     ...{ rows: 0, features: new Float32Array(), labels: new Float32Array() },

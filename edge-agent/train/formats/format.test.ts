@@ -83,7 +83,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     const { path: _path, ...table } = await readTable(path, ['y'], { ...LIMITS, ...options })
     return table
   }
-  const messageFor = async (...given: Parameters<typeof read>): Promise<string> =>
+  const readError = async (...given: Parameters<typeof read>): Promise<string> =>
     await read(...given).then(() => 'no error', String)
 
   it('returns every non-label column in file order', async () => {
@@ -120,7 +120,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
   })
 
   it('reports all problems without quoting cells', async () => {
-    const message = await messageFor({ a: ['hot', '2', 'mild'], y: ['1', '2026-01-01', '3'] })
+    const message = await readError({ a: ['hot', '2', 'mild'], y: ['1', '2026-01-01', '3'] })
     expect(message).toMatch(/(line|row) [12], column 1 is not a number \(and 1 more (line|row) like it\)/)
     expect(message).toMatch(/(line|row) [23], column "y" is a date or time, not a number/)
     expect(message).not.toMatch(/hot|mild/)
@@ -140,7 +140,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     expect((await read(columns, { ...options, optionalColumns: ['a', 'b'] })).features).toEqual(
       Float32Array.of(NaN, 5, 2, NaN, 3, 7),
     )
-    expect(await messageFor(columns, options)).toContain(
+    expect(await readError(columns, options)).toContain(
       'column "a" holds a value listed in the data set\'s missing',
     )
   })
@@ -164,13 +164,13 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
   })
 
   it('names missing columns in the error', async () => {
-    const message = await messageFor({ a: [1], secret: [2] }, { featureColumns: ['a', 'b'] })
+    const message = await readError({ a: [1], secret: [2] }, { featureColumns: ['a', 'b'] })
     expect(message).toContain('columns "y", "b" are not in the')
     expect(message).not.toContain('secret')
   })
 
   it('enforces the row limit', async () => {
     const cells = Array.from({ length: 1001 }, (_, row) => row)
-    expect(await messageFor({ a: cells, y: cells })).toContain('it has more than 1000 rows')
+    expect(await readError({ a: cells, y: cells })).toContain('it has more than 1000 rows')
   })
 })

@@ -3,12 +3,12 @@ import { open, stat } from 'node:fs/promises'
 
 import type { ReadFile, Rows } from '../table/rows.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
-import { Unreadable } from '../table/unreadable.ts'
-import { readWithFolderValues } from './folder-values.ts'
+import { UnreadableError } from '../table/unreadable.ts'
+import { readWithPartitionValues } from './folder-values.ts'
 import { readNpy, readNpz } from './numpy.ts'
 import { readParquet } from './parquet.ts'
 import { readReadings } from './readings.ts'
-import { type BinaryFormat, SIGNATURE_BYTES, binaryFormatOf } from './signatures.ts'
+import { type BinaryFormat, SIGNATURE_BYTES, detectBinaryFormat } from './signatures.ts'
 import { readSqlite } from './sqlite.ts'
 import { readText } from './text.ts'
 
@@ -19,24 +19,24 @@ const READERS: Readonly<Record<BinaryFormat, ReadFile>> = {
   SQLite: readSqlite,
   Arrow: async (...given) => await (await import('./arrow.ts')).readArrow(...given),
   'Feather 1': () => {
-    throw new Unreadable('it is a Feather 1 file; write it as Feather 2, which is the Arrow IPC format')
+    throw new UnreadableError('it is a Feather 1 file; write it as Feather 2, which is the Arrow IPC format')
   },
 }
 
 export async function readRows(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
   if (settings.collected) return await readReadings(path, settings, limits)
-  const format = binaryFormatOf(await readStart(path))
+  const format = detectBinaryFormat(await readStart(path))
   const read = async (own: TableSettings) => await (format ? READERS[format] : readText)(path, own, limits)
-  const { folderValues } = settings
-  return await (folderValues ? readWithFolderValues(folderValues, settings, read) : read(settings))
+  const { partitionValues: folderValues } = settings
+  return await (folderValues ? readWithPartitionValues(folderValues, settings, read) : read(settings))
 }
 
 async function readStart(path: string): Promise<Buffer> {
   // Opening a named pipe would block forever.
   const found = await stat(path)
   if (found.isDirectory())
-    throw new Unreadable("it is a directory, not a file; set the data set's files, such as *.csv")
-  if (!found.isFile()) throw new Unreadable('it is not a regular file, but a pipe, a socket or a device')
+    throw new UnreadableError("it is a directory, not a file; set the data set's files, such as *.csv")
+  if (!found.isFile()) throw new UnreadableError('it is not a regular file, but a pipe, a socket or a device')
   await using file = await open(path)
   const { buffer, bytesRead } = await file.read(Buffer.alloc(SIGNATURE_BYTES), 0, SIGNATURE_BYTES, 0)
   return buffer.subarray(0, bytesRead)

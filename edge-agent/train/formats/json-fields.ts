@@ -1,5 +1,5 @@
 // The union of the leaf fields of several JSON objects, in order of first appearance.
-import { type Field, isOpened } from './fields.ts'
+import { type Field, isFlattened } from './fields.ts'
 import { checkColumnCount, checkNameCharacters } from './typed-layout.ts'
 
 interface Node {
@@ -28,7 +28,7 @@ export class JsonFields {
   }
 
   #add(value: unknown, node: Node, path: readonly string[]): void {
-    if (isOpened(value, path.length)) {
+    if (isFlattened(value, path.length)) {
       if (Array.isArray(value)) checkColumnCount(value.length)
       const children = (node.children ??= new Map<string, Node>())
       for (const key in value) {
@@ -47,7 +47,7 @@ export class JsonFields {
 }
 
 function covers(node: Node | undefined, value: unknown, depth: number): boolean {
-  if (!isOpened(value, depth)) return node?.isField === true
+  if (!isFlattened(value, depth)) return node?.isField === true
   for (const key in value) if (!covers(node?.children?.get(key), value[key], depth + 1)) return false
   return true
 }

@@ -24,14 +24,14 @@ async function read(content: string | Buffer, options: Partial<TableOptions> = {
   return { features: [...features], labels: [...labels], rows, featureColumns }
 }
 
-async function account(lines: readonly string[], options: Partial<TableOptions> = {}) {
+async function readCounts(lines: readonly string[], options: Partial<TableOptions> = {}) {
   const path = join(folder, 'counted.jsonl')
   await writeFile(path, lines.join(''))
   const { rows, skipped, notes } = await readTable(path, ['y'], { ...LIMITS, ...options })
   return { rows, skipped, notes }
 }
 
-async function messageFor(...given: Parameters<typeof read>): Promise<string> {
+async function readError(...given: Parameters<typeof read>): Promise<string> {
   return await read(...given).then(() => 'no error', String)
 }
 
@@ -56,7 +56,7 @@ describe('JSON lines', () => {
   it.each(['1.5,"y":2}', 'y":2}', '# exported from line 3'])(
     'skips the invalid first line %j',
     async (first) => {
-      const { rows, skipped } = await account([`${first}\n`, '{"a":1.5,"y":2}\n'.repeat(20)])
+      const { rows, skipped } = await readCounts([`${first}\n`, '{"a":1.5,"y":2}\n'.repeat(20)])
       expect({ rows, skipped }).toEqual({ rows: 20, skipped: { brokenLine: 1 } })
     },
   )
@@ -92,7 +92,7 @@ describe('JSON lines', () => {
       '{"a',
       '{"a":Infinity,"b":1,"y":9}',
     ]
-    const message = await messageFor(`${lines.join('\n')}\n`, { featureColumns: ['a', 'b'] })
+    const message = await readError(`${lines.join('\n')}\n`, { featureColumns: ['a', 'b'] })
     expect(message).toContain(
       'line 4 is not a JSON object; line 2, column "a" is not a number (and 1 more line like it); line 2, column "b" is empty; ' +
         'line 3, column "b" holds a list, an object or bytes; ' +
@@ -113,7 +113,7 @@ describe('JSON lines', () => {
       want: 'line 1001 has fields that the first lines lack',
     },
   ])('rejects $name', async ({ content, want }) => {
-    expect(await messageFor(content)).toContain(want)
+    expect(await readError(content)).toContain(want)
   })
 })
 
@@ -162,24 +162,26 @@ describe('skipped JSON lines', () => {
     },
     { name: 'many power failures', lines: [ROW, `${TORN}\0\n`.repeat(5)], want: [1, { zeroBytes: 5 }] },
   ])('counts rows and skipped lines for $name', async ({ lines, grows, want }) => {
-    const { rows, skipped, notes } = await account(lines, { ...named, grows })
+    const { rows, skipped, notes } = await readCounts(lines, { ...named, grows })
     expect([rows, skipped]).toEqual(want)
     expect(notes).toBeUndefined()
   })
 
   it('does not turn the fields of status messages into features', async () => {
     const lines = ['{"enabled":188}\n', '{"a":1,"y":0}\n']
-    expect(await account(lines)).toEqual({ rows: 1, skipped: { otherMessage: 1 } })
+    expect(await readCounts(lines)).toEqual({ rows: 1, skipped: { otherMessage: 1 } })
   })
 
   it('rejects a file with more than 10 % broken lines', async () => {
     const torn = (count: number): string[] => [`${TORN}\n`.repeat(count), rows(100 - count)]
-    expect(await account(torn(10), named)).toMatchObject({ rows: 90 })
-    await expect(account(torn(11), named)).rejects.toThrow('line 1 is not a JSON object (and 10 more lines')
+    expect(await readCounts(torn(10), named)).toMatchObject({ rows: 90 })
+    await expect(readCounts(torn(11), named)).rejects.toThrow(
+      'line 1 is not a JSON object (and 10 more lines',
+    )
   })
 
   it('adds a note if NUL bytes may have replaced whole lines', async () => {
-    const { notes } = await account([ROW, '\0'.repeat(99), ROW], named)
+    const { notes } = await readCounts([ROW, '\0'.repeat(99), ROW], named)
     expect(notes).toEqual(['line 2 has zero bytes, which may have replaced whole lines'])
   })
 })
@@ -190,11 +192,13 @@ describe('JSON lines fields', () => {
   it.each(['{"v":[1,2,3],"y":0}\n', '{"v":[1,2],"secret":1,"y":0}\n'])(
     'notes or rejects a field that first appears late: %s',
     async (late) => {
-      const { notes } = await account([first, late, late], { featureColumns: ['v.0', 'v.1'] })
+      const { notes } = await readCounts([first, late, late], { featureColumns: ['v.0', 'v.1'] })
       expect(notes).toEqual([
         'line 1001 has more fields or longer lists than the first 1000 lines; these values are not read',
       ])
-      await expect(account([first, late])).rejects.toThrow('line 1001 has fields that the first lines lack')
+      await expect(readCounts([first, late])).rejects.toThrow(
+        'line 1001 has fields that the first lines lack',
+      )
     },
   )
 
@@ -207,17 +211,17 @@ describe('JSON lines fields', () => {
   it('allows any nesting depth in unused fields', async () => {
     const line = `{"y":0,"x":1,"d":${'['.repeat(10_000)}${']'.repeat(10_000)}}\n`
     expect(await read(line, { featureColumns: ['x'] })).toMatchObject({ features: [1] })
-    expect(await messageFor(line)).toContain('line 1, column 3 holds a list')
+    expect(await readError(line)).toContain('line 1, column 3 holds a list')
   })
 
   it('limits the total length of field names', async () => {
     const line = `{"y":0,"${'x'.repeat(2 ** 19)}":[${'0,'.repeat(2 ** 17)}0]}\n`
-    expect(await messageFor(line)).toContain('its column names have more than')
+    expect(await readError(line)).toContain('its column names have more than')
   })
 
   it('limits the number of fields', async () => {
     const line = `{"y":0,"x":[${'0,'.repeat(2 ** 20)}0]}\n`
-    expect(await messageFor(line, { maximumBytes: 2 ** 24 })).toContain('more than 1048576 columns')
+    expect(await readError(line, { maximumBytes: 2 ** 24 })).toContain('more than 1048576 columns')
   })
 })
 
@@ -227,20 +231,20 @@ describe('JSON lines that lack the inferred fields', () => {
 
   it('counts a line as broken if its fields are only spelled differently', async () => {
     const other = '{"Temp":1,"Y":0}\n'
-    expect((await account([reading.repeat(20), other], named)).skipped).toEqual({ brokenLine: 1 })
-    await expect(account([reading.repeat(20), other.repeat(20)], named)).rejects.toThrow(
+    expect((await readCounts([reading.repeat(20), other], named)).skipped).toEqual({ brokenLine: 1 })
+    await expect(readCounts([reading.repeat(20), other.repeat(20)], named)).rejects.toThrow(
       'line 21 spells the fields differently',
     )
   })
 
   it('adds a note if no data row follows such lines', async () => {
     const lines = [reading.repeat(20), '{"t":1,"state":0}\n'.repeat(20)]
-    expect((await account(lines, named)).notes).toEqual([expect.stringContaining('from line 21 on')])
-    expect((await account([...lines, reading], named)).notes).toBeUndefined()
+    expect((await readCounts(lines, named)).notes).toEqual([expect.stringContaining('from line 21 on')])
+    expect((await readCounts([...lines, reading], named)).notes).toBeUndefined()
   })
 
   it('treats a line with only a string in the label field as a status message', async () => {
-    expect(await account([reading, '{"y":"online"}\n'], named)).toEqual({
+    expect(await readCounts([reading, '{"y":"online"}\n'], named)).toEqual({
       rows: 1,
       skipped: { otherMessage: 1 },
     })

@@ -3,37 +3,37 @@
 // becomes a row or is counted.
 import { type SkipReason, type Skipped, countSkipped, sumSkipped } from '#federation/wire/skipped.ts'
 
-import { notesOf } from '../table/notes.ts'
-import { placesOf, renamed } from '../table/places.ts'
-import { toleratedOf } from '../table/problems.ts'
+import { toNotesField } from '../table/notes.ts'
+import { matchColumns, renameColumns } from '../table/places.ts'
+import { getBadRowLimit } from '../table/problems.ts'
 import type { Rows } from '../table/rows.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
-import { NoRows, Unreadable } from '../table/unreadable.ts'
-import { COLUMNS, type Trouble } from '../table/wording.ts'
-import { isGroup, valueAt } from './fields.ts'
+import { NoRowsError, UnreadableError } from '../table/unreadable.ts'
+import { NAME_COLUMNS, type Diagnosis } from '../table/wording.ts'
+import { isContainer, getAtPath } from './fields.ts'
 import { JsonFields } from './json-fields.ts'
 import { TypedRows } from './typed-rows.ts'
 
 const LINE_FEED = 0x0a
-const MAXIMUM_LINE_BYTES = 4 * 1024 * 1024
+const MAX_LINE_BYTES = 4 * 1024 * 1024
 /** Lines sampled to infer the columns. */
-const FIRST_LINES = 1000
+const SAMPLE_LINES = 1000
 /** Python's NaN and Infinity. Also matches strings, to skip them; the optional last quote keeps it linear. */
-const WORDS = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|Infinity/g
+const PYTHON_LITERALS = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|Infinity/g
 
 /** A JavaScript number holds 15 digits, but an id such as a SIM card's has 20. */
 const LONG_INTEGER = /[:,[]\s*-?\d{16}/
 /** Minimum number of trailing status messages that triggers a note. */
 const MIN_LAST_MESSAGES = 10
 
-const OTHER_SPELLING: Trouble = {
+const OTHER_SPELLING: Diagnosis = {
   what: 'spells the fields differently from the first lines',
   remedies: ['split the file into one file per part'],
 }
-const NO_OBJECT: Trouble = { what: 'is not a JSON object', remedies: ['write one object per line'] }
-const OTHER_FIELDS: Trouble = {
+const NO_OBJECT: Diagnosis = { what: 'is not a JSON object', remedies: ['write one object per line'] }
+const OTHER_FIELDS: Diagnosis = {
   what: 'has fields that the first lines lack',
-  remedies: [COLUMNS],
+  remedies: [NAME_COLUMNS],
 }
 
 interface Line {
@@ -86,20 +86,24 @@ export class JsonLinesReader {
   read(chunk: Buffer, total?: number): void {
     this.#total = total
     const end = chunk.lastIndexOf(LINE_FEED) + 1
-    if (end > 0) this.#takeLines(Buffer.concat([...this.#rest.splice(0), chunk.subarray(0, end)]).toString())
+    if (end > 0)
+      this.#processLines(Buffer.concat([...this.#rest.splice(0), chunk.subarray(0, end)]).toString())
     // The caller reuses the chunk.
     this.#rest.push(Buffer.from(chunk.subarray(end)))
-    if (this.#rest.reduce((sum, part) => sum + part.length, 0) > MAXIMUM_LINE_BYTES)
-      throw new Unreadable(`it has a line of more than ${MAXIMUM_LINE_BYTES} bytes`)
+    if (this.#rest.reduce((sum, part) => sum + part.length, 0) > MAX_LINE_BYTES)
+      throw new UnreadableError(`it has a line of more than ${MAX_LINE_BYTES} bytes`)
   }
 
   async end(): Promise<Rows> {
     this.#lines += 1
-    this.#take(Buffer.concat(this.#rest).toString(), this.#settings.grows ? 'unterminatedLine' : 'brokenLine')
-    const rows = await (this.#table ?? this.#begin()).rows.end()
+    this.#processLine(
+      Buffer.concat(this.#rest).toString(),
+      this.#settings.grows ? 'unterminatedLine' : 'brokenLine',
+    )
+    const rows = await (this.#table ?? this.#inferColumns()).rows.end()
     return {
       ...rows,
-      ...notesOf([
+      ...toNotesField([
         ...Object.values(this.#notes),
         ...this.#noteLastMessages(rows.rows),
         ...(rows.notes ?? []),
@@ -109,55 +113,55 @@ export class JsonLinesReader {
   }
 
   /** @param text ends with a line feed */
-  #takeLines(text: string): void {
+  #processLines(text: string): void {
     for (let start = 0; start < text.length; start++) {
       this.#lines += 1
       if (text.charCodeAt(start) === LINE_FEED) continue
       const end = text.indexOf('\n', start)
       this.#characters += end + 1 - start
-      this.#take(text.slice(start, end))
+      this.#processLine(text.slice(start, end))
       start = end
     }
   }
 
   /** @param ifCut for an unterminated line: the skip reason to use unless it is a complete object */
-  #take(line: string, ifCut?: SkipReason): void {
-    if (line.includes('\0')) this.#takeDamaged(line)
-    else if (this.#takeObject(line)) return
+  #processLine(line: string, ifCut?: SkipReason): void {
+    if (line.includes('\0')) this.#processDamaged(line)
+    else if (this.#processObject(line)) return
     else if (ifCut) countSkipped(this.#skipped, ifCut)
     else this.#skipBroken(this.#lines)
   }
 
   /** A power failure leaves NUL bytes, possibly with truncated lines before and after them. */
-  #takeDamaged(line: string): void {
+  #processDamaged(line: string): void {
     let isWhole = true
-    for (const part of line.split(/\0+/)) if (!this.#takeObject(part)) isWhole = false
+    for (const part of line.split(/\0+/)) if (!this.#processObject(part)) isWhole = false
     if (isWhole)
       this.#notes.zeros ??= `line ${this.#lines} has zero bytes, which may have replaced whole lines`
     else countSkipped(this.#skipped, 'zeroBytes')
   }
 
   /** Returns false if the text is neither an object nor blank. */
-  #takeObject(text: string): boolean {
+  #processObject(text: string): boolean {
     // Also removes a byte-order mark.
     const json = text.trim()
     if (json === '') return true
     const object =
-      json.startsWith('{') && json.endsWith('}') ? parse(json, this.#reviverFor(json)) : undefined
-    if (!isGroup(object)) return false
+      json.startsWith('{') && json.endsWith('}') ? parse(json, this.#getReviver(json)) : undefined
+    if (!isContainer(object)) return false
     const share = this.#total === undefined ? undefined : Math.max(1, this.#characters) / this.#total
     const line = { object, number: this.#lines, share }
     if (this.#table) this.#add(this.#table, line)
-    else if (this.#first.push(line) === FIRST_LINES) this.#begin()
+    else if (this.#first.push(line) === SAMPLE_LINES) this.#inferColumns()
     return true
   }
 
-  #reviverFor(json: string): Reviver | undefined {
+  #getReviver(json: string): Reviver | undefined {
     return this.#settings.groupBy && LONG_INTEGER.test(json) ? keepLongIntegers : undefined
   }
 
-  #begin(): Table {
-    if (this.#first.length === 0) throw this.#withoutObjects()
+  #inferColumns(): Table {
+    if (this.#first.length === 0) throw this.#noObjectsError()
     const columns = findColumns(
       this.#first.map(({ object }) => object),
       this.#settings,
@@ -170,31 +174,31 @@ export class JsonLinesReader {
     return this.#table
   }
 
-  #withoutObjects(): Unreadable {
+  #noObjectsError(): UnreadableError {
     const message = "it has no JSON objects; write one per line, as jq -c '.[]' does"
     const isCutObject = this.#lines === 1 && Buffer.concat(this.#rest).toString().trim().startsWith('{')
-    return isCutObject ? new NoRows(message, this.#skipped) : new Unreadable(message)
+    return isCutObject ? new NoRowsError(message, this.#skipped) : new UnreadableError(message)
   }
 
   #add({ columns, rows }: Table, { object, number, share }: Line): void {
-    const cellOf = (column: number): unknown => valueAt(object, columns.fields[column]?.path ?? [])
-    if (!rows.hasValues(cellOf)) {
+    const getCell = (column: number): unknown => getAtPath(object, columns.fields[column]?.path ?? [])
+    if (!rows.hasValues(getCell)) {
       this.#skipMessage(object, number, { columns, rows })
       return
     }
     this.#lastMessages = undefined
-    if (!rows.add(cellOf, number, share) || this.#notes.lateFields || columns.covers(object)) return
-    if (!this.#settings.featureColumns) rows.cells.complain(OTHER_FIELDS, number)
+    if (!rows.add(getCell, number, share) || this.#notes.lateFields || columns.covers(object)) return
+    if (!this.#settings.featureColumns) rows.cells.addError(OTHER_FIELDS, number)
     else
-      this.#notes.lateFields = `line ${number} has more fields or longer lists than the first ${FIRST_LINES} lines; these values are not read`
+      this.#notes.lateFields = `line ${number} has more fields or longer lists than the first ${SAMPLE_LINES} lines; these values are not read`
   }
 
   #skipMessage(object: object, line: number, { columns, rows }: Table): void {
     const { names } = new JsonFields([object])
-    const nameOf = (column: number): string => columns.fields[column]?.name ?? ''
+    const getName = (column: number): string => columns.fields[column]?.name ?? ''
     if (
       names.length >= rows.valueColumns.length &&
-      placesOf(rows.valueColumns.map(nameOf), names).missing.length === 0
+      matchColumns(rows.valueColumns.map(getName), names).missing.length === 0
     ) {
       rows.cells.skipBrokenLine(OTHER_SPELLING, line)
       return
@@ -207,13 +211,13 @@ export class JsonLinesReader {
   /** If a firmware update renames the fields, all later readings look like status messages. */
   #noteLastMessages(rows: number): string[] {
     const { line, count = 0 } = this.#lastMessages ?? {}
-    if (count < MIN_LAST_MESSAGES || count <= toleratedOf(rows + count, rows)) return []
+    if (count < MIN_LAST_MESSAGES || count <= getBadRowLimit(rows + count, rows)) return []
     return [`from line ${line} on, no line has the model's fields; check whether they were renamed`]
   }
 
   #skipBroken(line: number): void {
     if (this.#table) this.#table.rows.cells.skipBrokenLine(NO_OBJECT, line)
-    else if (this.#broken.push(line) > FIRST_LINES) this.#begin()
+    else if (this.#broken.push(line) > SAMPLE_LINES) this.#inferColumns()
   }
 }
 
@@ -221,22 +225,25 @@ export class JsonLinesReader {
 function findColumns(objects: readonly object[], settings: TableSettings): JsonFields {
   const all = new JsonFields(objects)
   if (settings.featureColumns || settings.labelColumns.length === 0) return all
-  const { places, missing } = placesOf(settings.labelColumns, renamed(all.names, settings.rename))
+  const { positions: places, missing } = matchColumns(
+    settings.labelColumns,
+    renameColumns(all.names, settings.rename),
+  )
   if (missing.length > 0) return all
   const paths = [...places.values()].map((place) => all.fields[place]?.path ?? [])
-  const labelled = objects.filter((object) => paths.some((path) => valueAt(object, path) !== undefined))
-  return labelled.length === objects.length ? all : new JsonFields(labelled)
+  const labeled = objects.filter((object) => paths.some((path) => getAtPath(object, path) !== undefined))
+  return labeled.length === objects.length ? all : new JsonFields(labeled)
 }
 
 /** Returns undefined for invalid JSON. */
 function parse(text: string, revive?: Reviver): unknown {
   return (
-    parsed(text, revive) ??
-    (/NaN|Infinity/.test(text) ? parsed(text.replaceAll(WORDS, asJson), revive) : undefined)
+    tryParseJson(text, revive) ??
+    (/NaN|Infinity/.test(text) ? tryParseJson(text.replaceAll(PYTHON_LITERALS, asJson), revive) : undefined)
   )
 }
 
-function parsed(json: string, revive?: Reviver): unknown {
+function tryParseJson(json: string, revive?: Reviver): unknown {
   try {
     return JSON.parse(json, revive)
   } catch {

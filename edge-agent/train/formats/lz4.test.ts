@@ -5,7 +5,7 @@ import { decompressLz4Block, decompressLz4Frame, decompressLz4Hadoop } from './l
 /** The literals ab, a match of 6 bytes at distance 2, and the literal c. */
 const BLOCK = '22 6162 0200 10 63'
 const TEXT = 'ababababc'
-const bytesOf = (hex: string): Buffer => Buffer.from(hex.replaceAll(' ', ''), 'hex')
+const fromHex = (hex: string): Buffer => Buffer.from(hex.replaceAll(' ', ''), 'hex')
 
 it.each([
   { name: 'a block', decompress: decompressLz4Block, hex: BLOCK, want: TEXT },
@@ -24,7 +24,7 @@ it.each([
     want: TEXT,
   },
 ])('decompresses $name', ({ decompress, hex, want }) => {
-  expect(Buffer.from(decompress(bytesOf(hex), want.length)).toString()).toBe(want)
+  expect(Buffer.from(decompress(fromHex(hex), want.length)).toString()).toBe(want)
 })
 
 it.each([
@@ -35,5 +35,5 @@ it.each([
   { name: 'a distance of 0', hex: '22 6162 0000 10 63', size: 9 },
   { name: 'missing literals', hex: '30 6162', size: 3 },
 ])('rejects $name', ({ hex, size }) => {
-  expect(() => decompressLz4Block(bytesOf(hex), size)).toThrow('invalid LZ4 data')
+  expect(() => decompressLz4Block(fromHex(hex), size)).toThrow('invalid LZ4 data')
 })

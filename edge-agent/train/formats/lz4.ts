@@ -20,7 +20,7 @@ export function decompressLz4Block(input: Uint8Array, size: number): Uint8Array 
 /** Parquet's LZ4. Hadoop puts two sizes before each block; older Arrow and fastparquet write a bare block under the same name. */
 export function decompressLz4Hadoop(input: Uint8Array, size: number): Uint8Array {
   try {
-    const [output, view] = [new Output(input, size), viewOf(input)]
+    const [output, view] = [new Output(input, size), toDataView(input)]
     for (let at = 0; at < input.length;) {
       const end = at + 8 + view.getUint32(at + 4)
       if (end > input.length || output.addBlock(input.subarray(at + 8, end)) !== view.getUint32(at)) fail()
@@ -34,7 +34,7 @@ export function decompressLz4Hadoop(input: Uint8Array, size: number): Uint8Array
 
 /** The frame format: Arrow's LZ4. */
 export function decompressLz4Frame(input: Uint8Array, size: number): Uint8Array {
-  const [output, view] = [new Output(input, size), viewOf(input)]
+  const [output, view] = [new Output(input, size), toDataView(input)]
   for (let at = 0; at < input.length;) {
     const flags = view.getUint8(at + 4)
     if (view.getUint32(at, true) !== FRAME_MAGIC || flags & HAS_DICTIONARY) fail()
@@ -103,7 +103,7 @@ class Output {
   }
 }
 
-function viewOf(bytes: Uint8Array): DataView {
+function toDataView(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 

@@ -2,13 +2,13 @@
 // https://numpy.org/doc/stable/reference/generated/numpy.lib.format.html
 import { z } from 'zod'
 
-import { Unreadable } from '../table/unreadable.ts'
-import { type DType, dtypeOf } from './dtypes.ts'
+import { UnreadableError } from '../table/unreadable.ts'
+import { type DType, parseDType } from './dtypes.ts'
 import { checkColumnCount } from './typed-layout.ts'
 
 /** NumPy's own limit. */
-const MAXIMUM_DIMENSIONS = 64
-const MAXIMUM_ROW_BYTES = 2 ** 28
+const MAX_DIMENSIONS = 64
+const MAX_ROW_BYTES = 2 ** 28
 
 /** Matches strings and the Python syntax that differs from JSON. */
 const PYTHON = /'([^']*)'|"([^"]*)"|True|False|[()]|,\s*(?=[)\]}])/g
@@ -20,7 +20,7 @@ const PADDING = /^\|V(\d+)$/
 const Header = z.object({
   descr: z.union([z.string(), z.array(z.tuple([z.string(), z.string()])).min(1)]),
   fortran_order: z.boolean(),
-  shape: z.array(z.int().min(0)).max(MAXIMUM_DIMENSIONS),
+  shape: z.array(z.int().min(0)).max(MAX_DIMENSIONS),
 })
 
 /** Adjacent columns of one type: a field of a record, or the whole row of a plain array. */
@@ -38,7 +38,7 @@ export interface NpyHeader {
   /** The shape of one row. */
   readonly dimensions: readonly number[]
   /** Whether the array is column-major (Fortran order), as from pandas. */
-  readonly isByColumn: boolean
+  readonly isColumnMajor: boolean
   readonly fields: readonly NpyField[]
 }
 
@@ -46,7 +46,7 @@ export function parseHeader(text: string): NpyHeader {
   const { descr, fortran_order, shape } = parsePython(text)
   const [rows = 0, ...dimensions] = shape
   const isPlain = typeof descr === 'string'
-  checkForm(isPlain, fortran_order, dimensions)
+  checkLayout(isPlain, fortran_order, dimensions)
   const count = dimensions.includes(0) ? 0 : dimensions.reduce((product, length) => product * length, 1)
   checkColumnCount(count)
   let rowBytes = 0
@@ -54,23 +54,22 @@ export function parseHeader(text: string): NpyHeader {
     const padding = isPlain || name !== '' ? undefined : PADDING.exec(type)?.[1]
     rowBytes += Number(padding ?? 0)
     if (padding) return []
-    const field = { name, dtype: dtypeOf(type), offset: rowBytes }
+    const field = { name, dtype: parseDType(type), offset: rowBytes }
     rowBytes += field.dtype.size * count
     return [field]
   })
-  if (rowBytes > MAXIMUM_ROW_BYTES)
-    throw new Unreadable(`it has rows of more than ${MAXIMUM_ROW_BYTES} bytes`)
-  const isByColumn = fortran_order && dimensions.length > 0
-  return { rows, columns: fields.length * count, rowBytes, dimensions, isByColumn, fields }
+  if (rowBytes > MAX_ROW_BYTES) throw new UnreadableError(`it has rows of more than ${MAX_ROW_BYTES} bytes`)
+  const isColumnMajor = fortran_order && dimensions.length > 0
+  return { rows, columns: fields.length * count, rowBytes, dimensions, isColumnMajor, fields }
 }
 
-function checkForm(isPlain: boolean, isFortran: boolean, dimensions: readonly number[]): void {
+function checkLayout(isPlain: boolean, isFortran: boolean, dimensions: readonly number[]): void {
   if (isFortran && dimensions.length > 1)
-    throw new Unreadable(
+    throw new UnreadableError(
       'it has an array of three or more dimensions in Fortran order; save numpy.ascontiguousarray(array)',
     )
   if (!isPlain && dimensions.length > 0)
-    throw new Unreadable('it has an array of records with more than one dimension; save array.ravel()')
+    throw new UnreadableError('it has an array of records with more than one dimension; save array.ravel()')
 }
 
 /** Returns names such as `x.0.2` or `x.field`, or just `x` for one value per row. */
@@ -97,7 +96,7 @@ function parsePython(text: string): z.infer<typeof Header> {
   try {
     return Header.parse(JSON.parse(json))
   } catch {
-    throw new Unreadable(
+    throw new UnreadableError(
       'it has an array with an unsupported header; save plain numbers, strings or datetime64',
     )
   }

@@ -1,16 +1,16 @@
 // Reads one NumPy array in blocks of bounded size.
 import { isUtf8 } from 'node:buffer'
 
-import { Unreadable } from '../table/unreadable.ts'
+import { UnreadableError } from '../table/unreadable.ts'
 import { type ByteSource, readFully } from './byte-source.ts'
 import type { DType } from './dtypes.ts'
 import { type NpyField, type NpyHeader, parseHeader } from './npy-header.ts'
 import type { Block } from './typed-part.ts'
 
 const MAGIC = '\u0093NUMPY'
-const MAXIMUM_HEADER_BYTES = 2 ** 20
+const MAX_HEADER_BYTES = 2 ** 20
 const BLOCK_BYTES = 2 ** 18
-const DAMAGED = 'it is a truncated or corrupt NumPy file'
+const CORRUPT = 'it is a truncated or corrupt NumPy file'
 
 type Area = Pick<Block, 'firstRow' | 'rows' | 'firstColumn' | 'columns'>
 
@@ -25,13 +25,13 @@ export class NpyReader {
   }
 
   async readHeader(): Promise<NpyHeader> {
-    const start = await this.#take(8)
-    if (start.toString('latin1', 0, MAGIC.length) !== MAGIC) throw new Unreadable(DAMAGED)
+    const start = await this.#readBytes(8)
+    if (start.toString('latin1', 0, MAGIC.length) !== MAGIC) throw new UnreadableError(CORRUPT)
     const isLong = (start[MAGIC.length] ?? 0) > 1
-    const size = await this.#take(isLong ? 4 : 2)
+    const size = await this.#readBytes(isLong ? 4 : 2)
     const bytes = isLong ? size.readUInt32LE() : size.readUInt16LE()
-    if (bytes > MAXIMUM_HEADER_BYTES) throw new Unreadable(DAMAGED)
-    const text = await this.#take(bytes)
+    if (bytes > MAX_HEADER_BYTES) throw new UnreadableError(CORRUPT)
+    const text = await this.#readBytes(bytes)
     this.#headerBytes = start.length + size.length + bytes
     // Format versions 1 and 2 specify Latin-1, but some writers use UTF-8.
     return parseHeader(text.toString(isUtf8(text) ? 'utf8' : 'latin1'))
@@ -45,8 +45,8 @@ export class NpyReader {
   /** Reads the whole array, including its header. A block is valid until the next one is requested. */
   async *read(): AsyncGenerator<Block> {
     const header = await this.readHeader()
-    if (header.rows * header.rowBytes > this.#source.size) throw new Unreadable(DAMAGED)
-    yield* header.isByColumn ? this.#readByColumn(header) : this.#readByRow(header)
+    if (header.rows * header.rowBytes > this.#source.size) throw new UnreadableError(CORRUPT)
+    yield* header.isColumnMajor ? this.#readByColumn(header) : this.#readByRow(header)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -54,10 +54,10 @@ export class NpyReader {
   }
 
   async *#readByRow({ rows, columns, rowBytes, fields }: NpyHeader): AsyncGenerator<Block> {
-    const most = countPerBlock(rowBytes)
-    for (let firstRow = 0; firstRow < rows; firstRow += most) {
-      const area = { firstRow, rows: Math.min(most, rows - firstRow), firstColumn: 0, columns }
-      const bytes = await this.#take(area.rows * rowBytes)
+    const maxRows = countPerBlock(rowBytes)
+    for (let firstRow = 0; firstRow < rows; firstRow += maxRows) {
+      const area = { firstRow, rows: Math.min(maxRows, rows - firstRow), firstColumn: 0, columns }
+      const bytes = await this.#readBytes(area.rows * rowBytes)
       yield fields.length > 1 || rowBytes > columns * (fields[0] as NpyField).dtype.size
         ? recordBlock(bytes, area, fields)
         : plainBlock(bytes, area, (fields[0] as NpyField).dtype, [columns, 1])
@@ -67,22 +67,22 @@ export class NpyReader {
   /** A block is several whole columns, or part of one long column. */
   async *#readByColumn({ rows, columns, fields }: NpyHeader): AsyncGenerator<Block> {
     const { dtype } = fields[0] as NpyField
-    const [mostColumns, mostRows] = [countPerBlock(rows * dtype.size), countPerBlock(dtype.size)]
-    for (let firstColumn = 0; firstColumn < columns; firstColumn += mostColumns) {
-      const across = { firstColumn, columns: Math.min(mostColumns, columns - firstColumn) }
-      for (let firstRow = 0; firstRow < rows; firstRow += mostRows) {
-        const area = { ...across, firstRow, rows: Math.min(mostRows, rows - firstRow) }
-        const bytes = await this.#take(area.rows * area.columns * dtype.size)
+    const [maxColumns, maxRows] = [countPerBlock(rows * dtype.size), countPerBlock(dtype.size)]
+    for (let firstColumn = 0; firstColumn < columns; firstColumn += maxColumns) {
+      const across = { firstColumn, columns: Math.min(maxColumns, columns - firstColumn) }
+      for (let firstRow = 0; firstRow < rows; firstRow += maxRows) {
+        const area = { ...across, firstRow, rows: Math.min(maxRows, rows - firstRow) }
+        const bytes = await this.#readBytes(area.rows * area.columns * dtype.size)
         yield plainBlock(bytes, area, dtype, [1, area.rows])
       }
     }
   }
 
-  async #take(bytes: number): Promise<Buffer> {
+  async #readBytes(bytes: number): Promise<Buffer> {
     if (this.#buffer.length < bytes) this.#buffer = Buffer.allocUnsafeSlow(bytes)
     const taken = this.#buffer.subarray(0, bytes)
-    if (await readFully(this.#source, taken).catch(damaged)) return taken
-    throw new Unreadable(DAMAGED)
+    if (await readFully(this.#source, taken).catch(throwCorrupt)) return taken
+    throw new UnreadableError(CORRUPT)
   }
 }
 
@@ -115,6 +115,6 @@ function recordBlock(bytes: Buffer, area: Area, fields: readonly NpyField[]): Bl
 }
 
 /** Replaces decompression errors with a generic one; system errors pass through. */
-export function damaged(error: NodeJS.ErrnoException): never {
-  throw error.syscall === undefined ? new Unreadable(DAMAGED) : error
+export function throwCorrupt(error: NodeJS.ErrnoException): never {
+  throw error.syscall === undefined ? new UnreadableError(CORRUPT) : error
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 import { type TableOptions, readTable } from '../csv.ts'
-import { dtypeOf } from './dtypes.ts'
+import { parseDType } from './dtypes.ts'
 import { npy } from './testing/files.ts'
 import { zip } from './testing/zip.ts'
 
@@ -25,9 +25,9 @@ async function read(content: Buffer, label: string, options: Partial<TableOption
   return await readTable(path, [label], { ...LIMITS, ...options })
 }
 
-const bytesOf = ({ buffer }: ArrayBufferView): Buffer => Buffer.from(buffer)
-const labelsFor = (rows: number): Buffer => npy("'|u1'", `(${rows},)`, Buffer.alloc(rows))
-const counting = (length: number): Float32Array => new Float32Array(length).map((_, at) => at)
+const toBuffer = ({ buffer }: ArrayBufferView): Buffer => Buffer.from(buffer)
+const createLabels = (rows: number): Buffer => npy("'|u1'", `(${rows},)`, Buffer.alloc(rows))
+const arange = (length: number): Float32Array => new Float32Array(length).map((_, at) => at)
 const areEqual = (one: Float32Array, other: Float32Array): boolean =>
   one.length === other.length && one.every((value, at) => value === other[at])
 
@@ -50,7 +50,7 @@ describe.each(['<', '>'])('elements in byte order %s', (order) => {
     { type: 'm8[h]', values: BigInt64Array.of(1n, -2n, 0n), want: [3600, -7200, 0] },
   ])('reads dtype $type', async ({ type, values, want }) => {
     const size = values.BYTES_PER_ELEMENT
-    const little = bytesOf(values)
+    const little = toBuffer(values)
     const swapped = little.map((_, at) => little[at - (at % size) + size - 1 - (at % size)] as number)
     const elements = order === '<' ? little : Buffer.from(swapped)
     const { features, labels } = await read(npy(`'${order}${type}'`, '(1, 3)', elements), '2')
@@ -64,15 +64,15 @@ it.each([
   { unit: 'D', count: 1n, want: '1970-01-02T00:00:00.000' },
   { unit: 's', count: -(2n ** 63n), want: undefined },
 ])('datetime64[$unit] keeps all digits: $want', ({ unit, count, want }) => {
-  expect(dtypeOf(`<M8[${unit}]`).read(new DataView(BigInt64Array.of(count).buffer), 0)).toBe(want)
+  expect(parseDType(`<M8[${unit}]`).read(new DataView(BigInt64Array.of(count).buffer), 0)).toBe(want)
 })
 
 it('builds windows from timestamps less than a millisecond apart', async () => {
   const at = new BigInt64Array(1000).map((_, row) => 1_772_625_600_000_000_000n + BigInt(row) * 976_562n)
   const content = zip({
-    'at.npy': npy("'<M8[ns]'", '(1000,)', bytesOf(at)),
-    'x.npy': npy("'<f4'", '(1000,)', bytesOf(counting(1000))),
-    'y.npy': labelsFor(1000),
+    'at.npy': npy("'<M8[ns]'", '(1000,)', toBuffer(at)),
+    'x.npy': npy("'<f4'", '(1000,)', toBuffer(arange(1000))),
+    'y.npy': createLabels(1000),
   })
   const time = { column: 'at', format: 'Auto', timeZone: 'UTC' } as const
   expect((await read(content, 'y', { time, window: { rows: 32, order: 'RowsFirst' } })).rows).toBe(969)
@@ -80,10 +80,10 @@ it('builds windows from timestamps less than a millisecond apart', async () => {
 
 describe('large arrays', () => {
   it.each([false, true])('reads eight 224 × 224 × 3 images (compressed: %s)', async (isCompressed) => {
-    const pixels = counting(8 * 224 * 224 * 3).map((value) => value % 251)
-    const x = npy("'<f4'", '(8, 224, 224, 3)', bytesOf(pixels))
+    const pixels = arange(8 * 224 * 224 * 3).map((value) => value % 251)
+    const x = npy("'<f4'", '(8, 224, 224, 3)', toBuffer(pixels))
     const { features, featureColumns } = await read(
-      zip({ 'x.npy': x, 'y.npy': labelsFor(8) }, isCompressed),
+      zip({ 'x.npy': x, 'y.npy': createLabels(8) }, isCompressed),
       'y',
     )
     expect(areEqual(features, pixels)).toBe(true)
@@ -98,10 +98,10 @@ describe('large arrays', () => {
     { rows: 70_000, columns: 2 },
     { rows: 3, columns: 30_000 },
   ])('reads $rows × $columns values in Fortran order', async ({ rows, columns }) => {
-    const want = counting(rows * columns)
+    const want = arange(rows * columns)
     const stored = want.map((_, at) => (at % rows) * columns + Math.floor(at / rows))
-    const x = npy("'<f4'", `(${rows}, ${columns})`, bytesOf(stored), true)
-    expect(areEqual((await read(zip({ 'x.npy': x, 'y.npy': labelsFor(rows) }), 'y')).features, want)).toBe(
+    const x = npy("'<f4'", `(${rows}, ${columns})`, toBuffer(stored), true)
+    expect(areEqual((await read(zip({ 'x.npy': x, 'y.npy': createLabels(rows) }), 'y')).features, want)).toBe(
       true,
     )
   })
@@ -113,14 +113,14 @@ describe('large arrays', () => {
     { type: 'f4', value: -999, missing: [-999], want: "holds a value listed in the data set's missing" },
   ])('rejects a single $value in a $type array', async ({ type, value, missing, want }) => {
     const values = (type === 'f4' ? new Float32Array(2000) : new Float64Array(2000)).with(1500, value)
-    const reading = read(npy(`'<${type}'`, '(2, 1000)', bytesOf(values)), '999', { missing })
+    const reading = read(npy(`'<${type}'`, '(2, 1000)', toBuffer(values)), '999', { missing })
     await expect(reading).rejects.toThrow(`row 2, column 501 ${want}`)
   })
 })
 
 it('copies a column to every input that names it', async () => {
   const featureColumns = ['1', '2', '0', '1', '2']
-  const { features, labels } = await read(npy("'<f4'", '(2, 3)', bytesOf(counting(6))), '1', {
+  const { features, labels } = await read(npy("'<f4'", '(2, 3)', toBuffer(arange(6))), '1', {
     featureColumns,
   })
   expect([[...features], [...labels]]).toEqual([
@@ -131,9 +131,9 @@ it('copies a column to every input that names it', async () => {
 
 it('notes skipped archive entries without naming them', async () => {
   const files = {
-    'x.npy': labelsFor(2),
-    'y.npy': labelsFor(2),
-    'secret.npy': labelsFor(3),
+    'x.npy': createLabels(2),
+    'y.npy': createLabels(2),
+    'secret.npy': createLabels(3),
     'secret.txt': Buffer.of(1),
   }
   expect(await read(zip(files, true), 'y')).toMatchObject({
@@ -155,12 +155,15 @@ it.each([
   { type: '<f4', shape: `(1000${', 1'.repeat(64)})`, want: 'with an unsupported header' },
   { type: '<f4', shape: '(1000, 10)', want: 'it is a truncated or corrupt NumPy file' },
 ])('rejects an archive from its header alone: $want', async ({ type, shape, want }) => {
-  const content = zip({ 'x.npy': npy(`'${type}'`, shape, Buffer.alloc(0)), 'y.npy': labelsFor(1000) }, true)
+  const content = zip(
+    { 'x.npy': npy(`'${type}'`, shape, Buffer.alloc(0)), 'y.npy': createLabels(1000) },
+    true,
+  )
   await expect(read(content, 'y')).rejects.toThrow(want)
 })
 
 it('notes arrays that were appended to the first one', async () => {
-  const array = npy("'<f4'", '(2, 2)', bytesOf(counting(4)))
+  const array = npy("'<f4'", '(2, 2)', toBuffer(arange(4)))
   expect((await read(array, '1')).notes).toBeUndefined()
   expect((await read(Buffer.concat([array, array]), '1')).notes).toEqual([
     expect.stringContaining(`${array.length} bytes follow its array`),
@@ -179,5 +182,5 @@ it.each([
   { y: npy("'|u1'", '(1, 2)', Buffer.alloc(2)), want: '"y" has several values in each row' },
   { y: npy("'|u1'", '(1, 2, 2)', Buffer.alloc(4), true), want: 'in Fortran order' },
 ])('explains an unsupported label array: $want', async ({ y, want }) => {
-  await expect(read(zip({ 'x.npy': labelsFor(1), 'y.npy': y }), 'y')).rejects.toThrow(want)
+  await expect(read(zip({ 'x.npy': createLabels(1), 'y.npy': y }), 'y')).rejects.toThrow(want)
 })

@@ -4,25 +4,25 @@ import { type FileHandle, open as openFile } from 'node:fs/promises'
 
 import { type Entry, type ZipFile, openPromise } from 'yauzl'
 
-import { namesOf, placesOf, renamed } from '../table/places.ts'
+import { listNamedColumns, matchColumns, renameColumns } from '../table/places.ts'
 import type { Rows } from '../table/rows.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
-import { Unreadable } from '../table/unreadable.ts'
+import { UnreadableError } from '../table/unreadable.ts'
 import { withReport } from '../windows/report.ts'
 import { type ByteSource, fromFile, fromStream } from './byte-source.ts'
 import { type NpyHeader, nameColumns } from './npy-header.ts'
-import { NpyReader, damaged } from './npy.ts'
+import { NpyReader, throwCorrupt } from './npy.ts'
 import { TypedColumns } from './typed-columns.ts'
-import { MAXIMUM_COLUMNS, checkNameCharacters } from './typed-layout.ts'
+import { MAX_COLUMNS, checkNameCharacters } from './typed-layout.ts'
 
 const SUFFIX = '.npy'
 const NO_ARRAYS =
   'it is a ZIP archive or a spreadsheet; save it as CSV, plain or compressed with gzip or zstd'
-const MAXIMUM_ENTRIES = 2 ** 15
+const MAX_ENTRIES = 2 ** 15
 /** Leaves room for arrays that are skipped, such as x_test. */
-const MAXIMUM_ARCHIVE_COLUMNS = 4 * MAXIMUM_COLUMNS
+const MAX_ARCHIVE_COLUMNS = 4 * MAX_COLUMNS
 /** maximumBytes limits the float32 table; the source may store the same numbers as float64, at twice the size. */
-const WIDEST_NUMBER = 2
+const MAX_SIZE_RATIO = 2
 
 interface NamedArray {
   readonly header: NpyHeader
@@ -47,7 +47,7 @@ export async function readNpy(path: string, settings: TableSettings, limits: Lim
 
 export async function readNpz(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
   await using file = await openFile(path)
-  const archive = await openPromise(path, { autoClose: false, lazyEntries: true }).catch(refuse)
+  const archive = await openPromise(path, { autoClose: false, lazyEntries: true }).catch(throwNotNpz)
   try {
     const all = await listArrays(archive, file)
     const arrays = selectArrays(all, settings)
@@ -71,28 +71,28 @@ function noteSkipped(count: number, what: string): string[] {
 }
 
 /** Passes on only system errors, because ZIP library errors may quote the file. */
-function refuse(error: NodeJS.ErrnoException): never {
-  throw error.syscall === undefined ? new Unreadable(NO_ARRAYS) : error
+function throwNotNpz(error: NodeJS.ErrnoException): never {
+  throw error.syscall === undefined ? new UnreadableError(NO_ARRAYS) : error
 }
 
 async function listArrays(archive: ZipFile, file: FileHandle): Promise<NamedArray[]> {
-  if (archive.entryCount > MAXIMUM_ENTRIES)
-    throw new Unreadable(`it has more than ${MAXIMUM_ENTRIES} entries; stack the arrays into one`)
+  if (archive.entryCount > MAX_ENTRIES)
+    throw new UnreadableError(`it has more than ${MAX_ENTRIES} entries; stack the arrays into one`)
   const arrays: NamedArray[] = []
   let [columns, characters] = [0, 0]
   for await (const entry of archive.eachEntry()) {
     if (!entry.fileName.endsWith(SUFFIX)) continue
-    const open = async () => new NpyReader(await openEntry(archive, file, entry).catch(damaged))
+    const open = async () => new NpyReader(await openEntry(archive, file, entry).catch(throwCorrupt))
     const header = await readHeader(open)
     columns += header.columns
-    if (columns > MAXIMUM_ARCHIVE_COLUMNS)
-      throw new Unreadable(`its arrays have more than ${MAXIMUM_ARCHIVE_COLUMNS} columns in total`)
+    if (columns > MAX_ARCHIVE_COLUMNS)
+      throw new UnreadableError(`its arrays have more than ${MAX_ARCHIVE_COLUMNS} columns in total`)
     characters += header.columns * entry.fileName.length
     checkNameCharacters(characters)
     const names = nameColumns(entry.fileName.slice(0, -SUFFIX.length), header)
     arrays.push({ names, header, open, isCompressed: entry.compressionMethod !== 0 })
   }
-  if (arrays.length === 0) throw new Unreadable(NO_ARRAYS)
+  if (arrays.length === 0) throw new UnreadableError(NO_ARRAYS)
   return arrays
 }
 
@@ -112,15 +112,18 @@ async function readHeader(open: NamedArray['open']): Promise<NpyHeader> {
 /** Archives often include test arrays too. Selects the arrays with as many rows as the named columns. */
 function selectArrays(arrays: readonly NamedArray[], settings: TableSettings): readonly NamedArray[] {
   if (new Set(arrays.map(({ header }) => header.rows)).size === 1) return arrays
-  const { places, missing } = placesOf(namesOf(settings), renamed(nameAllColumns(arrays), settings.rename))
+  const { positions: places, missing } = matchColumns(
+    listNamedColumns(settings),
+    renameColumns(nameAllColumns(arrays), settings.rename),
+  )
   const named = new Set(places.values())
   const lengths = new Set(
     withPositions(arrays, (column) => named.has(column)).map(({ header }) => header.rows),
   )
   if (lengths.size > 1)
-    throw new Unreadable('the columns named in the manifests have different numbers of rows')
+    throw new UnreadableError('the columns named in the manifests have different numbers of rows')
   if (lengths.size === 0 && missing.length === 0)
-    throw new Unreadable(
+    throw new UnreadableError(
       "its arrays have different numbers of rows; name the columns in the EdgeModel's inputs",
     )
   return lengths.size === 0 ? arrays : arrays.filter(({ header }) => lengths.has(header.rows))
@@ -152,7 +155,7 @@ async function readArrays(
 ): Promise<Rows> {
   const table = new TypedColumns(nameAllColumns(arrays), arrays[0]?.header.rows ?? 0, { settings, limits })
   const wanted = withPositions(arrays, (column) => table.uses(column))
-  checkUnpackedSize(wanted, limits.maximumBytes * WIDEST_NUMBER)
+  checkUnpackedSize(wanted, limits.maximumBytes * MAX_SIZE_RATIO)
   const deciding = new Set(
     withPositions(arrays, (column) => table.decidesSkipping(column)).map(({ open }) => open),
   )
@@ -170,7 +173,7 @@ function checkUnpackedSize(arrays: readonly NamedArray[], maximum: number): void
     .filter(({ isCompressed }) => isCompressed)
     .reduce((sum, { header }) => sum + header.rows * header.rowBytes, 0)
   if (bytes > maximum)
-    throw new Unreadable(
+    throw new UnreadableError(
       `its arrays decompress to ${bytes} bytes, more than ${maximum}; save fewer rows or columns`,
     )
 }

@@ -8,7 +8,7 @@ import { decompressPage, readDataPage, readDataPageV2 } from 'hyparquet/src/data
 import { checkPage, checkPageV2, type ColumnDecoder } from './parquet-runs.ts'
 
 /** @param bytes the column chunk */
-export function* pagesOf(
+export function* readPages(
   bytes: ArrayBuffer,
   decoder: ColumnDecoder,
   rows: number,
@@ -23,18 +23,18 @@ export function* pagesOf(
       dictionary = convert(data, decoder)
       continue
     }
-    const said = (header.data_page_header ?? header.data_page_header_v2)?.num_values ?? 0
-    if (said > left) throw new Error('a page has more values than its row group has rows')
-    const { dataPage, definitionLevels } = dataIn(reader, header, decoder)
+    const declared = (header.data_page_header ?? header.data_page_header_v2)?.num_values ?? 0
+    if (declared > left) throw new Error('a page has more values than its row group has rows')
+    const { dataPage, definitionLevels } = decodePage(reader, header, decoder)
     const encoding = (header.data_page_header ?? header.data_page_header_v2)?.encoding ?? 'PLAIN'
     const values = convertWithDictionary(dataPage, dictionary, encoding, decoder)
-    const cells = withMissing(values, definitionLevels)
+    const cells = insertNulls(values, definitionLevels)
     left -= cells.length
     yield cells
   }
 }
 
-function dataIn(
+function decodePage(
   reader: DataReader,
   header: ReturnType<typeof parquetHeader>,
   decoder: ColumnDecoder,
@@ -50,9 +50,9 @@ function dataIn(
   }
   const v2 = header.data_page_header_v2
   if (!v2) throw new Error('unsupported page type')
-  const border = v2.repetition_levels_byte_length + v2.definition_levels_byte_length
-  const [levels, values] = [page.subarray(0, border), page.subarray(border)]
-  const size = header.uncompressed_page_size - border
+  const levelBytes = v2.repetition_levels_byte_length + v2.definition_levels_byte_length
+  const [levels, values] = [page.subarray(0, levelBytes), page.subarray(levelBytes)]
+  const size = header.uncompressed_page_size - levelBytes
   const isPacked = v2.is_compressed !== false && size > 0
   const unpacked = isPacked ? decompressPage(values, size, codec, compressors) : values
   checkPageV2(levels, unpacked, header, decoder)
@@ -61,7 +61,7 @@ function dataIn(
 }
 
 /** @param levels definition levels, 0 for a null; absent if the page has no nulls */
-function withMissing(values: DecodedArray, levels: ArrayLike<number> | undefined): ArrayLike<unknown> {
+function insertNulls(values: DecodedArray, levels: ArrayLike<number> | undefined): ArrayLike<unknown> {
   if (!levels?.length || levels.length === values.length) return values as ArrayLike<unknown>
   let next = 0
   return Array.from(levels, (level) => (level === 0 ? undefined : (values[next++] as unknown)))

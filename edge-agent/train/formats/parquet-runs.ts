@@ -8,15 +8,15 @@ export type ColumnDecoder = Parameters<typeof convert>[1]
 type Header = ReturnType<typeof parquetHeader>
 
 /** Writers pad the last bit-packed group, and some write empty groups. */
-const MOST_PADDING = 512
+const MAX_PADDING = 512
 
 /** @param page a decompressed version 1 data page */
 export function checkPage(page: Uint8Array, header: Header, decoder: ColumnDecoder): void {
   const { num_values: values = 0, encoding } = header.data_page_header ?? {}
   let rest = page
-  for (const level of levelsOf(decoder)) {
+  for (const level of getMaxLevels(decoder)) {
     if (level === 0) continue
-    const length = lengthAt(rest)
+    const length = readLength(rest)
     checkLevels(rest.subarray(4, 4 + length), level, values)
     rest = rest.subarray(4 + length)
   }
@@ -33,13 +33,13 @@ export function checkPageV2(
   const v2 = header.data_page_header_v2
   if (!v2) return
   const { num_values: values, repetition_levels_byte_length: border } = v2
-  const [repetition, definition] = levelsOf(decoder)
+  const [repetition, definition] = getMaxLevels(decoder)
   if (repetition > 0) checkLevels(levels.subarray(0, border), repetition, values)
   if (definition > 0) checkLevels(levels.subarray(border), definition, values)
   checkValues(body, v2.encoding, { values, type: decoder.type })
 }
 
-function levelsOf({ schemaPath }: ColumnDecoder): readonly [number, number] {
+function getMaxLevels({ schemaPath }: ColumnDecoder): readonly [number, number] {
   return [getMaxRepetitionLevel(schemaPath), getMaxDefinitionLevel(schemaPath)]
 }
 
@@ -73,13 +73,13 @@ function checkRuns(bytes: Uint8Array, width: number, values: number): number {
     }
     const isPacked = header % 2 === 1
     const count = Math.floor(header / 2) * (isPacked ? 8 : 1)
-    if (count > left + (isPacked ? MOST_PADDING : 0)) throw new Error('a run is longer than its page')
+    if (count > left + (isPacked ? MAX_PADDING : 0)) throw new Error('a run is longer than its page')
     at += isPacked ? (count * width) / 8 : Math.ceil(width / 8)
     left -= count
   }
   return left
 }
 
-function lengthAt(bytes: Uint8Array): number {
+function readLength(bytes: Uint8Array): number {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getUint32(0, true)
 }

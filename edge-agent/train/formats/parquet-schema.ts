@@ -61,7 +61,7 @@ export class ParquetSchema {
     if (!element) return undefined
     const arrow = this.#arrowTypeAt(path)
     if (element.type === 'INT96') return { kind: arrow?.kind ?? this.#int96Kind(path), nanoseconds: 1n }
-    return timeTypeOf(element) ?? (arrow?.kind === 'elapsed' ? arrow : undefined)
+    return toTimeType(element) ?? (arrow?.kind === 'elapsed' ? arrow : undefined)
   }
 
   #int96Kind(path: readonly string[]): TimeType['kind'] {
@@ -75,12 +75,12 @@ export class ParquetSchema {
     let node: SchemaTree | undefined = this.#tree
     for (const key of path) {
       if (!node) return undefined
-      node = isList(node) && /^\d+$/.test(key) ? itemOf(node) : this.#childrenOf(node).get(key)
+      node = isList(node) && /^\d+$/.test(key) ? getListItem(node) : this.#getChildren(node).get(key)
     }
     return node?.element
   }
 
-  #childrenOf(node: SchemaTree): ReadonlyMap<string, SchemaTree> {
+  #getChildren(node: SchemaTree): ReadonlyMap<string, SchemaTree> {
     const children = this.#children.get(node) ?? new Map(node.children.map((one) => [one.element.name, one]))
     this.#children.set(node, children)
     return children
@@ -101,13 +101,13 @@ function isList({ element, children }: SchemaTree): boolean {
 }
 
 /** Lists have three levels, or fewer in old files. */
-function itemOf(list: SchemaTree): SchemaTree | undefined {
+function getListItem(list: SchemaTree): SchemaTree | undefined {
   if (list.element.converted_type !== 'LIST') return list
   const [repeated] = list.children
   return repeated?.children.length === 1 ? repeated.children[0] : repeated
 }
 
-function timeTypeOf({ logical_type: type, converted_type }: SchemaElement): TimeType | undefined {
+function toTimeType({ logical_type: type, converted_type }: SchemaElement): TimeType | undefined {
   if (type?.type === 'TIME') return { kind: 'elapsed', nanoseconds: UNITS[type.unit] }
   if (type?.type !== 'TIMESTAMP') return CONVERTED_TYPES[converted_type ?? type?.type ?? '']
   return { kind: type.isAdjustedToUTC ? 'instant' : 'local', nanoseconds: UNITS[type.unit] }

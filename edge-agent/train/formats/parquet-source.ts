@@ -16,33 +16,33 @@ import {
 } from 'hyparquet'
 import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js'
 
-import { Unreadable } from '../table/unreadable.ts'
-import { type Cells, MAXIMUM_NESTING, type ReadBatch, decoding, readBytes } from './columnar.ts'
+import { UnreadableError } from '../table/unreadable.ts'
+import { type Cells, MAX_NESTING, type ReadBatch, withSafeErrors, readBytes } from './columnar.ts'
 import { decompressLz4Block, decompressLz4Hadoop } from './lz4.ts'
-import { pagesOf } from './parquet-pages.ts'
+import { readPages } from './parquet-pages.ts'
 
 /** Caps the output at the page's declared size. Node.js requires a limit of at least 1. */
-const atMost = (bytes: number) => ({ maxOutputLength: Math.max(1, bytes) })
+const limitOutput = (bytes: number) => ({ maxOutputLength: Math.max(1, bytes) })
 const COMPRESSORS: Compressors = {
-  GZIP: (bytes, length) => gunzipSync(bytes, atMost(length)),
-  ZSTD: (bytes, length) => zstdDecompressSync(bytes, atMost(length)),
-  BROTLI: (bytes, length) => brotliDecompressSync(bytes, atMost(length)),
+  GZIP: (bytes, length) => gunzipSync(bytes, limitOutput(length)),
+  ZSTD: (bytes, length) => zstdDecompressSync(bytes, limitOutput(length)),
+  BROTLI: (bytes, length) => brotliDecompressSync(bytes, limitOutput(length)),
   LZ4: decompressLz4Hadoop,
   LZ4_RAW: decompressLz4Block,
 }
 const COMPRESSIONS = new Set(['UNCOMPRESSED', 'SNAPPY', ...Object.keys(COMPRESSORS)])
 
 /** Keeps times as raw ticks, because a Date would truncate them to milliseconds. */
-const keep = (count: unknown): unknown => count
+const identity = (count: unknown): unknown => count
 const PARSERS = {
   ...DEFAULT_PARSERS,
-  timestampFromMilliseconds: keep,
-  timestampFromMicroseconds: keep,
-  timestampFromNanoseconds: keep,
-  dateFromDays: keep,
+  timestampFromMilliseconds: identity,
+  timestampFromMicroseconds: identity,
+  timestampFromNanoseconds: identity,
+  dateFromDays: identity,
 }
 
-interface Group {
+interface RowGroup {
   readonly first: number
   readonly rows: number
   /** Keyed by top-level column. */
@@ -56,7 +56,7 @@ export class ParquetSource {
   readonly #maximumBytes: number
   readonly #root: SchemaTree
   readonly #columns: ReadonlyMap<string, SchemaTree>
-  readonly #groups: Group[] = []
+  readonly #groups: RowGroup[] = []
 
   private constructor(file: AsyncBuffer, metadata: FileMetaData, maximumBytes: number) {
     this.#file = file
@@ -68,7 +68,7 @@ export class ParquetSource {
     for (const { columns, num_rows } of metadata.row_groups.filter((group) => group.num_rows > 0)) {
       const chunks = columns.map(({ meta_data, file_path }) => {
         if (meta_data && !file_path) return meta_data
-        throw new Unreadable('its columns are encrypted or stored in other files; write one plain file')
+        throw new UnreadableError('its columns are encrypted or stored in other files; write one plain file')
       })
       const byColumn = Map.groupBy(chunks, (chunk) => chunk.path_in_schema[0] ?? '')
       this.#groups.push({ first: this.rows, rows: Number(num_rows), chunks: byColumn })
@@ -84,7 +84,7 @@ export class ParquetSource {
       return await readBytes(handle, start, end)
     }
     const file = { byteLength, slice }
-    return await decoding(
+    return await withSafeErrors(
       'Parquet',
       async () => new ParquetSource(file, await parquetMetadataAsync(file), maximumBytes),
     )
@@ -106,24 +106,24 @@ export class ParquetSource {
     const [group] = this.#groups
     if (!group) return undefined
     this.#check(group.chunks.get(column) ?? [])
-    const [first] = await decoding('Parquet', async () => await this.#assemble(column, group, 1))
+    const [first] = await withSafeErrors('Parquet', async () => await this.#assemble(column, group, 1))
     return first?.[0]
   }
 
   #check(chunks: readonly ColumnMetaData[]): void {
     const other = chunks.find(({ codec }) => !COMPRESSIONS.has(codec))
     if (other)
-      throw new Unreadable(`it is compressed with ${other.codec}; write it with snappy, gzip or zstd`)
+      throw new UnreadableError(`it is compressed with ${other.codec}; write it with snappy, gzip or zstd`)
     const bytes = chunks.reduce((sum, chunk) => sum + Number(chunk.total_uncompressed_size), 0)
     if (bytes > this.#maximumBytes)
-      throw new Unreadable(`its columns have more than ${this.#maximumBytes} bytes`)
+      throw new UnreadableError(`its columns have more than ${this.#maximumBytes} bytes`)
   }
 
-  async *#read(column: string, group: Group): AsyncGenerator<Cells> {
-    const parts = await decoding('Parquet', async () => await this.#open(column, group))
+  async *#read(column: string, group: RowGroup): AsyncGenerator<Cells> {
+    const parts = await withSafeErrors('Parquet', async () => await this.#open(column, group))
     let first = group.first
     while (first < group.first + group.rows) {
-      const cells = await decoding('Parquet', () => {
+      const cells = await withSafeErrors('Parquet', () => {
         const part = parts.next()
         if (part.done === true || first + part.value.length > group.first + group.rows)
           throw new Error('column length differs from the row group length')
@@ -135,18 +135,18 @@ export class ParquetSource {
   }
 
   /** Flat columns are read page by page, nested ones whole. */
-  async #open(column: string, group: Group): Promise<Iterator<ArrayLike<unknown>>> {
+  async #open(column: string, group: RowGroup): Promise<Iterator<ArrayLike<unknown>>> {
     const [tree, [chunk] = []] = [this.#columns.get(column), group.chunks.get(column)]
     if (!tree || !chunk) throw new Error('a row group lacks a column')
     if (tree.children.length > 0) return (await this.#assemble(column, group, group.rows)).values()
     const start = Number(chunk.dictionary_page_offset ?? 0n) || Number(chunk.data_page_offset)
     const bytes = await this.#file.slice(start, start + Number(chunk.total_compressed_size))
     const form = { pathInSchema: [column], schemaPath: [this.#root, tree], element: tree.element }
-    return pagesOf(bytes, { ...chunk, ...form, parsers: PARSERS, compressors: COMPRESSORS }, group.rows)
+    return readPages(bytes, { ...chunk, ...form, parsers: PARSERS, compressors: COMPRESSORS }, group.rows)
   }
 
   /** Reads a nested column. The metadata is trimmed to it, or each library call would scan the whole footer. */
-  async #assemble(column: string, { chunks, rows }: Group, rowEnd: number): Promise<ArrayLike<unknown>[]> {
+  async #assemble(column: string, { chunks, rows }: RowGroup, rowEnd: number): Promise<ArrayLike<unknown>[]> {
     const columns = (chunks.get(column) ?? []).map((meta_data) => ({ meta_data, file_offset: 0n }))
     const metadata = {
       ...this.metadata,
@@ -182,7 +182,7 @@ function checkNesting(schema: readonly SchemaElement[]): void {
   for (const { num_children = 0 } of schema) {
     while (childrenLeft.at(-1) === 0) childrenLeft.pop()
     childrenLeft.push((childrenLeft.pop() ?? 1) - 1, num_children)
-    if (childrenLeft.length > MAXIMUM_NESTING)
-      throw new Unreadable(`its columns are nested more than ${MAXIMUM_NESTING} levels deep`)
+    if (childrenLeft.length > MAX_NESTING)
+      throw new UnreadableError(`its columns are nested more than ${MAX_NESTING} levels deep`)
   }
 }

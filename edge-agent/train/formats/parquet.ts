@@ -1,7 +1,7 @@
 // Reads a Parquet file column by column, skipping unused columns.
 import { open } from 'node:fs/promises'
 
-import { namesOf, placesOf, renamed } from '../table/places.ts'
+import { listNamedColumns, matchColumns, renameColumns } from '../table/places.ts'
 import type { Rows } from '../table/rows.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
 import { withReport } from '../windows/report.ts'
@@ -37,6 +37,9 @@ export async function readParquet(path: string, settings: TableSettings, limits:
 }
 
 function isNamed(column: string, settings: TableSettings): boolean {
-  const { places } = placesOf(namesOf(settings), renamed([column], settings.rename))
+  const { positions: places } = matchColumns(
+    listNamedColumns(settings),
+    renameColumns([column], settings.rename),
+  )
   return [...places.values()].includes(0)
 }

@@ -3,13 +3,13 @@ import type { DatabaseSync } from 'node:sqlite'
 
 import { describeNewerFormat } from '#federation/format-version.ts'
 
-import { Unreadable } from '../table/unreadable.ts'
+import { UnreadableError } from '../table/unreadable.ts'
 
 /** Holds collector state, not readings. The suffix is the format version; older releases ignore an unknown table. */
 export const STATE_TABLE = 'collector_state_v1'
 
 /** The message has no file name and no reading, so it may leave the node. */
-export class NewerReadingsError extends Unreadable {}
+export class NewerReadingsError extends UnreadableError {}
 
 export function checkReadingsFormat(database: DatabaseSync): void {
   const version = Number(database.prepare('PRAGMA user_version').get()?.['user_version'])

@@ -3,23 +3,23 @@ import { stat } from 'node:fs/promises'
 
 import type { Rows } from '../table/rows.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
-import { Unreadable } from '../table/unreadable.ts'
+import { UnreadableError } from '../table/unreadable.ts'
 import { readSqlite } from './sqlite.ts'
 
-export class NoReadings extends Unreadable {
+export class NoReadingsError extends UnreadableError {
   constructor() {
     super('this node has no readings of the sensor yet')
   }
 }
 
 export async function readReadings(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
-  if ((await sizeOf(path)) === 0) throw new NoReadings()
+  if ((await getFileSize(path)) === 0) throw new NoReadingsError()
   const rows = await readSqlite(path, settings, limits)
-  if (rows.rows === 0) throw new NoReadings()
+  if (rows.rows === 0) throw new NoReadingsError()
   return rows
 }
 
-async function sizeOf(path: string): Promise<number> {
+async function getFileSize(path: string): Promise<number> {
   try {
     return (await stat(path)).size
   } catch (error) {

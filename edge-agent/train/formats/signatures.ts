@@ -14,7 +14,7 @@ export const SIGNATURE_BYTES = 16
 const CONTROL = /[^\t\n\r -\u00FF]/
 
 /** Returns undefined for text files. */
-export function binaryFormatOf(bytes: Buffer): BinaryFormat | undefined {
+export function detectBinaryFormat(bytes: Buffer): BinaryFormat | undefined {
   if (isArrowStream(bytes)) return 'Arrow'
   const start = bytes.toString('latin1', 0, SIGNATURE_BYTES)
   // A CSV column name may start with PAR1. Real binary files have a control character early on, unless truncated.

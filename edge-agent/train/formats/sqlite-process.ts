@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
 import { deserialize } from 'node:v8'
 
-import { Unreadable } from '../table/unreadable.ts'
+import { UnreadableError } from '../table/unreadable.ts'
 import { fromStream, readFully } from './byte-source.ts'
 
 interface Query {
@@ -33,7 +33,7 @@ export async function* queryInProcess(query: Query): AsyncGenerator<readonly unk
   const receive = async (bytes: number): Promise<Buffer> => {
     const buffer = Buffer.allocUnsafe(bytes)
     if (await readFully(output, buffer)) return buffer
-    throw new Unreadable(
+    throw new UnreadableError(
       'the process that reads its view exited unexpectedly; check the memory limit, or copy the view to a table',
     )
   }

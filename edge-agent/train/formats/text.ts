@@ -1,16 +1,16 @@
 // Reads a plain or compressed text file as CSV or JSON lines.
-import { contentOf } from '../table/content.ts'
-import type { Detected } from '../table/detected.ts'
-import { notesOf } from '../table/notes.ts'
+import { readTextChunks } from '../table/content.ts'
+import type { DetectedFormat } from '../table/detected.ts'
+import { toNotesField } from '../table/notes.ts'
 import type { Rows } from '../table/rows.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
-import { ManyShortRows } from '../table/short-rows.ts'
-import { type Leniency, TableReader } from '../table/table-reader.ts'
-import { Mismatch, Unreadable } from '../table/unreadable.ts'
+import { ManyShortRowsError } from '../table/short-rows.ts'
+import { type Leniency, CsvReader } from '../table/table-reader.ts'
+import { MismatchError, UnreadableError } from '../table/unreadable.ts'
 import { JsonLinesReader, looksLikeJson } from './json-lines.ts'
-import { binaryFormatOf } from './signatures.ts'
+import { detectBinaryFormat } from './signatures.ts'
 
-const PACKED = 'only text files may be compressed with gzip or zstd; decompress it'
+const COMPRESSED_BINARY = 'only text files may be compressed with gzip or zstd; decompress it'
 const RETURNS_AS_SPACES = 'carriage returns inside lines are read as spaces'
 
 interface Attempt extends Leniency {
@@ -33,7 +33,7 @@ export async function readText(path: string, settings: TableSettings, limits: Li
       ? read({ isJson: true })
       : recover(error, read, start))
   }
-  const attempt = countBroken(first) > 0 ? attemptOfFirstRelease(start) : undefined
+  const attempt = countBroken(first) > 0 ? getLegacyAttempt(start) : undefined
   if (!attempt) return first
   const second = await read(attempt).catch(() => undefined)
   if (second && second.rows >= first.rows && countBroken(second) < countBroken(first)) return second
@@ -43,9 +43,9 @@ export async function readText(path: string, settings: TableSettings, limits: Li
 
 /** Retries with lenient options. Short rows are allowed last, because a stray carriage return also produces them. */
 async function recover(error: unknown, read: Read, start: string): Promise<Rows> {
-  const hasShortRows = error instanceof ManyShortRows
-  if (!hasShortRows && !(error instanceof Unreadable || error instanceof Mismatch)) throw error
-  const attempt = attemptOfFirstRelease(start)
+  const hasShortRows = error instanceof ManyShortRowsError
+  if (!hasShortRows && !(error instanceof UnreadableError || error instanceof MismatchError)) throw error
+  const attempt = getLegacyAttempt(start)
   const rows = attempt && (await read(attempt).catch(() => undefined))
   if (rows) return rows
   if (!hasShortRows) throw error
@@ -53,7 +53,7 @@ async function recover(error: unknown, read: Read, start: string): Promise<Rows>
 }
 
 /** Emulates release 0.1.0, which ended lines at LF only. Undefined if that makes no difference for the first chunk. */
-function attemptOfFirstRelease(start: string): Attempt | undefined {
+function getLegacyAttempt(start: string): Attempt | undefined {
   const [hasReturnsAsSpaces, allowsZeros] = [hasReturnsInLines(start), hasZeroInFirstLine(start)]
   return hasReturnsAsSpaces || allowsZeros ? { hasReturnsAsSpaces, allowsZeros } : undefined
 }
@@ -64,22 +64,22 @@ async function readOnce(
   limits: Limits,
   attempt: Attempt,
 ): Promise<Rows> {
-  let reader: JsonLinesReader | TableReader | undefined
-  let wrapping: Omit<Detected, 'format'> = {}
-  for await (const content of contentOf(path, limits.maximumBytes, settings.csv?.encoding)) {
+  let reader: JsonLinesReader | CsvReader | undefined
+  let wrapping: Omit<DetectedFormat, 'format'> = {}
+  for await (const content of readTextChunks(path, limits.maximumBytes, settings.csv?.encoding)) {
     const { chunk, total, compression, encoding = 'UTF-8' } = content
     if (!reader) {
       attempt.onStart?.(chunk)
       wrapping = { encoding, ...(compression && { compression }) }
-      reader = textReader(chunk, settings, limits, attempt)
+      reader = createTextReader(chunk, settings, limits, attempt)
     }
     reader.read(attempt.hasReturnsAsSpaces ? withReturnsAsSpaces(chunk) : chunk, total)
   }
-  const rows = await (reader ?? new TableReader(settings, limits.maximumRows)).end()
+  const rows = await (reader ?? new CsvReader(settings, limits.maximumRows)).end()
   return {
     ...rows,
     detected: [{ format: 'JSON lines', ...wrapping, ...rows.detected?.[0] }],
-    ...(attempt.hasReturnsAsSpaces && notesOf([RETURNS_AS_SPACES, ...(rows.notes ?? [])])),
+    ...(attempt.hasReturnsAsSpaces && toNotesField([RETURNS_AS_SPACES, ...(rows.notes ?? [])])),
   }
 }
 
@@ -107,13 +107,13 @@ function withReturnsAsSpaces(chunk: Buffer): Buffer {
   return Buffer.from(chunk.toString('latin1').replaceAll('\r', ' '), 'latin1')
 }
 
-function textReader(
+function createTextReader(
   start: Buffer,
   settings: TableSettings,
   limits: Limits,
   attempt: Attempt,
-): JsonLinesReader | TableReader {
-  if (binaryFormatOf(start)) throw new Unreadable(PACKED)
+): JsonLinesReader | CsvReader {
+  if (detectBinaryFormat(start)) throw new UnreadableError(COMPRESSED_BINARY)
   if (attempt.isJson || (!settings.csv && looksLikeJson(start))) return new JsonLinesReader(settings, limits)
-  return new TableReader(settings, limits.maximumRows, attempt)
+  return new CsvReader(settings, limits.maximumRows, attempt)
 }

@@ -1,5 +1,5 @@
 // Builds a table from typed cells that arrive by column or in blocks. The row count must be known in advance.
-import type { KeyRole, Role } from '../table/columns.ts'
+import type { KeyRole, ColumnRole } from '../table/columns.ts'
 import type { Rows } from '../table/rows.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
 import { TypedCells } from './typed-cells.ts'
@@ -29,7 +29,7 @@ export class TypedColumns {
       add: (place) => (skipped[place - 1] = 1),
     })
     const { features, labels, keys } = this.#layout.roles
-    const toPart = (roles: readonly Role[]) =>
+    const toPart = (roles: readonly ColumnRole[]) =>
       new TypedPart(roles, { rows, columns: columns.length }, this.#cells)
     this.#labels = toPart(labels)
     this.#features = toPart(features)
@@ -63,7 +63,7 @@ export class TypedColumns {
       if (column < firstColumn || column >= firstColumn + columns) continue
       for (const role of roles)
         for (let row = firstRow; row < firstRow + rows; row++)
-          this.#cells.keep(cellAt(row - firstRow, column - firstColumn), role, { row, place: row + 1 })
+          this.#cells.storeKey(cellAt(row - firstRow, column - firstColumn), role, { row, place: row + 1 })
     }
     this.#features.fill(block)
   }
@@ -78,7 +78,7 @@ export class TypedColumns {
       features: compact(this.#features.values, features.length, skipped),
       labels: compact(this.#labels.values, labels.length, skipped),
     }
-    return this.#layout.rowsOf(rows, parts, checked)
+    return this.#layout.toRows(rows, parts, checked)
   }
 }
 

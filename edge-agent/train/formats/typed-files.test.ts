@@ -33,7 +33,7 @@ async function read(path: string, label: string, options: Partial<TableOptions> 
     begin: spans && new Date(Math.min(...spans)),
   }
 }
-const messageFor = async (...given: Parameters<typeof read>): Promise<string> =>
+const readError = async (...given: Parameters<typeof read>): Promise<string> =>
   await read(...given).then(() => 'no error', String)
 
 describe('Parquet', () => {
@@ -58,7 +58,7 @@ describe('Parquet', () => {
   })
 
   it('reports non-numeric columns and ignores the pandas index', async () => {
-    const message = await messageFor(PANDAS, 'open')
+    const message = await readError(PANDAS, 'open')
     expect(message).toContain('row 1, column 1 is a date or time, not a number (and 2 more rows like it)')
     expect(message).toContain('row 1, column 8 is not a number (and 2 more rows like it)')
     expect(message).not.toContain('column 13')
@@ -69,7 +69,7 @@ describe('Parquet', () => {
     const content = await readFile(PANDAS)
     for (const end of [4, 2000, content.length - 1]) {
       await writeFile(path, content.subarray(0, end))
-      expect(await messageFor(path, 'open')).toContain('it is not a valid Parquet file')
+      expect(await readError(path, 'open')).toContain('it is not a valid Parquet file')
     }
   })
 })
@@ -99,10 +99,10 @@ describe('NumPy', () => {
     }
     const path = join(folder, 'open.npy')
     await writeFile(path, npy("'<f4'", '(300000, 2)', Buffer.alloc(2_400_000)))
-    await messageFor(path, 'none')
-    await messageFor(path, '1', { ...LIMITS, maximumRows: 1e6, labelClasses: ['a', 'b'] })
+    await readError(path, 'none')
+    await readError(path, '1', { ...LIMITS, maximumRows: 1e6, labelClasses: ['a', 'b'] })
     await writeFile(path, npy("'|O'", '(300000,)', Buffer.alloc(2_400_000)))
-    await messageFor(path, '1')
+    await readError(path, '1')
     await vi.waitUntil(async () => (await open()).length === 0)
   })
 
@@ -142,7 +142,7 @@ describe('NumPy', () => {
   ])('rejects an array with $name', async ({ content, want }) => {
     const path = join(folder, 'wrong.npy')
     await writeFile(path, content)
-    expect(await messageFor(path, '1')).toContain(want)
+    expect(await readError(path, '1')).toContain(want)
   })
 })
 
@@ -163,12 +163,10 @@ describe('SQLite', () => {
         'CREATE VIEW half AS SELECT x / 2.0 AS x, y FROM b',
     )
     database.close()
-    expect(await messageFor(path, 'y')).toContain("it has 2 tables; name one in the data set's sqlite.table")
+    expect(await readError(path, 'y')).toContain("it has 2 tables; name one in the data set's sqlite.table")
     expect((await read(path, 'y', sqlite('b'))).features).toEqual([1, 5])
     expect((await read(path, 'y', sqlite('half'))).features).toEqual([0.5, 2.5])
-    expect(await messageFor(path, 'y', sqlite('c'))).toContain(
-      'table "c" is not among its 3 tables and views',
-    )
+    expect(await readError(path, 'y', sqlite('c'))).toContain('table "c" is not among its 3 tables and views')
   })
 
   it('returns rows in insertion order regardless of indexes', async () => {
@@ -219,7 +217,7 @@ describe('SQLite', () => {
     database.close()
     const content = await readFile(path)
     await writeFile(path, content.fill('TABLA', content.indexOf('TABLE'), content.indexOf(' secret')))
-    const message = await messageFor(path, 'y')
+    const message = await readError(path, 'y')
     expect(message).toContain('SQLite cannot read it: database disk image is malformed')
     expect(message).not.toContain('secret')
   })

@@ -1,27 +1,27 @@
 // Maps the named columns of a typed file to features, labels and keys, and enforces the column limits.
-import { type Roles, rolesOf } from '../table/columns.ts'
+import { type Roles, assignRoles } from '../table/columns.ts'
 import type { Parts } from '../table/matrix.ts'
-import { notesOf } from '../table/notes.ts'
-import { absent, namesOf, placesOf, renamed } from '../table/places.ts'
+import { toNotesField } from '../table/notes.ts'
+import { describeMissing, listNamedColumns, matchColumns, renameColumns } from '../table/places.ts'
 import type { Rows } from '../table/rows.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
-import { Mismatch, Unreadable } from '../table/unreadable.ts'
+import { MismatchError, UnreadableError } from '../table/unreadable.ts'
 import { quote } from '../table/wording.ts'
 import { RowKeyReader } from '../windows/row-keys.ts'
 
 /** An RGB image of 512 × 512 pixels fits. */
-export const MAXIMUM_COLUMNS = 2 ** 20
+export const MAX_COLUMNS = 2 ** 20
 
 export function checkColumnCount(count: number): void {
-  if (count > MAXIMUM_COLUMNS) throw new Unreadable(`it has more than ${MAXIMUM_COLUMNS} columns`)
+  if (count > MAX_COLUMNS) throw new UnreadableError(`it has more than ${MAX_COLUMNS} columns`)
 }
 
 /** Each element of a list repeats the list's name, so a small file can have very long names. */
-const MAXIMUM_NAME_CHARACTERS = 2 ** 27
+const MAX_NAME_CHARACTERS = 2 ** 27
 
 export function checkNameCharacters(count: number): void {
-  if (count > MAXIMUM_NAME_CHARACTERS)
-    throw new Unreadable(`its column names have more than ${MAXIMUM_NAME_CHARACTERS} characters in total`)
+  if (count > MAX_NAME_CHARACTERS)
+    throw new UnreadableError(`its column names have more than ${MAX_NAME_CHARACTERS} characters in total`)
 }
 
 export class TypedLayout {
@@ -35,19 +35,19 @@ export class TypedLayout {
   /** @param names column names in file order */
   constructor(names: readonly string[], settings: TableSettings, { maximumBytes, maximumRows }: Limits) {
     settings.onColumns?.(names)
-    const columns = settings.rename ? renamed(names, settings.rename) : names
+    const columns = settings.rename ? renameColumns(names, settings.rename) : names
     this.#keys = new RowKeyReader(settings)
     const keyColumns = this.#keys.columns
-    const { places, missing, notes } = placesOf(namesOf(settings), columns)
+    const { positions: places, missing, notes } = matchColumns(listNamedColumns(settings), columns)
     if (missing.length > 0)
-      throw new Mismatch(
-        `${absent(missing, settings)} not in the file, which has ${columns.length} columns${hintAtList(missing[0] ?? '', columns)}`,
+      throw new MismatchError(
+        `${describeMissing(missing, settings)} not in the file, which has ${columns.length} columns${hintAtList(missing[0] ?? '', columns)}`,
       )
     this.#notes = notes
-    this.roles = rolesOf(columns, { places, keyColumns }, settings)
+    this.roles = assignRoles(columns, { places, keyColumns }, settings)
     const { features, labels } = this.roles
     if (features.length === 0 && !settings.featureColumns)
-      throw new Unreadable('every column is a label; expected features too')
+      throw new UnreadableError('every column is a label; expected features too')
     const rowBytes = (features.length + labels.length) * Float32Array.BYTES_PER_ELEMENT
     this.maximumRows = Math.min(maximumRows, Math.floor(maximumBytes / rowBytes))
     this.#featureColumns = settings.featureColumns ?? features.map(({ column }) => columns[column] ?? '')
@@ -59,9 +59,9 @@ export class TypedLayout {
     return (this.#columns ??= new Set([...labels, ...keys, ...features].map(({ column }) => column)))
   }
 
-  rowsOf(rows: number, parts: Parts, checked: Pick<Rows, 'notes' | 'skipped'>): Rows {
+  toRows(rows: number, parts: Parts, checked: Pick<Rows, 'notes' | 'skipped'>): Rows {
     const table = { rows, featureColumns: this.#featureColumns, ...this.#keys.keys(rows), ...parts }
-    return { ...table, ...checked, ...notesOf([...this.#notes, ...(checked.notes ?? [])]) }
+    return { ...table, ...checked, ...toNotesField([...this.#notes, ...(checked.notes ?? [])]) }
   }
 }
 
@@ -70,6 +70,6 @@ function hintAtList(name: string, columns: readonly string[]): string {
   return `; ${quote(name)} has several values in each row: name each, as in ${quote(`${name}.0`)}, or save class numbers instead of one-hot labels`
 }
 
-export function tooManyRows({ maximumRows }: TypedLayout): Unreadable {
-  return new Unreadable(`it has more than ${maximumRows} rows`)
+export function tooManyRows({ maximumRows }: TypedLayout): UnreadableError {
+  return new UnreadableError(`it has more than ${maximumRows} rows`)
 }

@@ -1,5 +1,5 @@
 // The feature or label matrix of a table that is filled in blocks. Plain numbers are copied in bulk, not cell by cell.
-import type { Role } from '../table/columns.ts'
+import type { ColumnRole } from '../table/columns.ts'
 import type { TypedCells } from './typed-cells.ts'
 
 /** A rectangle of a file's cells. */
@@ -42,34 +42,34 @@ const NOT_FINITE = [NaN, Infinity, -Infinity]
 export class TypedPart {
   /** rows × roles, row-major. */
   readonly values: Float32Array
-  readonly #roles: readonly Role[]
+  readonly #roles: readonly ColumnRole[]
   readonly #cells: TypedCells
   /** Each categorical column is a separate run. */
   readonly #runs: Run[] = []
   /** Maps each file column to the index of its run. */
-  readonly #runOf: Int32Array
+  readonly #runByColumn: Int32Array
   /** Extra runs for columns that the model uses more than once. */
   readonly #repeats: Run[] = []
 
   /** @param size dimensions of the file */
-  constructor(roles: readonly Role[], size: { rows: number; columns: number }, cells: TypedCells) {
+  constructor(roles: readonly ColumnRole[], size: { rows: number; columns: number }, cells: TypedCells) {
     this.values = new Float32Array(size.rows * roles.length)
     this.#roles = roles
     this.#cells = cells
-    this.#runOf = new Int32Array(size.columns).fill(NONE)
+    this.#runByColumn = new Int32Array(size.columns).fill(NONE)
     for (let place = 0; place < roles.length;) {
-      const run = { column: (roles[place] as Role).column, place, length: 1 }
+      const run = { column: (roles[place] as ColumnRole).column, place, length: 1 }
       if (this.uses(run.column)) this.#repeats.push(run)
       else {
         run.length = this.#measureRun(place)
-        this.#runOf.fill(this.#runs.push(run) - 1, run.column, run.column + run.length)
+        this.#runByColumn.fill(this.#runs.push(run) - 1, run.column, run.column + run.length)
       }
       place += run.length
     }
   }
 
   uses(column: number): boolean {
-    return this.#runOf[column] !== NONE
+    return this.#runByColumn[column] !== NONE
   }
 
   fill(block: Block): void {
@@ -84,17 +84,17 @@ export class TypedPart {
   /** Returns a superset of the runs that overlap the block, with at most one run per block column. */
   #findRuns({ firstColumn, columns }: Block): readonly Run[] {
     if (this.#runs.length <= columns) return this.#runs
-    const indices = new Set(this.#runOf.subarray(firstColumn, firstColumn + columns))
+    const indices = new Set(this.#runByColumn.subarray(firstColumn, firstColumn + columns))
     return [...indices].flatMap((index) => this.#runs[index] ?? [])
   }
 
   #measureRun(place: number): number {
-    const [roles, runOf] = [this.#roles, this.#runOf]
-    const { column, classes } = roles[place] as Role
+    const [roles, runByColumn] = [this.#roles, this.#runByColumn]
+    const { column, classes } = roles[place] as ColumnRole
     let length = 1
     for (; !classes && place + length < roles.length; length++) {
-      const next = roles[place + length] as Role
-      if (next.column !== column + length || next.classes || runOf[next.column] !== NONE) break
+      const next = roles[place + length] as ColumnRole
+      if (next.column !== column + length || next.classes || runByColumn[next.column] !== NONE) break
     }
     return length
   }
@@ -108,7 +108,7 @@ export class TypedPart {
     const { values: source, rowStep, columnStep, fitsFloat32 } = numbers
     const { values } = this
     const { column, place, length } = run
-    const limit = this.#cells.plainLimit(fitsFloat32)
+    const limit = this.#cells.getFastPathLimit(fitsFloat32)
     const isBulk = limit === Infinity && columnStep === 1 && length >= BULK_LENGTH
     for (let row = 0; row < rows; row++) {
       const from = row * rowStep + (column - firstColumn) * columnStep
@@ -120,7 +120,11 @@ export class TypedPart {
         // NaN also fails this comparison.
         if (Math.abs(value) < limit) values[to + at] = value
         else
-          values[to + at] = this.#cells.numberOf(value, this.#roles[place + at] as Role, firstRow + row + 1)
+          values[to + at] = this.#cells.toNumber(
+            value,
+            this.#roles[place + at] as ColumnRole,
+            firstRow + row + 1,
+          )
       }
     }
   }
@@ -129,8 +133,8 @@ export class TypedPart {
     for (let row = 0; row < rows; row++) {
       const to = (firstRow + row) * this.#roles.length + place
       for (let at = 0; at < length; at++) {
-        const [cell, role] = [cellAt(row, column - firstColumn + at), this.#roles[place + at] as Role]
-        this.values[to + at] = this.#cells.numberOf(cell, role, firstRow + row + 1)
+        const [cell, role] = [cellAt(row, column - firstColumn + at), this.#roles[place + at] as ColumnRole]
+        this.values[to + at] = this.#cells.toNumber(cell, role, firstRow + row + 1)
       }
     }
   }

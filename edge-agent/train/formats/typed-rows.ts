@@ -1,5 +1,5 @@
 // Builds a table from typed cells that arrive row by row.
-import type { Role } from '../table/columns.ts'
+import type { ColumnRole } from '../table/columns.ts'
 import { Matrix } from '../table/matrix.ts'
 import type { Unit } from '../table/problems.ts'
 import type { Rows } from '../table/rows.ts'
@@ -12,7 +12,7 @@ export class TypedRows {
   readonly #layout: TypedLayout
   readonly #matrix: Matrix
   /** The features, or the tag and value columns in long form. */
-  readonly #inputs: readonly Role[]
+  readonly #inputs: readonly ColumnRole[]
   /** Indices of the input and label columns. */
   readonly valueColumns: readonly number[]
   /** Contains the current row's number if that row is skipped. */
@@ -38,10 +38,10 @@ export class TypedRows {
   }
 
   /** Whether the row has any input or label. An unknown string in the label field alone indicates a status message. */
-  hasValues(cellOf: (column: number) => unknown): boolean {
-    const isPresent = ({ column }: Role): boolean => cellOf(column) !== undefined
-    const isLabel = (role: Role): boolean =>
-      isPresent(role) && !(this.#inputs.length > 0 && this.cells.isUnknownText(cellOf(role.column), role))
+  hasValues(getCell: (column: number) => unknown): boolean {
+    const isPresent = ({ column }: ColumnRole): boolean => getCell(column) !== undefined
+    const isLabel = (role: ColumnRole): boolean =>
+      isPresent(role) && !(this.#inputs.length > 0 && this.cells.isUnknownText(getCell(role.column), role))
     return this.#inputs.some(isPresent) || this.#layout.roles.labels.some(isLabel)
   }
 
@@ -58,20 +58,20 @@ export class TypedRows {
    * @param place line or row number, for error messages
    * @param share fraction of the file read so far, if known
    */
-  add(cellOf: (column: number) => unknown, place: number, share?: number): boolean {
-    const target = this.#matrix.target(share)
+  add(getCell: (column: number) => unknown, place: number, share?: number): boolean {
+    const target = this.#matrix.getWriteBlock(share)
     if (!target) throw tooManyRows(this.#layout)
     const { values, firstLabel, row } = target
     const { features, labels, keys } = this.#layout.roles
-    const write = (roles: readonly Role[], start: number): void => {
+    const write = (roles: readonly ColumnRole[], start: number): void => {
       let at = start
-      for (const role of roles) values[at++] = this.cells.numberOf(cellOf(role.column), role, place)
+      for (const role of roles) values[at++] = this.cells.toNumber(getCell(role.column), role, place)
     }
     write(labels, firstLabel + row * labels.length)
     const { rows } = this.#matrix
-    for (const role of keys) this.cells.keep(cellOf(role.column), role, { row: rows, place })
+    for (const role of keys) this.cells.storeKey(getCell(role.column), role, { row: rows, place })
     if (this.#skipped.size === 0) write(features, row * features.length)
-    this.cells.reportRefusals()
+    this.cells.reportInvalidCells()
     if (this.#skipped.delete(place)) return false
     target.row += 1
     return true
@@ -79,8 +79,8 @@ export class TypedRows {
 
   async end(): Promise<Rows> {
     const checked = this.cells.check(this.#matrix.rows)
-    const parts = await this.#matrix.split()
+    const parts = await this.#matrix.finish()
     this.cells.checkLabels(parts.labels)
-    return this.#layout.rowsOf(this.#matrix.rows, parts, checked)
+    return this.#layout.toRows(this.#matrix.rows, parts, checked)
   }
 }

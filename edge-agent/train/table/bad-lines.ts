@@ -3,22 +3,22 @@ import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/sk
 
 import type { CellReader } from './cell-reader.ts'
 import { isNumber } from './cells.ts'
-import type { Role } from './columns.ts'
+import type { ColumnRole } from './columns.ts'
 import type { Header } from './header.ts'
 import { compareWithHeader } from './later-header.ts'
 import type { Layout } from './layout.ts'
 import { isMissing } from './missing.ts'
-import { type SplitLine, isRemark, mayBeUnits, reasonAgainst } from './no-rows.ts'
+import { type SplitLine, isComment, mayBeUnits, getHarmlessReason } from './no-rows.ts'
 import type { TableSettings } from './settings.ts'
 import type { Line } from './spanning-lines.ts'
-import { NO_NUMBERS, type Trouble } from './wording.ts'
+import { NO_NUMBERS, type Diagnosis } from './wording.ts'
 
-const QUOTE: Trouble = { what: 'has a double quote that does not enclose a whole cell', remedies: [] }
+const QUOTE: Diagnosis = { what: 'has a double quote that does not enclose a whole cell', remedies: [] }
 const SPLIT_FILE = 'split the file into one file per part'
 const OTHER_HEADERS = {
   reordered: { what: 'lists the columns in a different order than the header', remedies: [SPLIT_FILE] },
   renamed: { what: 'is a header with different columns', remedies: [SPLIT_FILE] },
-} satisfies Record<string, Trouble>
+} satisfies Record<string, Diagnosis>
 const DECIMAL_COMMAS = 'a number with a decimal comma needs quotes where commas separate cells'
 
 /** Loggers write units, the aggregation type and sometimes a description below the header. */
@@ -42,14 +42,14 @@ export class BadLines {
   }
 
   /** Handles a line that cannot be split into cells. */
-  takeUnsplit({ text, line, isCut, afterZeros }: Line): void {
+  handleUnsplit({ text, line, isUnterminated: isCut, afterZeros }: Line): void {
     if (afterZeros) return
-    if (isRemark(text)) countSkipped(this.#skipped, 'comment')
+    if (isComment(text)) countSkipped(this.#skipped, 'comment')
     else if (isCut) countSkipped(this.#skipped, 'brokenLine')
     else this.#cells.skipBrokenLine(QUOTE, line)
   }
 
-  take(line: SplitLine, layout: Layout): void {
+  handle(line: SplitLine, layout: Layout): void {
     const names = compareWithHeader(line, layout, this.#header, this.#rename)
     const reason = this.#harmlessReason(line, layout, names === 'same')
     if (reason === 'repeatedHeader') this.#repeatedAt = line.line
@@ -59,12 +59,12 @@ export class BadLines {
       )
     if (reason) countSkipped(this.#skipped, reason)
     else if (names && names !== 'same') this.#reject(OTHER_HEADERS[names], line.line)
-    else this.#takeDamaged(line, layout)
+    else this.#handleDamaged(line, layout)
   }
 
   #harmlessReason(line: SplitLine, layout: Layout, hasSameNames: boolean): SkipReason | undefined {
     const columns = layout.columns.length
-    const reason = reasonAgainst(line, columns, this.#header.cells) ?? this.#reasonAtTop(line, layout)
+    const reason = getHarmlessReason(line, columns, this.#header.cells) ?? this.#reasonAtTop(line, layout)
     if (reason) return reason
     if (hasSameNames && line.cells.length === columns) return 'repeatedHeader'
     const isBelowHeader = line.line - this.#repeatedAt <= (this.#skipped.units ? MAX_UNIT_LINES : 0)
@@ -73,7 +73,7 @@ export class BadLines {
       : undefined
   }
 
-  #takeDamaged(line: SplitLine, layout: Layout): void {
+  #handleDamaged(line: SplitLine, layout: Layout): void {
     const columns = layout.columns.length
     // The NUL run was already counted. Count a second lost row only if it also truncated the previous one.
     if (line.afterZeros)
@@ -82,7 +82,7 @@ export class BadLines {
         'zeroBytes',
         Number(line.afterZeros === 'cutting' && line.cells.length >= columns),
       )
-    else if (line.cells.length === columns) this.#takeWhole(line, layout)
+    else if (line.cells.length === columns) this.#handleFullWidth(line, layout)
     else this.#cells.skipBrokenLine(this.#wrongLength(line, columns), line.line)
   }
 
@@ -93,7 +93,7 @@ export class BadLines {
       return undefined
     if (!this.#looksLikeRow(line, layout)) return 'units'
     // Release 0.2.0 skipped such a first line regardless of its label.
-    const lacksLabel = line.wrong.some((role) => this.#reasonOf(line, role) === 'missingLabel')
+    const lacksLabel = line.wrong.some((role) => this.#getSkipReason(line, role) === 'missingLabel')
     return line.line === layout.firstLine && units === 0 && !lacksLabel ? 'brokenLine' : undefined
   }
 
@@ -103,38 +103,38 @@ export class BadLines {
 
   #looksLikeRow(line: SplitLine, { used }: Layout): boolean {
     const wrong = new Set(line.wrong)
-    const cellOf = ({ column }: Role): string => line.cells[column] ?? ''
-    const isEvidence = (role: Role): boolean => {
-      if (wrong.has(role)) return role.isLabel === true && this.#cells.form.missing.has(cellOf(role))
+    const getCell = ({ column }: ColumnRole): string => line.cells[column] ?? ''
+    const isEvidence = (role: ColumnRole): boolean => {
+      if (wrong.has(role)) return role.isLabel === true && this.#cells.form.missing.has(getCell(role))
       // Any string is a valid group, so only a valid time is evidence.
-      return role.key ? this.#reasonOf(line, role) === 'invalidTime' : !isMissing(cellOf(role))
+      return role.key ? this.#getSkipReason(line, role) === 'invalidTime' : !isMissing(getCell(role))
     }
-    return used.some(isEvidence) || used.every((role) => isMissing(cellOf(role)))
+    return used.some(isEvidence) || used.every((role) => isMissing(getCell(role)))
   }
 
-  #reasonOf({ cells }: SplitLine, role: Role): SkipReason | undefined {
+  #getSkipReason({ cells }: SplitLine, role: ColumnRole): SkipReason | undefined {
     return this.#cells.skipReason(cells[role.column] ?? '', role)
   }
 
-  #takeWhole({ cells, wrong, line }: SplitLine, { used }: Layout): void {
-    const isSkipped = (role: Role): boolean => this.#cells.skipRow(cells[role.column] ?? '', role, line)
+  #handleFullWidth({ cells, wrong, line }: SplitLine, { used }: Layout): void {
+    const isSkipped = (role: ColumnRole): boolean => this.#cells.skipRow(cells[role.column] ?? '', role, line)
     // Check labels first: a declared-missing label does not count toward the bad-row limit.
     if (wrong.some((role) => role.isLabel && isSkipped(role)) || wrong.some(isSkipped)) return
     if (wrong.length === used.length && !cells.some(isNumber) && wrong.some(({ classes }) => !classes)) {
       this.#cells.skipBrokenLine(NO_NUMBERS, line)
       return
     }
-    for (const role of wrong) this.#cells.explain(cells[role.column] ?? '', role, line)
+    for (const role of wrong) this.#cells.addCellError(cells[role.column] ?? '', role, line)
     this.#cells.endLine(line)
   }
 
-  #wrongLength({ cells: { length } }: SplitLine, columns: number): Trouble {
+  #wrongLength({ cells: { length } }: SplitLine, columns: number): Diagnosis {
     const remedies = length > columns && this.#header.delimiter === ',' ? [DECIMAL_COMMAS] : []
     return { kind: 'cells', what: `has ${length} cells, expected ${columns} as in the header`, remedies }
   }
 
-  #reject(trouble: Trouble, line: number): void {
-    this.#cells.complain(trouble, line)
+  #reject(diagnosis: Diagnosis, line: number): void {
+    this.#cells.addError(diagnosis, line)
     this.#cells.endLine(line)
   }
 }

@@ -2,7 +2,7 @@
 
 export const [SPACE, QUOTE, TAB] = [0x20, 0x22, 0x09]
 
-export function signed(value: number, isNegative: boolean): number {
+export function applySign(value: number, isNegative: boolean): number {
   return isNegative ? -value : value
 }
 
@@ -11,11 +11,11 @@ export function isShort(digits: number, limit: number): boolean {
 }
 
 /** Whether a cell ends before this byte. */
-export function isOver(byte: number, delimiter: number): boolean {
+export function isCellEnd(byte: number, delimiter: number): boolean {
   return byte === delimiter || byte < SPACE
 }
 
 /** Whether this byte ends a text cell or requires the slow path. */
-export function isEnd(byte: number, end: number): boolean {
+export function isTextEnd(byte: number, end: number): boolean {
   return byte === end || byte === QUOTE || (byte < SPACE && byte !== TAB)
 }

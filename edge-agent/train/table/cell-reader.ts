@@ -2,15 +2,22 @@
 // which bad rows are skipped and counted, identically for every format.
 import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/skipped.ts'
 
-import type { Reading } from './cells.ts'
-import { type CellForm, type Role, readCell } from './columns.ts'
+import type { ParsedCell } from './cells.ts'
+import { type CellFormat, type ColumnRole, readCell } from './columns.ts'
 import { DecimalMarks } from './decimal-marks.ts'
 import { DeclaredMissing, isMissing } from './missing.ts'
-import { LOST_IN_FLOAT32, Precision } from './precision.ts'
+import { LOST_IN_FLOAT32, PrecisionCheck } from './precision.ts'
 import { Problems, type Unit } from './problems.ts'
 import type { TableSettings } from './settings.ts'
-import { notesOf } from './notes.ts'
-import { COLUMNS, DECLARED_MISSING, TEXT_LABEL, type Trouble, notAmong, troubleWith } from './wording.ts'
+import { toNotesField } from './notes.ts'
+import {
+  NAME_COLUMNS,
+  DECLARED_MISSING,
+  TEXT_LABEL,
+  type Diagnosis,
+  diagnoseUnknownClass,
+  diagnoseCell,
+} from './wording.ts'
 
 /**
  * How to read an ambiguous point, as in 1.234, in a file without decimal commas. `decimal`: as a decimal point, with a
@@ -21,28 +28,28 @@ export type PointMeaning = 'decimal' | 'usual' | 'unknown'
 
 /** Missing-value words that could also be class names. */
 const CLASS_WORDS = /^\s*(?:bad|none|nil)\s*$/i
-const MAYBE_CLASS: Trouble = {
+const MAYBE_CLASS: Diagnosis = {
   what: 'is a word that is treated as a missing label',
   remedies: ["if it is a class, add it to the EdgeModel's classes; if not, to the data set's missing"],
 }
 
-interface Checked {
+interface CheckResult {
   readonly notes?: readonly string[]
   readonly skipped?: Skipped
   readonly skippedAt?: readonly string[]
 }
 
 export class CellReader {
-  readonly form: CellForm
+  readonly form: CellFormat
   readonly marks = new DecimalMarks()
-  readonly precision = new Precision()
+  readonly precision = new PrecisionCheck()
   readonly #problems: Problems
   readonly #unit: Unit
   readonly #areFeaturesNamed: boolean
   readonly #timeColumns: readonly (string | undefined)[]
   readonly #skipped: Skipped = {}
   /** Rows with a declared-missing label, which do not count toward the bad-row limit. */
-  #excused = 0
+  #exempt = 0
   #classNote: string | undefined
 
   constructor({ csv, missing, featureColumns, time }: TableSettings, unit: Unit) {
@@ -58,22 +65,22 @@ export class CellReader {
   }
 
   /** Returns undefined if the cell is invalid for its role. */
-  read(cell: string, role: Role): Reading | undefined {
+  read(cell: string, role: ColumnRole): ParsedCell | undefined {
     return readCell(cell, role, this.form)
   }
 
   /** Records a fatal problem with a cell. @param place line or row number */
-  explain(cell: string, role: Role, place: number): void {
-    this.complain(this.#troubleWith(cell, role), place, role)
+  addCellError(cell: string, role: ColumnRole, place: number): void {
+    this.addError(this.#diagnose(cell, role), place, role)
   }
 
   /** Records a fatal problem. Call endLine after a line's last problem. */
-  complain(trouble: Trouble, place: number, role?: Role): void {
-    this.#problems.add(...this.#describe(trouble, place, role))
+  addError(diagnosis: Diagnosis, place: number, role?: ColumnRole): void {
+    this.#problems.add(...this.#describe(diagnosis, place, role))
   }
 
   /** For a cell that `read` rejected: returns the reason to skip its row, or undefined if the problem is fatal. */
-  skipReason(cell: string, { key, isLabel }: Role): SkipReason | undefined {
+  skipReason(cell: string, { key, isLabel }: ColumnRole): SkipReason | undefined {
     if (key) return this.#timeColumns.includes(key.name) ? 'invalidTime' : 'missingGroup'
     return isLabel && (isMissing(cell) || this.form.missing.has(cell)) ? 'missingLabel' : undefined
   }
@@ -82,22 +89,22 @@ export class CellReader {
    * Counts the row as skipped if this invalid cell allows it. The caller must then report nothing else for the row.
    * @returns false if the row was not skipped
    */
-  skipRow(cell: string, role: Role, place: number): boolean {
+  skipRow(cell: string, role: ColumnRole, place: number): boolean {
     const reason = this.skipReason(cell, role)
     if (!reason) return false
     countSkipped(this.#skipped, reason)
-    if (reason === 'missingLabel' && this.form.missing.has(cell)) this.#excused += 1
+    if (reason === 'missingLabel' && this.form.missing.has(cell)) this.#exempt += 1
     else {
       if (role.classes && CLASS_WORDS.test(cell)) this.#classNote ??= this.#warning(MAYBE_CLASS, place, role)
-      this.#tolerate(this.#troubleWith(cell, role), place, role)
+      this.#tolerate(this.#diagnose(cell, role), place, role)
     }
     return true
   }
 
   /** Counts a truncated or malformed line. */
-  skipBrokenLine(trouble: Trouble, place: number): void {
+  skipBrokenLine(diagnosis: Diagnosis, place: number): void {
     countSkipped(this.#skipped, 'brokenLine')
-    this.#tolerate(trouble, place)
+    this.#tolerate(diagnosis, place)
   }
 
   endLine(place: number): void {
@@ -110,49 +117,49 @@ export class CellReader {
    * @param remedy advice for ambiguous numbers
    * @param rows number of rows read, excluding skipped ones
    */
-  check(point: PointMeaning, remedy: string, rows = 0): Checked {
+  check(point: PointMeaning, remedy: string, rows = 0): CheckResult {
     const notes = this.precision
       .losses()
       .map(({ role, place }) => this.#warning(LOST_IN_FLOAT32, place, role))
     if (this.#classNote) notes.push(this.#classNote)
-    const ambiguous = this.form.decimal ? undefined : this.marks.problem(point !== 'unknown')
+    const ambiguous = this.form.decimal ? undefined : this.marks.findAmbiguity(point !== 'unknown')
     if (ambiguous && point === 'decimal' && !this.marks.hasCommas) {
       const what = `${ambiguous.what}, and is read with a decimal point`
       notes.push(this.#warning({ what, remedies: [remedy] }, ambiguous.line))
-    } else if (ambiguous) this.complain({ what: ambiguous.what, remedies: [remedy] }, ambiguous.line)
-    this.#problems.check(rows, this.#excused, this.#skipped)
+    } else if (ambiguous) this.addError({ what: ambiguous.what, remedies: [remedy] }, ambiguous.line)
+    this.#problems.check(rows, this.#exempt, this.#skipped)
     return {
-      ...notesOf(notes),
+      ...toNotesField(notes),
       ...(this.hasSkipped && { skipped: this.#skipped, skippedAt: this.#problems.describe() }),
     }
   }
 
-  #tolerate(trouble: Trouble, place: number, role?: Role): void {
-    this.#problems.tolerate(...this.#describe(trouble, place, role))
+  #tolerate(diagnosis: Diagnosis, place: number, role?: ColumnRole): void {
+    this.#problems.tolerate(...this.#describe(diagnosis, place, role))
     this.#problems.endLine(place)
   }
 
   #describe(
-    { what, remedies, kind = what }: Trouble,
+    { what, remedies, kind = what }: Diagnosis,
     place: number,
-    role?: Role,
+    role?: ColumnRole,
   ): Parameters<Problems['add']> {
-    const useful = this.#areFeaturesNamed ? remedies.filter((remedy) => remedy !== COLUMNS) : remedies
-    return [`${role?.column} ${kind}`, `${this.#where(place, role)} ${what}`, useful]
+    const useful = this.#areFeaturesNamed ? remedies.filter((remedy) => remedy !== NAME_COLUMNS) : remedies
+    return [`${role?.column} ${kind}`, `${this.#formatLocation(place, role)} ${what}`, useful]
   }
 
-  #warning({ what, remedies }: Trouble, place: number, role?: Role): string {
-    return [`${this.#where(place, role)} ${what}`, ...remedies].join('; ')
+  #warning({ what, remedies }: Diagnosis, place: number, role?: ColumnRole): string {
+    return [`${this.#formatLocation(place, role)} ${what}`, ...remedies].join('; ')
   }
 
-  #where(place: number, role?: Role): string {
+  #formatLocation(place: number, role?: ColumnRole): string {
     return role ? `${this.#unit} ${place}, ${role.title}` : `${this.#unit} ${place}`
   }
 
-  #troubleWith(cell: string, { classes, key, isLabel }: Role): Trouble {
-    if (key) return key.troubleWith(cell.trim())
-    if (classes) return notAmong(classes)
+  #diagnose(cell: string, { classes, key, isLabel }: ColumnRole): Diagnosis {
+    if (key) return key.diagnose(cell.trim())
+    if (classes) return diagnoseUnknownClass(classes)
     if (this.form.missing.has(cell)) return DECLARED_MISSING
-    return troubleWith(cell, isLabel ? TEXT_LABEL : undefined)
+    return diagnoseCell(cell, isLabel ? TEXT_LABEL : undefined)
   }
 }

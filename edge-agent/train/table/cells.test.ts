@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
-import { numberIn, splitCells } from './cells.ts'
+import { parseNumber, splitCells } from './cells.ts'
 import { AMBIGUOUS, CERTAIN } from './decimal-marks.ts'
 
 describe('splitCells', () => {
@@ -57,7 +57,7 @@ describe('parseNumber', () => {
     { cell: 'FALSE', value: 0, use: 0 },
     { cell: "1'234.25", value: 1234.25, mark: '.', use: CERTAIN },
   ])('parses $cell', ({ cell, ...want }) => {
-    expect(numberIn(cell)).toEqual(want)
+    expect(parseNumber(cell)).toEqual(want)
   })
 
   it.each([
@@ -78,6 +78,6 @@ describe('parseNumber', () => {
     'NaN',
     '1e39',
   ])('rejects %j', (cell) => {
-    expect(numberIn(cell)).toBeUndefined()
+    expect(parseNumber(cell)).toBeUndefined()
   })
 })

@@ -1,5 +1,5 @@
 // Splits a delimited line into cells and parses a cell as a number.
-import { AMBIGUOUS, CERTAIN, type Mark } from './decimal-marks.ts'
+import { AMBIGUOUS, CERTAIN, type DecimalMark } from './decimal-marks.ts'
 
 /** With a space delimiter, consecutive spaces count as one. */
 export type Delimiter = ',' | ';' | '\t' | '|' | ' '
@@ -18,7 +18,7 @@ export function splitCells(line: string, delimiter: Delimiter = ','): string[] |
   do {
     QUOTED.lastIndex = at
     const quoted = QUOTED.exec(line)?.[1]
-    const end: number = quoted === undefined ? nextOf(delimiter, line, at) : QUOTED.lastIndex
+    const end: number = quoted === undefined ? findDelimiter(delimiter, line, at) : QUOTED.lastIndex
     const cell = quoted?.replaceAll('""', '"') ?? line.slice(at, end)
     const isWhole = end === line.length || line[end] === delimiter
     if (!isWhole || (quoted === undefined && cell.trimStart().startsWith('"'))) return undefined
@@ -37,15 +37,15 @@ function splitAtSpaces(line: string): string[] | undefined {
   )
 }
 
-function nextOf(delimiter: string, line: string, from: number): number {
+function findDelimiter(delimiter: string, line: string, from: number): number {
   const at = line.indexOf(delimiter, from)
   return at < 0 ? line.length : at
 }
 
-export interface Reading {
+export interface ParsedCell {
   readonly value: number
   /** The decimal mark. Thousands separators imply it too: 1.234.567 implies a decimal comma. */
-  readonly mark?: Mark
+  readonly mark?: DecimalMark
   readonly use: number
 }
 
@@ -57,7 +57,7 @@ const THOUSANDS = /^[+-]?[1-9]\d{0,2}(?:,\d{3})+(?:\.\d*)?$/
 /** Digits grouped by spaces or apostrophes: 1 234 567,5 or 1'234.5. */
 const GROUPS = /^[+-]?[1-9]\d{0,2}(?:[ \u00A0\u2009\u202F'\u2019]\d{3})+(?:[.,]\d*)?$/
 
-const TRUTHS: ReadonlyMap<string, Reading> = new Map([
+const BOOLEANS: ReadonlyMap<string, ParsedCell> = new Map([
   ['false', { value: 0, use: 0 }],
   ['true', { value: 1, use: 0 }],
 ])
@@ -66,22 +66,24 @@ const TRUTHS: ReadonlyMap<string, Reading> = new Map([
  * Returns undefined unless the cell is a finite number within float32 range.
  * @param mark the file's decimal mark, if known
  */
-export function numberIn(cell: string, mark?: Mark): Reading | undefined {
+export function parseNumber(cell: string, mark?: DecimalMark): ParsedCell | undefined {
   const text = cell.trim()
-  return written(text, mark) ?? written(typed(text), mark) ?? TRUTHS.get(text.toLowerCase())
+  return parseAscii(text, mark) ?? parseAscii(normalizeNumber(text), mark) ?? BOOLEANS.get(text.toLowerCase())
 }
 
-function written(text: string, mark?: Mark): Reading | undefined {
+function parseAscii(text: string, mark?: DecimalMark): ParsedCell | undefined {
   if (mark !== undefined) {
-    const usual = mark === '.' ? text : swapped(text)
-    return decimal(usual, mark) ?? thousands(usual, mark)
+    const usual = mark === '.' ? text : swapMarks(text)
+    return parseDecimal(usual, mark) ?? parseThousands(usual, mark)
   }
-  if (!text.includes(',')) return decimal(text, '.') ?? thousands(swapped(text), ',')
-  return decimal(swapped(text), ',') ?? thousands(text, '.') ?? thousands(swapped(text), ',')
+  if (!text.includes(',')) return parseDecimal(text, '.') ?? parseThousands(swapMarks(text), ',')
+  return (
+    parseDecimal(swapMarks(text), ',') ?? parseThousands(text, '.') ?? parseThousands(swapMarks(text), ',')
+  )
 }
 
 /** Normalizes Unicode and accounting minus signs, full-width characters and digit grouping to plain ASCII. */
-function typed(text: string): string {
+function normalizeNumber(text: string): string {
   const narrow = text
     .replace(/^\u2212/, '-')
     .replace(/^\(([\d.,]+)\)$|^([\d.,]+)-$/, '-$1$2')
@@ -94,25 +96,25 @@ export function isBlank(cell: string | undefined): boolean {
 }
 
 export function isNumber(cell: string): boolean {
-  return numberIn(cell) !== undefined
+  return parseNumber(cell) !== undefined
 }
 
-function decimal(text: string, mark: Mark): Reading | undefined {
+function parseDecimal(text: string, mark: DecimalMark): ParsedCell | undefined {
   if (!NUMBER.test(text)) return undefined
-  if (!text.includes('.')) return finite(text, { use: 0 })
-  return finite(text, { mark, use: THREE_DIGITS.test(text) ? AMBIGUOUS : CERTAIN })
+  if (!text.includes('.')) return parseFinite(text, { use: 0 })
+  return parseFinite(text, { mark, use: THREE_DIGITS.test(text) ? AMBIGUOUS : CERTAIN })
 }
 
 /** @param text with commas as thousands separators */
-function thousands(text: string, mark: Mark): Reading | undefined {
-  return THOUSANDS.test(text) ? finite(text.replaceAll(',', ''), { mark, use: CERTAIN }) : undefined
+function parseThousands(text: string, mark: DecimalMark): ParsedCell | undefined {
+  return THOUSANDS.test(text) ? parseFinite(text.replaceAll(',', ''), { mark, use: CERTAIN }) : undefined
 }
 
-function finite(text: string, use: Omit<Reading, 'value'>): Reading | undefined {
+function parseFinite(text: string, use: Omit<ParsedCell, 'value'>): ParsedCell | undefined {
   const value = Math.fround(Number(text))
   return Number.isFinite(value) ? { value, ...use } : undefined
 }
 
-function swapped(text: string): string {
+function swapMarks(text: string): string {
   return text.replaceAll(/[.,]/g, (mark) => (mark === '.' ? ',' : '.'))
 }

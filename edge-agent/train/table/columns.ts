@@ -1,10 +1,10 @@
 // Assigns each file column its role: feature, label or key.
-import { type Reading, numberIn } from './cells.ts'
+import { type ParsedCell, parseNumber } from './cells.ts'
 import type { KeyColumn, RowKeySettings } from '../windows/row-keys.ts'
 import { Classes } from './classes.ts'
-import type { Mark } from './decimal-marks.ts'
+import type { DecimalMark } from './decimal-marks.ts'
 import { type DeclaredMissing, isMissing } from './missing.ts'
-import { Unreadable } from './unreadable.ts'
+import { UnreadableError } from './unreadable.ts'
 import { quote } from './wording.ts'
 
 export interface ModelColumns extends RowKeySettings {
@@ -18,16 +18,16 @@ export interface ModelColumns extends RowKeySettings {
   /** Class names in the label columns, class 0 first. Default: labels are numeric. */
   readonly labelClasses?: readonly string[] | undefined
   /** Partition keys. A file column with such a name is not a feature unless the model names it. */
-  readonly folderColumns?: readonly string[] | undefined
+  readonly partitionColumns?: readonly string[] | undefined
 }
 
 /** A time or group column. */
-export interface KeyRole extends Role {
+export interface KeyRole extends ColumnRole {
   readonly key: KeyColumn
 }
 
 /** A column that the model uses. A column can be both a feature and a label. */
-export interface Role {
+export interface ColumnRole {
   readonly column: number
   /** For messages: contains the column's name only if a manifest has it. */
   readonly title: string
@@ -39,36 +39,40 @@ export interface Role {
 }
 
 export interface Roles {
-  readonly features: readonly Role[]
-  readonly labels: readonly Role[]
+  readonly features: readonly ColumnRole[]
+  readonly labels: readonly ColumnRole[]
   readonly keys: readonly KeyRole[]
 }
 
 /** The declared decimal mark and missing-value markers of a file. */
-export interface CellForm {
-  readonly decimal: Mark | undefined
+export interface CellFormat {
+  readonly decimal: DecimalMark | undefined
   readonly missing: DeclaredMissing
 }
 
 /** Returns undefined if the cell is invalid for its role. */
-export function readCell(cell: string, role: Role, { decimal, missing }: CellForm): Reading | undefined {
+export function readCell(
+  cell: string,
+  role: ColumnRole,
+  { decimal, missing }: CellFormat,
+): ParsedCell | undefined {
   const { classes, isOptional, key } = role
   if (key) return withoutMark(key.read(cell))
   const listed = withoutMark(classes?.get(cell.trim()))
   if (listed) return listed
   const isDeclaredMissing = missing.has(cell)
   if (isOptional && (isDeclaredMissing || isMissing(cell))) return { value: NaN, use: 0 }
-  return classes || isDeclaredMissing ? undefined : numberIn(cell, decimal)
+  return classes || isDeclaredMissing ? undefined : parseNumber(cell, decimal)
 }
 
-const numbersOf = (texts: readonly string[] | undefined): Role['classes'] => texts && new Classes(texts)
+const toClasses = (texts: readonly string[] | undefined): ColumnRole['classes'] => texts && new Classes(texts)
 
-function withoutMark(value: number | undefined): Reading | undefined {
+function withoutMark(value: number | undefined): ParsedCell | undefined {
   return value === undefined ? undefined : { value, use: 0 }
 }
 
 /** An image can have 150,000 features, so the title is built only when a message needs it. */
-class UnnamedFeature implements Role {
+class UnnamedFeature implements ColumnRole {
   readonly column: number
   readonly classes = undefined
 
@@ -81,14 +85,14 @@ class UnnamedFeature implements Role {
   }
 }
 
-export function rolesOf(
+export function assignRoles(
   columns: readonly string[],
   { places, keyColumns }: { places: ReadonlyMap<string, number>; keyColumns: readonly KeyColumn[] },
   { labelColumns, featureColumns, ...model }: ModelColumns,
 ): Roles {
-  const named = (names: readonly string[], classes?: Role['classes']): Role[] =>
+  const named = (names: readonly string[], classes?: ColumnRole['classes']): ColumnRole[] =>
     names.map((name) => ({ column: places.get(name) ?? -1, title: `column ${quote(name)}`, classes }))
-  const labels = named(labelColumns, numbersOf(model.labelClasses)).map((role) => ({
+  const labels = named(labelColumns, toClasses(model.labelClasses)).map((role) => ({
     ...role,
     isLabel: true,
   }))
@@ -96,28 +100,28 @@ export function rolesOf(
   if (featureColumns) {
     const optional = new Set(model.optionalColumns)
     const features = featureColumns.flatMap((name) =>
-      named([name], numbersOf(model.featureCategories?.[name])).map((role) => ({
+      named([name], toClasses(model.featureCategories?.[name])).map((role) => ({
         ...role,
         isOptional: optional.has(name),
       })),
     )
     return { labels, keys, features }
   }
-  const unused = new Set(model.folderColumns)
+  const unused = new Set(model.partitionColumns)
   const taken = new Set([...labels, ...keys].map(({ column }) => column))
-  const features: Role[] = []
+  const features: ColumnRole[] = []
   for (let column = 0; column < columns.length; column++)
     if (!taken.has(column) && (unused.size === 0 || !unused.has(columns[column]?.trim() ?? '')))
       features.push(new UnnamedFeature(column))
   return { labels, keys, features }
 }
 
-export function checkNames(columns: readonly string[]): void {
+export function checkUniqueNames(columns: readonly string[]): void {
   const places = new Map<string, number>()
   for (const [place, name] of columns.entries()) {
     const first = places.get(name)
     if (first !== undefined)
-      throw new Unreadable(`the header gives columns ${first + 1} and ${place + 1} the same name`)
+      throw new UnreadableError(`the header gives columns ${first + 1} and ${place + 1} the same name`)
     places.set(name, place)
   }
 }

@@ -6,15 +6,15 @@ export const CERTAIN = 1
 export const AMBIGUOUS = 2
 
 /** @param mantissa all digits as an integer  @param fraction number of digits after the mark */
-export function useOf(mantissa: number, fraction: number): number {
+export function classifyMarkUse(mantissa: number, fraction: number): number {
   if (fraction === 0) return 0
   return fraction === 3 && mantissa >= 1000 && mantissa < 1_000_000 ? AMBIGUOUS : CERTAIN
 }
 
-export type Mark = '.' | ','
+export type DecimalMark = '.' | ','
 
 /** A column with thousands separators should show a value below 1000 within this many rows. */
-const ENOUGH_ROWS = 1000
+const MAX_SAMPLE_ROWS = 1000
 
 /** The first number that has two possible values. */
 export interface Ambiguity {
@@ -30,7 +30,7 @@ export class DecimalMarks {
   readonly #short = new Set<number>()
   #rows = 0
 
-  note(mark: Mark, uses: number, line: number, column: number): void {
+  note(mark: DecimalMark, uses: number, line: number, column: number): void {
     for (const use of [CERTAIN, AMBIGUOUS]) {
       const key = `${mark}${use}`
       if ((uses & use) !== 0 && !this.#first.has(key)) this.#first.set(key, line)
@@ -39,7 +39,7 @@ export class DecimalMarks {
   }
 
   /** Records a number without a mark. */
-  noteWhole(value: number, column: number): void {
+  noteInteger(value: number, column: number): void {
     if (value !== 0 && Math.abs(value) < 1000) this.#short.add(column)
   }
 
@@ -48,9 +48,9 @@ export class DecimalMarks {
   }
 
   /** Whether the mark is still ambiguous and further rows could resolve it. */
-  get areOpen(): boolean {
+  get isUndecided(): boolean {
     return (
-      this.#grouped.size > 0 && this.#rows < ENOUGH_ROWS && !this.#isDecimal('.') && !this.#isDecimal(',')
+      this.#grouped.size > 0 && this.#rows < MAX_SAMPLE_ROWS && !this.#isDecimal('.') && !this.#isDecimal(',')
     )
   }
 
@@ -59,7 +59,7 @@ export class DecimalMarks {
   }
 
   /** Returns the flags for how this mark has been used so far. */
-  uses(mark: Mark): number {
+  uses(mark: DecimalMark): number {
     return [CERTAIN, AMBIGUOUS]
       .filter((use) => this.#first.has(`${mark}${use}`))
       .reduce((all, use) => all | use, 0)
@@ -69,22 +69,22 @@ export class DecimalMarks {
    * Returns the first unresolved ambiguous number, if any.
    * @param isPointUsual whether a point is a decimal mark unless other numbers suggest otherwise
    */
-  problem(isPointUsual: boolean): Ambiguity | undefined {
+  findAmbiguity(isPointUsual: boolean): Ambiguity | undefined {
     const [point, comma] = [this.#first.get(`.${AMBIGUOUS}`), this.#first.get(`,${AMBIGUOUS}`)]
     const { '.': points, ',': commas } = { '.': this.#isDecimal('.'), ',': this.#isDecimal(',') }
     const isMixed = !this.#grouped.isDisjointFrom(this.#short)
     const isPoint = points || (isPointUsual && !isMixed)
-    if (point !== undefined && (commas || !isPoint)) return ambiguous(point, '1.234', commas)
-    if (comma !== undefined && (points || !commas)) return ambiguous(comma, '1,234', points)
+    if (point !== undefined && (commas || !isPoint)) return toAmbiguity(point, '1.234', commas)
+    if (comma !== undefined && (points || !commas)) return toAmbiguity(comma, '1,234', points)
     return undefined
   }
 
-  #isDecimal(mark: Mark): boolean {
+  #isDecimal(mark: DecimalMark): boolean {
     return this.#first.has(`${mark}${CERTAIN}`)
   }
 }
 
-function ambiguous(line: number, example: string, isOtherUsed: boolean): Ambiguity {
+function toAmbiguity(line: number, example: string, isOtherUsed: boolean): Ambiguity {
   const other = example.includes('.') ? 'comma' : 'point'
   const because = isOtherUsed ? `, because other numbers have a decimal ${other}` : ''
   return { line, what: `has a number like ${example}, which may mean 1234 or 1.234${because}` }

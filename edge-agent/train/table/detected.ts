@@ -1,6 +1,6 @@
 // The detected format and dialect of a file. Shown by `tributary data inspect`; never leaves the node.
 
-export interface Detected {
+export interface DetectedFormat {
   /** CSV, JSON lines, Parquet, Arrow, npy, npz or SQLite. */
   readonly format: string
   /** Path relative to the data set's directory; absent for a single-file data set. */

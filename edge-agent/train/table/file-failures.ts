@@ -2,20 +2,20 @@
 import { sumSkipped } from '#federation/wire/skipped.ts'
 
 import type { DataFile, DataFiles } from './files.ts'
-import { toleratedOf } from './problems.ts'
-import { Mismatch, NoRows, Unreadable } from './unreadable.ts'
+import { getBadRowLimit } from './problems.ts'
+import { MismatchError, NoRowsError, UnreadableError } from './unreadable.ts'
 
 const MAX_SHOWN = 3
 const DELETED = 'it was deleted while the data set was being read'
 
 export class FileFailures {
-  readonly #reasonOf: (error: unknown) => string
+  readonly #describeError: (error: unknown) => string
   readonly #fatal: string[] = []
-  readonly #empty: { readonly title: string; readonly error: NoRows }[] = []
+  readonly #empty: { readonly title: string; readonly error: NoRowsError }[] = []
   #isMismatch = false
 
-  constructor(reasonOf: (error: unknown) => string) {
-    this.#reasonOf = reasonOf
+  constructor(describeError: (error: unknown) => string) {
+    this.#describeError = describeError
   }
 
   get areFatal(): boolean {
@@ -24,18 +24,20 @@ export class FileFailures {
 
   add({ title }: DataFile, error: unknown): void {
     const isDeleted = (error as NodeJS.ErrnoException).code === 'ENOENT'
-    this.#isMismatch ||= error instanceof Mismatch
-    if (error instanceof NoRows) this.#empty.push({ title, error })
-    else this.#fatal.push(`${title}: ${isDeleted ? DELETED : this.#reasonOf(error)}`)
+    this.#isMismatch ||= error instanceof MismatchError
+    if (error instanceof NoRowsError) this.#empty.push({ title, error })
+    else this.#fatal.push(`${title}: ${isDeleted ? DELETED : this.#describeError(error)}`)
   }
 
   /** @param rows number of rows in the readable files */
   check(rows: number): void {
-    const excess = this.#empty.length > toleratedOf(rows + this.#empty.length, rows) ? this.#empty : []
+    const excess = this.#empty.length > getBadRowLimit(rows + this.#empty.length, rows) ? this.#empty : []
     const all = [...this.#fatal, ...excess.map(({ title, error }) => `${title}: ${error.message}`)]
     if (all.length === 0) return
     const more = all.length > MAX_SHOWN ? [`${all.length - MAX_SHOWN} more files cannot be read`] : []
-    throw new (this.#isMismatch ? Mismatch : Unreadable)([...all.slice(0, MAX_SHOWN), ...more].join('; '))
+    throw new (this.#isMismatch ? MismatchError : UnreadableError)(
+      [...all.slice(0, MAX_SHOWN), ...more].join('; '),
+    )
   }
 
   addSkippedTo(listed: DataFiles): DataFiles {

@@ -5,9 +5,9 @@ import { basename, dirname, relative, sep } from 'node:path'
 
 import { type Skipped, countSkipped } from '#federation/wire/skipped.ts'
 
-import { FolderWalk, type Match } from './folder-walk.ts'
+import { DirectoryWalk, type Match } from './folder-walk.ts'
 import { isPartition, parsePartitions } from './partitions.ts'
-import { Unreadable } from './unreadable.ts'
+import { UnreadableError } from './unreadable.ts'
 
 const { compare } = new Intl.Collator('en', { numeric: true })
 const TABLE_NOTE =
@@ -34,46 +34,47 @@ export interface DataFiles {
  * @param path a directory with a glob pattern, such as /data/counts-*.csv
  */
 export async function listFiles(path: string): Promise<DataFiles | undefined> {
-  const folder = await findFolder(path)
-  const pattern = relative(folder, path).split(sep)
+  const dir = await findBaseDirectory(path)
+  const pattern = relative(dir, path).split(sep)
   if (!pattern.some((part) => /[*?]/.test(part)) && !isPartition(pattern.at(-2) ?? '')) return undefined
-  const walk = await FolderWalk.run(folder, pattern)
+  const walk = await DirectoryWalk.run(dir, pattern)
   const skipped: Skipped = {}
   countSkipped(skipped, 'auxiliaryFile', walk.auxiliary)
   const files = new Map<string, DataFile>()
-  for (const [index, { parts, path, isEmpty }] of walk.matches.toSorted(byName).entries()) {
+  for (const [index, { parts, path, isEmpty }] of walk.matches.toSorted(compareByName).entries()) {
     const title = `file ${index + 1} of ${walk.matches.length} by name`
     if (!walk.contains(path))
-      throw new Unreadable(`${title} is a symlink that points outside the directory; copy its target instead`)
+      throw new UnreadableError(
+        `${title} is a symlink that points outside the directory; copy its target instead`,
+      )
     // A symlink such as latest.csv may point to another matched file.
     if (files.has(path) || isEmpty) countSkipped(skipped, isEmpty ? 'emptyFile' : 'auxiliaryFile')
     else files.set(path, { path, title, name: parts.join('/'), values: parsePartitions(parts.slice(0, -1)) })
   }
-  if (files.size === 0) throw new Unreadable(describeNoFiles(walk))
+  if (files.size === 0) throw new UnreadableError(describeNoFiles(walk))
   const notes = [...(walk.hasTableLog ? [TABLE_NOTE] : []), ...describeUnread(walk.unreadPartitions)]
   return { files: [...files.values()], skipped, notes }
 }
 
 /** Returns the base directory. A hostPath has no `=`, so key=value directories are part of the pattern. */
-async function findFolder(path: string): Promise<string> {
-  let folder = dirname(path)
+async function findBaseDirectory(path: string): Promise<string> {
+  let dir = dirname(path)
   // In the path of a local campaign, a wildcard character may be literal.
-  while (isPartition(basename(folder)) || (/[*?]/.test(folder) && !(await exists(folder))))
-    folder = dirname(folder)
-  return folder
+  while (isPartition(basename(dir)) || (/[*?]/.test(dir) && !(await exists(dir)))) dir = dirname(dir)
+  return dir
 }
 
 async function exists(path: string): Promise<boolean> {
   return (await stat(path).catch(() => undefined)) !== undefined
 }
 
-function byName({ parts: one }: Match, { parts: other }: Match): number {
+function compareByName({ parts: one }: Match, { parts: other }: Match): number {
   const at = one.findIndex((part, index) => part !== other[index])
   const [first = '', second = ''] = [one[at], other[at]]
   return compare(first, second) || (first < second ? -1 : 1)
 }
 
-function describeNoFiles({ entries, unreadFolders }: FolderWalk): string {
+function describeNoFiles({ entries, unreadFolders }: DirectoryWalk): string {
   const hint = unreadFolders > 0 ? "; to read subdirectories, begin the data set's files with **/" : ''
   return `no non-empty file matches the pattern; other entries in the directory: ${entries}${hint}`
 }

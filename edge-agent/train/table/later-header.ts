@@ -1,10 +1,10 @@
 // A logger restarted with different channels appends a new header. The rows below it must not be read with the old one.
 import { isBlank, isNumber } from './cells.ts'
-import type { Role } from './columns.ts'
+import type { ColumnRole } from './columns.ts'
 import { COMMENT, type Header } from './header.ts'
 import type { Layout } from './layout.ts'
 import type { SplitLine } from './no-rows.ts'
-import { placesOf, renamed } from './places.ts'
+import { matchColumns, renameColumns } from './places.ts'
 import type { TableSettings } from './settings.ts'
 
 /** Compares a line's column names with the header for the model's columns. Undefined if the line is not a header. */
@@ -16,18 +16,21 @@ export function compareWithHeader(
 ): 'same' | 'reordered' | 'renamed' | undefined {
   const [{ cells, wrong }, { columns }] = [line, header]
   if (wrong.length === 0 || cells.length < neededCells || cells.some(isNumber)) return undefined
-  const nameOf = ({ column }: Role): string => withoutMark(columns[column] ?? '', column)
-  const { places, missing } = placesOf(used.map(nameOf), renamed(cells.map(withoutMark), rename))
-  const placeOf = (role: Role): number => places.get(nameOf(role)) ?? -1
-  if (!wrong.some((role) => placeOf(role) >= 0 && !isBlank(nameOf(role)))) return undefined
-  const moved = used.filter((role) => placeOf(role) !== role.column)
+  const getName = ({ column }: ColumnRole): string => stripComment(columns[column] ?? '', column)
+  const { positions: places, missing } = matchColumns(
+    used.map(getName),
+    renameColumns(cells.map(stripComment), rename),
+  )
+  const findIndex = (role: ColumnRole): number => places.get(getName(role)) ?? -1
+  if (!wrong.some((role) => findIndex(role) >= 0 && !isBlank(getName(role)))) return undefined
+  const moved = used.filter((role) => findIndex(role) !== role.column)
   if (moved.length === 0) return 'same'
   if (isTorn(line, header) || moved.every(({ column }) => column >= cells.length)) return undefined
   return missing.length === 0 ? 'reordered' : 'renamed'
 }
 
 /** numpy.savetxt writes the header as a comment. */
-function withoutMark(cell: string, column: number): string {
+function stripComment(cell: string, column: number): string {
   return column === 0 ? cell.replace(COMMENT, '') : cell
 }
 

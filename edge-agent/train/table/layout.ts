@@ -2,19 +2,19 @@
 // neither a name nor a value in that row are ignored.
 import type { KeyColumn } from '../windows/row-keys.ts'
 import { isBlank } from './cells.ts'
-import { type Role, type Roles, checkNames, rolesOf } from './columns.ts'
-import type { Mark } from './decimal-marks.ts'
+import { type ColumnRole, type Roles, checkUniqueNames, assignRoles } from './columns.ts'
+import type { DecimalMark } from './decimal-marks.ts'
 import type { Header } from './header.ts'
 import { Matrix } from './matrix.ts'
 import { DeclaredMissing } from './missing.ts'
-import type { Destination, Form } from './scan-form.ts'
+import type { Destination, ScannerConfig } from './scan-form.ts'
 import { ANY_USE, RowScanner } from './scanner.ts'
 import type { TableSettings } from './settings.ts'
 
 export interface Layout extends Roles {
   readonly columns: readonly string[]
   /** All roles, in column order. */
-  readonly used: readonly Role[]
+  readonly used: readonly ColumnRole[]
   /** Minimum number of cells that covers every required column. */
   readonly neededCells: number
   /** Number of the first line split into cells below the header. */
@@ -23,30 +23,30 @@ export interface Layout extends Roles {
   /** Absent if a column has several roles. All rows then take the slow path. */
   readonly scanner: RowScanner | undefined
   /** The scanner's decimal mark. The other mark is accepted only in quoted cells. */
-  readonly mark: Mark
+  readonly mark: DecimalMark
 }
 
-interface Given {
+interface LayoutOptions {
   readonly firstRow: readonly string[]
   readonly firstLine: number
   readonly keyColumns: readonly KeyColumn[]
   readonly maximumRows: number
 }
 
-export function layoutFor(
+export function createLayout(
   header: Header,
   settings: TableSettings,
-  { firstRow, firstLine, keyColumns, maximumRows }: Given,
+  { firstRow, firstLine, keyColumns, maximumRows }: LayoutOptions,
 ): Layout {
-  const { places, delimiter } = header
-  const columns = countedColumns(header, firstRow)
-  checkNames(columns)
-  const roles = rolesOf(columns, { places, keyColumns }, settings)
+  const { positions, delimiter } = header
+  const columns = trimEmptyColumns(header, firstRow)
+  checkUniqueNames(columns)
+  const roles = assignRoles(columns, { positions, keyColumns }, settings)
   const matrix = new Matrix({ features: roles.features.length, labels: roles.labels.length, maximumRows })
-  const destinations = destinationsOf(columns.length, roles, () => matrix.rows)
+  const destinations = planDestinations(columns.length, roles, () => matrix.rows)
   const hasCommas = delimiter !== ',' && firstRow.some((cell) => cell.includes(','))
   const mark = settings.csv?.decimal ?? (hasCommas ? ',' : '.')
-  const scanner = destinations && scannerFor(destinations, settings, { delimiter, mark })
+  const scanner = destinations && createScanner(destinations, settings, { delimiter, mark })
   const used = [...roles.features, ...roles.labels, ...roles.keys].sort(
     (one, other) => one.column - other.column,
   )
@@ -54,19 +54,19 @@ export function layoutFor(
   return { ...roles, columns, used, neededCells, firstLine, matrix, scanner, mark }
 }
 
-function countedColumns({ columns, places }: Header, firstRow: readonly string[]): readonly string[] {
-  const isNamed = new Set(places.values())
-  const isNothing = (column: number) =>
+function trimEmptyColumns({ columns, positions }: Header, firstRow: readonly string[]): readonly string[] {
+  const isNamed = new Set(positions.values())
+  const isEmpty = (column: number) =>
     column >= 0 && isBlank(columns[column]) && isBlank(firstRow[column]) && !isNamed.has(column)
   let count = columns.length
-  while (isNothing(count - 1)) count -= 1
+  while (isEmpty(count - 1)) count -= 1
   return columns.slice(0, count)
 }
 
-function scannerFor(
+function createScanner(
   columns: readonly Destination[],
   settings: TableSettings,
-  { delimiter, mark }: { readonly delimiter: string; readonly mark: Mark },
+  { delimiter, mark }: { readonly delimiter: string; readonly mark: DecimalMark },
 ): RowScanner {
   const { csv } = settings
   const code = (text: string): number => text.charCodeAt(0)
@@ -79,19 +79,23 @@ function scannerFor(
     comment: csv?.comment?.charCodeAt(0),
     lacksLabel: missingLabelTest(settings),
   })
-  if (csv?.decimal) scanner.known = ANY_USE
+  if (csv?.decimal) scanner.knownUses = ANY_USE
   return scanner
 }
 
 /** Returns undefined if no number is declared to mark a missing label. */
-function missingLabelTest({ missing, labelColumns, labelClasses }: TableSettings): Form['lacksLabel'] {
+function missingLabelTest({
+  missing,
+  labelColumns,
+  labelClasses,
+}: TableSettings): ScannerConfig['lacksLabel'] {
   const { numbers } = new DeclaredMissing(missing)
   if (numbers.length === 0 || labelClasses) return undefined
   return (values, first) => labelColumns.some((_, place) => numbers.includes(values[first + place] ?? NaN))
 }
 
 /** Returns undefined if a column has more than one role, which the scanner cannot handle. */
-function destinationsOf(
+function planDestinations(
   columns: number,
   { features, labels, keys }: Roles,
   nextRow: () => number,
@@ -104,6 +108,6 @@ function destinationsOf(
   for (const [place, { column, classes }] of labels.entries())
     destinations[column] = { part: 'labels', place, classes }
   for (const { column, key } of keys)
-    destinations[column] = { part: 'nowhere', place: 0, take: (text) => key.put(nextRow(), text) }
+    destinations[column] = { part: 'nowhere', place: 0, consume: (text) => key.put(nextRow(), text) }
   return destinations
 }

@@ -11,7 +11,7 @@ const OTHER_BLOCKS = 2 ** 23 + 2 ** 16
 const MARGIN = 1.25
 
 /** An output block: all features in row-major order, then all labels. The last slot discards unused columns. */
-export interface Target {
+export interface MatrixBlock {
   readonly values: Float32Array<ArrayBuffer>
   readonly firstLabel: number
   /** Values per row. */
@@ -40,13 +40,13 @@ export interface Shape {
 /** Each block stores the features of all its rows, followed by their labels. */
 export class Matrix {
   readonly #shape: Shape
-  readonly #blocks: Target[] = []
-  #last: Target
+  readonly #blocks: MatrixBlock[] = []
+  #last: MatrixBlock
   #rowsBefore = 0
 
   constructor(shape: Shape) {
     this.#shape = shape
-    this.#last = this.#block(this.#rowsIn(FIRST_BLOCK))
+    this.#last = this.#allocateBlock(this.#getRowCapacity(FIRST_BLOCK))
   }
 
   get rows(): number {
@@ -57,14 +57,14 @@ export class Matrix {
    * Returns the block for the next rows, or undefined at the row limit.
    * @param share fraction of the file read so far, if known
    */
-  target(share: number | undefined): Target | undefined {
+  getWriteBlock(share: number | undefined): MatrixBlock | undefined {
     const { row, rows } = this.#last
     if (row < rows) return this.#last
     if (this.rows === this.#shape.maximumRows) return undefined
     if (share !== undefined && this.#blocks.length === 1) this.#enlarge(Math.ceil((rows / share) * MARGIN))
     else {
       this.#rowsBefore += rows
-      this.#last = this.#block(this.#rowsIn(OTHER_BLOCKS))
+      this.#last = this.#allocateBlock(this.#getRowCapacity(OTHER_BLOCKS))
     }
     return this.#last
   }
@@ -74,7 +74,7 @@ export class Matrix {
     const sums = new Float64Array(this.#shape.features)
     let before = 0
     for (const block of this.#blocks) {
-      const { features } = this.#partsOf(block)
+      const { features } = this.#getParts(block)
       for (let at = Math.max(0, first - before) * sums.length; at < features.length; at++)
         if (!Number.isNaN(features[at]))
           sums[at % sums.length] = (sums[at % sums.length] as number) + (features[at] as number)
@@ -84,8 +84,8 @@ export class Matrix {
   }
 
   /** Returns the features and labels. The matrix is unusable afterward. */
-  async split(): Promise<Parts> {
-    const [only, ...others] = this.#blocks.map((block) => this.#partsOf(block))
+  async finish(): Promise<Parts> {
+    const [only, ...others] = this.#blocks.map((block) => this.#getParts(block))
     if (only && others.length === 0) return only
     const { features, labels } = this.#shape
     const all = {
@@ -94,7 +94,7 @@ export class Matrix {
     }
     let before = 0
     for (const block of this.#blocks) {
-      const parts = this.#partsOf(block)
+      const parts = this.#getParts(block)
       all.features.set(parts.features, before * features)
       all.labels.set(parts.labels, before * labels)
       before += block.row
@@ -107,14 +107,14 @@ export class Matrix {
   #enlarge(rows: number): void {
     const small = this.#last
     this.#blocks.length = 0
-    this.#last = this.#block(Math.min(Math.max(rows, small.row + 1), this.#shape.maximumRows))
-    const parts = this.#partsOf(small)
+    this.#last = this.#allocateBlock(Math.min(Math.max(rows, small.row + 1), this.#shape.maximumRows))
+    const parts = this.#getParts(small)
     this.#last.values.set(parts.features)
     this.#last.values.set(parts.labels, this.#last.firstLabel)
     this.#last.row = small.row
   }
 
-  #partsOf({ values, firstLabel, row }: Target): Parts {
+  #getParts({ values, firstLabel, row }: MatrixBlock): Parts {
     const { features, labels } = this.#shape
     return {
       features: values.subarray(0, row * features),
@@ -122,12 +122,12 @@ export class Matrix {
     }
   }
 
-  #rowsIn(numbers: number): number {
+  #getRowCapacity(numbers: number): number {
     const { features, labels, maximumRows } = this.#shape
     return Math.min(Math.ceil(numbers / (features + labels)), maximumRows - this.#rowsBefore)
   }
 
-  #block(rows: number): Target {
+  #allocateBlock(rows: number): MatrixBlock {
     const { features, labels } = this.#shape
     const firstLabel = rows * features
     // One extra slot, where the scanner discards unused columns.

@@ -3,47 +3,47 @@
 import type { SkipReason } from '#federation/wire/skipped.ts'
 
 import { isBlank, isNumber } from './cells.ts'
-import type { Role } from './columns.ts'
+import type { ColumnRole } from './columns.ts'
 import type { Layout } from './layout.ts'
 import type { Line } from './spanning-lines.ts'
 
 /** Includes the annotations that InfluxDB writes above each table. */
-const REMARK = /^\s*(?:#+\s|\/\/|%\s|#(?:group|datatype|default),)/
+const COMMENT_LINE = /^\s*(?:#+\s|\/\/|%\s|#(?:group|datatype|default),)/
 /** A decorative line, such as three backticks or a row of dashes. */
-const ORNAMENT = /^[^\p{L}\p{N}]+$/u
+const DECORATION = /^[^\p{L}\p{N}]+$/u
 
 /** The prefix of a truncated number. */
-const BEGINNING = /^[+-]?[\d.,]*(?:[eE][+-]?)?$/
+const NUMBER_PREFIX = /^[+-]?[\d.,]*(?:[eE][+-]?)?$/
 const SIGN_OR_POINT = /^(?:[+-]|[+-]?\.)$/
 const DECIMALS = /^[.,]\d/
 
 export interface SplitLine extends Line {
   readonly cells: readonly string[]
   /** The used columns whose cells are present but invalid. */
-  readonly wrong: readonly Role[]
+  readonly wrong: readonly ColumnRole[]
 }
 
-export function isRemark(text: string): boolean {
-  return REMARK.test(text)
+export function isComment(text: string): boolean {
+  return COMMENT_LINE.test(text)
 }
 
 /**
  * Returns the skip reason for a harmless line, which does not count toward the bad-row limit.
  * @param header the raw header cells
  */
-export function reasonAgainst(
+export function getHarmlessReason(
   line: SplitLine,
   columns: number,
   header: readonly string[],
 ): SkipReason | undefined {
-  const { text, cells, isCut } = line
-  if (isCut && breaksOff(line, columns)) return 'brokenLine'
+  const { text, cells, isUnterminated: isCut } = line
+  if (isCut && isTruncated(line, columns)) return 'brokenLine'
   if (isHeader(cells, header)) return 'repeatedHeader'
-  if (isRemark(text)) return 'comment'
+  if (isComment(text)) return 'comment'
   if (cells.length >= columns) return undefined
   if (SIGN_OR_POINT.test(text)) return 'brokenLine'
-  const isOrnament = cells.length === 1 && ORNAMENT.test(text)
-  return isOrnament || text.trimStart().startsWith('#') ? 'comment' : undefined
+  const isDecoration = cells.length === 1 && DECORATION.test(text)
+  return isDecoration || text.trimStart().startsWith('#') ? 'comment' : undefined
 }
 
 /** Concatenated files repeat the header in each part. */
@@ -65,7 +65,10 @@ export function beginsInNumber({ cells }: SplitLine, { used: [first] }: Layout):
 }
 
 /** Returns notes about a line that is read as a row although it may be incomplete. */
-export function doubtsAbout({ cells, line, isCut, afterZeros }: SplitLine, { used }: Layout): string[] {
+export function noteIncompleteRow(
+  { cells, line, isUnterminated: isCut, afterZeros }: SplitLine,
+  { used }: Layout,
+): string[] {
   if (afterZeros && used[0]?.column === 0)
     return [`line ${line} follows zero bytes, so its first value may be incomplete`]
   if (isCut && used.some(({ column }) => column === cells.length - 1))
@@ -83,11 +86,11 @@ export function isEmptyRow(cells: readonly string[]): boolean {
 }
 
 /** Whether the line is a truncated row: only its last cell may be invalid, and only as a prefix of a valid value. */
-function breaksOff({ cells, wrong }: SplitLine, columns: number): boolean {
+function isTruncated({ cells, wrong }: SplitLine, columns: number): boolean {
   const last = cells.length - 1
   const text = (cells[last] ?? '').trim()
-  const isBeginning = ({ classes, key }: Role) =>
+  const isPrefix = ({ classes, key }: ColumnRole) =>
     key !== undefined ||
-    (classes ? [...classes.keys()].some((name) => name.startsWith(text)) : BEGINNING.test(text))
-  return last < columns && wrong.every((role) => role.column === last && isBeginning(role))
+    (classes ? [...classes.keys()].some((name) => name.startsWith(text)) : NUMBER_PREFIX.test(text))
+  return last < columns && wrong.every((role) => role.column === last && isPrefix(role))
 }

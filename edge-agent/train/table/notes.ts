@@ -3,7 +3,7 @@
 import { MAX_NOTES } from '#federation/wire/data-report.ts'
 
 /** Returns a `notes` field to spread into a table, truncated to MAX_NOTES. Empty if there are no notes. */
-export function notesOf(all: readonly string[]): { readonly notes?: readonly string[] } {
+export function toNotesField(all: readonly string[]): { readonly notes?: readonly string[] } {
   if (all.length === 0) return {}
   if (all.length <= MAX_NOTES) return { notes: all }
   const shown = all.slice(0, MAX_NOTES - 1)

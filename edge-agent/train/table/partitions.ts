@@ -8,9 +8,9 @@ export function isPartition(name: string): boolean {
 }
 
 /** A null partition becomes an empty string, as in CSV. Invalid escapes are left unchanged. */
-export function parsePartitions(folders: readonly string[]): Map<string, string> {
+export function parsePartitions(dirs: readonly string[]): Map<string, string> {
   return new Map(
-    folders.filter(isPartition).map((name) => {
+    dirs.filter(isPartition).map((name) => {
       const at = name.indexOf('=')
       const value = unescape(name.slice(at + 1))
       return [unescape(name.slice(0, at)), value === MISSING ? '' : value]

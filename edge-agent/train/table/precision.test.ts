@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 
-import type { Role } from './columns.ts'
-import { Precision } from './precision.ts'
+import type { ColumnRole } from './columns.ts'
+import { PrecisionCheck } from './precision.ts'
 
-const ROLE: Role = { column: 0, title: 'column 1', classes: undefined }
+const ROLE: ColumnRole = { column: 0, title: 'column 1', classes: undefined }
 
-function lossesOf(values: readonly number[]): number[] {
-  const precision = new Precision()
+function findLosses(values: readonly number[]): number[] {
+  const precision = new PrecisionCheck()
   for (const [row, value] of values.entries()) precision.note(ROLE, row + 1, value)
   return precision.losses().map(({ place }) => place)
 }
@@ -24,7 +24,7 @@ describe('float32 precision loss', () => {
     { name: 'large sequential device ids', values: rows((row) => 1e9 + row) },
     { name: 'a decreasing counter', values: rows((row) => 5e8 - row) },
   ])('is reported for $name', ({ values }) => {
-    expect(lossesOf(values)).toHaveLength(1)
+    expect(findLosses(values)).toHaveLength(1)
   })
 })
 
@@ -38,6 +38,6 @@ describe('float32 precision loss', () => {
     { name: 'small values with full float64 precision', values: rows((row) => noise(row) / 3) },
     { name: 'a constant timestamp', values: rows(() => 1.7724348e9) },
   ])('is not reported for $name', ({ values }) => {
-    expect(lossesOf(values)).toEqual([])
+    expect(findLosses(values)).toEqual([])
   })
 })

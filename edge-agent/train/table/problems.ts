@@ -2,11 +2,11 @@
 // leaves the node, so columns are identified by number unless a manifest names them.
 import type { Skipped } from '#federation/wire/skipped.ts'
 
-import { NoRows, Unreadable } from './unreadable.ts'
+import { NoRowsError, UnreadableError } from './unreadable.ts'
 
 /** Stop reading after this many problem lines once the file is certain to be rejected. */
-const MOST_LINES = 100_000
-const MOST_SHOWN = 10
+const MAX_PROBLEM_LINES = 100_000
+const MAX_SHOWN = 10
 /** The bad-row limit, rounded up. More bad rows indicate a systematic cause that the user must see. */
 const TOLERATED_PERCENT = 10
 /** Exceeds the bad-row limit of the largest data set, which has 50 million usable rows. */
@@ -23,7 +23,7 @@ interface Problem {
 export type Unit = 'line' | 'row'
 
 /** Returns how many of `all` rows may be bad. None may be if no row is usable. */
-export function toleratedOf(all: number, usable: number): number {
+export function getBadRowLimit(all: number, usable: number): number {
   return usable === 0 ? 0 : Math.ceil((all * TOLERATED_PERCENT) / 100)
 }
 
@@ -56,8 +56,8 @@ export class Problems {
   /** Call it after each line with problems. Throws early once the file is certain to be rejected. */
   endLine(line: number): void {
     this.#lines += 1
-    if (this.#isFatal ? this.#lines >= MOST_LINES : this.#tolerated > MAX_TOLERATED)
-      throw new Unreadable(`${this.#inWords()} (read up to ${this.#unit} ${line})`)
+    if (this.#isFatal ? this.#lines >= MAX_PROBLEM_LINES : this.#tolerated > MAX_TOLERATED)
+      throw new UnreadableError(`${this.#formatMessage()} (read up to ${this.#unit} ${line})`)
   }
 
   /**
@@ -66,22 +66,22 @@ export class Problems {
    * @param skipped counts of all skipped rows by reason
    */
   check(rows: number, excused: number, skipped: Skipped): void {
-    if (this.#isFatal) throw new Unreadable(this.#inWords())
+    if (this.#isFatal) throw new UnreadableError(this.#formatMessage())
     const all = rows + excused + this.#tolerated
-    if (this.#tolerated <= toleratedOf(all, rows)) return
+    if (this.#tolerated <= getBadRowLimit(all, rows)) return
     const share = `${this.#tolerated} of ${all} rows cannot be used, and at most ${TOLERATED_PERCENT} % may be skipped`
-    const message = `${this.#inWords()}; ${rows === 0 ? 'no usable row is left' : share}`
-    throw all === 1 ? new NoRows(message, skipped) : new Unreadable(message)
+    const message = `${this.#formatMessage()}; ${rows === 0 ? 'no usable row is left' : share}`
+    throw all === 1 ? new NoRowsError(message, skipped) : new UnreadableError(message)
   }
 
   /** Describes each kind of problem with its first line, without remedies. */
   describe(): string[] {
     const all = [...this.#found.values()]
-    const shown = all.slice(0, MOST_SHOWN).map(({ text, lines }) => {
+    const shown = all.slice(0, MAX_SHOWN).map(({ text, lines }) => {
       if (lines === 1) return text
       return `${text} (and ${lines - 1} more ${this.#unit}${lines === 2 ? '' : 's'} like it)`
     })
-    return all.length > MOST_SHOWN ? [...shown, `${all.length - MOST_SHOWN} more problems`] : shown
+    return all.length > MAX_SHOWN ? [...shown, `${all.length - MAX_SHOWN} more problems`] : shown
   }
 
   #record(kind: string, text: string, remedies: readonly string[]): void {
@@ -90,7 +90,7 @@ export class Problems {
     else this.#found.set(kind, { text, remedies, lines: 1 })
   }
 
-  #inWords(): string {
+  #formatMessage(): string {
     const remedies = new Set([...this.#found.values()].flatMap(({ remedies }) => remedies))
     return [...this.describe(), ...remedies].join('; ')
   }

@@ -7,7 +7,7 @@ interface Features {
 }
 
 /** The reader does not know the model's input size, so the note describes both outcomes. */
-export function noteAboutRowNumbers(featureColumns: readonly string[]): string[] {
+export function notePandasIndex(featureColumns: readonly string[]): string[] {
   if (featureColumns[0] !== '') return []
   return [
     'the first feature has no name, like the index that pandas writes; it is skipped if the model takes one feature fewer, and is an input otherwise',
@@ -15,17 +15,17 @@ export function noteAboutRowNumbers(featureColumns: readonly string[]): string[]
 }
 
 /** @param wanted number of features that the model expects */
-export function withoutRowNumbers<Table extends Features>(table: Table, wanted: number): Table {
+export function dropPandasIndex<Table extends Features>(table: Table, wanted: number): Table {
   const { featureColumns, features, rows } = table
   const width = featureColumns.length
-  if (width !== wanted + 1 || featureColumns[0] !== '' || !areWhole(features, width)) return table
+  if (width !== wanted + 1 || featureColumns[0] !== '' || !hasIntegerIndex(features, width)) return table
   const others = new Float32Array(rows * wanted)
   for (let row = 0; row < rows; row++)
     others.set(features.subarray(row * width + 1, (row + 1) * width), row * wanted)
   return { ...table, featureColumns: featureColumns.slice(1), features: others }
 }
 
-function areWhole(features: Float32Array, width: number): boolean {
+function hasIntegerIndex(features: Float32Array, width: number): boolean {
   for (let at = 0; at < features.length; at += width) if (!Number.isInteger(features[at])) return false
   return true
 }

@@ -4,36 +4,36 @@ import { type Skipped, countSkipped, sumSkipped } from '#federation/wire/skipped
 
 import type { RowKeyReader } from '../windows/row-keys.ts'
 import { BadLines } from './bad-lines.ts'
-import { type Delimiter, type Reading, isBlank, splitCells } from './cells.ts'
+import { type Delimiter, type ParsedCell, isBlank, splitCells } from './cells.ts'
 import { CellReader, type PointMeaning } from './cell-reader.ts'
-import type { Role } from './columns.ts'
+import type { ColumnRole } from './columns.ts'
 import type { Header } from './header.ts'
-import { type Layout, layoutFor } from './layout.ts'
-import type { Matrix, Target } from './matrix.ts'
+import { type Layout, createLayout } from './layout.ts'
+import type { Matrix, MatrixBlock } from './matrix.ts'
 import {
   type SplitLine,
   beginsInNumber,
-  doubtsAbout,
+  noteIncompleteRow,
   isEmptyRow,
   isGroupAnnotation,
-  isRemark,
+  isComment,
 } from './no-rows.ts'
-import { noteAboutRowNumbers } from './row-numbers.ts'
+import { notePandasIndex } from './row-numbers.ts'
 import type { Rows } from './rows.ts'
-import { declaredMissing, noteWholes } from './scanned.ts'
+import { resolveMissingValues, forEachInteger } from './scanned.ts'
 import { OTHER_MARK } from './scanner.ts'
 import type { TableSettings } from './settings.ts'
 import { ShortRows } from './short-rows.ts'
 import type { Line } from './spanning-lines.ts'
 import { Totals } from './totals.ts'
-import { Unreadable } from './unreadable.ts'
-import { DECLARED_MISSING, type Trouble } from './wording.ts'
+import { UnreadableError } from './unreadable.ts'
+import { DECLARED_MISSING, type Diagnosis } from './wording.ts'
 
 const DECIMAL_MARK = "name the decimal mark in the data set's csv.decimal"
 /** Maximum number of non-data lines between the header and the row that determines the layout. */
 const LINES_BEFORE_LAYOUT = 10
 
-const MAX_DOUBTS = 3
+const MAX_NOTES = 3
 
 const POINTS: Partial<Record<Delimiter, PointMeaning>> = { ',': 'decimal', ';': 'unknown' }
 
@@ -51,7 +51,7 @@ interface Context {
   readonly allowsShortRows: boolean
 }
 
-export class RowReader {
+export class CsvRowReader {
   readonly #header: Header
   readonly #model: TableSettings
   readonly #context: Context
@@ -62,7 +62,7 @@ export class RowReader {
   readonly #notes: string[] = []
   /** Bytes consumed by the rows so far. */
   #bytes = 0
-  #looked = 0
+  #sampledBytes = 0
   #layout: Layout | undefined
 
   constructor(header: Header, model: TableSettings, context: Context) {
@@ -76,7 +76,7 @@ export class RowReader {
     this.#totals = new Totals({
       rows: () => layout().matrix.rows,
       add: (line) => this.#add(line),
-      valuesOf: ({ cells }) => layout().features.map((role) => this.#read(cells, role)?.value ?? NaN),
+      getValues: ({ cells }) => layout().features.map((role) => this.#read(cells, role)?.value ?? NaN),
       sumsFrom: (row) => layout().matrix.sumsFrom(row),
     })
   }
@@ -95,7 +95,7 @@ export class RowReader {
    * @param line number of the first line
    */
   scan(bytes: Buffer, start: number, end: number, line: number): { at: number; rows: number } {
-    if (!this.#layout?.scanner || this.#cells.marks.areOpen || this.#totals.isHolding)
+    if (!this.#layout?.scanner || this.#cells.marks.isUndecided || this.#totals.isHolding)
       return { at: start, rows: 0 }
     const { matrix, scanner } = this.#layout
     const before = matrix.rows
@@ -105,7 +105,7 @@ export class RowReader {
       const [first, row] = [line + matrix.rows - before, target.row]
       const next = scanner.scan(bytes, at, end, target)
       this.#findMissing(target, row, first)
-      this.#lookAt(bytes, at, next, first)
+      this.#samplePrecision(bytes, at, next, first)
       this.#bytes += next - at
       at = next
       if (target.row < target.rows) break
@@ -114,22 +114,23 @@ export class RowReader {
     return { at, rows: matrix.rows - before }
   }
 
-  take(line: Line): void {
-    const { text, isCut } = line
+  push(line: Line): void {
+    const { text, isUnterminated: isCut } = line
     const cells = splitCells(text, this.#header.delimiter)
-    if (isCut && this.#model.grows && !isRemark(text)) countSkipped(this.#context.skipped, 'unterminatedLine')
-    else if (!cells) this.#bad.takeUnsplit(line)
+    if (isCut && this.#model.grows && !isComment(text))
+      countSkipped(this.#context.skipped, 'unterminatedLine')
+    else if (!cells) this.#bad.handleUnsplit(line)
     else if (isEmptyRow(cells) || isGroupAnnotation(text)) countSkipped(this.#context.skipped, 'comment')
-    else this.#takeCells(line, cells)
+    else this.#processCells(line, cells)
   }
 
   /** For damage that is detected before a line is split. */
-  skipBrokenLine(trouble: Trouble, line: number): void {
-    this.#cells.skipBrokenLine(trouble, line)
+  skipBrokenLine(diagnosis: Diagnosis, line: number): void {
+    this.#cells.skipBrokenLine(diagnosis, line)
   }
 
   async end(): Promise<Rows> {
-    const { columns, features, matrix } = (this.#layout ??= this.#layoutFor([], 0))
+    const { columns, features, matrix } = (this.#layout ??= this.#createLayout([], 0))
     const { keys, skipped } = this.#context
     const totals = this.#totals.end()
     this.#short.check(matrix.rows)
@@ -142,7 +143,7 @@ export class RowReader {
       notes: [
         ...(checked.notes ?? []),
         ...this.#header.notes,
-        ...noteAboutRowNumbers(featureColumns),
+        ...notePandasIndex(featureColumns),
         ...this.#bad.notes,
         ...totals,
         ...this.#short.notes,
@@ -156,34 +157,35 @@ export class RowReader {
       ],
       ...keys.keys(matrix.rows),
       featureColumns,
-      ...(await matrix.split()),
+      ...(await matrix.finish()),
     }
   }
 
-  #takeCells(given: Line, cells: string[]): void {
+  #processCells(given: Line, cells: string[]): void {
     this.#bytes += given.text.length + 1
     // Rebuild the layout until the first data row, because the lines above it are not representative.
     const isOpen =
       this.#layout?.matrix.rows === 0 &&
       !this.#totals.isHolding &&
       given.line <= this.#header.line + LINES_BEFORE_LAYOUT
-    if (!this.#layout || isOpen) this.#layout = this.#layoutFor(cells, this.#layout?.firstLine ?? given.line)
+    if (!this.#layout || isOpen)
+      this.#layout = this.#createLayout(cells, this.#layout?.firstLine ?? given.line)
     const layout = this.#layout
     while (cells.length > layout.columns.length && isBlank(cells.at(-1))) cells.pop()
-    const line = { ...given, cells, wrong: this.#findWrong(cells, given.isCut === true) }
+    const line = { ...given, cells, wrong: this.#findInvalid(cells, given.isUnterminated === true) }
     const isRow = this.#isRow(line, layout)
     const isValue = (column: number): boolean =>
       layout.used.some((role) => role.column === column && !role.key && !line.wrong.includes(role))
-    if (this.#totals.take(line, isRow, isValue)) return
+    if (this.#totals.consume(line, isRow, isValue)) return
     if (isRow) {
       this.#totals.release()
       this.#add(line)
-    } else this.#bad.take(line, layout)
+    } else this.#bad.handle(line, layout)
   }
 
   /** Runs in time proportional to the line's cells, regardless of the header's width. */
-  #findWrong(cells: readonly string[], isCut: boolean): Role[] {
-    const wrong: Role[] = []
+  #findInvalid(cells: readonly string[], isCut: boolean): ColumnRole[] {
+    const wrong: ColumnRole[] = []
     for (const role of (this.#layout as Layout).used) {
       if (role.column >= cells.length) break
       // An empty last cell of an unterminated line may not be written yet, so it does not count as missing.
@@ -197,13 +199,13 @@ export class RowReader {
     const { cells, wrong, text, afterZeros } = line
     if (wrong.length > 0 || (afterZeros && beginsInNumber(line, layout))) return false
     if (cells.length >= layout.columns.length) return cells.length === layout.columns.length
-    if (cells.length < layout.neededCells || isRemark(text)) return false
-    return line.isCut ? this.#short.areAllowed : this.#short.take(layout.matrix.rows)
+    if (cells.length < layout.neededCells || isComment(text)) return false
+    return line.isUnterminated ? this.#short.areAllowed : this.#short.accept(layout.matrix.rows)
   }
 
-  #layoutFor(firstRow: readonly string[], firstLine: number): Layout {
+  #createLayout(firstRow: readonly string[], firstLine: number): Layout {
     const { keys, maximumRows } = this.#context
-    return layoutFor(this.#header, this.#model, {
+    return createLayout(this.#header, this.#model, {
       firstRow,
       firstLine,
       keyColumns: keys.columns,
@@ -211,56 +213,56 @@ export class RowReader {
     })
   }
 
-  #target(matrix: Matrix): Target | undefined {
+  #target(matrix: Matrix): MatrixBlock | undefined {
     const { bytes } = this.#context
-    return matrix.target(bytes === undefined ? undefined : this.#bytes / bytes)
+    return matrix.getWriteBlock(bytes === undefined ? undefined : this.#bytes / bytes)
   }
 
   #add(given: SplitLine): void {
     const { cells, line } = given
     const { matrix, features, labels, keys, scanner, mark } = this.#layout as Layout
     const target = this.#target(matrix)
-    if (!target) throw new Unreadable(`it has more than ${this.#context.maximumRows} rows`)
-    const wereOpen = this.#cells.marks.areOpen
-    const read = (role: Role): number => {
+    if (!target) throw new UnreadableError(`it has more than ${this.#context.maximumRows} rows`)
+    const wereOpen = this.#cells.marks.isUndecided
+    const read = (role: ColumnRole): number => {
       const { value = NaN, mark: used, use = 0 } = this.#read(cells, role) ?? {}
       if (used) this.#cells.marks.note(used, use, line, role.column)
-      else this.#cells.marks.noteWhole(value, role.column)
+      else this.#cells.marks.noteInteger(value, role.column)
       return value
     }
     const { values, firstLabel, row } = target
     values.set(features.map(read), row * features.length)
     values.set(labels.map(read), firstLabel + row * labels.length)
     for (const { key, column } of keys) key.put(matrix.rows, cells[column] ?? '')
-    if (this.#cells.marks.areOpen && !wereOpen)
-      noteWholes(target, { features, labels }, (value, column) => {
-        this.#cells.marks.noteWhole(value, column)
+    if (this.#cells.marks.isUndecided && !wereOpen)
+      forEachInteger(target, { features, labels }, (value, column) => {
+        this.#cells.marks.noteInteger(value, column)
       })
     this.#notePrecision(cells, line)
-    if (this.#notes.length < MAX_DOUBTS) this.#notes.push(...doubtsAbout(given, this.#layout as Layout))
+    if (this.#notes.length < MAX_NOTES) this.#notes.push(...noteIncompleteRow(given, this.#layout as Layout))
     target.row += 1
     this.#cells.marks.endRow()
     if (scanner && !this.#cells.form.decimal)
-      scanner.known =
+      scanner.knownUses =
         this.#cells.marks.uses(mark) | (this.#cells.marks.uses(mark === '.' ? ',' : '.') << OTHER_MARK)
   }
 
-  #read(cells: readonly string[], role: Role): Reading | undefined {
+  #read(cells: readonly string[], role: ColumnRole): ParsedCell | undefined {
     return this.#cells.read(cells[role.column] ?? '', role)
   }
 
   /** @param line line number of row `first` */
-  #findMissing(target: Target, first: number, line: number): void {
+  #findMissing(target: MatrixBlock, first: number, line: number): void {
     const { numbers } = this.#cells.form.missing
-    for (const { role, row } of declaredMissing(target, this.#layout as Layout, { numbers, first }))
-      this.#cells.complain(DECLARED_MISSING, line + row - first, role)
+    for (const { role, row } of resolveMissingValues(target, this.#layout as Layout, { numbers, first }))
+      this.#cells.addError(DECLARED_MISSING, line + row - first, role)
   }
 
   /** Checks a sample of the scanned rows, which is enough because precision loss affects a whole column. */
-  #lookAt(bytes: Buffer, start: number, end: number, line: number): void {
-    if (this.#looked > FIRST_LOOK_BYTES + this.#bytes * LOOK_SHARE) return
+  #samplePrecision(bytes: Buffer, start: number, end: number, line: number): void {
+    if (this.#sampledBytes > FIRST_LOOK_BYTES + this.#bytes * LOOK_SHARE) return
     const text = bytes.toString('latin1', start, Math.min(end, start + LOOK_BYTES))
-    this.#looked += text.length
+    this.#sampledBytes += text.length
     if (!LONG_NUMBER.test(text)) return
     // Drop the last line, which may be truncated.
     const rows = text.split(/\r\n?|\n/).slice(0, -1)

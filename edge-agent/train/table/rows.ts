@@ -1,7 +1,7 @@
 import type { Skipped } from '#federation/wire/skipped.ts'
 
 import type { RowKeys } from '../windows/row-keys.ts'
-import type { Detected } from './detected.ts'
+import type { DetectedFormat } from './detected.ts'
 import type { Parts } from './matrix.ts'
 import type { Limits, TableSettings } from './settings.ts'
 
@@ -15,7 +15,7 @@ export interface Rows extends Parts, RowKeys {
   /** See notes.ts. */
   readonly notes?: readonly string[]
   /** One entry per file. */
-  readonly detected?: readonly Detected[]
+  readonly detected?: readonly DetectedFormat[]
   /** Pass this as the `lastRow` setting to read the same rows again, ignoring any appended since. */
   readonly lastRow?: number
 }

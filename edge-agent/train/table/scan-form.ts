@@ -10,10 +10,10 @@ export interface Destination {
   /** Whether a value may be missing. */
   readonly isOptional?: boolean | undefined
   /** For key columns: consumes the cell's text and returns whether it is valid. */
-  readonly take?: (text: string) => boolean
+  readonly consume?: (text: string) => boolean
 }
 
-export interface Form {
+export interface ScannerConfig {
   readonly columns: readonly Destination[]
   readonly delimiter: number
   readonly decimal: number

@@ -1,19 +1,23 @@
 // Post-processes rows that the scanner has written to the matrix.
-import type { Role, Roles } from './columns.ts'
-import type { Target } from './matrix.ts'
+import type { ColumnRole, Roles } from './columns.ts'
+import type { MatrixBlock } from './matrix.ts'
 import { MISSING } from './scanner.ts'
 
 type Numbers = Pick<Roles, 'features' | 'labels'>
 
 interface Part {
-  readonly roles: readonly Role[]
+  readonly roles: readonly ColumnRole[]
   /** Row-major. */
   readonly values: Float32Array
 }
 
 /** Returns the features and labels of the rows from `first` on. */
-function partsOf({ values, firstLabel, row }: Target, { features, labels }: Numbers, first: number): Part[] {
-  const part = (roles: readonly Role[], start: number): Part => ({
+function getParts(
+  { values, firstLabel, row }: MatrixBlock,
+  { features, labels }: Numbers,
+  first: number,
+): Part[] {
+  const part = (roles: readonly ColumnRole[], start: number): Part => ({
     roles,
     values: values.subarray(start + first * roles.length, start + row * roles.length),
   })
@@ -24,17 +28,17 @@ function partsOf({ values, firstLabel, row }: Target, { features, labels }: Numb
  * Replaces missing-value markers with NaN in optional columns, and returns their locations in required columns.
  * @param first index of the first row to check
  */
-export function declaredMissing(
-  target: Target,
+export function resolveMissingValues(
+  target: MatrixBlock,
   roles: Numbers,
   { numbers, first }: { readonly numbers: readonly number[]; readonly first: number },
-): { readonly role: Role; readonly row: number }[] {
-  const wrong: { readonly role: Role; readonly row: number }[] = []
+): { readonly role: ColumnRole; readonly row: number }[] {
+  const wrong: { readonly role: ColumnRole; readonly row: number }[] = []
   const mayLack = roles.features.some(({ isOptional }) => isOptional)
   if (!mayLack && numbers.length === 0) return wrong
-  for (const { roles: own, values } of partsOf(target, roles, first)) {
-    for (const at of placesOf(MISSING, values)) values[at] = NaN
-    for (const at of numbers.flatMap((number) => [...placesOf(number, values)])) {
+  for (const { roles: own, values } of getParts(target, roles, first)) {
+    for (const at of findAll(MISSING, values)) values[at] = NaN
+    for (const at of numbers.flatMap((number) => [...findAll(number, values)])) {
       const role = own[at % own.length]
       if (!role || role.classes) continue
       if (role.isOptional) values[at] = NaN
@@ -44,17 +48,17 @@ export function declaredMissing(
   return wrong
 }
 
-function* placesOf(number: number, values: Float32Array): Generator<number> {
+function* findAll(number: number, values: Float32Array): Generator<number> {
   for (let at = values.indexOf(number); at >= 0; at = values.indexOf(number, at + 1)) yield at
 }
 
 /** Calls `note` with each integer value and its column. */
-export function noteWholes(
-  target: Target,
+export function forEachInteger(
+  target: MatrixBlock,
   roles: Numbers,
   note: (value: number, column: number) => void,
 ): void {
-  for (const part of partsOf(target, roles, 0)) {
+  for (const part of getParts(target, roles, 0)) {
     for (const [at, value] of part.values.entries()) {
       const column = part.roles[at % part.roles.length]?.column
       if (column !== undefined && Number.isInteger(value)) note(value, column)

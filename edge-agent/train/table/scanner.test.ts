@@ -2,12 +2,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
 import { AMBIGUOUS, CERTAIN } from './decimal-marks.ts'
-import type { Target } from './matrix.ts'
+import type { MatrixBlock } from './matrix.ts'
 import { RowScanner } from './scanner.ts'
 
 const COLUMNS = 3
 
-function targetFor(rows: number): Target {
+function createTarget(rows: number): MatrixBlock {
   return {
     values: new Float32Array(rows * COLUMNS),
     firstLabel: rows * COLUMNS,
@@ -27,16 +27,16 @@ function scan(text: string, { decimal = '.', known = CERTAIN | AMBIGUOUS, rows =
     decimal: decimal.charCodeAt(0),
     quotedDecimals: MARKS,
   })
-  scanner.known = known
+  scanner.knownUses = known
   const bytes = Buffer.from(text)
-  const target = targetFor(rows)
+  const target = createTarget(rows)
   const end = scanner.scan(bytes, 0, bytes.length, target)
   return { values: [...target.values.subarray(0, target.row * COLUMNS)], rest: text.slice(end) }
 }
 
 const digits = (maxLength: number) => fc.stringMatching(new RegExp(`^\\d{1,${maxLength}}$`))
 /** Short and long number strings, including ones whose last digit determines the rounding. */
-const written = fc.oneof(
+const numberStrings = fc.oneof(
   fc.double({ noNaN: true, min: -3e38, max: 3e38 }).map(String),
   fc.double({ noNaN: true, min: -1e6, max: 1e6 }).map((value) => value.toFixed(3)),
   fc.float({ noNaN: true, noDefaultInfinity: true }).map((value) => value.toExponential(18)),
@@ -52,7 +52,7 @@ const written = fc.oneof(
 describe('RowScanner', () => {
   it('parses numbers bit-identically to Number()', () => {
     fc.assert(
-      fc.property(fc.tuple(written, written, written), (cells) => {
+      fc.property(fc.tuple(numberStrings, numberStrings, numberStrings), (cells) => {
         expect(scan(`${cells.join(';')}\n`)).toEqual({
           values: cells.map((cell) => Math.fround(Number(cell))),
           rest: '',
@@ -121,10 +121,10 @@ describe('RowScanner', () => {
       decimal: '.'.charCodeAt(0),
       quotedDecimals: MARKS,
     })
-    scanner.known = CERTAIN
+    scanner.knownUses = CERTAIN
     const text = '2026-03-02T07:00,1,"Schnee",2\n,3, 7 ,4\n"1,234",5,Böen,6.5\n'
     const bytes = Buffer.from(`${text}1,2,8,3\n`)
-    const target: Target = {
+    const target: MatrixBlock = {
       values: new Float32Array(13),
       firstLabel: 8,
       features: 2,

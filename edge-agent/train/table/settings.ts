@@ -1,12 +1,12 @@
 // Reader settings from the manifests: the model's columns, and file properties that cannot be auto-detected.
 import type { Delimiter } from './cells.ts'
 import type { ModelColumns } from './columns.ts'
-import type { Mark } from './decimal-marks.ts'
+import type { DecimalMark } from './decimal-marks.ts'
 
 /** Absent settings are auto-detected. */
 export interface CsvSettings {
   readonly delimiter?: Delimiter | undefined
-  readonly decimal?: Mark | undefined
+  readonly decimal?: DecimalMark | undefined
   /** A TextDecoder encoding label. */
   readonly encoding?: string | undefined
   /** One-based numbers of lines to skip. */

@@ -1,13 +1,13 @@
 // Some writers omit a row's trailing empty cells. Such a row looks truncated, possibly in the middle of a number. A few
 // are therefore skipped as broken lines; a file with many is read again with short rows allowed.
-import { toleratedOf } from './problems.ts'
+import { getBadRowLimit } from './problems.ts'
 
 /** Check after this many short rows, to avoid reading the whole file twice. */
-const ENOUGH = 10_000
+const CHECK_INTERVAL = 10_000
 
 /** Asks the caller to read the file again with `allowsShortRows`. */
-export class ManyShortRows extends Error {
-  override readonly name = 'ManyShortRows'
+export class ManyShortRowsError extends Error {
+  override readonly name = 'ManyShortRowsError'
 }
 
 export class ShortRows {
@@ -22,14 +22,15 @@ export class ShortRows {
    * Counts a short line that has all required columns, and returns whether to accept it as a row.
    * @param rows number of rows read so far
    */
-  take(rows: number): boolean {
+  accept(rows: number): boolean {
     this.#count += 1
-    if (this.#count % ENOUGH === 0) this.check(rows)
+    if (this.#count % CHECK_INTERVAL === 0) this.check(rows)
     return this.areAllowed
   }
 
   check(rows: number): void {
-    if (!this.areAllowed && this.#count > toleratedOf(rows + this.#count, rows)) throw new ManyShortRows()
+    if (!this.areAllowed && this.#count > getBadRowLimit(rows + this.#count, rows))
+      throw new ManyShortRowsError()
   }
 
   get notes(): string[] {

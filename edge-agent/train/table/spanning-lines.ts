@@ -7,27 +7,27 @@ export interface Line {
   /** Line number; for joined lines, the first one's. */
   readonly line: number
   /** Whether the line is unterminated and so may be partially written. */
-  readonly isCut?: boolean
+  readonly isUnterminated?: boolean
   /** Set if the line follows NUL bytes: `cutting` if they truncated a preceding line, otherwise `alone`. */
   readonly afterZeros?: 'alone' | 'cutting'
 }
 
 /** Available once the header is found. */
-interface RowForm {
+interface RowFormat {
   readonly delimiter: Delimiter
   /** Whether the number of cells is valid for a row. */
   fits(cells: readonly string[]): boolean
 }
 
-const [MOST_LINES, MOST_CHARACTERS] = [64, 65_536]
+const [MAX_LINES, MAX_CHARACTERS] = [64, 65_536]
 
-export class SpanningLines {
+export class LineJoiner {
   readonly #emit: (line: Line) => void
-  readonly #form: () => RowForm | undefined
+  readonly #form: () => RowFormat | undefined
   #open: Line[] = []
   #characters = 0
 
-  constructor(emit: (line: Line) => void, form: () => RowForm | undefined) {
+  constructor(emit: (line: Line) => void, form: () => RowFormat | undefined) {
     this.#emit = emit
     this.#form = form
   }
@@ -36,7 +36,7 @@ export class SpanningLines {
     return this.#open.length > 0
   }
 
-  take(line: Line): void {
+  push(line: Line): void {
     if (!this.isOpen && !this.#endsInQuotes(line.text)) {
       this.#emit(line)
       return
@@ -46,11 +46,11 @@ export class SpanningLines {
     // A continuation line starts inside quotes, so the earlier lines need not be split again.
     const closes = this.#open.length > 1 && line.text.includes('"') && !this.#endsInQuotes(`"\n${line.text}`)
     if (closes) this.#close(this.#open.map((part) => part.text).join('\n'), line)
-    else if (this.#open.length > MOST_LINES || this.#characters > MOST_CHARACTERS) this.#giveUp()
+    else if (this.#open.length > MAX_LINES || this.#characters > MAX_CHARACTERS) this.#abandonJoin()
   }
 
   end(): void {
-    while (this.isOpen) this.#giveUp()
+    while (this.isOpen) this.#abandonJoin()
   }
 
   #endsInQuotes(text: string): boolean {
@@ -62,14 +62,14 @@ export class SpanningLines {
 
   #close(text: string, last: Line): void {
     const form = this.#form()
-    if (form && !form.fits(splitCells(text, form.delimiter) ?? [])) this.#giveUp()
-    else this.#emit({ ...last, ...this.#drain()[0], text, isCut: last.isCut === true })
+    if (form && !form.fits(splitCells(text, form.delimiter) ?? [])) this.#abandonJoin()
+    else this.#emit({ ...last, ...this.#drain()[0], text, isUnterminated: last.isUnterminated === true })
   }
 
-  #giveUp(): void {
+  #abandonJoin(): void {
     const [first, ...others] = this.#drain()
     if (first) this.#emit(first)
-    for (const line of others) this.take(line)
+    for (const line of others) this.push(line)
   }
 
   #drain(): readonly Line[] {

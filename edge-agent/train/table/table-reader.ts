@@ -4,21 +4,21 @@
 import { type Skipped, countSkipped } from '#federation/wire/skipped.ts'
 
 import { RowKeyReader } from '../windows/row-keys.ts'
-import { type Found, HeaderSearch } from './header.ts'
-import { notesOf } from './notes.ts'
-import { RowReader } from './row-reader.ts'
+import { type HeaderMatch, HeaderSearch } from './header.ts'
+import { toNotesField } from './notes.ts'
+import { CsvRowReader } from './row-reader.ts'
 import type { Rows } from './rows.ts'
 import type { TableSettings } from './settings.ts'
-import { type Line, SpanningLines } from './spanning-lines.ts'
-import { Unreadable } from './unreadable.ts'
-import type { Trouble } from './wording.ts'
+import { type Line, LineJoiner } from './spanning-lines.ts'
+import { UnreadableError } from './unreadable.ts'
+import type { Diagnosis } from './wording.ts'
 
 const [NUL, TAB, LINE_FEED, CARRIAGE_RETURN, SPACE] = [0x00, 0x09, 0x0a, 0x0d, 0x20]
-const MAXIMUM_LINE_BYTES = 4 * 1024 * 1024
+const MAX_LINE_BYTES = 4 * 1024 * 1024
 /** Two per row of the largest data set. A small compressed file can hold billions. */
-const MAXIMUM_EMPTY_LINES = 100_000_000
+const MAX_EMPTY_LINES = 100_000_000
 const WINDOWS = new TextDecoder('windows-1252')
-const ZEROS: Trouble = { what: 'has zero bytes between its cells', remedies: ['expected text'] }
+const ZEROS: Diagnosis = { what: 'has zero bytes between its cells', remedies: ['expected text'] }
 
 /** Options for retrying a file that failed to parse. */
 export interface Leniency {
@@ -28,19 +28,19 @@ export interface Leniency {
   readonly allowsShortRows?: boolean
 }
 
-export class TableReader {
+export class CsvReader {
   readonly #model: TableSettings
   readonly #maximumRows: number
   readonly #search: HeaderSearch
   readonly #keys: RowKeyReader
   readonly #breaksAtZeros: boolean
   readonly #allowsShortRows: boolean
-  #rows: RowReader | undefined
+  #rows: CsvRowReader | undefined
   #total: number | undefined
   readonly #skipLines: ReadonlySet<number>
   readonly #lastSkipped: number
-  readonly #spanning = new SpanningLines(
-    (line) => this.#takeWhole(line),
+  readonly #joiner = new LineJoiner(
+    (line) => this.#dispatchLine(line),
     () => this.#rows,
   )
   readonly #skipped: Skipped = {}
@@ -74,7 +74,7 @@ export class TableReader {
   /** @param total length of the whole text, if known */
   read(chunk: Buffer, total?: number): void {
     this.#total = total
-    const bytes = this.#joined(chunk)
+    const bytes = this.#append(chunk)
     // Hold back a trailing CR, because the next chunk may start with its LF.
     const ends = [
       bytes.lastIndexOf(LINE_FEED),
@@ -91,20 +91,24 @@ export class TableReader {
   async end(): Promise<Rows> {
     const rest = this.#buffer.subarray(0, this.#rest)
     const hasEnd = rest.at(-1) === CARRIAGE_RETURN
-    this.#take(hasEnd ? rest.subarray(0, -1) : rest, !hasEnd)
-    this.#spanning.end()
-    const { notes = [], detected = [], ...rows } = await (this.#rows ?? this.#begin(this.#search.end())).end()
-    if (this.#windowsLine === undefined) return { ...rows, ...notesOf(notes), detected }
+    this.#processLine(hasEnd ? rest.subarray(0, -1) : rest, !hasEnd)
+    this.#joiner.end()
+    const {
+      notes = [],
+      detected = [],
+      ...rows
+    } = await (this.#rows ?? this.#startRows(this.#search.end())).end()
+    if (this.#windowsLine === undefined) return { ...rows, ...toNotesField(notes), detected }
     const guess = `line ${this.#windowsLine} is not UTF-8, and is read as Windows-1252; set the data set's csv.encoding if it is not`
     return {
       ...rows,
-      ...notesOf([guess, ...notes]),
+      ...toNotesField([guess, ...notes]),
       detected: detected.map((file) => ({ ...file, encoding: 'Windows-1252' })),
     }
   }
 
   /** Appends the chunk to the incomplete line in a reused buffer. */
-  #joined(chunk: Buffer): Buffer {
+  #append(chunk: Buffer): Buffer {
     const length = this.#rest + chunk.length
     if (this.#buffer.length < length) {
       const larger = Buffer.allocUnsafeSlow(length * 2)
@@ -119,7 +123,7 @@ export class TableReader {
     let at = 0
     while (at < end) {
       const next = this.#lines + 1
-      const mayScan = next > this.#lastSkipped && !this.#spanning.isOpen && !this.#zeros
+      const mayScan = next > this.#lastSkipped && !this.#joiner.isOpen && !this.#zeros
       const plain = mayScan ? this.#rows?.scan(bytes, at, end, next) : undefined
       if (plain) {
         at = plain.at
@@ -143,8 +147,8 @@ export class TableReader {
     }
     this.#lines += lines
     this.#emptyLines += lines
-    if (this.#emptyLines > MAXIMUM_EMPTY_LINES)
-      throw new Unreadable(`it has more than ${MAXIMUM_EMPTY_LINES} empty lines; remove them`)
+    if (this.#emptyLines > MAX_EMPTY_LINES)
+      throw new UnreadableError(`it has more than ${MAX_EMPTY_LINES} empty lines; remove them`)
     return next
   }
 
@@ -155,7 +159,7 @@ export class TableReader {
     checkLength(end - start)
     // NUL bytes truncated the line, possibly in the middle of a number.
     if (bytes[end] === NUL) return this.#skipZeros(bytes, end, end > start)
-    this.#take(bytes.subarray(start, end), false)
+    this.#processLine(bytes.subarray(start, end), false)
     this.#lines += 1
     return end + (bytes[end] === CARRIAGE_RETURN && bytes[end + 1] === LINE_FEED ? 2 : 1)
   }
@@ -169,25 +173,25 @@ export class TableReader {
     return end
   }
 
-  #take(bytes: Buffer, isCut: boolean): void {
+  #processLine(bytes: Buffer, isCut: boolean): void {
     const line = this.#lines + 1
     const zeros = this.#zeros
     this.#zeros = undefined
     if (zeros && zeros.runs > 1) {
-      this.#skipRiddledLine(line)
+      this.#skipCorruptLine(line)
       return
     }
     if (zeros) countSkipped(this.#skipped, 'zeroBytes')
     const text = this.#decode(bytes, line)
     if (text.trim() === '') return
     if (this.#skipLines.has(line)) countSkipped(this.#skipped, 'listedLine')
-    else if (this.#isRemark(text)) countSkipped(this.#skipped, 'comment')
-    else this.#spanning.take({ text, line, isCut, ...(zeros && { afterZeros: zeros.place }) })
+    else if (this.#isComment(text)) countSkipped(this.#skipped, 'comment')
+    else this.#joiner.push({ text, line, isUnterminated: isCut, ...(zeros && { afterZeros: zeros.place }) })
   }
 
   /** Several NUL runs in one line indicate two power failures or a binary file. */
-  #skipRiddledLine(line: number): void {
-    if (!this.#rows) throw new Unreadable([`line ${line} ${ZEROS.what}`, ...ZEROS.remedies].join('; '))
+  #skipCorruptLine(line: number): void {
+    if (!this.#rows) throw new UnreadableError([`line ${line} ${ZEROS.what}`, ...ZEROS.remedies].join('; '))
     this.#rows.skipBrokenLine(ZEROS, line)
   }
 
@@ -199,23 +203,23 @@ export class TableReader {
     return WINDOWS.decode(bytes)
   }
 
-  #takeWhole(line: Line): void {
+  #dispatchLine(line: Line): void {
     if (this.#rows) {
-      this.#rows.take(line)
+      this.#rows.push(line)
       return
     }
-    const found = this.#search.take(line)
-    if (found) this.#begin(found)
+    const found = this.#search.push(line)
+    if (found) this.#startRows(found)
   }
 
-  #isRemark(text: string): boolean {
+  #isComment(text: string): boolean {
     const { comment } = this.#model.csv ?? {}
     return comment !== undefined && text.startsWith(comment)
   }
 
-  #begin({ header, above, below }: Found): RowReader {
+  #startRows({ header, above, below }: HeaderMatch): CsvRowReader {
     countSkipped(this.#skipped, 'preamble', above)
-    const rows = new RowReader(header, this.#model, {
+    const rows = new CsvRowReader(header, this.#model, {
       maximumRows: this.#maximumRows,
       bytes: this.#total,
       keys: this.#keys,
@@ -223,7 +227,7 @@ export class TableReader {
       allowsShortRows: this.#allowsShortRows,
     })
     this.#rows = rows
-    for (const line of below) rows.take(line)
+    for (const line of below) rows.push(line)
     return rows
   }
 }
@@ -233,6 +237,5 @@ function isEnd(byte: number | undefined, breaksAtZeros: boolean): boolean {
 }
 
 function checkLength(bytes: number): void {
-  if (bytes > MAXIMUM_LINE_BYTES)
-    throw new Unreadable(`it has a line of more than ${MAXIMUM_LINE_BYTES} bytes`)
+  if (bytes > MAX_LINE_BYTES) throw new UnreadableError(`it has a line of more than ${MAX_LINE_BYTES} bytes`)
 }

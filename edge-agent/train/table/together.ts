@@ -6,36 +6,36 @@ import { GroupNumbers, type RowKeys } from '../windows/row-keys.ts'
 import { FileFailures } from './file-failures.ts'
 import { type DataFile, type DataFiles, listFiles } from './files.ts'
 import { isMissing } from './missing.ts'
-import { notesOf } from './notes.ts'
-import { renamed } from './places.ts'
-import { toleratedOf } from './problems.ts'
+import { toNotesField } from './notes.ts'
+import { renameColumns } from './places.ts'
+import { getBadRowLimit } from './problems.ts'
 import type { ReadFile, Rows } from './rows.ts'
 import type { Limits, TableSettings } from './settings.ts'
-import { Mismatch, Unreadable } from './unreadable.ts'
+import { MismatchError, UnreadableError } from './unreadable.ts'
 
 interface Part {
   readonly file: DataFile
   readonly table: Rows
 }
 
-export async function readTogether(
+export async function readFiles(
   path: string,
   settings: TableSettings,
   { limits, read, reasonOf }: { limits: Limits; read: ReadFile; reasonOf: (error: unknown) => string },
 ): Promise<Rows> {
   const listed = await listFiles(path)
-  if (!listed) return firstOf(await read(path, settings, limits), settings)
+  if (!listed) return limitRows(await read(path, settings, limits), settings)
   const groupNumbers = settings.groupNumbers ?? new GroupNumbers()
   const parts: Part[] = []
   const failures = new FileFailures(reasonOf)
   let { maximumBytes, maximumRows } = limits
   for (const file of listed.files) {
     try {
-      const own = { ...settings, groupNumbers, ...folderValuesOf(file, settings) }
+      const own = { ...settings, groupNumbers, ...getPartitionValues(file, settings) }
       const table = await read(file.path, own, { maximumBytes, maximumRows })
       maximumRows -= table.rows
       maximumBytes -= table.features.byteLength + table.labels.byteLength
-      if (!failures.areFatal) parts.push({ file, table: inOrderOf(parts[0]?.table ?? table, table) })
+      if (!failures.areFatal) parts.push({ file, table: alignColumns(parts[0]?.table ?? table, table) })
     } catch (error) {
       failures.add(file, error)
     }
@@ -43,16 +43,19 @@ export async function readTogether(
   failures.check(limits.maximumRows - maximumRows)
   checkMissingValues(parts)
   const tables = parts.map(({ table }) => table)
-  return firstOf({ ...joined(tables), ...reportOf(parts, failures.addSkippedTo(listed)) }, settings)
+  return limitRows(
+    { ...concatTables(tables), ...mergeReports(parts, failures.addSkippedTo(listed)) },
+    settings,
+  )
 }
 
-function folderValuesOf(
+function getPartitionValues(
   { values }: DataFile,
   { rename }: TableSettings,
-): Pick<TableSettings, 'folderValues'> {
+): Pick<TableSettings, 'partitionValues'> {
   if (values.size === 0) return {}
-  const names = renamed([...values.keys()], rename)
-  return { folderValues: new Map([...values.values()].map((value, place) => [names[place] ?? '', value])) }
+  const names = renameColumns([...values.keys()], rename)
+  return { partitionValues: new Map([...values.values()].map((value, place) => [names[place] ?? '', value])) }
 }
 
 /** A null partition loses all its rows, so the bad-row limit is applied to the whole data set, not per file. */
@@ -64,13 +67,13 @@ function checkMissingValues(parts: readonly Part[]): void {
       lost += invalidTime + missingGroup + missingLabel
     rows += table.rows
   }
-  if (lost > toleratedOf(rows + lost, rows))
-    throw new Unreadable(
+  if (lost > getBadRowLimit(rows + lost, rows))
+    throw new UnreadableError(
       `${lost} of ${rows + lost} rows are in key=value directories whose label, time or group is missing, which is too many to skip; remove those directories, or exclude them from the data set's files`,
     )
 }
 
-function reportOf(parts: readonly Part[], listed: DataFiles): Partial<Rows> {
+function mergeReports(parts: readonly Part[], listed: DataFiles): Partial<Rows> {
   return {
     skipped: sumSkipped([listed.skipped, ...parts.map(({ table }) => table.skipped)]),
     skippedAt: parts.flatMap(({ file, table }) =>
@@ -79,7 +82,7 @@ function reportOf(parts: readonly Part[], listed: DataFiles): Partial<Rows> {
     detected: parts.flatMap(({ file, table }) =>
       (table.detected ?? []).map((one) => ({ ...one, file: file.name })),
     ),
-    ...notesOf([...listed.notes, ...mergeNotes(parts)]),
+    ...toNotesField([...listed.notes, ...mergeNotes(parts)]),
   }
 }
 
@@ -88,15 +91,15 @@ function mergeNotes(parts: readonly Part[]): string[] {
   const all = parts.flatMap(({ file, table }) =>
     (table.notes ?? []).map((note) => ({ title: file.title, note })),
   )
-  const alike = Map.groupBy(all, ({ note }) => note.replaceAll(/\b(line|row) \d+/g, '$1'))
-  return [...alike.values()].map((notes) => {
+  const similar = Map.groupBy(all, ({ note }) => note.replaceAll(/\b(line|row) \d+/g, '$1'))
+  return [...similar.values()].map((notes) => {
     const more = new Set(notes.map(({ title }) => title)).size - 1
     return `${notes[0]?.title}${more > 0 ? ` and ${more} more` : ''}: ${notes[0]?.note}`
   })
 }
 
 /** Truncates the table to `lastRow`, since files only grow at the end, unless the reader already did. */
-function firstOf(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
+function limitRows(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
   if (table.lastRow !== undefined) return table
   const { times, groups, features, labels } = table
   const rows = Math.min(table.rows, lastRow)
@@ -111,14 +114,14 @@ function firstOf(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
 }
 
 /** Reorders the feature columns to match the first file. */
-function inOrderOf({ featureColumns }: Rows, rows: Rows): Rows {
+function alignColumns({ featureColumns }: Rows, rows: Rows): Rows {
   const isSame = (name: string, place: number): boolean => name === rows.featureColumns[place]
   if (featureColumns.length === rows.featureColumns.length && featureColumns.every(isSame)) return rows
   const byName = new Map(rows.featureColumns.map((name, place) => [name, place]))
   const places = featureColumns.map((name) => byName.get(name) ?? -1)
   const width = places.length
   if (places.includes(-1) || width !== rows.featureColumns.length)
-    throw new Mismatch(
+    throw new MismatchError(
       "its columns differ from those of the first file; name the model's columns in the EdgeModel's inputs, or set the data set's rename",
     )
   const features = new Float32Array(rows.features.length)
@@ -129,7 +132,7 @@ function inOrderOf({ featureColumns }: Rows, rows: Rows): Rows {
 }
 
 /** Concatenates the tables and frees their buffers. */
-function joined(tables: readonly Rows[]): Rows {
+function concatTables(tables: readonly Rows[]): Rows {
   const [first] = tables
   if (!first || tables.length === 1) return first as Rows
   const rows = tables.reduce((sum, table) => sum + table.rows, 0)
@@ -147,10 +150,10 @@ function joined(tables: readonly Rows[]): Rows {
     for (const { buffer } of [features, labels])
       if (buffer instanceof ArrayBuffer && !buffer.detached) buffer.transfer(0)
   }
-  return { ...first, ...whole, ...keysOf(tables, rows), rows }
+  return { ...first, ...whole, ...concatKeys(tables, rows), rows }
 }
 
-function keysOf(tables: readonly RowKeys[], rows: number): RowKeys {
+function concatKeys(tables: readonly RowKeys[], rows: number): RowKeys {
   const times = new Float64Array(rows)
   const groups = new Uint32Array(rows)
   let filled = 0

@@ -1,12 +1,12 @@
 // A cheap check of a line's first bytes that routes possible totals lines to the slow path.
 
-const [QUOTE, SMALL] = [0x22, 0x20]
+const [QUOTE, LOWERCASE_BIT] = [0x22, 0x20]
 /** The first three letters of the keywords in totals.ts. */
-const BEGINNINGS = new Set(
-  ['tot', 'gra', 'sub', 'sum', 'ins', 'ges', 'ave', 'avg', 'mea', 'mit', 'dur'].map(codeOf),
+const PREFIXES = new Set(
+  ['tot', 'gra', 'sub', 'sum', 'ins', 'ges', 'ave', 'avg', 'mea', 'mit', 'dur'].map(packPrefix),
 )
 
-function codeOf(text: string): number {
+function packPrefix(text: string): number {
   return (text.charCodeAt(0) << 16) | (text.charCodeAt(1) << 8) | text.charCodeAt(2)
 }
 
@@ -14,5 +14,5 @@ export function mayBeTotal(bytes: Buffer, line: number): boolean {
   const first = bytes[line] === QUOTE ? line + 1 : line
   if ((bytes[first] as number) < 0x41) return false
   const [one = 0, two = 0, three = 0] = [bytes[first], bytes[first + 1], bytes[first + 2]]
-  return BEGINNINGS.has(((one | SMALL) << 16) | ((two | SMALL) << 8) | three | SMALL)
+  return PREFIXES.has(((one | LOWERCASE_BIT) << 16) | ((two | LOWERCASE_BIT) << 8) | three | LOWERCASE_BIT)
 }

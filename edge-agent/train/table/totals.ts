@@ -16,7 +16,7 @@ interface Sink {
   rows(): number
   add(line: SplitLine): void
   /** Returns the line's feature values. */
-  valuesOf(line: SplitLine): readonly number[]
+  getValues(line: SplitLine): readonly number[]
   /** Sums each feature from this row on. */
   sumsFrom(row: number): Float64Array
 }
@@ -31,7 +31,7 @@ export class Totals {
   #firstRow = 0
   readonly #notes: string[] = []
   /** The first line that is skipped only because an earlier line with the same keyword was a sum. */
-  #firstDoubtful: number | undefined
+  #firstUncertain: number | undefined
   count = 0
 
   constructor(sink: Sink) {
@@ -46,7 +46,7 @@ export class Totals {
    * Returns whether the line was consumed. If not, and it is a row, call `release` before adding it.
    * @param isValue whether the model reads this column; a class may be named like a totals keyword
    */
-  take(line: SplitLine, isRow: boolean, isValue: (column: number) => boolean): boolean {
+  consume(line: SplitLine, isRow: boolean, isValue: (column: number) => boolean): boolean {
     const first = line.cells.findIndex((cell) => !isBlank(cell))
     const word = (line.cells[first] ?? '').trim().toLowerCase()
     if (!TOTAL.test(word) || isValue(first)) return false
@@ -75,7 +75,7 @@ export class Totals {
     if (this.#held.size > this.#sink.rows()) this.release()
     this.count += this.#held.size
     const lines = [...this.#held.values()].map(({ line }) => line)
-    if (this.#firstDoubtful !== undefined) lines.unshift(this.#firstDoubtful)
+    if (this.#firstUncertain !== undefined) lines.unshift(this.#firstUncertain)
     return [
       ...this.#notes,
       ...lines.map((line) => `line ${line} is skipped as totals, because of its first word`),
@@ -85,7 +85,7 @@ export class Totals {
   #isCertain(word: string, line: SplitLine): boolean {
     if (CERTAIN.test(word)) return true
     if (this.#addsUp(line, this.#meanings.has(word) ? 1 : 2)) this.#meanings.set(word, true)
-    else if (this.#meanings.has(word)) this.#firstDoubtful ??= line.line
+    else if (this.#meanings.has(word)) this.#firstUncertain ??= line.line
     return this.#meanings.has(word)
   }
 
@@ -94,7 +94,7 @@ export class Totals {
     const sums = this.#sink.sumsFrom(this.#firstRow)
     const isSum = (value: number, place: number): boolean =>
       Math.abs(value - (sums[place] ?? NaN)) < Math.abs(value) * TOLERANCE
-    const values = this.#sink.valuesOf(line)
+    const values = this.#sink.getValues(line)
     return values.filter(isSum).length * 2 >= Math.max(1, values.filter(Boolean).length)
   }
 }

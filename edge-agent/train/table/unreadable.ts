@@ -1,12 +1,12 @@
 import type { Skipped } from '#federation/wire/skipped.ts'
 
 /** The file is invalid. The message explains why and never quotes file contents. */
-export class Unreadable extends Error {
+export class UnreadableError extends Error {
   override readonly name: string = 'Unreadable'
 }
 
 /** The file ends before its first usable row, as after a power failure. Skipped if other files have rows. */
-export class NoRows extends Unreadable {
+export class NoRowsError extends UnreadableError {
   /** Counts at most one row. */
   readonly skipped: Skipped
 
@@ -17,6 +17,6 @@ export class NoRows extends Unreadable {
 }
 
 /** The data's columns or labels do not match the manifests. */
-export class Mismatch extends Error {
-  override readonly name = 'Mismatch'
+export class MismatchError extends Error {
+  override readonly name = 'MismatchError'
 }

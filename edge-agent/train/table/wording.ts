@@ -1,24 +1,24 @@
 // Error texts for invalid cells. They leave the node, so they quote no cell and only names from the manifests.
-import { STANDS_FOR_MISSING } from './missing.ts'
+import { MISSING_MARKER } from './missing.ts'
 
 /** In all messages, "the data set" is the data set entry of the DeviceProfile. */
 const NUMBER = 'expected a finite decimal number within float32, such as 12.5 or -3e-4'
 const MISSING =
   "fill in the missing values, remove their rows, or set missing for the column in the EdgeModel's inputs"
 /** Describes a whole line, not a cell. */
-export const NO_NUMBERS: Trouble = {
+export const NO_NUMBERS: Diagnosis = {
   what: 'has no numbers',
   remedies: ["remove lines of units, totals and comments, or list them in the data set's csv.skipLines"],
 }
 const WORD = "list words that mean a missing value in the data set's missing"
-export const DECLARED_MISSING: Trouble = {
+export const DECLARED_MISSING: Diagnosis = {
   what: "holds a value listed in the data set's missing",
   remedies: [MISSING],
 }
 /** Suggested only if the model does not name its inputs yet. */
-export const COLUMNS = "name the model's columns in the EdgeModel's inputs, so that others are not read"
+export const NAME_COLUMNS = "name the model's columns in the EdgeModel's inputs, so that others are not read"
 
-export interface Trouble {
+export interface Diagnosis {
   readonly what: string
   readonly remedies: readonly string[]
   /** Problems of the same kind are counted together. Defaults to `what`. */
@@ -26,12 +26,12 @@ export interface Trouble {
 }
 
 /** The first matching pattern applies. */
-const KINDS: readonly (readonly [form: RegExp, trouble: Trouble])[] = [
+const KINDS: readonly (readonly [form: RegExp, trouble: Diagnosis])[] = [
   [/^$/, { what: 'is empty', remedies: [NUMBER, MISSING] }],
-  [STANDS_FOR_MISSING, { what: 'is a missing-value marker, not a number', remedies: [NUMBER, MISSING] }],
+  [MISSING_MARKER, { what: 'is a missing-value marker, not a number', remedies: [NUMBER, MISSING] }],
   [
     /^(?:\d{1,4}[-/.]\d{1,2}[-/.]\d{1,4}(?!\d)|\d{1,2}[:.]\d{2}[:.]\d{2}(?!\d)|\d{1,2}:\d{2}$)/,
-    { what: 'is a date or time, not a number', remedies: [NUMBER, COLUMNS] },
+    { what: 'is a date or time, not a number', remedies: [NUMBER, NAME_COLUMNS] },
   ],
   [/^[+-]?inf(?:inity)?$/i, { what: 'is infinite', remedies: [NUMBER, MISSING] }],
   [
@@ -39,21 +39,21 @@ const KINDS: readonly (readonly [form: RegExp, trouble: Trouble])[] = [
     { what: 'is not a plain number: it has a unit, spaces or other characters', remedies: [NUMBER] },
   ],
 ]
-const TEXT: Trouble = { what: 'is not a number', remedies: [NUMBER, WORD, COLUMNS] }
+const TEXT: Diagnosis = { what: 'is not a number', remedies: [NUMBER, WORD, NAME_COLUMNS] }
 
 /** @param other the diagnosis if no pattern matches */
-export function troubleWith(cell: string, other = TEXT): Trouble {
+export function diagnoseCell(cell: string, other = TEXT): Diagnosis {
   const text = cell.trim()
   return KINDS.find(([form]) => form.test(text))?.[1] ?? other
 }
 
 /** A string in a numeric label column. */
-export const TEXT_LABEL: Trouble = {
+export const TEXT_LABEL: Diagnosis = {
   what: 'is not a number',
   remedies: ["name its classes in the EdgeModel's outputs"],
 }
 
-export function notAmong(classes: ReadonlyMap<string, number>): Trouble {
+export function diagnoseUnknownClass(classes: ReadonlyMap<string, number>): Diagnosis {
   return {
     what: `is not one of the ${classes.size} values that the EdgeModel declares for it`,
     remedies: ["add it to the EdgeModel's classes or categories, or to the data set's missing"],

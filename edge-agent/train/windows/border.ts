@@ -1,7 +1,7 @@
 // Splits time-ordered samples at one instant, the border. Samples that end before it are for training and those that
 // start at or after it are held out. Samples that span it are dropped to prevent leakage.
 
-export interface Sides {
+export interface TimeSplit {
   readonly border: number
   /** Sample indices, ascending. */
   readonly training: Uint32Array
@@ -12,7 +12,7 @@ export interface Sides {
  * @param spans start and end time of each sample  @param earliest lower bound for the border
  * @param newest number of samples to hold out; samples with the same start time are held out too
  */
-export function divideInTime(spans: Float64Array, newest: number, earliest = -Infinity): Sides {
+export function splitAtTime(spans: Float64Array, newest: number, earliest = -Infinity): TimeSplit {
   const count = spans.length / 2
   const samples = Uint32Array.from({ length: count }, (_, sample) => sample)
   const begins = Float64Array.from(samples, (sample) => spans[2 * sample] as number).sort()

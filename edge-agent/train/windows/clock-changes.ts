@@ -15,13 +15,13 @@ interface Run {
 
 interface Options {
   /** Maps a row to its series, which has one clock and one row per timestamp. */
-  readonly seriesOf: (row: number) => number
+  readonly getSeries: (row: number) => number
   readonly needsOrder: boolean
 }
 
 const DAY_MS = 86_400_000
 /** Maximum step ratio of a regular series. Interleaving two passes of the hour at least halves some steps. */
-const REGULAR = 1.5
+const MAX_STEP_RATIO = 1.5
 const OFFSETS = 'check time.timeZone, or write times with their UTC offset'
 
 /** Modifies the table in place. */
@@ -30,8 +30,8 @@ export function resolveClockChanges(table: Rows, changes: readonly ClockChange[]
   if (!times || changes.length === 0) return table
   const unclear: Run[] = []
   let placed = 0
-  for (const runs of findRuns(times, changes, options.seriesOf)) {
-    const seconds = runs.map((run) => secondPassOf(run, times, runs.length === 1))
+  for (const runs of findRuns(times, changes, options.getSeries)) {
+    const seconds = runs.map((run) => findSecondPass(run, times, runs.length === 1))
     if (seconds.includes(undefined)) {
       for (const run of runs) unclear.push(run)
       continue
@@ -79,26 +79,26 @@ function dropBoth(table: Rows, repeated: readonly number[], missing: readonly nu
 function findRuns(
   times: Float64Array,
   changes: readonly ClockChange[],
-  seriesOf: Options['seriesOf'],
+  getSeries: Options['getSeries'],
 ): Run[][] {
   const all = new Map<string, Run[]>()
   const lastTimes = new Map<number, number>()
   const open = new Map<number, Run>()
   let next = 0
   for (const [row, time] of times.entries()) {
-    const series = seriesOf(row)
+    const series = getSeries(row)
     const before = lastTimes.get(series)
     const change = changes[next]?.row === row ? changes[next++] : undefined
     lastTimes.set(series, time)
     const run = open.get(series)
-    if (run && change && dayOf(before) === dayOf(time)) {
+    if (run && change && toDay(before) === toDay(time)) {
       run.rows.push(row)
       continue
     }
     if (run) run.after = time
     open.delete(series)
     if (change)
-      open.set(series, addRun(all, `${series} ${dayOf(time)}`, { rows: [row], shift: change.shift, before }))
+      open.set(series, addRun(all, `${series} ${toDay(time)}`, { rows: [row], shift: change.shift, before }))
   }
   return [...all.values()]
 }
@@ -110,22 +110,22 @@ function addRun(all: Map<string, Run[]>, key: string, run: Run): Run {
   return run
 }
 
-function dayOf(time = NaN): number {
+function toDay(time = NaN): number {
   return Math.floor(time / DAY_MS)
 }
 
 /** Returns the rows recorded after the clocks went back, or undefined if the order is ambiguous. */
-function secondPassOf(written: Run, times: Float64Array, isOnly: boolean): number[] | undefined {
-  const run = oldestFirst(written, times)
+function findSecondPass(written: Run, times: Float64Array, isOnly: boolean): number[] | undefined {
+  const run = toAscending(written, times)
   if (!run) return undefined
   const { rows, shift, before = -Infinity, after = Infinity } = run
   const own = rows.map((row) => times[row] as number)
-  const steps = stepsOf(own)
+  const steps = diff(own)
   const isRising = steps.every((step) => step > 0)
   // Skipped times are harmless if the clock was merely set forward late.
-  if (shift < 0) return isOnly && stepsOf([before, ...own, after]).every((step) => step > 0) ? [] : undefined
-  if (isRising) return isOnly ? singlePassOf(run, own) : undefined
-  const turn = findTurn(steps, (own[0] as number) - before > shift / REGULAR)
+  if (shift < 0) return isOnly && diff([before, ...own, after]).every((step) => step > 0) ? [] : undefined
+  if (isRising) return isOnly ? resolveSinglePass(run, own) : undefined
+  const turn = findTurn(steps, (own[0] as number) - before > shift / MAX_STEP_RATIO)
   return turn === undefined ? undefined : rows.slice(turn)
 }
 
@@ -137,25 +137,28 @@ function findTurn(steps: readonly number[], isHourly: boolean): number | undefin
 }
 
 /** For times that never jump back: the data starts or ends here, has the hour once, or is sorted by local time. */
-function singlePassOf({ rows, shift, before, after }: Run, own: readonly number[]): number[] | undefined {
+function resolveSinglePass(
+  { rows, shift, before, after }: Run,
+  own: readonly number[],
+): number[] | undefined {
   if (after === undefined) return []
   if (before === undefined) return rows
-  const steps = stepsOf([before, ...own, after - shift])
+  const steps = diff([before, ...own, after - shift])
   const shortest = steps.reduce((least, step) => Math.min(least, step))
-  return rows.length === 1 || steps.every((step) => step <= shortest * REGULAR) ? [] : undefined
+  return rows.length === 1 || steps.every((step) => step <= shortest * MAX_STEP_RATIO) ? [] : undefined
 }
 
 /** Reverses a descending run. Returns undefined if the surrounding rows disagree on the direction. */
-function oldestFirst(run: Run, times: Float64Array): Run | undefined {
+function toAscending(run: Run, times: Float64Array): Run | undefined {
   const { rows, before, after } = run
   const own = rows.map((row) => times[row] as number)
   const around = [(own[0] as number) - (before ?? NaN), (after ?? NaN) - (own.at(-1) as number)]
   const known = around.filter((step) => !Number.isNaN(step))
   if (known.some((step) => step > 0) && known.some((step) => step < 0)) return undefined
-  const direction = (known.length > 0 ? known : stepsOf(own)).reduce((sum, step) => sum + Math.sign(step), 0)
+  const direction = (known.length > 0 ? known : diff(own)).reduce((sum, step) => sum + Math.sign(step), 0)
   return direction >= 0 ? run : { ...run, rows: rows.toReversed(), before: after, after: before }
 }
 
-function stepsOf(times: readonly number[]): number[] {
+function diff(times: readonly number[]): number[] {
   return times.slice(1).map((time, place) => time - (times[place] as number))
 }

@@ -1,6 +1,6 @@
 // Parses times of day written as up to four digits. Leading zeros are often dropped, so 15 is 15:00 in a column of
 // hours but 00:15 in an hhmm column. Only the whole column can decide, so cells are first stored as negative codes.
-import { Unreadable } from '../table/unreadable.ts'
+import { UnreadableError } from '../table/unreadable.ts'
 
 const MINUTE_MS = 60_000
 /** Added to the code to flag a number of three or four digits. */
@@ -20,7 +20,9 @@ export function decodeClockNumbers(values: Float64Array): void {
   const count = (least: number): number => values.reduce((sum, value) => sum + Number(-1 - value >= least), 0)
   const isHhmm = count(25) > 0
   if (isHhmm && count(LONG) < count(0) * MIN_LONG_SHARE)
-    throw new Unreadable('the numbers in time.timeOfDayColumn may be hours or hhmm; write them as in 23:59')
+    throw new UnreadableError(
+      'the numbers in time.timeOfDayColumn may be hours or hhmm; write them as in 23:59',
+    )
   for (const [row, value] of values.entries()) {
     if (value >= 0) continue
     const number = (-1 - value) % LONG

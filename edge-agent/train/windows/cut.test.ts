@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
-import { type WindowForm, cutWindows } from './cut.ts'
+import { type WindowSpec, cutWindows } from './cut.ts'
 
-const cut = (times: readonly number[], form: WindowForm): number[] => [
+const cut = (times: readonly number[], form: WindowSpec): number[] => [
   ...cutWindows(Float64Array.from(times), form),
 ]
 
@@ -47,7 +47,7 @@ describe('cutWindows', () => {
 })
 
 const steps = fc.array(fc.integer({ min: 0, max: 30 }), { maxLength: 80 })
-const timesOf = (distances: readonly number[]): number[] => {
+const toTimes = (distances: readonly number[]): number[] => {
   let time = 1_000_000
   return distances.map((distance) => (time += distance))
 }
@@ -62,7 +62,7 @@ describe('cutWindows on random timestamps', () => {
   it('keeps rows strictly increasing and within the maximum gap', () => {
     fc.assert(
       fc.property(steps, forms, (distances, form) => {
-        const times = timesOf(distances)
+        const times = toTimes(distances)
         for (const first of cut(times, form)) {
           const own = times.slice(first, first + form.rows + form.ahead)
           expect(own).toHaveLength(form.rows + form.ahead)
@@ -77,7 +77,7 @@ describe('cutWindows on random timestamps', () => {
   it('keeps windows stable when old rows are removed and new ones appended', () => {
     fc.assert(
       fc.property(steps, forms, fc.nat(40), fc.nat(40), (distances, form, gone, later) => {
-        const times = timesOf(distances)
+        const times = toTimes(distances)
         const rest = times.slice(gone, Math.max(gone, times.length - later))
         const before = new Set(cut(times, form))
         const after = cut(rest, form).map((first) => first + gone)

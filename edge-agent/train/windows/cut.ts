@@ -2,7 +2,7 @@
 // windows regardless of earlier rows.
 import type { RowOrder } from './row-order.ts'
 
-export interface WindowForm {
+export interface WindowSpec {
   /** Number of input rows. */
   readonly rows: number
   /** The label is this many rows after the last input row. */
@@ -14,10 +14,10 @@ export interface WindowForm {
 }
 
 /** The start position of each sample within `order`. */
-export interface Cut {
+export interface WindowSet {
   readonly order: RowOrder
   readonly begins: Uint32Array
-  readonly form: WindowForm
+  readonly form: WindowSpec
 }
 
 /** Counts of the discontinuities that windows cannot span. */
@@ -28,7 +28,7 @@ export interface Breaks {
   lostWindows: number
 }
 
-export function noBreaks(): Breaks {
+export function createBreaks(): Breaks {
   return { gaps: 0, sameTimes: 0, lostWindows: 0 }
 }
 
@@ -36,7 +36,7 @@ export function noBreaks(): Breaks {
  * Returns the windows' start rows, oldest first.
  * @param times sorted, in the same unit as `form`  @param breaks counters to increment
  */
-export function cutWindows(times: Float64Array, form: WindowForm, breaks = noBreaks()): Uint32Array {
+export function cutWindows(times: Float64Array, form: WindowSpec, breaks = createBreaks()): Uint32Array {
   const { rows, ahead, maximumGap = Infinity, every } = form
   const begins = new Uint32Array(times.length)
   let count = 0
@@ -49,7 +49,7 @@ export function cutWindows(times: Float64Array, form: WindowForm, breaks = noBre
       breaks[gap > 0 ? 'gaps' : 'sameTimes'] += 1
     }
     const first = row - (rows + ahead - 1)
-    if (!isBegin(times, first, every)) continue
+    if (!isWindowStart(times, first, every)) continue
     if (first >= unbroken) begins[count++] = first
     else breaks.lostWindows += 1
   }
@@ -57,7 +57,7 @@ export function cutWindows(times: Float64Array, form: WindowForm, breaks = noBre
 }
 
 /** Whether this is the first row at or after a multiple of `every`. Row 0 must match a multiple exactly. */
-function isBegin(times: Float64Array, row: number, every: number | undefined): boolean {
+function isWindowStart(times: Float64Array, row: number, every: number | undefined): boolean {
   if (row < 0 || every === undefined) return row >= 0
   const step = Math.floor(at(times, row) / every)
   if (row === 0) return step * every === at(times, row)

@@ -3,7 +3,7 @@
 import type { Rows } from '../table/rows.ts'
 import { dropRows } from './drop-rows.ts'
 import { withReport } from './report.ts'
-import { forEachNeighbour, orderOf } from './row-order.ts'
+import { forEachAdjacentPair, sortRows } from './row-order.ts'
 
 /** Remedies for other causes of duplicate timestamps. */
 export const TIME_REMEDIES =
@@ -14,7 +14,7 @@ export function dropDuplicates(table: Rows): Rows {
   if (!times) return table
   const dropped = new Uint8Array(rows)
   let different = 0
-  forEachNeighbour(orderOf(rows, table), (before, row) => {
+  forEachAdjacentPair(sortRows(rows, table), (before, row) => {
     if (times[before] !== times[row]) return
     if ([features, labels].every((values) => areEqual(values, values.length / rows, before, row)))
       dropped[row] = 1

@@ -2,12 +2,12 @@
 // missing value. Ids are compared as strings, so 007, 1.10 and long integers keep their digits.
 import type { Rows } from '../table/rows.ts'
 import { withReport } from './report.ts'
-import { forEachNeighbour, orderOf } from './row-order.ts'
+import { forEachAdjacentPair, sortRows } from './row-order.ts'
 
 /** @param cells the groupBy cells of each group, indexed by group number */
 export function mergeSpellings(table: Rows, cells: readonly (readonly string[])[]): Rows {
   const { groups } = table
-  const targets = firstSpellings(cells)
+  const targets = mapToFirstSpelling(cells)
   if (!groups || targets.every((target, group) => target === group)) return table
   const mergeAll = (): Uint32Array => groups.map((group) => targets[group] as number)
   const simultaneous = findSimultaneous(table, mergeAll())
@@ -23,7 +23,7 @@ export function mergeSpellings(table: Rows, cells: readonly (readonly string[])[
   return withReport({ ...table, groups: mergeAll() }, { notes })
 }
 
-function firstSpellings(cells: readonly (readonly string[])[]): Uint32Array {
+function mapToFirstSpelling(cells: readonly (readonly string[])[]): Uint32Array {
   const first = new Map<string, number>()
   return Uint32Array.from(cells, (texts, group) => {
     const id = JSON.stringify(texts.map(normalize))
@@ -46,7 +46,7 @@ function findSimultaneous(
 ): Set<number> {
   const found = new Set<number>()
   if (!times) return found
-  forEachNeighbour(orderOf(rows, { times, groups: merged }), (before, row) => {
+  forEachAdjacentPair(sortRows(rows, { times, groups: merged }), (before, row) => {
     if (times[before] === times[row] && groups[before] !== groups[row]) found.add(merged[row] as number)
   })
   return found

@@ -1,16 +1,16 @@
 // Infers settings that only a whole column reveals: yyyymmddhh times, a separate time-of-day column, and long form.
 // Each guess reads the data again with the setting that the user could have written, and adds a note naming it.
-import { withoutSpaces } from '../table/places.ts'
+import { toLooseName } from '../table/places.ts'
 import type { Rows } from '../table/rows.ts'
-import { Mismatch, Unreadable } from '../table/unreadable.ts'
+import { MismatchError, UnreadableError } from '../table/unreadable.ts'
 import { quote } from '../table/wording.ts'
 import { LONG_WIDTH, TAG, UNUSED } from './long-cells.ts'
 import { withReport } from './report.ts'
-import { keyNamesOf } from './row-keys.ts'
-import { forEachNeighbour, orderOf } from './row-order.ts'
-import type { RawTable, Source, SourceSettings } from './source.ts'
+import { listKeyColumns } from './row-keys.ts'
+import { forEachAdjacentPair, sortRows } from './row-order.ts'
+import type { RawTable, DataSource, SourceSettings } from './source.ts'
 import { CLOCK_NUMBERS } from './time-columns.ts'
-import { TimeReader, UNIX_SECONDS } from './time-reader.ts'
+import { TimeParser, UNIX_SECONDS } from './time-reader.ts'
 
 /** Matched like manifest names: ignoring case, spaces, - and _. */
 const TIME_OF_DAY_COLUMNS = ['time', 'time of day']
@@ -39,14 +39,14 @@ const IMPLAUSIBLE_MS = 1e15
 
 /** @param needsOrder whether samples consist of several rows */
 export async function readWithGuesses(
-  source: Source,
+  source: DataSource,
   settings: SourceSettings,
   needsOrder: boolean,
 ): Promise<RawTable> {
   try {
     return await readWithTimes(source, settings, needsOrder || settings.longForm !== undefined)
   } catch (error) {
-    const mayBeLong = error instanceof Mismatch && settings.featureColumns && !settings.longForm
+    const mayBeLong = error instanceof MismatchError && settings.featureColumns && !settings.longForm
     const long = mayBeLong && (await readAsLong(source, settings, error))
     if (!long) throw error
     return long
@@ -54,7 +54,7 @@ export async function readWithGuesses(
 }
 
 async function readWithTimes(
-  source: Source,
+  source: DataSource,
   settings: SourceSettings,
   needsOrder: boolean,
 ): Promise<RawTable> {
@@ -65,7 +65,7 @@ async function readWithTimes(
     raw = await source.read(settings)
   } catch (error) {
     // If the model names no inputs, a time-of-day column may have been parsed as a feature.
-    const mayBeSplit = error instanceof Unreadable && !settings.featureColumns
+    const mayBeSplit = error instanceof UnreadableError && !settings.featureColumns
     const joined = mayBeSplit && (await readWithTimeOfDay(source, settings))
     if (!joined) throw error
     return joined
@@ -74,17 +74,21 @@ async function readWithTimes(
   return joined ?? (await checkNumericTimes(source, raw, settings))
 }
 
-async function checkNumericTimes(source: Source, raw: RawTable, settings: SourceSettings): Promise<RawTable> {
+async function checkNumericTimes(
+  source: DataSource,
+  raw: RawTable,
+  settings: SourceSettings,
+): Promise<RawTable> {
   const { time } = settings
   if (time?.format === 'Auto' && looksCompact(raw)) {
     const compact = await source.read({ ...settings, time: { ...time, format: 'Compact' } })
-    return noted(
+    return addNote(
       compact,
       `column ${quote(time.column)} is read as yyyymmddhh, not as Unix time; set time.format to Compact or Seconds to make this explicit`,
     )
   }
   if (time && raw.table.times?.some((value) => value > IMPLAUSIBLE_MS))
-    return noted(
+    return addNote(
       raw,
       `column ${quote(time.column)} has times more than 30,000 years in the future; check time.format, which may be Microseconds or Nanoseconds`,
     )
@@ -92,7 +96,7 @@ async function checkNumericTimes(source: Source, raw: RawTable, settings: Source
 }
 
 function looksCompact({ table: { times }, files }: RawTable): boolean {
-  const reader = new TimeReader({ column: '', format: 'Compact', timeZone: 'UTC' })
+  const reader = new TimeParser({ column: '', format: 'Compact', timeZone: 'UTC' })
   let [all, compact] = [0, 0]
   for (const { start, end, timeFormat } of files) {
     if (!timeFormat?.includes(UNIX_SECONDS)) continue
@@ -109,7 +113,7 @@ function repeatsDates(table: Rows): boolean {
   const { times } = table
   if (!times?.every((time) => time % (HOUR_MS / 4) === 0)) return false
   let [same, near] = [0, 0]
-  forEachNeighbour(orderOf(table.rows, table), (before, row) => {
+  forEachAdjacentPair(sortRows(table.rows, table), (before, row) => {
     const step = (times[row] as number) - (times[before] as number)
     if (step === 0) same += 1
     else if (step < 23 * HOUR_MS) near += 1
@@ -117,11 +121,14 @@ function repeatsDates(table: Rows): boolean {
   return same > 0 && near === 0
 }
 
-async function readWithTimeOfDay(source: Source, settings: SourceSettings): Promise<RawTable | undefined> {
+async function readWithTimeOfDay(
+  source: DataSource,
+  settings: SourceSettings,
+): Promise<RawTable | undefined> {
   const { time, labelColumns, featureColumns = [] } = settings
   if (!time || time.timeOfDayColumn !== undefined) return undefined
   const [column] = await findColumns(source, TIME_OF_DAY_COLUMNS, [
-    ...keyNamesOf(settings),
+    ...listKeyColumns(settings),
     ...labelColumns,
     ...featureColumns,
   ])
@@ -131,7 +138,7 @@ async function readWithTimeOfDay(source: Source, settings: SourceSettings): Prom
     .read({ ...settings, time: { ...time, timeOfDayColumn: column } })
     .catch(ignoreRejection)
   if (!raw || raw.table.timeFormat?.includes(CLOCK_NUMBERS)) return undefined
-  return noted(
+  return addNote(
     raw,
     `column ${quote(time.column)} has only dates, so the times of day are taken from column ${quote(column)}; set time.timeOfDayColumn to make this explicit`,
     [column],
@@ -140,22 +147,22 @@ async function readWithTimeOfDay(source: Source, settings: SourceSettings): Prom
 
 /** @param mismatch the error from reading the data in wide form */
 async function readAsLong(
-  source: Source,
+  source: DataSource,
   settings: SourceSettings,
-  mismatch: Mismatch,
+  mismatch: MismatchError,
 ): Promise<RawTable | undefined> {
   const { featureColumns = [], labelColumns, time } = settings
-  const taken = [...keyNamesOf(settings), ...labelColumns, ...featureColumns]
+  const taken = [...listKeyColumns(settings), ...labelColumns, ...featureColumns]
   const [valueColumn] = await findColumns(source, VALUE_COLUMNS, taken)
   if (valueColumn === undefined || (await source.hasColumns(featureColumns.slice(0, 1)))) return undefined
   for (const tagColumn of await findColumns(source, TAG_COLUMNS, taken)) {
     if (!time)
-      throw new Mismatch(
+      throw new MismatchError(
         `${mismatch.message}; if it is in long form (time, tag, value), set the data set's time and longForm`,
       )
     const raw = await readWithTimes(source, { ...settings, longForm: { tagColumn, valueColumn } }, true)
     if (raw.table.features.some((tag, at) => at % LONG_WIDTH === TAG && tag !== UNUSED))
-      return noted(
+      return addNote(
         raw,
         `it is read in long form, with tags in column ${quote(tagColumn)} and values in column ${quote(valueColumn)}; set longForm to make this explicit`,
         [tagColumn, valueColumn],
@@ -166,12 +173,12 @@ async function readAsLong(
 
 /** Returns the candidates that exist in the file and are not already used by the manifests. */
 async function findColumns(
-  source: Source,
+  source: DataSource,
   candidates: readonly string[],
   taken: readonly string[],
 ): Promise<string[]> {
-  const used = new Set(taken.map(withoutSpaces))
-  const unused = candidates.filter((name) => !used.has(withoutSpaces(name)))
+  const used = new Set(taken.map(toLooseName))
+  const unused = candidates.filter((name) => !used.has(toLooseName(name)))
   if (unused.length === 0 || !(await source.hasAnyColumn(unused))) return []
   const found: string[] = []
   for (const name of unused) if (await source.hasColumns([name])) found.push(name)
@@ -179,12 +186,12 @@ async function findColumns(
 }
 
 function ignoreRejection(error: unknown): undefined {
-  if (error instanceof Unreadable || error instanceof Mismatch) return undefined
+  if (error instanceof UnreadableError || error instanceof MismatchError) return undefined
   throw error
 }
 
 /** @param guessed inferred column names; notes about their inexact matches are removed */
-function noted(raw: RawTable, note: string, guessed: readonly string[] = []): RawTable {
+function addNote(raw: RawTable, note: string, guessed: readonly string[] = []): RawTable {
   const notes = (raw.table.notes ?? []).filter(
     (other) => !guessed.some((name) => other.includes(`is read as ${quote(name)}, although its name`)),
   )

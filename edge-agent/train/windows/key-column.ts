@@ -1,30 +1,30 @@
 // A column that is stored apart from features and labels, such as a time or group, with one float64 per row.
-import type { Trouble } from '../table/wording.ts'
+import type { Diagnosis } from '../table/wording.ts'
 
-const FIRST_ROWS = 2 ** 12
+const INITIAL_CAPACITY = 2 ** 12
 
 export class KeyColumn {
   readonly name: string
-  readonly #numberOf: (text: string) => number | undefined
-  readonly troubleWith: (text: string) => Trouble
-  #values = new Float64Array(FIRST_ROWS)
+  readonly #parse: (text: string) => number | undefined
+  readonly diagnose: (text: string) => Diagnosis
+  #values = new Float64Array(INITIAL_CAPACITY)
   /** Caches the last result, because consecutive cells are often equal. */
   #last: { readonly text?: string; readonly number?: number | undefined } = {}
 
   constructor(
     name: string,
-    numberOf: (text: string) => number | undefined,
-    troubleWith: (text: string) => Trouble,
+    parse: (text: string) => number | undefined,
+    diagnose: (text: string) => Diagnosis,
   ) {
     this.name = name
-    this.#numberOf = numberOf
-    this.troubleWith = troubleWith
+    this.#parse = parse
+    this.diagnose = diagnose
   }
 
   /** Returns undefined if the cell is invalid. */
   read(cell: string): number | undefined {
     const text = cell.trim()
-    if (text !== this.#last.text) this.#last = { text, number: this.#numberOf(text) }
+    if (text !== this.#last.text) this.#last = { text, number: this.#parse(text) }
     return this.#last.number
   }
 

@@ -1,17 +1,17 @@
 // Reads one file in long form, where each row holds one value of one tag. A value may be read before its tag, and
 // unused tags may hold any text, so tags and values are stored as key columns and interpreted after the file is read.
 // Messages quote only tags that the manifests name.
-import { numberIn } from '../table/cells.ts'
+import { parseNumber } from '../table/cells.ts'
 import { Classes } from '../table/classes.ts'
-import { type CellForm, type Role, readCell } from '../table/columns.ts'
+import { type CellFormat, type ColumnRole, readCell } from '../table/columns.ts'
 import { DecimalMarks } from '../table/decimal-marks.ts'
 import { DeclaredMissing, isMissing } from '../table/missing.ts'
-import { placesOf, renamed, withoutSpaces } from '../table/places.ts'
-import { LOST_IN_FLOAT32, Precision } from '../table/precision.ts'
+import { matchColumns, renameColumns, toLooseName } from '../table/places.ts'
+import { LOST_IN_FLOAT32, PrecisionCheck } from '../table/precision.ts'
 import type { Rows } from '../table/rows.ts'
 import type { TableSettings } from '../table/settings.ts'
-import { Unreadable } from '../table/unreadable.ts'
-import { notAmong, quote, troubleWith } from '../table/wording.ts'
+import { UnreadableError } from '../table/unreadable.ts'
+import { diagnoseUnknownClass, quote, diagnoseCell } from '../table/wording.ts'
 import { KeyColumn } from './key-column.ts'
 import { withReport } from './report.ts'
 
@@ -31,17 +31,17 @@ const MAX_TAGS = 1_000_000
 const TEXT = 2 ** 200
 const NOT_A_NUMBER = Infinity
 
-export function tagsOf({ featureColumns = [], labelColumns }: TableSettings): string[] {
+export function listTags({ featureColumns = [], labelColumns }: TableSettings): string[] {
   return [...new Set([...featureColumns, ...labelColumns])]
 }
 
-export function tagAt({ features }: Rows, row: number): number {
+export function getTag({ features }: Rows, row: number): number {
   return features[row * LONG_WIDTH + TAG] as number
 }
 
 export class LongCells {
   readonly #settings: TableSettings
-  readonly #form: CellForm
+  readonly #form: CellFormat
   readonly #tag: KeyColumn
   readonly #value: KeyColumn
   readonly #tags = new Map<string, number>()
@@ -49,15 +49,18 @@ export class LongCells {
   readonly #texts = new Map<string, number>()
   readonly #marks = new DecimalMarks()
   /** Indexed by tag. */
-  readonly #roles: readonly { readonly input: Role | undefined; readonly label: Role | undefined }[]
+  readonly #roles: readonly {
+    readonly input: ColumnRole | undefined
+    readonly label: ColumnRole | undefined
+  }[]
   readonly #classes: readonly ReadonlyMap<string, number>[]
 
   constructor(settings: TableSettings, { tagColumn, valueColumn }: LongForm) {
     this.#settings = settings
     this.#form = { decimal: settings.csv?.decimal, missing: new DeclaredMissing(settings.missing) }
-    this.#tag = new KeyColumn(tagColumn, (text) => this.#numberTag(text), troubleWith)
-    this.#value = new KeyColumn(valueColumn, (text) => this.#encode(text), troubleWith)
-    this.#roles = rolesOf(settings)
+    this.#tag = new KeyColumn(tagColumn, (text) => this.#numberTag(text), diagnoseCell)
+    this.#value = new KeyColumn(valueColumn, (text) => this.#encode(text), diagnoseCell)
+    this.#roles = assignTagRoles(settings)
     this.#classes = [
       ...new Set(this.#roles.flatMap(({ input, label }) => [input?.classes, label?.classes])),
     ].filter((classes) => classes !== undefined)
@@ -91,7 +94,7 @@ export class LongCells {
   #numberTag(text: string): number {
     const number = this.#tags.get(text) ?? this.#tags.size
     if (number >= MAX_TAGS)
-      throw new Unreadable(
+      throw new UnreadableError(
         `column ${quote(this.#tag.name)} has more than ${MAX_TAGS} tags; check longForm.tagColumn`,
       )
     this.#tags.set(text, number)
@@ -105,30 +108,30 @@ export class LongCells {
       return (this.#texts.get(text) as number) * TEXT
     }
     if (this.#form.missing.has(text)) return NaN
-    const reading = numberIn(text, this.#form.decimal)
+    const reading = parseNumber(text, this.#form.decimal)
     if (!reading) return isMissing(text) ? NaN : NOT_A_NUMBER
     if (reading.mark) this.#marks.note(reading.mark, reading.use, 0, 0)
-    else this.#marks.noteWhole(reading.value, 0)
+    else this.#marks.noteInteger(reading.value, 0)
     // Keep full precision for the float32 precision check.
     const exact = Number(text)
     return Math.fround(exact) === reading.value ? exact : reading.value
   }
 
-  #decode(cell: string | number, role: Role, row: number): number {
+  #decode(cell: string | number, role: ColumnRole, row: number): number {
     const value = typeof cell === 'string' ? readCell(cell, role, this.#form)?.value : checkNumber(cell, role)
     if (value !== undefined) return value
     const { what, remedies } =
       role.classes && !Number.isNaN(cell)
-        ? notAmong(role.classes)
-        : troubleWith(Number.isNaN(cell) ? 'NaN' : 'text')
-    throw new Unreadable([`row ${row + 1}, ${role.title} ${what}`, ...remedies.slice(0, 2)].join('; '))
+        ? diagnoseUnknownClass(role.classes)
+        : diagnoseCell(Number.isNaN(cell) ? 'NaN' : 'text')
+    throw new UnreadableError([`row ${row + 1}, ${role.title} ${what}`, ...remedies.slice(0, 2)].join('; '))
   }
 
   /** Tags are matched like column names. */
   #matchTags(): { indices: Int32Array; notes: string[] } {
-    const names = tagsOf(this.#settings)
-    const written = renamed([...this.#tags.keys()], this.#settings.rename)
-    const { places } = placesOf(names, written)
+    const names = listTags(this.#settings)
+    const written = renameColumns([...this.#tags.keys()], this.#settings.rename)
+    const { positions: places } = matchColumns(names, written)
     const byText = new Map<string | undefined, number>()
     const notes: string[] = []
     for (const [index, name] of names.entries()) {
@@ -138,8 +141,8 @@ export class LongCells {
       if (text !== name)
         notes.push(`a tag is read as ${quote(name)}, although it differs in case, spaces, - or _`)
     }
-    const unused = new Set(written.filter((text) => !byText.has(text)).map(withoutSpaces))
-    for (const name of names.filter((one) => unused.has(withoutSpaces(one))))
+    const unused = new Set(written.filter((text) => !byText.has(text)).map(toLooseName))
+    for (const name of names.filter((one) => unused.has(toLooseName(one))))
       notes.push(
         `a tag that differs from ${quote(name)} only in case, spaces, - or _ is not used; if it is the same, add it to the data set's rename`,
       )
@@ -147,10 +150,10 @@ export class LongCells {
   }
 
   #checkPrecision(table: Rows, codes: Float64Array): string[] {
-    const precision = new Precision()
+    const precision = new PrecisionCheck()
     const counts = new Uint32Array(this.#roles.length)
     for (let row = 0; row < table.rows; row++) {
-      const [index, code] = [tagAt(table, row), codes[row] as number]
+      const [index, code] = [getTag(table, row), codes[row] as number]
       const role = this.#roles[index]?.input ?? this.#roles[index]?.label
       if (!role || code >= TEXT) continue
       counts[index] = (counts[index] as number) + 1
@@ -163,21 +166,23 @@ export class LongCells {
   #checkDecimals({ detected }: Rows): string[] {
     // Semicolons suggest decimal commas.
     const hasSemicolons = detected?.[0]?.delimiter === ';'
-    const ambiguous = this.#form.decimal ? undefined : this.#marks.problem(!hasSemicolons)
+    const ambiguous = this.#form.decimal ? undefined : this.#marks.findAmbiguity(!hasSemicolons)
     if (!ambiguous) return []
     const what = `column ${quote(this.#value.name)} ${ambiguous.what}`
     const remedy = "name the decimal mark in the data set's csv.decimal"
-    if (this.#marks.hasCommas || hasSemicolons) throw new Unreadable(`${what}; ${remedy}`)
+    if (this.#marks.hasCommas || hasSemicolons) throw new UnreadableError(`${what}; ${remedy}`)
     return detected?.[0]?.format === 'CSV' ? [`${what}, and is read with a decimal point; ${remedy}`] : []
   }
 }
 
-function checkNumber(value: number, { classes, isOptional }: Role): number | undefined {
+function checkNumber(value: number, { classes, isOptional }: ColumnRole): number | undefined {
   if (Number.isNaN(value)) return isOptional ? NaN : undefined
   return classes || value === NOT_A_NUMBER ? undefined : value
 }
 
-function rolesOf(settings: TableSettings): { input: Role | undefined; label: Role | undefined }[] {
+function assignTagRoles(
+  settings: TableSettings,
+): { input: ColumnRole | undefined; label: ColumnRole | undefined }[] {
   const { featureColumns, labelColumns, optionalColumns, featureCategories = {}, labelClasses } = settings
   const [inputs, labels, optional] = [
     new Set(featureColumns),
@@ -188,7 +193,7 @@ function rolesOf(settings: TableSettings): { input: Role | undefined; label: Rol
   const categories = new Map(
     Object.entries(featureCategories).map(([name, texts]) => [name, new Classes(texts)]),
   )
-  return tagsOf(settings).map((name, column) => {
+  return listTags(settings).map((name, column) => {
     const tag = { column, title: `tag ${quote(name)}` }
     return {
       input: inputs.has(name)

@@ -2,12 +2,12 @@
 // some time is NaN: nothing is interpolated or carried forward.
 import type { Rows } from '../table/rows.ts'
 import type { TableSettings } from '../table/settings.ts'
-import { Mismatch, Unreadable } from '../table/unreadable.ts'
+import { MismatchError, UnreadableError } from '../table/unreadable.ts'
 import { quote } from '../table/wording.ts'
 import { areEqual } from './duplicates.ts'
-import { INPUT, LABEL, LONG_WIDTH, type LongForm, tagAt, tagsOf } from './long-cells.ts'
+import { INPUT, LABEL, LONG_WIDTH, type LongForm, getTag, listTags } from './long-cells.ts'
 import { withReport } from './report.ts'
-import { orderOf } from './row-order.ts'
+import { sortRows } from './row-order.ts'
 import { checkSize } from './size.ts'
 
 export interface PivotSettings extends TableSettings {
@@ -35,7 +35,7 @@ const GROUP = 'name the device id column in groupBy'
 export function pivot(long: Rows, settings: PivotSettings): Rows {
   const { featureColumns = [], labelColumns, longForm, maximumBytes } = settings
   checkTags(long, settings)
-  const placement = place(long, longForm)
+  const placement = planPlacement(long, longForm)
   const rows = placement.times.length
   const width = featureColumns.length + labelColumns.length
   checkSize(
@@ -55,7 +55,7 @@ export function pivot(long: Rows, settings: PivotSettings): Rows {
   }
   const { replaced, conflicts } = countReplaced(long, placement, width)
   const conflict = `${conflicts} of its ${long.rows} values conflict with another row that has the same time and tag`
-  if (conflicts > Math.ceil(long.rows * TOLERATED_SHARE)) throw new Unreadable(`${conflict}; ${GROUP}`)
+  if (conflicts > Math.ceil(long.rows * TOLERATED_SHARE)) throw new UnreadableError(`${conflict}; ${GROUP}`)
   const notes = [
     ...(conflicts > 0 ? [`${conflict}, and the last one is used`] : []),
     ...noteOtherLabels(long, placement),
@@ -66,20 +66,20 @@ export function pivot(long: Rows, settings: PivotSettings): Rows {
 
 function checkTags(long: Rows, settings: PivotSettings): void {
   const found = new Set<number>()
-  for (let row = 0; row < long.rows; row++) found.add(tagAt(long, row))
+  for (let row = 0; row < long.rows; row++) found.add(getTag(long, row))
   // A device may lack a sensor whose values the model imputes.
   const optional = new Set(found.size > 0 ? settings.optionalColumns : [])
-  const tags = tagsOf(long.labels.length > 0 ? { ...settings, labelColumns: [] } : settings)
+  const tags = listTags(long.labels.length > 0 ? { ...settings, labelColumns: [] } : settings)
   const absent = tags.filter((name, index) => !found.has(index) && !optional.has(name))
   if (absent.length === 0) return
   const more = absent.length > MAX_NAMES ? ` and ${absent.length - MAX_NAMES} more` : ''
   const names = absent.slice(0, MAX_NAMES).map(quote).join(', ')
   const message = `column ${quote(settings.longForm.tagColumn)} has no tag ${names}${more}; use the data set's rename to map tags to the expected names`
-  throw new Mismatch(message)
+  throw new MismatchError(message)
 }
 
-function place(long: Rows, { stepSeconds }: LongForm): Placement {
-  const order = orderOf(long.rows, long)
+function planPlacement(long: Rows, { stepSeconds }: LongForm): Placement {
+  const order = sortRows(long.rows, long)
   const step = stepSeconds && stepSeconds * 1000
   const [targets, groups, times] = [
     new Uint32Array(long.rows),
@@ -112,13 +112,13 @@ function spread(
   { settings, columns, part }: { settings: PivotSettings; columns: readonly string[]; part: number },
 ): Float32Array {
   const byName = Map.groupBy(columns.keys(), (column) => columns[column])
-  const columnsOfTag = tagsOf(settings).map((name) => byName.get(name) ?? [])
+  const columnsOfTag = listTags(settings).map((name) => byName.get(name) ?? [])
   const values = new Float32Array(times.length * columns.length).fill(NaN)
   for (let at = 0; at < sources.length; at++) {
     const row = sources[at] as number
     const value = long.features[row * LONG_WIDTH + part] as number
     if (Number.isNaN(value)) continue
-    for (const column of columnsOfTag[tagAt(long, row)] ?? [])
+    for (const column of columnsOfTag[getTag(long, row)] ?? [])
       values[(targets[at] as number) * columns.length + column] = value
   }
   return values
@@ -160,8 +160,8 @@ function countReplaced(
     )
   for (let at = 0; at < sources.length; at++) {
     const row = sources[at] as number
-    const last = lastPlaces[tagAt(long, row)] as number
-    lastPlaces[tagAt(long, row)] = at
+    const last = lastPlaces[getTag(long, row)] as number
+    lastPlaces[getTag(long, row)] = at
     if (targets[last] !== targets[at]) continue
     const before = sources[last] as number
     counts.replaced += 1
@@ -186,7 +186,9 @@ function checkAlignment(
       usable += 1
   }
   if (usable === 0)
-    throw new Mismatch(`none of its ${rows} times has a value of every tag that the model needs; ${ALIGN}`)
+    throw new MismatchError(
+      `none of its ${rows} times has a value of every tag that the model needs; ${ALIGN}`,
+    )
   const incomplete = rows - complete
   return incomplete > rows * TOLERATED_SHARE
     ? [`${incomplete} of ${rows} times lack a value of some input; ${ALIGN}`]

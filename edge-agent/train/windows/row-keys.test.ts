@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 
 import type { Rows } from '../table/rows.ts'
-import { TableReader } from '../table/table-reader.ts'
+import { CsvReader } from '../table/table-reader.ts'
 import type { RowKeySettings } from './row-keys.ts'
 
 const TIME = { column: 'time', format: 'Auto', timeZone: 'UTC' } as const
@@ -10,7 +10,7 @@ async function read(
   text: string | Buffer,
   settings: RowKeySettings & { readonly featureColumns?: readonly string[] },
 ): Promise<Rows> {
-  const reader = new TableReader({ labelColumns: ['y'], ...settings }, 100_000)
+  const reader = new CsvReader({ labelColumns: ['y'], ...settings }, 100_000)
   reader.read(Buffer.from(text))
   return await reader.end()
 }

@@ -15,7 +15,7 @@ export interface RowKeySettings {
   /** Additional key columns to fill. The caller collects their values after the file is read. */
   readonly extraKeys?: readonly KeyColumn[] | undefined
   /** The file's key=value partition values, which apply to every row. Keyed by manifest name. */
-  readonly folderValues?: ReadonlyMap<string, string> | undefined
+  readonly partitionValues?: ReadonlyMap<string, string> | undefined
 }
 
 export interface RowKeys extends Partial<TimeKeys> {
@@ -23,16 +23,21 @@ export interface RowKeys extends Partial<TimeKeys> {
   readonly groups?: Uint32Array
 }
 
-export function keyNamesOf({ time, groupBy = [], extraKeys = [], folderValues }: RowKeySettings): string[] {
+export function listKeyColumns({
+  time,
+  groupBy = [],
+  extraKeys = [],
+  partitionValues,
+}: RowKeySettings): string[] {
   const names = [time?.column, time?.timeOfDayColumn, ...groupBy, ...extraKeys.map(({ name }) => name)]
-  return names.filter((name) => name !== undefined).filter((name) => !folderValues?.has(name))
+  return names.filter((name) => name !== undefined).filter((name) => !partitionValues?.has(name))
 }
 
 /** Assigns consecutive numbers to the distinct values of each column. */
 export class GroupNumbers {
   readonly #columns = new Map<string, Map<string, number>>()
 
-  of(column: string, text: string): number {
+  getOrAssign(column: string, text: string): number {
     const known = this.#columns.get(column) ?? new Map<string, number>()
     this.#columns.set(column, known)
     const number = known.get(text) ?? known.size
@@ -41,12 +46,12 @@ export class GroupNumbers {
   }
 
   /** Returns the groupBy cells of each group, indexed by group number. */
-  cellsOf([first = '', ...others]: readonly string[]): string[][] {
-    const textsOf = (column: string): string[] => [...(this.#columns.get(column)?.keys() ?? [])]
-    let groups = textsOf(first).map((text) => [text])
+  listGroupCells([first = '', ...others]: readonly string[]): string[][] {
+    const getValues = (column: string): string[] => [...(this.#columns.get(column)?.keys() ?? [])]
+    let groups = getValues(first).map((text) => [text])
     for (const column of others) {
-      const [before, texts] = [groups, textsOf(column)]
-      groups = textsOf(`\0${column}`).map((pair) => {
+      const [before, texts] = [groups, getValues(column)]
+      groups = getValues(`\0${column}`).map((pair) => {
         const [group = 0, text = 0] = pair.split(' ').map(Number)
         return [...(before[group] ?? []), texts[text] ?? '']
       })
@@ -60,25 +65,25 @@ export class RowKeyReader {
   readonly #groups: readonly KeyColumn[]
   readonly #extra: readonly KeyColumn[]
   readonly #numbers: GroupNumbers
-  readonly #folderValues: RowKeySettings['folderValues']
+  readonly #partitionValues: RowKeySettings['partitionValues']
 
   constructor({
     time,
     groupBy = [],
     groupNumbers = new GroupNumbers(),
     extraKeys = [],
-    folderValues,
+    partitionValues,
   }: RowKeySettings) {
-    this.#folderValues = folderValues
+    this.#partitionValues = partitionValues
     this.#extra = extraKeys
     this.#numbers = groupNumbers
     this.#time = time && new TimeColumns(time)
-    this.#groups = groupBy.map((name) => groupColumn(name, groupNumbers))
+    this.#groups = groupBy.map((name) => createGroupColumn(name, groupNumbers))
   }
 
   /** The key columns that come from the file, not from partitions. */
   get columns(): readonly KeyColumn[] {
-    return this.#all.filter(({ name }) => !this.#folderValues?.has(name))
+    return this.#all.filter(({ name }) => !this.#partitionValues?.has(name))
   }
 
   get #all(): readonly KeyColumn[] {
@@ -87,31 +92,32 @@ export class RowKeyReader {
 
   keys(rows: number): RowKeys {
     for (const column of this.#all) {
-      const cell = this.#folderValues?.get(column.name)
+      const cell = this.#partitionValues?.get(column.name)
       if (cell !== undefined) column.values(rows).fill(column.read(cell) ?? 0)
     }
     return {
       ...this.#time?.keys(rows),
-      ...(this.#groups.length > 0 && { groups: together(this.#groups, rows, this.#numbers) }),
+      ...(this.#groups.length > 0 && { groups: combineGroups(this.#groups, rows, this.#numbers) }),
     }
   }
 }
 
-function groupColumn(name: string, numbers: GroupNumbers): KeyColumn {
-  const numberOf = (text: string): number | undefined => (text === '' ? undefined : numbers.of(name, text))
-  return new KeyColumn(name, numberOf, () => ({
+function createGroupColumn(name: string, numbers: GroupNumbers): KeyColumn {
+  const parse = (text: string): number | undefined =>
+    text === '' ? undefined : numbers.getOrAssign(name, text)
+  return new KeyColumn(name, parse, () => ({
     what: 'is empty, so the row has no group',
     remedies: [],
   }))
 }
 
 /** Assigns one group number to each distinct combination of the columns' values. */
-function together(columns: readonly KeyColumn[], rows: number, numbers: GroupNumbers): Uint32Array {
+function combineGroups(columns: readonly KeyColumn[], rows: number, numbers: GroupNumbers): Uint32Array {
   const [first, ...others] = columns
   let groups = Uint32Array.from(first?.values(rows) ?? [])
   for (const column of others) {
     const values = column.values(rows)
-    groups = groups.map((group, row) => numbers.of(`\0${column.name}`, `${group} ${values[row]}`))
+    groups = groups.map((group, row) => numbers.getOrAssign(`\0${column.name}`, `${group} ${values[row]}`))
   }
   return groups
 }

@@ -12,28 +12,28 @@ export interface RowOrder {
 
 const SECOND_MS = 1000
 
-export function orderOf(count: number, { times: known, groups }: RowKeys): RowOrder {
-  const { rows, ends } = groups ? together(groups) : { rows: numbered(count), ends: Uint32Array.of(count) }
+export function sortRows(count: number, { times: known, groups }: RowKeys): RowOrder {
+  const { rows, ends } = groups ? sortByGroup(groups) : { rows: range(count), ends: Uint32Array.of(count) }
   const times = new Float64Array(count)
   let start = 0
   for (const end of ends) {
     const own = rows.subarray(start, end)
     if (known) sortByTime(own, known)
-    for (const [place, row] of own.entries())
-      times[start + place] = known ? (known[row] as number) : place * SECOND_MS
+    for (const [index, row] of own.entries())
+      times[start + index] = known ? (known[row] as number) : index * SECOND_MS
     start = end
   }
   return { rows, times, ends }
 }
 
-function numbered(count: number): Uint32Array {
+function range(count: number): Uint32Array {
   const rows = new Uint32Array(count)
   for (let row = 0; row < count; row++) rows[row] = row
   return rows
 }
 
 /** Counting sort by group; keeps file order within a group. */
-function together(groups: Uint32Array): Omit<RowOrder, 'times'> {
+function sortByGroup(groups: Uint32Array): Omit<RowOrder, 'times'> {
   const sizes: number[] = []
   for (const group of groups) sizes[group] = (sizes[group] ?? 0) + 1
   let before = 0
@@ -51,18 +51,18 @@ function together(groups: Uint32Array): Omit<RowOrder, 'times'> {
 /** Stable: rows with equal timestamps keep their order. */
 function sortByTime(rows: Uint32Array, times: Float64Array): void {
   const at = (row: number): number => times[row] as number
-  const isInOrder = rows.every((row, place) => place === 0 || at(rows[place - 1] as number) <= at(row))
+  const isInOrder = rows.every((row, index) => index === 0 || at(rows[index - 1] as number) <= at(row))
   if (!isInOrder) rows.sort((one, other) => at(one) - at(other) || one - other)
 }
 
 /** Visits each pair of consecutive rows within a group. */
-export function forEachNeighbour(
+export function forEachAdjacentPair(
   { rows, ends }: RowOrder,
   visit: (before: number, row: number) => void,
 ): void {
   let start = 0
   for (const end of ends) {
-    for (let place = start + 1; place < end; place++) visit(rows[place - 1] as number, rows[place] as number)
+    for (let index = start + 1; index < end; index++) visit(rows[index - 1] as number, rows[index] as number)
     start = end
   }
 }

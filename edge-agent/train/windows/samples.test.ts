@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { type SampleSettings, samplesOf } from './samples.ts'
+import { type SampleSettings, buildSamples } from './samples.ts'
 
 const MINUTE = 60_000
 
@@ -27,7 +27,7 @@ const table = {
 const { times: _times, groups: _groups, ...plain } = table
 
 function samples(settings: SampleSettings, changes: Partial<typeof table> = {}) {
-  const { features, labels, rows: count, ...others } = samplesOf({ ...table, ...changes }, settings)
+  const { features, labels, rows: count, ...others } = buildSamples({ ...table, ...changes }, settings)
   const width = features.length / count
   return {
     ...others,
@@ -66,11 +66,11 @@ describe('buildSamples', () => {
   })
 
   it('returns the rows unchanged without times, groups or windows', () => {
-    expect(samplesOf(plain, {})).toEqual(plain)
+    expect(buildSamples(plain, {})).toEqual(plain)
   })
 
   it('uses row positions as times if there is no time column', () => {
-    const { rows: count, spans } = samplesOf(plain, {
+    const { rows: count, spans } = buildSamples(plain, {
       window: { rows: 3, order: 'RowsFirst', everySeconds: 4 },
     })
     expect(count).toBe(2)

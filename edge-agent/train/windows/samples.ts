@@ -1,16 +1,16 @@
 // Builds labeled samples from a table's rows, oldest first: windows of several rows, or single rows. Copies only the
 // values that the samples contain.
-import { type WindowShape, valueName, valuesOf } from '#training/data/windows.ts'
+import { type WindowShape, formatValueName, listWindowValues } from '#training/data/windows.ts'
 
 import type { Rows } from '../table/rows.ts'
-import { Mismatch } from '../table/unreadable.ts'
-import { type Breaks, type Cut, type WindowForm, cutWindows, noBreaks } from './cut.ts'
+import { MismatchError } from '../table/unreadable.ts'
+import { type Breaks, type WindowSet, type WindowSpec, cutWindows, createBreaks } from './cut.ts'
 import { TIME_REMEDIES } from './duplicates.ts'
-import { type LaterLabels, latest } from './later-labels.ts'
+import { type DelayedLabels, findLatest } from './later-labels.ts'
 import { withReport } from './report.ts'
-import { type RowOrder, orderOf } from './row-order.ts'
+import { type RowOrder, sortRows } from './row-order.ts'
 import { checkSize } from './size.ts'
-import { withAllValues, withLabels } from './usable.ts'
+import { dropIncomplete, dropUnlabeled } from './usable.ts'
 
 interface Window extends WindowShape {
   /** Time between window starts. */
@@ -45,15 +45,15 @@ export interface SampleRows extends Omit<Rows, 'times' | 'groups' | 'lastRow' | 
 const SECOND_MS = 1000
 
 /** @param later delayed labels from a separate file */
-export function samplesOf(table: Rows, settings: SampleSettings, later?: LaterLabels): SampleRows {
+export function buildSamples(table: Rows, settings: SampleSettings, later?: DelayedLabels): SampleRows {
   const { times, groups, lastRow: _lastRow, ...content } = table
   const { window, ahead = 0, labelLimits } = settings
   const isOrdered = times ?? groups ?? window ?? ahead > 0
-  if (!isOrdered || table.rows === 0) return { ...content, labels: classesOf(table.labels, labelLimits) }
-  const breaks = noBreaks()
-  const all = cutTable(orderOf(table.rows, table), formOf(settings), breaks)
-  const whole = settings.mayLackValues ? withAllValues(all, table, settings.optionalColumns) : all
-  const { cut, labels } = withLabels(whole, labelsOf(whole, table, later, settings))
+  if (!isOrdered || table.rows === 0) return { ...content, labels: binLabels(table.labels, labelLimits) }
+  const breaks = createBreaks()
+  const all = cutTable(sortRows(table.rows, table), toWindowSpec(settings), breaks)
+  const whole = settings.mayLackValues ? dropIncomplete(all, table, settings.optionalColumns) : all
+  const { cut, labels } = dropUnlabeled(whole, gatherLabels(whole, table, later, settings))
   const skipped = {
     gap: breaks.lostWindows,
     missingValue: all.begins.length - whole.begins.length,
@@ -62,14 +62,14 @@ export function samplesOf(table: Rows, settings: SampleSettings, later?: LaterLa
   if (window) checkWindows(table, cut, settings)
   return {
     ...withReport(content, { skipped, notes: noteShortGroups(all) }),
-    ...(window ? windowsOf(table, cut, window) : rowsOf(table, cut)),
+    ...(window ? gatherWindows(table, cut, window) : gatherRows(table, cut)),
     rows: cut.begins.length,
-    labels: classesOf(labels, labelLimits),
-    spans: spansOf(cut),
+    labels: binLabels(labels, labelLimits),
+    spans: computeSpans(cut),
   }
 }
 
-function noteShortGroups({ order: { ends }, form: { rows, ahead } }: Cut): string[] {
+function noteShortGroups({ order: { ends }, form: { rows, ahead } }: WindowSet): string[] {
   const sizes = ends.map((end, group) => end - (ends[group - 1] ?? 0))
   const short = sizes.filter((size) => size > 0 && size < rows + ahead)
   if (short.length === 0) return []
@@ -81,7 +81,7 @@ function noteShortGroups({ order: { ends }, form: { rows, ahead } }: Cut): strin
 
 function checkWindows(
   { featureColumns }: Rows,
-  { begins, form }: Cut,
+  { begins, form }: WindowSet,
   { maximumBytes = Infinity }: SampleSettings,
 ): void {
   const windows = `its ${begins.length} windows of ${form.rows} rows and ${featureColumns.length} columns`
@@ -93,7 +93,7 @@ function checkWindows(
   )
 }
 
-function formOf({ window, ahead = 0, stepSeconds }: SampleSettings): WindowForm {
+function toWindowSpec({ window, ahead = 0, stepSeconds }: SampleSettings): WindowSpec {
   // A step without a row is a gap, and no sample spans a gap.
   const { rows = 1, everySeconds, maximumGapSeconds = stepSeconds } = window ?? {}
   return {
@@ -104,12 +104,12 @@ function formOf({ window, ahead = 0, stepSeconds }: SampleSettings): WindowForm 
   }
 }
 
-function classesOf(labels: Float32Array, limits?: readonly number[]): Float32Array {
+function binLabels(labels: Float32Array, limits?: readonly number[]): Float32Array {
   if (!limits) return labels
   return labels.map((label) => limits.filter((limit) => label < Math.fround(limit)).length)
 }
 
-function cutTable(order: RowOrder, form: WindowForm, breaks: Breaks): Cut {
+function cutTable(order: RowOrder, form: WindowSpec, breaks: Breaks): WindowSet {
   const { times, ends } = order
   const begins = new Uint32Array(times.length)
   let [count, start] = [0, 0]
@@ -117,14 +117,14 @@ function cutTable(order: RowOrder, form: WindowForm, breaks: Breaks): Cut {
     for (const row of cutWindows(times.subarray(start, end), form, breaks)) begins[count++] = start + row
     start = end
   }
-  if (count === 0) throw new Mismatch(withoutSamples(order, form, breaks))
+  if (count === 0) throw new MismatchError(explainNoSamples(order, form, breaks))
   const found = begins.subarray(0, count)
-  const at = (place: number): number => times[place] as number
+  const at = (index: number): number => times[index] as number
   if (ends.length > 1) found.sort((one, other) => at(one) - at(other) || one - other)
   return { order, begins: found, form }
 }
 
-function withoutSamples({ ends }: RowOrder, { rows, ahead }: WindowForm, breaks: Breaks): string {
+function explainNoSamples({ ends }: RowOrder, { rows, ahead }: WindowSpec, breaks: Breaks): string {
   const { gaps, sameTimes } = breaks
   const longest = ends.reduce((most, end, group) => Math.max(most, end - (ends[group - 1] ?? 0)), 0)
   // A group that was merged into another has no rows.
@@ -145,14 +145,14 @@ function withoutSamples({ ends }: RowOrder, { rows, ahead }: WindowForm, breaks:
 
 type Features = Pick<SampleRows, 'featureColumns' | 'features' | 'window'>
 
-function rowsOf({ featureColumns, features, rows }: Rows, { order, begins }: Cut): Features {
+function gatherRows({ featureColumns, features, rows }: Rows, { order, begins }: WindowSet): Features {
   const own = begins.map((begin) => order.rows[begin] as number)
-  return { featureColumns, features: rowsAt(features, rows, own) }
+  return { featureColumns, features: selectRows(features, rows, own) }
 }
 
-function windowsOf(
+function gatherWindows(
   { featureColumns, features }: Rows,
-  { order, begins }: Cut,
+  { order, begins }: WindowSet,
   window: WindowShape,
 ): Features {
   const columns = featureColumns.length
@@ -170,35 +170,37 @@ function windowsOf(
     start += rows * columns
   }
   return {
-    featureColumns: valuesOf(featureColumns, window).map(({ column, before }) => valueName(column, before)),
+    featureColumns: listWindowValues(featureColumns, window).map(({ column, before }) =>
+      formatValueName(column, before),
+    ),
     features: values,
     window,
   }
 }
 
 /** Returns each sample's labels, NaN if missing. */
-function labelsOf(
-  cut: Cut,
+function gatherLabels(
+  cut: WindowSet,
   table: Rows,
-  later: LaterLabels | undefined,
+  later: DelayedLabels | undefined,
   { stepSeconds = 0 }: SampleSettings,
 ): Float32Array {
-  if (!later) return rowsAt(table.labels, table.rows, labelRows(cut))
+  if (!later) return selectRows(table.labels, table.rows, labelRows(cut))
   const { order, begins, form } = cut
   const groups = begins.map((begin) => table.groups?.[order.rows[begin] as number] ?? 0)
   const ends = Float64Array.from(
     begins,
     (begin) => (order.times[begin + form.rows - 1] as number) + stepSeconds * SECOND_MS,
   )
-  return later.of(groups, ends, latest(order.times))
+  return later.match(groups, ends, findLatest(order.times))
 }
 
-function labelRows({ order, begins, form: { rows, ahead } }: Cut): Uint32Array {
+function labelRows({ order, begins, form: { rows, ahead } }: WindowSet): Uint32Array {
   return begins.map((begin) => order.rows[begin + rows + ahead - 1] as number)
 }
 
 /** Returns each sample's time range, from its first input row to its label row. */
-function spansOf({ order: { times }, begins, form: { rows, ahead } }: Cut): Float64Array {
+function computeSpans({ order: { times }, begins, form: { rows, ahead } }: WindowSet): Float64Array {
   const spans = new Float64Array(begins.length * 2)
   for (const [sample, begin] of begins.entries()) {
     spans[2 * sample] = times[begin] as number
@@ -208,11 +210,11 @@ function spansOf({ order: { times }, begins, form: { rows, ahead } }: Cut): Floa
 }
 
 /** Returns `values` without copying if all rows are selected in order. */
-function rowsAt(values: Float32Array, count: number, rows: Uint32Array): Float32Array {
-  if (rows.length === count && rows.every((row, place) => row === place)) return values
+function selectRows(values: Float32Array, count: number, rows: Uint32Array): Float32Array {
+  if (rows.length === count && rows.every((row, index) => row === index)) return values
   const width = values.length / count
   const picked = new Float32Array(rows.length * width)
-  for (const [place, row] of rows.entries())
-    picked.set(values.subarray(row * width, (row + 1) * width), place * width)
+  for (const [index, row] of rows.entries())
+    picked.set(values.subarray(row * width, (row + 1) * width), index * width)
   return picked
 }

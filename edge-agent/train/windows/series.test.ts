@@ -8,11 +8,11 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { readDataset } from '../dataset.ts'
 import { DatasetConfiguration } from '../dataset-configuration.ts'
-import { samplesOf } from './samples.ts'
+import { buildSamples } from './samples.ts'
 
 const [MINUTE, HOUR] = [60_000, 3_600_000]
 const BERLIN = { column: 'time', timeZone: 'Europe/Berlin' }
-const windowOf = (rows: number, more = {}) => ({ rows, order: 'RowsFirst', ...more })
+const createWindow = (rows: number, more = {}) => ({ rows, order: 'RowsFirst', ...more })
 const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 
 let folder: string
@@ -37,15 +37,15 @@ async function read(settings: object, ...files: (readonly string[])[]) {
 }
 
 /** Each row's feature is its index. */
-const numbered = (times: readonly (string | number)[]): string[] => [
+const toCsvLines = (times: readonly (string | number)[]): string[] => [
   'time,x,y',
   ...times.map((time, x) => `${time},${x},0`),
 ]
 
 describe('when the clocks go back', () => {
   const night = (clocks: string): string[] =>
-    numbered(clocks.split(' ').map((clock) => `2026-10-25 ${clock}`))
-  const pairs = { time: BERLIN, window: windowOf(2) }
+    toCsvLines(clocks.split(' ').map((clock) => `2026-10-25 ${clock}`))
+  const pairs = { time: BERLIN, window: createWindow(2) }
 
   it.each([
     {
@@ -59,7 +59,10 @@ describe('when the clocks go back', () => {
   ])('uses file order to resolve $name', async ({ clocks }) => {
     const lines = night(clocks)
     const maximumGapSeconds = clocks.startsWith('01:00') ? 3600 : 1800
-    const { x, skipped, notes } = await read({ ...pairs, window: windowOf(2, { maximumGapSeconds }) }, lines)
+    const { x, skipped, notes } = await read(
+      { ...pairs, window: createWindow(2, { maximumGapSeconds }) },
+      lines,
+    )
     expect(x).toEqual(range(lines.length - 2).map((first) => `${first} ${first + 1}`))
     expect(skipped).toEqual({})
     expect(notes).toContain('placed by their order in the file')
@@ -138,19 +141,19 @@ it.each([
     skipped: {},
   },
 ])('nonexistent local times in spring $name', async ({ last, x, skipped }) => {
-  const lines = numbered(`01:30 02:00 02:30 ${last}`.split(' ').map((clock) => `2026-03-29 ${clock}`))
-  const table = await read({ time: BERLIN, window: windowOf(2) }, lines)
+  const lines = toCsvLines(`01:30 02:00 02:30 ${last}`.split(' ').map((clock) => `2026-03-29 ${clock}`))
+  const table = await read({ time: BERLIN, window: createWindow(2) }, lines)
   expect([table.x, table.skipped]).toEqual([x, skipped])
 })
 
 describe('ten-digit times', () => {
   const hours = range(70).filter((hour) => hour < 30 || hour >= 40)
-  const lines = numbered(
+  const lines = toCsvLines(
     hours.map((hour) =>
       new Date(Date.UTC(2026, 2, 1, hour)).toISOString().replaceAll(/\D/g, '').slice(0, 10),
     ),
   )
-  const forecast = { ahead: 1, window: windowOf(3, { maximumGapSeconds: 3600 }) }
+  const forecast = { ahead: 1, window: createWindow(3, { maximumGapSeconds: 3600 }) }
 
   it('reads them as yyyymmddhh if the column fits that format', async () => {
     const table = await read(forecast, lines)
@@ -169,7 +172,7 @@ describe('ten-digit times', () => {
     { name: 'current values', first: 1_772_625_600 },
     { name: 'values of which only the first look like dates', first: 2_026_030_100 },
   ])('reads $name as Unix seconds', async ({ first }) => {
-    const { spans, timeFormat, notes } = await read({}, numbered(range(60).map((second) => first + second)))
+    const { spans, timeFormat, notes } = await read({}, toCsvLines(range(60).map((second) => first + second)))
     expect([spans?.[0], timeFormat, notes]).toEqual([first * 1000, 'Unix seconds', ''])
   })
 
@@ -185,10 +188,12 @@ describe('ten-digit times', () => {
 })
 
 describe('sub-millisecond times', () => {
-  const lines = numbered(range(100).map((row) => String(1_772_323_800_000_000_000n + BigInt(row) * 100_000n)))
+  const lines = toCsvLines(
+    range(100).map((row) => String(1_772_323_800_000_000_000n + BigInt(row) * 100_000n)),
+  )
 
   it('treats steps as regular despite float64 rounding', async () => {
-    const table = await read({ window: windowOf(32, { maximumGapSeconds: 0.0001 }) }, lines)
+    const table = await read({ window: createWindow(32, { maximumGapSeconds: 0.0001 }) }, lines)
     expect(table).toMatchObject({ rows: 69, timeFormat: 'Unix nanoseconds' })
   })
 
@@ -205,7 +210,7 @@ describe('rows with the same timestamp', () => {
   const copies = ['time,x,y', ...hours.map((hour) => rowAt(hour, hour))]
 
   it('drops and counts exact duplicates', async () => {
-    expect(await read({ window: windowOf(6) }, copies)).toMatchObject({
+    expect(await read({ window: createWindow(6) }, copies)).toMatchObject({
       rows: 19,
       rowsRead: 24,
       skipped: { duplicateTime: 16 },
@@ -218,7 +223,7 @@ describe('rows with the same timestamp', () => {
   })
 
   it('keeps differing rows and counts the lost windows', async () => {
-    const table = await read({ window: windowOf(6) }, ['time,x,y', ...hours.map(rowAt)])
+    const table = await read({ window: createWindow(6) }, ['time,x,y', ...hours.map(rowAt)])
     expect(table).toMatchObject({ rows: 4, rowsRead: 40, skipped: { gap: 31 } })
     expect(table.notes).toMatch(/^16 rows have the same time as another row.*groupBy/)
   })
@@ -230,7 +235,7 @@ describe('a date and a time of day in two columns', () => {
     ...[1, 2, 3].flatMap((day) => clocks.map((clock, x) => `2026/03/0${day},${clock},${day}${x},0`)),
   ]
   const lines = linesWith(['06:00:00', '12:00:00', '18:00:00'])
-  const dates = { time: { column: 'DATE' }, window: windowOf(2) }
+  const dates = { time: { column: 'DATE' }, window: createWindow(2) }
   const both = { ...dates, time: { column: 'DATE', timeOfDayColumn: 'TIME', timeZone: 'Europe/Berlin' } }
 
   it.each([
@@ -289,8 +294,12 @@ describe('a date and a time of day in two columns', () => {
 })
 
 describe('group ids', () => {
-  const pairs = { groupBy: ['site', 'id'], window: windowOf(2), time: { column: 'time', format: 'Seconds' } }
-  const linesOf = (one: string, other: string, times = [1, 2, 3, 4]): string[] => [
+  const pairs = {
+    groupBy: ['site', 'id'],
+    window: createWindow(2),
+    time: { column: 'time', format: 'Seconds' },
+  }
+  const createLines = (one: string, other: string, times = [1, 2, 3, 4]): string[] => [
     'time,site,id,x,y',
     ...times.map((time, x) => `${time},a,${x < 2 ? one : other},${x},0`),
   ]
@@ -301,7 +310,7 @@ describe('group ids', () => {
     ['S\u00FCd', 'Su\u0308d'],
   ])('merges %s and %s and adds a note', async (one, other) => {
     for (const time of [pairs.time, undefined]) {
-      const { rows, notes } = await read({ ...pairs, time }, linesOf(one, other))
+      const { rows, notes } = await read({ ...pairs, time }, createLines(one, other))
       expect([rows, notes]).toEqual([3, expect.stringContaining('1 ids were merged')])
     }
   })
@@ -312,11 +321,11 @@ describe('group ids', () => {
     ['1e3', '1000'],
     ['12345678901234567890', '12345678901234567891'],
   ])('keeps %s and %s apart', async (one, other) => {
-    expect(await read(pairs, linesOf(one, other))).toMatchObject({ rows: 2, notes: '' })
+    expect(await read(pairs, createLines(one, other))).toMatchObject({ rows: 2, notes: '' })
   })
 
   it('keeps two spellings apart if they share a timestamp', async () => {
-    const { x, notes } = await read(pairs, linesOf('a', 'A', [1, 2, 2, 3]))
+    const { x, notes } = await read(pairs, createLines('a', 'A', [1, 2, 2, 3]))
     expect([x, notes]).toEqual([['0 1', '2 3'], expect.stringContaining('kept apart')])
   })
 })
@@ -329,14 +338,14 @@ it('rejects windows that exceed memory and reports their size', () => {
     features: new Float32Array(),
     labels: new Float32Array(109_999),
   }
-  expect(() => samplesOf(table, { window: { rows: 10_000, order: 'RowsFirst' } })).toThrow(
+  expect(() => buildSamples(table, { window: { rows: 10_000, order: 'RowsFirst' } })).toThrow(
     /^its 100000 windows of 10000 rows and 400 columns need 1600.0 GB, more than .*window.everySeconds/,
   )
 })
 
 it('notes the rows of groups that are too short for a sample', async () => {
   const rows = ['a', 'a', 'a', 'b', 'b', 'c'].map((id, x) => `2026-03-01 00:0${x},${id},${x},0`)
-  const settings = { groupBy: ['id'], window: windowOf(2), ahead: 1 }
+  const settings = { groupBy: ['id'], window: createWindow(2), ahead: 1 }
   const { x, notes } = await read(settings, ['time,id,x,y', ...rows])
   expect(x).toEqual(['0 1'])
   expect(notes).toBe('3 rows are not used: 2 groups have fewer than the 3 rows that a sample needs')

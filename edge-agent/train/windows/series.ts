@@ -1,16 +1,16 @@
 // Reads and cleans the time series that samples are built from. If each row is its own sample, order hardly matters, so
 // no row is dropped and no group is merged.
 import type { Rows } from '../table/rows.ts'
-import { Mismatch } from '../table/unreadable.ts'
+import { MismatchError } from '../table/unreadable.ts'
 import { resolveClockChanges } from './clock-changes.ts'
 import { dropRows } from './drop-rows.ts'
 import { dropDuplicates } from './duplicates.ts'
 import { mergeSpellings } from './group-spelling.ts'
 import { readWithGuesses } from './guesses.ts'
-import { UNUSED, tagAt, tagsOf } from './long-cells.ts'
+import { UNUSED, getTag, listTags } from './long-cells.ts'
 import { pivot } from './pivot.ts'
 import type { SampleSettings } from './samples.ts'
-import type { Source, SourceSettings } from './source.ts'
+import type { DataSource, SourceSettings } from './source.ts'
 
 type SeriesSettings = SourceSettings & SampleSettings & { readonly maximumBytes: number }
 
@@ -19,7 +19,7 @@ export interface Series {
   readonly isPivoted: boolean
 }
 
-export async function readSeries(source: Source, settings: SeriesSettings): Promise<Series> {
+export async function readSeries(source: DataSource, settings: SeriesSettings): Promise<Series> {
   // A collector writes one row per device and time, in UTC, so no cleaning is needed.
   if (settings.collected) return { rows: (await source.read(settings)).table, isPivoted: false }
   checkLongForm(settings)
@@ -29,25 +29,27 @@ export async function readSeries(source: Source, settings: SeriesSettings): Prom
   const needsOrder = hasWindows || longForm !== undefined
   // Delayed labels share the group numbers, so groups must not be merged then.
   const mayMerge = needsOrder && !settings.groupNumbers
-  const grouped = mayMerge ? mergeSpellings(raw.table, groupNumbers.cellsOf(groupBy)) : raw.table
-  const seriesOf = longForm ? seriesOfTags(grouped, settings) : (row: number) => grouped.groups?.[row] ?? 0
+  const grouped = mayMerge ? mergeSpellings(raw.table, groupNumbers.listGroupCells(groupBy)) : raw.table
+  const getSeries = longForm ? getTagSeries(grouped, settings) : (row: number) => grouped.groups?.[row] ?? 0
   const changes = longForm
-    ? raw.clockChanges.filter(({ row }) => tagAt(grouped, row) !== UNUSED)
+    ? raw.clockChanges.filter(({ row }) => getTag(grouped, row) !== UNUSED)
     : raw.clockChanges
-  const timed = resolveClockChanges(grouped, changes, { seriesOf, needsOrder })
+  const timed = resolveClockChanges(grouped, changes, { getSeries, needsOrder })
   if (!longForm) return { rows: hasWindows ? dropDuplicates(timed) : timed, isPivoted: false }
-  const unused = new Uint8Array(timed.rows).map((_, row) => Number(tagAt(timed, row) === UNUSED))
+  const unused = new Uint8Array(timed.rows).map((_, row) => Number(getTag(timed, row) === UNUSED))
   return { rows: pivot(dropRows(timed, unused, 'unusedTag'), { ...settings, longForm }), isPivoted: true }
 }
 
 function checkLongForm({ longForm, featureColumns, time }: SeriesSettings): void {
   if (longForm && !featureColumns)
-    throw new Mismatch("it is in long form; name the tags that the model takes in the EdgeModel's inputs")
+    throw new MismatchError(
+      "it is in long form; name the tags that the model takes in the EdgeModel's inputs",
+    )
   if (longForm && !time)
-    throw new Mismatch("it is in long form; name the timestamp column in the data set's time")
+    throw new MismatchError("it is in long form; name the timestamp column in the data set's time")
 }
 
-function seriesOfTags(long: Rows, settings: SeriesSettings): (row: number) => number {
-  const tags = tagsOf(settings).length + 1
-  return (row) => (long.groups?.[row] ?? 0) * tags + tagAt(long, row) - UNUSED
+function getTagSeries(long: Rows, settings: SeriesSettings): (row: number) => number {
+  const tags = listTags(settings).length + 1
+  return (row) => (long.groups?.[row] ?? 0) * tags + getTag(long, row) - UNUSED
 }

@@ -3,7 +3,7 @@ import { totalmem } from 'node:os'
 
 import { memoryLimit } from '#federation/process/memory.ts'
 
-import { Unreadable } from '../table/unreadable.ts'
+import { UnreadableError } from '../table/unreadable.ts'
 
 /**
  * The container's memory limit applies, so that a user can raise it. Without a limit, `maximumBytes` applies.
@@ -16,7 +16,7 @@ export function checkSize(values: number, maximumBytes: number, describe: (size:
   const limit = isMemory ? memory : maximumBytes
   if (bytes <= limit) return
   const what = isMemory ? 'memory limit of the pod' : 'allowed for a data set without a memory limit'
-  throw new Unreadable(describe(`${formatBytes(bytes)}, more than the ${formatBytes(limit)} ${what}`))
+  throw new UnreadableError(describe(`${formatBytes(bytes)}, more than the ${formatBytes(limit)} ${what}`))
 }
 
 function formatBytes(bytes: number): string {

@@ -2,8 +2,8 @@
 import { readRows } from '../formats/format.ts'
 import type { ReadFile, Rows } from '../table/rows.ts'
 import type { Limits, TableSettings } from '../table/settings.ts'
-import { readTogether } from '../table/together.ts'
-import { Mismatch, Unreadable } from '../table/unreadable.ts'
+import { readFiles } from '../table/together.ts'
+import { MismatchError, UnreadableError } from '../table/unreadable.ts'
 import { KeyColumn } from './key-column.ts'
 import { LongCells, type LongForm } from './long-cells.ts'
 import { GroupNumbers } from './row-keys.ts'
@@ -28,16 +28,16 @@ export interface RawTable {
   readonly clockChanges: readonly ClockChange[]
 }
 
-export class Source {
+export class DataSource {
   readonly #path: string
   readonly #limits: Limits
-  readonly #reasonOf: (error: unknown) => string
+  readonly #describeError: (error: unknown) => string
   #first: { readonly path: string; readonly settings: TableSettings } | undefined
 
   constructor(path: string, limits: Limits, reasonOf: (error: unknown) => string) {
     this.#path = path
     this.#limits = limits
-    this.#reasonOf = reasonOf
+    this.#describeError = reasonOf
   }
 
   async read(given: SourceSettings): Promise<RawTable> {
@@ -53,10 +53,10 @@ export class Source {
       for (const { row, shift } of changes) clockChanges.push({ row: start + row, shift })
       return rows
     }
-    const table = await readTogether(this.#path, settings, {
+    const table = await readFiles(this.#path, settings, {
       limits: this.#limits,
       read,
-      reasonOf: this.#reasonOf,
+      reasonOf: this.#describeError,
     })
     const timeFormat = [...new Set(files.map((file) => file.timeFormat))].filter(Boolean).join(', ')
     return { table: { ...table, ...(timeFormat && { timeFormat }) }, settings, files, clockChanges }
@@ -72,7 +72,7 @@ export class Source {
     if (!this.#first) return false
     const { path, settings } = this.#first
     const stop = (): never => {
-      throw new Unreadable('probe found the columns')
+      throw new UnreadableError('probe found the columns')
     }
     // Keep the time column, so that a title line is not mistaken for the header.
     const probe = {
@@ -82,7 +82,7 @@ export class Source {
     }
     return await readRows(path, probe, this.#limits).then(
       () => true,
-      (error: unknown) => !(error instanceof Mismatch),
+      (error: unknown) => !(error instanceof MismatchError),
     )
   }
 

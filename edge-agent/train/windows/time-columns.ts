@@ -1,9 +1,9 @@
 // Reads a file's timestamps from one column, or from date and time-of-day columns, and flags rows in a clock change.
-import { Unreadable } from '../table/unreadable.ts'
-import { type Trouble, quote } from '../table/wording.ts'
+import { UnreadableError } from '../table/unreadable.ts'
+import { type Diagnosis, quote } from '../table/wording.ts'
 import { decodeClockNumbers, encodeClockNumber } from './clock-numbers.ts'
 import { KeyColumn } from './key-column.ts'
-import { TimeReader, type TimeSettings, readTimeOfDay } from './time-reader.ts'
+import { TimeParser, type TimeSettings, parseTimeOfDay } from './time-reader.ts'
 import { type LocalTime, TimeZone } from './time-zone.ts'
 
 export interface ClockChange {
@@ -28,11 +28,11 @@ const DAY_MS = 86_400_000
 /** Skipping rows shifts indices, so a clock change is encoded in the value: (index in #marked + 1) × MARK. */
 const MARK = 2 ** 60
 
-const NO_DATE: Trouble = {
+const NO_DATE: Diagnosis = {
   what: 'already includes a time of day',
   remedies: ['remove time.timeOfDayColumn'],
 }
-const NO_TIME_OF_DAY: Trouble = { what: 'is not a time of day', remedies: ['write it as in 23:59:00'] }
+const NO_TIME_OF_DAY: Diagnosis = { what: 'is not a time of day', remedies: ['write it as in 23:59:00'] }
 
 export class TimeColumns {
   readonly #zone: TimeZone
@@ -43,7 +43,7 @@ export class TimeColumns {
 
   constructor(settings: TimeSettings) {
     const { timeOfDayColumn, timeZone } = settings
-    this.#zone = zoneOf(timeZone)
+    this.#zone = loadTimeZone(timeZone)
     this.#time = timeOfDayColumn === undefined ? this.#timeColumn(settings) : this.#dateColumn(settings)
     if (timeOfDayColumn !== undefined) this.#timeOfDay = this.#timeOfDayColumn(timeOfDayColumn)
   }
@@ -61,8 +61,8 @@ export class TimeColumns {
     for (let row = 0; row < rows; row++) {
       const value = times[row] as number
       const local = timesOfDay
-        ? this.#zone.whenShown(value + (timesOfDay[row] as number))
-        : this.#markedBy(value)
+        ? this.#zone.toUtc(value + (timesOfDay[row] as number))
+        : this.#decodeMark(value)
       if (local) times[row] = local.time
       if (local?.shift !== undefined) clockChanges.push({ row, shift: local.shift })
     }
@@ -73,23 +73,23 @@ export class TimeColumns {
     }
   }
 
-  #markedBy(value: number): LocalTime | undefined {
+  #decodeMark(value: number): LocalTime | undefined {
     return value >= MARK ? this.#marked[value / MARK - 1] : undefined
   }
 
   #timeColumn(settings: TimeSettings): KeyColumn {
-    const reader = new TimeReader(settings)
+    const reader = new TimeParser(settings)
     const read = (text: string): number | undefined => {
       const parsed = reader.parse(text)
       if (!parsed) return undefined
       this.#formats.add(parsed.format)
       return parsed.shift === undefined ? parsed.time : this.#marked.push(parsed) * MARK
     }
-    return new KeyColumn(settings.column, read, (text) => reader.troubleWith(text))
+    return new KeyColumn(settings.column, read, (text) => reader.diagnose(text))
   }
 
   #dateColumn(settings: TimeSettings): KeyColumn {
-    const reader = new TimeReader({ ...settings, timeZone: 'UTC' })
+    const reader = new TimeParser({ ...settings, timeZone: 'UTC' })
     const read = (text: string): number | undefined => {
       const parsed = reader.parse(text)
       if (!parsed || parsed.time % DAY_MS !== 0) return undefined
@@ -97,13 +97,13 @@ export class TimeColumns {
       return parsed.time
     }
     return new KeyColumn(settings.column, read, (text) =>
-      reader.parse(text) ? NO_DATE : reader.troubleWith(text),
+      reader.parse(text) ? NO_DATE : reader.diagnose(text),
     )
   }
 
   #timeOfDayColumn(name: string): KeyColumn {
     const read = (text: string): number | undefined => {
-      const time = /^\d{1,4}$/.test(text) ? encodeClockNumber(text) : readTimeOfDay(text)
+      const time = /^\d{1,4}$/.test(text) ? encodeClockNumber(text) : parseTimeOfDay(text)
       if (time !== undefined) this.#formats.add(/^\d+$/.test(text) ? CLOCK_NUMBERS : 'time of day')
       return time
     }
@@ -111,11 +111,11 @@ export class TimeColumns {
   }
 }
 
-function zoneOf(name: string): TimeZone {
+function loadTimeZone(name: string): TimeZone {
   try {
     return new TimeZone(name)
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
-    throw new Unreadable(`unknown time zone ${quote(name)}; write time.timeZone as in Europe/Berlin`)
+    throw new UnreadableError(`unknown time zone ${quote(name)}; write time.timeZone as in Europe/Berlin`)
   }
 }

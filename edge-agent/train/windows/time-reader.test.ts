@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 
-import { TimeReader, type TimeSettings } from './time-reader.ts'
+import { TimeParser, type TimeSettings } from './time-reader.ts'
 
-const reader = (changes: Partial<TimeSettings> = {}): TimeReader =>
-  new TimeReader({ column: 'time', format: 'Auto', timeZone: 'UTC', ...changes })
+const reader = (changes: Partial<TimeSettings> = {}): TimeParser =>
+  new TimeParser({ column: 'time', format: 'Auto', timeZone: 'UTC', ...changes })
 const NOON = Date.UTC(2026, 2, 4, 12)
 
 describe('TimeParser with format Auto', () => {
@@ -68,7 +68,7 @@ describe('TimeParser with format Auto', () => {
     { text: '', remedy: '2026-12-31T23:59:00Z' },
   ])('rejects the invalid or ambiguous time $text with a remedy', ({ text, remedy }) => {
     expect(reader().read(text)).toBeUndefined()
-    expect(reader().troubleWith(text).remedies.join()).toContain(remedy)
+    expect(reader().diagnose(text).remedies.join()).toContain(remedy)
   })
 })
 

@@ -31,11 +31,11 @@ export const UNIX_SECONDS = 'Unix seconds'
 const SETTING = "time.format of the DeviceProfile's data set"
 /** Converts a numeric string in each unit to milliseconds. */
 const UNITS: Readonly<Record<string, (text: string) => number>> = {
-  Nanoseconds: (text) => scaledDown(text, 6),
-  Microseconds: (text) => scaledDown(text, 3),
-  Milliseconds: numberIn,
-  Seconds: (text) => numberIn(text) * 1000,
-  Minutes: (text) => numberIn(text) * 60_000,
+  Nanoseconds: (text) => scaleDown(text, 6),
+  Microseconds: (text) => scaleDown(text, 3),
+  Milliseconds: parseDecimal,
+  Seconds: (text) => parseDecimal(text) * 1000,
+  Minutes: (text) => parseDecimal(text) * 60_000,
 }
 const NUMBER = /^[+-]?\d+(?:[.,]\d+)?(?:[eE][+-]?\d+)?$/
 const DIGITS = /^(\d{10,19})(?:[.,]\d+)?$/
@@ -70,7 +70,7 @@ const DATE_FORMS = new Map([
 
 type Parts = Readonly<Record<string, string | undefined>>
 
-interface WrittenDate {
+interface ParsedDate {
   readonly length: number
   readonly format: string
   readonly year: number
@@ -78,7 +78,7 @@ interface WrittenDate {
   readonly day: number
 }
 
-export class TimeReader {
+export class TimeParser {
   readonly #settings: TimeSettings
   readonly #zone: TimeZone
   readonly #forms = new Map(DATE_FORMS)
@@ -98,18 +98,16 @@ export class TimeReader {
 
   parse(text: string): ParsedTime | undefined {
     const { format } = this.#settings
-    if (format in UNITS) return NUMBER.test(text) ? countOf(text, format, '') : undefined
+    if (format in UNITS) return NUMBER.test(text) ? parseCount(text, format, '') : undefined
     const digits = DIGITS.exec(text)?.[1]?.length
-    if (digits === undefined) return text.length > MAX_LENGTH ? undefined : this.#dateAndClockIn(text)
+    if (digits === undefined) return text.length > MAX_LENGTH ? undefined : this.#parseDateTime(text)
     const unit = format === 'Compact' ? undefined : UNIX_UNITS[digits]
-    if (unit !== undefined) return countOf(text, unit, 'Unix ')
-    const found = COMPACT.test(text)
-      ? this.#dateAndClockIn(`${text.slice(0, 8)}T${text.slice(8)}`)
-      : undefined
+    if (unit !== undefined) return parseCount(text, unit, 'Unix ')
+    const found = COMPACT.test(text) ? this.#parseDateTime(`${text.slice(0, 8)}T${text.slice(8)}`) : undefined
     return found && { ...found, format: 'yyyymmddhhmmss'.slice(0, digits) }
   }
 
-  troubleWith(text: string): { readonly what: string; readonly remedies: readonly string[] } {
+  diagnose(text: string): { readonly what: string; readonly remedies: readonly string[] } {
     const { format } = this.#settings
     if (format in UNITS)
       return {
@@ -128,7 +126,7 @@ export class TimeReader {
         what: 'may begin with the day or with the month',
         remedies: [`set ${SETTING} to DayFirst or MonthFirst`],
       }
-    if (text.includes(':') && readTimeOfDay(text) !== undefined)
+    if (text.includes(':') && parseTimeOfDay(text) !== undefined)
       return {
         what: 'is a time of day without a date',
         remedies: ['name the dates in time.column and the times of day in time.timeOfDayColumn'],
@@ -139,26 +137,26 @@ export class TimeReader {
     return { what: 'is not a valid time', remedies: ['write times as in 2026-12-31T23:59:00Z', ...zone] }
   }
 
-  #dateAndClockIn(text: string): ParsedTime | undefined {
-    const date = this.#dateIn(text)
+  #parseDateTime(text: string): ParsedTime | undefined {
+    const date = this.#parseDate(text)
     const clock = date && CLOCK.exec(text.slice(date.length))?.groups
     if (!clock) return undefined
-    const shown = afterMidnight(midnightOf(date), clock)
-    if (Number.isNaN(shown)) return undefined
+    const wallClock = addTimeOfDay(getMidnight(date), clock)
+    if (Number.isNaN(wallClock)) return undefined
     const { offset } = clock
-    if (offset === undefined) return { ...this.#zone.whenShown(shown), format: date.format }
-    return { time: shown - minutesIn(offset) * 60_000, format: date.format }
+    if (offset === undefined) return { ...this.#zone.toUtc(wallClock), format: date.format }
+    return { time: wallClock - parseOffset(offset) * 60_000, format: date.format }
   }
 
-  #dateIn(text: string): WrittenDate | undefined {
+  #parseDate(text: string): ParsedDate | undefined {
     for (const [form, format] of this.#forms) {
       const found = form.exec(text)
-      if (found) return { length: found[0].length, format, ...this.#dateOf(found.groups as Parts) }
+      if (found) return { length: found[0].length, format, ...this.#toDateParts(found.groups as Parts) }
     }
     return undefined
   }
 
-  #dateOf({ year, month, day, name, first, second }: Parts): Pick<WrittenDate, 'year' | 'month' | 'day'> {
+  #toDateParts({ year, month, day, name, first, second }: Parts): Pick<ParsedDate, 'year' | 'month' | 'day'> {
     const [one, other] = this.#settings.format === 'DayFirst' ? [second, first] : [first, second]
     const number = name === undefined ? Number(month ?? one) : MONTHS.indexOf(name.toLowerCase()) + 1
     return { year: Number(year), month: number, day: Number(day ?? other) }
@@ -166,16 +164,16 @@ export class TimeReader {
 }
 
 /** Parses 18:05, 18.05.00, 6:05 PM, 1805 or 18 as ms since midnight. Rejects three digits (maybe minutes). */
-export function readTimeOfDay(text: string): number | undefined {
+export function parseTimeOfDay(text: string): number | undefined {
   if (text.length > MAX_LENGTH || /^\d{3}$|^\d{5}$/.test(text)) return undefined
   const clock = CLOCK.exec(text.replace(/^(\d\d?)\.(\d\d)\.(?=\d\d$)/, '$1:$2:'))?.groups
   if (clock?.['hour'] === undefined || clock['offset'] !== undefined) return undefined
-  const time = afterMidnight(0, clock)
+  const time = addTimeOfDay(0, clock)
   return Number.isNaN(time) ? undefined : time
 }
 
 /** Returns NaN for an invalid date. */
-function midnightOf({ year, month, day }: WrittenDate): number {
+function getMidnight({ year, month, day }: ParsedDate): number {
   // Date.UTC would read the year 1, which .NET writes for an unset time, as 1901.
   const date = new Date(0)
   date.setUTCFullYear(year, month - 1, day)
@@ -183,30 +181,30 @@ function midnightOf({ year, month, day }: WrittenDate): number {
 }
 
 /** Returns NaN for an invalid time of day. */
-function afterMidnight(midnight: number, clock: Parts): number {
+function addTimeOfDay(midnight: number, clock: Parts): number {
   const { minute = 0, second = 0, fraction = '0', half } = clock
-  const hour = hourOf(Number(clock['hour'] ?? 0), half)
+  const hour = to24Hour(Number(clock['hour'] ?? 0), half)
   if (hour > 24 || Number(minute) > 59 || Number(second) > 60) return NaN
   const seconds = (hour * 60 + Number(minute)) * 60 + Number(second)
   return midnight + seconds * 1000 + Number(`0.${fraction}`) * 1000
 }
 
-function countOf(text: string, unit: string, prefix: string): ParsedTime | undefined {
+function parseCount(text: string, unit: string, prefix: string): ParsedTime | undefined {
   const time = UNITS[unit]?.(text) ?? NaN
   return Number.isFinite(time) ? { time, format: prefix + unit.toLowerCase() } : undefined
 }
 
 /** Rounds only once, so that whole milliseconds stay exact although float64 cannot hold 19 digits. */
-function scaledDown(text: string, digits: number): number {
+function scaleDown(text: string, digits: number): number {
   const [mantissa = '', exponent = 0] = text.split(/e/i)
-  return numberIn(`${mantissa}e${Number(exponent) - digits}`)
+  return parseDecimal(`${mantissa}e${Number(exponent) - digits}`)
 }
 
-function numberIn(text: string): number {
+function parseDecimal(text: string): number {
   return Number(text.replace(',', '.'))
 }
 
-function hourOf(hour: number, half: string | undefined): number {
+function to24Hour(hour: number, half: string | undefined): number {
   if (half === undefined) return hour
   const isAfternoon = half.toLowerCase().startsWith('p')
   // 13:00 PM is unambiguous; 13:00 AM is invalid.
@@ -215,7 +213,7 @@ function hourOf(hour: number, half: string | undefined): number {
 }
 
 /** Parses +01:00, +0100, +01 or Z as minutes. */
-function minutesIn(offset: string): number {
+function parseOffset(offset: string): number {
   const [, sign, hours, minutes = 0] = /^([+-])(\d\d):?(\d\d)?$/.exec(offset) ?? []
   const size = Number(hours ?? 0) * 60 + Number(minutes)
   return sign === '-' ? -size : size

@@ -23,7 +23,7 @@ export class TimeZone {
   }
 
   /** @param shown wall-clock time, expressed as if it were UTC */
-  whenShown(shown: number): LocalTime {
+  toUtc(shown: number): LocalTime {
     const [before, after] = [this.#offsetAt(shown - DAY_MS), this.#offsetAt(shown + DAY_MS)]
     if (before === after) return { time: shown - before }
     const fitsBefore = this.#offsetAt(shown - before) === before

@@ -1,15 +1,15 @@
 // Drops samples that lack a required value or a label, since missing sensor readings cannot be recovered. Agents
 // likewise make no prediction for a sample with a missing value.
 import type { Rows } from '../table/rows.ts'
-import { Mismatch } from '../table/unreadable.ts'
+import { MismatchError } from '../table/unreadable.ts'
 import { quote } from '../table/wording.ts'
-import type { Cut } from './cut.ts'
+import type { WindowSet } from './cut.ts'
 
 const REMEDY =
   "let the EdgeModel's inputs fill in missing values, give the sensor's properties a default, or name fewer columns in inputs"
 
 /** @param optional columns whose values may be missing */
-export function withAllValues(cut: Cut, table: Rows, optional: readonly string[] = []): Cut {
+export function dropIncomplete(cut: WindowSet, table: Rows, optional: readonly string[] = []): WindowSet {
   const { features, featureColumns } = table
   if (!features.includes(NaN)) return cut
   const { order, begins, form } = cut
@@ -20,26 +20,31 @@ export function withAllValues(cut: Cut, table: Rows, optional: readonly string[]
   const lacks = (row: number, column: number): boolean => Number.isNaN(features[row * width + column])
   /** Prefix sums of the number of incomplete rows. */
   const before = new Uint32Array(order.rows.length + 1)
-  for (const [place, row] of order.rows.entries())
-    before[place + 1] = (before[place] as number) + (needed.some((column) => lacks(row, column)) ? 1 : 0)
+  for (const [index, row] of order.rows.entries())
+    before[index + 1] = (before[index] as number) + (needed.some((column) => lacks(row, column)) ? 1 : 0)
   const whole = begins.filter((begin) => before[begin] === before[begin + form.rows])
   if (whole.length > 0) return { ...cut, begins: whole }
   const counts = needed.flatMap((column) => {
     const rows = order.rows.filter((row) => lacks(row, column)).length
     return rows > 0 ? [`${rows} rows lack column ${quote(featureColumns[column] ?? '')}`] : []
   })
-  throw new Mismatch(`none of its ${begins.length} samples has all values: ${counts.join(', ')}; ${REMEDY}`)
+  throw new MismatchError(
+    `none of its ${begins.length} samples has all values: ${counts.join(', ')}; ${REMEDY}`,
+  )
 }
 
 /** @param labels per sample, NaN if missing */
-export function withLabels(cut: Cut, labels: Float32Array): { cut: Cut; labels: Float32Array } {
+export function dropUnlabeled(
+  cut: WindowSet,
+  labels: Float32Array,
+): { cut: WindowSet; labels: Float32Array } {
   if (!labels.includes(NaN)) return { cut, labels }
   const count = cut.begins.length
   const width = labels.length / count
-  const labelsOf = (sample: number): Float32Array => labels.subarray(sample * width, (sample + 1) * width)
-  const kept = cut.begins.map((_, sample) => sample).filter((sample) => !labelsOf(sample).includes(NaN))
-  if (kept.length === 0) throw new Mismatch(`none of its ${count} samples has a label yet`)
+  const getLabels = (sample: number): Float32Array => labels.subarray(sample * width, (sample + 1) * width)
+  const kept = cut.begins.map((_, sample) => sample).filter((sample) => !getLabels(sample).includes(NaN))
+  if (kept.length === 0) throw new MismatchError(`none of its ${count} samples has a label yet`)
   const found = new Float32Array(kept.length * width)
-  for (const [place, sample] of kept.entries()) found.set(labelsOf(sample), place * width)
+  for (const [index, sample] of kept.entries()) found.set(getLabels(sample), index * width)
   return { cut: { ...cut, begins: kept.map((sample) => cut.begins[sample] as number) }, labels: found }
 }

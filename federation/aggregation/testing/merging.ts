@@ -18,13 +18,13 @@ export interface TestMerge extends Partial<Omit<MergeOptions, 'updates' | 'base'
   readonly state?: readonly Float32Array[]
 }
 
-export interface Merged {
+export interface MergeResult {
   readonly parameters: Float32Array
   readonly state: readonly Float32Array[]
 }
 
 /** Defaults: one sample and step per update, all values trainable, a zero base, round 1, full participation. */
-export async function mergeInMemory(merge: TestMerge): Promise<Merged> {
+export async function mergeInMemory(merge: TestMerge): Promise<MergeResult> {
   const { strategy, updates, base, state, context, ...options } = merge
   const length = options.parameterCount ?? base?.length ?? updates[0]?.values.length ?? 0
   const parameters = new Collector()
@@ -65,7 +65,7 @@ class Collector {
 }
 
 /** Returns a sink and an accessor for the values written to it. */
-export function collected(): { write: Sink; values: () => Float32Array } {
+export function createCollector(): { write: Sink; values: () => Float32Array } {
   const collector = new Collector()
   return { write: collector.write, values: () => collector.values }
 }

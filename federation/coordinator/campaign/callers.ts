@@ -1,6 +1,6 @@
 // Authorizes callers. Only the pod named in the plan may act for a node or zone; its token decides, never its messages.
 import { RequestError } from '../errors.ts'
-import { zonesOf } from '../plan/zone-map.ts'
+import { getZoneMap } from '../plan/zone-map.ts'
 import type { PlannedZone } from '../plan/zones.ts'
 import type { ReviewedIdentity } from '../server/identity.ts'
 import type { Campaign } from './campaign.ts'
@@ -8,43 +8,46 @@ import type { Campaign } from './campaign.ts'
 /** Returns the node that this pod may act for, or throws. */
 export function requireParticipant(identity: ReviewedIdentity, campaign: Campaign): string {
   const { namespace, podName, nodeName } = identity
-  if (takesPart(identity, campaign) && nodeName !== undefined) return nodeName
-  const who = `pod ${namespace}/${podName ?? '(no pod)'} on node ${nodeName ?? '(none)'}`
+  if (isParticipant(identity, campaign) && nodeName !== undefined) return nodeName
+  const caller = `pod ${namespace}/${podName ?? '(no pod)'} on node ${nodeName ?? '(none)'}`
   throw new RequestError(
     'forbidden',
     'NotThisParticipant',
-    `${who} is not a participant of campaign ${campaign.uid}`,
+    `${caller} is not a participant of campaign ${campaign.uid}`,
   )
 }
 
 /** Whether this pod is a training pod of the campaign. */
-export function takesPart({ namespace, podName, nodeName }: ReviewedIdentity, campaign: Campaign): boolean {
+export function isParticipant(
+  { namespace, podName, nodeName }: ReviewedIdentity,
+  campaign: Campaign,
+): boolean {
   if (namespace !== campaign.plan.namespace || nodeName === undefined || podName === undefined) return false
-  return campaign.podOf(nodeName) === podName
+  return campaign.getPod(nodeName) === podName
 }
 
 /** Returns the zone if the plan names this pod as its edge controller, or throws. */
 export function requireController(identity: ReviewedIdentity, campaign: Campaign, name: string): PlannedZone {
   const { namespace, podName } = identity
-  const who = `pod ${namespace}/${podName ?? '(no pod)'}`
-  const zone = zonesOf(campaign.plan).zone(name)
+  const caller = `pod ${namespace}/${podName ?? '(no pod)'}`
+  const zone = getZoneMap(campaign.plan).zone(name)
   if (namespace === campaign.plan.namespace && podName !== undefined) {
     if (zone?.pod === podName) return zone
-    if (campaign.presence.controllers.isFenced(name, podName)) throw fenced(name, podName)
+    if (campaign.presence.controllers.isFenced(name, podName)) throw fencedError(name, podName)
     // Retryable, because a pod can start before the plan that names it arrives.
-    const detail = `the plan of campaign ${campaign.uid} does not name ${who} for zone ${name.slice(0, 64)}`
+    const detail = `the plan of campaign ${campaign.uid} does not name ${caller} for zone ${name.slice(0, 64)}`
     throw new RequestError('unavailable', 'TierUnknown', detail)
   }
-  const detail = `${who} is not an edge controller of campaign ${campaign.uid}`
+  const detail = `${caller} is not an edge controller of campaign ${campaign.uid}`
   throw new RequestError('forbidden', 'NotThisController', detail)
 }
 
 /** Whether this pod is the current edge controller of any zone of the campaign. */
-export function speaksForZone({ namespace, podName }: ReviewedIdentity, { plan }: Campaign): boolean {
+export function isZoneController({ namespace, podName }: ReviewedIdentity, { plan }: Campaign): boolean {
   return namespace === plan.namespace && plan.tiers.some(({ pod }) => pod === podName)
 }
 
-export function fenced(zone: string, epoch: number | string): RequestError {
+export function fencedError(zone: string, epoch: number | string): RequestError {
   const detail = `another edge controller has replaced ${epoch} in zone ${zone}; this one is fenced`
   return new RequestError('forbidden', 'EpochFenced', detail)
 }

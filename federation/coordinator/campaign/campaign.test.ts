@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { TrainingPlan } from '#federation/wire/generated/tributary.ts'
-import { checkCampaignPlan } from '../plan/plans.ts'
+import { validateCampaignPlan } from '../plan/plans.ts'
 import { campaignPlan, tierNode } from '../testing/plans.ts'
 import { LOST_AFTER_MS } from '../presence/edge-controllers.ts'
 import { acceptUpdate } from '../updates/acceptance.ts'
 import { Campaign, RECONNECT_GRACE_MS } from './campaign.ts'
 import { Round } from './round.ts'
-import { factsOf } from './facts.ts'
+import { getRoundFacts } from './facts.ts'
 
 const planned = campaignPlan().training as TrainingPlan
 const huber = JSON.stringify({ loss: { type: 'Huber' }, optimizer: { type: 'SGD' }, batchSize: 8 })
@@ -20,7 +20,7 @@ let campaign: Campaign
 let round: Round
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'tributary-campaign-'))
-  campaign = await Campaign.create(directory, checkCampaignPlan(campaignPlan()))
+  campaign = await Campaign.create(directory, validateCampaignPlan(campaignPlan()))
   const times = { openedMs: 1_000, deadlineMs: 61_000 }
   const basis = { state: {}, learningRate: 0.1, population: 2 }
   const attempt = {
@@ -40,25 +40,25 @@ afterEach(async () => rm(directory, { recursive: true, force: true }))
 describe('round deadline', () => {
   it('comes from the plan', () => {
     campaign.begin(500)
-    expect(campaign.deadlineOf(round)).toBe(61_000)
+    expect(campaign.getDeadline(round)).toBe(61_000)
   })
 
   it('is extended after a hub restart so that nodes can reconnect', () => {
     campaign.begin(90_000)
-    expect(campaign.deadlineOf(round)).toBe(90_000 + RECONNECT_GRACE_MS)
+    expect(campaign.getDeadline(round)).toBe(90_000 + RECONNECT_GRACE_MS)
   })
 
   it('is not extended once the round is committed', async () => {
     campaign.begin(90_000)
     await round.save('commit', { closedMs: 61_000, updates: [] })
-    expect(campaign.deadlineOf(round)).toBe(61_000)
+    expect(campaign.getDeadline(round)).toBe(61_000)
   })
 
   it('is paused while the plan has no round', async () => {
-    await campaign.applyPlan(checkCampaignPlan(campaignPlan({ round: undefined })), 31_000)
-    expect(factsOf(campaign, round).paused).toBe(true)
-    await campaign.applyPlan(checkCampaignPlan(campaignPlan()), 131_000)
-    expect(factsOf(campaign, round)).toMatchObject({ paused: false, deadlineMs: 161_000 })
+    await campaign.applyPlan(validateCampaignPlan(campaignPlan({ round: undefined })), 31_000)
+    expect(getRoundFacts(campaign, round).paused).toBe(true)
+    await campaign.applyPlan(validateCampaignPlan(campaignPlan()), 131_000)
+    expect(getRoundFacts(campaign, round)).toMatchObject({ paused: false, deadlineMs: 161_000 })
   })
 })
 
@@ -69,7 +69,7 @@ describe('Campaign', () => {
     await round.addFailure({ participant: 'b', attempt: 1, during: 'training', reason: 'X', message: 'y' })
     const again = await Campaign.load(directory)
     expect(again?.plan).toEqual(campaign.plan)
-    expect(again?.current && factsOf(again, again.current)).toEqual(factsOf(campaign, round))
+    expect(again?.current && getRoundFacts(again, again.current)).toEqual(getRoundFacts(campaign, round))
   })
 
   it('rejects an update to a committed round', async () => {
@@ -91,7 +91,7 @@ describe('Campaign', () => {
     { field: 'training', change: { training: { ...planned, training: huber } } },
     { field: 'modelUid', change: { modelUid: 'other' } },
   ])('rejects a plan that changes $field', async ({ field, change }) => {
-    const plan = checkCampaignPlan(campaignPlan(change))
+    const plan = validateCampaignPlan(campaignPlan(change))
     await expect(campaign.applyPlan(plan, 0)).rejects.toMatchObject({
       reason: 'PlanImmutable',
       message: expect.stringContaining(field) as string,
@@ -104,7 +104,7 @@ describe('a node that its edge controller has abandoned', () => {
   const report = { round: 1, attempt: 1, participants: new Map(), problemReason: '', problemMessage: '' }
 
   beforeEach(async () => {
-    await campaign.applyPlan(checkCampaignPlan(campaignPlan({ tiers: [tier] })), 0)
+    await campaign.applyPlan(validateCampaignPlan(campaignPlan({ tiers: [tier] })), 0)
     await campaign.presence.controllers.connect(
       tier,
       { address: 'a:1', certificate: '' },
@@ -122,13 +122,13 @@ describe('a node that its edge controller has abandoned', () => {
     campaign.presence.controllers.report('east', { ...report, givenUp: ['b'] })
     const current = { ...round.attempt, round: number, attempt }
     Object.assign(round, { attempt: current })
-    expect([...factsOf(campaign, round).failed]).toEqual(want)
+    expect([...getRoundFacts(campaign, round).failed]).toEqual(want)
   })
 
   it('does not count as failed after it has fallen back to the hub', () => {
     campaign.presence.controllers.report('east', { ...report, givenUp: ['b'] })
-    campaign.presence.controllers.wasSilentTo('b', campaign.plan.tiers[0]!, LOST_AFTER_MS)
-    expect([...factsOf(campaign, round).failed]).toEqual([])
+    campaign.presence.controllers.recordUnreachable('b', campaign.plan.tiers[0]!, LOST_AFTER_MS)
+    expect([...getRoundFacts(campaign, round).failed]).toEqual([])
   })
 
   it.each([
@@ -153,9 +153,9 @@ describe('a node that its edge controller has abandoned', () => {
   ])('$name, whatever its current route', ({ toldMs, startedMs, want }) => {
     Object.assign(round, { attempt: { ...round.attempt, openedMs: 5 } })
     campaign.begin(startedMs)
-    campaign.presence.note('b', { toldToTrainMs: toldMs })
+    campaign.presence.update('b', { assignedMs: toldMs })
     campaign.presence.controllers.report('east', { ...report, givenUp: ['b'] })
-    expect([...factsOf(campaign, round).failed]).toEqual(want)
+    expect([...getRoundFacts(campaign, round).failed]).toEqual(want)
   })
 })
 
@@ -186,7 +186,7 @@ describe('referencedBlobs', () => {
   })
 
   it('keeps only the final parameters of a finished campaign, unless a merge is pending', async () => {
-    await campaign.applyPlan(checkCampaignPlan(campaignPlan(over)), 0)
+    await campaign.applyPlan(validateCampaignPlan(campaignPlan(over)), 0)
     expect(campaign.referencedBlobs()).toEqual(['parameters 1'])
     await campaign.current?.save('commit', { closedMs: 0, updates: [] })
     expect(campaign.referencedBlobs()).toContain(base.digest)
@@ -203,7 +203,7 @@ describe('validateCampaignPlan', () => {
       loss: { type: 'MeanSquaredError' },
     }
     const plan = campaignPlan({ training: { ...planned, training: JSON.stringify(written) } })
-    expect(checkCampaignPlan(plan)).toEqual(checkCampaignPlan(campaignPlan()))
+    expect(validateCampaignPlan(plan)).toEqual(validateCampaignPlan(campaignPlan()))
   })
 
   it.each([
@@ -242,6 +242,6 @@ describe('validateCampaignPlan', () => {
       change: { training: { ...planned, training: '{"loss":{"type":"Huber"},"optimizer":{"type":"SGD"}}' } },
     },
   ])('rejects a plan with the error $said', ({ said, change }) => {
-    expect(() => checkCampaignPlan(campaignPlan(change))).toThrow(said)
+    expect(() => validateCampaignPlan(campaignPlan(change))).toThrow(said)
   })
 })

@@ -1,15 +1,15 @@
 // State of one campaign: plan, rounds and participants. Changes run exclusively (`locked`) or per node (`lockedFor`)
 // and are persisted before they become visible. Call `changed` afterwards to wake the runner and the streams.
 import { join } from 'node:path'
-import { strategyOf } from '#federation/aggregation/strategies.ts'
+import { createStrategy } from '#federation/aggregation/strategies.ts'
 import type { Strategy } from '#federation/aggregation/strategy.ts'
 import type { DownloadType } from '#federation/tensors/configuration.ts'
-import { HISTORY, lateRuleOf, type HubRules, type LateRule } from '../placement.ts'
+import { RETAINED_ROUNDS, toLateRule, type HubRules, type LateRule } from '../placement.ts'
 import {
   CampaignPlanSchema,
-  refuseChanges,
-  strategyConfigurationOf,
-  transferOf,
+  assertUnchanged,
+  parseStrategy,
+  parseTransfer,
   type CheckedCampaignPlan,
 } from '../plan/plans.ts'
 import { withNewestEpochs } from '../plan/zone-map.ts'
@@ -20,7 +20,7 @@ import { CampaignFailureRecord, StartRecord, type AttemptRecord } from '../store
 import { ChangeQueue } from './change-queue.ts'
 import { UpdateCodec } from './codec.ts'
 import { CountedUpdates } from './counted-updates.ts'
-import { Hindrances } from './hindrances.ts'
+import { Blockers } from './hindrances.ts'
 import { Observers, zoneKey } from './observers.ts'
 import { referencedBlobs } from './referenced-blobs.ts'
 import { Round } from './round.ts'
@@ -29,7 +29,7 @@ import type { Survey } from './survey.ts'
 /** How long to wait for a participant to reconnect, including after a hub restart. */
 export const RECONNECT_GRACE_MS = 30_000
 
-const IDENTITY = ['namespace', 'name', 'modelUid', 'training', 'lateUpdates'] as const
+const IMMUTABLE_FIELDS = ['namespace', 'name', 'modelUid', 'training', 'lateUpdates'] as const
 
 /** Looks up the campaign named in a request. */
 export interface CampaignsByUid {
@@ -49,7 +49,7 @@ export class Campaign {
   readonly presence: Presence
   /** With FedBuff all nodes compete for one buffer, so per-node changes must run exclusively. */
   readonly #sharesBuffer: boolean
-  readonly hindrances = new Hindrances(() => this.changed())
+  readonly blockers = new Blockers(() => this.changed())
   readonly #rounds = new Map<number, Round>()
   readonly #observers = new Observers()
   readonly #abort = new AbortController()
@@ -65,13 +65,13 @@ export class Campaign {
 
   private constructor(directory: string, plan: CheckedCampaignPlan) {
     this.directory = directory
-    const configuration = strategyConfigurationOf(plan.training)
-    this.strategy = strategyOf(configuration)
-    this.download = transferOf(plan.training).download.type
-    this.lateRule = lateRuleOf(configuration, plan.lateUpdates)
+    const configuration = parseStrategy(plan.training)
+    this.strategy = createStrategy(configuration)
+    this.download = parseTransfer(plan.training).download.type
+    this.lateRule = toLateRule(configuration, plan.lateUpdates)
     this.#sharesBuffer = this.lateRule?.bufferSize !== undefined
     this.#plan = plan
-    this.#podByNode = podByNode(plan)
+    this.#podByNode = indexPodsByNode(plan)
     this.presence = new Presence(new EdgeControllers(directory, () => this.changed()), () => this.#plan)
   }
 
@@ -163,7 +163,7 @@ export class Campaign {
 
   /** Like `changed`, for a change that affects only these nodes and their zones. */
   changedFor(...nodes: readonly string[]): void {
-    const zones = nodes.flatMap((node) => this.presence.zoneOf(node)?.name ?? [])
+    const zones = nodes.flatMap((node) => this.presence.getZone(node)?.name ?? [])
     this.#observers.changed(this.#sharesBuffer ? undefined : [...nodes, ...zones.map(zoneKey)])
   }
 
@@ -184,20 +184,20 @@ export class Campaign {
   async stop(): Promise<void> {
     this.#abort.abort()
     this.presence.controllers.stop()
-    await this.#changes.ended()
+    await this.#changes.drain()
     this.#observers.notify()
   }
 
   async applyPlan(planned: CheckedCampaignPlan, nowMs: number): Promise<void> {
     const isNew = await this.locked(async () => {
       const plan = { ...planned, tiers: withNewestEpochs(this.plan.tiers, planned.tiers) }
-      refuseChanges(`campaign ${plan.uid}`, IDENTITY, this.plan, plan)
+      assertUnchanged(`campaign ${plan.uid}`, IMMUTABLE_FIELDS, this.plan, plan)
       const isNew = JSON.stringify(plan) !== JSON.stringify(this.plan)
       if (isNew) {
         await this.presence.controllers.replace(this.plan.tiers, plan.tiers)
         await writeRecord(join(this.directory, 'plan.json'), plan)
         this.#plan = plan
-        this.#podByNode = podByNode(plan)
+        this.#podByNode = indexPodsByNode(plan)
       }
       // Also runs for an unchanged plan, because a full disk may have failed the previous write.
       await this.#pauseOrResume(nowMs)
@@ -207,12 +207,12 @@ export class Campaign {
     if (isNew) this.changed()
   }
 
-  followHub(rules: HubRules): void {
+  setHubRules(rules: HubRules): void {
     this.#hubRules = rules
   }
 
   /** Starts the data survey. */
-  ask(survey: Survey): Survey {
+  startSurvey(survey: Survey): Survey {
     this.#survey = survey
     return survey
   }
@@ -245,12 +245,12 @@ export class Campaign {
   }
 
   /** Removes rounds that can no longer receive updates and are not shown in the status. */
-  async forgetOldRounds(): Promise<void> {
-    const kept = Math.max(HISTORY, (this.lateRule?.maxStaleness ?? 0) + 1)
+  async pruneOldRounds(): Promise<void> {
+    const kept = Math.max(RETAINED_ROUNDS, (this.lateRule?.maxStaleness ?? 0) + 1)
     const newest = this.current?.number ?? 0
     for (const round of [...this.#rounds.values()].filter(({ number }) => number <= newest - kept)) {
       this.#rounds.delete(round.number)
-      this.counted.forget(round.number)
+      this.counted.delete(round.number)
       await round.remove()
     }
   }
@@ -258,13 +258,13 @@ export class Campaign {
   /** The codec of updates. Throws until the campaign's graphs are compiled. */
   get codec(): UpdateCodec {
     if (!this.#start) throw new Error(`campaign ${this.uid} has not started`)
-    const { codec } = transferOf(this.#plan.training).upload
+    const { codec } = parseTransfer(this.#plan.training).upload
     this.#codec ??= new UpdateCodec(codec, this.#start, this.strategy.sections.length)
     return this.#codec
   }
 
   /** The pod that may act for a node in this campaign. */
-  podOf(node: string): string | undefined {
+  getPod(node: string): string | undefined {
     return this.#podByNode.get(node)
   }
 
@@ -274,7 +274,7 @@ export class Campaign {
   }
 
   /** After a hub restart, extends the deadline so that nodes have time to reconnect. */
-  deadlineOf(round: Round): number {
+  getDeadline(round: Round): number {
     const { openedMs, deadlineMs } = round.attempt
     if (!round.isCollecting() || this.startedMs <= openedMs) return deadlineMs
     return Math.max(deadlineMs, this.startedMs + RECONNECT_GRACE_MS)
@@ -285,14 +285,14 @@ export class Campaign {
     const round = this.current
     if (!round?.isCollecting()) return
     const { pausedMs, ...attempt } = round.attempt
-    const wanted = this.plan.round !== undefined
-    if (!wanted && pausedMs === undefined) await round.saveAttempt({ ...attempt, pausedMs: nowMs })
-    if (wanted && pausedMs !== undefined) {
+    const hasRound = this.plan.round !== undefined
+    if (!hasRound && pausedMs === undefined) await round.saveAttempt({ ...attempt, pausedMs: nowMs })
+    if (hasRound && pausedMs !== undefined) {
       await round.saveAttempt({ ...attempt, deadlineMs: attempt.deadlineMs + nowMs - pausedMs })
     }
   }
 }
 
-function podByNode({ participants }: CheckedCampaignPlan): ReadonlyMap<string, string> {
+function indexPodsByNode({ participants }: CheckedCampaignPlan): ReadonlyMap<string, string> {
   return new Map(participants.map(({ node, pod }) => [node, pod]))
 }

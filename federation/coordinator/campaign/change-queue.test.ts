@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { ChangeQueue } from './change-queue.ts'
 
 /** Creates changes that finish on demand, and logs when each begins and ends. */
-function changes(queue: ChangeQueue) {
+function createChanges(queue: ChangeQueue) {
   const seen: string[] = []
   const ends = new Map<string, () => void>()
   const change = (name: string) => async (): Promise<string> => {
@@ -24,7 +24,7 @@ function changes(queue: ChangeQueue) {
 }
 
 it('runs changes of different nodes concurrently and changes of one node in order', async () => {
-  const { seen, ofNode, end } = changes(new ChangeQueue(new AbortController().signal))
+  const { seen, ofNode, end } = createChanges(new ChangeQueue(new AbortController().signal))
   const all = [ofNode('a', 'a1'), ofNode('a', 'a2'), ofNode('b')]
   await turn()
   expect(seen).toEqual(['a1 begins', 'b begins'])
@@ -35,7 +35,7 @@ it('runs changes of different nodes concurrently and changes of one node in orde
 })
 
 it('runs an exclusive change ahead of queued node changes', async () => {
-  const { seen, alone, ofNode, end } = changes(new ChangeQueue(new AbortController().signal))
+  const { seen, alone, ofNode, end } = createChanges(new ChangeQueue(new AbortController().signal))
   const all = [ofNode('a'), alone('plan'), ofNode('b')]
   await turn()
   expect(seen).toEqual(['a begins'])
@@ -57,7 +57,7 @@ it('continues after a change fails', async () => {
 })
 
 it('delays an exclusive change by at most 32 node changes', async () => {
-  const { seen, alone, ofNode, end } = changes(new ChangeQueue(new AbortController().signal))
+  const { seen, alone, ofNode, end } = createChanges(new ChangeQueue(new AbortController().signal))
   const nodes = Array.from({ length: 100 }, (_, i) => `node-${i}`)
   const all = nodes.map((node) => ofNode(node))
   await turn()
@@ -74,12 +74,12 @@ it('delays an exclusive change by at most 32 node changes', async () => {
 it('starts no change after the abort, and drains once the last change has finished', async () => {
   const over = new AbortController()
   const queue = new ChangeQueue(over.signal)
-  const { seen, ofNode, end } = changes(queue)
+  const { seen, ofNode, end } = createChanges(queue)
   const running = ofNode('a')
   const late = expect(ofNode('a', 'late')).rejects.toThrow('the campaign is over')
   await turn()
   over.abort(new Error('the campaign is over'))
-  const ended = queue.ended().then(() => seen.push('ended'))
+  const ended = queue.drain().then(() => seen.push('ended'))
   await turn()
   expect(seen).toEqual(['a begins'])
   await end('a')

@@ -2,19 +2,19 @@
 // overlap. All other changes run exclusively and take priority, so a plan never waits behind a thousand updates.
 
 /** A higher limit would delay the next exclusive change. */
-const MOST_SIDE_BY_SIDE = 32
+const MAX_CONCURRENT = 32
 
-interface Waiting {
+interface QueuedChange {
   readonly node: string
   readonly start: () => void
 }
 
 export class ChangeQueue {
   readonly #signal: AbortSignal
-  #runsAlone = false
-  readonly #alone: (() => void)[] = []
+  #isExclusiveRunning = false
+  readonly #exclusiveQueue: (() => void)[] = []
   readonly #busyNodes = new Set<string>()
-  readonly #ofNodes: Waiting[] = []
+  readonly #nodeQueue: QueuedChange[] = []
 
   /** @param signal after it aborts, changes that have not started reject with its reason */
   constructor(signal: AbortSignal) {
@@ -24,14 +24,14 @@ export class ChangeQueue {
   /** Runs a change exclusively. */
   async run<Result>(change: () => Promise<Result>): Promise<Result> {
     await new Promise<void>((resolve) => {
-      this.#alone.push(resolve)
+      this.#exclusiveQueue.push(resolve)
       this.#startNext()
     })
     try {
       this.#signal.throwIfAborted()
       return await change()
     } finally {
-      this.#runsAlone = false
+      this.#isExclusiveRunning = false
       this.#startNext()
     }
   }
@@ -39,7 +39,7 @@ export class ChangeQueue {
   /** Runs a change that is independent of other nodes' changes. Changes of one node run in order. */
   async runForNode<Result>(node: string, change: () => Promise<Result>): Promise<Result> {
     await new Promise<void>((resolve) => {
-      this.#ofNodes.push({ node, start: resolve })
+      this.#nodeQueue.push({ node, start: resolve })
       this.#startNext()
     })
     try {
@@ -52,23 +52,23 @@ export class ChangeQueue {
   }
 
   /** Resolves when all running changes have finished. Call it after aborting the signal. */
-  async ended(): Promise<void> {
+  async drain(): Promise<void> {
     await this.run(() => Promise.resolve()).catch((error: unknown) => {
       if (!this.#signal.aborted) throw error
     })
   }
 
   #startNext(): void {
-    if (this.#runsAlone) return
-    if (this.#alone.length > 0) {
+    if (this.#isExclusiveRunning) return
+    if (this.#exclusiveQueue.length > 0) {
       if (this.#busyNodes.size > 0) return
-      this.#runsAlone = true
-      this.#alone.shift()?.()
+      this.#isExclusiveRunning = true
+      this.#exclusiveQueue.shift()?.()
       return
     }
-    while (this.#busyNodes.size < MOST_SIDE_BY_SIDE) {
-      const next = this.#ofNodes.findIndex(({ node }) => !this.#busyNodes.has(node))
-      const [waiting] = next < 0 ? [] : this.#ofNodes.splice(next, 1)
+    while (this.#busyNodes.size < MAX_CONCURRENT) {
+      const next = this.#nodeQueue.findIndex(({ node }) => !this.#busyNodes.has(node))
+      const [waiting] = next < 0 ? [] : this.#nodeQueue.splice(next, 1)
       if (!waiting) return
       this.#busyNodes.add(waiting.node)
       waiting.start()

@@ -29,11 +29,11 @@ export class UpdateCodec {
   }
 
   /** Returns an error message if an update cannot have this size. */
-  sizeProblem(bytes: number): string | undefined {
+  validateSize(bytes: number): string | undefined {
     const bound = updateSizeBound(this.#layout, this.#codec)
     if (bytes === bound || (bytes < bound && this.type !== 'Float32')) return undefined
-    const most = this.type === 'Float32' ? '' : 'at most '
-    return `the update has ${bytes} bytes; ${this.#layout.length} values take ${most}${bound} as ${this.type}`
+    const qualifier = this.type === 'Float32' ? '' : 'at most '
+    return `the update has ${bytes} bytes; ${this.#layout.length} values take ${qualifier}${bound} as ${this.type}`
   }
 
   /** Size of a zone sum, which is always float32 whatever the upload codec. */
@@ -42,7 +42,7 @@ export class UpdateCodec {
   }
 
   /** Decodes a spooled update and returns an error message on failure. Float32 is checked during upload instead. */
-  async problemWith(path: string, kernels: Kernels): Promise<string | undefined> {
+  async validateFile(path: string, kernels: Kernels): Promise<string | undefined> {
     if (this.type === 'Float32') return undefined
     try {
       const reader = await this.open(path, kernels)()

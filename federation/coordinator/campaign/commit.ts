@@ -3,7 +3,7 @@
 import type { CommitRecord, UpdateRecord } from '../store/records.ts'
 
 /** @param updates each with `trainedFrom` if it may have been trained from an earlier round */
-export function commitOf(
+export function buildCommit(
   updates: Iterable<UpdateRecord & { readonly trainedFrom?: number }>,
   closedMs: number,
 ): CommitRecord {

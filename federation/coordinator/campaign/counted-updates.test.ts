@@ -7,12 +7,15 @@ it('indexes an update under countsIn, defaulting to the round it was trained fro
   const counted = new CountedUpdates()
   counted.add(3, { participant: 'a', countsIn: 5, ...facts })
   counted.add(5, { participant: 'b', ...facts })
-  const inFive = [...counted.of(5).values()].map(({ participant, trainedFrom }) => [participant, trainedFrom])
+  const inFive = [...counted.get(5).values()].map(({ participant, trainedFrom }) => [
+    participant,
+    trainedFrom,
+  ])
   expect(inFive).toEqual([
     ['a', 3],
     ['b', 5],
   ])
-  expect(counted.of(3).size).toBe(0)
-  counted.forget(5)
-  expect(counted.of(5).size).toBe(0)
+  expect(counted.get(3).size).toBe(0)
+  counted.delete(5)
+  expect(counted.get(5).size).toBe(0)
 })

@@ -17,11 +17,11 @@ export class CountedUpdates {
   }
 
   /** Keyed by node, because a node counts once per round. */
-  of(round: number): ReadonlyMap<string, CountedUpdate> {
+  get(round: number): ReadonlyMap<string, CountedUpdate> {
     return this.#byRound.get(round) ?? new Map<string, CountedUpdate>()
   }
 
-  forget(round: number): void {
+  delete(round: number): void {
     this.#byRound.delete(round)
   }
 }

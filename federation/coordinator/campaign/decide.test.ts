@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decideRound, phaseOf, type RoundFacts } from './decide.ts'
+import { decideRound, getPhase, type RoundFacts } from './decide.ts'
 
 const DEADLINE = 1_000
 
@@ -216,8 +216,8 @@ describe('decideRound, for any input', () => {
   })
 
   it('derives the phase from the records', () => {
-    expect(phaseOf(aRound())).toBe('Collecting')
-    expect(phaseOf(aRound({ short: true }))).toBe('Short')
-    expect(phaseOf(aRound({ short: true, committed: true }))).toBe('Merging')
+    expect(getPhase(aRound())).toBe('Collecting')
+    expect(getPhase(aRound({ short: true }))).toBe('Short')
+    expect(getPhase(aRound({ short: true, committed: true }))).toBe('Merging')
   })
 })

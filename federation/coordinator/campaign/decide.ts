@@ -43,7 +43,7 @@ export type RoundDecision =
   | { readonly phase: Phase; readonly act: 'commit' | 'merge' | 'close' }
   | { readonly phase: Phase; readonly act: 'endShort'; readonly reason: string }
 
-export function phaseOf(facts: RoundFacts): Phase {
+export function getPhase(facts: RoundFacts): Phase {
   if (facts.closed) return 'Done'
   if (facts.merged) return 'Evaluating'
   if (facts.committed) return 'Merging'
@@ -51,7 +51,7 @@ export function phaseOf(facts: RoundFacts): Phase {
 }
 
 export function decideRound(facts: RoundFacts, nowMs: number): RoundDecision {
-  const phase = phaseOf(facts)
+  const phase = getPhase(facts)
   switch (phase) {
     case 'Collecting':
       return decideCollecting(facts, nowMs)

@@ -3,22 +3,22 @@ import { type Campaign, RECONNECT_GRACE_MS } from './campaign.ts'
 import type { RoundFacts } from './decide.ts'
 import type { Round } from './round.ts'
 
-export function factsOf(campaign: Campaign, round: Round): RoundFacts {
+export function getRoundFacts(campaign: Campaign, round: Round): RoundFacts {
   const { presence, startedMs } = campaign
   const { attempt, result } = round
-  const accepted = new Set(campaign.counted.of(round.number).keys())
+  const accepted = new Set(campaign.counted.get(round.number).keys())
   const awaitedUntilMs = (node: string): number => {
     if (presence.isConnected(node)) return Number.POSITIVE_INFINITY
-    return Math.max(presence.of(node).lastSeenMs, result?.mergedMs ?? 0, startedMs) + RECONNECT_GRACE_MS
+    return Math.max(presence.get(node).lastSeenMs, result?.mergedMs ?? 0, startedMs) + RECONNECT_GRACE_MS
   }
   return {
     participants: attempt.participants,
     minimumUpdates: attempt.minimumUpdates,
     bufferSize: campaign.lateRule?.bufferSize,
-    deadlineMs: campaign.deadlineOf(round),
+    deadlineMs: campaign.getDeadline(round),
     paused: attempt.pausedMs !== undefined,
     accepted,
-    failed: new Set([...round.failedInTraining(), ...presence.givenUp(attempt, startedMs)]),
+    failed: new Set([...round.failedInTraining(), ...presence.listAbandoned(attempt, startedMs)]),
     unmergeable: campaign.strategy.precondition(accepted.size) !== undefined,
     short: round.isShort(),
     committed: round.commit !== undefined,

@@ -1,59 +1,59 @@
 // Transient problems that currently block a campaign. Failed work is retried, so each one clears on its own.
-import { giveBackAll } from '../store/full-disk.ts'
+import { reclaimSpace } from '../store/full-disk.ts'
 
-export interface Hindrance {
+export interface Blocker {
   readonly reason: string
   readonly message: string
 }
 
 /** Updates are being rejected because the disk is full. */
-export interface Shortage {
+export interface DiskShortage {
   /** Free bytes required to clear the shortage. */
   readonly needed: number
   readonly free: () => Promise<number>
   readonly message: string
 }
 
-export class Hindrances {
+export class Blockers {
   readonly #onChange: () => void
   /** Why the last runner pass failed. */
-  #failedPass: Hindrance | undefined
-  #shortage: Shortage | undefined
+  #passFailure: Blocker | undefined
+  #shortage: DiskShortage | undefined
   /** Why publishing the newest round's parameters failed. */
-  #unpublished: Hindrance | undefined
+  #publishFailure: Blocker | undefined
 
   constructor(onChange: () => void) {
     this.#onChange = onChange
   }
 
-  get worst(): Hindrance | undefined {
+  get current(): Blocker | undefined {
     const full = this.#shortage && { reason: 'DiskFull', message: this.#shortage.message }
-    return this.#failedPass ?? full ?? this.#unpublished
+    return this.#passFailure ?? full ?? this.#publishFailure
   }
 
-  passFailed(why: Hindrance | undefined): void {
-    if (this.#failedPass?.reason === why?.reason) return
-    this.#failedPass = why
+  setPassFailure(blocker: Blocker | undefined): void {
+    if (this.#passFailure?.reason === blocker?.reason) return
+    this.#passFailure = blocker
     this.#onChange()
   }
 
   /** Does not notify observers, because the operator gets the error in the response to its publish call. */
-  notPublished(why: Hindrance | undefined): void {
-    this.#unpublished = why
+  setPublishFailure(blocker: Blocker | undefined): void {
+    this.#publishFailure = blocker
   }
 
-  shortOf(shortage: Shortage): void {
+  reportShortage(shortage: DiskShortage): void {
     if (this.#shortage && this.#shortage.needed >= shortage.needed) return
     this.#shortage = shortage
     this.#onChange()
   }
 
   /** Rechecks free space and returns whether updates are still being rejected. */
-  async isShort(): Promise<boolean> {
+  async isDiskFull(): Promise<boolean> {
     if (!this.#shortage) return false
     const { needed, free } = this.#shortage
     if ((await free()) < needed) {
-      await giveBackAll()
+      await reclaimSpace()
       if ((await free()) < needed) return true
     }
     this.#shortage = undefined

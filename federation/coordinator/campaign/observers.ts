@@ -1,11 +1,11 @@
 // Throttled change notifications: immediate after a quiet period, otherwise coalesced. An observer of one node or zone
 // gets that key's changes and campaign-wide ones. Notifying takes at most about 10% of the time.
 
-const COLLECT_MS = 5
+const MIN_COOLDOWN_MS = 5
 /** The cooldown lasts this many times as long as the last notification took. */
-const REST = 9
+const COOLDOWN_FACTOR = 9
 /** Caps the cooldown, because a machine suspend makes a notification appear to take very long. */
-const MOST_REST_MS = 2_000
+const MAX_COOLDOWN_MS = 2_000
 
 export class Observers {
   /** Maps each observer to the key it watches; undefined watches everything. */
@@ -14,7 +14,7 @@ export class Observers {
   #changed: 'nothing' | 'all' | Set<string> = 'nothing'
   #scheduled: NodeJS.Immediate | undefined
   /** Set during the cooldown. */
-  #resting: NodeJS.Timeout | undefined
+  #cooldown: NodeJS.Timeout | undefined
 
   /**
    * Calls back whenever something may have changed. Returns an unsubscribe function.
@@ -30,7 +30,7 @@ export class Observers {
     if (!names) this.#changed = 'all'
     else if (this.#changed === 'nothing') this.#changed = new Set(names)
     else if (this.#changed !== 'all') for (const name of names) this.#changed.add(name)
-    if (!this.#resting) this.#scheduled ??= setImmediate(() => this.#notify())
+    if (!this.#cooldown) this.#scheduled ??= setImmediate(() => this.#notify())
   }
 
   /** Notifies all observers synchronously. */
@@ -40,25 +40,25 @@ export class Observers {
   }
 
   #notify(): void {
-    clearTimeout(this.#resting)
+    clearTimeout(this.#cooldown)
     clearImmediate(this.#scheduled)
     this.#scheduled = undefined
     const changed = this.#changed
     this.#changed = 'nothing'
     // Start a provisional cooldown first, because an observer may itself report a change.
-    this.#rest(COLLECT_MS)
+    this.#startCooldown(MIN_COOLDOWN_MS)
     const beganMs = performance.now()
     for (const [observer, name] of [...this.#observers]) {
       if (name === undefined || changed === 'all' || (changed !== 'nothing' && changed.has(name))) observer()
     }
-    const restMs = Math.min(REST * (performance.now() - beganMs), MOST_REST_MS)
-    if (restMs > COLLECT_MS) this.#rest(restMs)
+    const cooldownMs = Math.min(COOLDOWN_FACTOR * (performance.now() - beganMs), MAX_COOLDOWN_MS)
+    if (cooldownMs > MIN_COOLDOWN_MS) this.#startCooldown(cooldownMs)
   }
 
-  #rest(ms: number): void {
-    clearTimeout(this.#resting)
-    this.#resting = setTimeout(() => {
-      this.#resting = undefined
+  #startCooldown(ms: number): void {
+    clearTimeout(this.#cooldown)
+    this.#cooldown = setTimeout(() => {
+      this.#cooldown = undefined
       if (this.#changed !== 'nothing') this.#notify()
     }, ms)
   }

@@ -20,8 +20,8 @@ export function referencedBlobs(campaign: Facts): string[] {
     ? [...Object.values(start.graphs), { digest: start.baseDigest }, start.model]
     : []
   const all: Blob[] = isOver(campaign)
-    ? outcomeOf(campaign)
-    : [start?.parameters, ...rounds.flatMap(parametersOf), ...(current ? stateOf(current) : [])]
+    ? getFinalBlobs(campaign)
+    : [start?.parameters, ...rounds.flatMap(getParameterBlobs), ...(current ? getStateBlobs(current) : [])]
   return [...always, ...all].flatMap((blob) => blob?.digest ?? [])
 }
 
@@ -31,16 +31,16 @@ function isOver({ plan, failure, current }: Facts): boolean {
   return plan.finished && !isMerging
 }
 
-function outcomeOf({ start, rounds }: Facts): Blob[] {
+function getFinalBlobs({ start, rounds }: Facts): Blob[] {
   const merged = [...rounds.values()].sort((a, b) => b.number - a.number).find(({ result }) => result)
   return [merged?.result?.parameters ?? start?.parameters]
 }
 
-function parametersOf({ attempt, result }: Round): Blob[] {
+function getParameterBlobs({ attempt, result }: Round): Blob[] {
   const deltas = [...(attempt.deltas ?? []), ...(result?.deltas ?? [])]
   return [attempt.base, result?.parameters, ...deltas.map(({ blob }) => blob)]
 }
 
-function stateOf({ attempt, result }: Round): Blob[] {
+function getStateBlobs({ attempt, result }: Round): Blob[] {
   return [...Object.values(attempt.state), ...Object.values(result?.state ?? {})]
 }

@@ -2,11 +2,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { checkCampaignPlan } from '../plan/plans.ts'
-import { freeBytes, Room } from '../store/room.ts'
+import { validateCampaignPlan } from '../plan/plans.ts'
+import { freeBytes, DiskSpace } from '../store/room.ts'
 import { campaignPlan } from '../testing/plans.ts'
 import { Campaign } from './campaign.ts'
-import { withRoom } from './room-for-updates.ts'
+import { withDiskSpace } from './room-for-updates.ts'
 
 const MINUTE = 60_000
 
@@ -17,19 +17,21 @@ beforeEach(async () => {
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
 it('reports DiskFull while the free space is reserved for another update', async () => {
-  const campaign = await Campaign.create(join(directory, 'campaign'), checkCampaignPlan(campaignPlan()))
+  const campaign = await Campaign.create(join(directory, 'campaign'), validateCampaignPlan(campaignPlan()))
   let now = 0
-  const room = new Room({ clock: { now: () => now }, dropPartials: () => Promise.resolve() })
+  const space = new DiskSpace({ clock: { now: () => now }, dropPartials: () => Promise.resolve() })
   const begun = join(directory, 'a.part')
   await writeFile(begun, 'x')
   // Leave a margin, because other processes also write to this disk.
-  const most = Math.floor((await freeBytes(directory)) * 0.6)
-  const wanted = (path: string) => ({ path, length: most, offset: 0 })
-  await withRoom(room, campaign, wanted(begun), () => Promise.resolve())
-  const second = withRoom(room, campaign, wanted(join(directory, 'b', 'b.part')), () => Promise.resolve())
+  const largeSize = Math.floor((await freeBytes(directory)) * 0.6)
+  const wanted = (path: string) => ({ path, length: largeSize, offset: 0 })
+  await withDiskSpace(space, campaign, wanted(begun), () => Promise.resolve())
+  const second = withDiskSpace(space, campaign, wanted(join(directory, 'b', 'b.part')), () =>
+    Promise.resolve(),
+  )
   await expect(second).rejects.toThrow('the disk has')
-  expect(await campaign.hindrances.isShort()).toBe(true)
+  expect(await campaign.blockers.isDiskFull()).toBe(true)
   now = MINUTE
-  expect(await campaign.hindrances.isShort()).toBe(false)
-  expect(campaign.hindrances.worst).toBeUndefined()
+  expect(await campaign.blockers.isDiskFull()).toBe(false)
+  expect(campaign.blockers.current).toBeUndefined()
 })

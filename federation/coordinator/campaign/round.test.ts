@@ -40,7 +40,7 @@ it('deletes idle partial uploads but never an accepted update', async () => {
   const left = async (): Promise<string[][]> =>
     Promise.all(['a', 'b'].map(async (node) => readdir(round.uploadDirectory(node))))
   const [a, b] = await left()
-  await round.dropPartials((folder) => folder !== round.uploadDirectory('b'))
+  await round.dropPartials((dir) => dir !== round.uploadDirectory('b'))
   expect(await left()).toEqual([a, b])
   await round.dropPartials(() => true)
   expect(await left()).toEqual([a, []])

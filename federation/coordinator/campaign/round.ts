@@ -19,15 +19,15 @@ import {
   UpdateRecord,
 } from '../store/records.ts'
 import type { SpareFiles } from '../store/spares.ts'
-import { sumKey, membersAsUpdates } from './members.ts'
-import { dropBytes, unaccepted, uploadDirectory, uploadPath } from './update-files.ts'
+import { sumKey, toMemberUpdates } from './members.ts'
+import { dropUpdateFiles, listUnaccepted, uploadDirectory, uploadPath } from './update-files.ts'
 
 interface Spool {
   readonly directory: string
   readonly accepted: () => { readonly digest: string } | undefined
 }
 
-interface Singles {
+interface SingletonRecords {
   short: ShortRecord
   commit: CommitRecord
   result: ResultRecord
@@ -86,7 +86,7 @@ export class Round {
     }
     for (const path of await round.#offerDirectories()) {
       const record = await readRecord(join(path, 'intermediate.json'), SumRecord)
-      if (record) round.#remember(record)
+      if (record) round.#indexSum(record)
     }
     await loadAll(join(directory, 'dropped'), DroppedRecord, round.dropped)
     await loadAll(join(directory, 'conflicts'), ConflictRecord, round.conflicts)
@@ -123,7 +123,7 @@ export class Round {
     return this.isChosen(participant) || this.#askedBefore.has(participant)
   }
 
-  async save<K extends keyof Singles>(name: K, record: Singles[K]): Promise<void> {
+  async save<K extends keyof SingletonRecords>(name: K, record: SingletonRecords[K]): Promise<void> {
     await writeRecord(join(this.directory, `${name}.json`), record)
     Object.assign(this, { [name]: record })
   }
@@ -137,12 +137,12 @@ export class Round {
   async addSum(record: SumRecord): Promise<void> {
     const directory = this.offerDirectory(sumKey(record.tier, record.offer))
     await writeRecord(join(directory, 'intermediate.json'), record)
-    this.#remember(record)
+    this.#indexSum(record)
   }
 
-  #remember(record: SumRecord): void {
+  #indexSum(record: SumRecord): void {
     this.sums.set(sumKey(record.tier, record.offer), record)
-    for (const update of membersAsUpdates(record)) this.updates.set(update.participant, update)
+    for (const update of toMemberUpdates(record)) this.updates.set(update.participant, update)
   }
 
   async addDropped(record: DroppedRecord): Promise<void> {
@@ -182,7 +182,7 @@ export class Round {
   /** Deletes all update files, including partial uploads. Keeps the records of accepted updates. */
   async dropUpdateBytes(spares: SpareFiles): Promise<void> {
     for (const { directory, accepted } of await this.#spools()) {
-      await dropBytes(directory, accepted()?.digest, spares)
+      await dropUpdateFiles(directory, accepted()?.digest, spares)
     }
   }
 
@@ -192,7 +192,7 @@ export class Round {
       const names = await listDirectory(directory)
       // No await after this check, so no request can write to or accept a file that is being deleted.
       if (!isIdle(directory)) continue
-      for (const path of unaccepted(directory, names, accepted()?.digest)) rmSync(path, { force: true })
+      for (const path of listUnaccepted(directory, names, accepted()?.digest)) rmSync(path, { force: true })
     }
   }
 
@@ -228,7 +228,7 @@ export class Round {
   }
 
   /** The participant's failure, unless it is a training failure superseded by a new attempt or an update. */
-  failureOf(participant: string): FailureRecord | undefined {
+  getFailure(participant: string): FailureRecord | undefined {
     const failure = this.failures.get(participant)
     if (failure?.during !== 'training') return failure
     const counts = failure.attempt === this.attempt.attempt && !this.updates.has(participant)
@@ -236,7 +236,7 @@ export class Round {
   }
 
   failedInTraining(): Set<string> {
-    const failed = [...this.failures.keys()].filter((name) => this.failureOf(name)?.during === 'training')
+    const failed = [...this.failures.keys()].filter((name) => this.getFailure(name)?.during === 'training')
     return new Set(failed)
   }
 
@@ -246,7 +246,7 @@ export class Round {
   }
 
   /** Whether this participant's evaluation is still missing. */
-  lacksEvaluationOf(participant: string): boolean {
+  awaitsEvaluation(participant: string): boolean {
     const { result } = this
     if (this.#evaluators.of !== result) this.#evaluators = { of: result, nodes: new Set(result?.evaluators) }
     return this.#evaluators.nodes.has(participant) && !this.#hasAnswered(participant)

@@ -7,10 +7,10 @@ import type { HubMetrics } from '../server/metrics.ts'
 import { wakeAfter, type Clock } from '../clock.ts'
 import type { AttemptRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
-import { commitOf } from './commit.ts'
+import { buildCommit } from './commit.ts'
 import { decideRound, type RoundDecision } from './decide.ts'
-import { factsOf } from './facts.ts'
-import { fullDisk } from './room-for-updates.ts'
+import { getRoundFacts } from './facts.ts'
+import { describeFullDisk } from './room-for-updates.ts'
 import type { Round } from './round.ts'
 import type { Stages } from './stages.ts'
 
@@ -25,7 +25,7 @@ export interface RunnerContext {
   readonly sweep: () => void
 }
 
-const LONGEST_SLEEP_MS = 60_000
+const MAX_SLEEP_MS = 60_000
 const RETRY_MS = 5_000
 
 export class CampaignRunner {
@@ -35,20 +35,20 @@ export class CampaignRunner {
   readonly #stopObserving: () => void
   #cancelTimer = (): void => undefined
   #running: Promise<void> | undefined
-  #again = false
+  #isDirty = false
 
   constructor(campaign: Campaign, context: RunnerContext) {
     this.#campaign = campaign
     this.#context = context
     this.#log = context.logger.child({ campaign: campaign.uid })
     campaign.begin(context.clock.now())
-    this.#stopObserving = campaign.observe(() => this.poke())
-    this.poke()
+    this.#stopObserving = campaign.observe(() => this.wake())
+    this.wake()
   }
 
   /** Schedules a pass. Repeated calls are coalesced. */
-  poke(): void {
-    this.#again = true
+  wake(): void {
+    this.#isDirty = true
     this.#running ??= this.#runPasses().finally(() => {
       this.#running = undefined
     })
@@ -56,7 +56,7 @@ export class CampaignRunner {
 
   /** Runs a pass and resolves when all due work is done. */
   async settle(): Promise<void> {
-    this.poke()
+    this.wake()
     while (this.#running) await this.#running
   }
 
@@ -71,29 +71,27 @@ export class CampaignRunner {
   async #runPasses(): Promise<void> {
     // Yield first, so that `wake` never runs a pass inside the change that triggered it.
     await Promise.resolve()
-    while (this.#again && !this.#campaign.signal.aborted) {
-      this.#again = false
+    while (this.#isDirty && !this.#campaign.signal.aborted) {
+      this.#isDirty = false
       this.#cancelTimer()
       const sleepMs = await this.#guardedPass()
       if (sleepMs === undefined) continue
-      this.#cancelTimer = wakeAfter(this.#context.clock, Math.min(sleepMs, LONGEST_SLEEP_MS), () =>
-        this.poke(),
-      )
+      this.#cancelTimer = wakeAfter(this.#context.clock, Math.min(sleepMs, MAX_SLEEP_MS), () => this.wake())
     }
   }
 
   async #guardedPass(): Promise<number | undefined> {
     try {
       const sleepMs = await this.#pass()
-      this.#campaign.hindrances.passFailed(undefined)
-      const isFull = await this.#campaign.hindrances.isShort()
+      this.#campaign.blockers.setPassFailure(undefined)
+      const isFull = await this.#campaign.blockers.isDiskFull()
       return isFull ? Math.min(sleepMs ?? RETRY_MS, RETRY_MS) : sleepMs
     } catch (error) {
       if (this.#campaign.signal.aborted) return undefined
       this.#log.error({ err: error }, 'campaign pass failed; retrying')
       const { reason, message } = toRequestError(error, this.#context.self)
-      const said = reason === 'DiskFull' ? await fullDisk(this.#campaign) : message
-      this.#campaign.hindrances.passFailed({ reason, message: said })
+      const detail = reason === 'DiskFull' ? await describeFullDisk(this.#campaign) : message
+      this.#campaign.blockers.setPassFailure({ reason, message: detail })
       return RETRY_MS
     }
   }
@@ -120,11 +118,11 @@ export class CampaignRunner {
   /** Opens the planned round or attempt, if it is the next one. */
   async #openPlannedRound(): Promise<boolean> {
     const campaign = this.#campaign
-    const wanted = (): AttemptRecord | undefined =>
+    const nextAttempt = (): AttemptRecord | undefined =>
       this.#context.stages.attemptToOpen(campaign, this.#context.clock.now())
-    if (!wanted()) return false
+    if (!nextAttempt()) return false
     return campaign.locked(async () => {
-      const attempt = wanted()
+      const attempt = nextAttempt()
       if (attempt) await campaign.open(attempt)
       return attempt !== undefined
     })
@@ -135,9 +133,10 @@ export class CampaignRunner {
    * lock.
    */
   async #decideAndRecord(round: Round): Promise<RoundDecision> {
-    const decide = (): RoundDecision => decideRound(factsOf(this.#campaign, round), this.#context.clock.now())
-    const seen = decide()
-    if (seen.act === 'wait') return seen
+    const decide = (): RoundDecision =>
+      decideRound(getRoundFacts(this.#campaign, round), this.#context.clock.now())
+    const unlocked = decide()
+    if (unlocked.act === 'wait') return unlocked
     return this.#campaign.locked(async () => {
       const decision = decide()
       await this.#record(round, decision)
@@ -149,7 +148,7 @@ export class CampaignRunner {
     const nowMs = this.#context.clock.now()
     switch (decision.act) {
       case 'commit':
-        await round.save('commit', commitOf(this.#campaign.counted.of(round.number).values(), nowMs))
+        await round.save('commit', buildCommit(this.#campaign.counted.get(round.number).values(), nowMs))
         break
       case 'endShort':
         await round.save('short', {
@@ -162,7 +161,7 @@ export class CampaignRunner {
       case 'close':
         await round.save('closed', { closedMs: nowMs })
         this.#context.metrics.roundsEnded.inc({ outcome: 'done' })
-        await this.#campaign.forgetOldRounds()
+        await this.#campaign.pruneOldRounds()
         this.#context.sweep()
         break
       case 'wait':

@@ -1,6 +1,6 @@
 // Collects the nodes' data summaries before the first round. Held in memory only, so the hub repeats the survey after a
 // restart. The result is persisted in the campaign's start record.
-import { Total, type Statistics } from '../../survey/total.ts'
+import { SurveyAggregator, type Statistics } from '../../survey/total.ts'
 import type { DataSummary, SurveyPlan } from '../../wire/generated/tributary.ts'
 import type { BlobReference } from '../store/blobs.ts'
 import type { Round } from './round.ts'
@@ -9,38 +9,38 @@ export class Survey {
   /** The model version whose input scales the survey will set. */
   readonly model: BlobReference
   readonly plan: SurveyPlan
-  readonly #total: Total
-  readonly #told = new Set<string>()
+  readonly #total: SurveyAggregator
+  readonly #responded = new Set<string>()
 
   constructor(plan: SurveyPlan, model: BlobReference) {
     this.plan = plan
     this.model = model
-    this.#total = new Total(plan.columns, plan.classes)
+    this.#total = new SurveyAggregator(plan.columns, plan.classes)
   }
 
-  get told(): number {
-    return this.#told.size
+  get responseCount(): number {
+    return this.#responded.size
   }
 
   has(node: string): boolean {
-    return this.#told.has(node)
+    return this.#responded.has(node)
   }
 
   /** Adds a summary, or returns an error message if it is invalid. Only a node's first summary counts. */
-  take(node: string, summary: DataSummary): string | undefined {
-    if (this.#told.has(node)) return undefined
-    const problem = this.#total.problemOf(summary)
+  add(node: string, summary: DataSummary): string | undefined {
+    if (this.#responded.has(node)) return undefined
+    const problem = this.#total.validate(summary)
     if (problem !== undefined) return problem
     this.#total.add(summary)
-    this.#told.add(node)
+    this.#responded.add(node)
     return undefined
   }
 
   /** Whether training can begin: a quorum has responded, and either no node is pending or the deadline has passed. */
   isOver(round: Round, deadlineMs: number, nowMs: number): boolean {
     const { participants, minimumUpdates } = round.attempt
-    if (participants.filter((node) => this.#told.has(node)).length < minimumUpdates) return false
-    const isAwaited = (node: string) => !this.#told.has(node) && !round.failureOf(node)
+    if (participants.filter((node) => this.#responded.has(node)).length < minimumUpdates) return false
+    const isAwaited = (node: string) => !this.#responded.has(node) && !round.getFailure(node)
     return nowMs >= deadlineMs || !participants.some(isAwaited)
   }
 

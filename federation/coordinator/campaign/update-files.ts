@@ -6,37 +6,37 @@ import type { SpareFiles } from '../store/spares.ts'
 
 /** Path of an update that was trained from the round in `roundDirectory`. */
 export function uploadPath(roundDirectory: string, participant: string, digest: string): string {
-  return bytesIn(uploadDirectory(roundDirectory, participant), digest)
+  return updateFilePath(uploadDirectory(roundDirectory, participant), digest)
 }
 
-export function bytesIn(directory: string, digest: string): string {
+export function updateFilePath(directory: string, digest: string): string {
   return join(directory, `${digest.slice('sha256:'.length)}.update`)
 }
 
 /** Discards the accepted update's file, if any, and deletes all other update files. */
-export async function dropBytes(
+export async function dropUpdateFiles(
   directory: string,
   digest: string | undefined,
   spares: SpareFiles,
 ): Promise<void> {
   // A request may still be writing to an unaccepted file, so delete it instead of recycling it.
   await dropUnaccepted(directory, digest)
-  if (digest !== undefined) await spares.discard(bytesIn(directory, digest))
+  if (digest !== undefined) await spares.discard(updateFilePath(directory, digest))
 }
 
 /** Deletes all update files except the one with this digest. */
 export async function dropUnaccepted(directory: string, digest: string | undefined): Promise<void> {
-  for (const path of unaccepted(directory, await listDirectory(directory), digest))
+  for (const path of listUnaccepted(directory, await listDirectory(directory), digest))
     await rm(path, { force: true })
 }
 
 /** Lists all update files except the one with this digest. */
-export function unaccepted(
+export function listUnaccepted(
   directory: string,
   names: readonly string[],
   digest: string | undefined,
 ): string[] {
-  const accepted = digest && bytesIn(directory, digest)
+  const accepted = digest && updateFilePath(directory, digest)
   const updates = names.filter((name) => name.endsWith('.update')).map((name) => join(directory, name))
   return updates.filter((path) => path !== accepted)
 }

@@ -63,7 +63,7 @@ export class Campaigns {
       this.#add(campaign)
       return campaign
     })
-    refuseUnreachableRound(campaign, plan)
+    assertRoundReachable(campaign, plan)
     await campaign.applyPlan(plan, this.#context.clock.now())
     if (plan.finished) this.#context.sweep()
     return campaign
@@ -90,7 +90,7 @@ export class Campaigns {
   /** Wakes campaigns that may be waiting for this model's first version. */
   modelChanged(modelUid: string): void {
     for (const { campaign, runner } of this.#entries.values()) {
-      if (campaign.plan.modelUid === modelUid) runner.poke()
+      if (campaign.plan.modelUid === modelUid) runner.wake()
     }
   }
 
@@ -111,15 +111,15 @@ export class Campaigns {
 }
 
 /** Rejects a plan that skips a round, because that round would never open. */
-function refuseUnreachableRound(campaign: Campaign, plan: CheckedCampaignPlan): void {
-  const wanted = plan.round?.round
+function assertRoundReachable(campaign: Campaign, plan: CheckedCampaignPlan): void {
+  const planned = plan.round?.round
   const current = campaign.current
-  if (wanted === undefined || wanted === current?.number) return
+  if (planned === undefined || planned === current?.number) return
   const next = current ? (current.closed ? current.number + 1 : current.number) : 1
-  if (wanted <= next) return
+  if (planned <= next) return
   throw new RequestError(
     'conflict',
     'RoundNotNext',
-    `round ${wanted} of campaign ${plan.uid} cannot open: the next round is ${next}`,
+    `round ${planned} of campaign ${plan.uid} cannot open: the next round is ${next}`,
   )
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { CampaignPlan } from '../../wire/generated/tributary.ts'
-import { checkCompletionPlan } from '../plan/completion.ts'
+import { validateCompletionPlan } from '../plan/completion.ts'
 import { Completions } from './completions.ts'
 
 const specDigest = `sha256:${'a'.repeat(64)}`
@@ -20,7 +20,7 @@ afterEach(async () => rm(root, { recursive: true }))
 
 async function open(): Promise<Completions> {
   const onDropped = ({ name }: { name: string }): void => void dropped.push(name)
-  const completions = new Completions(root, { now: () => ++time, onDropped, mostRecords: 2 })
+  const completions = new Completions(root, { now: () => ++time, onDropped, maxRecords: 2 })
   await completions.load()
   return completions
 }
@@ -64,5 +64,7 @@ it.each([
   { field: 'specDigest', value: undefined },
   { field: 'completion', value: 'x'.repeat(32 * 1024 + 1) },
 ])('rejects a plan with an invalid $field', ({ field, value }) => {
-  expect(() => checkCompletionPlan(CampaignPlan.fromPartial({ ...plan('a'), [field]: value }))).toThrow(field)
+  expect(() => validateCompletionPlan(CampaignPlan.fromPartial({ ...plan('a'), [field]: value }))).toThrow(
+    field,
+  )
 })

@@ -10,7 +10,7 @@ import { CompletionPlanSchema, type CheckedCompletionPlan } from '../plan/comple
 import { listDirectory, readRecord, removeTree, writeRecord } from '../store/files.ts'
 
 /** Beyond this the oldest record is dropped. Records of deleted campaigns do not count: they are removed at once. */
-const MOST_RECORDS = 4096
+const MAX_RECORDS = 4096
 
 const CompletionRecord = CompletionPlanSchema.extend({ formatVersion, recordedMs: z.number() })
 type CompletionRecord = z.infer<typeof CompletionRecord>
@@ -18,7 +18,7 @@ type CompletionRecord = z.infer<typeof CompletionRecord>
 interface Options {
   readonly now: () => number
   readonly onDropped: (record: Pick<CompletionRecord, 'namespace' | 'name'>) => void
-  readonly mostRecords?: number
+  readonly maxRecords?: number
 }
 
 export class Completions {
@@ -40,26 +40,26 @@ export class Completions {
       if (record) records.push(record)
     }
     for (const record of records.sort((a, b) => a.recordedMs - b.recordedMs))
-      this.#records.set(fileOf(record), record)
+      this.#records.set(toFileName(record), record)
   }
 
   /** Empty if there is no record of this name and spec. */
   find(identity: CampaignIdentity): string {
-    const record = this.#records.get(fileOf(identity))
+    const record = this.#records.get(toFileName(identity))
     return record?.specDigest === identity.specDigest ? record.completion : ''
   }
 
   /** Replaces the record of the same namespace and name. */
   async save(plan: CheckedCompletionPlan): Promise<void> {
-    const { now, onDropped, mostRecords = MOST_RECORDS } = this.#options
+    const { now, onDropped, maxRecords = MAX_RECORDS } = this.#options
     await this.#writes.run(async () => {
-      const file = fileOf(plan)
+      const file = toFileName(plan)
       const record = { ...plan, recordedMs: now() }
       await writeRecord(join(this.#directory, file), record)
       this.#records.delete(file)
       this.#records.set(file, record)
       for (const oldest of this.#records.values()) {
-        if (this.#records.size <= mostRecords) return
+        if (this.#records.size <= maxRecords) return
         await this.#remove(oldest)
         onDropped(oldest)
       }
@@ -74,12 +74,12 @@ export class Completions {
   }
 
   async #remove(record: CompletionRecord): Promise<void> {
-    await removeTree(join(this.#directory, fileOf(record)))
-    this.#records.delete(fileOf(record))
+    await removeTree(join(this.#directory, toFileName(record)))
+    this.#records.delete(toFileName(record))
   }
 }
 
 /** A digest, because namespace and name together may be too long for a file name. */
-function fileOf({ namespace, name }: Pick<CampaignIdentity, 'namespace' | 'name'>): string {
+function toFileName({ namespace, name }: Pick<CampaignIdentity, 'namespace' | 'name'>): string {
   return `${hash('sha256', `${namespace}/${name}`)}.json`
 }

@@ -3,18 +3,20 @@
 // this round.
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
-import { unfinishedTraining } from '../placement.ts'
+import { findTrainingRound } from '../placement.ts'
 import { isLastRound } from '../plan/plans.ts'
 
-export function evaluatorsOf(campaign: Campaign, round: Round): string[] {
+export function selectEvaluators(campaign: Campaign, round: Round): string[] {
   const failed = round.failedInTraining()
-  return candidates(campaign, round).filter((node) => !failed.has(node) && campaign.podOf(node) !== undefined)
+  return listCandidates(campaign, round).filter(
+    (node) => !failed.has(node) && campaign.getPod(node) !== undefined,
+  )
 }
 
-function candidates(campaign: Campaign, { number, attempt, commit }: Round): readonly string[] {
+function listCandidates(campaign: Campaign, { number, attempt, commit }: Round): readonly string[] {
   const { lateRule, plan } = campaign
   if (lateRule?.bufferSize === undefined) {
-    return attempt.participants.filter((node) => unfinishedTraining(campaign, node) === undefined)
+    return attempt.participants.filter((node) => findTrainingRound(campaign, node) === undefined)
   }
   const merged = commit?.updates.map(({ participant }) => participant) ?? []
   // After the last round no more training is needed, so all participants evaluate.

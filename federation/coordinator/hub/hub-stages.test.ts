@@ -5,21 +5,21 @@ import { pino } from 'pino'
 import { Registry } from 'prom-client'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { ModelRefused, type ModelCompiler } from '../compiler.ts'
-import { checkCampaignPlan } from '../plan/plans.ts'
+import { ModelRejectedError, type ModelCompiler } from '../compiler.ts'
+import { validateCampaignPlan } from '../plan/plans.ts'
 import { hubMetrics } from '../server/metrics.ts'
 import { BlobStore } from '../store/blobs.ts'
 import { SpareFiles } from '../store/spares.ts'
 import { campaignPlan } from '../testing/plans.ts'
 import { Campaign } from '../campaign/campaign.ts'
-import { campaignState } from './report.ts'
+import { buildCampaignState } from './report.ts'
 import { HubStages } from './hub-stages.ts'
 
 let directory: string
 let campaign: Campaign
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'tributary-stages-'))
-  campaign = await Campaign.create(join(directory, 'campaign'), checkCampaignPlan(campaignPlan()))
+  campaign = await Campaign.create(join(directory, 'campaign'), validateCampaignPlan(campaignPlan()))
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
@@ -40,14 +40,14 @@ function failingWith(error: Error): HubStages {
 }
 
 it('fails a campaign whose model cannot be compiled', async () => {
-  await failingWith(new ModelRefused('TrainingNotPossible', 'no gradient')).prepare(campaign)
+  await failingWith(new ModelRejectedError('TrainingNotPossible', 'no gradient')).prepare(campaign)
   expect(campaign.failure).toEqual({ reason: 'TrainingNotPossible', message: 'no gradient' })
 })
 
 it.each(['ENOSPC', 'EAGAIN'])('does not fail a campaign on the transient system error %s', async (code) => {
-  const trouble = Object.assign(new Error(code), { code })
-  await expect(failingWith(trouble).prepare(campaign)).rejects.toBe(trouble)
+  const systemError = Object.assign(new Error(code), { code })
+  await expect(failingWith(systemError).prepare(campaign)).rejects.toBe(systemError)
   expect(campaign.failure).toBeUndefined()
-  campaign.hindrances.passFailed({ reason: 'DiskFull', message: 'the disk has 0 bytes free' })
-  expect(campaignState(campaign, undefined).problem).toBe('the disk has 0 bytes free')
+  campaign.blockers.setPassFailure({ reason: 'DiskFull', message: 'the disk has 0 bytes free' })
+  expect(buildCampaignState(campaign, undefined).problem).toBe('the disk has 0 bytes free')
 })

@@ -4,16 +4,16 @@ import type { Logger } from 'pino'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Statistics } from '#federation/survey/total.ts'
 import type { Clock } from '../clock.ts'
-import { ModelRefused, type CompiledTraining, type ModelCompiler } from '../compiler.ts'
+import { ModelRejectedError, type CompiledTraining, type ModelCompiler } from '../compiler.ts'
 import type { HubMetrics } from '../server/metrics.ts'
-import { orAborted } from '../sleep.ts'
+import { raceAbort } from '../sleep.ts'
 import type { BlobStore } from '../store/blobs.ts'
 import type { AttemptRecord, ResultRecord, StartRecord } from '../store/records.ts'
 import type { SpareFiles } from '../store/spares.ts'
 import type { Campaign } from '../campaign/campaign.ts'
-import { type Offered, withDeltas, withoutDeltas } from '../merging/deltas.ts'
-import { originOf, type Published } from '../merging/version-before.ts'
-import { evaluatorsOf } from './evaluators.ts'
+import { type MergedWithDeltas, withDeltas, withoutDeltas } from '../merging/deltas.ts'
+import { chooseDeltaBase, type Published } from '../merging/version-before.ts'
+import { selectEvaluators } from './evaluators.ts'
 import { mergeRound, type Merged } from '../merging/merging.ts'
 import { attemptToOpen } from './opening.ts'
 import type { Round } from '../campaign/round.ts'
@@ -23,8 +23,8 @@ import {
   awaitsSurvey,
   type BaseVersion,
   beginTraining,
-  configurationWith,
-  surveyProblem,
+  resolveConfiguration,
+  validateSurvey,
 } from './surveying.ts'
 
 export interface HubStagesContext {
@@ -54,7 +54,7 @@ export class HubStages implements Stages {
     const base = this.#context.baseVersion(campaign.plan.modelUid)
     if (campaign.failure || campaign.plan.finished || !base || awaitsSurvey(campaign, base, clock)) return
     const survey = campaign.survey?.statistics()
-    const problem = survey && surveyProblem(campaign, survey, base)
+    const problem = survey && validateSurvey(campaign, survey, base)
     if (problem) {
       await campaign.locked(() => campaign.saveFailure(problem))
       campaign.changed()
@@ -91,8 +91,8 @@ export class HubStages implements Stages {
     try {
       await blobs.hold(async () => {
         const merged = await mergeRound(campaign, round, { blobs, kernels })
-        const offered = await this.#offered(campaign, merged, round)
-        await campaign.locked(() => recordResult(campaign, round, { ...offered, mergedMs: clock.now() }))
+        const result = await this.#addDeltas(campaign, merged, round)
+        await campaign.locked(() => recordResult(campaign, round, { ...result, mergedMs: clock.now() }))
       })
     } catch (error) {
       if (!(error instanceof RangeError)) throw error
@@ -114,38 +114,38 @@ export class HubStages implements Stages {
   ): Promise<CompiledTraining | undefined> {
     const { compiler, blobs } = this.#context
     const { personalization } = campaign.plan.training
-    const configuration = configurationWith(campaign, surveyed)
+    const configuration = resolveConfiguration(campaign, surveyed)
     const survey = surveyed && data !== undefined && { survey: { data, columns: surveyed.columns } }
     const settings = { configuration, personalization, ...survey }
     try {
       const { signal, uid } = campaign
-      const compiled = await orAborted(compiler.compile(blobs.path(digest), settings, signal), signal)
+      const compiled = await raceAbort(compiler.compile(blobs.path(digest), settings, signal), signal)
       for (const warning of compiled.warnings ?? [])
         this.#context.logger.warn({ campaign: uid, warning }, 'training compiled with a warning')
       return compiled
     } catch (error) {
       campaign.signal.throwIfAborted()
-      if (isOfMachine(error)) throw error
+      if (isSystemError(error)) throw error
       this.#context.logger.warn({ err: error, campaign: campaign.uid }, 'failed to compile training graphs')
       const message = error instanceof Error ? error.message : String(error)
-      const reason = error instanceof ModelRefused ? error.reason : 'CompilerFailed'
+      const reason = error instanceof ModelRejectedError ? error.reason : 'CompilerFailed'
       await campaign.locked(() => campaign.saveFailure({ reason, message }))
       return undefined
     }
   }
 
   /** Adds download deltas to the merged parameters. If that fails, the round continues without them. */
-  async #offered(campaign: Campaign, merged: Merged, round: Round): Promise<Offered> {
+  async #addDeltas(campaign: Campaign, merged: Merged, round: Round): Promise<MergedWithDeltas> {
     const { uid, start, signal, download } = campaign
-    const origin = originOf(campaign, round, this.#context.published(campaign))
+    const origin = chooseDeltaBase(campaign, round, this.#context.published(campaign))
     const context = { ...this.#context, tensors: start?.tensors ?? [], signal }
     try {
-      return await orAborted(withDeltas(merged, download, origin, context), signal)
+      return await raceAbort(withDeltas(merged, download, origin, context), signal)
     } catch (error) {
       signal.throwIfAborted()
-      const where = { err: error, campaign: uid, round: round.number }
+      const details = { err: error, campaign: uid, round: round.number }
       this.#context.logger.warn(
-        where,
+        details,
         'failed to compute parameter delta; nodes will download full parameters',
       )
       return withoutDeltas(merged, origin)
@@ -154,16 +154,16 @@ export class HubStages implements Stages {
 }
 
 /** Whether this is a transient OS error, such as a full disk or too many processes. */
-function isOfMachine(error: unknown): boolean {
+function isSystemError(error: unknown): boolean {
   return error instanceof Error && 'code' in error && /^E[A-Z0-9]+$/.test(String(error.code))
 }
 
 async function recordResult(
   campaign: Campaign,
   round: Round,
-  merged: Offered & Pick<ResultRecord, 'mergedMs'>,
+  merged: MergedWithDeltas & Pick<ResultRecord, 'mergedMs'>,
 ): Promise<void> {
-  const evaluators = evaluatorsOf(campaign, round)
+  const evaluators = selectEvaluators(campaign, round)
   const evaluationDeadlineMs = merged.mergedMs + campaign.plan.evaluationDeadlineSeconds * 1000
   await round.save('result', { ...merged, evaluationDeadlineMs, evaluators })
 }

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { CampaignState } from '#federation/wire/generated/tributary.ts'
-import { checkCampaignPlan } from '../plan/plans.ts'
+import { validateCampaignPlan } from '../plan/plans.ts'
 import type { AttemptRecord } from '../store/records.ts'
 import { campaignPlan } from '../testing/plans.ts'
 import { Campaign } from '../campaign/campaign.ts'
-import { campaignState } from './report.ts'
+import { buildCampaignState } from './report.ts'
 import { Round } from '../campaign/round.ts'
 
 const NODES = 20_000
@@ -36,7 +36,10 @@ async function failingCampaign(): Promise<Campaign> {
     population: 2,
   }
   const participants = nodes.map((node) => ({ node, pod: `pod-${node}` }))
-  const campaign = await Campaign.create(directory, checkCampaignPlan(campaignPlan({ participants, round })))
+  const campaign = await Campaign.create(
+    directory,
+    validateCampaignPlan(campaignPlan({ participants, round })),
+  )
   const attempt = { ...round, base, state: {}, learningRate: 0.1, openedMs: 0, deadlineMs: 60_000 }
   const running = await Round.create(campaign.roundDirectory(1), attempt)
   campaign.add(running)
@@ -47,14 +50,14 @@ async function failingCampaign(): Promise<Campaign> {
       participant,
       message: `${participant}: ${'x'.repeat(1_000)}`,
     })
-    campaign.presence.note(participant, { lastSeenMs: 1_700_000_000_000 })
+    campaign.presence.update(participant, { lastSeenMs: 1_700_000_000_000 })
   }
   return campaign
 }
 
 describe('campaign state when the whole fleet fails', () => {
   it('stays below 3 MiB and includes only the first 50 failure messages', async () => {
-    const state = campaignState(await failingCampaign(), undefined)
+    const state = buildCampaignState(await failingCampaign(), undefined)
     expect(CampaignState.encode(state).finish().byteLength).toBeLessThan(3 * MIB)
     expect(state.participants.map(({ node }) => node)).toEqual(nodes)
     expect(state.participants.every(({ failureReason }) => failureReason === 'DatasetUnreadable')).toBe(true)
@@ -67,8 +70,9 @@ describe('campaign state when the whole fleet fails', () => {
 describe('idleRounds', () => {
   it('counts the rounds since a node was last selected', async () => {
     const participants = ['always', 'first', 'second', 'never'].map((node) => ({ node, pod: node }))
-    const campaign = await Campaign.create(directory, checkCampaignPlan(campaignPlan({ participants })))
-    const idle = () => campaignState(campaign, undefined).participants.map(({ idleRounds }) => idleRounds)
+    const campaign = await Campaign.create(directory, validateCampaignPlan(campaignPlan({ participants })))
+    const idle = () =>
+      buildCampaignState(campaign, undefined).participants.map(({ idleRounds }) => idleRounds)
     expect(idle()).toEqual([0, 0, 0, 0])
     const asked = [['always', 'first'], ['always', 'second'], ['always']]
     for (const [index, nodes] of asked.entries()) {

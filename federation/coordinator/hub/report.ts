@@ -9,14 +9,14 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import type { EvaluationRecord, UpdateRecord } from '../store/records.ts'
 import type { Campaign } from '../campaign/campaign.ts'
-import { phaseOf, type Phase } from '../campaign/decide.ts'
-import { factsOf } from '../campaign/facts.ts'
+import { getPhase, type Phase } from '../campaign/decide.ts'
+import { getRoundFacts } from '../campaign/facts.ts'
 import type { Round } from '../campaign/round.ts'
-import { participantStates } from '../nodes/states.ts'
-import { HISTORY } from '../placement.ts'
+import { buildParticipantStates } from '../nodes/states.ts'
+import { RETAINED_ROUNDS } from '../placement.ts'
 import { sumFleetData } from './fleet-data.ts'
-import { trainedOn } from './trained-on.ts'
-import { zoneStates } from './zone-states.ts'
+import { groupByAccelerator } from './trained-on.ts'
+import { buildZoneStates } from './zone-states.ts'
 
 const PHASES: Record<Phase, RoundState_Phase> = {
   Collecting: RoundState_Phase.COLLECTING,
@@ -32,32 +32,32 @@ interface Published {
   readonly version: number
 }
 
-export function campaignState(campaign: Campaign, published: Published | undefined): CampaignState {
+export function buildCampaignState(campaign: Campaign, published: Published | undefined): CampaignState {
   const finished = [...campaign.rounds.values()].filter((round) => round.closed)
   return {
     uid: campaign.uid,
     known: true,
     baseVersion: campaign.start?.baseVersion ?? 0,
     current: campaign.current && {
-      ...roundState(campaign, campaign.current),
+      ...buildRoundState(campaign, campaign.current),
       participants: campaign.current.attempt.participants,
     },
     history: finished
       .toSorted((a, b) => b.number - a.number)
-      .slice(0, HISTORY)
-      .map((round) => roundState(campaign, round)),
-    participants: withIdleRounds(campaign, participantStates(campaign)),
+      .slice(0, RETAINED_ROUNDS)
+      .map((round) => buildRoundState(campaign, round)),
+    participants: withIdleRounds(campaign, buildParticipantStates(campaign)),
     failureReason: campaign.failure?.reason ?? '',
     failureMessage: campaign.failure?.message ?? '',
     modelUid: campaign.plan.modelUid,
     publishedRound: published?.round ?? 0,
     publishedVersion: published?.version ?? 0,
-    tiers: zoneStates(campaign),
-    conflicts: conflictsOf(campaign),
+    tiers: buildZoneStates(campaign),
+    conflicts: listConflicts(campaign),
     survey: campaign.start?.survey,
-    trainedOn: trainedOn(campaign.rounds.values()),
+    trainedOn: groupByAccelerator(campaign.rounds.values()),
     data: sumFleetData(campaign.rounds.values()),
-    problem: (campaign.current ? undefined : campaign.hindrances.worst?.message) ?? '',
+    problem: (campaign.current ? undefined : campaign.blockers.current?.message) ?? '',
   }
 }
 
@@ -73,7 +73,7 @@ function withIdleRounds({ rounds }: Campaign, states: readonly ParticipantState[
 /** Maximum number of conflicts reported. Each node has at most one per round. */
 const MAXIMUM_CONFLICTS = 10
 
-function conflictsOf({ rounds }: Campaign): Conflict[] {
+function listConflicts({ rounds }: Campaign): Conflict[] {
   return [...rounds.values()]
     .flatMap(({ number, conflicts }) =>
       [...conflicts.values()].map((conflict) => ({ round: number, ...conflict })),
@@ -109,24 +109,24 @@ export function unknownCampaign(uid: string): CampaignState {
 }
 
 /** Omits participant names: ten rounds with thousands of nodes would not fit in one message. */
-function roundState(campaign: Campaign, round: Round): RoundState {
+function buildRoundState(campaign: Campaign, round: Round): RoundState {
   return {
     round: round.number,
     attempt: round.attempt.attempt,
-    phase: PHASES[phaseOf(factsOf(campaign, round))],
-    ...contributions(round.commit?.updates ?? [...campaign.counted.of(round.number).values()]),
-    wanted: campaign.lateRule?.bufferSize ?? askedFor(campaign, round),
+    phase: PHASES[getPhase(getRoundFacts(campaign, round))],
+    ...sumContributions(round.commit?.updates ?? [...campaign.counted.get(round.number).values()]),
+    wanted: campaign.lateRule?.bufferSize ?? countExpected(campaign, round),
     ...surveyState(campaign, round),
     minimumUpdates: round.attempt.minimumUpdates,
     metrics: meanMetrics([...round.evaluations.values()]),
     evaluations: round.evaluations.size,
     openedUnixMs: round.attempt.openedMs,
-    deadlineUnixMs: campaign.deadlineOf(round),
+    deadlineUnixMs: campaign.getDeadline(round),
     closedUnixMs: closedMs(round),
     parametersDigest: round.result?.parameters.digest ?? '',
     participants: [],
-    ...reasonOf(campaign, round),
-    late: lateCounts(campaign, round),
+    ...getRoundReason(campaign, round),
+    late: countLateUpdates(campaign, round),
   }
 }
 
@@ -134,31 +134,35 @@ function roundState(campaign: Campaign, round: Round): RoundState {
 function surveyState({ survey }: Campaign, round: Round): Partial<RoundState> {
   const { surveys, participants } = round.attempt
   if (!surveys || !round.isCollecting()) return {}
-  return { phase: RoundState_Phase.SURVEYING, received: survey?.told ?? 0, wanted: participants.length }
+  return {
+    phase: RoundState_Phase.SURVEYING,
+    received: survey?.responseCount ?? 0,
+    wanted: participants.length,
+  }
 }
 
-function lateCounts({ counted }: Campaign, { number, dropped, updates }: Round): LateCounts {
-  const late = [...counted.of(number).values()].filter(({ trainedFrom }) => trainedFrom < number)
+function countLateUpdates({ counted }: Campaign, { number, dropped, updates }: Round): LateCounts {
+  const late = [...counted.get(number).values()].filter(({ trainedFrom }) => trainedFrom < number)
   // An update rejected by an edge controller may since have arrived by another route.
   const lost = [...dropped.keys()].filter((node) => !updates.has(node))
   return { dropped: lost.length, counted: late.length }
 }
 
-function reasonOf(campaign: Campaign, round: Round): Pick<RoundState, 'reason' | 'message'> {
+function getRoundReason(campaign: Campaign, round: Round): Pick<RoundState, 'reason' | 'message'> {
   if (round.isShort() && !round.commit) {
-    const message = campaign.strategy.precondition(campaign.counted.of(round.number).size)
+    const message = campaign.strategy.precondition(campaign.counted.get(round.number).size)
     const reason = round.short?.reason ?? ''
     return { reason, message: reason === 'UpdatesNotMergeable' ? (message ?? '') : '' }
   }
-  const found = round === campaign.current ? campaign.hindrances.worst : undefined
+  const found = round === campaign.current ? campaign.blockers.current : undefined
   return { reason: found?.reason ?? '', message: found?.message ?? '' }
 }
 
-function askedFor({ counted }: Campaign, { number, attempt }: Round): number {
-  return new Set([...attempt.participants, ...counted.of(number).keys()]).size
+function countExpected({ counted }: Campaign, { number, attempt }: Round): number {
+  return new Set([...attempt.participants, ...counted.get(number).keys()]).size
 }
 
-function contributions(
+function sumContributions(
   updates: readonly Pick<UpdateRecord, 'samples' | 'loss'>[],
 ): Pick<RoundState, 'received' | 'samples' | 'trainingLoss'> {
   const samples = updates.reduce((sum, update) => sum + update.samples, 0)

@@ -6,22 +6,22 @@ import { Registry } from 'prom-client'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
 import type { CompileSettings, ModelCompiler } from '../compiler.ts'
-import { checkCampaignPlan } from '../plan/plans.ts'
+import { validateCampaignPlan } from '../plan/plans.ts'
 import { recordFailure, recordSummary } from '../nodes/said-by-nodes.ts'
 import { hubMetrics } from '../server/metrics.ts'
 import { BlobStore } from '../store/blobs.ts'
 import { SpareFiles } from '../store/spares.ts'
 import { campaignPlan, tierNode } from '../testing/plans.ts'
-import { assignmentFor } from '../nodes/assignment.ts'
+import { computeAssignment } from '../nodes/assignment.ts'
 import { Campaigns } from './campaigns.ts'
-import { campaignState } from './report.ts'
+import { buildCampaignState } from './report.ts'
 import { HubStages } from './hub-stages.ts'
 
 const DATA = '{"columns":[{"name":"a","learnt":{"scale":true}}]}'
 const planned = campaignPlan()
 const training = { ...planned.training!, survey: { minimumSamples: 5, columns: 1, classes: 0 } }
-const plan = checkCampaignPlan({ ...planned, training })
-const told = (mean: number, samples = 10) => ({
+const plan = validateCampaignPlan({ ...planned, training })
+const summary = (mean: number, samples = 10) => ({
   round: 1,
   samples,
   columns: samples === 0 ? [] : [{ count: samples, mean, squares: 0, missing: 0 }],
@@ -81,33 +81,33 @@ function campaign() {
   return found
 }
 
-const asked = (node: string) => assignmentFor(campaign(), node).kind?.$case
-const state = () => campaignState(campaign(), undefined)
+const assignmentKind = (node: string) => computeAssignment(campaign(), node).kind?.$case
+const state = () => buildCampaignState(campaign(), undefined)
 
 describe('survey phase', () => {
   it('surveys the nodes first and compiles with their statistics', async () => {
-    expect([asked('a'), asked('b')]).toEqual(['survey', 'survey'])
-    await recordSummary(campaign(), 'a', told(2))
+    expect([assignmentKind('a'), assignmentKind('b')]).toEqual(['survey', 'survey'])
+    await recordSummary(campaign(), 'a', summary(2))
     await hub.settle()
-    expect([asked('a'), asked('b')]).toEqual(['idle', 'survey'])
+    expect([assignmentKind('a'), assignmentKind('b')]).toEqual(['idle', 'survey'])
     expect(state().current).toMatchObject({ phase: 'SURVEYING', received: 1, wanted: 2 })
     // A node's second summary is ignored.
-    await recordSummary(campaign(), 'a', told(50))
+    await recordSummary(campaign(), 'a', summary(50))
     now = 31_000
-    await recordSummary(campaign(), 'b', told(4, 30))
+    await recordSummary(campaign(), 'b', summary(4, 30))
     await hub.settle()
     const { survey } = state()
     expect(survey).toMatchObject({ nodes: 2, samples: 40, columns: [{ count: 40, mean: 3.5 }] })
     expect(compilations.map((settings) => settings.survey)).toEqual([
       { data: DATA, columns: survey?.columns },
     ])
-    expect([asked('a'), asked('b')]).toEqual(['train', 'train'])
+    expect([assignmentKind('a'), assignmentKind('b')]).toEqual(['train', 'train'])
     // The deadline restarts when training begins.
     expect(state().current).toMatchObject({ phase: 'COLLECTING', deadlineUnixMs: 91_000 })
   })
 
   it('ends short without a quorum, and starts training at the deadline once an attempt has one', async () => {
-    await recordSummary(campaign(), 'a', told(2))
+    await recordSummary(campaign(), 'a', summary(2))
     now = 61_000
     await hub.settle()
     expect(state().current).toMatchObject({ phase: 'SHORT', reason: 'DeadlineExceeded' })
@@ -115,14 +115,14 @@ describe('survey phase', () => {
     await hub.campaigns.apply({ ...plan, round })
     await hub.settle()
     // The quorum is met, but the other node still has time.
-    expect(asked('b')).toBe('survey')
+    expect(assignmentKind('b')).toBe('survey')
     now = 121_000
     await hub.settle()
-    expect(asked('b')).toBe('train')
+    expect(assignmentKind('b')).toBe('train')
   })
 
   it('does not wait for a node that cannot read its data', async () => {
-    await recordSummary(campaign(), 'a', told(2))
+    await recordSummary(campaign(), 'a', summary(2))
     await recordFailure(campaign(), 'b', { round: 1, reason: 'DatasetUnreadable', message: 'no file' })
     await hub.settle()
     expect(state().current).toMatchObject({ phase: 'SHORT', reason: 'QuorumOutOfReach' })
@@ -130,30 +130,32 @@ describe('survey phase', () => {
   })
 
   it('surveys zone nodes directly and redirects them to their edge controller for training', async () => {
-    await hub.campaigns.apply(checkCampaignPlan({ ...planned, training, tiers: [tierNode('north', ['a'])] }))
+    await hub.campaigns.apply(
+      validateCampaignPlan({ ...planned, training, tiers: [tierNode('north', ['a'])] }),
+    )
     await hub.settle()
-    expect([asked('a'), asked('b')]).toEqual(['survey', 'survey'])
-    for (const node of ['a', 'b']) await recordSummary(campaign(), node, told(2))
+    expect([assignmentKind('a'), assignmentKind('b')]).toEqual(['survey', 'survey'])
+    for (const node of ['a', 'b']) await recordSummary(campaign(), node, summary(2))
     await hub.settle()
-    expect(assignmentFor(campaign(), 'a').kind?.value).toEqual({ reason: 'WaitingForController' })
-    expect(asked('b')).toBe('train')
+    expect(computeAssignment(campaign(), 'a').kind?.value).toEqual({ reason: 'WaitingForController' })
+    expect(assignmentKind('b')).toBe('train')
   })
 
   it('repeats the survey after a hub restart', async () => {
-    await recordSummary(campaign(), 'a', told(2))
+    await recordSummary(campaign(), 'a', summary(2))
     await hub.campaigns.stop()
     hub = await open()
     await hub.settle()
-    expect([asked('a'), asked('b')]).toEqual(['survey', 'survey'])
+    expect([assignmentKind('a'), assignmentKind('b')]).toEqual(['survey', 'survey'])
   })
 
   it('rejects invalid statistics and fails when no node has enough samples', async () => {
-    await recordSummary(campaign(), 'a', told(NaN))
+    await recordSummary(campaign(), 'a', summary(NaN))
     expect(state().participants[0]).toMatchObject({ failureReason: 'SummaryRefused' })
     await hub.campaigns.delete(plan.uid)
     await hub.campaigns.apply(plan)
     await hub.settle()
-    for (const node of ['a', 'b']) await recordSummary(campaign(), node, told(0, 0))
+    for (const node of ['a', 'b']) await recordSummary(campaign(), node, summary(0, 0))
     await hub.settle()
     expect(state()).toMatchObject({ failureReason: 'TooFewSamples' })
     expect(state().failureMessage).toContain('spec.survey.minSamples')
@@ -167,17 +169,17 @@ describe('survey phase', () => {
     // An earlier campaign set the scales, so column statistics are not requested again.
     unlearnt = undefined
     await hub.campaigns.apply(
-      checkCampaignPlan({ ...planned, training: { ...training, training: balanced, survey } }),
+      validateCampaignPlan({ ...planned, training: { ...training, training: balanced, survey } }),
     )
     await hub.settle()
     for (const node of ['a', 'b'])
-      await recordSummary(campaign(), node, { ...told(0), columns: [], classes: [9, 1] })
+      await recordSummary(campaign(), node, { ...summary(0), columns: [], classes: [9, 1] })
     await hub.settle()
     expect(JSON.parse(compilations[0]?.configuration ?? '')).toMatchObject({ classWeights: [20 / 36, 5] })
   })
 
   it('fails when a column has too few values on every node', async () => {
-    const empty = { ...told(0), columns: [{ count: 0, mean: 0, squares: 0, missing: 0 }] }
+    const empty = { ...summary(0), columns: [{ count: 0, mean: 0, squares: 0, missing: 0 }] }
     for (const node of ['a', 'b']) await recordSummary(campaign(), node, empty)
     await hub.settle()
     expect(state().failureMessage).toContain('no node has 5 values of column "a"')

@@ -2,9 +2,9 @@
 // first round then continues.
 import type { Statistics } from '../../survey/total.ts'
 import { balancedWeights } from '#training/compiler/class-weights.ts'
-import { learntColumns } from '#training/data/learnt-scales.ts'
+import { listSurveyedColumns } from '#training/data/learnt-scales.ts'
 import type { Clock } from '../clock.ts'
-import { trainingOf } from '../plan/plans.ts'
+import { parseTraining } from '../plan/plans.ts'
 import type { BlobReference } from '../store/blobs.ts'
 import type { CampaignFailureRecord } from '../store/records.ts'
 import type { Campaign } from '../campaign/campaign.ts'
@@ -27,26 +27,27 @@ export function awaitsSurvey(
   // If the scales are already set, do not request column statistics.
   const columns = unlearnt === undefined ? 0 : plan.training.survey.columns
   const survey =
-    campaign.survey ?? campaign.ask(new Survey({ ...plan.training.survey, columns }, { digest, size }))
+    campaign.survey ??
+    campaign.startSurvey(new Survey({ ...plan.training.survey, columns }, { digest, size }))
   if (!current?.isCollecting() || current.attempt.pausedMs !== undefined) return true
-  return !survey.isOver(current, campaign.deadlineOf(current), clock.now())
+  return !survey.isOver(current, campaign.getDeadline(current), clock.now())
 }
 
 /** Whether class weights are to be balanced from the survey's class counts. */
 function isBalanced({ plan }: Campaign): boolean {
-  return trainingOf(plan.training).classWeights === 'Balanced'
+  return parseTraining(plan.training).classWeights === 'Balanced'
 }
 
 /** Returns the training configuration with class weights computed from the survey. */
-export function configurationWith({ plan }: Campaign, survey: Statistics | undefined): string {
+export function resolveConfiguration({ plan }: Campaign, survey: Statistics | undefined): string {
   const { training } = plan.training
-  const configuration = trainingOf(plan.training)
+  const configuration = parseTraining(plan.training)
   if (configuration.classWeights !== 'Balanced' || !survey) return training
   return JSON.stringify({ ...configuration, classWeights: balancedWeights(survey.classes) })
 }
 
 /** Returns a campaign failure if the survey result is unusable. */
-export function surveyProblem(
+export function validateSurvey(
   campaign: Campaign,
   { samples, columns, classes }: Statistics,
   { unlearnt = '' }: BaseVersion,
@@ -56,7 +57,7 @@ export function surveyProblem(
       "training.classWeights: Balanced needs the classes that the EdgeModel's spec.outputs declare"
     return { reason: 'ClassesUndeclared', message }
   }
-  const empty = learntColumns(unlearnt).find(({ place }) => columns[place]?.count === 0)
+  const empty = listSurveyedColumns(unlearnt).find(({ place }) => columns[place]?.count === 0)
   if (samples > 0 && !empty) return undefined
   const minimum = campaign.plan.training.survey?.minimumSamples ?? 0
   const what = samples > 0 && empty ? `values of column ${JSON.stringify(empty.name)}` : 'samples'

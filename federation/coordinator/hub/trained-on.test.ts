@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
 
-import type { DeviceUse } from '#federation/wire/devices.ts'
-import { trainedOn } from './trained-on.ts'
+import type { AcceleratorUse } from '#federation/wire/devices.ts'
+import { groupByAccelerator } from './trained-on.ts'
 
 const GPU = { device: 'GPU', reason: 'Faster', message: 'fast' } as const
 const CPU = { device: 'CPU', reason: 'NoGpu', message: 'none' } as const
 
-function round(number: number, nodes: readonly string[], device?: DeviceUse) {
+function round(number: number, nodes: readonly string[], device?: AcceleratorUse) {
   const evaluations = nodes.map(
     (participant) => [participant, { participant, samples: 1, metrics: {}, device }] as const,
   )
@@ -14,7 +14,7 @@ function round(number: number, nodes: readonly string[], device?: DeviceUse) {
 }
 
 it('counts each node once, by its latest report', () => {
-  expect(trainedOn([round(2, ['b'], GPU), round(1, ['c', 'b', 'a'], CPU)])?.groups).toEqual([
+  expect(groupByAccelerator([round(2, ['b'], GPU), round(1, ['c', 'b', 'a'], CPU)])?.groups).toEqual([
     { ...CPU, count: 2, nodes: ['a', 'c'] },
     { ...GPU, count: 1, nodes: ['b'] },
   ])
@@ -22,11 +22,11 @@ it('counts each node once, by its latest report', () => {
 
 it('counts all nodes but names only 50', () => {
   const nodes = Array.from({ length: 1000 }, (_, index) => `node-${index}`)
-  expect(trainedOn([round(1, nodes, GPU)])?.groups).toEqual([
+  expect(groupByAccelerator([round(1, nodes, GPU)])?.groups).toEqual([
     { ...GPU, count: 1000, nodes: nodes.toSorted().slice(0, 50) },
   ])
 })
 
 it('returns undefined for a CPU-only campaign', () => {
-  expect(trainedOn([round(1, ['a'])])).toBeUndefined()
+  expect(groupByAccelerator([round(1, ['a'])])).toBeUndefined()
 })

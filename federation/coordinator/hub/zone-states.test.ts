@@ -2,13 +2,13 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { checkCampaignPlan } from '../plan/plans.ts'
+import { validateCampaignPlan } from '../plan/plans.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { campaignPlan, tierNode } from '../testing/plans.ts'
 import { LOST_AFTER_MS } from '../presence/edge-controllers.ts'
-import { zoneStates } from './zone-states.ts'
+import { buildZoneStates } from './zone-states.ts'
 
-const plan = (nodes: string[]) => checkCampaignPlan(campaignPlan({ tiers: [tierNode('east', nodes)] }))
+const plan = (nodes: string[]) => validateCampaignPlan(campaignPlan({ tiers: [tierNode('east', nodes)] }))
 
 let directory: string
 let campaign: Campaign
@@ -28,7 +28,7 @@ async function connect(): Promise<void> {
 }
 
 it('treats a controller known before a restart as last seen at the restart', async () => {
-  const lastSeen = (seen: Campaign) => zoneStates(seen).map(({ lastSeenUnixMs }) => lastSeenUnixMs)
+  const lastSeen = (seen: Campaign) => buildZoneStates(seen).map(({ lastSeenUnixMs }) => lastSeenUnixMs)
   campaign.begin(500)
   expect(lastSeen(campaign)).toEqual([0])
   await connect()
@@ -43,16 +43,16 @@ it('treats a quiet controller as last seen when it disconnected', async () => {
   const session = {}
   const introduction = { address: 'east.invalid:7443', certificate: 'certificate' }
   await campaign.presence.controllers.connect(east!, introduction, { session, sinceMs: 0 })
-  campaign.presence.controllers.seen('east', 100)
+  campaign.presence.controllers.markSeen('east', 100)
   campaign.presence.controllers.disconnect('east', session, 90_000)
-  expect(zoneStates(campaign)[0]?.lastSeenUnixMs).toBe(90_000)
+  expect(buildZoneStates(campaign)[0]?.lastSeenUnixMs).toBe(90_000)
 })
 
 it('names the nodes that cannot reach their controller while they are in the zone', async () => {
-  const problem = () => zoneStates(campaign)[0]?.problemMessage
+  const problem = () => buildZoneStates(campaign)[0]?.problemMessage
   await connect()
   for (const node of ['a', 'b'])
-    campaign.presence.controllers.wasSilentTo(node, campaign.plan.tiers[0]!, LOST_AFTER_MS)
+    campaign.presence.controllers.recordUnreachable(node, campaign.plan.tiers[0]!, LOST_AFTER_MS)
   expect(problem()).toBe('nodes that cannot reach east.invalid:7443 fell back to the hub: a, b')
   const short = { problemReason: 'QuorumNotReached', problemMessage: '0 of 2 nodes submitted an update' }
   const report = { round: 1, attempt: 1, participants: new Map(), givenUp: [], ...short }

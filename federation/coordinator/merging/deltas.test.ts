@@ -18,21 +18,24 @@ afterEach(async () => rm(directory, { recursive: true }))
 it.each([
   { bytes: 15, offered: 1 },
   { bytes: 16, offered: 0 },
-])('offers $offered delta(s) of $bytes bytes for 16 bytes of parameters and leaks no file', async (told) => {
-  const path = join(directory, 'made')
-  const compiler = {
-    delta: async () => {
-      await writeFile(path, Buffer.alloc(told.bytes))
-      return { path, byteLength: told.bytes }
-    },
-  } as Partial<ModelCompiler> as ModelCompiler
-  const base = await blobs.put(Buffer.alloc(16, 1))
-  const merged = { parameters: await blobs.put(Buffer.alloc(16, 2)), state: {} }
-  const origin = { campaign: 'c', attempt: { round: 1, base, state: {} }, earlier: [] }
-  const context = { blobs, compiler, tensors: [], signal: new AbortController().signal }
-  const { deltas } = await withDeltas(merged, 'Delta', origin, context)
-  expect(deltas).toHaveLength(told.offered)
-  blobs.sweep(() => new Set(deltas.map(({ blob }) => blob.digest)))
-  const left = await readdir(directory, { recursive: true, withFileTypes: true })
-  expect(left.filter((entry) => entry.isFile())).toHaveLength(told.offered)
-})
+])(
+  'offers $offered delta(s) of $bytes bytes for 16 bytes of parameters and leaks no file',
+  async (testCase) => {
+    const path = join(directory, 'made')
+    const compiler = {
+      delta: async () => {
+        await writeFile(path, Buffer.alloc(testCase.bytes))
+        return { path, byteLength: testCase.bytes }
+      },
+    } as Partial<ModelCompiler> as ModelCompiler
+    const base = await blobs.put(Buffer.alloc(16, 1))
+    const merged = { parameters: await blobs.put(Buffer.alloc(16, 2)), state: {} }
+    const origin = { campaign: 'c', attempt: { round: 1, base, state: {} }, earlier: [] }
+    const context = { blobs, compiler, tensors: [], signal: new AbortController().signal }
+    const { deltas } = await withDeltas(merged, 'Delta', origin, context)
+    expect(deltas).toHaveLength(testCase.offered)
+    blobs.sweep(() => new Set(deltas.map(({ blob }) => blob.digest)))
+    const left = await readdir(directory, { recursive: true, withFileTypes: true })
+    expect(left.filter((entry) => entry.isFile())).toHaveLength(testCase.offered)
+  },
+)

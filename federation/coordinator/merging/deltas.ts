@@ -1,8 +1,8 @@
 // Computes exact or quantized parameter deltas for nodes that have older parameters. The quantization error is stored
 // and added back in the next merge (error feedback).
 import type { DownloadType } from '#federation/tensors/configuration.ts'
-import { digestHex, digestOf } from '#federation/wire/digest.ts'
-import type { Made, ModelCompiler } from '../compiler.ts'
+import { digestHex, computeDigest } from '#federation/wire/digest.ts'
+import type { CompilerOutput, ModelCompiler } from '../compiler.ts'
 import type { BlobStore } from '../store/blobs.ts'
 import type { AttemptRecord, Deltas, ResultRecord, StartRecord } from '../store/records.ts'
 import type { Merged } from './merging.ts'
@@ -15,7 +15,7 @@ export interface DeltaContext {
   readonly signal: AbortSignal
 }
 
-export interface Origin {
+export interface DeltaBase {
   readonly campaign: string
   /** `base` is the round's starting parameters, or those of the previous version. */
   readonly attempt: Pick<AttemptRecord, 'round' | 'base' | 'state'>
@@ -23,7 +23,7 @@ export interface Origin {
   readonly earlier: Deltas
 }
 
-export type Offered = Merged & Pick<ResultRecord, 'deltas'>
+export type MergedWithDeltas = Merged & Pick<ResultRecord, 'deltas'>
 
 /** Key of the accumulated quantization error, stored with the strategy's state vectors. */
 const CARRY = 'leftOutByRounding'
@@ -32,19 +32,19 @@ const CARRY = 'leftOutByRounding'
 export async function withDeltas(
   merged: Merged,
   type: DownloadType,
-  origin: Origin,
+  origin: DeltaBase,
   { blobs, compiler, tensors, signal }: DeltaContext,
-): Promise<Offered> {
+): Promise<MergedWithDeltas> {
   if (type === 'Full') return { ...merged, deltas: [] }
   const { base, state } = origin.attempt
   const parts = { base: blobs.path(base.digest), next: blobs.path(merged.parameters.digest), tensors }
   if (type === 'Delta') {
     const delta = await compiler.delta(parts, signal)
     signal.throwIfAborted()
-    return { ...merged, deltas: await chained(delta, origin, blobs) }
+    return { ...merged, deltas: await extendChain(delta, origin, blobs) }
   }
   const carried = state[CARRY]
-  const rounding = { ...parts, type, seed: seedOf(origin) }
+  const rounding = { ...parts, type, seed: deriveSeed(origin) }
   const { parameters, delta, carry } = await compiler.quantize(
     { ...rounding, ...(carried && { carry: blobs.path(carried.digest) }) },
     signal,
@@ -53,20 +53,20 @@ export async function withDeltas(
   return {
     parameters: await blobs.put(parameters),
     state: { ...merged.state, [CARRY]: await blobs.put(carry) },
-    deltas: await chained(delta, origin, blobs),
+    deltas: await extendChain(delta, origin, blobs),
   }
 }
 
 /** Without a delta, nodes download the full parameters. The quantization error carries over to the next merge. */
-export function withoutDeltas(merged: Merged, { attempt: { state } }: Origin): Offered {
+export function withoutDeltas(merged: Merged, { attempt: { state } }: DeltaBase): MergedWithDeltas {
   const carried = state[CARRY]
   return { ...merged, state: { ...merged.state, ...(carried && { [CARRY]: carried }) }, deltas: [] }
 }
 
 /** Prepends the new delta to the chain and trims the chain to be smaller than the parameters. */
-async function chained(
-  delta: Made,
-  { attempt: { base }, earlier }: Origin,
+async function extendChain(
+  delta: CompilerOutput,
+  { attempt: { base }, earlier }: DeltaBase,
   blobs: BlobStore,
 ): Promise<Deltas> {
   // An oversized delta is stored anyway; the next sweep removes it.
@@ -80,6 +80,6 @@ async function chained(
 }
 
 /** Deterministic per round, so that a merge repeated after a crash is bit-identical. */
-function seedOf({ campaign, attempt: { round } }: Origin): number {
-  return Number.parseInt(digestHex(digestOf(Buffer.from(`${campaign} ${round}`))).slice(0, 8), 16)
+function deriveSeed({ campaign, attempt: { round } }: DeltaBase): number {
+  return Number.parseInt(digestHex(computeDigest(Buffer.from(`${campaign} ${round}`))).slice(0, 8), 16)
 }

@@ -1,7 +1,7 @@
 // Merging reads zeros for local parameters, whatever a node sends.
 import { describe, expect, it } from 'vitest'
 import { inMemory, type OpenReader } from '#federation/aggregation/reader.ts'
-import { rangesOfUpdate, withoutValues } from './local-values.ts'
+import { toUpdateRanges, maskRanges } from './local-values.ts'
 
 const counts = { parameterCount: 10, trainableCount: 8 }
 const trained = { start: 2, end: 4 }
@@ -20,7 +20,7 @@ describe('toUpdateRanges', () => {
       want: [trained, running, { start: 12, end: 14 }, { start: 20, end: 22 }],
     },
   ])('$name', ({ sections, want }) => {
-    expect(rangesOfUpdate([trained, running], { ...counts, sections })).toEqual(want)
+    expect(toUpdateRanges([trained, running], { ...counts, sections })).toEqual(want)
   })
 })
 
@@ -34,7 +34,7 @@ describe('maskRanges', () => {
     { name: 'read in one piece', slices: [10] },
     { name: 'read in slices that split ranges', slices: [3, 3, 3, 1] },
   ])('returns zeros for local parameters when $name', async ({ slices }) => {
-    const reader = await withoutValues(inFile, [trained, running])()
+    const reader = await maskRanges(inFile, [trained, running])()
     const got: number[] = []
     for (const length of slices) {
       const into = new Float32Array(length)
@@ -45,7 +45,7 @@ describe('maskRanges', () => {
   })
 
   it('disables direct file reads only when it masks a range', async () => {
-    expect((await withoutValues(inFile, [trained])()).file).toBeUndefined()
-    expect((await withoutValues(inFile, [])()).file).toEqual({ descriptor: 3, offset: 0 })
+    expect((await maskRanges(inFile, [trained])()).file).toBeUndefined()
+    expect((await maskRanges(inFile, [])()).file).toEqual({ descriptor: 3, offset: 0 })
   })
 })

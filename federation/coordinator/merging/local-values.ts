@@ -11,7 +11,7 @@ interface Counts {
 }
 
 /** Maps parameter ranges to ranges in a whole update, including its extra sections. */
-export function rangesOfUpdate(ranges: readonly Range[], counts: Counts): Range[] {
+export function toUpdateRanges(ranges: readonly Range[], counts: Counts): Range[] {
   const { parameterCount, trainableCount, sections } = counts
   const trained = ranges.filter(({ end }) => end <= trainableCount)
   const all = [...ranges]
@@ -23,7 +23,7 @@ export function rangesOfUpdate(ranges: readonly Range[], counts: Counts): Range[
 }
 
 /** Wraps a reader so that the ranges read as zero. Omits `file`, because direct reads would bypass the masking. */
-export function withoutValues(open: OpenReader, ranges: readonly Range[]): OpenReader {
+export function maskRanges(open: OpenReader, ranges: readonly Range[]): OpenReader {
   if (ranges.length === 0) return open
   return async () => {
     const reader = await open()

@@ -2,7 +2,7 @@
 // trained from, next to updates that may be merged later.
 import type { Campaign } from '../campaign/campaign.ts'
 import type { SpareFiles } from '../store/spares.ts'
-import { sumsOf } from './merging.ts'
+import { listSums } from './merging.ts'
 import type { Round } from '../campaign/round.ts'
 import { uploadPath } from '../campaign/update-files.ts'
 
@@ -10,7 +10,7 @@ import { uploadPath } from '../campaign/update-files.ts'
 export async function dropMergedBytes(campaign: Campaign, merged: Round, spares: SpareFiles): Promise<void> {
   const { lateRule, rounds } = campaign
   if (!lateRule) return merged.dropUpdateBytes(spares)
-  await dropCommittedBytes(campaign, withWhatIsKept(campaign, merged), spares)
+  await dropCommittedBytes(campaign, withRetainedUpdates(campaign, merged), spares)
   // Updates to these rounds would be too stale for the next merge.
   const outdated = [...rounds.values()].filter(
     ({ number }) => number + lateRule.maxStaleness <= merged.number,
@@ -29,11 +29,14 @@ export async function dropCommittedBytes(
     if (through !== undefined) continue
     await spares.discard(uploadPath(campaign.roundDirectory(trainedFrom), participant, digest))
   }
-  for (const { path } of sumsOf(campaign, committed)) await spares.discard(path)
+  for (const { path } of listSums(campaign, committed)) await spares.discard(path)
 }
 
 /** Skips updates trained from rounds that have since been removed with their files. */
-function withWhatIsKept({ rounds }: Campaign, { number, commit }: Round): Pick<Round, 'number' | 'commit'> {
+function withRetainedUpdates(
+  { rounds }: Campaign,
+  { number, commit }: Round,
+): Pick<Round, 'number' | 'commit'> {
   const updates = commit?.updates.filter(({ trainedFrom = number }) => rounds.has(trainedFrom))
   return { number, commit: commit && { ...commit, updates: updates ?? [] } }
 }

@@ -2,7 +2,7 @@
 // opening record, so a merge repeated after a crash is bit-identical.
 import { float32File } from '#federation/aggregation/float32-file.ts'
 import type { Kernels } from '#kernels/kernels.ts'
-import { discountOf } from '#federation/aggregation/mean.ts'
+import { stalenessDiscount } from '#federation/aggregation/mean.ts'
 import type { OpenReader } from '#federation/aggregation/reader.ts'
 import {
   mergeUpdates,
@@ -10,14 +10,14 @@ import {
   type MergeOptions,
   type Sink,
 } from '#federation/aggregation/merge.ts'
-import { rangesOfUpdate, withoutValues } from './local-values.ts'
+import { toUpdateRanges, maskRanges } from './local-values.ts'
 import type { ResultRecord } from '../store/records.ts'
 import type { BlobReference, BlobStore } from '../store/blobs.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
-import { bytesIn, uploadPath } from '../campaign/update-files.ts'
-import { samplesOf } from '../campaign/members.ts'
-import { withRunningStateInto } from './running-state.ts'
+import { updateFilePath, uploadPath } from '../campaign/update-files.ts'
+import { countSamples } from '../campaign/members.ts'
+import { rebaseRunningState } from './running-state.ts'
 
 export type Merged = Pick<ResultRecord, 'parameters' | 'state'>
 
@@ -34,7 +34,7 @@ type Inputs = Omit<MergeOptions, 'write' | 'writeState'>
 /** Writes the new parameters and the strategy's state vectors. The caller must hold the blob store. */
 export async function mergeRound(campaign: Campaign, round: Round, context: MergeContext): Promise<Merged> {
   const { blobs } = context
-  const inputs = inputsOf(campaign, round, context)
+  const inputs = buildMergeInputs(campaign, round, context)
   const names = campaign.strategy.serverState
   const state: Record<string, BlobReference> = {}
   // Nest the blob writers so that one pass over the updates writes all of them.
@@ -54,11 +54,11 @@ export async function mergeRound(campaign: Campaign, round: Round, context: Merg
   return { parameters, state }
 }
 
-function inputsOf(campaign: Campaign, round: Round, context: MergeContext): Inputs {
+function buildMergeInputs(campaign: Campaign, round: Round, context: MergeContext): Inputs {
   const { blobs, kernels } = context
   const { strategy, signal } = campaign
   const { base, learningRate, population, state } = round.attempt
-  const { parameterCount, trainableCount } = countsOf(campaign, round)
+  const { parameterCount, trainableCount } = getCounts(campaign, round)
   const updates = updatesToMerge(campaign, round, context)
   const vectors = strategy.serverState.map((name) => state[name]).filter((blob) => blob !== undefined)
   return {
@@ -76,7 +76,7 @@ function inputsOf(campaign: Campaign, round: Round, context: MergeContext): Inpu
 }
 
 /** Counts all parameters, trainable parameters, and the extra vectors that follow them in an update. */
-function countsOf(
+function getCounts(
   { start, strategy }: Campaign,
   round: CommittedRound,
 ): { parameterCount: number; trainableCount: number; sections: number } {
@@ -93,35 +93,38 @@ export function updatesToMerge(
 ): AcceptedUpdate[] {
   const { start } = campaign
   if (!start || !round.commit) throw new Error(`round ${round.number} is not committed`)
-  const counts = countsOf(campaign, round)
-  const local = rangesOfUpdate(start.localRanges, counts)
+  const counts = getCounts(campaign, round)
+  const local = toUpdateRanges(start.localRanges, counts)
   const into = float32File(blobs.path(round.attempt.base.digest))
   const running = { start: start.trainableCount, end: counts.parameterCount }
   const own = round.commit.updates.filter(({ through }) => through === undefined)
   const updates = own.map(({ digest, trainedFrom = round.number, ...update }) => {
     const path = uploadPath(campaign.roundDirectory(trainedFrom), update.participant, digest)
     const bytes = campaign.codec.open(path, kernels)
-    const from = trainedFrom === round.number ? undefined : baseOf(campaign, trainedFrom, blobs)
-    const open = from ? withRunningStateInto(bytes, { from, into, running }) : bytes
-    return { ...update, ...ageOf(campaign, round.number - trainedFrom), open: withoutValues(open, local) }
+    const from = trainedFrom === round.number ? undefined : openBase(campaign, trainedFrom, blobs)
+    const open = from ? rebaseRunningState(bytes, { from, into, running }) : bytes
+    return { ...update, ...getStaleness(campaign, round.number - trainedFrom), open: maskRanges(open, local) }
   })
-  const sums = sumsOf(campaign, round).map(({ path, trainedFrom, ...sum }) => {
+  const sums = listSums(campaign, round).map(({ path, trainedFrom, ...sum }) => {
     const bytes = float32File(path)
-    const from = trainedFrom === round.number ? undefined : baseOf(campaign, trainedFrom, blobs)
+    const from = trainedFrom === round.number ? undefined : openBase(campaign, trainedFrom, blobs)
     const bases = from && { from, into, running, samples: sum.samples }
-    const open = bases ? withRunningStateInto(bytes, bases) : bytes
-    return { ...sum, ...ageOf(campaign, round.number - trainedFrom), open: withoutValues(open, local) }
+    const open = bases ? rebaseRunningState(bytes, bases) : bytes
+    return { ...sum, ...getStaleness(campaign, round.number - trainedFrom), open: maskRanges(open, local) }
   })
   return [...updates, ...sums]
 }
 
 /** Staleness and discount of an update that is `staleness` merges old. */
-function ageOf({ lateRule }: Campaign, staleness: number): Pick<AcceptedUpdate, 'staleness' | 'discount'> {
-  return lateRule?.isDiscounted ? { staleness, discount: discountOf(staleness) } : { staleness }
+function getStaleness(
+  { lateRule }: Campaign,
+  staleness: number,
+): Pick<AcceptedUpdate, 'staleness' | 'discount'> {
+  return lateRule?.isDiscounted ? { staleness, discount: stalenessDiscount(staleness) } : { staleness }
 }
 
 /** Lists each committed sum once. Its key contains a slash, so it cannot collide with a node name. */
-export function sumsOf(campaign: Campaign, { number, commit }: Pick<Round, 'number' | 'commit'>): Sum[] {
+export function listSums(campaign: Campaign, { number, commit }: Pick<Round, 'number' | 'commit'>): Sum[] {
   const rounds = new Map<string, number>()
   for (const { through, trainedFrom = number } of commit?.updates ?? []) {
     if (through !== undefined) rounds.set(through, trainedFrom)
@@ -130,8 +133,8 @@ export function sumsOf(campaign: Campaign, { number, commit }: Pick<Round, 'numb
     const round = campaign.rounds.get(trainedFrom)
     const record = round?.sums.get(key)
     if (!round || !record) throw new Error(`round ${trainedFrom} has no sum ${key}`)
-    const path = bytesIn(round.offerDirectory(key), record.digest)
-    return { participant: key, samples: samplesOf(record.members), summed: true, path, trainedFrom }
+    const path = updateFilePath(round.offerDirectory(key), record.digest)
+    return { participant: key, samples: countSamples(record.members), summed: true, path, trainedFrom }
   })
 }
 
@@ -140,7 +143,7 @@ interface Sum extends Pick<AcceptedUpdate, 'participant' | 'samples' | 'summed'>
   readonly trainedFrom: number
 }
 
-function baseOf({ rounds, uid }: Campaign, number: number, blobs: BlobStore): OpenReader {
+function openBase({ rounds, uid }: Campaign, number: number, blobs: BlobStore): OpenReader {
   const round = rounds.get(number)
   if (!round)
     throw new Error(`an update was trained from round ${number} of campaign ${uid}, which no longer exists`)

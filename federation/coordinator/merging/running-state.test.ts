@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { inMemory, type OpenReader } from '#federation/aggregation/reader.ts'
-import { withRunningStateInto } from './running-state.ts'
+import { rebaseRunningState } from './running-state.ts'
 
 // Three trainable values, three values of running state, and one extra section.
 const UPDATE = Float32Array.of(1, 2, 3, -0.75, 0, 0.5, 7)
@@ -13,7 +13,7 @@ describe('rebaseRunningState', () => {
     { name: 'read in one piece', slices: [7] },
     { name: 'read in slices that split the running state', slices: [2, 2, 1, 2] },
   ])('rebases the running state and leaves other values unchanged when $name', async ({ slices }) => {
-    const reader = await withRunningStateInto(inMemory(UPDATE), { from, into, running })()
+    const reader = await rebaseRunningState(inMemory(UPDATE), { from, into, running })()
     const got: number[] = []
     for (const length of slices) {
       const values = new Float32Array(length)
@@ -31,9 +31,9 @@ describe('rebaseRunningState', () => {
       file: { descriptor: 3, offset: 0 },
     })
     const bases = { from, into, running }
-    const changed = await withRunningStateInto(inFile, bases)()
+    const changed = await rebaseRunningState(inFile, bases)()
     expect([changed.file, changed.values]).toEqual([undefined, undefined])
-    const none = withRunningStateInto(inFile, { ...bases, running: { start: 6, end: 6 } })
+    const none = rebaseRunningState(inFile, { ...bases, running: { start: 6, end: 6 } })
     expect((await none()).file).toEqual({ descriptor: 3, offset: 0 })
   })
 })

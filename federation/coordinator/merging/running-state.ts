@@ -16,7 +16,7 @@ export interface Bases {
 }
 
 /** Wraps a reader so that the running state is a difference from the newer parameters. */
-export function withRunningStateInto(
+export function rebaseRunningState(
   open: OpenReader,
   { from, into: base, running, samples = 1 }: Bases,
 ): OpenReader {
@@ -28,7 +28,7 @@ export function withRunningStateInto(
       const first = Math.max(running.start, start)
       const end = Math.min(running.end, start + into.length)
       if (first >= end) return
-      const [older, newer] = [await valuesOf(from, first, end), await valuesOf(base, first, end)]
+      const [older, newer] = [await readRange(from, first, end), await readRange(base, first, end)]
       const changes = into.subarray(first - start, end - start)
       // Reconstruct the node's value first for precision, because it may be close to the newer value.
       for (const [i, change] of changes.entries()) {
@@ -40,7 +40,7 @@ export function withRunningStateInto(
 }
 
 /** Reopens the file for each slice, because running state is small and a merge has many updates open. */
-async function valuesOf(open: OpenReader, first: number, end: number): Promise<Float32Array> {
+async function readRange(open: OpenReader, first: number, end: number): Promise<Float32Array> {
   const reader = await open()
   try {
     const values = new Float32Array(end - first)

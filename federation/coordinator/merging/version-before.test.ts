@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
-import { originOf } from './version-before.ts'
+import { chooseDeltaBase } from './version-before.ts'
 
 const blob = (digest: string) => ({ digest, size: 1 })
 
@@ -16,5 +16,5 @@ it.each([
     start: { baseDigest: 'file', parameters: blob('version'), graphs },
   } as unknown as Campaign
   const round = { number: 3, attempt: { base: blob('previous round') } } as unknown as Round
-  expect(originOf(campaign, round, undefined).attempt.base.digest).toBe(against)
+  expect(chooseDeltaBase(campaign, round, undefined).attempt.base.digest).toBe(against)
 })

@@ -7,53 +7,53 @@ import type {
   ParticipantHello,
   ParticipantMessage,
 } from '#federation/wire/generated/tributary.ts'
-import { PATIENT_IDLE_REASONS } from '#federation/wire/names.ts'
+import { WAITING_IDLE_REASONS } from '#federation/wire/names.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Clock } from '../clock.ts'
-import { HISTORY } from '../placement.ts'
+import { RETAINED_ROUNDS } from '../placement.ts'
 import type { NodeRecord } from '../presence/presence.ts'
-import { noteDropped } from '../updates/acceptance.ts'
-import { assignmentFor } from './assignment.ts'
+import { recordLateUpdates } from '../updates/acceptance.ts'
+import { computeAssignment } from './assignment.ts'
 import { recordEvaluation, recordFailure, recordSummary } from './said-by-nodes.ts'
 
-export interface Attending {
+export interface ParticipantContext {
   readonly campaign: Campaign
   readonly node: string
   readonly clock: Clock
 }
 
-export class Attendance {
+export class ParticipantHandler {
   readonly #campaign: Campaign
   readonly #node: string
   readonly #clock: Clock
-  readonly #broughtRound: number
-  #told = ''
+  readonly #helloRound: number
+  #lastAssignment = ''
 
-  constructor({ campaign, node, clock }: Attending, hello: ParticipantHello) {
+  constructor({ campaign, node, clock }: ParticipantContext, hello: ParticipantHello) {
     this.#campaign = campaign
     this.#node = node
     this.#clock = clock
-    this.#broughtRound = hello.round
-    this.#note({ stream: this, trainsFrom: hello.round, kept: checkedKept(hello.kept) })
-    this.#noteLeft(hello)
+    this.#helloRound = hello.round
+    this.#updatePresence({ stream: this, trainsFrom: hello.round, kept: sanitizeKeptUpdates(hello.kept) })
+    this.#recordLeftController(hello)
   }
 
   /** A pod that reconnects too late never sends its update, so record it as dropped for the status. */
-  async noteLate(): Promise<void> {
-    const round = this.#campaign.rounds.get(this.#broughtRound)
-    if (round) await noteDropped(this.#campaign, round, this.#node)
+  async recordIfLate(): Promise<void> {
+    const round = this.#campaign.rounds.get(this.#helloRound)
+    if (round) await recordLateUpdates(this.#campaign, round, this.#node)
   }
 
   async receive({ kind }: ParticipantMessage): Promise<void> {
-    this.#note({})
+    this.#updatePresence({})
     switch (kind?.$case) {
       case 'progress': {
         const { round, steps, totalSteps } = kind.value
-        this.#note({ progress: { round, steps, totalSteps } })
+        this.#updatePresence({ progress: { round, steps, totalSteps } })
         break
       }
       case 'kept':
-        this.#note({ kept: checkedKept(kind.value) })
+        this.#updatePresence({ kept: sanitizeKeptUpdates(kind.value) })
         this.#campaign.changedFor(this.#node)
         break
       case 'evaluation':
@@ -68,49 +68,49 @@ export class Attendance {
   }
 
   /** Returns the pod's assignment, or undefined if it has not changed since the last call. */
-  news(): Assignment | undefined {
-    const assignment = assignmentFor(this.#campaign, this.#node)
+  nextAssignment(): Assignment | undefined {
+    const assignment = computeAssignment(this.#campaign, this.#node)
     const text = JSON.stringify(assignment)
-    if (text === this.#told) return undefined
-    this.#told = text
+    if (text === this.#lastAssignment) return undefined
+    this.#lastAssignment = text
     const { presence } = this.#campaign
-    const trainsFrom = trainsFromNow(assignment, presence.of(this.#node).trainsFrom)
+    const trainsFrom = nextTrainingRound(assignment, presence.get(this.#node).trainsFrom)
     const isToTrain = assignment.kind?.$case === 'train'
-    presence.note(this.#node, { trainsFrom, ...(isToTrain && { toldToTrainMs: this.#clock.now() }) })
+    presence.update(this.#node, { trainsFrom, ...(isToTrain && { assignedMs: this.#clock.now() }) })
     return assignment
   }
 
   end(): void {
     // A newer stream from the same pod may have replaced this one.
-    if (this.#campaign.presence.of(this.#node).stream !== this) return
-    this.#note({ stream: undefined })
+    if (this.#campaign.presence.get(this.#node).stream !== this) return
+    this.#updatePresence({ stream: undefined })
     this.#campaign.changedFor(this.#node)
   }
 
   /** Records that the pod left an unresponsive edge controller. Ignored if that controller has been replaced. */
-  #noteLeft({ left }: ParticipantHello): void {
+  #recordLeftController({ left }: ParticipantHello): void {
     const { presence } = this.#campaign
-    const zone = presence.zoneOf(this.#node)
+    const zone = presence.getZone(this.#node)
     if (zone && zone.name === left?.tier && zone.epoch === left.epoch)
-      presence.controllers.wasSilentTo(this.#node, zone, this.#clock.now())
+      presence.controllers.recordUnreachable(this.#node, zone, this.#clock.now())
   }
 
-  #note(changes: Partial<NodeRecord>): void {
-    this.#campaign.presence.note(this.#node, { ...changes, lastSeenMs: this.#clock.now() })
+  #updatePresence(changes: Partial<NodeRecord>): void {
+    this.#campaign.presence.update(this.#node, { ...changes, lastSeenMs: this.#clock.now() })
   }
 }
 
 /** The round that a pod trains for after this assignment, or 0 if it abandons its training. */
-export function trainsFromNow({ kind }: Assignment, before = 0): number {
+export function nextTrainingRound({ kind }: Assignment, before = 0): number {
   if (kind?.$case === 'train') return kind.value.round
-  return kind?.$case === 'idle' && PATIENT_IDLE_REASONS.has(kind.value.reason) ? before : 0
+  return kind?.$case === 'idle' && WAITING_IDLE_REASONS.has(kind.value.reason) ? before : 0
 }
 
 /** No valid zone name is longer. */
-const MOST_ZONE_NAME = 253
+const MAX_ZONE_NAME_LENGTH = 253
 
 /** Applies size limits to the retained updates that a pod reports. */
-export function checkedKept(kept: KeptUpdates | undefined): KeptUpdate[] {
-  const updates = (kept?.updates ?? []).slice(0, HISTORY)
-  return updates.filter(({ acceptedBy }) => (acceptedBy?.tier.length ?? 0) <= MOST_ZONE_NAME)
+export function sanitizeKeptUpdates(kept: KeptUpdates | undefined): KeptUpdate[] {
+  const updates = (kept?.updates ?? []).slice(0, RETAINED_ROUNDS)
+  return updates.filter(({ acceptedBy }) => (acceptedBy?.tier.length ?? 0) <= MAX_ZONE_NAME_LENGTH)
 }

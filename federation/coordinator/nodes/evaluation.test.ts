@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { evaluationProblem } from './evaluation.ts'
+import { validateEvaluation } from './evaluation.ts'
 import { meanMetrics } from '../hub/report.ts'
 
 const good = { round: 1, parametersDigest: '', samples: 10, metrics: { loss: 0.5, accuracy: 1 } }
@@ -14,7 +14,7 @@ describe('validateEvaluation', () => {
     { name: 'the maximum sample count', change: { samples: 1e9 } },
     { name: 'no held-out samples and no metrics', change: { samples: 0, metrics: {} } },
   ])('accepts $name', ({ change }) => {
-    expect(evaluationProblem({ ...good, ...change })).toBeUndefined()
+    expect(validateEvaluation({ ...good, ...change })).toBeUndefined()
   })
 
   it.each([
@@ -27,7 +27,7 @@ describe('validateEvaluation', () => {
     { said: 'samples are 0; expected an integer from 1', change: { samples: 0 } },
     { said: 'samples are 1000000001', change: { samples: 1_000_000_001 } },
   ])('rejects an evaluation with the error $said', ({ said, change }) => {
-    expect(evaluationProblem({ ...good, ...change })).toContain(said)
+    expect(validateEvaluation({ ...good, ...change })).toContain(said)
   })
 })
 

@@ -6,10 +6,10 @@ import type { EvaluationResult } from '../../wire/generated/tributary.ts'
 import { MAXIMUM_METRIC, MAXIMUM_SAMPLES } from '../updates/bounds.ts'
 
 const METRICS: readonly string[] = Metric.options
-const SHOWN = 64
+const MAX_QUOTED_LENGTH = 64
 
 /** Returns an error message for an invalid evaluation. A node without held-out samples reports no metrics. */
-export function evaluationProblem({ samples, metrics, columns }: EvaluationResult): string | undefined {
+export function validateEvaluation({ samples, metrics, columns }: EvaluationResult): string | undefined {
   const entries = Object.entries(metrics)
   const minimum = entries.length === 0 ? 0 : 1
   if (!Number.isSafeInteger(samples) || samples < minimum || samples > MAXIMUM_SAMPLES) {
@@ -18,9 +18,9 @@ export function evaluationProblem({ samples, metrics, columns }: EvaluationResul
   if (columns !== undefined && !isDigest(columns)) return "the evaluation's columns field is not a digest"
   const unknown = entries.find(([name]) => !METRICS.includes(name))
   if (unknown) {
-    return `the evaluation's metric "${unknown[0].slice(0, SHOWN)}" is not known; expected ${METRICS.join(', ')}`
+    return `the evaluation's metric "${unknown[0].slice(0, MAX_QUOTED_LENGTH)}" is not known; expected ${METRICS.join(', ')}`
   }
-  const wild = entries.find(([, value]) => !(Math.abs(value) <= MAXIMUM_METRIC))
-  if (!wild) return undefined
-  return `the evaluation's metric ${wild[0]} is ${wild[1]}; expected a number of at most ±${MAXIMUM_METRIC}`
+  const outOfRange = entries.find(([, value]) => !(Math.abs(value) <= MAXIMUM_METRIC))
+  if (!outOfRange) return undefined
+  return `the evaluation's metric ${outOfRange[0]} is ${outOfRange[1]}; expected a number of at most ±${MAXIMUM_METRIC}`
 }

@@ -10,7 +10,7 @@ interface NodeState {
 const MAXIMUM_MESSAGES = 50
 const MAXIMUM_LENGTH = 512
 
-export function withFewMessages<State extends NodeState>(states: readonly State[]): State[] {
+export function limitFailureMessages<State extends NodeState>(states: readonly State[]): State[] {
   const failing = states.filter(({ failureReason }) => failureReason !== '').map(({ node }) => node)
   const explained = new Set(failing.sort().slice(0, MAXIMUM_MESSAGES))
   return states.map((state) => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { nodesWithOtherColumns } from './other-columns.ts'
+import { findColumnMismatches } from './other-columns.ts'
 
 const round = (number: number, columns: Record<string, string | undefined>) => ({
   number,
@@ -27,5 +27,5 @@ it.each([
   },
   { told: 'nothing yet', rounds: [], others: [] },
 ])('when nodes report $told, returns $others', ({ rounds, others }) => {
-  expect([...nodesWithOtherColumns(rounds)]).toEqual(others)
+  expect([...findColumnMismatches(rounds)]).toEqual(others)
 })

@@ -3,19 +3,19 @@
 import type { Round } from '../campaign/round.ts'
 
 /** Uses the newest round that has evaluations. */
-export function nodesWithOtherColumns(rounds: Iterable<Pick<Round, 'number' | 'evaluations'>>): Set<string> {
+export function findColumnMismatches(rounds: Iterable<Pick<Round, 'number' | 'evaluations'>>): Set<string> {
   const newest = [...rounds]
     .filter(({ evaluations }) => evaluations.size > 0)
     .reduce<Pick<Round, 'number' | 'evaluations'> | undefined>(
       (best, round) => (best && best.number > round.number ? best : round),
       undefined,
     )
-  const told = [...(newest?.evaluations.values() ?? [])]
+  const reports = [...(newest?.evaluations.values() ?? [])]
     .filter(({ columns }) => columns !== undefined)
     .sort((a, b) => (a.participant < b.participant ? -1 : 1))
   const counts = new Map<string, number>()
-  for (const { columns = '' } of told) counts.set(columns, (counts.get(columns) ?? 0) + 1)
+  for (const { columns = '' } of reports) counts.set(columns, (counts.get(columns) ?? 0) + 1)
   // On a tie, the columns of the alphabetically first node win.
-  const [most] = [...counts].reduce((best, entry) => (entry[1] > best[1] ? entry : best), ['', 0])
-  return new Set(told.filter(({ columns }) => columns !== most).map(({ participant }) => participant))
+  const [majority] = [...counts].reduce((best, entry) => (entry[1] > best[1] ? entry : best), ['', 0])
+  return new Set(reports.filter(({ columns }) => columns !== majority).map(({ participant }) => participant))
 }

@@ -14,8 +14,8 @@ import { HUB, RequestError } from '../errors.ts'
 import { endWithError, isCancelled, type CallContext } from '../server/grpc.ts'
 import type { ReviewedIdentity } from '../server/identity.ts'
 import type { HubMetrics } from '../server/metrics.ts'
-import { afterHello, answerStream, type Listener } from '../server/streams.ts'
-import { Attendance } from './attendance.ts'
+import { afterHello, handleStream, type Listener } from '../server/streams.ts'
+import { ParticipantHandler } from './attendance.ts'
 
 export interface ParticipationContext extends CallContext {
   readonly campaigns: CampaignsByUid
@@ -25,7 +25,7 @@ export interface ParticipationContext extends CallContext {
 
 export function participationService(context: ParticipationContext): ParticipationServer {
   return {
-    participate: answerStream(context, (call: Call, identity) =>
+    participate: handleStream(context, (call: Call, identity) =>
       afterHello<ParticipantMessage>(call, async (hello) => {
         const campaign = context.campaigns.get(hello.campaign)
         if (!campaign) {
@@ -34,7 +34,7 @@ export function participationService(context: ParticipationContext): Participati
         }
         const session = new ParticipantSession({ context, call, identity, campaign }, hello)
         try {
-          await session.noteLate()
+          await session.recordIfLate()
         } catch (error) {
           session.close()
           throw error
@@ -56,7 +56,7 @@ interface SessionParts {
 
 class ParticipantSession implements Listener<ParticipantMessage> {
   readonly #parts: SessionParts
-  readonly #attendance: Attendance
+  readonly #handler: ParticipantHandler
   readonly #stopObserving: () => void
   #closed = false
 
@@ -64,7 +64,7 @@ class ParticipantSession implements Listener<ParticipantMessage> {
     const { context, call, identity, campaign } = parts
     this.#parts = parts
     const node = requireParticipant(identity, campaign)
-    this.#attendance = new Attendance({ campaign, node, clock: context.clock }, hello)
+    this.#handler = new ParticipantHandler({ campaign, node, clock: context.clock }, hello)
     context.metrics.streams.inc({ service: 'Participation' })
     this.#stopObserving = campaign.observe(() => this.#send(), node)
     call.once('close', () => this.close())
@@ -72,13 +72,13 @@ class ParticipantSession implements Listener<ParticipantMessage> {
     this.#send()
   }
 
-  async noteLate(): Promise<void> {
-    await this.#attendance.noteLate()
+  async recordIfLate(): Promise<void> {
+    await this.#handler.recordIfLate()
   }
 
   async receive(message: ParticipantMessage): Promise<void> {
     requireParticipant(this.#parts.identity, this.#parts.campaign)
-    await this.#attendance.receive(message)
+    await this.#handler.receive(message)
   }
 
   close(): void {
@@ -86,7 +86,7 @@ class ParticipantSession implements Listener<ParticipantMessage> {
     this.#closed = true
     this.#stopObserving()
     this.#parts.context.metrics.streams.dec({ service: 'Participation' })
-    this.#attendance.end()
+    this.#handler.end()
   }
 
   /** Sends the current assignment if it has changed. */
@@ -100,7 +100,7 @@ class ParticipantSession implements Listener<ParticipantMessage> {
         throw new RequestError('unavailable', 'CampaignGone', detail)
       }
       requireParticipant(identity, campaign)
-      const assignment = this.#attendance.news()
+      const assignment = this.#handler.nextAssignment()
       if (assignment) call.write(assignment)
     } catch (error) {
       endWithError(call, error, context.self)

@@ -10,39 +10,43 @@ import type {
   MemberFailure,
   ParticipantFailure,
 } from '../../wire/generated/tributary.ts'
-import { evaluationProblem } from './evaluation.ts'
-import { noteConflict, noteDroppedBelow } from '../updates/acceptance.ts'
+import { validateEvaluation } from './evaluation.ts'
+import { saveConflict, recordZoneDrop } from '../updates/acceptance.ts'
 import type { Campaign } from '../campaign/campaign.ts'
-import { unfinishedTraining } from '../placement.ts'
+import { findTrainingRound } from '../placement.ts'
 import { DataReport } from '#federation/wire/data-report.ts'
-import { DeviceUse } from '#federation/wire/devices.ts'
+import { AcceleratorUse } from '#federation/wire/devices.ts'
 
 const MAXIMUM_REASON = 64
 const MAXIMUM_MESSAGE = 1024
 
 /** A node's message as forwarded by its edge controller. */
-type PassedOn = Exclude<NonNullable<AggregatorMessage['kind']>, { $case: 'hello' | 'report' }>
+type ForwardedReport = Exclude<NonNullable<AggregatorMessage['kind']>, { $case: 'hello' | 'report' }>
 
-export async function recordPassedOn(campaign: Campaign, said: PassedOn, nowMs: number): Promise<void> {
-  switch (said.$case) {
+export async function recordForwarded(
+  campaign: Campaign,
+  report: ForwardedReport,
+  nowMs: number,
+): Promise<void> {
+  switch (report.$case) {
     case 'evaluation': {
-      const { node, result } = said.value
+      const { node, result } = report.value
       return result && recordEvaluation(campaign, node, result)
     }
     case 'failure': {
-      const { node, failure, attempt } = said.value
+      const { node, failure, attempt } = report.value
       return failure && recordFailure(campaign, node, { ...failure, attempt })
     }
     case 'dropped':
-      return recordDropped(campaign, said.value)
+      return recordDropped(campaign, report.value)
     case 'conflict':
-      return recordConflict(campaign, said.value, nowMs)
+      return recordConflict(campaign, report.value, nowMs)
   }
 }
 
 async function recordDropped(campaign: Campaign, { node, round: number }: MemberDropped): Promise<void> {
   const round = campaign.rounds.get(number)
-  if (round) await noteDroppedBelow(campaign, round, node)
+  if (round) await recordZoneDrop(campaign, round, node)
 }
 
 /** @param refusedMs from the hub's clock, because edge controller clocks may be skewed */
@@ -53,7 +57,7 @@ async function recordConflict(
 ): Promise<void> {
   const round = campaign.rounds.get(number)
   if (!round || !isDigest(accepted) || !isDigest(refused)) return
-  await noteConflict(campaign, round, { participant, accepted, refused, refusedMs })
+  await saveConflict(campaign, round, { participant, accepted, refused, refusedMs })
 }
 
 export async function recordEvaluation(
@@ -63,9 +67,9 @@ export async function recordEvaluation(
 ): Promise<void> {
   const { samples, metrics, columns } = result
   // Unknown values from a newer release drop only these status details, not the evaluation.
-  const { data: device } = DeviceUse.safeParse(result.device)
+  const { data: device } = AcceleratorUse.safeParse(result.device)
   const { data } = DataReport.safeParse(result.data)
-  const message = evaluationProblem(result)
+  const message = validateEvaluation(result)
   if (message !== undefined) {
     return recordFailure(campaign, node, { round: result.round, reason: 'EvaluationRefused', message })
   }
@@ -81,7 +85,7 @@ export async function recordEvaluation(
 /** Ignored once the campaign has started. */
 export async function recordSummary(campaign: Campaign, node: string, summary: DataSummary): Promise<void> {
   if (campaign.start || !campaign.current?.isChosen(node)) return
-  const message = campaign.survey?.take(node, summary)
+  const message = campaign.survey?.add(node, summary)
   if (message !== undefined)
     return recordFailure(campaign, node, { round: summary.round, reason: 'SummaryRefused', message })
   campaign.changedFor(node)
@@ -94,14 +98,14 @@ export async function recordFailure(
   failure: ParticipantFailure & Pick<MemberFailure, 'attempt'>,
 ): Promise<void> {
   await campaign.lockedFor(node, async () => {
-    const stale = unfinishedTraining(campaign, node)
+    const stale = findTrainingRound(campaign, node)
     const round = failure.round === stale?.number ? stale : campaign.current
     // Ignore failures of earlier rounds. A failure without a round applies to the current one.
     if (!round || (failure.round !== 0 && failure.round !== round.number)) return
     if (round !== stale && round.closed) return
     if ((failure.attempt ?? Number.POSITIVE_INFINITY) < round.attempt.attempt) return
     const during = round !== stale && round.result ? 'evaluation' : 'training'
-    if (round.failureOf(node)?.during === during) return
+    if (round.getFailure(node)?.during === during) return
     await round.addFailure({
       participant: node,
       attempt: round.attempt.attempt,

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import type { CampaignPlan } from '../../wire/generated/tributary.ts'
 import { name, uid } from './fields.ts'
-import { check } from './plans.ts'
+import { parsePlan } from './plans.ts'
 
 export const CompletionPlanSchema = z.object({
   uid,
@@ -17,6 +17,6 @@ export const CompletionPlanSchema = z.object({
 })
 export type CheckedCompletionPlan = z.infer<typeof CompletionPlanSchema>
 
-export function checkCompletionPlan(plan: CampaignPlan): CheckedCompletionPlan {
-  return check(CompletionPlanSchema, plan, 'campaign completion')
+export function validateCompletionPlan(plan: CampaignPlan): CheckedCompletionPlan {
+  return parsePlan(CompletionPlanSchema, plan, 'campaign completion')
 }

@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { StrategyConfiguration } from '../../aggregation/configuration.ts'
-import { problemWithCount } from '../../aggregation/preconditions.ts'
-import { localObjectiveOf, strategyOf } from '../../aggregation/strategies.ts'
+import { validateUpdateCount } from '../../aggregation/preconditions.ts'
+import { getLocalObjective, createStrategy } from '../../aggregation/strategies.ts'
 import { TransferConfiguration } from '../../tensors/configuration.ts'
 import { Personalization, TrainingConfiguration } from '#training/configuration.ts'
 import { LearningRateSchedule } from '#training/runtime/schedule.ts'
@@ -14,7 +14,7 @@ import {
   type ModelPlan,
 } from '../../wire/generated/tributary.ts'
 import { RequestError } from '../errors.ts'
-import { MOST_ZONES, PlannedZone, zoneProblems } from './zones.ts'
+import { MAX_ZONES, PlannedZone, validateZones } from './zones.ts'
 import { name, seconds, uid } from './fields.ts'
 
 const positiveInt = z.int().min(1)
@@ -66,10 +66,10 @@ const TrainingPlan = z
       .optional(),
   })
   .superRefine((plan, context) => {
-    const { objective } = trainingOf(plan)
-    const wanted = localObjectiveOf(strategyConfigurationOf(plan))
-    if (isDeepStrictEqual(objective, wanted)) return
-    const message = `objective is ${JSON.stringify(objective)}; the strategy needs ${JSON.stringify(wanted)}`
+    const { objective } = parseTraining(plan)
+    const required = getLocalObjective(parseStrategy(plan))
+    if (isDeepStrictEqual(objective, required)) return
+    const message = `objective is ${JSON.stringify(objective)}; the strategy needs ${JSON.stringify(required)}`
     context.addIssue({ code: 'custom', path: ['training'], message })
   })
 
@@ -101,7 +101,7 @@ const CampaignPlanSchema = z
     finishedReason: z.string().max(1024),
     evaluationDeadlineSeconds: seconds,
     // Absent in plans persisted before zones were introduced.
-    tiers: z.array(PlannedZone).max(MOST_ZONES).default([]),
+    tiers: z.array(PlannedZone).max(MAX_ZONES).default([]),
     // Absent in plans persisted before this option was introduced.
     lateUpdates: z
       .enum([LateUpdates.UNSPECIFIED, LateUpdates.DROP, LateUpdates.CARRY, LateUpdates.DISCOUNT])
@@ -115,47 +115,45 @@ const CampaignPlanSchema = z
     message: 'contains a duplicate node',
   })
   .superRefine(({ training, round }, context) => {
-    const problem = round && problemWithCount(strategyConfigurationOf(training), round.minimumUpdates)
+    const problem = round && validateUpdateCount(parseStrategy(training), round.minimumUpdates)
     if (problem) context.addIssue({ code: 'custom', path: ['round', 'minimumUpdates'], message: problem })
   })
   .superRefine(({ training, round }, context) => {
-    const strategy = strategyConfigurationOf(training)
+    const strategy = parseStrategy(training)
     if (strategy.type !== 'FedBuff' || !round || round.minimumUpdates <= strategy.bufferSize) return
     const message = `is ${round.minimumUpdates}; must not exceed the FedBuff bufferSize of ${strategy.bufferSize}`
     context.addIssue({ code: 'custom', path: ['round', 'minimumUpdates'], message })
   })
   .superRefine(({ training, round, tiers }, context) => {
-    const surroundings = {
-      strategy: strategyConfigurationOf(training),
+    const constraints = {
+      strategy: parseStrategy(training),
       deadlineSeconds: round?.deadlineSeconds,
     }
-    for (const { path, message } of zoneProblems(tiers, surroundings)) {
+    for (const { path, message } of validateZones(tiers, constraints)) {
       context.addIssue({ code: 'custom', path: ['tiers', ...path], message })
     }
   })
   .superRefine(({ training, lateUpdates }, context) => {
-    const { type, allowsTiers } = strategyOf(strategyConfigurationOf(training))
+    const { type, allowsTiers } = createStrategy(parseStrategy(training))
     if (lateUpdates === LateUpdates.DROP || allowsTiers) return
     const message = `is ${lateUpdates}; ${type} is not a plain sample-weighted mean and requires ${LateUpdates.DROP}`
     context.addIssue({ code: 'custom', path: ['lateUpdates'], message })
   })
 type Configurations = Readonly<Record<'training' | 'schedule' | 'strategy' | 'transfer', string>>
 
-export function trainingOf({ training }: Pick<Configurations, 'training'>): TrainingConfiguration {
+export function parseTraining({ training }: Pick<Configurations, 'training'>): TrainingConfiguration {
   return TrainingConfiguration.parse(JSON.parse(training))
 }
 
-export function scheduleOf({ schedule }: Pick<Configurations, 'schedule'>): LearningRateSchedule {
+export function parseSchedule({ schedule }: Pick<Configurations, 'schedule'>): LearningRateSchedule {
   return LearningRateSchedule.parse(JSON.parse(schedule))
 }
 
-export function transferOf({ transfer }: Pick<Configurations, 'transfer'>): TransferConfiguration {
+export function parseTransfer({ transfer }: Pick<Configurations, 'transfer'>): TransferConfiguration {
   return TransferConfiguration.parse(JSON.parse(transfer))
 }
 
-export function strategyConfigurationOf({
-  strategy,
-}: Pick<Configurations, 'strategy'>): StrategyConfiguration {
+export function parseStrategy({ strategy }: Pick<Configurations, 'strategy'>): StrategyConfiguration {
   return StrategyConfiguration.parse(JSON.parse(strategy))
 }
 
@@ -196,19 +194,19 @@ export const ModelPlanSchema = z.object({
 })
 export type CheckedModelPlan = z.infer<typeof ModelPlanSchema>
 
-export function checkCampaignPlan(plan: CampaignPlan): CheckedCampaignPlan {
-  return check(CampaignPlanSchema, plan, 'campaign plan')
+export function validateCampaignPlan(plan: CampaignPlan): CheckedCampaignPlan {
+  return parsePlan(CampaignPlanSchema, plan, 'campaign plan')
 }
 
-export function checkModelPlan(plan: ModelPlan): CheckedModelPlan {
-  return check(ModelPlanSchema, plan, 'model plan')
+export function validateModelPlan(plan: ModelPlan): CheckedModelPlan {
+  return parsePlan(ModelPlanSchema, plan, 'model plan')
 }
 
-export function check<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
+export function parsePlan<T>(schema: z.ZodType<T>, value: unknown, label: string): T {
   const result = schema.safeParse(value)
   if (result.success) return result.data
   const details = result.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`)
-  throw new RequestError('invalid', 'PlanInvalid', `${what}: ${details.slice(0, 5).join('; ')}`)
+  throw new RequestError('invalid', 'PlanInvalid', `${label}: ${details.slice(0, 5).join('; ')}`)
 }
 
 /** Edge controllers run until the campaign finishes, or longer if they stay to distribute models. */
@@ -220,13 +218,13 @@ export function hasControllers({
 }
 
 /** Throws if any of the given fields differs between the two plans. */
-export function refuseChanges<Plan>(
-  what: string,
+export function assertUnchanged<Plan>(
+  label: string,
   fields: readonly (keyof Plan & string)[],
   before: Plan,
   after: Plan,
 ): void {
   const changed = fields.find((field) => JSON.stringify(before[field]) !== JSON.stringify(after[field]))
   if (changed === undefined) return
-  throw new RequestError('conflict', 'PlanImmutable', `${changed} of ${what} cannot change once applied`)
+  throw new RequestError('conflict', 'PlanImmutable', `${changed} of ${label} cannot change once applied`)
 }

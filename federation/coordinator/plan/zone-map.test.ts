@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { checkCampaignPlan } from './plans.ts'
+import { validateCampaignPlan } from './plans.ts'
 import { campaignPlan, tierNode } from '../testing/plans.ts'
-import { withNewestEpochs, zonesOf } from './zone-map.ts'
+import { withNewestEpochs, getZoneMap } from './zone-map.ts'
 
 const round = campaignPlan().round!
 const training = campaignPlan().training!
@@ -11,7 +11,7 @@ describe('zones in a plan', () => {
   const west = tierNode('west', ['c'])
 
   it('accepts two disjoint zones', () => {
-    expect(checkCampaignPlan(campaignPlan({ tiers: [east, west] })).tiers).toEqual([east, west])
+    expect(validateCampaignPlan(campaignPlan({ tiers: [east, west] })).tiers).toEqual([east, west])
   })
 
   it.each([
@@ -32,7 +32,7 @@ describe('zones in a plan', () => {
     { tiers: [{ ...east, name: '..' }], says: 'tiers.0.name' },
     { tiers: [{ ...east, name: 'a/b' }], says: 'tiers.0.name' },
   ])('rejects invalid zones with the error $says', ({ tiers, says }) => {
-    expect(() => checkCampaignPlan(campaignPlan({ tiers }))).toThrow(says)
+    expect(() => validateCampaignPlan(campaignPlan({ tiers }))).toThrow(says)
   })
 
   it('rejects zones with a strategy that needs individual updates, and names the strategy', () => {
@@ -41,7 +41,7 @@ describe('zones in a plan', () => {
       round: { ...round, minimumUpdates: 2 },
       training: { ...training, strategy: '{"type":"Median"}' },
     })
-    expect(() => checkCampaignPlan(plan)).toThrow(
+    expect(() => validateCampaignPlan(plan)).toThrow(
       'tiers: Median needs individual updates and does not support edge controllers',
     )
   })
@@ -54,10 +54,10 @@ describe('zones in a plan', () => {
 
   it('looks up zones by name and by node in a map cached per plan', () => {
     const plan = { tiers: [east, west] }
-    const zones = zonesOf(plan)
-    expect(zonesOf(plan)).toBe(zones)
+    const zones = getZoneMap(plan)
+    expect(getZoneMap(plan)).toBe(zones)
     expect([zones.zone('west'), zones.zone('north')]).toEqual([west, undefined])
-    expect(['a', 'b', 'c', 'd'].map((node) => zones.zoneOf(node)?.name)).toEqual([
+    expect(['a', 'b', 'c', 'd'].map((node) => zones.getZoneByNode(node)?.name)).toEqual([
       'east',
       'east',
       'west',

@@ -19,7 +19,7 @@ export class ZoneMap {
     return this.#zones.get(name)
   }
 
-  zoneOf(node: string): PlannedZone | undefined {
+  getZoneByNode(node: string): PlannedZone | undefined {
     return this.#zoneOfNode.get(node)
   }
 
@@ -32,7 +32,7 @@ export class ZoneMap {
 const maps = new WeakMap<object, ZoneMap>()
 
 /** Returns the plan's zone map, cached per plan object. */
-export function zonesOf(plan: { readonly tiers: readonly PlannedZone[] }): ZoneMap {
+export function getZoneMap(plan: { readonly tiers: readonly PlannedZone[] }): ZoneMap {
   const known = maps.get(plan)
   if (known) return known
   const map = new ZoneMap(plan.tiers)

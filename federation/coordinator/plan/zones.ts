@@ -2,10 +2,10 @@
 // its quorum before the round ends, and the strategy can merge sums.
 import { z } from 'zod'
 import type { StrategyConfiguration } from '#federation/aggregation/configuration.ts'
-import { strategyOf } from '#federation/aggregation/strategies.ts'
+import { createStrategy } from '#federation/aggregation/strategies.ts'
 import { name, seconds } from './fields.ts'
 
-export const MOST_ZONES = 1000
+export const MAX_ZONES = 1000
 
 /** A zone's name is a node label value. It is also used as a directory name. */
 const zoneName = z
@@ -34,35 +34,38 @@ export interface ZoneProblem {
 }
 
 /** Other settings of the plan that the zones must be consistent with. */
-export interface Surroundings {
+export interface ZoneConstraints {
   readonly strategy: StrategyConfiguration
   /** The round's deadline, if a round is planned. */
   readonly deadlineSeconds: number | undefined
 }
 
-export function zoneProblems(
+export function validateZones(
   zones: readonly PlannedZone[],
-  { strategy, deadlineSeconds }: Surroundings,
+  { strategy, deadlineSeconds }: ZoneConstraints,
 ): ZoneProblem[] {
-  const { type, allowsTiers } = strategyOf(strategy)
+  const { type, allowsTiers } = createStrategy(strategy)
   if (zones.length > 0 && !allowsTiers) {
     return [{ path: [], message: `${type} needs individual updates and does not support edge controllers` }]
   }
   const known = { names: new Set<string>(), pods: new Set<string>(), zones: new Map<string, string>() }
   return zones.flatMap((zone, index) => {
-    const problems = [...repeated(zone, known), ...beyondLimits(zone, deadlineSeconds)]
+    const problems = [...findDuplicates(zone, known), ...checkLimits(zone, deadlineSeconds)]
     return problems.map(({ path, message }) => ({ path: [index, ...path], message }))
   })
 }
 
-interface Known {
+interface Seen {
   readonly names: Set<string>
   readonly pods: Set<string>
   /** Zone name by node. */
   readonly zones: Map<string, string>
 }
 
-function repeated({ name: zone, pod, nodes }: PlannedZone, { names, pods, zones }: Known): ZoneProblem[] {
+function findDuplicates(
+  { name: zone, pod, nodes }: PlannedZone,
+  { names, pods, zones }: Seen,
+): ZoneProblem[] {
   const problems: ZoneProblem[] = []
   if (names.has(zone)) problems.push({ path: ['name'], message: `duplicate zone ${zone}` })
   if (pods.has(pod)) problems.push({ path: ['pod'], message: `${pod} is the edge controller of two zones` })
@@ -77,15 +80,15 @@ function repeated({ name: zone, pod, nodes }: PlannedZone, { names, pods, zones 
   return problems
 }
 
-function beyondLimits(zone: PlannedZone, mostSeconds: number | undefined): ZoneProblem[] {
+function checkLimits(zone: PlannedZone, maxSeconds: number | undefined): ZoneProblem[] {
   const { name: called, nodes, minimumUpdates, deadlineSeconds } = zone
   const problems: ZoneProblem[] = []
   if (minimumUpdates > nodes.length) {
     const message = `is ${minimumUpdates}; ${nodes.length} nodes belong to ${called}`
     problems.push({ path: ['minimumUpdates'], message })
   }
-  if (mostSeconds !== undefined && deadlineSeconds > mostSeconds) {
-    const message = `is ${deadlineSeconds}; must not exceed the round's deadline of ${mostSeconds}`
+  if (maxSeconds !== undefined && deadlineSeconds > maxSeconds) {
+    const message = `is ${deadlineSeconds}; must not exceed the round's deadline of ${maxSeconds}`
     problems.push({ path: ['deadlineSeconds'], message })
   }
   return problems

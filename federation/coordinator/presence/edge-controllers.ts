@@ -6,14 +6,14 @@ import type { Parent, ParticipantState, TierReport } from '#federation/wire/gene
 import type { PlannedZone } from '../plan/zones.ts'
 import { listDirectory, readRecord, writeRecord } from '../store/files.ts'
 import { ControllerRecord } from '../store/records.ts'
-import { OutOfReach } from './out-of-reach.ts'
+import { FallbackNodes } from './out-of-reach.ts'
 
 /** Grace period for a controller disconnected from the hub. Pods leave a silent controller after the same time. */
 export const LOST_AFTER_MS = 30_000
 /** Maximum number of fenced pods stored per zone. */
-const MOST_FENCED = 100
+const MAX_FENCED = 100
 
-export interface Introduction {
+export interface ControllerEndpoint {
   readonly address: string
   readonly certificate: string
 }
@@ -24,7 +24,7 @@ interface Connection {
   readonly sinceMs: number
 }
 
-interface Known {
+interface ControllerState {
   /** The persisted state. */
   record: ControllerRecord
   connection?: Connection | undefined
@@ -38,14 +38,14 @@ export class EdgeControllers {
   readonly #directory: string
   readonly #onChange: () => void
   /** By zone. */
-  readonly #known = new Map<string, Known>()
+  readonly #states = new Map<string, ControllerState>()
   /** Reset for a zone whenever its controller connects or disconnects. */
-  readonly #outOfReach: OutOfReach
+  readonly #fallback: FallbackNodes
 
   constructor(campaignDirectory: string, onChange: () => void) {
     this.#directory = join(campaignDirectory, 'controllers')
     this.#onChange = onChange
-    this.#outOfReach = new OutOfReach(onChange)
+    this.#fallback = new FallbackNodes(onChange)
   }
 
   async load(): Promise<void> {
@@ -54,32 +54,32 @@ export class EdgeControllers {
       const record = await readRecord(join(this.#directory, file), ControllerRecord)
       if (!record) continue
       const zone = file.slice(0, -'.json'.length)
-      this.#of(zone).record = record
-      if (record.hello) this.#expectBack(zone)
+      this.#getOrCreate(zone).record = record
+      if (record.hello) this.#startGrace(zone)
     }
   }
 
   stop(): void {
-    for (const known of this.#known.values()) endGrace(known)
-    this.#outOfReach.stop()
+    for (const state of this.#states.values()) endGrace(state)
+    this.#fallback.stop()
   }
 
   /** The endpoint for this zone's pods, or undefined if its current controller is unavailable. */
-  introductionOf(zone: PlannedZone): Parent | undefined {
-    const hello = this.#helloOf(zone)
-    const known = this.#known.get(zone.name)
-    if (!hello || (!known?.connection && !known?.grace)) return undefined
+  getEndpoint(zone: PlannedZone): Parent | undefined {
+    const hello = this.#getHello(zone)
+    const state = this.#states.get(zone.name)
+    if (!hello || (!state?.connection && !state?.grace)) return undefined
     const { address, certificate } = hello
     return { tier: zone.name, epoch: zone.epoch, address, certificate }
   }
 
   /** Whether this pod is a former controller of the zone. */
   isFenced(zone: string, pod: string): boolean {
-    return this.#known.get(zone)?.record.fenced.includes(pod) ?? false
+    return this.#states.get(zone)?.record.fenced.includes(pod) ?? false
   }
 
   isConnected(zone: string): boolean {
-    return this.#known.get(zone)?.connection !== undefined
+    return this.#states.get(zone)?.connection !== undefined
   }
 
   /**
@@ -87,27 +87,27 @@ export class EdgeControllers {
    * restart counts as last seen when this process started.
    */
   lastSeenMs(zone: PlannedZone, processBeganMs: number): number {
-    return this.#known.get(zone.name)?.lastSeenMs ?? (this.#helloOf(zone) ? processBeganMs : 0)
+    return this.#states.get(zone.name)?.lastSeenMs ?? (this.#getHello(zone) ? processBeganMs : 0)
   }
 
-  reportOf(zone: string): CheckedReport | undefined {
-    return this.#known.get(zone)?.report
+  getReport(zone: string): CheckedReport | undefined {
+    return this.#states.get(zone)?.report
   }
 
   /** Records that a node could not reach the controller. Ignored unless the hub could reach it throughout. */
-  wasSilentTo(node: string, zone: PlannedZone, nowMs: number): void {
-    const sinceMs = this.#known.get(zone.name)?.connection?.sinceMs ?? nowMs
-    if (nowMs - sinceMs >= LOST_AFTER_MS) this.#outOfReach.add(zone.name, node)
+  recordUnreachable(node: string, zone: PlannedZone, nowMs: number): void {
+    const sinceMs = this.#states.get(zone.name)?.connection?.sinceMs ?? nowMs
+    if (nowMs - sinceMs >= LOST_AFTER_MS) this.#fallback.add(zone.name, node)
   }
 
   /** Whether the node has temporarily fallen back to the hub. */
-  isOutOfReachOf(node: string, zone: PlannedZone): boolean {
-    return this.#outOfReach.belongsHere(zone.name, node)
+  hasFallenBack(node: string, zone: PlannedZone): boolean {
+    return this.#fallback.isInFallback(zone.name, node)
   }
 
   /** Sorted nodes that could not reach the controller and that it has not since reported as connected. */
-  outOfReach(zone: string): string[] {
-    return this.#outOfReach.nodesOf(zone)
+  listFallbackNodes(zone: string): string[] {
+    return this.#fallback.listNodes(zone)
   }
 
   /** Fences replaced controllers. Call before the new plan takes effect. */
@@ -115,80 +115,80 @@ export class EdgeControllers {
     const pods = new Map(now.map(({ name, pod }) => [name, pod]))
     for (const { name, pod } of before) {
       if (pods.get(name) === pod) continue
-      const known = this.#of(name)
-      const { hello, fenced } = known.record
+      const state = this.#getOrCreate(name)
+      const { hello, fenced } = state.record
       const others = fenced.filter((other) => other !== pod)
       const kept = hello && hello.pod !== pod ? { hello } : {}
-      await this.#save(name, { ...kept, fenced: [...others, pod].slice(-MOST_FENCED) })
-      known.connection = undefined
-      known.report = undefined
-      this.#outOfReach.forget(name)
+      await this.#save(name, { ...kept, fenced: [...others, pod].slice(-MAX_FENCED) })
+      state.connection = undefined
+      state.report = undefined
+      this.#fallback.clear(name)
     }
   }
 
-  async connect(zone: PlannedZone, introduction: Introduction, connection: Connection): Promise<void> {
-    const { address, certificate } = introduction
-    const known = this.#of(zone.name)
+  async connect(zone: PlannedZone, endpoint: ControllerEndpoint, connection: Connection): Promise<void> {
+    const { address, certificate } = endpoint
+    const state = this.#getOrCreate(zone.name)
     const hello = { pod: zone.pod, epoch: zone.epoch, address, certificate }
-    if (JSON.stringify(known.record.hello) !== JSON.stringify(hello))
-      await this.#save(zone.name, { ...known.record, hello })
-    known.connection = connection
-    this.#outOfReach.forget(zone.name)
-    endGrace(known)
+    if (JSON.stringify(state.record.hello) !== JSON.stringify(hello))
+      await this.#save(zone.name, { ...state.record, hello })
+    state.connection = connection
+    this.#fallback.clear(zone.name)
+    endGrace(state)
   }
 
   /** Ignored if a newer stream has replaced this session. */
   disconnect(zone: string, session: unknown, nowMs: number): void {
-    const known = this.#of(zone)
-    if (known.connection?.session !== session) return
-    known.connection = undefined
+    const state = this.#getOrCreate(zone)
+    if (state.connection?.session !== session) return
+    state.connection = undefined
     // The controller was alive until now, even if its last message is old.
-    known.lastSeenMs = nowMs
-    this.#outOfReach.forget(zone)
-    this.#expectBack(zone)
+    state.lastSeenMs = nowMs
+    this.#fallback.clear(zone)
+    this.#startGrace(zone)
     this.#onChange()
   }
 
-  seen(zone: string, nowMs: number): void {
-    this.#of(zone).lastSeenMs = nowMs
+  markSeen(zone: string, nowMs: number): void {
+    this.#getOrCreate(zone).lastSeenMs = nowMs
   }
 
   report(zone: string, report: CheckedReport): void {
-    this.#of(zone).report = report
+    this.#getOrCreate(zone).report = report
     for (const { node, connected } of report.participants.values())
-      if (connected) this.#outOfReach.reached(zone, node)
+      if (connected) this.#fallback.markConnected(zone, node)
   }
 
-  #of(zone: string): Known {
-    const known = this.#known.get(zone) ?? { record: { fenced: [] } }
-    this.#known.set(zone, known)
-    return known
+  #getOrCreate(zone: string): ControllerState {
+    const state = this.#states.get(zone) ?? { record: { fenced: [] } }
+    this.#states.set(zone, state)
+    return state
   }
 
-  #helloOf({ name, pod, epoch }: PlannedZone): ControllerRecord['hello'] {
-    const hello = this.#known.get(name)?.record.hello
+  #getHello({ name, pod, epoch }: PlannedZone): ControllerRecord['hello'] {
+    const hello = this.#states.get(name)?.record.hello
     return hello?.pod === pod && hello.epoch === epoch ? hello : undefined
   }
 
-  #expectBack(zone: string): void {
-    const known = this.#of(zone)
-    endGrace(known)
-    const over = (): void => {
-      known.grace = undefined
+  #startGrace(zone: string): void {
+    const state = this.#getOrCreate(zone)
+    endGrace(state)
+    const expire = (): void => {
+      state.grace = undefined
       this.#onChange()
     }
-    known.grace = setTimeout(over, LOST_AFTER_MS).unref()
+    state.grace = setTimeout(expire, LOST_AFTER_MS).unref()
   }
 
   async #save(zone: string, record: ControllerRecord): Promise<void> {
     await writeRecord(join(this.#directory, `${zone}.json`), record)
-    this.#of(zone).record = record
+    this.#getOrCreate(zone).record = record
   }
 }
 
-function endGrace(known: Known): void {
-  clearTimeout(known.grace)
-  known.grace = undefined
+function endGrace(state: ControllerState): void {
+  clearTimeout(state.grace)
+  state.grace = undefined
 }
 
 /** A controller's report, truncated and restricted to the nodes of its zone. */
@@ -196,15 +196,15 @@ export interface CheckedReport extends Omit<TierReport, 'participants'> {
   readonly participants: ReadonlyMap<string, ParticipantState>
 }
 
-const MOST_REASON = 64
-const MOST_MESSAGE = 512
+const MAX_REASON_LENGTH = 64
+const MAX_MESSAGE_LENGTH = 512
 
-export function checkedReport(report: TierReport, members: ReadonlySet<string>): CheckedReport {
+export function sanitizeReport(report: TierReport, members: ReadonlySet<string>): CheckedReport {
   const own = report.participants.filter(({ node }) => members.has(node))
   return {
     ...report,
-    problemReason: report.problemReason.slice(0, MOST_REASON),
-    problemMessage: report.problemMessage.slice(0, MOST_MESSAGE),
+    problemReason: report.problemReason.slice(0, MAX_REASON_LENGTH),
+    problemMessage: report.problemMessage.slice(0, MAX_MESSAGE_LENGTH),
     givenUp: report.givenUp.filter((node) => members.has(node)),
     participants: new Map(own.map((state) => [state.node, state])),
   }

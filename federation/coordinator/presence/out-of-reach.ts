@@ -5,7 +5,7 @@
 /** Delay before a node retries its controller. Each failed retry costs the node a 30 s timeout. */
 export const RETRY_AFTER_MS = 600_000
 
-export class OutOfReach {
+export class FallbackNodes {
   readonly #onChange: () => void
   /** By zone and node. The timer runs during the fallback; undefined means a retry whose outcome is not known yet. */
   readonly #zones = new Map<string, Map<string, NodeJS.Timeout | undefined>>()
@@ -18,33 +18,33 @@ export class OutOfReach {
     const nodes = this.#zones.get(zone) ?? new Map<string, NodeJS.Timeout | undefined>()
     this.#zones.set(zone, nodes)
     clearTimeout(nodes.get(node))
-    const sendAgain = (): void => {
+    const retryController = (): void => {
       nodes.set(node, undefined)
       this.#onChange()
     }
-    nodes.set(node, setTimeout(sendAgain, RETRY_AFTER_MS).unref())
+    nodes.set(node, setTimeout(retryController, RETRY_AFTER_MS).unref())
   }
 
-  belongsHere(zone: string, node: string): boolean {
+  isInFallback(zone: string, node: string): boolean {
     return this.#zones.get(zone)?.get(node) !== undefined
   }
 
-  nodesOf(zone: string): string[] {
+  listNodes(zone: string): string[] {
     return [...(this.#zones.get(zone)?.keys() ?? [])].sort()
   }
 
   /** The controller reports the node as connected. During the fallback such a report is stale and ignored. */
-  reached(zone: string, node: string): void {
-    if (!this.belongsHere(zone, node)) this.#zones.get(zone)?.delete(node)
+  markConnected(zone: string, node: string): void {
+    if (!this.isInFallback(zone, node)) this.#zones.get(zone)?.delete(node)
   }
 
   /** Clears a zone, because a reconnecting controller may have restarted. */
-  forget(zone: string): void {
+  clear(zone: string): void {
     for (const timer of this.#zones.get(zone)?.values() ?? []) clearTimeout(timer)
     this.#zones.delete(zone)
   }
 
   stop(): void {
-    for (const zone of this.#zones.keys()) this.forget(zone)
+    for (const zone of this.#zones.keys()) this.clear(zone)
   }
 }

@@ -1,7 +1,7 @@
 import { IncomingMessage, ServerResponse, type IncomingHttpHeaders } from 'node:http'
 import { Socket } from 'node:net'
 import { describe, expect, it, vi } from 'vitest'
-import { beginBlob } from './blob-head.ts'
+import { writeBlobHeaders } from './blob-head.ts'
 import { requireMethod } from './http.ts'
 
 const DIGEST = `sha256:${'a'.repeat(64)}`
@@ -12,12 +12,12 @@ function exchange(method: string, headers: IncomingHttpHeaders) {
   return { request, response: new ServerResponse(request) }
 }
 
-function ask(method: string, headers: IncomingHttpHeaders) {
+function send(method: string, headers: IncomingHttpHeaders) {
   const { request, response } = exchange(method, headers)
   const head = vi.spyOn(response, 'writeHead')
-  const start = beginBlob({ request, response }, { digest: DIGEST, size: 10 })
-  const [status, said] = head.mock.lastCall as unknown as [number, Record<string, unknown>]
-  return { start, status, length: said['content-length'], range: said['content-range'] }
+  const start = writeBlobHeaders({ request, response }, { digest: DIGEST, size: 10 })
+  const [status, sent] = head.mock.lastCall as unknown as [number, Record<string, unknown>]
+  return { start, status, length: sent['content-length'], range: sent['content-range'] }
 }
 
 describe('blob response headers', () => {
@@ -32,12 +32,17 @@ describe('blob response headers', () => {
       ...{ start: 4, status: 206, length: 6, range: 'bytes 4-9/10' },
     },
     { asks: 'GET', headers: { 'if-none-match': `"x", W/"${DIGEST}"` }, status: 304 },
-  ])('responds to $asks with $headers with status $status', ({ asks, headers, ...wanted }) => {
-    expect(ask(asks, headers)).toEqual({ start: undefined, length: undefined, range: undefined, ...wanted })
+  ])('responds to $asks with $headers with status $status', ({ asks, headers, ...expected }) => {
+    expect(send(asks, headers)).toEqual({
+      start: undefined,
+      length: undefined,
+      range: undefined,
+      ...expected,
+    })
   })
 
   it('returns 416 with the blob size when the range starts beyond the end', () => {
-    expect(() => ask('GET', { range: 'bytes=10-' })).toThrow(
+    expect(() => send('GET', { range: 'bytes=10-' })).toThrow(
       expect.objectContaining({ httpStatus: 416, headers: { 'content-range': 'bytes */10' } }) as Error,
     )
   })

@@ -9,14 +9,18 @@ export interface BlobHead {
 }
 
 /** Writes the headers. @returns the first byte to send, or undefined if the response has no body */
-export function beginBlob({ request, response }: Exchange, { digest, size }: BlobHead): number | undefined {
+export function writeBlobHeaders(
+  { request, response }: Exchange,
+  { digest, size }: BlobHead,
+): number | undefined {
   const etag = `"${digest}"`
   const shared = { etag, 'accept-ranges': 'bytes', 'cache-control': 'private, immutable, max-age=31536000' }
-  if (matches(request.headers['if-none-match'], etag)) {
+  if (matchesEtag(request.headers['if-none-match'], etag)) {
     response.writeHead(304, shared).end()
     return undefined
   }
-  const start = request.method === 'GET' ? startOf(wantedRange(request.headers, etag), size) : undefined
+  const start =
+    request.method === 'GET' ? parseRangeStart(getRequestedRange(request.headers, etag), size) : undefined
   response.writeHead(start === undefined ? 200 : 206, {
     ...shared,
     'content-type': 'application/octet-stream',
@@ -29,17 +33,17 @@ export function beginBlob({ request, response }: Exchange, { digest, size }: Blo
 }
 
 /** Ignores the range if If-Range does not match the ETag (§13.1.5). */
-function wantedRange(headers: IncomingHttpHeaders, etag: string): string | undefined {
+function getRequestedRange(headers: IncomingHttpHeaders, etag: string): string | undefined {
   const version = headers['if-range']
   return version === undefined || version === etag ? headers.range : undefined
 }
 
-function matches(tags: string | undefined, etag: string): boolean {
+function matchesEtag(tags: string | undefined, etag: string): boolean {
   return (tags ?? '').split(',').some((tag) => ['*', etag].includes(tag.trim().replace(/^W\//, '')))
 }
 
 /** Parses `bytes=N-`. Any other form returns undefined, and the whole blob is sent (§14.2). */
-function startOf(range: string | undefined, size: number): number | undefined {
+function parseRangeStart(range: string | undefined, size: number): number | undefined {
   const match = /^bytes=([0-9]{1,15})-$/.exec(range ?? '')
   if (!match) return undefined
   const start = Number(match[1])

@@ -4,14 +4,14 @@ import { open, type FileHandle } from 'node:fs/promises'
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
 import { byteCountHeader } from '#federation/wire/http.ts'
 import { TRANSFER_LIMIT_HEADER } from '#federation/wire/names.ts'
-import { LEAST_BYTES_PER_SECOND, Pacer } from '#federation/wire/pacer.ts'
+import { MIN_BYTES_PER_SECOND, Pacer } from '#federation/wire/pacer.ts'
 import { sendFile, type ByteRange } from '#federation/wire/send-file.ts'
-import { beginBlob } from './blob-head.ts'
+import { writeBlobHeaders } from './blob-head.ts'
 import { RequestError } from '../errors.ts'
 import { requireMethod, type Exchange } from './http.ts'
 import type { HubMetrics } from './metrics.ts'
 import type { ReviewedIdentity } from './identity.ts'
-import { SmallBlobs } from './small-blobs.ts'
+import { SmallBlobCache } from './small-blobs.ts'
 import type { BlobStore } from '../store/blobs.ts'
 
 export interface BlobServerContext {
@@ -23,31 +23,31 @@ export interface BlobServerContext {
 
 export class BlobServer {
   readonly #context: BlobServerContext
-  readonly #small: SmallBlobs
+  readonly #cache: SmallBlobCache
 
   constructor(context: BlobServerContext) {
     this.#context = context
-    this.#small = new SmallBlobs(context.blobs)
+    this.#cache = new SmallBlobCache(context.blobs)
   }
 
   async serve(exchange: Exchange, identity: ReviewedIdentity, digest: string): Promise<void> {
     requireMethod(exchange, ['GET', 'HEAD'])
     // A forbidden blob is indistinguishable from a missing one.
-    const found = this.#context.mayRead(identity, digest) ? await this.#small.find(digest) : undefined
+    const found = this.#context.mayRead(identity, digest) ? await this.#cache.find(digest) : undefined
     if (!found) throw new RequestError('missing', 'UnknownBlob', `blob ${digest} not found`)
     const { size, bytes } = found
-    const pacer = pacerOf(exchange.request.headers)
-    const start = beginBlob(exchange, { digest, size })
+    const pacer = createPacer(exchange.request.headers)
+    const start = writeBlobHeaders(exchange, { digest, size })
     if (start === undefined) return
     if (bytes && !pacer) {
-      this.#sendAtOnce(bytes.subarray(start), exchange.response)
+      this.#sendBuffer(bytes.subarray(start), exchange.response)
       return
     }
     await using file = await open(this.#context.blobs.path(digest))
     await this.#send(file, { start, end: size }, exchange.response, pacer)
   }
 
-  #sendAtOnce(bytes: Buffer, response: ServerResponse): void {
+  #sendBuffer(bytes: Buffer, response: ServerResponse): void {
     const idle = new IdleTimer(this.#context.idleMs, () => response.destroy())
     response.once('close', () => idle.stop())
     response.end(bytes)
@@ -95,14 +95,14 @@ export class IdleTimer {
 }
 
 /** The client sets the download rate limit in a header, because only it knows its link. */
-function pacerOf(headers: IncomingHttpHeaders): Pacer | undefined {
+function createPacer(headers: IncomingHttpHeaders): Pacer | undefined {
   const given = headers[TRANSFER_LIMIT_HEADER]
   if (given === undefined) return undefined
   const bytesPerSecond = byteCountHeader(headers, TRANSFER_LIMIT_HEADER) ?? 0
-  if (bytesPerSecond >= LEAST_BYTES_PER_SECOND) return new Pacer(bytesPerSecond)
+  if (bytesPerSecond >= MIN_BYTES_PER_SECOND) return new Pacer(bytesPerSecond)
   throw new RequestError(
     'invalid',
     'InvalidTransferLimit',
-    `${TRANSFER_LIMIT_HEADER} is ${String(given).slice(0, 32)}, expected at least ${LEAST_BYTES_PER_SECOND} bytes per second`,
+    `${TRANSFER_LIMIT_HEADER} is ${String(given).slice(0, 32)}, expected at least ${MIN_BYTES_PER_SECOND} bytes per second`,
   )
 }

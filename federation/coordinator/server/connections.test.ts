@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import { expect, it, vi } from 'vitest'
-import { clientOf, Connections, type Refusal } from './connections.ts'
+import { toClientKey, Connections, type RejectionReason } from './connections.ts'
 
 class FakeSocket extends EventEmitter {
   readonly remoteAddress = '192.0.2.1'
@@ -17,26 +17,26 @@ class FakeSocket extends EventEmitter {
   }
 }
 
-function connectionsFor(most: number, waiting?: number) {
-  const refused: Refusal[] = []
+function createConnections(maxConnections: number, maxPending?: number) {
+  const rejected: RejectionReason[] = []
   let open = 0
   const connections = new Connections({
-    most,
-    ...(waiting !== undefined && { waiting }),
+    maxConnections,
+    ...(maxPending !== undefined && { maxPending }),
     onCount: (count) => (open = count),
-    onRefused: (reason) => refused.push(reason),
+    onRejected: (reason) => rejected.push(reason),
   })
   const connect = (port: number) => {
     const socket = new FakeSocket(port)
-    const connection = { socket, client: clientOf(socket), hasBegun: false }
+    const connection = { socket, client: toClientKey(socket), hasBegun: false }
     connections.add(socket as unknown as Socket, () => (connection.hasBegun = true))
     return connection
   }
-  return { connections, connect, refused, open: () => open }
+  return { connections, connect, refused: rejected, open: () => open }
 }
 
 it('keeps claimed slots, reuses freed ones, and always admits the operator', () => {
-  const { connections, connect, refused } = connectionsFor(2)
+  const { connections, connect, refused: rejected } = createConnections(2)
   const [first, second, third] = [connect(1), connect(2), connect(3)]
   expect(connections.claim(first.client, 'stream')).toBe(true)
   expect(connections.claim(second.client, 'stream')).toBe(true)
@@ -47,11 +47,11 @@ it('keeps claimed slots, reuses freed ones, and always admits the operator', () 
   expect(connections.claim(third.client, 'stream')).toBe(false)
   first.socket.destroy()
   expect(connections.claim(third.client, 'stream')).toBe(true)
-  expect(refused).toEqual(['full', 'full'])
+  expect(rejected).toEqual(['full', 'full'])
 })
 
 it('reserves some slots for HTTP requests', () => {
-  const { connections, connect } = connectionsFor(8)
+  const { connections, connect } = createConnections(8)
   const got = Array.from({ length: 8 }, (_, port) => connections.claim(connect(port).client, 'stream'))
   expect(got.filter(Boolean)).toHaveLength(7)
   expect(connections.claim(connect(9).client, 'request')).toBe(true)
@@ -60,13 +60,13 @@ it('reserves some slots for HTTP requests', () => {
 it('queues excess connections and closes those that send no request in time', () => {
   vi.useFakeTimers()
   try {
-    const { connections, connect, refused, open } = connectionsFor(2, 2)
+    const { connections, connect, refused: rejected, open } = createConnections(2, 2)
     const all = [1, 2, 3, 4].map(connect)
     const begun = () => all.map(({ hasBegun }) => hasBegun)
     expect(begun()).toEqual([true, true, false, false])
     expect(connections.claim(all[0]?.client ?? '', 'request')).toBe(true)
     expect(begun()).toEqual([true, true, false, true])
-    expect([connect(5).hasBegun, refused]).toEqual([false, ['crowded']])
+    expect([connect(5).hasBegun, rejected]).toEqual([false, ['crowded']])
     vi.advanceTimersByTime(40_000)
     expect(open()).toBe(1)
   } finally {

@@ -6,16 +6,16 @@ import type { Socket } from 'node:net'
 
 export interface ConnectionLimits {
   /** Number of slots. */
-  readonly most: number
+  readonly maxConnections: number
   /** Maximum number of pending connections. Default 500. */
-  readonly waiting?: number
+  readonly maxPending?: number
   /** Called with the number of open connections when it changes. */
   readonly onCount?: (open: number) => void
-  readonly onRefused?: (reason: Refusal) => void
+  readonly onRejected?: (reason: RejectionReason) => void
 }
 
 /** `full`: no slot was free. `crowded`: the queue was full. */
-export type Refusal = 'full' | 'crowded'
+export type RejectionReason = 'full' | 'crowded'
 /** The kind of caller that claims a slot. `always` succeeds even when all slots are taken. */
 export type Claim = 'always' | 'request' | 'stream'
 
@@ -25,52 +25,52 @@ interface Connection {
   readonly begin: () => void
   /** Timeout while queued; restarted while pending. */
   timer: NodeJS.Timeout | undefined
-  isWaiting: boolean
+  isPending: boolean
 }
 
 /** Default number of slots. */
-export const DEFAULT_PLACES = 20_000
-const MOST_WAITING = 500
+export const DEFAULT_MAX_CONNECTIONS = 20_000
+const MAX_PENDING = 500
 /** Timeout for a queued connection, and again for a pending one. Clients time out after about as long. */
 const WAIT_MS = 20_000
 /** Share of slots that streams cannot take, so that connected pods can still upload their updates. */
-const FOR_REQUESTS = 1 / 8
+const REQUEST_SHARE = 1 / 8
 
 export class Connections {
   readonly #limits: ConnectionLimits
   /** By address and port of the client. */
   readonly #open = new Map<string, Connection>()
-  readonly #line: Connection[] = []
-  #waiting = 0
+  readonly #queue: Connection[] = []
+  #pending = 0
 
-  constructor(limits: ConnectionLimits = { most: DEFAULT_PLACES }) {
+  constructor(limits: ConnectionLimits = { maxConnections: DEFAULT_MAX_CONNECTIONS }) {
     this.#limits = limits
   }
 
   /** @param begin called when the connection leaves the queue */
   add(socket: Socket, begin: () => void): void {
-    const { most, waiting = MOST_WAITING, onRefused } = this.#limits
+    const { maxConnections, maxPending = MAX_PENDING, onRejected } = this.#limits
     // The socket has no other error listener until TLS begins.
     socket.on('error', () => undefined)
-    if (this.#open.size >= most + waiting) {
-      onRefused?.('crowded')
+    if (this.#open.size >= maxConnections + maxPending) {
+      onRejected?.('crowded')
       socket.destroy()
       return
     }
-    const client = clientOf(socket)
+    const client = toClientKey(socket)
     const timer = setTimeout(() => socket.destroy(), WAIT_MS)
-    const connection: Connection = { socket, begin, timer, isWaiting: false }
+    const connection: Connection = { socket, begin, timer, isPending: false }
     this.#open.set(client, connection)
-    this.#line.push(connection)
-    this.#tell()
+    this.#queue.push(connection)
+    this.#reportCount()
     socket.once('close', () => {
-      const place = this.#line.indexOf(connection)
-      if (place >= 0) this.#line.splice(place, 1)
+      const index = this.#queue.indexOf(connection)
+      if (index >= 0) this.#queue.splice(index, 1)
       clearTimeout(connection.timer)
-      this.#endWaiting(connection)
+      this.#endPending(connection)
       // The client may have reused the port before this close event arrived.
       if (this.#open.get(client) === connection) this.#open.delete(client)
-      this.#tell()
+      this.#reportCount()
     })
     this.#beginNext()
   }
@@ -78,13 +78,13 @@ export class Connections {
   /** Returns whether the client's connection already has a slot or gets one now. */
   claim(client: string, claim: Claim): boolean {
     const connection = this.#open.get(client)
-    if (!connection?.isWaiting) return true
-    const taken = this.#open.size - this.#line.length - this.#waiting
-    if (claim !== 'always' && taken >= this.#placesFor(claim)) {
-      this.#limits.onRefused?.('full')
+    if (!connection?.isPending) return true
+    const taken = this.#open.size - this.#queue.length - this.#pending
+    if (claim !== 'always' && taken >= this.#getSlotLimit(claim)) {
+      this.#limits.onRejected?.('full')
       return false
     }
-    this.#endWaiting(connection)
+    this.#endPending(connection)
     return true
   }
 
@@ -92,32 +92,32 @@ export class Connections {
     for (const { socket } of this.#open.values()) socket.destroy()
   }
 
-  #endWaiting(connection: Connection): void {
-    if (!connection.isWaiting) return
+  #endPending(connection: Connection): void {
+    if (!connection.isPending) return
     clearTimeout(connection.timer)
-    connection.isWaiting = false
-    this.#waiting -= 1
+    connection.isPending = false
+    this.#pending -= 1
     this.#beginNext()
   }
 
   #beginNext(): void {
-    while (this.#waiting < (this.#limits.waiting ?? MOST_WAITING)) {
-      const connection = this.#line.pop()
+    while (this.#pending < (this.#limits.maxPending ?? MAX_PENDING)) {
+      const connection = this.#queue.pop()
       if (!connection) return
-      this.#waiting += 1
+      this.#pending += 1
       clearTimeout(connection.timer)
       connection.timer = setTimeout(() => connection.socket.destroy(), WAIT_MS)
-      connection.isWaiting = true
+      connection.isPending = true
       connection.begin()
     }
   }
 
-  #placesFor(claim: 'request' | 'stream'): number {
-    const { most } = this.#limits
-    return claim === 'request' ? most : Math.ceil(most * (1 - FOR_REQUESTS))
+  #getSlotLimit(claim: 'request' | 'stream'): number {
+    const { maxConnections } = this.#limits
+    return claim === 'request' ? maxConnections : Math.ceil(maxConnections * (1 - REQUEST_SHARE))
   }
 
-  #tell(): void {
+  #reportCount(): void {
     this.#limits.onCount?.(this.#open.size)
   }
 }
@@ -127,6 +127,6 @@ interface Remote {
   readonly remotePort?: number | undefined
 }
 
-export function clientOf({ remoteAddress = '', remotePort = 0 }: Remote): string {
+export function toClientKey({ remoteAddress = '', remotePort = 0 }: Remote): string {
   return `${remoteAddress}:${remotePort}`
 }

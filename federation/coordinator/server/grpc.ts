@@ -4,10 +4,10 @@ import type { Readable } from 'node:stream'
 import type { Logger } from 'pino'
 import { REASON_TRAILER } from '#federation/wire/names.ts'
 import { RequestError, toRequestError } from '../errors.ts'
-import type { Identities } from './identity.ts'
+import type { Authenticator } from './identity.ts'
 import type { ReviewedIdentity } from './identity.ts'
 
-export function authorizationOf(metadata: Metadata): string | undefined {
+export function getAuthorization(metadata: Metadata): string | undefined {
   const value = metadata.get('authorization')[0]
   return typeof value === 'string' ? value : undefined
 }
@@ -16,14 +16,14 @@ export function toServiceError(
   error: unknown,
   self?: string,
 ): Pick<ServiceError, 'code' | 'details' | 'metadata'> {
-  const shown = toRequestError(error, self)
+  const requestError = toRequestError(error, self)
   const metadata = new Metadata()
-  metadata.set(REASON_TRAILER, shown.reason)
-  return { code: shown.grpcCode, details: shown.message, metadata }
+  metadata.set(REASON_TRAILER, requestError.reason)
+  return { code: requestError.grpcCode, details: requestError.message, metadata }
 }
 
 export interface CallContext {
-  readonly identities: Pick<Identities, 'identify'>
+  readonly identities: Pick<Authenticator, 'identify'>
   readonly logger: Logger
   /** This server's name in messages. Defaults to the hub. */
   readonly self?: string
@@ -40,17 +40,17 @@ export function unary<Request, Response>(
   context: CallContext,
   handler: (request: Request, identity: ReviewedIdentity) => Promise<Response>,
 ): (call: ServerUnaryCall<Request, Response>, callback: sendUnaryData<Response>) => void {
-  return answerOnce(context, (call, identity) => handler(call.request, identity))
+  return handleCall(context, (call, identity) => handler(call.request, identity))
 }
 
 /** A method with a single response, whose handler reads the call itself. */
-export function answerOnce<Call extends AnyCall, Response>(
+export function handleCall<Call extends AnyCall, Response>(
   { identities, logger, self }: CallContext,
   handler: (call: Call, identity: ReviewedIdentity) => Promise<Response>,
 ): (call: Call, callback: sendUnaryData<Response>) => void {
   return (call, callback) => {
     const answer = async (): Promise<Response> =>
-      handler(call, await identities.identify(authorizationOf(call.metadata)))
+      handler(call, await identities.identify(getAuthorization(call.metadata)))
     answer().then(
       (response) => callback(null, response),
       (error: unknown) => {
@@ -74,7 +74,7 @@ export function isCancelled(call: { readonly cancelled: boolean }): boolean {
  * Iterates over a stream's messages. Unlike a plain `for await`, leaving the loop does not destroy the stream, so an
  * error status can still be sent to the client.
  */
-export function messagesOf<T>(call: Readable): AsyncIterable<T> {
+export function readMessages<T>(call: Readable): AsyncIterable<T> {
   return call.iterator({ destroyOnReturn: false }) as AsyncIterable<T>
 }
 

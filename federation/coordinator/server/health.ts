@@ -23,7 +23,7 @@ export interface HealthServer {
   close(): Promise<void>
 }
 
-interface Answer {
+interface HealthResponse {
   status: number
   type: string
   body: string
@@ -63,19 +63,19 @@ async function respond(
   request: http.IncomingMessage,
   response: http.ServerResponse,
 ): Promise<void> {
-  const { status, type, body, headers } = await answer(options, request)
+  const { status, type, body, headers } = await route(options, request)
   response.writeHead(status, { ...headers, 'content-type': type, 'content-length': Buffer.byteLength(body) })
   response.end(request.method === 'HEAD' ? undefined : body)
 }
 
-async function answer(options: HealthOptions, request: http.IncomingMessage): Promise<Answer> {
+async function route(options: HealthOptions, request: http.IncomingMessage): Promise<HealthResponse> {
   if (request.method !== 'GET' && request.method !== 'HEAD')
     return { ...plain(405, 'GET or HEAD only\n'), headers: { allow: 'GET, HEAD' } }
   switch (request.url?.split('?')[0]) {
     case '/healthz':
-      return checked(options.live ?? {})
+      return runChecks(options.live ?? {})
     case '/readyz':
-      return checked(options.ready ?? {})
+      return runChecks(options.ready ?? {})
     case '/metrics':
       return { status: 200, type: options.registry.contentType, body: await options.registry.metrics() }
     default:
@@ -83,8 +83,8 @@ async function answer(options: HealthOptions, request: http.IncomingMessage): Pr
   }
 }
 
-function checked(checks: Record<string, HealthCheck>): Answer {
-  const results = Object.entries(checks).map(([name, check]) => ({ name, problem: run(check) }))
+function runChecks(checks: Record<string, HealthCheck>): HealthResponse {
+  const results = Object.entries(checks).map(([name, check]) => ({ name, problem: runCheck(check) }))
   const lines = results.map(({ name, problem }) =>
     problem === undefined ? `[+] ${name}` : `[-] ${name}: ${problem}`,
   )
@@ -92,7 +92,7 @@ function checked(checks: Record<string, HealthCheck>): Answer {
   return plain(failed ? 503 : 200, [...lines, failed ? 'failed' : 'ok', ''].join('\n'))
 }
 
-function run(check: HealthCheck): string | undefined {
+function runCheck(check: HealthCheck): string | undefined {
   try {
     return check()
   } catch (error) {
@@ -100,6 +100,6 @@ function run(check: HealthCheck): string | undefined {
   }
 }
 
-function plain(status: number, body: string): Answer {
+function plain(status: number, body: string): HealthResponse {
   return { status, type: TEXT, body }
 }

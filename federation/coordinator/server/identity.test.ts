@@ -1,8 +1,8 @@
 import { describe, expect, it, vi } from 'vitest'
-import { Identities } from './identity.ts'
+import { Authenticator } from './identity.ts'
 import type { ReviewedIdentity } from './identity.ts'
 
-const someone: ReviewedIdentity = {
+const podIdentity: ReviewedIdentity = {
   username: 'system:serviceaccount:city:default',
   namespace: 'city',
   serviceAccount: 'default',
@@ -12,7 +12,7 @@ const someone: ReviewedIdentity = {
 }
 
 function setUp(answers: Record<string, ReviewedIdentity | undefined | Error>): {
-  identities: Identities
+  identities: Authenticator
   asked: string[]
   clock: { nowMs: number }
 } {
@@ -23,15 +23,15 @@ function setUp(answers: Record<string, ReviewedIdentity | undefined | Error>): {
     const answer = answers[token]
     return answer instanceof Error ? Promise.reject(answer) : Promise.resolve(answer)
   }
-  return { identities: new Identities(review, { now: () => clock.nowMs }), asked, clock }
+  return { identities: new Authenticator(review, { now: () => clock.nowMs }), asked, clock }
 }
 
 describe('Authenticator', () => {
   it('caches a valid token for one minute', async () => {
-    const { identities, asked, clock } = setUp({ good: someone })
+    const { identities, asked, clock } = setUp({ good: podIdentity })
     await identities.identify('Bearer good')
     clock.nowMs = 59_999
-    expect(await identities.identify('Bearer good')).toEqual(someone)
+    expect(await identities.identify('Bearer good')).toEqual(podIdentity)
     expect(asked).toHaveLength(1)
     clock.nowMs = 60_000
     await identities.identify('Bearer good')
@@ -39,7 +39,7 @@ describe('Authenticator', () => {
   })
 
   it('shares one review between concurrent calls', async () => {
-    const { identities, asked } = setUp({ good: someone })
+    const { identities, asked } = setUp({ good: podIdentity })
     await Promise.all(Array.from({ length: 50 }, async () => identities.identify('Bearer good')))
     expect(asked).toHaveLength(1)
   })
@@ -69,11 +69,11 @@ describe('Authenticator', () => {
   })
 
   it('keeps valid tokens cached during a flood of invalid ones', async () => {
-    const { identities, asked } = setUp({ good: someone })
+    const { identities, asked } = setUp({ good: podIdentity })
     await identities.identify('Bearer good')
     for (let i = 0; i < 21_000; i++) await identities.identify(`Bearer bad${i}`).catch(() => undefined)
     asked.length = 0
-    expect(await identities.identify('Bearer good')).toEqual(someone)
+    expect(await identities.identify('Bearer good')).toEqual(podIdentity)
     expect(asked).toEqual([])
   })
 
@@ -81,33 +81,33 @@ describe('Authenticator', () => {
     const answers: ((identity: ReviewedIdentity) => void)[] = []
     const review = async (): Promise<ReviewedIdentity> => new Promise((resolve) => answers.push(resolve))
     const limits = { running: 2, waiting: 1, waitMs: 60_000 }
-    const identities = new Identities(review, { now: () => 0 }, limits)
+    const identities = new Authenticator(review, { now: () => 0 }, limits)
     const [a, b, c] = ['a', 'b', 'c'].map(async (token) => identities.identify(`Bearer ${token}`))
     await expect(identities.identify('Bearer d')).rejects.toMatchObject({
       kind: 'unavailable',
       message: expect.stringContaining('too many') as string,
     })
     expect(answers).toHaveLength(2)
-    answers[0]?.(someone)
-    expect(await a).toEqual(someone)
+    answers[0]?.(podIdentity)
+    expect(await a).toEqual(podIdentity)
     await vi.waitFor(() => expect(answers).toHaveLength(3))
-    answers[1]?.(someone)
-    answers[2]?.(someone)
-    expect(await Promise.all([b, c])).toEqual([someone, someone])
+    answers[1]?.(podIdentity)
+    answers[2]?.(podIdentity)
+    expect(await Promise.all([b, c])).toEqual([podIdentity, podIdentity])
   })
 
   it('reports unavailable after a queue timeout, without leaking a slot', async () => {
     const answers: ((identity: ReviewedIdentity) => void)[] = []
     const review = async (): Promise<ReviewedIdentity> => new Promise((resolve) => answers.push(resolve))
-    const identities = new Identities(review, { now: () => 0 }, { running: 1, waiting: 9, waitMs: 1 })
+    const identities = new Authenticator(review, { now: () => 0 }, { running: 1, waiting: 9, waitMs: 1 })
     const first = identities.identify('Bearer a')
     await expect(identities.identify('Bearer b')).rejects.toMatchObject({ kind: 'unavailable' })
-    answers[0]?.(someone)
+    answers[0]?.(podIdentity)
     await first
     const third = identities.identify('Bearer c')
     await vi.waitFor(() => expect(answers).toHaveLength(2))
-    answers[1]?.(someone)
-    expect(await third).toEqual(someone)
+    answers[1]?.(podIdentity)
+    expect(await third).toEqual(podIdentity)
   })
 
   it.each([

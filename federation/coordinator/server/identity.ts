@@ -2,7 +2,7 @@
 // Authorization depends only on this identity, never on a message field or path.
 import { createHash } from 'node:crypto'
 import { RequestError } from '../errors.ts'
-import { Limiter, type Limits } from './limiter.ts'
+import { ConcurrencyLimiter, type Limits } from './limiter.ts'
 import type { Clock } from '../clock.ts'
 
 /** The subject of a token issued for the hub's audience. */
@@ -21,32 +21,32 @@ export interface ReviewedIdentity {
 /** Resolves to undefined for an invalid token. Rejects if the token cannot be checked right now. */
 export type TokenReviewer = (token: string) => Promise<ReviewedIdentity | undefined>
 
-const GOOD_FOR_MS = 60_000
-const BAD_FOR_MS = 10_000
-const MAXIMUM_GOOD = 20_000
-const MAXIMUM_BAD = 5_000
+const VALID_TTL_MS = 60_000
+const INVALID_TTL_MS = 10_000
+const MAX_VALID_ENTRIES = 20_000
+const MAX_INVALID_ENTRIES = 5_000
 const MAXIMUM_TOKEN_BYTES = 16 * 1024
 const REVIEW_TIMEOUT_MS = 10_000
 const MAXIMUM_REVIEWS: Limits = { running: 32, waiting: 1_000, waitMs: 10_000 }
 
-interface Remembered {
+interface CacheEntry {
   readonly identity: ReviewedIdentity | undefined
   readonly untilMs: number
 }
 
-export class Identities {
+export class Authenticator {
   readonly #review: TokenReviewer
   readonly #clock: Clock
-  readonly #limiter: Limiter
+  readonly #limiter: ConcurrencyLimiter
   // Separate caches, so that a flood of invalid tokens cannot evict valid ones.
-  readonly #good = new Map<string, Remembered>()
-  readonly #bad = new Map<string, Remembered>()
-  readonly #asking = new Map<string, Promise<ReviewedIdentity | undefined>>()
+  readonly #valid = new Map<string, CacheEntry>()
+  readonly #invalid = new Map<string, CacheEntry>()
+  readonly #inFlight = new Map<string, Promise<ReviewedIdentity | undefined>>()
 
   constructor(review: TokenReviewer, clock: Clock, limits: Limits = MAXIMUM_REVIEWS) {
     this.#review = review
     this.#clock = clock
-    this.#limiter = new Limiter(limits)
+    this.#limiter = new ConcurrencyLimiter(limits)
   }
 
   /** @param authorization the header's value */
@@ -71,33 +71,33 @@ export class Identities {
   async #lookUp(token: string): Promise<ReviewedIdentity | undefined> {
     // Tokens are secrets: only their hashes stay in memory.
     const key = createHash('sha256').update(token).digest('base64')
-    const known = this.#good.get(key) ?? this.#bad.get(key)
-    if (known && known.untilMs > this.#clock.now()) return known.identity
-    const asking = this.#asking.get(key) ?? this.#ask(key, token)
-    this.#asking.set(key, asking)
-    return asking
+    const cached = this.#valid.get(key) ?? this.#invalid.get(key)
+    if (cached && cached.untilMs > this.#clock.now()) return cached.identity
+    const pending = this.#inFlight.get(key) ?? this.#reviewAndCache(key, token)
+    this.#inFlight.set(key, pending)
+    return pending
   }
 
-  async #ask(key: string, token: string): Promise<ReviewedIdentity | undefined> {
+  async #reviewAndCache(key: string, token: string): Promise<ReviewedIdentity | undefined> {
     try {
-      const identity = await this.#reviewInTime(token)
-      this.#remember(key, identity)
+      const identity = await this.#reviewLimited(token)
+      this.#store(key, identity)
       return identity
     } finally {
-      this.#asking.delete(key)
+      this.#inFlight.delete(key)
     }
   }
 
-  async #reviewInTime(token: string): Promise<ReviewedIdentity | undefined> {
+  async #reviewLimited(token: string): Promise<ReviewedIdentity | undefined> {
     try {
-      return await this.#limiter.run(async () => this.#reviewOnce(token))
+      return await this.#limiter.run(async () => this.#reviewWithTimeout(token))
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error)
-      throw new RequestError('unavailable', 'TokenReviewFailed', `token review is unavailable: ${why}`)
+      const cause = error instanceof Error ? error.message : String(error)
+      throw new RequestError('unavailable', 'TokenReviewFailed', `token review is unavailable: ${cause}`)
     }
   }
 
-  async #reviewOnce(token: string): Promise<ReviewedIdentity | undefined> {
+  async #reviewWithTimeout(token: string): Promise<ReviewedIdentity | undefined> {
     let timer: NodeJS.Timeout | undefined
     const timeout = new Promise<never>((_resolve, reject) => {
       timer = setTimeout(() => reject(new Error('TokenReview timed out')), REVIEW_TIMEOUT_MS)
@@ -109,15 +109,15 @@ export class Identities {
     }
   }
 
-  #remember(key: string, identity: ReviewedIdentity | undefined): void {
-    this.#good.delete(key)
-    this.#bad.delete(key)
-    const memory = identity ? this.#good : this.#bad
-    const untilMs = this.#clock.now() + (identity ? GOOD_FOR_MS : BAD_FOR_MS)
-    memory.set(key, { identity, untilMs: Math.min(untilMs, identity?.expiresMs ?? untilMs) })
-    if (memory.size <= (identity ? MAXIMUM_GOOD : MAXIMUM_BAD)) return
-    const oldest = memory.keys().next().value
-    if (oldest !== undefined) memory.delete(oldest)
+  #store(key: string, identity: ReviewedIdentity | undefined): void {
+    this.#valid.delete(key)
+    this.#invalid.delete(key)
+    const cache = identity ? this.#valid : this.#invalid
+    const untilMs = this.#clock.now() + (identity ? VALID_TTL_MS : INVALID_TTL_MS)
+    cache.set(key, { identity, untilMs: Math.min(untilMs, identity?.expiresMs ?? untilMs) })
+    if (cache.size <= (identity ? MAX_VALID_ENTRIES : MAX_INVALID_ENTRIES)) return
+    const oldest = cache.keys().next().value
+    if (oldest !== undefined) cache.delete(oldest)
   }
 }
 

@@ -6,7 +6,7 @@ export interface Limits {
   readonly waitMs: number
 }
 
-export class Limiter {
+export class ConcurrencyLimiter {
   readonly #limits: Limits
   readonly #waiting = new Set<() => void>()
   #running = 0
@@ -18,15 +18,15 @@ export class Limiter {
   /** Rejects without starting the work if the queue is full or the wait times out. */
   async run<T>(work: () => Promise<T>): Promise<T> {
     if (this.#running < this.#limits.running) this.#running += 1
-    else await this.#turn()
+    else await this.#waitForSlot()
     try {
       return await work()
     } finally {
-      this.#passOn()
+      this.#release()
     }
   }
 
-  async #turn(): Promise<void> {
+  async #waitForSlot(): Promise<void> {
     if (this.#waiting.size >= this.#limits.waiting) throw new Error('too many queued requests')
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
@@ -42,7 +42,7 @@ export class Limiter {
   }
 
   /** Hands the slot to the oldest waiter. */
-  #passOn(): void {
+  #release(): void {
     const [next] = this.#waiting
     if (next) {
       this.#waiting.delete(next)

@@ -1,20 +1,23 @@
 // Connects the connection limits to metrics, and logs rejections at most once a minute.
 import type { Logger } from 'pino'
 import type { Clock } from '../clock.ts'
-import { DEFAULT_PLACES, type ConnectionLimits, type Refusal } from './connections.ts'
+import { DEFAULT_MAX_CONNECTIONS, type ConnectionLimits, type RejectionReason } from './connections.ts'
 import type { HubMetrics } from './metrics.ts'
 
 const LOG_EVERY_MS = 60_000
 
-interface Watchers {
+interface Instrumentation {
   readonly metrics: Pick<HubMetrics, 'connections' | 'connectionsRefused'>
   readonly logger: Logger
   readonly clock: Clock
 }
 
-export function watchedLimits({ metrics, logger, clock }: Watchers, most = DEFAULT_PLACES): ConnectionLimits {
+export function createConnectionLimits(
+  { metrics, logger, clock }: Instrumentation,
+  most = DEFAULT_MAX_CONNECTIONS,
+): ConnectionLimits {
   let loggedMs = -Infinity
-  const log = (reason: Refusal): void => {
+  const log = (reason: RejectionReason): void => {
     if (clock.now() - loggedMs < LOG_EVERY_MS) return
     loggedMs = clock.now()
     logger.warn(
@@ -23,9 +26,9 @@ export function watchedLimits({ metrics, logger, clock }: Watchers, most = DEFAU
     )
   }
   return {
-    most,
+    maxConnections: most,
     onCount: (open) => metrics.connections.set(open),
-    onRefused: (reason) => {
+    onRejected: (reason) => {
       metrics.connectionsRefused.inc({ reason })
       log(reason)
     },

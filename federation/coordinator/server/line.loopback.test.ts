@@ -17,9 +17,9 @@ it('serves all simultaneous clients when only one connection may be pending', as
     keepaliveMs: 30_000,
     idleMs: 30_000,
     onConnectionError: () => undefined,
-    limits: { most: 100, waiting: 1 },
+    limits: { maxConnections: 100, maxPending: 1 },
   })
-  const ask = async (): Promise<string> => {
+  const sendRequest = async (): Promise<string> => {
     const options = {
       port: server.port,
       host: '127.0.0.1',
@@ -33,7 +33,7 @@ it('serves all simultaneous clients when only one connection may be pending', as
     for await (const part of socket.setEncoding('utf8')) text += String(part)
     return text.slice(-4)
   }
-  const answers = await Promise.all(Array.from({ length: 40 }, ask))
+  const answers = await Promise.all(Array.from({ length: 40 }, sendRequest))
   await server.close()
   expect(new Set(answers)).toEqual(new Set(['here']))
 })

@@ -11,7 +11,7 @@ import { createServer as createTcpServer, type AddressInfo, type Server as TcpSe
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
 import { MAXIMUM_MESSAGE_BYTES } from '#federation/wire/names.ts'
 import { Connections, type ConnectionLimits } from './connections.ts'
-import { callsWithPlace, requestsWithPlace } from './turn-away.ts'
+import { limitCalls, limitRequests } from './turn-away.ts'
 
 export interface MuxOptions {
   readonly key: string
@@ -23,7 +23,7 @@ export interface MuxOptions {
     definition: Parameters<GrpcServer['addService']>[0]
     implementation: UntypedServiceImplementation
     /** Exempts the service from the connection limit. */
-    isNeverTurnedAway?: boolean
+    bypassesLimit?: boolean
   }[]
   readonly onRequest: RequestListener
   readonly keepaliveMs: number
@@ -44,24 +44,24 @@ const HANDSHAKE_TIMEOUT_MS = 10_000
 const MAXIMUM_HEADER_BYTES = 32 * 1024
 const MAXIMUM_STREAMS_PER_CONNECTION = 100
 /** Maximum connection age, which forces clients to reauthenticate periodically. */
-const LONGEST_CONNECTION_MS = 30 * 60_000
+const MAX_CONNECTION_AGE_MS = 30 * 60_000
 const DRAIN_MS = 1_000
 /** Idle time before TCP keepalive probes start. The probes detect a dead peer after another 10 s. */
 const PROBE_IDLE_MS = 15_000
 /** How many times per `idleMs` the HTTP timeouts are checked. */
-const LOOKS_AT_IDLE = 6
+const CHECKS_PER_IDLE_PERIOD = 6
 
 export async function startMuxServer(options: MuxOptions): Promise<MuxServer> {
   const connections = new Connections(options.limits)
   const always = new Set(
-    options.services.flatMap(({ definition, isNeverTurnedAway }) =>
-      isNeverTurnedAway ? Object.values(definition).map(({ path }) => path) : [],
+    options.services.flatMap(({ definition, bypassesLimit }) =>
+      bypassesLimit ? Object.values(definition).map(({ path }) => path) : [],
     ),
   )
-  const turnAway = { connections, always, self: options.self }
-  const grpc = grpcServer(options, callsWithPlace(turnAway))
+  const overload = { connections, always, self: options.self }
+  const grpc = grpcServer(options, limitCalls(overload))
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure())
-  const http = httpServer(options, requestsWithPlace(turnAway, options.onRequest))
+  const http = httpServer(options, limitRequests(overload, options.onRequest))
   const tls = createTlsServer({
     key: options.key,
     cert: options.certificate,
@@ -103,7 +103,7 @@ function grpcServer(options: MuxOptions, interceptor: ServerInterceptor): GrpcSe
     'grpc.max_concurrent_streams': MAXIMUM_STREAMS_PER_CONNECTION,
     'grpc.keepalive_time_ms': options.keepaliveMs,
     'grpc.keepalive_timeout_ms': options.keepaliveMs,
-    'grpc.max_connection_age_ms': LONGEST_CONNECTION_MS,
+    'grpc.max_connection_age_ms': MAX_CONNECTION_AGE_MS,
     'grpc.max_connection_age_grace_ms': DRAIN_MS,
   })
   for (const { definition, implementation } of options.services) server.addService(definition, implementation)
@@ -111,12 +111,12 @@ function grpcServer(options: MuxOptions, interceptor: ServerInterceptor): GrpcSe
 }
 
 function httpServer(options: MuxOptions, onRequest: RequestListener): HttpServer {
-  const lookMs = Math.ceil(options.idleMs / LOOKS_AT_IDLE)
+  const checkMs = Math.ceil(options.idleMs / CHECKS_PER_IDLE_PERIOD)
   const server = createHttpServer(
     {
       maxHeaderSize: MAXIMUM_HEADER_BYTES,
-      headersTimeout: options.idleMs - lookMs,
-      connectionsCheckingInterval: lookMs,
+      headersTimeout: options.idleMs - checkMs,
+      connectionsCheckingInterval: checkMs,
       keepAliveTimeout: 60_000,
       // A body may take long on a slow link, so only stalled transfers time out (uploads.ts, blob-server.ts).
       requestTimeout: 0,

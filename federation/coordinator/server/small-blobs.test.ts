@@ -1,18 +1,18 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 
-import { SmallBlobs } from './small-blobs.ts'
+import { SmallBlobCache } from './small-blobs.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-function stored(sizes: Map<string, number>) {
+function createCache(sizes: Map<string, number>) {
   const read = vi.fn((digest: string) => Promise.resolve(Buffer.alloc(sizes.get(digest) ?? 0)))
   const store = { size: (digest: string) => Promise.resolve(sizes.get(digest)), read, sweeps: 0 }
-  return { read, store, blobs: new SmallBlobs(store) }
+  return { read, store, blobs: new SmallBlobCache(store) }
 }
 
 it('reads a small blob once for all callers and never reads a large one', async () => {
-  const { read, blobs } = stored(
+  const { read, blobs } = createCache(
     new Map([
       ['small', 3],
       ['large', 1e6],
@@ -26,7 +26,7 @@ it('reads a small blob once for all callers and never reads a large one', async 
 
 it('does not cache misses, and expires entries after one second', async () => {
   const sizes = new Map<string, number>()
-  const { blobs } = stored(sizes)
+  const { blobs } = createCache(sizes)
   expect(await blobs.find('a')).toBeUndefined()
   sizes.set('a', 1)
   expect(await blobs.find('a')).toMatchObject({ size: 1 })
@@ -37,7 +37,7 @@ it('does not cache misses, and expires entries after one second', async () => {
 
 it('invalidates the cache after a sweep', async () => {
   const sizes = new Map([['a', 1]])
-  const { store, blobs } = stored(sizes)
+  const { store, blobs } = createCache(sizes)
   expect(await blobs.find('a')).toMatchObject({ size: 1 })
   sizes.clear()
   store.sweeps += 1
@@ -45,7 +45,7 @@ it('invalidates the cache after a sweep', async () => {
 })
 
 it('does not cache a failed read', async () => {
-  const { read, blobs } = stored(new Map([['a', 1]]))
+  const { read, blobs } = createCache(new Map([['a', 1]]))
   read.mockRejectedValueOnce(new Error('EMFILE'))
   await expect(blobs.find('a')).rejects.toThrow('EMFILE')
   expect(await blobs.find('a')).toMatchObject({ size: 1 })

@@ -2,9 +2,9 @@
 // file each time costs more than sending it.
 import type { BlobStore } from '../store/blobs.ts'
 
-const LARGEST_BYTES = 64 * 1024
-const MOST_KEPT = 64
-const KEPT_MS = 1_000
+const MAX_BLOB_BYTES = 64 * 1024
+const MAX_ENTRIES = 64
+const TTL_MS = 1_000
 
 type Store = Pick<BlobStore, 'size' | 'read' | 'sweeps'>
 
@@ -14,9 +14,9 @@ export interface FoundBlob {
   readonly bytes?: Buffer
 }
 
-export class SmallBlobs {
+export class SmallBlobCache {
   readonly #store: Store
-  readonly #kept = new Map<string, Promise<FoundBlob | undefined>>()
+  readonly #entries = new Map<string, Promise<FoundBlob | undefined>>()
   #sweeps = 0
 
   constructor(store: Store) {
@@ -25,23 +25,23 @@ export class SmallBlobs {
 
   async find(digest: string): Promise<FoundBlob | undefined> {
     // Invalidate after every sweep, so that a deleted blob is never served.
-    if (this.#sweeps !== this.#store.sweeps) this.#kept.clear()
+    if (this.#sweeps !== this.#store.sweeps) this.#entries.clear()
     this.#sweeps = this.#store.sweeps
-    const kept = this.#kept.get(digest)
-    if (kept) return await kept
+    const cached = this.#entries.get(digest)
+    if (cached) return await cached
     const reading = this.#read(digest)
-    if (this.#kept.size >= MOST_KEPT) return await reading
-    this.#kept.set(digest, reading)
-    const forget = (): boolean => this.#kept.delete(digest)
+    if (this.#entries.size >= MAX_ENTRIES) return await reading
+    this.#entries.set(digest, reading)
+    const evict = (): boolean => this.#entries.delete(digest)
     const found = await reading.catch(() => undefined)
-    if (found?.bytes) setTimeout(forget, KEPT_MS).unref()
-    else forget()
+    if (found?.bytes) setTimeout(evict, TTL_MS).unref()
+    else evict()
     return await reading
   }
 
   async #read(digest: string): Promise<FoundBlob | undefined> {
     const size = await this.#store.size(digest)
     if (size === undefined) return undefined
-    return size > LARGEST_BYTES ? { size } : { size, bytes: await this.#store.read(digest) }
+    return size > MAX_BLOB_BYTES ? { size } : { size, bytes: await this.#store.read(digest) }
   }
 }

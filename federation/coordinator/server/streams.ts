@@ -3,11 +3,11 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { RequestError } from '../errors.ts'
 import {
-  authorizationOf,
+  getAuthorization,
   endWithError,
   isCancelled,
   logUnexpected,
-  messagesOf,
+  readMessages,
   type CallContext,
 } from './grpc.ts'
 import type { ReviewedIdentity } from './identity.ts'
@@ -20,16 +20,16 @@ export interface Listener<Message> {
 
 type Call<Message, Answer> = ServerDuplexStream<Message, Answer>
 
-export function answerStream<Message, Answer>(
+export function handleStream<Message, Answer>(
   context: CallContext,
   open: (call: Call<Message, Answer>, identity: ReviewedIdentity) => Listener<Message>,
 ): (call: Call<Message, Answer>) => void {
-  const converse = async (call: Call<Message, Answer>): Promise<void> => {
-    const identity = await context.identities.identify(authorizationOf(call.metadata))
+  const serve = async (call: Call<Message, Answer>): Promise<void> => {
+    const identity = await context.identities.identify(getAuthorization(call.metadata))
     if (isCancelled(call)) return
     const listener = open(call, identity)
     try {
-      for await (const message of messagesOf<Message>(call)) await listener.receive(message)
+      for await (const message of readMessages<Message>(call)) await listener.receive(message)
     } catch (error) {
       if (!isCancelled(call)) throw error
     } finally {
@@ -38,7 +38,7 @@ export function answerStream<Message, Answer>(
     call.end()
   }
   return (call) => {
-    converse(call).catch((error: unknown) => {
+    serve(call).catch((error: unknown) => {
       logUnexpected(context.logger, error, call.getPath())
       endWithError(call, error, context.self)
     })
@@ -47,34 +47,34 @@ export function answerStream<Message, Answer>(
 
 const HELLO_TIMEOUT_MS = 10_000
 
-interface Greeting {
+interface StreamMessage {
   readonly kind?: { readonly $case: string; readonly value: unknown } | undefined
 }
-type HelloOf<Message extends Greeting> =
+type HelloPayload<Message extends StreamMessage> =
   Extract<NonNullable<Message['kind']>, { $case: 'hello' }> extends { value: infer Hello } ? Hello : never
 
 /** Requires a hello as the first message, opens a listener with it, and forwards all later messages there. */
-export function afterHello<Message extends Greeting>(
+export function afterHello<Message extends StreamMessage>(
   call: Call<Message, never>,
-  open: (hello: HelloOf<Message>) => Promise<Listener<Message>>,
+  open: (hello: HelloPayload<Message>) => Promise<Listener<Message>>,
 ): Listener<Message> {
   let opened: Listener<Message> | undefined
   const missing = (what: string): RequestError =>
     new RequestError('invalid', 'HelloMissing', `the first message must be a hello, ${what}`)
-  const tooLate = setTimeout(() => endWithError(call, missing('within 10 s')), HELLO_TIMEOUT_MS)
-  call.once('close', () => clearTimeout(tooLate))
+  const helloTimer = setTimeout(() => endWithError(call, missing('within 10 s')), HELLO_TIMEOUT_MS)
+  call.once('close', () => clearTimeout(helloTimer))
   return {
     receive: async (message) => {
-      clearTimeout(tooLate)
+      clearTimeout(helloTimer)
       const isHello = message.kind?.$case === 'hello'
       if (opened && isHello)
         throw new RequestError('invalid', 'HelloRepeated', 'hello may be sent only once per stream')
       if (opened) return opened.receive(message)
       if (!isHello) throw missing(`not ${message.kind?.$case ?? 'empty'}`)
-      opened = await open(message.kind.value as HelloOf<Message>)
+      opened = await open(message.kind.value as HelloPayload<Message>)
     },
     close: () => {
-      clearTimeout(tooLate)
+      clearTimeout(helloTimer)
       opened?.close()
     },
   }

@@ -1,8 +1,8 @@
 import { SignJWT, exportJWK, generateKeyPair } from 'jose'
 import { beforeAll, describe, expect, it } from 'vitest'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
-import { Identities } from './identity.ts'
-import { checkTokenKeys, reviewByKeys } from './token-keys.ts'
+import { Authenticator } from './identity.ts'
+import { parseTokenKeys, createKeyReviewer } from './token-keys.ts'
 
 const ISSUER = 'https://kubernetes.default.svc'
 const NOW_S = 1_800_000_000
@@ -39,7 +39,7 @@ const clock = { now: () => NOW_S * 1000 }
 
 describe('offline token verification', () => {
   it('returns the pod, node and service account', async () => {
-    expect(await reviewByKeys(() => keys, clock)(await token())).toEqual({
+    expect(await createKeyReviewer(() => keys, clock)(await token())).toEqual({
       username: SUBJECT,
       namespace: 'city',
       serviceAccount: 'default',
@@ -50,7 +50,7 @@ describe('offline token verification', () => {
     })
   })
 
-  const refused: readonly [string, () => Promise<string>][] = [
+  const invalidTokens: readonly [string, () => Promise<string>][] = [
     ['signed by another key', async () => token({}, otherKey)],
     ['from another issuer', async () => token({ iss: 'https://elsewhere' })],
     ['for another audience', async () => token({ aud: ['kubernetes'] })],
@@ -69,23 +69,23 @@ describe('offline token verification', () => {
       },
     ],
   ]
-  it.each(refused)('rejects a token %s', async (_what, make) => {
-    expect(await reviewByKeys(() => keys, clock)(await make())).toBeUndefined()
+  it.each(invalidTokens)('rejects a token %s', async (_what, make) => {
+    expect(await createKeyReviewer(() => keys, clock)(await make())).toBeUndefined()
   })
 
   it('throws when the keys are missing or invalid', async () => {
-    await expect(reviewByKeys(() => undefined, clock)(await token())).rejects.toThrow('not known yet')
+    await expect(createKeyReviewer(() => undefined, clock)(await token())).rejects.toThrow('not known yet')
     for (const keySet of ['', '{}', '{"keys":[]}', 'x'.repeat(300_000)]) {
-      expect(() => checkTokenKeys({ issuer: ISSUER, keySet })).toThrow('token keys: key_set')
+      expect(() => parseTokenKeys({ issuer: ISSUER, keySet })).toThrow('token keys: key_set')
     }
-    expect(() => checkTokenKeys({ ...keys, issuer: '' })).toThrow('token keys: issuer is empty')
+    expect(() => parseTokenKeys({ ...keys, issuer: '' })).toThrow('token keys: issuer is empty')
   })
 
   it('does not cache a token beyond its expiry', async () => {
     const time = { nowMs: NOW_S * 1000 }
     const moving = { now: () => time.nowMs }
-    const identities = new Identities(
-      reviewByKeys(() => keys, moving),
+    const identities = new Authenticator(
+      createKeyReviewer(() => keys, moving),
       moving,
     )
     const authorization = `Bearer ${await token({ exp: NOW_S - 50 })}`

@@ -31,7 +31,7 @@ const KubernetesClaims = z.object({
 })
 
 /** Parses the key set. Throws a descriptive error if the keys are unusable. */
-export function checkTokenKeys({ issuer, keySet }: TokenKeys): JSONWebKeySet {
+export function parseTokenKeys({ issuer, keySet }: TokenKeys): JSONWebKeySet {
   if (issuer === '') throw new Error('token keys: issuer is empty; expected the issuer of the cluster')
   if (keySet.length > MAXIMUM_KEY_SET) {
     throw new Error(`token keys: key_set has ${keySet.length} characters; the maximum is ${MAXIMUM_KEY_SET}`)
@@ -50,18 +50,18 @@ function parseJson(text: string): unknown {
 }
 
 /** @param keys returns the latest keys, or undefined until the first arrive */
-export function reviewByKeys(keys: () => TokenKeys | undefined, clock: Clock): TokenReviewer {
+export function createKeyReviewer(keys: () => TokenKeys | undefined, clock: Clock): TokenReviewer {
   return async (token) => {
     const known = keys()
     if (!known) throw new Error('the keys of the cluster are not known yet')
-    const payload = await verified(token, known, clock)
-    return payload && identityOf(payload)
+    const payload = await verifyToken(token, known, clock)
+    return payload && toIdentity(payload)
   }
 }
 
 /** Returns undefined if the token fails verification. */
-async function verified(token: string, keys: TokenKeys, clock: Clock): Promise<JWTPayload | undefined> {
-  const keySet = createLocalJWKSet(checkTokenKeys(keys))
+async function verifyToken(token: string, keys: TokenKeys, clock: Clock): Promise<JWTPayload | undefined> {
+  const keySet = createLocalJWKSet(parseTokenKeys(keys))
   try {
     const { payload } = await jwtVerify(token, keySet, {
       issuer: keys.issuer,
@@ -78,7 +78,7 @@ async function verified(token: string, keys: TokenKeys, clock: Clock): Promise<J
   }
 }
 
-function identityOf(payload: JWTPayload): ReviewedIdentity | undefined {
+function toIdentity(payload: JWTPayload): ReviewedIdentity | undefined {
   const claims = KubernetesClaims.safeParse(payload['kubernetes.io'])
   if (!claims.success || payload.exp === undefined) return undefined
   const { namespace, serviceaccount, pod, node } = claims.data

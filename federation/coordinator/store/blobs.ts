@@ -5,12 +5,12 @@ import { createHash, type Hash } from 'node:crypto'
 import { readdirSync, rmSync } from 'node:fs'
 import { open, readFile, rename, rm, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
-import { sync } from '#federation/durable.ts'
+import { fsyncPath } from '#federation/durable.ts'
 import { writeFully } from '#federation/wire/body.ts'
-import { digestOfFile } from '#federation/wire/digest.ts'
-import type { Made } from '../compiler.ts'
-import { makeDirectory, sizeOf, temporaryPath } from './files.ts'
-import { makingRoom } from './full-disk.ts'
+import { computeFileDigest } from '#federation/wire/digest.ts'
+import type { CompilerOutput } from '../compiler.ts'
+import { makeDirectory, getFileSize, temporaryPath } from './files.ts'
+import { retryOnFullDisk } from './full-disk.ts'
 
 export interface BlobReference {
   digest: string
@@ -19,7 +19,7 @@ export interface BlobReference {
 
 export class BlobStore {
   readonly #directory: string
-  readonly #kept = new Set<{ readonly digest: string }>()
+  readonly #pins = new Set<{ readonly digest: string }>()
   #holders = 0
   #sweepWaiting: (() => void) | undefined
   #sweeps = 0
@@ -42,7 +42,7 @@ export class BlobStore {
   }
 
   async size(digest: string): Promise<number | undefined> {
-    return sizeOf(this.path(digest))
+    return getFileSize(this.path(digest))
   }
 
   async read(digest: string): Promise<Buffer> {
@@ -50,13 +50,13 @@ export class BlobStore {
   }
 
   /** Stores bytes, or moves a file into the store. */
-  async put(made: Made): Promise<BlobReference> {
-    if (!('path' in made)) return this.write(async (write) => write(made))
-    const digest = await digestOfFile(made.path)
-    await sync(made.path)
-    await rename(made.path, this.path(digest))
-    await sync(this.#directory)
-    return { digest, size: made.byteLength }
+  async put(output: CompilerOutput): Promise<BlobReference> {
+    if (!('path' in output)) return this.write(async (write) => write(output))
+    const digest = await computeFileDigest(output.path)
+    await fsyncPath(output.path)
+    await rename(output.path, this.path(digest))
+    await fsyncPath(this.#directory)
+    return { digest, size: output.byteLength }
   }
 
   /**
@@ -65,7 +65,7 @@ export class BlobStore {
    */
   async write(
     produce: (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>,
-    willExist: (blob: BlobReference) => void = () => undefined,
+    beforeCommit: (blob: BlobReference) => void = () => undefined,
   ): Promise<BlobReference> {
     const temporary = temporaryPath(join(this.#directory, 'incoming'))
     const handle = await open(temporary, 'wx')
@@ -75,9 +75,9 @@ export class BlobStore {
       await handle.sync()
       await handle.close()
       const reference = writer.finish()
-      willExist(reference)
+      beforeCommit(reference)
       await rename(temporary, this.path(reference.digest))
-      await sync(this.#directory)
+      await fsyncPath(this.#directory)
       return reference
     } catch (error) {
       await handle.close().catch(() => undefined)
@@ -87,10 +87,10 @@ export class BlobStore {
   }
 
   /** Protects the blob from sweeps until the returned function is called. */
-  keep({ digest }: BlobReference): () => void {
-    const kept = { digest }
-    this.#kept.add(kept)
-    return () => this.#kept.delete(kept)
+  pin({ digest }: BlobReference): () => void {
+    const pin = { digest }
+    this.#pins.add(pin)
+    return () => this.#pins.delete(pin)
   }
 
   /** Defers sweeps while `work` writes blobs and the record that references them. */
@@ -109,7 +109,7 @@ export class BlobStore {
     this.#sweepWaiting = () => {
       this.#sweepWaiting = undefined
       this.#sweeps += 1
-      const keep = new Set([...referenced(), ...[...this.#kept].map(({ digest }) => digest)])
+      const keep = new Set([...referenced(), ...[...this.#pins].map(({ digest }) => digest)])
       // Synchronous, so that no writer can take a hold in the middle of the sweep.
       for (const name of readdirSync(this.#directory)) {
         if (/^[0-9a-f]{64}$/.test(name) && !keep.has(`sha256:${name}`)) rmSync(join(this.#directory, name))
@@ -131,7 +131,7 @@ class HashingWriter {
   async write(bytes: Uint8Array): Promise<void> {
     this.#hash.update(bytes)
     // On a full disk retry only this chunk, so that the producer does not have to restart.
-    await makingRoom(async () => writeFully(this.#handle, [bytes], this.#size))
+    await retryOnFullDisk(async () => writeFully(this.#handle, [bytes], this.#size))
     this.#size += bytes.byteLength
   }
 

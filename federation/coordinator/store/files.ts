@@ -5,8 +5,8 @@ import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { z } from 'zod'
 import { isMissing } from '../../disk-errors.ts'
-import { sync, writeDurably } from '../../durable.ts'
-import { makingRoom } from './full-disk.ts'
+import { fsyncPath, writeDurably } from '../../durable.ts'
+import { retryOnFullDisk } from './full-disk.ts'
 
 // Kubernetes names, UIDs and digests never contain a tilde. Plain ".tmp" could match a node named "edge.tmp".
 const TEMPORARY_SUFFIX = '.tmp~'
@@ -21,16 +21,16 @@ export function temporaryPath(path: string): string {
 
 /** Creates a directory and its parents durably. */
 export async function makeDirectory(path: string): Promise<void> {
-  const first = await makingRoom(async () => mkdir(path, { recursive: true }))
+  const first = await retryOnFullDisk(async () => mkdir(path, { recursive: true }))
   if (first === undefined) return
-  for (let made = path; ; made = dirname(made)) {
-    await sync(dirname(made))
-    if (made === first) return
+  for (let created = path; ; created = dirname(created)) {
+    await fsyncPath(dirname(created))
+    if (created === first) return
   }
 }
 
 export async function writeFileDurably(path: string, bytes: string | Uint8Array): Promise<void> {
-  await makingRoom(async () => writeDurably(path, bytes, temporaryPath(path)))
+  await retryOnFullDisk(async () => writeDurably(path, bytes, temporaryPath(path)))
 }
 
 export async function writeRecord(path: string, record: unknown): Promise<void> {
@@ -90,7 +90,7 @@ export async function listDirectory(path: string): Promise<string[]> {
   }
 }
 
-export async function sizeOf(path: string): Promise<number | undefined> {
+export async function getFileSize(path: string): Promise<number | undefined> {
   try {
     return (await stat(path)).size
   } catch (error) {
@@ -101,15 +101,15 @@ export async function sizeOf(path: string): Promise<number | undefined> {
 
 /** Removes a directory atomically: after a crash it is either complete or gone. */
 export async function removeTree(path: string): Promise<void> {
-  const doomed = temporaryPath(path)
+  const trash = temporaryPath(path)
   try {
-    await rename(path, doomed)
+    await rename(path, trash)
   } catch (error) {
     if (isMissing(error)) return
     throw error
   }
-  await sync(dirname(path))
-  await rm(doomed, { recursive: true, force: true })
+  await fsyncPath(dirname(path))
+  await rm(trash, { recursive: true, force: true })
 }
 
 /** Recursively removes temporary files and partly deleted directories left by a crash. */

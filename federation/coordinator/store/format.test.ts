@@ -11,7 +11,7 @@ beforeEach(async () => {
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
 const campaign = async (): Promise<unknown> => mkdir(join(directory, 'campaigns', 'uid'), { recursive: true })
-const marked = async (format: number): Promise<void> =>
+const writeFormat = async (format: number): Promise<void> =>
   writeFile(join(directory, 'format.json'), JSON.stringify({ format }))
 
 describe('checkVolumeFormat', () => {
@@ -23,7 +23,7 @@ describe('checkVolumeFormat', () => {
     },
     {
       name: 'campaigns in the current format',
-      prepare: async () => Promise.all([campaign(), marked(VOLUME_FORMAT)]),
+      prepare: async () => Promise.all([campaign(), writeFormat(VOLUME_FORMAT)]),
     },
   ])('accepts $name', async ({ prepare }) => {
     await prepare()
@@ -37,7 +37,7 @@ describe('checkVolumeFormat', () => {
     { name: 'campaigns without a format marker', prepare: campaign, said: '1 campaigns in format 1' },
     {
       name: 'a newer format',
-      prepare: async () => marked(VOLUME_FORMAT + 1),
+      prepare: async () => writeFormat(VOLUME_FORMAT + 1),
       said: `in format ${VOLUME_FORMAT + 1}`,
     },
   ])('rejects $name and names the remedy', async ({ prepare, said }) => {

@@ -2,26 +2,26 @@
 // callback that deletes them. The registry is process-wide, because any write may hit the full disk.
 import { isDiskFull } from '../../disk-errors.ts'
 
-type GiveBack = () => Promise<void>
+type Reclaimer = () => Promise<void>
 
-const dispensable = new Set<GiveBack>()
+const reclaimers = new Set<Reclaimer>()
 
-export function giveBackWhenFull(giveBack: GiveBack): void {
-  dispensable.add(giveBack)
+export function registerReclaimer(reclaim: Reclaimer): void {
+  reclaimers.add(reclaim)
 }
 
 /** @param write must be safe to retry: on failure it leaves nothing behind, or the retry overwrites it */
-export async function makingRoom<T>(write: () => Promise<T>): Promise<T> {
+export async function retryOnFullDisk<T>(write: () => Promise<T>): Promise<T> {
   try {
     return await write()
   } catch (error) {
     if (!isDiskFull(error)) throw error
-    await giveBackAll()
+    await reclaimSpace()
     return write()
   }
 }
 
 /** Runs all reclaimers. For callers that check free space before writing. */
-export async function giveBackAll(): Promise<void> {
-  for (const giveBack of dispensable) await giveBack()
+export async function reclaimSpace(): Promise<void> {
+  for (const reclaim of reclaimers) await reclaim()
 }

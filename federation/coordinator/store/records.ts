@@ -23,7 +23,7 @@
 // A round's phase is derived solely from which of these files exist.
 import { z } from 'zod'
 import { DataReport } from '#federation/wire/data-report.ts'
-import { DeviceUse } from '#federation/wire/devices.ts'
+import { AcceleratorUse } from '#federation/wire/devices.ts'
 
 const BlobRecord = z.object({ digest: z.string(), size: z.number() })
 const ServerState = z.record(z.string(), BlobRecord)
@@ -235,7 +235,7 @@ export const EvaluationRecord = z.object({
   metrics: Metrics,
   /** Digest of the node's feature column names. */
   columns: z.string().optional(),
-  device: DeviceUse.optional(),
+  device: AcceleratorUse.optional(),
   data: DataReport.optional(),
 })
 export type EvaluationRecord = z.infer<typeof EvaluationRecord>

@@ -5,8 +5,8 @@ import { statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Clock } from '../clock.ts'
 import { RequestError } from '../errors.ts'
-import { sizeOf } from './files.ts'
-import { giveBackAll } from './full-disk.ts'
+import { getFileSize } from './files.ts'
+import { reclaimSpace } from './full-disk.ts'
 
 /** Space reserved for records (plans, acceptances, commits), a few hundred bytes per node and round. */
 export const RECORDS_RESERVE_BYTES = 8 * 1024 * 1024
@@ -17,12 +17,12 @@ export async function freeBytes(directory: string): Promise<number> {
   return bavail * bsize
 }
 
-export function sayBytes(bytes: number): string {
+export function formatMiB(bytes: number): string {
   return `${(Math.max(0, bytes) / 1024 / 1024).toFixed(1)} MiB`
 }
 
 /** An update about to be uploaded, in one or more requests. */
-export interface WantedRoom {
+export interface SpaceRequest {
   /** Any directory on the target file system. */
   readonly directory: string
   /** Destination file. No other upload in progress uses the same directory. */
@@ -34,22 +34,22 @@ export interface WantedRoom {
   readonly left: number
 }
 
-export interface RoomContext {
+export interface DiskSpaceContext {
   readonly clock: Clock
   /** Deletes partial uploads in idle directories. */
-  readonly dropPartials: (isIdle: (folder: string) => boolean) => Promise<void>
+  readonly dropPartials: (isIdle: (dir: string) => boolean) => Promise<void>
 }
 
 /** How long a reservation lasts between two requests. An active client returns within 30 s. */
-const KEPT_MS = 60_000
+const RESERVATION_TTL_MS = 60_000
 
-export class Room {
-  readonly #context: RoomContext
+export class DiskSpace {
+  readonly #context: DiskSpaceContext
   /** Outstanding bytes by upload directory. Bytes written by a running request are not yet subtracted. */
-  readonly #promised = new Map<string, { readonly bytes: number; readonly untilMs: number }>()
+  readonly #reservations = new Map<string, { readonly bytes: number; readonly untilMs: number }>()
   #dropping: Promise<void> | undefined
 
-  constructor(context: RoomContext) {
+  constructor(context: DiskSpaceContext) {
     this.#context = context
   }
 
@@ -57,41 +57,41 @@ export class Room {
    * Runs an upload request and keeps space reserved for the rest of the update. Rejects with DiskFull before writing
    * anything if the whole update does not fit.
    */
-  async with<T>(wanted: WantedRoom, work: () => Promise<T>): Promise<T> {
-    const folder = dirname(wanted.path)
-    const bytes = wanted.length - wanted.offset
-    const isKept = !this.#isIdle(folder) && (this.#promised.get(folder)?.bytes ?? 0) >= bytes
-    this.#promised.set(folder, { bytes, untilMs: Number.POSITIVE_INFINITY })
+  async reserve<T>(request: SpaceRequest, work: () => Promise<T>): Promise<T> {
+    const dir = dirname(request.path)
+    const bytes = request.length - request.offset
+    const isReserved = !this.#isIdle(dir) && (this.#reservations.get(dir)?.bytes ?? 0) >= bytes
+    this.#reservations.set(dir, { bytes, untilMs: Number.POSITIVE_INFINITY })
     try {
-      await this.#find(wanted, isKept)
+      await this.#ensureSpace(request, isReserved)
     } catch (error) {
-      this.#promised.delete(folder)
+      this.#reservations.delete(dir)
       throw error
     }
     try {
       return await work()
     } finally {
-      await this.#keepForRest(wanted)
+      await this.#reserveRemainder(request)
     }
   }
 
   /** Free bytes that are not reserved for any update. */
   async free(directory: string): Promise<number> {
-    return (await freeBytes(directory)) - this.#promisedBytes()
+    return (await freeBytes(directory)) - this.#reservedBytes()
   }
 
-  async #find(wanted: WantedRoom, isKept: boolean): Promise<void> {
-    if (await this.#isThere(wanted, isKept)) return
-    await giveBackAll()
-    if (await this.#isThere(wanted, isKept)) return
+  async #ensureSpace(request: SpaceRequest, isReserved: boolean): Promise<void> {
+    if (await this.#fits(request, isReserved)) return
+    await reclaimSpace()
+    if (await this.#fits(request, isReserved)) return
     await this.#dropPartials()
-    if (await this.#isThere(wanted, isKept)) return
-    const { length, offset, left } = wanted
-    const free = sayBytes(await this.#freeFor(wanted, isKept))
+    if (await this.#fits(request, isReserved)) return
+    const { length, offset, left } = request
+    const free = formatMiB(await this.#freeFor(request, isReserved))
     throw new RequestError(
       'diskFull',
       'DiskFull',
-      `the disk has ${free} free; an update of ${sayBytes(length - offset)} must leave ${sayBytes(left)} for records and merging`,
+      `the disk has ${free} free; an update of ${formatMiB(length - offset)} must leave ${formatMiB(left)} for records and merging`,
       { 'retry-after': '5' },
     )
   }
@@ -99,41 +99,45 @@ export class Room {
   /** Concurrent callers share one eviction pass. */
   async #dropPartials(): Promise<void> {
     this.#dropping ??= this.#context
-      .dropPartials((folder) => this.#isIdle(folder))
+      .dropPartials((dir) => this.#isIdle(dir))
       .finally(() => (this.#dropping = undefined))
     return this.#dropping
   }
 
-  async #isThere(wanted: WantedRoom, isKept: boolean): Promise<boolean> {
-    return (await this.#freeFor(wanted, isKept)) - (wanted.length - wanted.offset) >= wanted.left
+  async #fits(request: SpaceRequest, isReserved: boolean): Promise<boolean> {
+    return (await this.#freeFor(request, isReserved)) - (request.length - request.offset) >= request.left
   }
 
   /**
    * Free bytes not reserved for other updates.
    * @param isReserved the update has a reservation, so skip the others, whose bytes in flight would count twice
    */
-  async #freeFor({ directory, length, offset }: WantedRoom, isKept: boolean): Promise<number> {
-    return isKept ? freeBytes(directory) : (await this.free(directory)) + (length - offset)
+  async #freeFor({ directory, length, offset }: SpaceRequest, isReserved: boolean): Promise<number> {
+    return isReserved ? freeBytes(directory) : (await this.free(directory)) + (length - offset)
   }
 
-  #promisedBytes(): number {
+  #reservedBytes(): number {
     let sum = 0
-    for (const [folder, { bytes }] of this.#promised) {
-      if (this.#isIdle(folder)) this.#promised.delete(folder)
+    for (const [dir, { bytes }] of this.#reservations) {
+      if (this.#isIdle(dir)) this.#reservations.delete(dir)
       else sum += bytes
     }
     return sum
   }
 
-  #isIdle(folder: string): boolean {
-    return (this.#promised.get(folder)?.untilMs ?? 0) <= this.#context.clock.now()
+  #isIdle(dir: string): boolean {
+    return (this.#reservations.get(dir)?.untilMs ?? 0) <= this.#context.clock.now()
   }
 
-  async #keepForRest({ path, length, offset }: WantedRoom): Promise<void> {
-    const missing = length - ((await sizeOf(path)) ?? length)
+  async #reserveRemainder({ path, length, offset }: SpaceRequest): Promise<void> {
+    const missing = length - ((await getFileSize(path)) ?? length)
     // Never grow the reservation here. A client that restarts its upload must reserve again.
     const bytes = Math.min(missing, length - offset)
-    if (bytes <= 0) this.#promised.delete(dirname(path))
-    else this.#promised.set(dirname(path), { bytes, untilMs: this.#context.clock.now() + KEPT_MS })
+    if (bytes <= 0) this.#reservations.delete(dirname(path))
+    else
+      this.#reservations.set(dirname(path), {
+        bytes,
+        untilMs: this.#context.clock.now() + RESERVATION_TTL_MS,
+      })
   }
 }

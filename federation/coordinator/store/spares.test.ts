@@ -17,19 +17,19 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-async function discarded(name: string, size: number): Promise<void> {
+async function discardFile(name: string, size: number): Promise<void> {
   const path = join(directory, name)
   await writeFile(path, Buffer.alloc(size, name))
   await spares.discard(path)
 }
 
-const kept = async (): Promise<number> => (await readdir(join(directory, 'spares'))).length
+const countSpares = async (): Promise<number> => (await readdir(join(directory, 'spares'))).length
 const files = async (): Promise<string[]> => (await readdir(directory)).filter((name) => name !== 'spares')
 
 describe('SpareFiles', () => {
   it('reuses a discarded file once for an update of the same size', async () => {
-    await discarded('old', SIZE)
-    expect([await files(), await kept()]).toEqual([[], 1])
+    await discardFile('old', SIZE)
+    expect([await files(), await countSpares()]).toEqual([[], 1])
     expect(await spares.take(SIZE, join(directory, 'new'))).toBe(true)
     expect((await readFile(join(directory, 'new'))).length).toBe(SIZE)
     expect(await spares.take(SIZE, join(directory, 'newer'))).toBe(false)
@@ -37,16 +37,16 @@ describe('SpareFiles', () => {
   })
 
   it('deletes one spare when an update has a different size', async () => {
-    await discarded('old', SIZE)
-    await discarded('older', SIZE)
+    await discardFile('old', SIZE)
+    await discardFile('older', SIZE)
     expect(await spares.take(SIZE + 1, join(directory, 'new'))).toBe(false)
-    expect([await files(), await kept()]).toEqual([[], 1])
+    expect([await files(), await countSpares()]).toEqual([[], 1])
   })
 
   it('deletes a small file and ignores a missing one', async () => {
-    await discarded('small', 1000)
+    await discardFile('small', 1000)
     await spares.discard(join(directory, 'never'))
-    expect([await files(), await kept()]).toEqual([[], 0])
+    expect([await files(), await countSpares()]).toEqual([[], 0])
   })
 
   it('keeps its byte count correct when drop() races with discard()', async () => {
@@ -63,9 +63,9 @@ describe('SpareFiles', () => {
       await spares.take(MAXIMUM_CHUNK_BYTES, join(directory, 'spares', 'taken'))
     }
     await rm(join(directory, 'spares', 'taken'))
-    const most = 1024 ** 3 / MAXIMUM_CHUNK_BYTES
-    for (let count = 0; count < most + 3; count++) await spares.discard(await long('old'))
-    expect(await kept()).toBe(most)
+    const maxFiles = 1024 ** 3 / MAXIMUM_CHUNK_BYTES
+    for (let count = 0; count < maxFiles + 3; count++) await spares.discard(await long('old'))
+    expect(await countSpares()).toBe(maxFiles)
   })
 
   it('deletes a file that is too large for a single request', async () => {
@@ -75,18 +75,18 @@ describe('SpareFiles', () => {
       await truncate(path, size)
       await spares.discard(path)
     }
-    expect([await files(), await kept()]).toEqual([[], 1])
+    expect([await files(), await countSpares()]).toEqual([[], 1])
   })
 
   it('keeps its spares when an update is too small to use one', async () => {
-    await discarded('old', SIZE)
+    await discardFile('old', SIZE)
     expect(await spares.take(1000, join(directory, 'new'))).toBe(false)
-    expect(await kept()).toBe(1)
+    expect(await countSpares()).toBe(1)
   })
 
   it('has its spares removed by the temporary file cleanup', async () => {
-    await discarded('old', SIZE)
+    await discardFile('old', SIZE)
     await removeTemporaryFiles(directory)
-    expect(await kept()).toBe(0)
+    expect(await countSpares()).toBe(0)
   })
 })

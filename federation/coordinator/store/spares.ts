@@ -4,12 +4,12 @@
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MAXIMUM_CHUNK_BYTES } from '#federation/wire/names.ts'
-import { makeDirectory, sizeOf, temporaryPath } from './files.ts'
-import { giveBackWhenFull } from './full-disk.ts'
+import { makeDirectory, getFileSize, temporaryPath } from './files.ts'
+import { registerReclaimer } from './full-disk.ts'
 
 /** Smaller files are not worth recycling. */
-const LEAST_BYTES = 64 * 1024
-const MOST_BYTES = 1024 * 1024 * 1024
+const MIN_FILE_BYTES = 64 * 1024
+const MAX_POOL_BYTES = 1024 * 1024 * 1024
 
 export class SpareFiles {
   readonly #directory: string
@@ -23,15 +23,15 @@ export class SpareFiles {
 
   async open(): Promise<void> {
     await makeDirectory(this.#directory)
-    giveBackWhenFull(async () => this.drop())
+    registerReclaimer(async () => this.drop())
   }
 
   /** Moves a file into the pool, or deletes it if it cannot be reused. */
   async discard(path: string): Promise<void> {
-    const size = (await sizeOf(path)) ?? 0
+    const size = (await getFileSize(path)) ?? 0
     // Larger updates arrive in several requests, which never use a spare.
-    const isOfUse = size >= LEAST_BYTES && size <= MAXIMUM_CHUNK_BYTES
-    if (!isOfUse || this.#bytes + size > MOST_BYTES) {
+    const isReusable = size >= MIN_FILE_BYTES && size <= MAXIMUM_CHUNK_BYTES
+    if (!isReusable || this.#bytes + size > MAX_POOL_BYTES) {
       await rm(path, { force: true })
       return
     }
@@ -58,7 +58,7 @@ export class SpareFiles {
 
   /** Moves a spare of exactly this size to `path`, or returns false. The file's content is arbitrary. */
   async take(size: number, path: string): Promise<boolean> {
-    if (size < LEAST_BYTES) return false
+    if (size < MIN_FILE_BYTES) return false
     const all = [...this.#spares]
     const fitting = all.find(([, bytes]) => bytes === size)
     const [spare, bytes] = fitting ?? all[0] ?? []

@@ -146,7 +146,7 @@ describe('BlobStore', () => {
       expect(await blobs.size(other.digest)).toBeUndefined()
       await write(Buffer.from('new'))
     }
-    const kept = await blobs.write(produce, (blob) => (release = blobs.keep(blob)))
+    const kept = await blobs.write(produce, (blob) => (release = blobs.pin(blob)))
     blobs.sweep(() => new Set())
     expect(await blobs.size(kept.digest)).toBe(3)
     release()

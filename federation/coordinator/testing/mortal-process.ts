@@ -4,7 +4,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 
-import { COMPILED_ONCE, startable } from '#federation/process/testing/startable.ts'
+import { COMPILE_CACHE_ENV, resolveEntry } from '#federation/process/testing/startable.ts'
 
 /** Lines of output quoted in the error if the process exits before it is ready. */
 const LAST_LINES = 20
@@ -15,34 +15,37 @@ export interface ProgramFile {
   readonly preloads: readonly URL[]
 }
 
-export class MortalProcess {
+export class KillableProcess {
   readonly #file: ProgramFile
   #child: ChildProcess | undefined
   /** Resolves when the current child exits. Shared by all waiters. */
-  #gone: Promise<unknown> = Promise.resolve()
+  #exited: Promise<unknown> = Promise.resolve()
 
   constructor(file: ProgramFile) {
     this.#file = file
   }
 
   /** @param parseReady parses the readiness line and returns undefined for any other line */
-  protected async launch<Said>(settings: object, sayOf: (line: string) => Said | undefined): Promise<Said> {
+  protected async launch<Ready>(
+    settings: object,
+    parseReady: (line: string) => Ready | undefined,
+  ): Promise<Ready> {
     const { entry, preloads } = this.#file
     const imports = preloads.flatMap(({ href }) => ['--import', href])
-    const program = fileURLToPath(startable(entry, preloads))
+    const program = fileURLToPath(resolveEntry(entry, preloads))
     const child = spawn(process.execPath, [...imports, program, JSON.stringify(settings)], {
       stdio: ['ignore', 'pipe', 'inherit'],
-      env: { ...process.env, ...COMPILED_ONCE },
+      env: { ...process.env, ...COMPILE_CACHE_ENV },
     })
     this.#child = child
-    this.#gone = new Promise((resolve) => child.once('exit', resolve))
+    this.#exited = new Promise((resolve) => child.once('exit', resolve))
     const last: string[] = []
     return await new Promise((resolve, reject) => {
       createInterface(child.stdout).on('line', (line) => {
         last.splice(0, last.length - LAST_LINES + 1)
         last.push(line)
-        const said = sayOf(line)
-        if (said !== undefined) resolve(said)
+        const ready = parseReady(line)
+        if (ready !== undefined) resolve(ready)
       })
       child.once('error', reject)
       child.once('exit', () => reject(new Error(`${entry.pathname} did not start: ${last.join('\n')}`)))
@@ -59,17 +62,17 @@ export class MortalProcess {
   }
 
   /** Resolves when the process has exited or been killed. */
-  async gone(): Promise<void> {
-    await this.#gone
+  async waitForExit(): Promise<void> {
+    await this.#exited
   }
 
   /** Sends SIGKILL without waiting for the exit. */
-  strike(): void {
+  sendKill(): void {
     this.#child?.kill('SIGKILL')
   }
 
   async kill(): Promise<void> {
-    this.strike()
-    await this.gone()
+    this.sendKill()
+    await this.waitForExit()
   }
 }

@@ -25,7 +25,7 @@ export class SmallDisk {
   }
 
   /** Fills the disk with a ballast file until only `bytes` are free. */
-  async leave(bytes: number): Promise<void> {
+  async fillLeaving(bytes: number): Promise<void> {
     const taken = Buffer.alloc((await this.freeBytes()) - bytes)
     await writeFile(this.#ballast, taken).catch((error: unknown) => {
       if (bytes > 0 || (error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error
@@ -33,7 +33,7 @@ export class SmallDisk {
   }
 
   /** Removes the ballast file. It may already be gone, because process-wide reclaimers can run late. */
-  async makeRoom(): Promise<void> {
+  async removeBallast(): Promise<void> {
     await rm(this.#ballast, { force: true })
   }
 

@@ -11,16 +11,16 @@ import {
   type TrainAssignment,
   type TrainingPlan,
 } from '#federation/wire/generated/tributary.ts'
-import { checkCampaignPlan } from '../plan/plans.ts'
+import { validateCampaignPlan } from '../plan/plans.ts'
 import { campaignPlan, tierNode } from '../testing/plans.ts'
-import { isLate, lostUpdates, placeBrought, placeOf, unfinishedTraining } from '../placement.ts'
-import { acceptUpdate, noteDropped } from './acceptance.ts'
+import { isLate, findLostUpdates, placeDirectUpload, placeUpdate, findTrainingRound } from '../placement.ts'
+import { acceptUpdate, recordLateUpdates } from './acceptance.ts'
 import { Campaign } from '../campaign/campaign.ts'
-import { evaluatorsOf } from '../hub/evaluators.ts'
-import { campaignState } from '../hub/report.ts'
+import { selectEvaluators } from '../hub/evaluators.ts'
+import { buildCampaignState } from '../hub/report.ts'
 import { Round } from '../campaign/round.ts'
-import { assignmentFor } from '../nodes/assignment.ts'
-import { checkedKept, trainsFromNow } from '../nodes/attendance.ts'
+import { computeAssignment } from '../nodes/assignment.ts'
+import { sanitizeKeptUpdates, nextTrainingRound } from '../nodes/attendance.ts'
 
 const base = { digest: `sha256:${'0'.repeat(64)}`, size: 16 }
 const facts = { digest: base.digest, size: 16, samples: 3, steps: 2, loss: 0.5, acceptedMs: 2_000 }
@@ -34,8 +34,8 @@ beforeEach(async () => {
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
 /** Creates a campaign whose round 1 is committed with node a's update. Round 2, if any, is collecting. */
-async function closedFirst(lateUpdates: LateUpdates, { rounds = 2 } = {}): Promise<Campaign> {
-  const campaign = await Campaign.create(directory, checkCampaignPlan(campaignPlan({ lateUpdates })))
+async function withFirstRoundClosed(lateUpdates: LateUpdates, { rounds = 2 } = {}): Promise<Campaign> {
+  const campaign = await Campaign.create(directory, validateCampaignPlan(campaignPlan({ lateUpdates })))
   const attempt = { attempt: 1, participants: ['a', 'b'], minimumUpdates: 1, base, state: {}, population: 2 }
   const times = { openedMs: 1_000, deadlineMs: 61_000, learningRate: 0.1 }
   for (let round = 1; round <= rounds; round++) {
@@ -50,7 +50,7 @@ async function closedFirst(lateUpdates: LateUpdates, { rounds = 2 } = {}): Promi
   return campaign
 }
 
-const roundOf = (campaign: Campaign, number: number): Round => campaign.rounds.get(number) as Round
+const getRound = (campaign: Campaign, number: number): Round => campaign.rounds.get(number) as Round
 
 describe('a late update at the hub', () => {
   it.each([
@@ -59,40 +59,40 @@ describe('a late update at the hub', () => {
     { late: DISCOUNT, rounds: 2, want: { round: 2 } },
     { late: CARRY, rounds: 1, want: { round: 2 } },
   ])('with $late and $rounds opened rounds is placed as $want', async ({ late, rounds, want }) => {
-    const campaign = await closedFirst(late, { rounds })
-    expect(placeOf(campaign, roundOf(campaign, 1), 'b')).toEqual(want)
+    const campaign = await withFirstRoundClosed(late, { rounds })
+    expect(placeUpdate(campaign, getRound(campaign, 1), 'b')).toEqual(want)
   })
 
   it('causes the next update of its node to be rejected if it took the slot in the last round', async () => {
-    const campaign = await closedFirst(CARRY)
+    const campaign = await withFirstRoundClosed(CARRY)
     const { round, ...plan } = campaignPlan({ lateUpdates: CARRY })
-    await campaign.applyPlan(checkCampaignPlan({ ...plan, round: { ...round!, round: 2, rounds: 2 } }), 0)
-    await acceptUpdate(campaign, roundOf(campaign, 1), { participant: 'b', ...facts })
-    const second = acceptUpdate(campaign, roundOf(campaign, 2), { participant: 'b', ...facts })
+    await campaign.applyPlan(validateCampaignPlan({ ...plan, round: { ...round!, round: 2, rounds: 2 } }), 0)
+    await acceptUpdate(campaign, getRound(campaign, 1), { participant: 'b', ...facts })
+    const second = acceptUpdate(campaign, getRound(campaign, 2), { participant: 'b', ...facts })
     await expect(second).rejects.toMatchObject({ kind: 'gone', reason: 'RoundClosed' })
   })
 
   it('keeps its assigned round across a restart', async () => {
-    const campaign = await closedFirst(CARRY)
-    await acceptUpdate(campaign, roundOf(campaign, 1), { participant: 'b', ...facts })
+    const campaign = await withFirstRoundClosed(CARRY)
+    await acceptUpdate(campaign, getRound(campaign, 1), { participant: 'b', ...facts })
     const again = (await Campaign.load(directory)) as Campaign
-    expect([...again.counted.of(2).values()]).toMatchObject([
+    expect([...again.counted.get(2).values()]).toMatchObject([
       { participant: 'b', trainedFrom: 1, countsIn: 2 },
     ])
-    expect(campaignState(again, undefined).current).toMatchObject({
+    expect(buildCampaignState(again, undefined).current).toMatchObject({
       ...{ round: 2, received: 1, wanted: 2 },
       late: { counted: 1, dropped: 0 },
     })
   })
 
   it('is reported once per node when dropped, even after a restart', async () => {
-    const campaign = await closedFirst(DROP)
-    const first = roundOf(campaign, 1)
-    for (let turn = 0; turn < 2; turn++) await noteDropped(campaign, first, 'b')
+    const campaign = await withFirstRoundClosed(DROP)
+    const first = getRound(campaign, 1)
+    for (let turn = 0; turn < 2; turn++) await recordLateUpdates(campaign, first, 'b')
     const again = (await Campaign.load(directory)) as Campaign
-    for (const one of [campaign, again]) expect([...roundOf(one, 1).dropped.keys()]).toEqual(['b'])
+    for (const one of [campaign, again]) expect([...getRound(one, 1).dropped.keys()]).toEqual(['b'])
     await first.save('closed', { closedMs: 62_000 })
-    expect(campaignState(campaign, undefined).history).toMatchObject([
+    expect(buildCampaignState(campaign, undefined).history).toMatchObject([
       { round: 1, received: 1, late: { counted: 0, dropped: 1 } },
     ])
   })
@@ -113,26 +113,26 @@ describe('a late update at an edge controller', () => {
       ...{ parent: { ...parent, settledRound: 1 }, want: { refusal: 'round 1 no longer accepts updates' } },
     },
   ])('$name', async ({ parent: rules, rounds, want }) => {
-    const campaign = await closedFirst(DROP, { rounds })
-    campaign.followHub(rules)
-    expect(placeOf(campaign, roundOf(campaign, 1), 'b')).toEqual(want)
+    const campaign = await withFirstRoundClosed(DROP, { rounds })
+    campaign.setHubRules(rules)
+    expect(placeUpdate(campaign, getRound(campaign, 1), 'b')).toEqual(want)
   })
 
   it.each([
     { takesLate: true, want: { round: 2 } },
     { takesLate: false, want: { refusal: 'round 2 no longer accepts updates' } },
   ])('is placed as $want after a short attempt when takesLate is $takesLate', async ({ takesLate, want }) => {
-    const campaign = await closedFirst(DROP)
-    campaign.followHub({ ...parent, takesLate })
-    const second = roundOf(campaign, 2)
+    const campaign = await withFirstRoundClosed(DROP)
+    campaign.setHubRules({ ...parent, takesLate })
+    const second = getRound(campaign, 2)
     await second.save('short', SHORT)
-    expect(placeOf(campaign, second, 'b')).toEqual(want)
+    expect(placeUpdate(campaign, second, 'b')).toEqual(want)
   })
 
   it('gets a retryable error while its round may reopen', async () => {
-    const campaign = await closedFirst(DROP)
-    campaign.followHub({ ...parent, takesLate: false })
-    const second = roundOf(campaign, 2)
+    const campaign = await withFirstRoundClosed(DROP)
+    campaign.setHubRules({ ...parent, takesLate: false })
+    const second = getRound(campaign, 2)
     await second.save('short', SHORT)
     const accept = async () => await acceptUpdate(campaign, second, { participant: 'b', ...facts })
     await expect(accept()).rejects.toMatchObject({ kind: 'unavailable', reason: 'RoundShort' })
@@ -147,25 +147,25 @@ describe('a late update at an edge controller', () => {
   ])(
     'is awaited only if the hub accepts late updates (takesLate: $takesLate)',
     async ({ takesLate, want }) => {
-      const campaign = await closedFirst(DROP)
-      campaign.followHub({ ...parent, takesLate })
-      campaign.presence.note('b', { trainsFrom: 1 })
-      expect(unfinishedTraining(campaign, 'b')?.number).toBe(want)
+      const campaign = await withFirstRoundClosed(DROP)
+      campaign.setHubRules({ ...parent, takesLate })
+      campaign.presence.update('b', { trainsFrom: 1 })
+      expect(findTrainingRound(campaign, 'b')?.number).toBe(want)
     },
   )
 
   it('is awaited by the hub when only the controller reports that the node is training', async () => {
-    const campaign = await closedFirst(CARRY)
+    const campaign = await withFirstRoundClosed(CARRY)
     const tiers = [tierNode('east', ['b'])]
-    await campaign.applyPlan(checkCampaignPlan(campaignPlan({ lateUpdates: CARRY, tiers })), 0)
-    expect(unfinishedTraining(campaign, 'b')).toBeUndefined()
-    const { participants } = campaignState(campaign, undefined)
-    const said = participants.map((state) => ({ ...state, trainsFrom: state.node === 'b' ? 1 : 0 }))
+    await campaign.applyPlan(validateCampaignPlan(campaignPlan({ lateUpdates: CARRY, tiers })), 0)
+    expect(findTrainingRound(campaign, 'b')).toBeUndefined()
+    const { participants } = buildCampaignState(campaign, undefined)
+    const states = participants.map((state) => ({ ...state, trainsFrom: state.node === 'b' ? 1 : 0 }))
     campaign.presence.controllers.report('east', {
       ...{ round: 2, attempt: 1, problemReason: '', problemMessage: '', givenUp: [] },
-      participants: new Map(said.map((state) => [state.node, state])),
+      participants: new Map(states.map((state) => [state.node, state])),
     })
-    expect(unfinishedTraining(campaign, 'b')?.number).toBe(1)
+    expect(findTrainingRound(campaign, 'b')?.number).toBe(1)
   })
 })
 
@@ -178,19 +178,19 @@ describe('recovery of updates lost with an edge controller', () => {
     { late: CARRY, want: [1] },
     { late: DROP, want: [] },
   ])('requests an update to a closed round only while it can count under $late', async ({ late, want }) => {
-    const campaign = await closedFirst(late)
-    campaign.presence.note('b', { kept: keeps(by(1), by(1)) })
-    expect(lostUpdates(campaign, 'b')).toEqual(want)
+    const campaign = await withFirstRoundClosed(late)
+    campaign.presence.update('b', { kept: keeps(by(1), by(1)) })
+    expect(findLostUpdates(campaign, 'b')).toEqual(want)
     if (late === DROP) return
-    await acceptUpdate(campaign, roundOf(campaign, 1), { participant: 'b', ...facts })
-    expect(lostUpdates(campaign, 'b')).toEqual([])
+    await acceptUpdate(campaign, getRound(campaign, 1), { participant: 'b', ...facts })
+    expect(findLostUpdates(campaign, 'b')).toEqual([])
   })
 
   /** Puts node b in zone east, whose second controller reports round `collects` or is absent. */
   async function inZone(collects: number | undefined, lateUpdates: LateUpdates = CARRY): Promise<Campaign> {
-    const campaign = await closedFirst(lateUpdates)
+    const campaign = await withFirstRoundClosed(lateUpdates)
     const tier = { ...tierNode('east', ['b']), epoch: 2 }
-    await campaign.applyPlan(checkCampaignPlan(campaignPlan({ lateUpdates, tiers: [tier] })), 0)
+    await campaign.applyPlan(validateCampaignPlan(campaignPlan({ lateUpdates, tiers: [tier] })), 0)
     if (collects === undefined) return campaign
     const introduction = { address: 'a:1', certificate: '' }
     await campaign.presence.controllers.connect(tier, introduction, { session: 1, sinceMs: 0 })
@@ -239,9 +239,9 @@ describe('recovery of updates lost with an edge controller', () => {
     },
   ])('requests updates $name', async ({ kept, collects, kind, want }) => {
     const campaign = await inZone(collects)
-    campaign.presence.note('b', { kept: kept })
-    const told = assignmentFor(campaign, 'b')
-    expect([told.kind?.$case, told.wanted?.rounds]).toEqual([kind, want])
+    campaign.presence.update('b', { kept: kept })
+    const assignment = computeAssignment(campaign, 'b')
+    expect([assignment.kind?.$case, assignment.wanted?.rounds]).toEqual([kind, want])
     campaign.presence.controllers.stop()
   })
 
@@ -249,18 +249,21 @@ describe('recovery of updates lost with an edge controller', () => {
     'with %s, requests an update between attempts from a node moving to a new controller',
     async (late) => {
       const campaign = await inZone(0, late)
-      campaign.presence.note('b', { kept: [{ round: 2, acceptedBy: by(1) }] })
-      await roundOf(campaign, 2).save('short', SHORT)
-      expect(assignmentFor(campaign, 'b').wanted?.rounds).toEqual([2])
+      campaign.presence.update('b', { kept: [{ round: 2, acceptedBy: by(1) }] })
+      await getRound(campaign, 2).save('short', SHORT)
+      expect(computeAssignment(campaign, 'b').wanted?.rounds).toEqual([2])
       campaign.presence.controllers.stop()
     },
   )
 
   it('requests an update to the current round from a node that changed zones', async () => {
     const campaign = await inZone(2)
-    campaign.presence.note('b', { kept: [{ round: 2, acceptedBy: by(1, 'west') }] })
-    expect(assignmentFor(campaign, 'b')).toMatchObject({ kind: { $case: 'parent' }, wanted: { rounds: [2] } })
-    expect(placeBrought(campaign, roundOf(campaign, 2), 'b')).toEqual({ round: 2 })
+    campaign.presence.update('b', { kept: [{ round: 2, acceptedBy: by(1, 'west') }] })
+    expect(computeAssignment(campaign, 'b')).toMatchObject({
+      kind: { $case: 'parent' },
+      wanted: { rounds: [2] },
+    })
+    expect(placeDirectUpload(campaign, getRound(campaign, 2), 'b')).toEqual({ round: 2 })
     campaign.presence.controllers.stop()
   })
 
@@ -270,56 +273,56 @@ describe('recovery of updates lost with an edge controller', () => {
   ])(
     'lets a controller request an update missing from its closed round (takesLate: $takesLate)',
     async ({ takesLate, want }) => {
-      const campaign = await closedFirst(DROP)
-      campaign.followHub({ settledRound: 0, takesLate })
+      const campaign = await withFirstRoundClosed(DROP)
+      campaign.setHubRules({ settledRound: 0, takesLate })
       await campaign.saveStart({ graphs: {} } as never)
-      campaign.presence.note('b', { kept: keeps(by(1), by(1)) })
-      expect(assignmentFor(campaign, 'b').kind).toMatchObject({ $case: 'train', value: { round: want } })
+      campaign.presence.update('b', { kept: keeps(by(1), by(1)) })
+      expect(computeAssignment(campaign, 'b').kind).toMatchObject({ $case: 'train', value: { round: want } })
     },
   )
 
   it.each([DROP, CARRY])(
     'with %s, requests an update from a node that is not in the new attempt',
     async (late) => {
-      const campaign = await closedFirst(late)
-      const second = roundOf(campaign, 2)
-      campaign.presence.note('b', { kept: [{ round: 2, acceptedBy: by(1) }] })
-      expect(lostUpdates(campaign, 'b')).toEqual([])
+      const campaign = await withFirstRoundClosed(late)
+      const second = getRound(campaign, 2)
+      campaign.presence.update('b', { kept: [{ round: 2, acceptedBy: by(1) }] })
+      expect(findLostUpdates(campaign, 'b')).toEqual([])
       await second.saveAttempt({ ...second.attempt, attempt: 2, participants: ['a'] })
-      expect(lostUpdates(campaign, 'b')).toEqual([2])
+      expect(findLostUpdates(campaign, 'b')).toEqual([2])
       const [again] = [...((await Campaign.load(directory))?.rounds.values() ?? [])].slice(-1)
       expect(['a', 'b', 'c'].map((node) => again?.wasAsked(node))).toEqual([true, true, false])
     },
   )
 
   it.each([DROP, CARRY])('with %s, requests an update between two attempts', async (late) => {
-    const campaign = await closedFirst(late)
-    campaign.presence.note('b', { kept: [{ round: 2, acceptedBy: by(1) }] })
-    await roundOf(campaign, 2).save('short', SHORT)
-    expect(lostUpdates(campaign, 'b')).toEqual([2])
+    const campaign = await withFirstRoundClosed(late)
+    campaign.presence.update('b', { kept: [{ round: 2, acceptedBy: by(1) }] })
+    await getRound(campaign, 2).save('short', SHORT)
+    expect(findLostUpdates(campaign, 'b')).toEqual([2])
   })
 
   it('requests an update even if the node failed to evaluate that round', async () => {
-    const campaign = await closedFirst(CARRY)
-    campaign.presence.note('b', { kept: keeps(by(1)) })
+    const campaign = await withFirstRoundClosed(CARRY)
+    campaign.presence.update('b', { kept: keeps(by(1)) })
     const failure = { attempt: 1, during: 'evaluation', reason: 'EvaluationRefused', message: '' } as const
-    await roundOf(campaign, 1).addFailure({ participant: 'b', ...failure })
-    expect(lostUpdates(campaign, 'b')).toEqual([1])
+    await getRound(campaign, 1).addFailure({ participant: 'b', ...failure })
+    expect(findLostUpdates(campaign, 'b')).toEqual([1])
   })
 
   it('keeps the current round free for the update that the node is training with its zone', async () => {
     const campaign = await inZone(2)
-    expect(placeBrought(campaign, roundOf(campaign, 1), 'b')).toEqual({ round: 3 })
-    expect(placeOf(campaign, roundOf(campaign, 1), 'b')).toEqual({ round: 2 })
+    expect(placeDirectUpload(campaign, getRound(campaign, 1), 'b')).toEqual({ round: 3 })
+    expect(placeUpdate(campaign, getRound(campaign, 1), 'b')).toEqual({ round: 2 })
     campaign.presence.controllers.stop()
   })
 
   it('applies size limits to the retained updates that a pod reports', () => {
     const long = { round: 1, acceptedBy: by(1, 'z'.repeat(254)) }
     const many = Array.from({ length: 30 }, (_, index) => ({ round: index + 1 }))
-    expect(checkedKept({ updates: [long, { round: 2 }] })).toEqual([{ round: 2 }])
-    expect(checkedKept({ updates: many })).toHaveLength(10)
-    expect(checkedKept(undefined)).toEqual([])
+    expect(sanitizeKeptUpdates({ updates: [long, { round: 2 }] })).toEqual([{ round: 2 }])
+    expect(sanitizeKeptUpdates({ updates: many })).toHaveLength(10)
+    expect(sanitizeKeptUpdates(undefined)).toEqual([])
   })
 })
 
@@ -331,7 +334,7 @@ describe('a pod that is training from round 3', () => {
     { kind: { $case: 'evaluate', value: { round: 4 } as EvaluateAssignment }, want: 0 },
     { kind: { $case: 'train', value: { round: 4 } as TrainAssignment }, want: 4 },
   ] as const)('trains from round $want after the assignment $kind', ({ kind, want }) => {
-    expect(trainsFromNow({ kind }, 3)).toBe(want)
+    expect(nextTrainingRound({ kind }, 3)).toBe(want)
   })
 })
 
@@ -343,16 +346,16 @@ describe('isLate', () => {
     { name: 'is false while the round is collecting', node: 'b', round: 2, late: DROP, want: false },
     { name: 'is false if the update is carried over', node: 'b', round: 1, late: CARRY, want: false },
   ])('$name', async ({ node, round, late, want }) => {
-    const campaign = await closedFirst(late)
-    expect(isLate(campaign, roundOf(campaign, round), node)).toBe(want)
+    const campaign = await withFirstRoundClosed(late)
+    expect(isLate(campaign, getRound(campaign, round), node)).toBe(want)
   })
 
   it('is false after a short attempt, because another attempt follows', async () => {
-    const campaign = await closedFirst(DROP)
-    const second = roundOf(campaign, 2)
+    const campaign = await withFirstRoundClosed(DROP)
+    const second = getRound(campaign, 2)
     await second.save('short', SHORT)
-    expect(placeOf(campaign, second, 'b')).toEqual({ round: 2 })
-    await noteDropped(campaign, second, 'b')
+    expect(placeUpdate(campaign, second, 'b')).toEqual({ round: 2 })
+    await recordLateUpdates(campaign, second, 'b')
     expect(second.dropped.size).toBe(0)
   })
 })
@@ -363,17 +366,17 @@ describe('selectEvaluators', () => {
     { late: CARRY, trains: 0, want: ['a', 'b'] },
     { late: CARRY, trains: 1, want: ['a'] },
   ])('with $late, selects $want when b is training from round $trains', async ({ late, trains, want }) => {
-    const campaign = await closedFirst(late, { rounds: 1 })
-    campaign.presence.note('b', { trainsFrom: trains })
-    expect(evaluatorsOf(campaign, roundOf(campaign, 1))).toEqual(want)
+    const campaign = await withFirstRoundClosed(late, { rounds: 1 })
+    campaign.presence.update('b', { trainsFrom: trains })
+    expect(selectEvaluators(campaign, getRound(campaign, 1))).toEqual(want)
   })
 })
 
 describe('lateUpdates in a plan', () => {
-  const planOf = (changes: Partial<CampaignPlan>) => checkCampaignPlan(campaignPlan(changes))
+  const createPlan = (changes: Partial<CampaignPlan>) => validateCampaignPlan(campaignPlan(changes))
 
   it('defaults to DROP', () => {
-    expect(planOf({ lateUpdates: LateUpdates.UNSPECIFIED }).lateUpdates).toBe(DROP)
+    expect(createPlan({ lateUpdates: LateUpdates.UNSPECIFIED }).lateUpdates).toBe(DROP)
   })
 
   it.each([
@@ -382,15 +385,15 @@ describe('lateUpdates in a plan', () => {
     { strategy: { type: 'FedBuff', bufferSize: 2 } },
   ])('cannot be CARRY with $strategy.type', ({ strategy }) => {
     const training = { ...(campaignPlan().training as TrainingPlan), strategy: JSON.stringify(strategy) }
-    expect(() => planOf({ training, lateUpdates: CARRY })).toThrow(
+    expect(() => createPlan({ training, lateUpdates: CARRY })).toThrow(
       `lateUpdates: is CARRY; ${strategy.type} is not a plain sample-weighted mean and requires DROP`,
     )
-    expect(planOf({ training, lateUpdates: DROP }).lateUpdates).toBe(DROP)
+    expect(createPlan({ training, lateUpdates: DROP }).lateUpdates).toBe(DROP)
   })
 
   it('is immutable', async () => {
-    const campaign = await closedFirst(CARRY)
-    await expect(campaign.applyPlan(planOf({ lateUpdates: DISCOUNT }), 0)).rejects.toMatchObject({
+    const campaign = await withFirstRoundClosed(CARRY)
+    await expect(campaign.applyPlan(createPlan({ lateUpdates: DISCOUNT }), 0)).rejects.toMatchObject({
       reason: 'PlanImmutable',
     })
   })

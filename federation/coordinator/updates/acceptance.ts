@@ -3,10 +3,10 @@
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { RequestError } from '../errors.ts'
-import { isLate, mayReopen, placeBrought } from '../placement.ts'
+import { isLate, mayReopen, placeDirectUpload } from '../placement.ts'
 import type { ConflictRecord, UpdateRecord } from '../store/records.ts'
 
-export function closed(campaign: Campaign, round: Round, detail: string): RequestError {
+export function roundClosedError(campaign: Campaign, round: Round, detail: string): RequestError {
   return mayReopen(campaign, round)
     ? new RequestError('unavailable', 'RoundShort', `${detail} at the moment`)
     : new RequestError('gone', 'RoundClosed', detail)
@@ -21,11 +21,11 @@ export async function acceptUpdate(
   round: Round,
   update: Omit<UpdateRecord, 'countsIn'>,
 ): Promise<boolean> {
-  return changing(campaign, update.participant, async () => {
+  return applyNodeChange(campaign, update.participant, async () => {
     if (round.updates.has(update.participant)) return false
-    const placing = placeBrought(campaign, round, update.participant)
-    if ('refusal' in placing) throw closed(campaign, round, placing.refusal)
-    const record = { ...update, countsIn: placing.round }
+    const placement = placeDirectUpload(campaign, round, update.participant)
+    if ('refusal' in placement) throw roundClosedError(campaign, round, placement.refusal)
+    const record = { ...update, countsIn: placement.round }
     await round.addUpdate(record)
     campaign.counted.add(round.number, record)
     return true
@@ -33,7 +33,7 @@ export async function acceptUpdate(
 }
 
 /** Records, once per node, that its update was too late for this round. Shown in the status. */
-export async function noteDropped(
+export async function recordLateUpdates(
   campaign: Campaign,
   round: Round,
   ...participants: readonly string[]
@@ -42,7 +42,7 @@ export async function noteDropped(
     !round.dropped.has(participant) && isLate(campaign, round, participant)
   // Sequential, so that a large zone does not block other nodes.
   for (const participant of participants.filter(isNew)) {
-    await changing(campaign, participant, async () => {
+    await applyNodeChange(campaign, participant, async () => {
       if (!isNew(participant)) return false
       await round.addDropped({ participant })
       return true
@@ -54,8 +54,8 @@ export async function noteDropped(
  * Records a drop reported by an edge controller, whose deadline is earlier. The update may still arrive by another
  * route; the status shows it as dropped only until then.
  */
-export async function noteDroppedBelow(campaign: Campaign, round: Round, participant: string): Promise<void> {
-  await changing(campaign, participant, async () => {
+export async function recordZoneDrop(campaign: Campaign, round: Round, participant: string): Promise<void> {
+  await applyNodeChange(campaign, participant, async () => {
     if (!round.wasAsked(participant) || round.updates.has(participant)) return false
     if (round.dropped.has(participant)) return false
     await round.addDropped({ participant })
@@ -64,12 +64,12 @@ export async function noteDroppedBelow(campaign: Campaign, round: Round, partici
 }
 
 /** Records, once per node, that it sent an update that differs from the accepted one. Shown in the status. */
-export async function noteConflict(
+export async function saveConflict(
   campaign: Campaign,
   round: Round,
   conflict: ConflictRecord,
 ): Promise<void> {
-  await changing(campaign, conflict.participant, async () => {
+  await applyNodeChange(campaign, conflict.participant, async () => {
     if (round.conflicts.has(conflict.participant)) return false
     await round.addConflict(conflict)
     return true
@@ -77,7 +77,11 @@ export async function noteConflict(
 }
 
 /** @param change returns whether it changed anything */
-async function changing(campaign: Campaign, node: string, change: () => Promise<boolean>): Promise<boolean> {
+async function applyNodeChange(
+  campaign: Campaign,
+  node: string,
+  change: () => Promise<boolean>,
+): Promise<boolean> {
   const isNew = await campaign.lockedFor(node, change)
   if (isNew) campaign.changedFor(node)
   return isNew

@@ -6,47 +6,65 @@ import type { UpdateCheck } from '#federation/aggregation/check-update.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import { acceptUpdate } from './acceptance.ts'
 import { acceptSum } from './zone-sums.ts'
-import { alreadyAccepted, factsOf, refused, refuseUnfit, refuseUnfitSum } from './upload-refusals.ts'
-import { readAnnouncement, readTransfer, type Announcement, type Transfer } from './upload-headers.ts'
-import type { Offered, Target } from './upload-target.ts'
+import {
+  checkAlreadyAccepted,
+  toUpdateStats,
+  updateRejectedError,
+  assertUpdateAcceptable,
+  assertSumAcceptable,
+} from './upload-refusals.ts'
+import {
+  readUpdateHeaders,
+  readTransferHeaders,
+  type UpdateHeaders,
+  type TransferHeaders,
+} from './upload-headers.ts'
+import type { OfferedSum, UploadTarget } from './upload-target.ts'
 
 export interface Candidate {
-  readonly announced: Transfer
+  readonly announced: TransferHeaders
   /** Runs the checks that need no body, and throws on failure. */
-  refuseUnfit(): void
+  assertAcceptable(): void
   /** Returns an error message if the complete file at `path` cannot be merged. */
-  problemWith(path: string, kernels: Kernels): Promise<string | undefined>
+  validateFile(path: string, kernels: Kernels): Promise<string | undefined>
   /** Accepts the upload once its bytes are durable. Throws if a different update was accepted in the meantime. */
   accept(acceptedMs: number): Promise<void>
 }
 
-export function candidateOf(target: Target, headers: IncomingHttpHeaders): Candidate {
-  return target.offered ? sumOf(target, target.offered, headers) : updateOf(target, readAnnouncement(headers))
+export function createCandidate(target: UploadTarget, headers: IncomingHttpHeaders): Candidate {
+  return target.offered
+    ? createSumCandidate(target, target.offered, headers)
+    : createUpdateCandidate(target, readUpdateHeaders(headers))
 }
 
 /** A node's own update. */
-export function updateOf(target: Target, announced: Announcement): Candidate {
+export function createUpdateCandidate(target: UploadTarget, announced: UpdateHeaders): Candidate {
   const { campaign, round, participant } = target
   const { digest, length: size } = announced
   return {
     announced,
-    refuseUnfit: () => refuseUnfit(target, announced),
-    problemWith: async (path, kernels) => campaign.codec.problemWith(path, kernels),
+    assertAcceptable: () => assertUpdateAcceptable(target, announced),
+    validateFile: async (path, kernels) => campaign.codec.validateFile(path, kernels),
     accept: async (acceptedMs) => {
-      const update = { participant, digest, size, ...factsOf(announced), acceptedMs }
-      if (!(await acceptUpdate(campaign, round, update))) await alreadyAccepted(target, digest, acceptedMs)
+      const update = { participant, digest, size, ...toUpdateStats(announced), acceptedMs }
+      if (!(await acceptUpdate(campaign, round, update)))
+        await checkAlreadyAccepted(target, digest, acceptedMs)
     },
   }
 }
 
-function sumOf(target: Target, offered: Offered, headers: IncomingHttpHeaders): Candidate {
-  const announced = readTransfer(headers)
+function createSumCandidate(
+  target: UploadTarget,
+  offered: OfferedSum,
+  headers: IncomingHttpHeaders,
+): Candidate {
+  const announced = readTransferHeaders(headers)
   const { digest, length: size } = announced
   return {
     announced,
-    refuseUnfit: () => refuseUnfitSum(target, offered, announced),
+    assertAcceptable: () => assertSumAcceptable(target, offered, announced),
     // A sum is float32, so its values were already checked during the upload.
-    problemWith: async () => Promise.resolve(undefined),
+    validateFile: async () => Promise.resolve(undefined),
     accept: async (acceptedMs) => {
       const members = [...offered.members]
       return acceptSum(target.campaign, target.round, {
@@ -74,10 +92,10 @@ export async function acceptSpooled(
 ): Promise<void> {
   const { digest, length: size } = candidate.announced
   const verdict = check.verdict({ size, digest })
-  const problem = verdict.ok ? await candidate.problemWith(path, kernels) : verdict.detail
+  const problem = verdict.ok ? await candidate.validateFile(path, kernels) : verdict.detail
   if (problem !== undefined) {
     await rm(path, { force: true })
-    throw refused(problem)
+    throw updateRejectedError(problem)
   }
   await candidate.accept(nowMs())
 }

@@ -10,7 +10,7 @@ const OLD = Buffer.alloc(SIZE, 'old ')
 const NEW = Buffer.alloc(SIZE, 'new!')
 
 let directory: string
-let folder: string
+let uploadDir: string
 let path: string
 let spares: SpareFiles
 beforeEach(async () => {
@@ -20,20 +20,20 @@ beforeEach(async () => {
   const merged = join(directory, 'merged')
   await writeFile(merged, OLD)
   await spares.discard(merged)
-  folder = await mkdtemp(join(directory, 'updates-'))
-  path = join(folder, 'x.update')
+  uploadDir = await mkdtemp(join(directory, 'updates-'))
+  path = join(uploadDir, 'x.update')
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
 const open = async (whole?: number): Promise<SpoolFile> => SpoolFile.open({ path, whole, spares })
-const names = async (): Promise<string[]> => readdir(folder)
+const names = async (): Promise<string[]> => readdir(uploadDir)
 
 describe('SpoolFile with a matching spare file', () => {
   it('overwrites the spare and renames it once complete', async () => {
     const file = await open(SIZE)
     await file.handle.write(NEW, 0, SIZE, 0)
     expect([file.size, (await names()).includes('x.update')]).toEqual([0, false])
-    expect(await readFile(join(folder, (await names())[0] ?? ''))).toEqual(NEW)
+    expect(await readFile(join(uploadDir, (await names())[0] ?? ''))).toEqual(NEW)
     await file.finish(SIZE)
     await file.close()
     expect(await names()).toEqual(['x.update'])
@@ -43,7 +43,7 @@ describe('SpoolFile with a matching spare file', () => {
   it('truncates an interrupted upload to the bytes received, so that it can resume', async () => {
     const file = await open(SIZE)
     await file.handle.write(NEW, 0, 30_000, 0)
-    await file.leave(30_000)
+    await file.keepPartial(30_000)
     await file.close()
     expect(await readFile(path)).toEqual(NEW.subarray(0, 30_000))
     const next = await open()
@@ -72,7 +72,7 @@ describe('SpoolFile without a usable spare file', () => {
     { name: 'creates a new file when no spare has the right size', whole: SIZE + 1 },
   ])('$name', async ({ whole }) => {
     const file = await open(whole)
-    await file.name()
+    await file.syncDirectory()
     await file.close()
     expect((await readFile(path)).length).toBe(0)
   })

@@ -3,11 +3,11 @@
 import { constants } from 'node:fs'
 import { open, rename, rm, type FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { sync, syncOrEmpty } from '#federation/durable.ts'
-import { sizeOf, temporaryPath } from '../store/files.ts'
+import { fsyncPath, syncOrTruncate } from '#federation/durable.ts'
+import { getFileSize, temporaryPath } from '../store/files.ts'
 import type { SpareFiles } from '../store/spares.ts'
 
-export interface SpoolPlace {
+export interface SpoolOptions {
   readonly path: string
   /** Size of the update, if this request carries all of it. */
   readonly whole: number | undefined
@@ -21,8 +21,8 @@ export class SpoolFile {
   readonly #path: string
   #temporary: string | undefined
 
-  static async open({ path, whole, spares }: SpoolPlace): Promise<SpoolFile> {
-    const isNew = (await sizeOf(path)) === undefined
+  static async open({ path, whole, spares }: SpoolOptions): Promise<SpoolFile> {
+    const isNew = (await getFileSize(path)) === undefined
     const temporary = temporaryPath(path)
     if (isNew && whole !== undefined && (await spares.take(whole, temporary))) {
       return new SpoolFile(path, await open(temporary, constants.O_RDWR), { size: 0, temporary })
@@ -31,26 +31,26 @@ export class SpoolFile {
     return new SpoolFile(path, handle, { size: (await handle.stat()).size })
   }
 
-  private constructor(path: string, handle: FileHandle, is: { size: number; temporary?: string }) {
+  private constructor(path: string, handle: FileHandle, state: { size: number; temporary?: string }) {
     this.#path = path
     this.handle = handle
-    this.size = is.size
-    this.#temporary = is.temporary
+    this.size = state.size
+    this.#temporary = state.temporary
   }
 
   /** Fsyncs a new file's directory entry. Can run while the body is being received. */
-  async name(): Promise<void> {
-    if (this.size === 0 && this.#temporary === undefined) await sync(dirname(this.#path))
+  async syncDirectory(): Promise<void> {
+    if (this.size === 0 && this.#temporary === undefined) await fsyncPath(dirname(this.#path))
   }
 
   /** Makes the file durable under its final name. @param size bytes of the update now in the file */
   async finish(size: number): Promise<void> {
-    await syncOrEmpty(this.handle)
+    await syncOrTruncate(this.handle)
     await this.#rename(size)
   }
 
   /** Keeps the partial upload for the next request. @param size bytes of the update now in the file */
-  async leave(size: number): Promise<void> {
+  async keepPartial(size: number): Promise<void> {
     if (this.#temporary === undefined) return
     await this.handle.truncate(size)
     await this.handle.sync()
@@ -67,6 +67,6 @@ export class SpoolFile {
     if ((await this.handle.stat()).size !== size) throw new Error(`${this.#path} is not ${size} bytes long`)
     await rename(this.#temporary, this.#path)
     this.#temporary = undefined
-    await sync(dirname(this.#path))
+    await fsyncPath(dirname(this.#path))
   }
 }

@@ -1,6 +1,6 @@
 // Per-key lock in which the newest caller wins: it asks the current holder to stop and waits for it to finish before
 // starting.
-export class Takeover {
+export class PreemptiveLock {
   readonly #holders = new Map<string, { stop: () => void; ended: Promise<unknown> }>()
 
   /** @param stop asks this work to end early; called at most once, when another caller wants the key */

@@ -4,45 +4,45 @@ import type { FileHandle } from 'node:fs/promises'
 import { Float32Scan, UpdateCheck, type ValueScan } from '#federation/aggregation/check-update.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { UploadCodec } from '#federation/tensors/configuration.ts'
-import { catchUp } from '#federation/wire/body.ts'
+import { replayIntoCheck } from '#federation/wire/body.ts'
 
-const MOST_KEPT = 4096
+const MAX_ENTRIES = 4096
 
-interface Arrived {
+interface PartialUpload {
   /** Current size of the file. */
   readonly size: number
   readonly codec: UploadCodec['type']
 }
 
 /** No-op scan for encoded updates, whose values are checked once the file is complete (campaign/codec.ts). */
-const UNSEEN: ValueScan = { push: () => undefined, problem: undefined, squaredNorm: 0 }
+const NOOP_SCAN: ValueScan = { push: () => undefined, problem: undefined, squaredNorm: 0 }
 
-export function newCheck(codec: UploadCodec['type'], kernels: Kernels): UpdateCheck {
-  return new UpdateCheck(codec === 'Float32' ? new Float32Scan(kernels) : UNSEEN)
+export function createUpdateCheck(codec: UploadCodec['type'], kernels: Kernels): UpdateCheck {
+  return new UpdateCheck(codec === 'Float32' ? new Float32Scan(kernels) : NOOP_SCAN)
 }
 
-export class UploadChecks {
+export class UploadCheckCache {
   readonly #kernels: Kernels
-  readonly #kept = new Map<string, UpdateCheck>()
+  readonly #entries = new Map<string, UpdateCheck>()
 
   constructor(kernels: Kernels) {
     this.#kernels = kernels
   }
 
   /** Returns a check that has processed the file's first `size` bytes. The caller owns it until `put`. */
-  async take(path: string, file: FileHandle, { size, codec }: Arrived): Promise<UpdateCheck> {
-    const kept = this.#kept.get(path)
-    this.#kept.delete(path)
-    if (kept?.size === size) return kept
-    const check = newCheck(codec, this.#kernels)
-    await catchUp(check, file, size)
+  async take(path: string, file: FileHandle, { size, codec }: PartialUpload): Promise<UpdateCheck> {
+    const cached = this.#entries.get(path)
+    this.#entries.delete(path)
+    if (cached?.size === size) return cached
+    const check = createUpdateCheck(codec, this.#kernels)
+    await replayIntoCheck(check, file, size)
     return check
   }
 
   /** Caches a check for the next request. It must have processed exactly the file's content. */
-  keep(path: string, check: UpdateCheck): void {
-    this.#kept.set(path, check)
-    const [oldest] = this.#kept.keys()
-    if (this.#kept.size > MOST_KEPT && oldest !== undefined) this.#kept.delete(oldest)
+  put(path: string, check: UpdateCheck): void {
+    this.#entries.set(path, check)
+    const [oldest] = this.#entries.keys()
+    if (this.#entries.size > MAX_ENTRIES && oldest !== undefined) this.#entries.delete(oldest)
   }
 }

@@ -2,24 +2,28 @@
 import type { Strategy } from '#federation/aggregation/strategy.ts'
 import { UPLOAD_HEADERS } from '#federation/wire/names.ts'
 import { RequestError } from '../errors.ts'
-import { placeBrought } from '../placement.ts'
-import { closed, noteConflict } from './acceptance.ts'
-import { membersCounted, placeTogether, unwanted } from './zone-sums.ts'
+import { placeDirectUpload } from '../placement.ts'
+import { roundClosedError, saveConflict } from './acceptance.ts'
+import { membersCountedError, placeSum, findIneligibleMembers } from './zone-sums.ts'
 import type { Round } from '../campaign/round.ts'
 import type { UpdateRecord } from '../store/records.ts'
-import type { Announcement, Transfer } from './upload-headers.ts'
-import { acceptedOf, type Offered, type Target } from './upload-target.ts'
+import type { UpdateHeaders, TransferHeaders } from './upload-headers.ts'
+import { getAccepted, type OfferedSum, type UploadTarget } from './upload-target.ts'
 
-type UpdateFacts = Pick<UpdateRecord, 'samples' | 'steps' | 'loss' | 'initialLoss'>
+type UpdateStats = Pick<UpdateRecord, 'samples' | 'steps' | 'loss' | 'initialLoss'>
 
 /** Whether this digest is already accepted, by any route. Records a conflict and throws if another digest is. */
-export async function alreadyAccepted(target: Target, digest: string, nowMs: number): Promise<boolean> {
+export async function checkAlreadyAccepted(
+  target: UploadTarget,
+  digest: string,
+  nowMs: number,
+): Promise<boolean> {
   const { campaign, round, participant } = target
-  const accepted = acceptedOf(target)
+  const accepted = getAccepted(target)
   if (!accepted) return false
   if (accepted.digest === digest) return true
   const conflict = { participant, accepted: accepted.digest, refused: digest, refusedMs: nowMs }
-  await noteConflict(campaign, round, conflict)
+  await saveConflict(campaign, round, conflict)
   throw new RequestError(
     'conflict',
     'OtherBytesAccepted',
@@ -28,9 +32,12 @@ export async function alreadyAccepted(target: Target, digest: string, nowMs: num
 }
 
 /** Runs all checks on a node's update that need no body. */
-export function refuseUnfit({ campaign, round, participant }: Target, announcement: Announcement): void {
-  const placing = placeBrought(campaign, round, participant)
-  if ('refusal' in placing) throw closed(campaign, round, placing.refusal)
+export function assertUpdateAcceptable(
+  { campaign, round, participant }: UploadTarget,
+  headers: UpdateHeaders,
+): void {
+  const placement = placeDirectUpload(campaign, round, participant)
+  if ('refusal' in placement) throw roundClosedError(campaign, round, placement.refusal)
   if (!round.wasAsked(participant)) {
     throw new RequestError(
       'forbidden',
@@ -38,49 +45,51 @@ export function refuseUnfit({ campaign, round, participant }: Target, announceme
       `${participant} was not selected for round ${round.number}`,
     )
   }
-  refuseOtherBase(round, announcement)
-  refuseUnasked(campaign.strategy, announcement)
+  assertSameBase(round, headers)
+  assertNoExtraData(campaign.strategy, headers)
   const problem =
-    campaign.codec.sizeProblem(announcement.length) ??
-    campaign.strategy.problemWith({
+    campaign.codec.validateSize(headers.length) ??
+    campaign.strategy.validateUpdate({
       participant,
-      staleness: placing.round - round.number,
-      ...factsOf(announcement),
+      staleness: placement.round - round.number,
+      ...toUpdateStats(headers),
     })
-  if (problem !== undefined) throw refused(problem)
+  if (problem !== undefined) throw updateRejectedError(problem)
 }
 
 /** Runs the checks for a zone sum. Members are rechecked, because some may have been accepted since the offer. */
-export function refuseUnfitSum(
-  { campaign, round }: Target,
-  { tier, members }: Offered,
-  transfer: Transfer,
+export function assertSumAcceptable(
+  { campaign, round }: UploadTarget,
+  { tier, members }: OfferedSum,
+  transfer: TransferHeaders,
 ): void {
-  const counted = unwanted(campaign, round, { tier, members })
-  if (counted.length > 0) throw membersCounted(counted)
-  placeTogether(campaign, round, members)
-  refuseOtherBase(round, transfer)
+  const counted = findIneligibleMembers(campaign, round, { tier, members })
+  if (counted.length > 0) throw membersCountedError(counted)
+  placeSum(campaign, round, members)
+  assertSameBase(round, transfer)
   const { sumBytes } = campaign.codec
   if (transfer.length === sumBytes) return
-  throw refused(`the sum has ${transfer.length} bytes; a sum of updates has ${sumBytes}`)
+  throw updateRejectedError(`the sum has ${transfer.length} bytes; a sum of updates has ${sumBytes}`)
 }
 
-function refuseOtherBase({ attempt: { base } }: Round, { parameters }: Transfer): void {
+function assertSameBase({ attempt: { base } }: Round, { parameters }: TransferHeaders): void {
   if (parameters === base.digest) return
-  throw refused(`training started from parameters ${parameters}; the round starts from ${base.digest}`)
+  throw updateRejectedError(
+    `training started from parameters ${parameters}; the round starts from ${base.digest}`,
+  )
 }
 
 /** Data that the strategy does not need must not leave the node. */
-function refuseUnasked({ type, needsInitialLoss }: Strategy, { initialLoss }: Announcement): void {
+function assertNoExtraData({ type, needsInitialLoss }: Strategy, { initialLoss }: UpdateHeaders): void {
   if (initialLoss === undefined || needsInitialLoss) return
-  throw refused(`header ${UPLOAD_HEADERS.initialLoss} is not allowed with ${type}`)
+  throw updateRejectedError(`header ${UPLOAD_HEADERS.initialLoss} is not allowed with ${type}`)
 }
 
 /** The statistics stored in an update's record. */
-export function factsOf({ samples, steps, loss, initialLoss }: Announcement): UpdateFacts {
+export function toUpdateStats({ samples, steps, loss, initialLoss }: UpdateHeaders): UpdateStats {
   return { samples, steps, loss, ...(initialLoss !== undefined && { initialLoss }) }
 }
 
-export function refused(detail: string): RequestError {
+export function updateRejectedError(detail: string): RequestError {
   return new RequestError('refused', 'UpdateRefused', detail)
 }

@@ -6,14 +6,14 @@ import type { UpdateKey } from '../server/http.ts'
 import type { ReviewedIdentity } from '../server/identity.ts'
 import { requireController, requireParticipant } from '../campaign/callers.ts'
 import type { Campaign } from '../campaign/campaign.ts'
-import { offeredMembers } from './zone-sums.ts'
+import { readOfferedMembers } from './zone-sums.ts'
 import type { Round } from '../campaign/round.ts'
 import type { MemberRecord } from '../store/records.ts'
 import { sumKey } from '../campaign/members.ts'
-import { announcedMembers } from './upload-headers.ts'
+import { readOfferDigest } from './upload-headers.ts'
 
 /** The members of a zone sum and the edge controller that sends it. */
-export interface Offered {
+export interface OfferedSum {
   readonly tier: string
   readonly epoch: number
   /** Digest of the member list. */
@@ -21,7 +21,7 @@ export interface Offered {
   readonly members: readonly MemberRecord[]
 }
 
-export interface Target {
+export interface UploadTarget {
   readonly campaign: Campaign
   readonly round: Round
   /** Name of the node, or of the zone. */
@@ -29,35 +29,35 @@ export interface Target {
   /** Directory in which the upload is spooled. */
   readonly directory: string
   /** Set for a zone sum. */
-  readonly offered?: Offered
+  readonly offered?: OfferedSum
 }
 
-export async function targetOf(
+export async function resolveUploadTarget(
   campaign: Campaign | undefined,
   identity: ReviewedIdentity,
   { key, headers }: { key: UpdateKey; headers: IncomingHttpHeaders },
-): Promise<Target> {
+): Promise<UploadTarget> {
   if (!campaign) throw new RequestError('missing', 'UnknownRound', `campaign ${key.campaign} not found`)
   const { participant } = key
-  const offer = announcedMembers(headers)
+  const offer = readOfferDigest(headers)
   if (offer === undefined) {
     const node = requireParticipant(identity, campaign)
     if (node !== participant) {
       const detail = `a pod on ${node} cannot send the update of ${participant}`
       throw new RequestError('forbidden', 'NotThisParticipant', detail)
     }
-    const round = roundOf(campaign, key.round)
+    const round = requireRound(campaign, key.round)
     return { campaign, round, participant, directory: round.uploadDirectory(participant) }
   }
   const { epoch } = requireController(identity, campaign, participant)
-  const round = roundOf(campaign, key.round)
-  const members = await offeredMembers(round, participant, offer)
+  const round = requireRound(campaign, key.round)
+  const members = await readOfferedMembers(round, participant, offer)
   const directory = round.offerDirectory(sumKey(participant, offer))
   return { campaign, round, participant, directory, offered: { tier: participant, epoch, offer, members } }
 }
 
 /** Returns the round. Throws if it has been removed, is not open yet or is still surveying. */
-export function roundOf(campaign: Campaign, number: number): Round {
+export function requireRound(campaign: Campaign, number: number): Round {
   const round = campaign.rounds.get(number)
   if (round && !round.attempt.surveys) return round
   const newest = campaign.current?.number ?? 0
@@ -68,11 +68,11 @@ export function roundOf(campaign: Campaign, number: number): Round {
 }
 
 /** The update or sum already accepted for this target, if any. */
-export function acceptedOf({
+export function getAccepted({
   round,
   participant,
   offered,
-}: Target): { readonly digest: string; readonly size: number } | undefined {
+}: UploadTarget): { readonly digest: string; readonly size: number } | undefined {
   if (!offered) return round.updates.get(participant)
   return round.sums.get(sumKey(offered.tier, offered.offer))
 }

@@ -7,7 +7,7 @@ import type { UpdateCheck } from '#federation/aggregation/check-update.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { UploadCodec } from '#federation/tensors/configuration.ts'
 import { receiveBody, type BodyEnd } from '#federation/wire/body.ts'
-import { syncOrEmpty } from '#federation/durable.ts'
+import { syncOrTruncate } from '#federation/durable.ts'
 import { MAXIMUM_CHUNK_BYTES, UPLOAD_HEADERS } from '#federation/wire/names.ts'
 import { IdleTimer } from '../server/blob-server.ts'
 import { RequestError } from '../errors.ts'
@@ -15,21 +15,21 @@ import { requireMethod, type Exchange, type UpdateKey } from '../server/http.ts'
 import type { HubMetrics } from '../server/metrics.ts'
 import type { Clock } from '../clock.ts'
 import type { ReviewedIdentity } from '../server/identity.ts'
-import { noteDropped } from './acceptance.ts'
+import { recordLateUpdates } from './acceptance.ts'
 import type { Campaign, CampaignsByUid } from '../campaign/campaign.ts'
 import { MEMBERS_COUNTED } from './zone-sums.ts'
-import { bytesIn, dropUnaccepted } from '../campaign/update-files.ts'
-import { withRoom } from '../campaign/room-for-updates.ts'
+import { updateFilePath, dropUnaccepted } from '../campaign/update-files.ts'
+import { withDiskSpace } from '../campaign/room-for-updates.ts'
 import { SpoolFile } from './spool-file.ts'
-import { makeDirectory, sizeOf } from '../store/files.ts'
-import { Room, type RoomContext } from '../store/room.ts'
+import { makeDirectory, getFileSize } from '../store/files.ts'
+import { DiskSpace, type DiskSpaceContext } from '../store/room.ts'
 import type { SpareFiles } from '../store/spares.ts'
-import { Takeover } from './takeover.ts'
-import { UploadChecks } from './upload-checks.ts'
-import { acceptSpooled, candidateOf, type Candidate, type Spooled } from './candidate.ts'
-import { alreadyAccepted } from './upload-refusals.ts'
-import { announcedDigest, type Transfer } from './upload-headers.ts'
-import { acceptedOf, targetOf, type Target } from './upload-target.ts'
+import { PreemptiveLock } from './takeover.ts'
+import { UploadCheckCache } from './upload-checks.ts'
+import { acceptSpooled, createCandidate, type Candidate, type Spooled } from './candidate.ts'
+import { checkAlreadyAccepted } from './upload-refusals.ts'
+import { readUploadDigest, type TransferHeaders } from './upload-headers.ts'
+import { getAccepted, resolveUploadTarget, type UploadTarget } from './upload-target.ts'
 
 export interface UploadsContext {
   readonly campaigns: CampaignsByUid & { all(): readonly Campaign[] }
@@ -42,24 +42,27 @@ export interface UploadsContext {
 
 export class Uploads {
   readonly #context: UploadsContext
-  readonly #takeover = new Takeover()
-  readonly #checks: UploadChecks
-  readonly #room: Room
+  readonly #lock = new PreemptiveLock()
+  readonly #checks: UploadCheckCache
+  readonly #diskSpace: DiskSpace
 
   constructor(context: UploadsContext) {
     this.#context = context
-    this.#checks = new UploadChecks(context.kernels)
-    const dropPartials: RoomContext['dropPartials'] = async (isIdle) => {
+    this.#checks = new UploadCheckCache(context.kernels)
+    const dropPartials: DiskSpaceContext['dropPartials'] = async (isIdle) => {
       const rounds = context.campaigns.all().flatMap((campaign) => [...campaign.rounds.values()])
       for (const round of rounds) await round.dropPartials(isIdle)
     }
-    this.#room = new Room({ ...context, dropPartials })
+    this.#diskSpace = new DiskSpace({ ...context, dropPartials })
   }
 
   async serve(exchange: Exchange, identity: ReviewedIdentity, key: UpdateKey): Promise<void> {
     const method = requireMethod(exchange, ['HEAD', 'PATCH'])
     const { headers } = exchange.request
-    const target = await targetOf(this.#context.campaigns.get(key.campaign), identity, { key, headers })
+    const target = await resolveUploadTarget(this.#context.campaigns.get(key.campaign), identity, {
+      key,
+      headers,
+    })
     try {
       const outcome = await (method === 'HEAD' ? this.#head(exchange, target) : this.#patch(exchange, target))
       this.#context.metrics.uploadsEnded.inc({ outcome })
@@ -74,11 +77,11 @@ export class Uploads {
    * Reports the resume offset. Any running request for this update is ended first, so it cannot be accepted after this
    * response has reported it as incomplete.
    */
-  async #head({ request, response }: Exchange, target: Target): Promise<string> {
-    const digest = announcedDigest(request.headers)
-    const path = bytesIn(target.directory, digest)
-    const { complete, offset } = await this.#takeover.run(keyOf(target), doNothing, async () => {
-      const accepted = acceptedOf(target)
+  async #head({ request, response }: Exchange, target: UploadTarget): Promise<string> {
+    const digest = readUploadDigest(request.headers)
+    const path = updateFilePath(target.directory, digest)
+    const { complete, offset } = await this.#lock.run(getLockKey(target), doNothing, async () => {
+      const accepted = getAccepted(target)
       const complete = accepted?.digest === digest
       return { complete, offset: complete ? accepted.size : await durableSize(path) }
     })
@@ -91,13 +94,13 @@ export class Uploads {
     return 'Asked'
   }
 
-  async #patch(exchange: Exchange, target: Target): Promise<string> {
-    const candidate = candidateOf(target, exchange.request.headers)
+  async #patch(exchange: Exchange, target: UploadTarget): Promise<string> {
+    const candidate = createCandidate(target, exchange.request.headers)
     const { announced } = candidate
     if (await this.#isAccepted(target, announced)) return this.#acknowledge(exchange, announced)
     try {
-      candidate.refuseUnfit()
-      return await this.#take(exchange, target, candidate)
+      candidate.assertAcceptable()
+      return await this.#receiveAndAccept(exchange, target, candidate)
     } catch (error) {
       // The controller will offer a new sum without the members already counted, so this file is obsolete.
       const isOver =
@@ -107,63 +110,61 @@ export class Uploads {
     }
   }
 
-  async #drop(target: Target): Promise<void> {
+  async #drop(target: UploadTarget): Promise<void> {
     const { campaign, round, participant, offered } = target
     // The cleanup after the merge has already run and would miss files that arrived later.
-    const drop = async (): Promise<void> => dropUnaccepted(target.directory, acceptedOf(target)?.digest)
-    if (round.result) await this.#takeover.run(keyOf(target), doNothing, drop)
+    const drop = async (): Promise<void> => dropUnaccepted(target.directory, getAccepted(target)?.digest)
+    if (round.result) await this.#lock.run(getLockKey(target), doNothing, drop)
     const nodes = offered ? offered.members.map(({ node }) => node) : [participant]
-    await noteDropped(campaign, round, ...nodes)
+    await recordLateUpdates(campaign, round, ...nodes)
   }
 
-  #isAccepted(target: Target, { digest }: Transfer): Promise<boolean> {
-    return alreadyAccepted(target, digest, this.#context.clock.now())
+  #isAccepted(target: UploadTarget, { digest }: TransferHeaders): Promise<boolean> {
+    return checkAlreadyAccepted(target, digest, this.#context.clock.now())
   }
 
-  #take(exchange: Exchange, target: Target, candidate: Candidate): Promise<string> {
+  #receiveAndAccept(exchange: Exchange, target: UploadTarget, candidate: Candidate): Promise<string> {
     const { clock, kernels } = this.#context
-    const announcement = candidate.announced
-    return this.#takeover.run(
-      keyOf(target),
+    const transfer = candidate.announced
+    return this.#lock.run(
+      getLockKey(target),
       () => exchange.request.destroy(new Error('preempted by a newer request')),
       async () => {
-        if (await this.#isAccepted(target, announcement)) return this.#acknowledge(exchange, announcement)
-        const wanted = { ...announcement, path: bytesIn(target.directory, announcement.digest) }
+        if (await this.#isAccepted(target, transfer)) return this.#acknowledge(exchange, transfer)
+        const spaceRequest = { ...transfer, path: updateFilePath(target.directory, transfer.digest) }
         // Hold the reservation during acceptance too, or the file could be evicted as a partial upload.
-        const size = await withRoom(this.#room, target.campaign, wanted, async () => {
-          const spooled = await this.#spool(exchange, target, announcement)
-          if (spooled.check.size < announcement.length) this.#checks.keep(spooled.path, spooled.check)
+        const size = await withDiskSpace(this.#diskSpace, target.campaign, spaceRequest, async () => {
+          const spooled = await this.#spool(exchange, target, transfer)
+          if (spooled.check.size < transfer.length) this.#checks.put(spooled.path, spooled.check)
           else await acceptSpooled(candidate, spooled, { kernels, nowMs: () => clock.now() })
           return spooled.check.size
         })
-        return size < announcement.length
-          ? answerPartial(exchange, size)
-          : this.#acknowledge(exchange, announcement)
+        return size < transfer.length ? respondPartial(exchange, size) : this.#acknowledge(exchange, transfer)
       },
     )
   }
 
   /** Writes the request body to disk durably. */
-  async #spool({ request }: Exchange, target: Target, announcement: Transfer): Promise<Spooled> {
+  async #spool({ request }: Exchange, target: UploadTarget, transfer: TransferHeaders): Promise<Spooled> {
     await makeDirectory(target.directory)
-    await dropUnaccepted(target.directory, announcement.digest)
-    const path = bytesIn(target.directory, announcement.digest)
-    const whole = bringsAll(request, announcement) ? announcement.length : undefined
+    await dropUnaccepted(target.directory, transfer.digest)
+    const path = updateFilePath(target.directory, transfer.digest)
+    const whole = isSingleRequest(request, transfer) ? transfer.length : undefined
     const file = await SpoolFile.open({ path, whole, spares: this.#context.spares })
     try {
       const { size, handle } = file
-      if (announcement.offset !== size) throw offsetMismatch(announcement.offset, size)
-      const check = await this.#checks.take(path, handle, { size, codec: codecOf(target) })
-      const named = file.name()
-      named.catch(() => undefined)
-      const room = Math.min(MAXIMUM_CHUNK_BYTES, announcement.length - size)
+      if (transfer.offset !== size) throw offsetMismatchError(transfer.offset, size)
+      const check = await this.#checks.take(path, handle, { size, codec: getCodecType(target) })
+      const directorySynced = file.syncDirectory()
+      directorySynced.catch(() => undefined)
+      const room = Math.min(MAXIMUM_CHUNK_BYTES, transfer.length - size)
       const end = await this.#receive(request, { file: handle, check, room })
       if (end !== 'whole') {
-        await file.leave(check.size)
-        this.#checks.keep(path, check)
-        throw end === 'tooLong' ? tooLarge(room) : interrupted()
+        await file.keepPartial(check.size)
+        this.#checks.put(path, check)
+        throw end === 'tooLong' ? tooLargeError(room) : interruptedError()
       }
-      await Promise.all([file.finish(check.size), named])
+      await Promise.all([file.finish(check.size), directorySynced])
       return { path, check }
     } finally {
       await file.close()
@@ -186,7 +187,7 @@ export class Uploads {
     }
   }
 
-  #acknowledge({ request, response }: Exchange, { length }: Transfer): string {
+  #acknowledge({ request, response }: Exchange, { length }: TransferHeaders): string {
     request.resume()
     response.writeHead(201, { [UPLOAD_HEADERS.offset]: length, [UPLOAD_HEADERS.complete]: '?1' })
     response.end()
@@ -194,23 +195,23 @@ export class Uploads {
   }
 }
 
-function bringsAll({ headers }: Exchange['request'], { offset, length }: Transfer): boolean {
+function isSingleRequest({ headers }: Exchange['request'], { offset, length }: TransferHeaders): boolean {
   return offset === 0 && Number(headers['content-length']) === length
 }
 
-function keyOf({ campaign, directory }: Target): string {
+function getLockKey({ campaign, directory }: UploadTarget): string {
   return `${campaign.uid} ${directory}`
 }
 
 /** A sum is always float32, whatever the upload codec. */
-function codecOf({ campaign, offered }: Target): UploadCodec['type'] {
+function getCodecType({ campaign, offered }: UploadTarget): UploadCodec['type'] {
   return offered ? 'Float32' : campaign.codec.type
 }
 
 /** Stop callback for work that is too short to need preempting. */
 const doNothing = (): void => undefined
 
-function answerPartial({ response }: Exchange, offset: number): string {
+function respondPartial({ response }: Exchange, offset: number): string {
   response.writeHead(204, { [UPLOAD_HEADERS.offset]: offset })
   response.end()
   return 'Partial'
@@ -218,18 +219,18 @@ function answerPartial({ response }: Exchange, offset: number): string {
 
 /** Fsyncs a partial upload and returns its size. */
 async function durableSize(path: string): Promise<number> {
-  const size = await sizeOf(path)
+  const size = await getFileSize(path)
   if (size === undefined) return 0
   const file = await open(path, constants.O_RDWR)
   try {
-    await syncOrEmpty(file)
+    await syncOrTruncate(file)
   } finally {
     await file.close()
   }
   return size
 }
 
-function interrupted(): RequestError {
+function interruptedError(): RequestError {
   return new RequestError(
     'unavailable',
     'UploadInterrupted',
@@ -237,7 +238,7 @@ function interrupted(): RequestError {
   )
 }
 
-function tooLarge(room: number): RequestError {
+function tooLargeError(room: number): RequestError {
   return new RequestError(
     'tooLarge',
     'BodyTooLarge',
@@ -245,7 +246,7 @@ function tooLarge(room: number): RequestError {
   )
 }
 
-function offsetMismatch(announced: number, size: number): RequestError {
+function offsetMismatchError(announced: number, size: number): RequestError {
   const headers = { [UPLOAD_HEADERS.offset]: String(size) }
   return new RequestError(
     'conflict',

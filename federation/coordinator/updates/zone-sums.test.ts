@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { LateUpdates } from '#federation/wire/generated/tributary.ts'
-import { checkCampaignPlan } from '../plan/plans.ts'
+import { validateCampaignPlan } from '../plan/plans.ts'
 import type { MemberRecord } from '../store/records.ts'
 import { campaignPlan, tierNode } from '../testing/plans.ts'
 import { sumKey, offerDigest } from '../campaign/members.ts'
 import { acceptUpdate } from './acceptance.ts'
 import { Campaign } from '../campaign/campaign.ts'
-import { acceptSum, answerOffer, offeredMembers } from './zone-sums.ts'
+import { acceptSum, answerOffer, readOfferedMembers } from './zone-sums.ts'
 import { Round } from '../campaign/round.ts'
 
 const digest = `sha256:${'0'.repeat(64)}`
@@ -23,7 +23,7 @@ let campaign: Campaign
 let round: Round
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'tributary-intermediate-'))
-  campaign = await Campaign.create(directory, checkCampaignPlan(plan))
+  campaign = await Campaign.create(directory, validateCampaignPlan(plan))
   const attempt = { round: 1, attempt: 1, participants: ['a', 'b', 'c', 'd'], minimumUpdates: 2 }
   const basis = { base: { digest, size: 16 }, state: {}, learningRate: 0.1, population: 4 }
   round = await Round.create(campaign.roundDirectory(1), {
@@ -52,7 +52,7 @@ async function accept(tier: string, nodes: string[]): Promise<void> {
   })
 }
 
-const counting = (): string[] => [...campaign.counted.of(1).keys()].sort()
+const countedNodes = (): string[] => [...campaign.counted.get(1).keys()].sort()
 
 /** Situations in which a sum from zone east must be rejected. */
 const cases: readonly {
@@ -96,7 +96,7 @@ const cases: readonly {
     before: async () => {
       const [east, west] = plan.tiers
       const tiers = [{ ...east!, epoch: 2, pod: 'pod-of-east-2' }, west!]
-      await campaign.applyPlan(checkCampaignPlan({ ...plan, tiers }), 1_500)
+      await campaign.applyPlan(validateCampaignPlan({ ...plan, tiers }), 1_500)
     },
     nodes: ['a', 'b'],
     reason: 'EpochFenced',
@@ -115,7 +115,7 @@ const own = { digest, samples: 3, steps: 2, loss: 0.5 }
 describe('acceptSum', () => {
   it('counts all members at once and persists them', async () => {
     await accept('east', ['a', 'b'])
-    expect(counting()).toEqual(['a', 'b'])
+    expect(countedNodes()).toEqual(['a', 'b'])
     const again = await Campaign.load(directory)
     const update = again?.rounds.get(1)?.updates.get('b')
     expect(update).toMatchObject({
@@ -123,22 +123,22 @@ describe('acceptSum', () => {
       samples: 3,
       through: sumKey('east', offerDigest(members('a', 'b'))),
     })
-    expect([...(again?.counted.of(1).keys() ?? [])].sort()).toEqual(['a', 'b'])
+    expect([...(again?.counted.get(1).keys() ?? [])].sort()).toEqual(['a', 'b'])
   })
 
   it.each(cases)('counts no member of the sum when $what', async ({ before, nodes, reason, counts }) => {
     await before()
     await expect(accept('east', nodes)).rejects.toMatchObject({ reason })
-    expect(counting()).toEqual(counts)
+    expect(countedNodes()).toEqual(counts)
   })
 
   it('counts a member whose pod was removed because a later attempt did not select it', async () => {
     const { participants } = plan
     const others = participants.filter(({ node }) => node !== 'b')
-    await campaign.applyPlan(checkCampaignPlan({ ...plan, participants: others }), 1_500)
+    await campaign.applyPlan(validateCampaignPlan({ ...plan, participants: others }), 1_500)
     await round.saveAttempt({ ...round.attempt, attempt: 2, participants: ['a', 'c', 'd'] })
     await accept('east', ['a', 'b'])
-    expect(counting()).toEqual(['a', 'b'])
+    expect(countedNodes()).toEqual(['a', 'b'])
   })
 
   it('counts a member once when its direct upload arrives after the sum', async () => {
@@ -153,7 +153,7 @@ describe('acceptSum', () => {
     await accept('east', ['a'])
     await accept('east', ['b'])
     await accept('west', ['c'])
-    expect(counting()).toEqual(['a', 'b', 'c'])
+    expect(countedNodes()).toEqual(['a', 'b', 'c'])
   })
 })
 
@@ -162,16 +162,18 @@ describe('answerOffer', () => {
     await accept('east', ['a'])
     const refused = await answerOffer(campaign, round, { tier: 'east', members: members('a', 'b') })
     expect(refused.counted).toEqual(['a'])
-    await expect(offeredMembers(round, 'east', refused.offer)).rejects.toThrow('zone east has made no offer')
+    await expect(readOfferedMembers(round, 'east', refused.offer)).rejects.toThrow(
+      'zone east has made no offer',
+    )
     const taken = await answerOffer(campaign, round, { tier: 'east', members: members('b') })
     expect(taken.counted).toEqual([])
-    expect(await offeredMembers(round, 'east', taken.offer)).toEqual(members('b'))
+    expect(await readOfferedMembers(round, 'east', taken.offer)).toEqual(members('b'))
   })
 
   it('does not count the offered members', async () => {
     const { offer } = await answerOffer(campaign, round, { tier: 'east', members: members('a') })
     expect(offer).toBe(offerDigest(members('a')))
-    expect(counting()).toEqual([])
+    expect(countedNodes()).toEqual([])
   })
 
   it('gives the same answer after the sum was delivered', async () => {
@@ -200,7 +202,7 @@ describe('zone sums with lateUpdates: Carry', () => {
   async function lastRound(): Promise<Round> {
     const { round: planned } = plan
     const last = { ...plan, lateUpdates: LateUpdates.CARRY, round: { ...planned!, round: 2, rounds: 2 } }
-    campaign = await Campaign.create(join(directory, 'last'), checkCampaignPlan(last))
+    campaign = await Campaign.create(join(directory, 'last'), validateCampaignPlan(last))
     const { round: _round, ...facts } = round.attempt
     const [first, second] = [await create(1, facts), await create(2, facts)]
     round = first
@@ -222,7 +224,7 @@ describe('zone sums with lateUpdates: Carry', () => {
       ['a'],
     )
     await accept('east', ['b'])
-    expect([...campaign.counted.of(2).keys()].sort()).toEqual(['a', 'b'])
+    expect([...campaign.counted.get(2).keys()].sort()).toEqual(['a', 'b'])
   })
 
   it('places a late sum in the earliest possible round and defers members that do not fit', async () => {
@@ -235,7 +237,7 @@ describe('zone sums with lateUpdates: Carry', () => {
     const tiers = [tierNode('east', ['a', 'b', 'c', 'd'])]
     const planned = { ...plan.round!, round: 3, rounds: 4 }
     const longer = { ...plan, tiers, lateUpdates: LateUpdates.CARRY, round: planned }
-    await campaign.applyPlan(checkCampaignPlan(longer), 0)
+    await campaign.applyPlan(validateCampaignPlan(longer), 0)
     // Node c counts in round 4 and node d in round 3.
     for (const [node, countsIn] of [
       ['c', 4],
@@ -252,7 +254,7 @@ describe('zone sums with lateUpdates: Carry', () => {
     await expect(accept('east', ['b', 'c', 'd'])).rejects.toMatchObject({ reason: 'MembersCounted' })
     await accept('east', ['b', 'c'])
     await accept('east', ['d'])
-    expect([3, 4].map((number) => [...campaign.counted.of(number).keys()].sort())).toEqual([
+    expect([3, 4].map((number) => [...campaign.counted.get(number).keys()].sort())).toEqual([
       ['b', 'c', 'd'],
       ['c', 'd'],
     ])
@@ -267,7 +269,7 @@ describe('zone sums with lateUpdates: Carry', () => {
     expect(counted).toEqual(['a'])
     round = late
     await accept('east', ['b'])
-    expect([...campaign.counted.of(2).keys()].sort()).toEqual(['a', 'b'])
+    expect([...campaign.counted.get(2).keys()].sort()).toEqual(['a', 'b'])
     await expect(accept('east', ['a'])).rejects.toMatchObject({ reason: 'RoundClosed' })
   })
 })

@@ -1,13 +1,13 @@
 // Accepts a zone sum atomically: one record makes all its members count. The edge controller first offers the member
 // list (`answerOffer`). Acceptance repeats the checks under the campaign's lock.
 import { join } from 'node:path'
-import { fenced } from '../campaign/callers.ts'
+import { fencedError } from '../campaign/callers.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { offerDigest, sumKey } from '../campaign/members.ts'
 import type { Round } from '../campaign/round.ts'
 import { RequestError } from '../errors.ts'
-import { leftOutOf, placeOf, type LeftOut } from '../placement.ts'
-import { zonesOf } from '../plan/zone-map.ts'
+import { findExcludedMembers, placeUpdate, type ExcludedMembers } from '../placement.ts'
+import { getZoneMap } from '../plan/zone-map.ts'
 import { listDirectory, readRecord, writeRecord } from '../store/files.ts'
 import { OfferRecord, type MemberRecord, type SumRecord } from '../store/records.ts'
 
@@ -15,7 +15,7 @@ import { OfferRecord, type MemberRecord, type SumRecord } from '../store/records
  * Limit on undelivered offers per zone and round. A zone re-offers only when a member arrived by another route.
  * Accepted offers need no limit, because each contains at least one new node.
  */
-const MOST_OPEN_OFFERS = 256
+const MAX_OPEN_OFFERS = 256
 
 /** Error reason that tells the sender to offer again without the members already counted. */
 export const MEMBERS_COUNTED = 'MembersCounted'
@@ -25,28 +25,28 @@ interface Offer {
   readonly members: readonly MemberRecord[]
 }
 
-export interface Answer extends LeftOut {
+export interface OfferResult extends ExcludedMembers {
   readonly offer: string
 }
 
 /** Returns the members to exclude. If there are none, persists the offer so that the sum can be uploaded. */
-export async function answerOffer(campaign: Campaign, round: Round, record: Offer): Promise<Answer> {
+export async function answerOffer(campaign: Campaign, round: Round, record: Offer): Promise<OfferResult> {
   const offer = offerDigest(record.members)
   const key = sumKey(record.tier, offer)
   return campaign.locked(async () => {
     if (round.sums.has(key)) return { counted: [], apart: [], offer }
-    const known = unwanted(campaign, round, record)
+    const known = findIneligibleMembers(campaign, round, record)
     if (known.length > 0) return { counted: known, apart: [], offer }
-    const leftOut = withoutPlace(campaign, round, record.members)
-    if (leftOut.counted.length === 0) await saveOffer(round, key, record)
-    return { ...leftOut, offer }
+    const excluded = findUnplaceable(campaign, round, record.members)
+    if (excluded.counted.length === 0) await saveOffer(round, key, record)
+    return { ...excluded, offer }
   })
 }
 
 async function saveOffer(round: Round, key: string, record: Offer): Promise<void> {
   const names = await listDirectory(join(round.offerDirectory(key), '..'))
   const open = names.map((name) => `${record.tier}/${name}`).filter((known) => !round.sums.has(known))
-  if (open.length >= MOST_OPEN_OFFERS && !open.includes(key)) {
+  if (open.length >= MAX_OPEN_OFFERS && !open.includes(key)) {
     const detail = `zone ${record.tier} has ${open.length} undelivered offers for round ${round.number}`
     throw new RequestError('tooLarge', 'TooManyOffers', detail)
   }
@@ -54,7 +54,7 @@ async function saveOffer(round: Round, key: string, record: Offer): Promise<void
 }
 
 /** Reads the member list of a persisted offer. */
-export async function offeredMembers(round: Round, zone: string, offer: string): Promise<MemberRecord[]> {
+export async function readOfferedMembers(round: Round, zone: string, offer: string): Promise<MemberRecord[]> {
   const path = join(round.offerDirectory(sumKey(zone, offer)), 'offer.json')
   const record = await readRecord(path, OfferRecord)
   if (record) return record.members
@@ -70,10 +70,10 @@ export async function acceptSum(
 ): Promise<void> {
   await campaign.locked(async () => {
     const { tier: zone, epoch, members } = update
-    if (zonesOf(campaign.plan).zone(zone)?.epoch !== epoch) throw fenced(zone, epoch)
-    const counted = unwanted(campaign, round, update)
-    if (counted.length > 0) throw membersCounted(counted)
-    await round.addSum({ ...update, countsIn: placeTogether(campaign, round, members) })
+    if (getZoneMap(campaign.plan).zone(zone)?.epoch !== epoch) throw fencedError(zone, epoch)
+    const counted = findIneligibleMembers(campaign, round, update)
+    if (counted.length > 0) throw membersCountedError(counted)
+    await round.addSum({ ...update, countsIn: placeSum(campaign, round, members) })
     for (const { node } of members) {
       const member = round.updates.get(node)
       if (member) campaign.counted.add(round.number, member)
@@ -83,19 +83,27 @@ export async function acceptSum(
 }
 
 /** Sorted members that are already accepted, unknown, or no longer in the zone. */
-export function unwanted(campaign: Campaign, round: Round, { tier: zone, members }: Offer): string[] {
-  const belongs = zonesOf(campaign.plan).members(zone)
+export function findIneligibleMembers(
+  campaign: Campaign,
+  round: Round,
+  { tier: zone, members }: Offer,
+): string[] {
+  const zoneNodes = getZoneMap(campaign.plan).members(zone)
   // A selected node's pod may have been deleted since.
-  const isKnown = (node: string): boolean => campaign.podOf(node) !== undefined || round.wasAsked(node)
+  const isKnown = (node: string): boolean => campaign.getPod(node) !== undefined || round.wasAsked(node)
   return members
     .map(({ node }) => node)
-    .filter((node) => !belongs.has(node) || !isKnown(node) || round.updates.has(node))
+    .filter((node) => !zoneNodes.has(node) || !isKnown(node) || round.updates.has(node))
 }
 
-function withoutPlace(campaign: Campaign, round: Round, members: readonly MemberRecord[]): LeftOut {
+function findUnplaceable(
+  campaign: Campaign,
+  round: Round,
+  members: readonly MemberRecord[],
+): ExcludedMembers {
   const nodes = members.map(({ node }) => node)
-  const leftOut = leftOutOf(campaign, round, nodes)
-  if (leftOut) return leftOut
+  const excluded = findExcludedMembers(campaign, round, nodes)
+  if (excluded) return excluded
   const detail = `round ${round.number} no longer accepts updates, and no later round can accept these`
   throw new RequestError('gone', 'RoundClosed', detail)
 }
@@ -104,18 +112,18 @@ function withoutPlace(campaign: Campaign, round: Round, members: readonly Member
  * Returns the first round with a free slot for every member; slots may have been taken since the offer. If there is
  * none, throws so that the sender offers again.
  */
-export function placeTogether(campaign: Campaign, round: Round, members: readonly MemberRecord[]): number {
-  const placing = placeOf(campaign, round, ...members.map(({ node }) => node))
-  if ('round' in placing) return placing.round
-  throw membersCounted(withoutPlace(campaign, round, members).counted)
+export function placeSum(campaign: Campaign, round: Round, members: readonly MemberRecord[]): number {
+  const placement = placeUpdate(campaign, round, ...members.map(({ node }) => node))
+  if ('round' in placement) return placement.round
+  throw membersCountedError(findUnplaceable(campaign, round, members).counted)
 }
 
-export function membersCounted(counted: readonly string[]): RequestError {
-  const shown = counted.slice(0, 10).join(', ')
+export function membersCountedError(counted: readonly string[]): RequestError {
+  const names = counted.slice(0, 10).join(', ')
   const more = counted.length > 10 ? ` and ${counted.length - 10} more` : ''
   return new RequestError(
     'conflict',
     MEMBERS_COUNTED,
-    `${shown}${more} already counted: offer again without them`,
+    `${names}${more} already counted: offer again without them`,
   )
 }

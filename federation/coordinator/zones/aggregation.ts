@@ -12,66 +12,66 @@ import { requireController } from '../campaign/callers.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { RequestError } from '../errors.ts'
-import { zonesOf } from '../plan/zone-map.ts'
+import { getZoneMap } from '../plan/zone-map.ts'
 import { unary } from '../server/grpc.ts'
 import type { ReviewedIdentity } from '../server/identity.ts'
-import { afterHello, answerStream } from '../server/streams.ts'
-import { noteDropped } from '../updates/acceptance.ts'
-import { roundOf } from '../updates/upload-target.ts'
+import { afterHello, handleStream } from '../server/streams.ts'
+import { recordLateUpdates } from '../updates/acceptance.ts'
+import { requireRound } from '../updates/upload-target.ts'
 import { answerOffer } from '../updates/zone-sums.ts'
-import { checkOffer } from './offer.ts'
+import { validateOffer } from './offer.ts'
 import { ControllerSession, type AggregationContext } from './session.ts'
 
 type Call = ServerDuplexStream<AggregatorMessage, TierAssignment>
 
 export function aggregationService(context: AggregationContext): AggregationServer {
   return {
-    aggregate: answerStream(context, (call: Call, identity) =>
+    aggregate: handleStream(context, (call: Call, identity) =>
       afterHello<AggregatorMessage>(call, async (hello) => {
-        const campaign = campaignOf(context, hello.campaign)
+        const campaign = requireCampaign(context, hello.campaign)
         return ControllerSession.open({ context, call, identity, campaign }, hello)
       }),
     ),
     offer: unary<IntermediateOffer, OfferAnswer>(context, async (offer, identity) =>
-      answer(context, offer, identity),
+      handleOffer(context, offer, identity),
     ),
   }
 }
 
-async function answer(
+async function handleOffer(
   context: AggregationContext,
   offer: IntermediateOffer,
   identity: ReviewedIdentity,
 ): Promise<OfferAnswer> {
-  const campaign = campaignOf(context, offer.campaign)
+  const campaign = requireCampaign(context, offer.campaign)
   requireController(identity, campaign, offer.tier)
-  const checked = checkOffer(offer)
-  const round = roundOf(campaign, offer.round)
+  const checked = validateOffer(offer)
+  const round = requireRound(campaign, offer.round)
   try {
     const { counted, apart, offer: offerDigest } = await answerOffer(campaign, round, checked)
-    await noteLate(campaign, round, offer.tier, counted)
+    await recordLateMembers(campaign, round, offer.tier, counted)
     return { counted, apart, offerDigest }
   } catch (error) {
     if (error instanceof RequestError && error.kind === 'gone') {
       const nodes = checked.members.map(({ node }) => node)
-      await noteLate(campaign, round, offer.tier, nodes)
+      await recordLateMembers(campaign, round, offer.tier, nodes)
     }
     throw error
   }
 }
 
 /** Records as dropped the zone's nodes whose update can no longer count. */
-async function noteLate(
+async function recordLateMembers(
   campaign: Campaign,
   round: Round,
   zone: string,
   nodes: readonly string[],
 ): Promise<void> {
-  const belongs = zonesOf(campaign.plan).members(zone)
-  await noteDropped(campaign, round, ...nodes.filter((node) => belongs.has(node)))
+  const zoneNodes = getZoneMap(campaign.plan).members(zone)
+  await recordLateUpdates(campaign, round, ...nodes.filter((node) => zoneNodes.has(node)))
 }
 
-function campaignOf({ campaigns }: AggregationContext, uid: string): Campaign {
+function requireCampaign({ campaigns }: AggregationContext, uid: string): Campaign {
   const campaign = campaigns.get(uid)
   if (campaign) return campaign
   throw new RequestError('missing', 'CampaignUnknown', `campaign ${uid.slice(0, 64)} not found`)

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { IntermediateOffer, type Member } from '#federation/wire/generated/tributary.ts'
 import { MAXIMUM_MESSAGE_BYTES } from '#federation/wire/names.ts'
 import { offerDigest } from '../campaign/members.ts'
-import { checkOffer } from './offer.ts'
+import { validateOffer } from './offer.ts'
 
 const digest = `sha256:${'0'.repeat(64)}`
 const member = (node: string, changes: Partial<Member> = {}): Member => {
@@ -28,7 +28,7 @@ describe('validateOffer', () => {
     { members: [member('a', { loss: Number.NaN })], says: 'loss is NaN' },
     { members: [member('a', { loss: 1e13 })], says: 'loss is 10000000000000' },
   ])('rejects an offer with the error $says', ({ members, says }) => {
-    expect(() => checkOffer(offer(members))).toThrow(says)
+    expect(() => validateOffer(offer(members))).toThrow(says)
   })
 
   it('accepts an offer of 10,000 nodes, which fits in one message', () => {
@@ -37,13 +37,13 @@ describe('validateOffer', () => {
       (_, k) => `edge-${String(k).padStart(5, '0')}.district.city.example`,
     )
     const whole = offer(nodes.map((node) => member(node, { samples: 1e9, steps: 1e9, loss: 1 / 3 })))
-    expect(checkOffer(whole).members).toHaveLength(10_000)
+    expect(validateOffer(whole).members).toHaveLength(10_000)
     expect(IntermediateOffer.encode(whole).finish().byteLength).toBeLessThan(MAXIMUM_MESSAGE_BYTES / 2)
   })
 
   it('yields a digest that depends on every member field and nothing else', () => {
     const members = [member('a'), member('b')]
-    expect(offerDigest(checkOffer(offer(members)).members)).toBe(offerDigest(members))
+    expect(offerDigest(validateOffer(offer(members)).members)).toBe(offerDigest(members))
     for (const changed of [
       { digest: `sha256:${'1'.repeat(64)}` },
       { samples: 4 },

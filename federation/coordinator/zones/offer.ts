@@ -5,16 +5,16 @@ import { RequestError } from '../errors.ts'
 import { MAXIMUM_METRIC, MAXIMUM_SAMPLES, MAXIMUM_STEPS } from '../updates/bounds.ts'
 import type { OfferRecord } from '../store/records.ts'
 
-const MOST_MEMBERS = 20_000
+const MAX_MEMBERS = 20_000
 
 /** Throws an error that describes the first invalid member. */
-export function checkOffer({ tier, members }: IntermediateOffer): OfferRecord {
-  if (members.length === 0 || members.length > MOST_MEMBERS) {
-    throw invalid(`it has ${members.length} members; expected 1 to ${MOST_MEMBERS}`)
+export function validateOffer({ tier, members }: IntermediateOffer): OfferRecord {
+  if (members.length === 0 || members.length > MAX_MEMBERS) {
+    throw invalidOfferError(`it has ${members.length} members; expected 1 to ${MAX_MEMBERS}`)
   }
   for (const [index, member] of members.entries()) {
-    const problem = problemWith(member, members[index - 1])
-    if (problem !== undefined) throw invalid(`member "${member.node.slice(0, 64)}": ${problem}`)
+    const problem = validateMember(member, members[index - 1])
+    if (problem !== undefined) throw invalidOfferError(`member "${member.node.slice(0, 64)}": ${problem}`)
   }
   const list = members.map(({ node, digest, samples, steps, loss }) => ({
     node,
@@ -26,20 +26,20 @@ export function checkOffer({ tier, members }: IntermediateOffer): OfferRecord {
   return { tier, members: list }
 }
 
-function problemWith(
+function validateMember(
   { node, digest, samples, steps, loss }: Member,
   before: Member | undefined,
 ): string | undefined {
   if (before && before.node >= node) return `comes after ${before.node}; members must be sorted and unique`
   if (!isDigest(digest)) return `digest is "${digest.slice(0, 100)}"; expected sha256:<64 hex>`
-  const count = (value: number, most: number): boolean =>
-    Number.isSafeInteger(value) && value >= 1 && value <= most
-  if (!count(samples, MAXIMUM_SAMPLES)) return `samples is ${samples}; expected 1 to ${MAXIMUM_SAMPLES}`
-  if (!count(steps, MAXIMUM_STEPS)) return `steps is ${steps}; expected 1 to ${MAXIMUM_STEPS}`
+  const isCount = (value: number, max: number): boolean =>
+    Number.isSafeInteger(value) && value >= 1 && value <= max
+  if (!isCount(samples, MAXIMUM_SAMPLES)) return `samples is ${samples}; expected 1 to ${MAXIMUM_SAMPLES}`
+  if (!isCount(steps, MAXIMUM_STEPS)) return `steps is ${steps}; expected 1 to ${MAXIMUM_STEPS}`
   if (Math.abs(loss) <= MAXIMUM_METRIC) return undefined
   return `loss is ${loss}; expected a finite number of at most ±${MAXIMUM_METRIC}`
 }
 
-function invalid(detail: string): RequestError {
+function invalidOfferError(detail: string): RequestError {
   return new RequestError('invalid', 'OfferInvalid', `invalid offer: ${detail}`)
 }

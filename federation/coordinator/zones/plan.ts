@@ -10,27 +10,27 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
-import { settledRoundOf } from '../placement.ts'
+import { getSettledRound } from '../placement.ts'
 import type { StartRecord } from '../store/records.ts'
 import type { PlannedZone } from '../plan/zones.ts'
-import { zonesOf } from '../plan/zone-map.ts'
+import { getZoneMap } from '../plan/zone-map.ts'
 
 /** @param left fraction (0 to 1) of the round's time that remained when the controller was first assigned it */
-export function zonePlanOf(
+export function buildZonePlan(
   campaign: Campaign,
   zone: PlannedZone,
   left: number,
 ): Omit<TierPlan, 'tokenKeys' | 'agentUsername'> {
-  const members = zonesOf(campaign.plan).members(zone.name)
+  const members = getZoneMap(campaign.plan).members(zone.name)
   const round = roundToCollect(campaign)
-  const plan = planOf(campaign, zone, round && partOf(campaign, zone, { round, left }))
+  const plan = buildCampaignPlan(campaign, zone, round && buildZoneRound(campaign, zone, { round, left }))
   return {
     epoch: zone.epoch,
     plan,
-    start: campaign.start && startOf(campaign.start),
-    basis: round && plan.round && basisOf(campaign, round, members),
-    merged: mergedOf(campaign, members),
-    settledRound: settledRoundOf(campaign),
+    start: campaign.start && toCampaignStart(campaign.start),
+    basis: round && plan.round && buildRoundBasis(campaign, round, members),
+    merged: getMergedRound(campaign, members),
+    settledRound: getSettledRound(campaign),
   }
 }
 
@@ -42,12 +42,12 @@ function roundToCollect({ current, plan, failure }: Campaign): Round | undefined
   return plan.finished || failure ? undefined : current
 }
 
-function partOf(
+function buildZoneRound(
   { plan }: Campaign,
   zone: PlannedZone,
   { round: { attempt }, left }: { round: Round; left: number },
 ): RoundPlan | undefined {
-  const members = zonesOf(plan).members(zone.name)
+  const members = getZoneMap(plan).members(zone.name)
   const participants = attempt.participants.filter((node) => members.has(node))
   if (participants.length === 0) return undefined
   return {
@@ -62,30 +62,34 @@ function partOf(
   }
 }
 
-function planOf({ plan }: Campaign, { name }: PlannedZone, round: RoundPlan | undefined): CampaignPlan {
-  const members = zonesOf(plan).members(name)
+function buildCampaignPlan(
+  { plan }: Campaign,
+  { name }: PlannedZone,
+  round: RoundPlan | undefined,
+): CampaignPlan {
+  const members = getZoneMap(plan).members(name)
   const participants = plan.participants.filter(({ node }) => members.has(node))
   return { ...plan, participants, round, tiers: [] }
 }
 
-function startOf({ tensors, localRanges, ...start }: StartRecord): CampaignStart {
+function toCampaignStart({ tensors, localRanges, ...start }: StartRecord): CampaignStart {
   const shapes = tensors.map(({ shape, trainable }) => ({ dimensions: shape, trainable }))
   return { ...start, tensors: shapes, localRanges }
 }
 
-function basisOf(campaign: Campaign, round: Round, members: ReadonlySet<string>): RoundBasis {
+function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<string>): RoundBasis {
   const { counted: updates, rounds } = campaign
   const { base, learningRate, population } = round.attempt
-  const counted = [...updates.of(round.number).keys()].filter((node) => members.has(node)).sort()
+  const counted = [...updates.get(round.number).keys()].filter((node) => members.has(node)).sort()
   // Only nodes connected to the hub; the others report failures to the controller directly.
   const failed = [...round.failedInTraining()]
-    .filter((node) => members.has(node) && campaign.presence.whereabouts(node).to === 'here')
+    .filter((node) => members.has(node) && campaign.presence.getRoute(node).to === 'here')
     .sort()
   const deltas = rounds.get(round.number - 1)?.result?.deltas ?? []
   return { round: round.number, parameters: base, learningRate, population, deltas, counted, failed }
 }
 
-function mergedOf({ rounds }: Campaign, members: ReadonlySet<string>): MergedRound | undefined {
+function getMergedRound({ rounds }: Campaign, members: ReadonlySet<string>): MergedRound | undefined {
   const merged = [...rounds.values()].filter(({ result }) => result)
   const newest = merged.reduce<Round | undefined>((a, b) => (a && a.number > b.number ? a : b), undefined)
   if (!newest?.result) return undefined

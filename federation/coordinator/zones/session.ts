@@ -13,16 +13,16 @@ import { hasControllers } from '../plan/plans.ts'
 import { requireController } from '../campaign/callers.ts'
 import type { Campaign, CampaignsByUid } from '../campaign/campaign.ts'
 import { zoneKey } from '../campaign/observers.ts'
-import { recordPassedOn } from '../nodes/said-by-nodes.ts'
+import { recordForwarded } from '../nodes/said-by-nodes.ts'
 import { RequestError } from '../errors.ts'
 import { endWithError, isCancelled, type CallContext } from '../server/grpc.ts'
 import type { ReviewedIdentity } from '../server/identity.ts'
 import type { HubMetrics } from '../server/metrics.ts'
 import type { Listener } from '../server/streams.ts'
-import { checkedReport, type Introduction } from '../presence/edge-controllers.ts'
-import { zonePlanOf } from './plan.ts'
+import { sanitizeReport, type ControllerEndpoint } from '../presence/edge-controllers.ts'
+import { buildZonePlan } from './plan.ts'
 import type { PlannedZone } from '../plan/zones.ts'
-import { zonesOf } from '../plan/zone-map.ts'
+import { getZoneMap } from '../plan/zone-map.ts'
 
 export interface AggregationContext extends CallContext {
   readonly campaigns: CampaignsByUid
@@ -42,10 +42,10 @@ export interface SessionParts {
 }
 
 /** Keys rotate rarely, and old keys stay valid as long as the tokens they signed. */
-const KEYS_AGAIN_MS = 10 * 60_000
+const KEYS_REFRESH_MS = 10 * 60_000
 const KEYS_RETRY_MS = 10_000
-const MOST_ADDRESS = 300
-const MOST_CERTIFICATE = 16 * 1024
+const MAX_ADDRESS_LENGTH = 300
+const MAX_CERTIFICATE_LENGTH = 16 * 1024
 
 export class ControllerSession implements Listener<AggregatorMessage> {
   readonly #parts: SessionParts
@@ -60,12 +60,12 @@ export class ControllerSession implements Listener<AggregatorMessage> {
 
   static async open(parts: SessionParts, hello: AggregatorHello): Promise<ControllerSession> {
     const { campaign, identity } = parts
-    const introduction = introductionOf(hello)
+    const endpoint = parseEndpoint(hello)
     const session = new ControllerSession(parts, hello.tier)
     await campaign.locked(async () => {
       const zone = requireController(identity, campaign, hello.tier)
       const connection = { session, sinceMs: parts.context.clock.now() }
-      await campaign.presence.controllers.connect(zone, introduction, connection)
+      await campaign.presence.controllers.connect(zone, endpoint, connection)
     })
     session.#begin()
     return session
@@ -78,18 +78,18 @@ export class ControllerSession implements Listener<AggregatorMessage> {
 
   async receive({ kind }: AggregatorMessage): Promise<void> {
     const { campaign, context } = this.#parts
-    const members = zonesOf(campaign.plan).members(this.#zone().name)
-    this.#seen()
+    const members = getZoneMap(campaign.plan).members(this.#requireZone().name)
+    this.#markSeen()
     switch (kind?.$case) {
       case 'report':
-        campaign.presence.controllers.report(this.#name, checkedReport(kind.value, members))
+        campaign.presence.controllers.report(this.#name, sanitizeReport(kind.value, members))
         campaign.changedFor(...members)
         break
       case 'evaluation':
       case 'failure':
       case 'dropped':
       case 'conflict':
-        if (members.has(kind.value.node)) await recordPassedOn(campaign, kind, context.clock.now())
+        if (members.has(kind.value.node)) await recordForwarded(campaign, kind, context.clock.now())
         break
       case 'hello':
       case undefined:
@@ -109,7 +109,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
   #begin(): void {
     const { campaign, call, context } = this.#parts
     context.metrics.streams.inc({ service: 'Aggregation' })
-    this.#seen()
+    this.#markSeen()
     this.#stopObserving = campaign.observe(() => this.#send(), zoneKey(this.#name))
     call.once('close', () => this.close())
     campaign.changed()
@@ -117,28 +117,28 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     this.#refreshKeys()
   }
 
-  #zone(): PlannedZone {
+  #requireZone(): PlannedZone {
     return requireController(this.#parts.identity, this.#parts.campaign, this.#name)
   }
 
-  #seen(): void {
-    this.#parts.campaign.presence.controllers.seen(this.#name, this.#parts.context.clock.now())
+  #markSeen(): void {
+    this.#parts.campaign.presence.controllers.markSeen(this.#name, this.#parts.context.clock.now())
   }
 
   #refreshKeys(): void {
     const { tokenKeys, logger } = this.#parts.context
-    const again = (afterMs: number): void => {
+    const scheduleRefresh = (afterMs: number): void => {
       if (!this.#closed) this.#keysTimer = setTimeout(() => this.#refreshKeys(), afterMs).unref()
     }
     tokenKeys()
       .then((keys) => {
         this.#keys = keys
         this.#send()
-        again(KEYS_AGAIN_MS)
+        scheduleRefresh(KEYS_REFRESH_MS)
       })
       .catch((error: unknown) => {
         logger.warn({ err: error, zone: this.#name }, 'failed to fetch token keys; retrying')
-        again(KEYS_RETRY_MS)
+        scheduleRefresh(KEYS_RETRY_MS)
       })
   }
 
@@ -151,7 +151,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
       if (campaign.signal.aborted && hasControllers(campaign.plan)) {
         throw new RequestError('unavailable', 'CampaignGone', 'the campaign or the hub is shutting down')
       }
-      const assignment = this.#assignment(this.#zone())
+      const assignment = this.#buildAssignment(this.#requireZone())
       const text = JSON.stringify(assignment)
       if (text === this.#sent) return
       this.#sent = text
@@ -161,10 +161,14 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     }
   }
 
-  #assignment(zone: PlannedZone): TierAssignment {
+  #buildAssignment(zone: PlannedZone): TierAssignment {
     const { campaign, context } = this.#parts
     const { agentUsername } = context
-    const value = { ...zonePlanOf(campaign, zone, this.#shareLeft()), tokenKeys: this.#keys, agentUsername }
+    const value = {
+      ...buildZonePlan(campaign, zone, this.#shareLeft()),
+      tokenKeys: this.#keys,
+      agentUsername,
+    }
     return { kind: { $case: 'plan', value } }
   }
 
@@ -176,7 +180,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     const { round, attempt: number, openedMs } = current.attempt
     const attempt = `${round}/${number}`
     if (this.#left.attempt !== attempt) {
-      const deadlineMs = campaign.deadlineOf(current)
+      const deadlineMs = campaign.getDeadline(current)
       const share = (deadlineMs - context.clock.now()) / Math.max(1, deadlineMs - openedMs)
       this.#left = { attempt, share: Math.min(1, Math.max(0, share)) }
     }
@@ -184,12 +188,15 @@ export class ControllerSession implements Listener<AggregatorMessage> {
   }
 }
 
-function introductionOf({ address, certificate }: AggregatorHello): Introduction {
-  if (address.length > MOST_ADDRESS || !/^(\[[0-9a-fA-F:.]+\]|[^\s:/[\]]+):[1-9][0-9]{0,4}$/.test(address)) {
-    throw invalid('address', address, '<host>:<port>')
+function parseEndpoint({ address, certificate }: AggregatorHello): ControllerEndpoint {
+  if (
+    address.length > MAX_ADDRESS_LENGTH ||
+    !/^(\[[0-9a-fA-F:.]+\]|[^\s:/[\]]+):[1-9][0-9]{0,4}$/.test(address)
+  ) {
+    throw invalidHelloError('address', address, '<host>:<port>')
   }
-  if (certificate.length > MOST_CERTIFICATE || !isCertificate(certificate)) {
-    throw invalid('certificate', certificate, 'one PEM certificate')
+  if (certificate.length > MAX_CERTIFICATE_LENGTH || !isCertificate(certificate)) {
+    throw invalidHelloError('certificate', certificate, 'one PEM certificate')
   }
   return { address, certificate }
 }
@@ -203,7 +210,7 @@ function isCertificate(pem: string): boolean {
   }
 }
 
-function invalid(field: string, value: string, wanted: string): RequestError {
-  const detail = `the hello's ${field} is "${value.slice(0, 100)}"; expected ${wanted}`
+function invalidHelloError(field: string, value: string, expected: string): RequestError {
+  const detail = `the hello's ${field} is "${value.slice(0, 100)}"; expected ${expected}`
   return new RequestError('invalid', 'HelloInvalid', detail)
 }

@@ -9,7 +9,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 export const BUNDLES = 'TRIBUTARY_TEST_BUNDLES'
 
 /** Environment that enables Node's compile cache for test processes. Compilation would dominate most tests. */
-export const COMPILED_ONCE = { NODE_COMPILE_CACHE: join(tmpdir(), 'tributary-compile-cache') }
+export const COMPILE_CACHE_ENV = { NODE_COMPILE_CACHE: join(tmpdir(), 'tributary-compile-cache') }
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 
@@ -25,7 +25,7 @@ export const CHANGES_SOURCES = 'mutant'
  * Returns the entry file's bundle if there is one, otherwise the source file.
  * @param preloads modules that the process loads first
  */
-export function startable(source: URL, preloads: readonly URL[] = []): URL {
+export function resolveEntry(source: URL, preloads: readonly URL[] = []): URL {
   const folder = process.env[BUNDLES]
   if (folder === undefined || preloads.some(({ searchParams }) => searchParams.has(CHANGES_SOURCES)))
     return source

@@ -11,14 +11,14 @@ export type TestWork =
   | { readonly kind: 'take'; readonly bytes: number }
 
 async function perform(work: unknown): Promise<unknown> {
-  const asked = work as TestWork
-  switch (asked.kind) {
+  const task = work as TestWork
+  switch (task.kind) {
     case 'double':
-      return Promise.resolve(asked.values.map((value) => 2 * value))
+      return Promise.resolve(task.values.map((value) => 2 * value))
     case 'refuse':
       throw new RangeError('this cannot be done')
     case 'take':
-      return Promise.resolve(Buffer.alloc(asked.bytes, 1).length)
+      return Promise.resolve(Buffer.alloc(task.bytes, 1).length)
     case 'crash':
       return process.abort()
     case 'be killed':
@@ -27,7 +27,7 @@ async function perform(work: unknown): Promise<unknown> {
     case 'grow heap':
       for (const held: number[][] = []; ;) held.push(new Array<number>(1_000_000).fill(0.5))
     case 'hang':
-      if (asked.file !== undefined) writeFileSync(asked.file, String(process.pid))
+      if (task.file !== undefined) writeFileSync(task.file, String(process.pid))
       for (;;);
   }
 }

@@ -15,7 +15,7 @@ export const layout: Layout = updateLayout(
   [120 * 300 + 120 + 216 + 1200 + 1, 77],
 )
 
-export function anUpdate(seed: number, of: Layout = layout): Float32Array {
+export function randomUpdate(seed: number, of: Layout = layout): Float32Array {
   const random = new Random(seed, 7)
   const uniform = (): number => random.uint32() / 2 ** 31 - 1
   const values = Float32Array.from({ length: of.length }, () => 1e-3 * uniform() ** 3)

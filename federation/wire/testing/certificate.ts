@@ -43,7 +43,7 @@ export async function testCertificate(serverName: string = HUB_SERVER_NAME): Pro
   return {
     authority: authority.toString('pem'),
     certificate: certificate.toString('pem'),
-    key: await pemOf(serverKeys.privateKey),
+    key: await toPem(serverKeys.privateKey),
   }
 }
 
@@ -59,10 +59,10 @@ export async function selfSignedCertificate(
     extensions: [new SubjectAlternativeNameExtension([{ type: 'dns', value: serverName }])],
   })
   const pem = certificate.toString('pem')
-  return { authority: pem, certificate: pem, key: await pemOf(keys.privateKey) }
+  return { authority: pem, certificate: pem, key: await toPem(keys.privateKey) }
 }
 
-async function pemOf(privateKey: webcrypto.CryptoKey): Promise<string> {
+async function toPem(privateKey: webcrypto.CryptoKey): Promise<string> {
   const key = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', privateKey))
   const lines = key.toString('base64').replace(/(.{64})/g, '$1\n')
   return `-----BEGIN PRIVATE KEY-----\n${lines}\n-----END PRIVATE KEY-----\n`

@@ -3,26 +3,26 @@ import { once } from 'node:events'
 import { type AddressInfo, type Server, createServer } from 'node:net'
 
 /** Below Linux's ephemeral range, so no outgoing connection takes the port while the server is down. */
-const LASTING_PORTS = { first: 20_000, count: 12_000 }
-const MOST_TRIES = 50
+const STABLE_PORTS = { first: 20_000, count: 12_000 }
+const MAX_TRIES = 50
 
-export async function listenOnLastingPort(server: Server, host: string): Promise<void> {
+export async function listenOnStablePort(server: Server, host: string): Promise<void> {
   for (let tries = 1; ; tries++) {
-    const port = LASTING_PORTS.first + Math.floor(Math.random() * LASTING_PORTS.count)
+    const port = STABLE_PORTS.first + Math.floor(Math.random() * STABLE_PORTS.count)
     server.listen(port, host)
     try {
       await once(server, 'listening')
       return
     } catch (error) {
-      if (tries >= MOST_TRIES) throw error
+      if (tries >= MAX_TRIES) throw error
     }
   }
 }
 
 /** Finds a currently free port for a server that will start later. */
-export async function lastingPort(): Promise<number> {
+export async function findStablePort(): Promise<number> {
   const server = createServer()
-  await listenOnLastingPort(server, '127.0.0.1')
+  await listenOnStablePort(server, '127.0.0.1')
   const { port } = server.address() as AddressInfo
   server.close()
   await once(server, 'close')

@@ -16,7 +16,7 @@ export interface LinkOptions {
 }
 
 /** Maximum number of bytes in flight. */
-const PIECE_BYTES = 16 * 1024
+const CHUNK_BYTES = 16 * 1024
 
 export class Link {
   readonly crossed: Record<Direction, number> = { up: 0, down: 0 }
@@ -73,42 +73,42 @@ export class Link {
         if (pair.every(({ destroyed }) => destroyed)) this.#pairs.delete(pair)
       })
     }
-    for (const carried of [this.#carry('up', lower, upper), this.#carry('down', upper, lower)]) {
+    for (const carried of [this.#forward('up', lower, upper), this.#forward('down', upper, lower)]) {
       carried.catch(() => this.cut())
     }
   }
 
-  async #carry(direction: Direction, from: Socket, to: Socket): Promise<void> {
+  async #forward(direction: Direction, from: Socket, to: Socket): Promise<void> {
     let wake = (): void => undefined
     for (const event of ['readable', 'end', 'close']) from.on(event, () => wake())
     while (!from.destroyed && !this.#silent.has(from)) {
-      const piece = takeFrom(from, this.#room(direction))
-      if (piece) await this.#pass(direction, piece, [from, to])
+      const chunk = takeFrom(from, this.#nextChunkSize(direction))
+      if (chunk) await this.#pass(direction, chunk, [from, to])
       else if (from.readableEnded) return void to.end()
       else await new Promise<void>((resolve) => (wake = resolve))
     }
   }
 
-  async #pass(direction: Direction, piece: Buffer, [from, to]: readonly [Socket, Socket]): Promise<void> {
+  async #pass(direction: Direction, chunk: Buffer, [from, to]: readonly [Socket, Socket]): Promise<void> {
     const { bytesPerSecond } = this.#options
-    this.crossed[direction] += piece.byteLength
-    await new Promise<void>((resolve) => to.write(piece, () => resolve()))
-    if (bytesPerSecond) await delay((1000 * piece.byteLength) / bytesPerSecond)
-    if (this.#room(direction) > 0) return
+    this.crossed[direction] += chunk.byteLength
+    await new Promise<void>((resolve) => to.write(chunk, () => resolve()))
+    if (bytesPerSecond) await delay((1000 * chunk.byteLength) / bytesPerSecond)
+    if (this.#nextChunkSize(direction) > 0) return
     this.cuts += 1
     for (const socket of [from, to]) socket.resetAndDestroy()
   }
 
   /** Number of bytes to forward next, without passing the next reset. */
-  #room(direction: Direction): number {
+  #nextChunkSize(direction: Direction): number {
     const { cutEvery } = this.#options
-    if (cutEvery?.direction !== direction) return PIECE_BYTES
-    return Math.min(PIECE_BYTES, cutEvery.bytes * (this.cuts + 1) - this.crossed[direction])
+    if (cutEvery?.direction !== direction) return CHUNK_BYTES
+    return Math.min(CHUNK_BYTES, cutEvery.bytes * (this.cuts + 1) - this.crossed[direction])
   }
 }
 
 /** Reads up to `maxBytes` of the buffered bytes. */
-function takeFrom(socket: Socket, most: number): Buffer | undefined {
-  const available = Math.min(most, socket.readableLength)
+function takeFrom(socket: Socket, maxBytes: number): Buffer | undefined {
+  const available = Math.min(maxBytes, socket.readableLength)
   return available > 0 ? ((socket.read(available) as Buffer | null) ?? undefined) : undefined
 }

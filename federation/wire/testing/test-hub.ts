@@ -6,7 +6,7 @@ import { type TLSSocket, createServer as createTlsServer } from 'node:tls'
 
 import { Server as GrpcServer, ServerCredentials, type UntypedServiceImplementation } from '@grpc/grpc-js'
 
-import { digestOf } from '../digest.ts'
+import { computeDigest } from '../digest.ts'
 import { type HubEndpoint, formatHubAddress } from '../endpoint.ts'
 import {
   type CollectionServer,
@@ -90,7 +90,7 @@ export class TestHub {
   }
 
   addBlob(bytes: Uint8Array): { digest: string; size: number } {
-    const digest = digestOf(bytes)
+    const digest = computeDigest(bytes)
     this.blobs.set(blobPath(digest), Buffer.from(bytes))
     return { digest, size: bytes.byteLength }
   }
@@ -138,23 +138,23 @@ export class TestHub {
   }
 
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    this.#remember(request)
+    this.#record(request)
     const fault = this.faults.shift() ?? {}
     if (fault.silent) return
     if (fault.status !== undefined) {
-      answerProblem(response, {
+      sendProblem(response, {
         status: fault.status,
         title: fault.title ?? 'Fault',
         detail: 'as the test wants',
       })
     } else if (request.method === 'GET' || request.url?.includes('/blobs/'))
       this.#sendBlob(request, response, fault)
-    else if (this.verdict) answerProblem(response, this.verdict)
-    else if (request.method === 'HEAD') this.#tellOffset(request, response)
-    else await this.#takeBytes(request, response, fault)
+    else if (this.verdict) sendProblem(response, this.verdict)
+    else if (request.method === 'HEAD') this.#sendOffset(request, response)
+    else await this.#receiveUpload(request, response, fault)
   }
 
-  #remember({ method = '', url = '', headers }: IncomingMessage): void {
+  #record({ method = '', url = '', headers }: IncomingMessage): void {
     const offset = headers[UPLOAD_HEADERS.offset]
     this.requests.push({
       method,
@@ -169,11 +169,11 @@ export class TestHub {
   #sendBlob(request: IncomingMessage, response: ServerResponse, fault: Fault): void {
     const blob = this.blobs.get(request.url ?? '')
     if (!blob) {
-      answerProblem(response, { status: 404, title: 'UnknownBlob', detail: 'no such blob' })
+      sendProblem(response, { status: 404, title: 'UnknownBlob', detail: 'no such blob' })
       return
     }
     const start = Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? '')?.[1] ?? 0)
-    const body = spoiled(blob.subarray(start), fault)
+    const body = corrupt(blob.subarray(start), fault)
     if (start > 0) response.setHeader('content-range', `bytes ${start}-${blob.length - 1}/${blob.length}`)
     if (!fault.hideLength) response.setHeader('content-length', body.length)
     response.writeHead(start > 0 ? 206 : 200)
@@ -181,24 +181,24 @@ export class TestHub {
     else response.write(body.subarray(0, fault.silentAfter))
   }
 
-  #tellOffset(request: IncomingMessage, response: ServerResponse): void {
+  #sendOffset(request: IncomingMessage, response: ServerResponse): void {
     const state = this.uploads.get(request.url ?? '')
     response.setHeader(UPLOAD_HEADERS.offset, state?.received.length ?? 0)
     if (state?.accepted) response.setHeader(UPLOAD_HEADERS.complete, '?1')
     response.writeHead(200).end()
   }
 
-  async #takeBytes(request: IncomingMessage, response: ServerResponse, fault: Fault): Promise<void> {
+  async #receiveUpload(request: IncomingMessage, response: ServerResponse, fault: Fault): Promise<void> {
     const { headers } = request
     const state = this.#upload(request)
     if (Number(headers[UPLOAD_HEADERS.offset]) !== state.received.length) {
       response.setHeader(UPLOAD_HEADERS.offset, state.received.length)
-      answerProblem(response, { status: 409, title: 'OffsetMismatch', detail: 'elsewhere' })
+      sendProblem(response, { status: 409, title: 'OffsetMismatch', detail: 'elsewhere' })
       return
     }
     await receive(request, state, fault.cutRequestAfter ?? Infinity)
     const complete = state.received.length === Number(headers[UPLOAD_HEADERS.length])
-    if (complete) state.accepted = digestOf(state.received) === headers[UPLOAD_HEADERS.digest]
+    if (complete) state.accepted = computeDigest(state.received) === headers[UPLOAD_HEADERS.digest]
     if (fault.cutBeforeAnswer) throw new Error('cut')
     response.setHeader(UPLOAD_HEADERS.offset, state.received.length)
     if (state.accepted) response.setHeader(UPLOAD_HEADERS.complete, '?1')
@@ -219,7 +219,7 @@ function endOrCut(response: ServerResponse, body: Buffer, cutAfter: number): voi
   else response.write(body.subarray(0, cutAfter), () => response.socket?.destroy())
 }
 
-function spoiled(bytes: Buffer, { flipByte, extraBytes }: Fault): Buffer {
+function corrupt(bytes: Buffer, { flipByte, extraBytes }: Fault): Buffer {
   const copy = Buffer.concat([bytes, Buffer.alloc(extraBytes ?? 0)])
   if (flipByte !== undefined && flipByte < bytes.length)
     copy.writeUInt8(copy.readUInt8(flipByte) ^ 1, flipByte)
@@ -236,7 +236,7 @@ async function receive(request: IncomingMessage, state: UploadState, cutAfter: n
   }
 }
 
-function answerProblem(
+function sendProblem(
   response: ServerResponse,
   problem: { status: number; title: string; detail: string },
 ): void {

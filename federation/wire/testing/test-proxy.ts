@@ -8,14 +8,14 @@ export class TestProxy {
   readonly #server = createServer()
   readonly #sockets = new Set<Duplex>()
   /** The `host:port` of each CONNECT request. */
-  readonly asked: string[] = []
+  readonly targets: string[] = []
   /** The credentials of each request; empty if it had none. */
   readonly credentials: string[] = []
 
   /** @param port the local port that all tunnels go to */
   static async start(port: number): Promise<TestProxy> {
     const proxy = new TestProxy()
-    proxy.#server.on('connect', (request, socket) => proxy.#lead(request, socket, port))
+    proxy.#server.on('connect', (request, socket) => proxy.#tunnel(request, socket, port))
     proxy.#server.listen(0, '127.0.0.1')
     await once(proxy.#server, 'listening')
     return proxy
@@ -30,8 +30,8 @@ export class TestProxy {
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  #lead({ url = '', headers }: IncomingMessage, socket: Duplex, port: number): void {
-    this.asked.push(url)
+  #tunnel({ url = '', headers }: IncomingMessage, socket: Duplex, port: number): void {
+    this.targets.push(url)
     const [, basic = ''] = (headers['proxy-authorization'] ?? '').split(' ')
     this.credentials.push(Buffer.from(basic, 'base64').toString())
     const target = connect(port, '127.0.0.1', () => {

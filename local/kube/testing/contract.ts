@@ -43,13 +43,13 @@ const aPod = (namespace: string, nodeName?: string): Applied<Pod> => ({
   spec: { containers: [{ name: 'c', image: 'none' }], ...(nodeName && { nodeName }) },
 })
 
-const statusOf = (model: EdgeModelResource, status: object): Applied<EdgeModelResource> => {
+const toStatusPatch = (model: EdgeModelResource, status: object): Applied<EdgeModelResource> => {
   const { name, namespace, uid, resourceVersion } = model.metadata
   const metadata = { name, namespace, uid, resourceVersion }
   return { apiVersion: model.apiVersion, kind: model.kind, metadata, status }
 }
 
-async function refusal(attempt: Promise<unknown>): Promise<ApiError> {
+async function expectApiError(attempt: Promise<unknown>): Promise<ApiError> {
   const error: unknown = await attempt.then(
     () => undefined,
     (reason: unknown) => reason,
@@ -67,7 +67,7 @@ function watch<T extends KubeObject>(
 }
 
 /** Reads the next events as "type name data.x", such as `ADDED a 1`. Skips bookmarks, which may arrive at any time. */
-async function told(stream: WatchStream<ConfigMap>, count: number): Promise<string[]> {
+async function readEvents(stream: WatchStream<ConfigMap>, count: number): Promise<string[]> {
   const events: string[] = []
   while (events.length < count) {
     const event = await stream.next()
@@ -78,18 +78,18 @@ async function told(stream: WatchStream<ConfigMap>, count: number): Promise<stri
   return events
 }
 
-const versionOf = ({ metadata }: KubeObject): string => metadata.resourceVersion ?? ''
+const getResourceVersion = ({ metadata }: KubeObject): string => metadata.resourceVersion ?? ''
 
 const WRITES: Case[] = [
   {
     name: 'assigns a UID and creation time to a new object, and rejects a duplicate',
     run: async (client, namespace) => {
-      const made = await client.create(configMaps, aMap(namespace, { x: '1' }, { labels: { a: 'b' } }))
-      expect(made).toMatchObject({ apiVersion: 'v1', kind: 'ConfigMap', data: { x: '1' } })
-      expect(made.metadata.uid).toMatch(/^[0-9a-f-]{36}$/)
-      expect(made.metadata.creationTimestamp).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/)
-      expect(await client.get(configMaps, made.metadata)).toEqual(made)
-      const again = await refusal(client.create(configMaps, aMap(namespace)))
+      const created = await client.create(configMaps, aMap(namespace, { x: '1' }, { labels: { a: 'b' } }))
+      expect(created).toMatchObject({ apiVersion: 'v1', kind: 'ConfigMap', data: { x: '1' } })
+      expect(created.metadata.uid).toMatch(/^[0-9a-f-]{36}$/)
+      expect(created.metadata.creationTimestamp).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/)
+      expect(await client.get(configMaps, created.metadata)).toEqual(created)
+      const again = await expectApiError(client.create(configMaps, aMap(namespace)))
       expect(again).toMatchObject({ status: 409, reason: 'AlreadyExists' })
       expect(again.message).toContain('configmaps "a" already exists')
     },
@@ -106,7 +106,7 @@ const WRITES: Case[] = [
         () => client.mergePatch(edgeModels, ref, { metadata: { uid: OTHER_UID } }),
         () => client.applyStatus(edgeModels, { ...aModel(namespace), spec: undefined, status }),
       ]) {
-        const error = await refusal(attempt())
+        const error = await expectApiError(attempt())
         expect(error).toMatchObject({ status: 404, reason: 'NotFound' })
         expect(error.message).toContain('edgemodels.tributary.dev "digits" not found')
       }
@@ -119,8 +119,8 @@ const WRITES: Case[] = [
       const second = await client.replace(configMaps, { ...first, data: { x: '2' } })
       expect(second.data).toEqual({ x: '2' })
       const predecessor = { ...second, metadata: { ...second.metadata, uid: OTHER_UID } }
-      expect((await refusal(client.replace(configMaps, predecessor))).isConflict).toBe(true)
-      const error = await refusal(client.replace(configMaps, { ...first, data: {} }))
+      expect((await expectApiError(client.replace(configMaps, predecessor))).isConflict).toBe(true)
+      const error = await expectApiError(client.replace(configMaps, { ...first, data: {} }))
       expect(error).toMatchObject({ status: 409, reason: 'Conflict' })
       expect(error.message).toContain(
         'Operation cannot be fulfilled on configmaps "a": the object has been modified; please apply your changes to the latest version and try again',
@@ -130,30 +130,35 @@ const WRITES: Case[] = [
   {
     name: 'applies a merge patch with UID and resourceVersion as preconditions',
     run: async (client, namespace) => {
-      const made = await client.create(configMaps, aMap(namespace, { x: '1', y: '1' }))
-      const patched = await client.mergePatch(configMaps, made.metadata, { data: { x: null, z: '2' } })
+      const created = await client.create(configMaps, aMap(namespace, { x: '1', y: '1' }))
+      const patched = await client.mergePatch(configMaps, created.metadata, { data: { x: null, z: '2' } })
       expect(patched.data).toEqual({ y: '1', z: '2' })
-      const resourceVersion = versionOf(made)
+      const resourceVersion = getResourceVersion(created)
       for (const metadata of [{ resourceVersion }, { resourceVersion, uid: OTHER_UID }]) {
-        const error = await refusal(client.mergePatch(configMaps, made.metadata, { metadata, data: null }))
+        const error = await expectApiError(
+          client.mergePatch(configMaps, created.metadata, { metadata, data: null }),
+        )
         expect(error).toMatchObject({ status: 409, reason: 'Conflict' })
       }
       const other = { metadata: { uid: OTHER_UID } }
-      const error = await refusal(client.mergePatch(configMaps, made.metadata, other))
+      const error = await expectApiError(client.mergePatch(configMaps, created.metadata, other))
       expect(error).toMatchObject({ status: 422, reason: 'Invalid' })
       expect(error.message).toContain(
         `ConfigMap "a" is invalid: metadata.uid: Invalid value: "${OTHER_UID}": field is immutable`,
       )
-      expect(await client.get(configMaps, made.metadata)).toEqual(patched)
+      expect(await client.get(configMaps, created.metadata)).toEqual(patched)
     },
   },
   {
     name: 'keeps the resourceVersion when a write changes nothing',
     run: async (client, namespace) => {
-      const made = await client.apply(configMaps, aMap(namespace, { x: '1' }))
+      const created = await client.apply(configMaps, aMap(namespace, { x: '1' }))
       const again = await client.apply(configMaps, aMap(namespace, { x: '1' }))
-      const patched = await client.mergePatch(configMaps, made.metadata, { data: { x: '1' } })
-      expect([again, patched].map(versionOf)).toEqual([versionOf(made), versionOf(made)])
+      const patched = await client.mergePatch(configMaps, created.metadata, { data: { x: '1' } })
+      expect([again, patched].map(getResourceVersion)).toEqual([
+        getResourceVersion(created),
+        getResourceVersion(created),
+      ])
     },
   },
 ]
@@ -182,13 +187,13 @@ const APPLY: Case[] = [
   {
     name: 'rejects an apply with a mismatched UID or stale resourceVersion',
     run: async (client, namespace) => {
-      const absent = await refusal(client.apply(configMaps, aMap(namespace, {}, { uid: OTHER_UID })))
+      const absent = await expectApiError(client.apply(configMaps, aMap(namespace, {}, { uid: OTHER_UID })))
       expect(absent).toMatchObject({ status: 409, reason: 'Conflict' })
-      const made = await client.apply(configMaps, aMap(namespace))
-      await client.apply(configMaps, aMap(namespace, { x: '1' }, { uid: made.metadata.uid }))
-      const { resourceVersion } = made.metadata
+      const created = await client.apply(configMaps, aMap(namespace))
+      await client.apply(configMaps, aMap(namespace, { x: '1' }, { uid: created.metadata.uid }))
+      const { resourceVersion } = created.metadata
       for (const metadata of [{ uid: OTHER_UID }, { resourceVersion }]) {
-        const error = await refusal(client.apply(configMaps, aMap(namespace, { x: '2' }, metadata)))
+        const error = await expectApiError(client.apply(configMaps, aMap(namespace, { x: '2' }, metadata)))
         expect(error).toMatchObject({ status: 409, reason: 'Conflict' })
       }
     },
@@ -196,34 +201,36 @@ const APPLY: Case[] = [
   {
     name: 'changes the status only through applyStatus, which leaves the spec unchanged',
     run: async (client, namespace) => {
-      const made = await client.create(edgeModels, { ...aModel(namespace), status: { phase: 'Ready' } })
-      expect(made.status?.phase).toBeUndefined()
+      const created = await client.create(edgeModels, { ...aModel(namespace), status: { phase: 'Ready' } })
+      expect(created.status?.phase).toBeUndefined()
       const first = await client.applyStatus(
         edgeModels,
-        statusOf(made, { latestVersion: 'v1', observedGeneration: 1 }),
+        toStatusPatch(created, { latestVersion: 'v1', observedGeneration: 1 }),
       )
       expect(first.status).toEqual({ latestVersion: 'v1', observedGeneration: 1 })
-      const second = await client.applyStatus(edgeModels, statusOf(first, { observedGeneration: 1 }))
+      const second = await client.applyStatus(edgeModels, toStatusPatch(first, { observedGeneration: 1 }))
       expect(second.status).toEqual({ observedGeneration: 1 })
-      expect(second.spec).toEqual(made.spec)
+      expect(second.spec).toEqual(created.spec)
       const patch = { status: { observedGeneration: 7 }, metadata: { labels: { a: 'b' } } }
-      const patched = await client.mergePatch(edgeModels, made.metadata, patch)
+      const patched = await client.mergePatch(edgeModels, created.metadata, patch)
       expect(patched).toMatchObject({ status: second.status, metadata: { labels: { a: 'b' } } })
-      const stale = await refusal(client.applyStatus(edgeModels, statusOf(second, { observedGeneration: 2 })))
+      const stale = await expectApiError(
+        client.applyStatus(edgeModels, toStatusPatch(second, { observedGeneration: 2 })),
+      )
       expect(stale).toMatchObject({ status: 409, reason: 'Conflict' })
     },
   },
   {
     name: 'checks the UID in applyStatus only for built-in kinds',
     run: async (client, namespace) => {
-      const made = await client.create(pods, aPod(namespace))
+      const created = await client.create(pods, aPod(namespace))
       const metadata = { name: 'a', namespace, uid: OTHER_UID }
       const running = { ...aPod(namespace), spec: undefined, metadata, status: { phase: 'Running' as const } }
-      expect((await refusal(client.applyStatus(pods, running))).isConflict).toBe(true)
-      expect(await client.get(pods, made.metadata)).toEqual(made)
+      expect((await expectApiError(client.applyStatus(pods, running))).isConflict).toBe(true)
+      expect(await client.get(pods, created.metadata)).toEqual(created)
       const model = await client.create(edgeModels, aModel(namespace))
       const foreign = { ...model, metadata: { ...model.metadata, uid: OTHER_UID } }
-      const written = await client.applyStatus(edgeModels, statusOf(foreign, { observedGeneration: 1 }))
+      const written = await client.applyStatus(edgeModels, toStatusPatch(foreign, { observedGeneration: 1 }))
       expect(written.metadata.uid).toBe(model.metadata.uid)
     },
   },
@@ -243,17 +250,17 @@ const APPLY: Case[] = [
   {
     name: 'increments the generation on spec changes and on deletion',
     run: async (client, namespace) => {
-      const made = await client.create(edgeModels, aModel(namespace))
-      const labelled = await client.mergePatch(edgeModels, made.metadata, {
+      const created = await client.create(edgeModels, aModel(namespace))
+      const labelled = await client.mergePatch(edgeModels, created.metadata, {
         metadata: { labels: { a: 'b' }, finalizers: [FINALIZER] },
       })
-      const seen = await client.applyStatus(edgeModels, statusOf(labelled, { observedGeneration: 1 }))
-      const changed = await client.mergePatch(edgeModels, made.metadata, {
+      const seen = await client.applyStatus(edgeModels, toStatusPatch(labelled, { observedGeneration: 1 }))
+      const changed = await client.mergePatch(edgeModels, created.metadata, {
         spec: { serving: { nodeSelector: { matchLabels: { tier: 'edge' } } } },
       })
-      await client.delete(edgeModels, made.metadata)
-      const deleted = await client.get(edgeModels, made.metadata)
-      const all = [made, labelled, seen, changed, deleted]
+      await client.delete(edgeModels, created.metadata)
+      const deleted = await client.get(edgeModels, created.metadata)
+      const all = [created, labelled, seen, changed, deleted]
       expect(all.map((model) => model?.metadata.generation)).toEqual([1, 1, 1, 2, 3])
       await removeFinalizer(client, edgeModels, deleted!, FINALIZER)
     },
@@ -264,40 +271,42 @@ const DELETION: Case[] = [
   {
     name: 'deletes an object only if its UID and resourceVersion match',
     run: async (client, namespace) => {
-      const made = await client.create(configMaps, aMap(namespace))
-      expect(await client.delete(configMaps, made.metadata, { uid: OTHER_UID })).toBe(false)
-      const changed = await client.mergePatch(configMaps, made.metadata, { data: { x: '1' } })
-      const { resourceVersion } = made.metadata
-      const error = await refusal(client.delete(configMaps, made.metadata, { resourceVersion }))
+      const created = await client.create(configMaps, aMap(namespace))
+      expect(await client.delete(configMaps, created.metadata, { uid: OTHER_UID })).toBe(false)
+      const changed = await client.mergePatch(configMaps, created.metadata, { data: { x: '1' } })
+      const { resourceVersion } = created.metadata
+      const error = await expectApiError(client.delete(configMaps, created.metadata, { resourceVersion }))
       expect(error).toMatchObject({ status: 409, reason: 'Conflict' })
-      const { uid } = made.metadata
-      const meant = { uid, resourceVersion: versionOf(changed) }
-      expect(await client.delete(configMaps, made.metadata, meant)).toBe(true)
-      expect(await client.get(configMaps, made.metadata)).toBeUndefined()
+      const { uid } = created.metadata
+      const preconditions = { uid, resourceVersion: getResourceVersion(changed) }
+      expect(await client.delete(configMaps, created.metadata, preconditions)).toBe(true)
+      expect(await client.get(configMaps, created.metadata)).toBeUndefined()
     },
   },
   {
     name: 'keeps a terminating object until its last finalizer is removed, and rejects new finalizers',
     run: async (client, namespace) => {
-      const made = await addFinalizer(
+      const created = await addFinalizer(
         client,
         configMaps,
         await client.create(configMaps, aMap(namespace)),
         FINALIZER,
       )
-      expect(await client.delete(configMaps, made.metadata)).toBe(true)
-      const deleted = await client.get(configMaps, made.metadata)
+      expect(await client.delete(configMaps, created.metadata)).toBe(true)
+      const deleted = await client.get(configMaps, created.metadata)
       expect(deleted?.metadata.deletionTimestamp).toMatch(/Z$/)
-      expect(await client.delete(configMaps, made.metadata)).toBe(true)
-      expect(await client.get(configMaps, made.metadata)).toEqual(deleted)
+      expect(await client.delete(configMaps, created.metadata)).toBe(true)
+      expect(await client.get(configMaps, created.metadata)).toEqual(deleted)
       const finalizers = [FINALIZER, 'tributary.dev/late']
-      const late = await refusal(client.mergePatch(configMaps, made.metadata, { metadata: { finalizers } }))
+      const late = await expectApiError(
+        client.mergePatch(configMaps, created.metadata, { metadata: { finalizers } }),
+      )
       expect(late).toMatchObject({ status: 422, reason: 'Invalid' })
       expect(late.message).toContain(
         'ConfigMap "a" is invalid: metadata.finalizers: Forbidden: no new finalizers can be added if the object is being deleted, found new finalizers []string{"tributary.dev/late"}',
       )
       expect(await removeFinalizer(client, configMaps, deleted!, FINALIZER)).toBe('updated')
-      expect(await client.get(configMaps, made.metadata)).toBeUndefined()
+      expect(await client.get(configMaps, created.metadata)).toBeUndefined()
       expect(await removeFinalizer(client, configMaps, deleted!, FINALIZER)).toBe('unchanged')
     },
   },
@@ -349,17 +358,20 @@ const READS: Case[] = [
     name: 'streams changes after a resourceVersion and resumes where an earlier watch stopped',
     run: async (client, namespace) => {
       const { resourceVersion } = await client.list(configMaps, { namespace })
-      const made = await client.create(configMaps, aMap(namespace, { x: '1' }))
+      const created = await client.create(configMaps, aMap(namespace, { x: '1' }))
       const first = await watch(client, configMaps, { namespace, resourceVersion })
-      expect(await told(first, 1)).toEqual(['ADDED a 1'])
+      expect(await readEvents(first, 1)).toEqual(['ADDED a 1'])
       first.close()
-      await client.mergePatch(configMaps, made.metadata, { data: { x: '2' } })
-      await client.delete(configMaps, made.metadata)
-      const second = await watch(client, configMaps, { namespace, resourceVersion: versionOf(made) })
-      expect(await told(second, 2)).toEqual(['MODIFIED a 2', 'DELETED a 2'])
-      const coming = told(second, 1)
+      await client.mergePatch(configMaps, created.metadata, { data: { x: '2' } })
+      await client.delete(configMaps, created.metadata)
+      const second = await watch(client, configMaps, {
+        namespace,
+        resourceVersion: getResourceVersion(created),
+      })
+      expect(await readEvents(second, 2)).toEqual(['MODIFIED a 2', 'DELETED a 2'])
+      const pending = readEvents(second, 1)
       await client.create(configMaps, aMap(namespace, { x: '3' }))
-      expect(await coming).toEqual(['ADDED a 3'])
+      expect(await pending).toEqual(['ADDED a 3'])
       second.close()
     },
   },
@@ -367,9 +379,9 @@ const READS: Case[] = [
     name: 'reports ADDED and DELETED when an object starts or stops matching a watch selector',
     run: async (client, namespace) => {
       const { resourceVersion } = await client.list(configMaps, { namespace })
-      const made = await client.create(configMaps, aMap(namespace, { x: '1' }))
+      const created = await client.create(configMaps, aMap(namespace, { x: '1' }))
       const change = (tier: string | null, x: string) =>
-        client.mergePatch(configMaps, made.metadata, { metadata: { labels: { tier } }, data: { x } })
+        client.mergePatch(configMaps, created.metadata, { metadata: { labels: { tier } }, data: { x } })
       await change('edge', '2')
       await change('edge', '3')
       await change(null, '4')
@@ -377,7 +389,7 @@ const READS: Case[] = [
       const stream = await watch(client, configMaps, {
         ...{ namespace, resourceVersion, labelSelector: 'tier=edge' },
       })
-      const events = await told(stream, 4)
+      const events = await readEvents(stream, 4)
       expect(events).toEqual(['ADDED a 2', 'MODIFIED a 3', 'DELETED a 3', 'ADDED a 5'])
       stream.close()
     },
@@ -390,23 +402,23 @@ const READS: Case[] = [
       let event = await short.next()
       while (event?.type === 'BOOKMARK') event = await short.next()
       expect(event).toBeUndefined()
-      const breakOff = new AbortController()
-      const { signal } = breakOff
-      const broken = await watch(client, configMaps, { namespace, resourceVersion, signal })
-      const waiting = refusal(broken.next())
-      breakOff.abort()
+      const controller = new AbortController()
+      const { signal } = controller
+      const aborted = await watch(client, configMaps, { namespace, resourceVersion, signal })
+      const waiting = expectApiError(aborted.next())
+      controller.abort()
       expect(await waiting).toMatchObject({ status: 0, reason: 'Aborted' })
     },
   },
   {
     name: 'rejects a watch from an expired resourceVersion with 410',
     run: async (client, namespace) => {
-      const made = await client.create(edgeModels, aModel(namespace))
+      const created = await client.create(edgeModels, aModel(namespace))
       for (let x = 0; x < HISTORY; x += 1)
-        await client.mergePatch(edgeModels, made.metadata, { metadata: { labels: { x: String(x) } } })
-      const goOn = async (): Promise<unknown> =>
+        await client.mergePatch(edgeModels, created.metadata, { metadata: { labels: { x: String(x) } } })
+      const resume = async (): Promise<unknown> =>
         (await watch(client, edgeModels, { namespace, resourceVersion: '1' })).next()
-      const error = await refusal(goOn())
+      const error = await expectApiError(resume())
       expect(error).toMatchObject({ status: 410, reason: 'Expired' })
       expect(error.message).toMatch(/too old resource version: 1 \(\d+\)/)
     },

@@ -33,7 +33,11 @@ export const WRITES: fc.Arbitrary<Write[]> = fc.array(
 )
 
 /** Returns one line per write, followed by one line per watch event. */
-export async function play(client: KubeClient, namespace: string, writes: Write[]): Promise<string[]> {
+export async function replayWrites(
+  client: KubeClient,
+  namespace: string,
+  writes: Write[],
+): Promise<string[]> {
   const { resourceVersion } = await client.list(configMaps, { namespace })
   const first = new Map<string, ConfigMap>()
   const lines: string[] = []
@@ -41,23 +45,28 @@ export async function play(client: KubeClient, namespace: string, writes: Write[
     const latest = await client.get(configMaps, { namespace, name: write.name })
     if (!latest) first.delete(write.name)
     else if (!first.has(write.name)) first.set(write.name, latest)
-    const answer = await answerOf(client, namespace, write, { latest, first: first.get(write.name) })
+    const result = await tryWrite(client, namespace, write, { latest, first: first.get(write.name) })
     const after = await client.get(configMaps, { namespace, name: write.name })
     const isNew = after?.metadata.resourceVersion !== latest?.metadata.resourceVersion
-    lines.push(`${write.verb} ${write.name}: ${answer}, ${isNew ? 'then' : 'still'} ${shown(after)}`)
+    lines.push(`${write.verb} ${write.name}: ${result}, ${isNew ? 'then' : 'still'} ${formatObject(after)}`)
   }
-  return [...lines, ...(await eventsOf(client, namespace, resourceVersion))]
+  return [...lines, ...(await collectEvents(client, namespace, resourceVersion))]
 }
 
-interface Known {
+interface KnownVersions {
   latest: ConfigMap | undefined
   first: ConfigMap | undefined
 }
 
-async function answerOf(client: KubeClient, namespace: string, write: Write, known: Known): Promise<string> {
+async function tryWrite(
+  client: KubeClient,
+  namespace: string,
+  write: Write,
+  known: KnownVersions,
+): Promise<string> {
   try {
-    const answer = await send(client, namespace, write, known)
-    return typeof answer === 'object' ? 'done' : String(answer)
+    const result = await send(client, namespace, write, known)
+    return typeof result === 'object' ? 'done' : String(result)
   } catch (error) {
     if (error instanceof ApiError) return `${error.status} ${error.reason}`
     throw error
@@ -68,34 +77,34 @@ function send(
   client: KubeClient,
   namespace: string,
   write: Write,
-  known: Known,
+  known: KnownVersions,
 ): Promise<ConfigMap | boolean> {
   const { verb, name, data, labels, finalizers } = write
   const ref = { namespace, name }
-  const insisted = insistedOn(write, known)
+  const preconditions = getPreconditions(write, known)
   const map = { apiVersion: 'v1', kind: 'ConfigMap', data }
   switch (verb) {
     case 'create':
       return client.create(configMaps, { ...map, metadata: { ...ref, labels, finalizers } })
     case 'apply':
-      return client.apply(configMaps, { ...map, metadata: { ...ref, labels, ...insisted } })
+      return client.apply(configMaps, { ...map, metadata: { ...ref, labels, ...preconditions } })
     case 'mergePatch': {
-      const nothing = Object.fromEntries(write.removed.map((key) => [key, null]))
-      const metadata = { labels, finalizers, ...insisted }
-      return client.mergePatch(configMaps, ref, { metadata, data: { ...data, ...nothing } })
+      const removals = Object.fromEntries(write.removed.map((key) => [key, null]))
+      const metadata = { labels, finalizers, ...preconditions }
+      return client.mergePatch(configMaps, ref, { metadata, data: { ...data, ...removals } })
     }
     case 'replace': {
-      const { resourceVersion = '1' } = insisted
+      const { resourceVersion = '1' } = preconditions
       return client.replace(configMaps, { ...map, metadata: { ...ref, labels, finalizers, resourceVersion } })
     }
     case 'delete':
-      return client.delete(configMaps, ref, insisted)
+      return client.delete(configMaps, ref, preconditions)
   }
 }
 
-function insistedOn(
+function getPreconditions(
   { precondition }: Write,
-  known: Known,
+  known: KnownVersions,
 ): { uid?: string | undefined; resourceVersion?: string | undefined } {
   if (precondition === 'none') return {}
   if (precondition === 'foreign') return { uid: '00000000-0000-0000-0000-000000000000' }
@@ -103,7 +112,11 @@ function insistedOn(
   return { uid, resourceVersion }
 }
 
-async function eventsOf(client: KubeClient, namespace: string, resourceVersion: string): Promise<string[]> {
+async function collectEvents(
+  client: KubeClient,
+  namespace: string,
+  resourceVersion: string,
+): Promise<string[]> {
   const end = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name: 'end' } }
   await client.create(configMaps, end)
   const options = { namespace, resourceVersion, serverTimeoutSeconds: 60, idleTimeoutMs: 60_000 }
@@ -114,13 +127,13 @@ async function eventsOf(client: KubeClient, namespace: string, resourceVersion: 
     if (!event) throw new Error(`the watch ended after ${lines.join('\n')}`)
     if (event.object.metadata.name === 'end') break
     if (event.type !== 'BOOKMARK')
-      lines.push(`${event.type} ${event.object.metadata.name} ${shown(event.object)}`)
+      lines.push(`${event.type} ${event.object.metadata.name} ${formatObject(event.object)}`)
   }
   stream.close()
   return lines
 }
 
-function shown(object: ConfigMap | undefined): string {
+function formatObject(object: ConfigMap | undefined): string {
   if (!object) return 'nothing'
   const { labels = {}, finalizers = [], deletionTimestamp } = object.metadata
   const sorted = (record: object): string => JSON.stringify(Object.entries(record).sort())

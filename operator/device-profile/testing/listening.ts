@@ -1,22 +1,22 @@
 // Test builders for a DeviceProfile with a sensor and an actuator, and for the observed state of its collectors.
 import { DeviceProfileSpec } from '#crds/device-profile.ts'
 import { EdgeModelSpec } from '#crds/edge-model.ts'
-import { listeningProfile, minimalModel } from '#crds/testing/manifests.ts'
+import { profileWithSensor, minimalModel } from '#crds/testing/manifests.ts'
 import { CollectionState } from '#federation/wire/generated/tributary.ts'
 import { CollectorSettings } from '#operator/collector-settings.ts'
 import type { DeviceProfile } from '#operator/objects.ts'
 import { aProfile } from '#operator/testing/builders.ts'
-import type { CollectorPods } from '../daemon-set.ts'
-import type { Collection } from '../observe.ts'
+import type { CollectorPodSettings } from '../daemon-set.ts'
+import type { CollectionView } from '../observe.ts'
 
-export function aListeningProfile(
+export function aSensorProfile(
   spec: Record<string, unknown> = {},
   changes: Partial<DeviceProfile> = {},
 ): DeviceProfile {
-  return { ...aProfile(), spec: DeviceProfileSpec.parse(listeningProfile(spec).spec), ...changes }
+  return { ...aProfile(), spec: DeviceProfileSpec.parse(profileWithSensor(spec).spec), ...changes }
 }
 
-export const settings: CollectorPods = {
+export const settings: CollectorPodSettings = {
   pods: {
     image: 'tributary/edge-agent:test',
     imagePullPolicy: 'Never',
@@ -27,7 +27,7 @@ export const settings: CollectorPods = {
   agentPort: 8000,
 }
 
-export const modelOf = (...columns: string[]): EdgeModelSpec =>
+export const aModelSpec = (...columns: string[]): EdgeModelSpec =>
   EdgeModelSpec.parse(
     minimalModel({
       inputs: [{ columns: columns.map((name) => ({ name })), window: { rows: 10, order: 'RowsFirst' } }],
@@ -36,15 +36,15 @@ export const modelOf = (...columns: string[]): EdgeModelSpec =>
 
 /** The default is one healthy collector. */
 export function aCollection(
-  said: Partial<CollectionState> = {},
-  changes: Partial<Collection> = {},
-): Collection {
+  reported: Partial<CollectionState> = {},
+  changes: Partial<CollectionView> = {},
+): CollectionView {
   return {
     settings,
-    models: new Map([['traffic', modelOf('speed', 'service')]]),
+    models: new Map([['traffic', aModelSpec('speed', 'service')]]),
     daemonSet: undefined,
     pods: [],
-    hub: { kind: 'known', state: CollectionState.fromPartial({ collectors: 1, devices: 3, ...said }) },
+    hub: { kind: 'known', state: CollectionState.fromPartial({ collectors: 1, devices: 3, ...reported }) },
     ...changes,
   }
 }

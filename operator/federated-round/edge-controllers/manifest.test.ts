@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import type { Pod } from '#operator/kube/resources.ts'
 import { aCampaign } from '#operator/testing/builders.ts'
-import { podView, edgeControllerView } from '#operator/views.ts'
-import { edgeControllerPod } from './manifest.ts'
+import { toPodView, toEdgeControllerView } from '#operator/views.ts'
+import { buildEdgeControllerPod } from './manifest.ts'
 
 const settings = {
   image: 'registry.example/edge-agent:1',
@@ -13,8 +13,8 @@ const settings = {
   campaignsFolder: '/var/lib/tributary-campaigns',
 }
 const wanted = { name: 'digits-abc-2', node: 'a', zone: 'North_1', epoch: 2 }
-const made = (controller: object = {}) =>
-  edgeControllerPod(
+const buildPod = (controller: object = {}) =>
+  buildEdgeControllerPod(
     aCampaign({ hierarchy: { type: 'Zones', zones: { controller } } }),
     wanted,
     settings,
@@ -22,15 +22,18 @@ const made = (controller: object = {}) =>
 
 describe('edge controller pod', () => {
   it('has zone and epoch labels that the operator reads back, and an owner reference', () => {
-    const view = edgeControllerView(made())
+    const view = toEdgeControllerView(buildPod())
     expect(view).toMatchObject({ name: 'digits-abc-2', node: 'a', zone: 'North_1', epoch: 2 })
-    expect(view).toMatchObject(podView(made()))
-    expect(made().metadata.ownerReferences?.[0]).toMatchObject({ kind: 'FederatedRound', controller: true })
+    expect(view).toMatchObject(toPodView(buildPod()))
+    expect(buildPod().metadata.ownerReferences?.[0]).toMatchObject({
+      kind: 'FederatedRound',
+      controller: true,
+    })
   })
 
   it('receives the hub address, its zone and its own address in the environment', () => {
     const environment = Object.fromEntries(
-      (made().spec?.containers[0]?.env ?? []).map(({ name, value, valueFrom }) => [
+      (buildPod().spec?.containers[0]?.env ?? []).map(({ name, value, valueFrom }) => [
         name,
         value ?? valueFrom?.fieldRef?.fieldPath,
       ]),
@@ -48,24 +51,24 @@ describe('edge controller pod', () => {
   })
 
   it('uses the configured priorityClassName', () => {
-    expect(made({ priorityClassName: 'zone-critical' }).spec?.priorityClassName).toBe('zone-critical')
-    expect(made().spec).not.toHaveProperty('priorityClassName')
+    expect(buildPod({ priorityClassName: 'zone-critical' }).spec?.priorityClassName).toBe('zone-critical')
+    expect(buildPod().spec).not.toHaveProperty('priorityClassName')
   })
 
   it('receives the bandwidth limit if one is set', () => {
     const campaign = aCampaign({ hierarchy: { type: 'Zones' } })
-    const { spec } = edgeControllerPod(campaign, { ...wanted, bytesPerSecond: 250_000 }, settings) as Pod
+    const { spec } = buildEdgeControllerPod(campaign, { ...wanted, bytesPerSecond: 250_000 }, settings) as Pod
     const limit = { name: 'TRIBUTARY_BYTES_PER_SECOND', value: '250000' }
     expect(spec?.containers[0]?.env).toContainEqual(limit)
   })
 
   it('stores state in a host directory per zone and campaign, owned by its user', () => {
-    const { volumes, initContainers, containers, securityContext } = made().spec ?? {}
+    const { volumes, initContainers, containers, securityContext } = buildPod().spec ?? {}
     const paths = volumes?.flatMap(({ name, hostPath }) => (hostPath ? [[name, hostPath.path]] : []))
-    const folder = '/var/lib/tributary-campaigns/.controllers/North_1'
+    const dir = '/var/lib/tributary-campaigns/.controllers/North_1'
     expect(paths).toEqual([
-      ['campaigns', folder],
-      ['state', `${folder}/uid-round`],
+      ['campaigns', dir],
+      ['state', `${dir}/uid-round`],
     ])
     expect(initContainers?.[0]?.args).toEqual(['prepare-folder', '--owner=65532'])
     expect(initContainers?.[0]?.volumeMounts).toEqual([{ name: 'campaigns', mountPath: '/campaigns' }])
@@ -74,14 +77,14 @@ describe('edge controller pod', () => {
   })
 
   it('reserves a hostPort only if a port is configured', () => {
-    const container = (controller?: object) => made(controller).spec?.containers[0]
+    const container = (controller?: object) => buildPod(controller).spec?.containers[0]
     expect(container()?.ports).toBeUndefined()
     expect(container({ port: 8444 })?.ports).toEqual([{ name: 'tier', containerPort: 8444, hostPort: 8444 }])
     expect(container({ port: 8444 })?.env).toContainEqual({ name: 'TRIBUTARY_PORT', value: '8444' })
   })
 
   it('tolerates an unreachable node indefinitely, uses the host network, and has no API token', () => {
-    const { spec } = made()
+    const { spec } = buildPod()
     expect(spec).toMatchObject({ hostNetwork: true, automountServiceAccountToken: false })
     const keys = (spec?.tolerations ?? []).filter(({ effect }) => effect === 'NoExecute')
     expect(keys.map(({ key, tolerationSeconds }) => [key, tolerationSeconds])).toEqual([
@@ -92,6 +95,8 @@ describe('edge controller pod', () => {
   })
 
   it('throws for a campaign without zones', () => {
-    expect(() => edgeControllerPod(aCampaign(), wanted, settings)).toThrow('FederatedRound digits is flat')
+    expect(() => buildEdgeControllerPod(aCampaign(), wanted, settings)).toThrow(
+      'FederatedRound digits is flat',
+    )
   })
 })

@@ -1,28 +1,35 @@
 // Builds the manifest of an edge controller pod. It uses the host network, because the zone's training pods and agents
 // reach it at the node's address. It persists accepted updates in a host directory (see the threat model).
-import { zonesOf } from '#crds/hierarchy.ts'
+import { getZoneSettings } from '#crds/hierarchy.ts'
 import { COMPONENTS, LABELS } from '#crds/names.ts'
-import { containerSecurity, podSecurity, TOKEN_FOLDER } from '#operator/edge-pod.ts'
+import { containerSecurity, podSecurity, TOKEN_DIR } from '#operator/edge-pod.ts'
 import type { Container, EnvironmentVariable, Pod, Volume } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
 import type { FederatedRound } from '#operator/objects.ts'
 import type { EdgeControllerPod } from '../decision.ts'
-import { campaignEnvironment, campaignPreparation, campaignToken, metadataOf, onlyOn, stay } from '../pod.ts'
+import {
+  buildCampaignEnv,
+  campaignPreparation,
+  campaignToken,
+  buildPodMetadata,
+  pinToNode,
+  tolerateOffline,
+} from '../pod.ts'
 import type { PodSettings } from '../pod.ts'
-import { rateEnvironment } from '../profile-part.ts'
+import { buildRateLimitEnv } from '../profile-part.ts'
 
-export const STATE_FOLDER = '/var/lib/tributary'
+export const STATE_DIR = '/var/lib/tributary'
 
-export function edgeControllerPod(
+export function buildEdgeControllerPod(
   campaign: FederatedRound,
   pod: EdgeControllerPod,
   settings: PodSettings,
 ): Applied<Pod> {
-  const controller = zonesOf(campaign.spec.hierarchy)?.controller
+  const controller = getZoneSettings(campaign.spec.hierarchy)?.controller
   if (!controller) throw new Error(`FederatedRound ${campaign.name} is flat: it has no edge controllers`)
   const { priorityClassName } = controller
   const { tolerations, imagePullSecrets } = campaign.spec.template
-  const { name, labels, ...metadata } = metadataOf(campaign, pod.name, COMPONENTS.controller)
+  const { name, labels, ...metadata } = buildPodMetadata(campaign, pod.name, COMPONENTS.controller)
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -39,41 +46,45 @@ export function edgeControllerPod(
       hostNetwork: true,
       dnsPolicy: 'Default',
       terminationGracePeriodSeconds: 30,
-      affinity: onlyOn(pod.node),
-      tolerations: [...tolerations, ...stay()],
+      affinity: pinToNode(pod.node),
+      tolerations: [...tolerations, ...tolerateOffline()],
       ...(imagePullSecrets ? { imagePullSecrets } : {}),
       ...(priorityClassName === undefined ? {} : { priorityClassName }),
       securityContext: podSecurity,
       initContainers: [{ ...campaignPreparation(campaign, settings), resources: controller.resources }],
-      containers: [container(campaign, { ...controller, ...pod }, settings)],
-      volumes: [campaignToken(campaign), ...folders(campaign, pod.zone, settings)],
+      containers: [buildContainer(campaign, { ...controller, ...pod }, settings)],
+      volumes: [campaignToken(campaign), ...buildHostVolumes(campaign, pod.zone, settings)],
     },
   }
 }
 
-interface Wanted {
+interface ContainerOptions {
   zone: string
   port?: number | undefined
   bytesPerSecond?: number | undefined
   resources: Container['resources']
 }
 
-function container(campaign: FederatedRound, wanted: Wanted, settings: PodSettings): Container {
-  const { port, resources } = wanted
+function buildContainer(
+  campaign: FederatedRound,
+  options: ContainerOptions,
+  settings: PodSettings,
+): Container {
+  const { port, resources } = options
   return {
     name: 'aggregate',
     image: settings.image,
     imagePullPolicy: settings.imagePullPolicy,
     args: ['aggregate'],
-    env: environment(campaign, wanted, settings),
+    env: buildEnv(campaign, options, settings),
     resources,
     // hostPort reserves the port with the scheduler. Without a fixed port, the controller picks a free one.
     ...(port === undefined ? {} : { ports: [{ name: 'tier', containerPort: port, hostPort: port }] }),
     terminationMessagePolicy: 'FallbackToLogsOnError',
     securityContext: containerSecurity,
     volumeMounts: [
-      { name: 'token', mountPath: TOKEN_FOLDER, readOnly: true },
-      { name: 'state', mountPath: STATE_FOLDER },
+      { name: 'token', mountPath: TOKEN_DIR, readOnly: true },
+      { name: 'state', mountPath: STATE_DIR },
     ],
   }
 }
@@ -82,24 +93,28 @@ function container(campaign: FederatedRound, wanted: Wanted, settings: PodSettin
  * Each zone has a directory with one subdirectory per campaign, so the init container can clean up old campaigns as it
  * does for training pods. `.controllers` cannot collide with a campaign's directory name.
  */
-function folders(campaign: FederatedRound, zone: string, { campaignsFolder }: PodSettings): Volume[] {
-  const ofZone = `${campaignsFolder}/.controllers/${zone}`
+function buildHostVolumes(
+  campaign: FederatedRound,
+  zone: string,
+  { campaignsFolder }: PodSettings,
+): Volume[] {
+  const zoneDir = `${campaignsFolder}/.controllers/${zone}`
   return [
-    { name: 'campaigns', hostPath: { path: ofZone, type: 'DirectoryOrCreate' } },
-    { name: 'state', hostPath: { path: `${ofZone}/${campaign.uid}`, type: 'DirectoryOrCreate' } },
+    { name: 'campaigns', hostPath: { path: zoneDir, type: 'DirectoryOrCreate' } },
+    { name: 'state', hostPath: { path: `${zoneDir}/${campaign.uid}`, type: 'DirectoryOrCreate' } },
   ]
 }
 
-function environment(
+function buildEnv(
   campaign: FederatedRound,
-  { zone, port = 0, bytesPerSecond }: Wanted,
+  { zone, port = 0, bytesPerSecond }: ContainerOptions,
   settings: PodSettings,
 ): EnvironmentVariable[] {
   return [
-    ...campaignEnvironment(campaign, settings),
+    ...buildCampaignEnv(campaign, settings),
     { name: 'TRIBUTARY_TIER', value: zone },
     { name: 'TRIBUTARY_NODE_ADDRESS', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } },
     { name: 'TRIBUTARY_PORT', value: String(port) },
-    ...rateEnvironment(bytesPerSecond),
+    ...buildRateLimitEnv(bytesPerSecond),
   ]
 }

@@ -1,6 +1,6 @@
 // Table tests of edge controller placement: from an observation to the epoch, node, pods, plan and status.
 import { describe, expect, it } from 'vitest'
-import { MOST_ZONES } from '#crds/federated-round-status.ts'
+import { MAX_ZONES } from '#crds/federated-round-status.ts'
 import { RoundState_Phase as Phase, type TierState } from '#federation/wire/generated/tributary.ts'
 import type { NodeView } from '#operator/objects.ts'
 import {
@@ -13,11 +13,11 @@ import {
   SECOND,
   T0,
 } from '#operator/testing/builders.ts'
-import { type Given, inZone, LABEL, nodes, outcome, sight } from '#operator/testing/zones.ts'
+import { type Given, inZone, LABEL, nodes, decideZones, observeZones } from '#operator/testing/zones.ts'
 import { decide } from '../decide.ts'
 import type { Observation } from '../decision.ts'
-import { transitions } from '../transitions.ts'
-import { edgeControllerName } from './placement.ts'
+import { deriveEvents } from '../transitions.ts'
+import { getControllerPodName } from './placement.ts'
 
 const lostSince = (seconds: number): Partial<NodeView> => ({
   ready: 'Unknown',
@@ -26,13 +26,13 @@ const lostSince = (seconds: number): Partial<NodeView> => ({
 
 const heard: Partial<TierState> = { lastSeenUnixMs: T0 }
 
-const north = (seen: Observation) => outcome(seen).tiers.find(({ zone }) => zone === 'north')
-const available = (seen: Observation) =>
-  decide(seen).status?.conditions?.find(({ type }) => type === 'ControllersAvailable')
+const north = (observed: Observation) => decideZones(observed).tiers.find(({ zone }) => zone === 'north')
+const available = (observed: Observation) =>
+  decide(observed).status?.conditions?.find(({ type }) => type === 'ControllersAvailable')
 
 describe('zones', () => {
   it('places one controller in each zone, and leaves unlabeled nodes to the hub', () => {
-    const { tiers, plan, created } = outcome(sight({}))
+    const { tiers, plan, created } = decideZones(observeZones({}))
     expect(tiers.map(({ zone, epoch }) => [zone, epoch])).toEqual([
       ['north', 1],
       ['south', 1],
@@ -48,39 +48,39 @@ describe('zones', () => {
 
   it('groups nodes by the configured nodeLabel', () => {
     const pooled = nodes.map((node) => ({ ...node, labels: { site: 'north', pool: 'p1' } }))
-    const { tiers } = outcome(sight({ zones: { nodeLabel: 'pool' }, nodes: pooled }))
+    const { tiers } = decideZones(observeZones({ zones: { nodeLabel: 'pool' }, nodes: pooled }))
     expect(tiers.map(({ zone }) => zone)).toEqual(['p1'])
   })
 
   it('creates no zones for a flat campaign', () => {
-    const seen = { ...sight({}), campaign: aCampaign() }
-    expect(outcome(seen)).toMatchObject({ tiers: [], plan: [], created: [] })
-    expect(available(seen)).toBeUndefined()
+    const observed = { ...observeZones({}), campaign: aCampaign() }
+    expect(decideZones(observed)).toMatchObject({ tiers: [], plan: [], created: [] })
+    expect(available(observed)).toBeUndefined()
   })
 
   it('skips zones without training nodes, but counts non-training nodes as zone members', () => {
     const gateway = aNode('gateway', { labels: { [LABEL]: 'north' } })
     const elsewhere = aNode('office', { labels: { [LABEL]: 'west' } })
-    const { tiers, plan } = outcome(sight({ nodes: [...nodes, gateway, elsewhere] }))
+    const { tiers, plan } = decideZones(observeZones({ nodes: [...nodes, gateway, elsewhere] }))
     expect(tiers.map(({ zone }) => zone)).toEqual(['north', 'south'])
     expect(plan[0]?.nodes).toEqual(['a', 'b', 'gateway'])
   })
 
   it('ignores nodes with an empty zone label', () => {
-    expect(outcome(sight({ nodes: [inZone('', 'a')] })).tiers).toEqual([])
+    expect(decideZones(observeZones({ nodes: [inZone('', 'a')] })).tiers).toEqual([])
   })
 
   it('caps the number of zones, and keeps those that already have a controller', () => {
-    const many = Array.from({ length: MOST_ZONES + 3 }, (_, k) => inZone(`z${1000 + k}`, `n${k}`))
+    const many = Array.from({ length: MAX_ZONES + 3 }, (_, k) => inZone(`z${1000 + k}`, `n${k}`))
     const kept = aZoneStatus('n102', { zone: 'z1102' })
-    const seen = sight({ nodes: many, tiers: [kept] })
-    const { tiers, status } = outcome(seen)
-    expect(tiers).toHaveLength(MOST_ZONES)
+    const observed = observeZones({ nodes: many, tiers: [kept] })
+    const { tiers, status } = decideZones(observed)
+    expect(tiers).toHaveLength(MAX_ZONES)
     expect(tiers.map(({ zone }) => zone)).toContain('z1102')
-    expect(available(seen)?.message).toContain(
+    expect(available(observed)?.message).toContain(
       'nodes in 3 more zones (over the zone limit) connect directly to the hub',
     )
-    expect(status?.zonesProgress).toBe(`0/${MOST_ZONES}`)
+    expect(status?.zonesProgress).toBe(`0/${MAX_ZONES}`)
   })
 })
 
@@ -88,8 +88,8 @@ describe('controller node selection', () => {
   it('is deterministic, but varies between campaigns', () => {
     const fleet = Array.from({ length: 16 }, (_, k) => inZone('north', `n${k}`))
     const chosen = (uid: string) => {
-      const seen = sight({ nodes: fleet })
-      return north({ ...seen, campaign: { ...seen.campaign, uid } })?.node
+      const observed = observeZones({ nodes: fleet })
+      return north({ ...observed, campaign: { ...observed.campaign, uid } })?.node
     }
     const uids = Array.from({ length: 8 }, (_, k) => `uid-${k}`)
     expect(uids.map(chosen)).toEqual(uids.map(chosen))
@@ -103,18 +103,20 @@ describe('controller node selection', () => {
   ])('picks a node that $name', ({ changes, others = {} }) => {
     const selected = 'labels' in changes
     const fleet = ['a', 'b', 'e', 'f'].map((name) => inZone('north', name, others))
-    const seen = sight({
+    const observed = observeZones({
       zones: selected ? { controller: { nodeSelector: { matchLabels: { gateway: 'yes' } } } } : {},
       nodes: [...fleet, inZone('north', 'g', changes)],
     })
-    expect(north(seen)?.node).toBe('g')
+    expect(north(observed)?.node).toBe('g')
   })
 
   it('reports NoNode and leaves the zone to the hub if no node qualifies', () => {
-    const seen = sight({ zones: { controller: { nodeSelector: { matchLabels: { gateway: 'yes' } } } } })
-    expect(north(seen)).toMatchObject({ state: 'NoNode', node: '', pod: '', epoch: 0 })
-    expect(outcome(seen)).toMatchObject({ plan: [], created: [] })
-    expect(available(seen)).toMatchObject({ status: 'False', reason: 'ControllersMissing' })
+    const observed = observeZones({
+      zones: { controller: { nodeSelector: { matchLabels: { gateway: 'yes' } } } },
+    })
+    expect(north(observed)).toMatchObject({ state: 'NoNode', node: '', pod: '', epoch: 0 })
+    expect(decideZones(observed)).toMatchObject({ plan: [], created: [] })
+    expect(available(observed)).toMatchObject({ status: 'False', reason: 'ControllersMissing' })
   })
 })
 
@@ -131,14 +133,14 @@ interface Row {
 }
 
 const running = { tiers: [aZoneStatus('a')], controllers: [anEdgeController('a')] }
-const southIsThere = {
+const healthySouth = {
   tiers: [aZoneStatus('c', { zone: 'south' })],
   controllers: [anEdgeController('c', { zone: 'south' })],
 }
-const with2 = (given: Given): Given => ({
+const withSouthZone = (given: Given): Given => ({
   ...given,
-  tiers: [...(given.tiers ?? []), ...southIsThere.tiers],
-  controllers: [...(given.controllers ?? []), ...southIsThere.controllers],
+  tiers: [...(given.tiers ?? []), ...healthySouth.tiers],
+  controllers: [...(given.controllers ?? []), ...healthySouth.controllers],
 })
 const unreachable = (seconds: number) => [inZone('north', 'a', lostSince(seconds)), ...nodes.slice(1)]
 const oldPod = anEdgeController('a').name
@@ -289,10 +291,10 @@ const ROWS: Row[] = [
 
 describe('edge controller', () => {
   it.each(ROWS)('$name', ({ given, want, created = [], deleted = [], planned = true, replaced }) => {
-    const found = outcome(sight(with2(given)))
+    const found = decideZones(observeZones(withSouthZone(given)))
     const tier = found.tiers.find(({ zone }) => zone === 'north')
     expect([tier?.node, tier?.epoch]).toEqual(want)
-    expect(tier?.pod).toBe(edgeControllerName({ name: 'digits', uid: 'uid-round' }, 'north', want[1]))
+    expect(tier?.pod).toBe(getControllerPodName({ name: 'digits', uid: 'uid-round' }, 'north', want[1]))
     expect(found.created).toEqual(created)
     expect(found.deleted).toEqual(deleted)
     const inPlan = found.plan.find(({ name }) => name === 'north')
@@ -306,16 +308,16 @@ describe('edge controller', () => {
   })
 
   it('keeps its epoch while the zone has no training nodes, and later continues from it', () => {
-    const empty = sight({ ...running, nodes: nodes.slice(2) })
-    const { tiers, deleted } = outcome(empty)
+    const empty = observeZones({ ...running, nodes: nodes.slice(2) })
+    const { tiers, deleted } = decideZones(empty)
     expect(tiers[0]).toMatchObject({ zone: 'north', state: 'Empty', epoch: 1, node: '', pod: '' })
     expect(deleted).toEqual([oldPod])
-    expect(north(sight({ tiers }))).toMatchObject({ epoch: 2 })
+    expect(north(observeZones({ tiers }))).toMatchObject({ epoch: 2 })
   })
 
   it('is not moved while no round is running', () => {
-    const seen = sight({ ...running, nodes: nodes.slice(1) })
-    const waiting: Observation = { ...seen, model: undefined, hub: aHubState({}) }
+    const observed = observeZones({ ...running, nodes: nodes.slice(1) })
+    const waiting: Observation = { ...observed, model: undefined, hub: aHubState({}) }
     expect(north(waiting)).toMatchObject({ node: 'a', epoch: 1 })
   })
 
@@ -323,27 +325,29 @@ describe('edge controller', () => {
     { name: 'the campaign is suspended', spec: { suspend: true }, phase: Phase.DONE },
     { name: 'the campaign has ended', spec: { rounds: 1, publish: 'Never' }, phase: Phase.DONE },
   ])('is deleted with the training pods when $name', ({ spec, phase }) => {
-    const seen = sight({ ...running, spec })
+    const observed = observeZones({ ...running, spec })
     const hub = aHubState({ current: aRoundState({ phase }) })
-    expect(outcome({ ...seen, hub }).deleted).toContain(oldPod)
+    expect(decideZones({ ...observed, hub }).deleted).toContain(oldPod)
   })
 
   it('is notified that the campaign ended, even if no training pod is left', () => {
-    const seen = sight({ ...running, spec: { rounds: 1, publish: 'Never' } })
+    const observed = observeZones({ ...running, spec: { rounds: 1, publish: 'Never' } })
     const hub = aHubState({ current: aRoundState({ phase: Phase.DONE }) })
-    const { actions } = decide({ ...seen, hub, pods: [] })
+    const { actions } = decide({ ...observed, hub, pods: [] })
     expect(actions.map(({ kind }) => kind)).toEqual(['applyCampaign', 'deletePod'])
   })
 
   it('is deleted with its FederatedRound', () => {
-    const seen = sight(running)
-    expect(outcome({ ...seen, campaign: { ...seen.campaign, deleting: true } }).deleted).toContain(oldPod)
+    const observed = observeZones(running)
+    expect(
+      decideZones({ ...observed, campaign: { ...observed.campaign, deleting: true } }).deleted,
+    ).toContain(oldPod)
   })
 
   it('has a unique, valid pod name for each zone and epoch', () => {
     const round = { name: 'a-very-long-name-of-a-campaign-that-goes-on-and-on-for-63-chars', uid: 'u' }
     const names = ['n', 's'].flatMap((zone) =>
-      [1, 2, 100000].map((epoch) => edgeControllerName(round, zone, epoch)),
+      [1, 2, 100000].map((epoch) => getControllerPodName(round, zone, epoch)),
     )
     expect(new Set(names).size).toBe(6)
     for (const name of names) expect(name).toMatch(/^[a-z0-9][a-z0-9-]{0,61}[a-z0-9]$/)
@@ -385,13 +389,13 @@ describe('zone nodes with a disconnected controller', () => {
       want: false,
     },
   ])('$name', ({ tier, state, zones = {}, want }) => {
-    const seen = sight({
+    const observed = observeZones({
       tiers: [aZoneStatus('a', tier)],
       controllers: [anEdgeController('a')],
       states: state ? [state] : [],
       zones,
     })
-    expect(outcome(seen).plan.find(({ name }) => name === 'north')?.replacedWhenLost).toBe(want)
+    expect(decideZones(observed).plan.find(({ name }) => name === 'north')?.replacedWhenLost).toBe(want)
   })
 })
 
@@ -407,13 +411,15 @@ describe('zone plan', () => {
     ({ want, ...zones }) => {
       // Three of the zone's four nodes are participants; the round's deadline is 60 s.
       const fleet = ['a', 'b', 'c', 'z'].map((name) => inZone('north', name))
-      const { plan } = outcome(sight({ zones, nodes: fleet }))
+      const { plan } = decideZones(observeZones({ zones, nodes: fleet }))
       expect([plan[0]?.minimumUpdates, plan[0]?.deadlineSeconds]).toEqual(want)
     },
   )
 
   it('has a quorum of 1 if the zone has no participants', () => {
-    const { plan } = outcome(sight({ zones: { minUpdates: '50%' }, nodes: [inZone('north', 'z')] }))
+    const { plan } = decideZones(
+      observeZones({ zones: { minUpdates: '50%' }, nodes: [inZone('north', 'z')] }),
+    )
     expect(plan[0]?.minimumUpdates).toBe(1)
   })
 })
@@ -455,9 +461,9 @@ describe('zone status', () => {
     },
   ])('reports the state of a controller that $name', ({ controllers, states = [], want }) => {
     const podUid = controllers.length === 0 ? undefined : anEdgeController('a').uid
-    const seen = sight({ tiers: [aZoneStatus('a', { podUid })], controllers, states })
-    expect(north(seen)).toMatchObject(want)
-    expect(north(seen)?.message).toBe('message' in want ? want.message : undefined)
+    const observed = observeZones({ tiers: [aZoneStatus('a', { podUid })], controllers, states })
+    expect(north(observed)).toMatchObject(want)
+    expect(north(observed)?.message).toBe('message' in want ? want.message : undefined)
   })
 
   it.each([
@@ -475,34 +481,34 @@ describe('zone status', () => {
     },
   ])('summarizes the zones when $name', ({ states, want, shown }) => {
     const connected = states.map((state) => ({ ...state, connected: true }))
-    const seen = sight({ ...with2(running), states: connected })
-    expect([available(seen)?.status, available(seen)?.reason]).toEqual(want)
-    expect(decide(seen).status?.zonesProgress).toBe(shown)
+    const observed = observeZones({ ...withSouthZone(running), states: connected })
+    expect([available(observed)?.status, available(observed)?.reason]).toEqual(want)
+    expect(decide(observed).status?.zonesProgress).toBe(shown)
   })
 
   it('reports DiskFull in a condition and a warning, and clears it when space is freed', () => {
     const problem = { problemReason: 'DiskFull', problemMessage: '0 bytes left' }
-    const [full, roomy] = [problem, {}].map((found) => {
+    const [full, healthy] = [problem, {}].map((found) => {
       const states = [
         { connected: true, ...found },
         { name: 'south', connected: true },
       ]
-      return sight({ ...with2(running), states })
+      return observeZones({ ...withSouthZone(running), states })
     }) as [Observation, Observation]
     expect(available(full)).toMatchObject({
       ...{ status: 'False', reason: 'DiskFull' },
       message: '1 of 2 zones have a working edge controller; not working: north (DiskFull)',
     })
     expect(north(full)).toMatchObject({ state: 'DiskFull', message: '0 bytes left' })
-    expect(available(roomy)).toMatchObject({ status: 'True', reason: 'AllConnected' })
-    const [before, after] = [roomy, full].map((seen) => decide(seen).status ?? {})
-    const warned = transitions(before, after ?? {}).filter(({ reason }) => reason === 'DiskFull')
+    expect(available(healthy)).toMatchObject({ status: 'True', reason: 'AllConnected' })
+    const [before, after] = [healthy, full].map((observed) => decide(observed).status ?? {})
+    const warned = deriveEvents(before, after ?? {}).filter(({ reason }) => reason === 'DiskFull')
     expect(warned).toMatchObject([{ type: 'Warning' }])
-    expect(transitions(after, after ?? {})).toEqual([])
+    expect(deriveEvents(after, after ?? {})).toEqual([])
   })
 
   it('reports ControllersStarting while controllers start', () => {
-    expect(available(sight({}))).toMatchObject({ status: 'Unknown', reason: 'ControllersStarting' })
+    expect(available(observeZones({}))).toMatchObject({ status: 'Unknown', reason: 'ControllersStarting' })
   })
 
   const ago = (seconds: number): number => T0 + 10 * SECOND - seconds * SECOND
@@ -520,35 +526,35 @@ describe('zone status', () => {
     },
   ])('is $want for a running controller pod that $name', ({ placed, heard, lost = 60, want }) => {
     const placedAt = new Date(ago(placed)).toISOString()
-    const seen = sight({
+    const observed = observeZones({
       tiers: [aZoneStatus('a', { placedAt })],
       controllers: [anEdgeController('a')],
       states: heard === undefined ? [] : [{ lastSeenUnixMs: ago(heard) }],
       zones: { controller: { lostAfterSeconds: lost } },
       nodes: nodes.slice(0, 2),
     })
-    expect(north(seen)?.state).toBe(want)
-    const verdict = available(seen)
+    expect(north(observed)?.state).toBe(want)
+    const verdict = available(observed)
     if (want === 'Starting')
       expect(verdict).toMatchObject({ status: 'Unknown', reason: 'ControllersStarting' })
     else expect(verdict).toMatchObject({ status: 'False', reason: 'ControllersMissing' })
   })
 
   it('keeps the last known zones while the hub is unreachable', () => {
-    const seen = sight(with2(running))
-    const silent: Observation = { ...seen, hub: { kind: 'unreachable', message: 'refused' } }
-    expect(decide(silent).status?.tiers).toEqual(seen.campaign.status?.tiers)
-    expect(available(silent)).toMatchObject({ status: 'Unknown', reason: 'HubUnreachable' })
+    const observed = observeZones(withSouthZone(running))
+    const hubDown: Observation = { ...observed, hub: { kind: 'unreachable', message: 'refused' } }
+    expect(decide(hubDown).status?.tiers).toEqual(observed.campaign.status?.tiers)
+    expect(available(hubDown)).toMatchObject({ status: 'Unknown', reason: 'HubUnreachable' })
   })
 
   it('emits ControllerReplaced once for a replaced controller', () => {
-    const seen = sight({ ...running, nodes: nodes.slice(1) })
-    const before = seen.campaign.status
-    const after = decide(seen).status ?? {}
-    const replaced = transitions(before, after).filter(({ reason }) => reason === 'ControllerReplaced')
+    const observed = observeZones({ ...running, nodes: nodes.slice(1) })
+    const before = observed.campaign.status
+    const after = decide(observed).status ?? {}
+    const replaced = deriveEvents(before, after).filter(({ reason }) => reason === 'ControllerReplaced')
     expect(replaced.map(({ note }) => note)).toEqual([
       'zone north: edge controller replaced; epoch 2 is on node b: node a was deleted',
     ])
-    expect(transitions(after, after)).toEqual([])
+    expect(deriveEvents(after, after)).toEqual([])
   })
 })

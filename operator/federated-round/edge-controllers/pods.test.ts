@@ -1,11 +1,18 @@
 import { describe, expect, it } from 'vitest'
-import { aCampaign, aHubState, aNode, aProfile, aRoundState, aSight } from '#operator/testing/builders.ts'
+import {
+  aCampaign,
+  aHubState,
+  aNode,
+  aProfile,
+  aRoundState,
+  anObservation,
+} from '#operator/testing/builders.ts'
 import { decide } from '../decide.ts'
 
 const LABEL = 'topology.kubernetes.io/zone'
 
 describe('edge controller bandwidth limit', () => {
-  const profileOf = (place: string, bandwidth: string) => {
+  const profileWithLink = (place: string, bandwidth: string) => {
     const { spec } = aProfile()
     const nodeSelector = { matchLabels: { place } }
     return aProfile({ name: place, spec: { ...spec, nodeSelector, link: { bandwidth } } })
@@ -19,17 +26,17 @@ describe('edge controller bandwidth limit', () => {
     { what: 'is the lowest limit in the zone if its node does not train', place: 'office', rate: 50_000 },
     { what: 'is unset without transfer.linkFraction', place: 'fast', rate: undefined, transfer: {} },
   ])('$what', ({ place, rate, transfer = { linkFraction: 0.5 } }) => {
-    const seen = aSight({
+    const observed = anObservation({
       campaign: aCampaign({
         hierarchy: { type: 'Zones', zones: gateways },
         participants: { profiles: ['fast', 'slow'] },
         transfer,
       }),
       nodes: [at('fast', 'a'), at('slow', 'b'), at(place, 'c', { gateway: 'yes' })],
-      profiles: [profileOf('fast', '1M'), profileOf('slow', '100k')],
+      profiles: [profileWithLink('fast', '1M'), profileWithLink('slow', '100k')],
       hub: aHubState({ current: aRoundState() }),
     })
-    const [created] = decide(seen).actions.flatMap((action) =>
+    const [created] = decide(observed).actions.flatMap((action) =>
       action.kind === 'createEdgeController' ? [action.edgeController] : [],
     )
     expect(created?.node).toBe('c')

@@ -9,7 +9,7 @@ import {
   aPod,
   aCampaign,
   aRoundState,
-  aSight,
+  anObservation,
   aZoneStatus,
   SECOND,
   T0,
@@ -35,9 +35,9 @@ interface Given {
 }
 
 /** Zone north has nodes a and b, with a controller on a; c has no zone. The only round published version 2. */
-function sight(given: Given): Observation {
+function observe(given: Given): Observation {
   const { agents, completedAt, connected = true, publishedVersion = 2 } = given
-  return aSight({
+  return anObservation({
     now: T0 + 20 * MINUTE,
     campaign: ended({ hierarchy: { type: 'Zones', zones: {} }, rounds: 1, ...given.spec }, completedAt),
     model: { uid: 'uid-model', admitted: 'Yes', message: '', agents },
@@ -62,8 +62,8 @@ function ended(spec: object, completedAt: number | undefined, type = 'Complete')
   return aCampaign(spec, { status: { tiers: [aZoneStatus('a')], conditions } })
 }
 
-function outcome(seen: Observation) {
-  const { actions, requeueAfterMs } = decide(seen)
+function outcome(observed: Observation) {
+  const { actions, requeueAfterMs } = decide(observed)
   const plan = actions.flatMap((action) => (action.kind === 'applyCampaign' ? [action.plan] : []))[0]
   const deleted = actions.flatMap((action) => (action.kind === 'deletePod' ? [action.uid] : []))
   return {
@@ -90,13 +90,13 @@ describe('edge controller retention after completion', () => {
       },
     },
   ])('keeps controllers until agents have the version, and deletes training pods: $name', ({ given }) => {
-    const { trainingPodsGo, controllerGoes, requeueAfterMs } = outcome(sight(given))
+    const { trainingPodsGo, controllerGoes, requeueAfterMs } = outcome(observe(given))
     expect({ trainingPodsGo, controllerGoes }).toEqual({ trainingPodsGo: true, controllerGoes: false })
     expect(requeueAfterMs).toBeGreaterThan(0)
   })
 
   it('includes controllers in the final plan, so that they keep distributing the version', () => {
-    expect(outcome(sight({ agents: behind })).told).toEqual({ finished: true, stay: true, tiers: 1 })
+    expect(outcome(observe({ agents: behind })).told).toEqual({ finished: true, stay: true, tiers: 1 })
   })
 
   it.each<{ name: string; given: Given }>([
@@ -121,7 +121,7 @@ describe('edge controller retention after completion', () => {
       given: { agents: undefined, completedAt: T0 + 10 * MINUTE },
     },
   ])('deletes controllers when $name', ({ given }) => {
-    expect(outcome(sight(given))).toEqual({
+    expect(outcome(observe(given))).toEqual({
       told: { finished: true, stay: false, tiers: 1 },
       trainingPodsGo: true,
       controllerGoes: true,
@@ -130,24 +130,28 @@ describe('edge controller retention after completion', () => {
   })
 
   it('reports the same final zone status whether or not the pod UID was observed', () => {
-    const seen = sight({ agents: behind })
+    const observed = observe({ agents: behind })
     const unseen = { ...aZoneStatus('a'), podUid: undefined }
-    const campaign = { ...seen.campaign, status: { ...seen.campaign.status, tiers: [unseen] } }
-    const shown = [[], seen.edgeControllers].map(
-      (edgeControllers) => decide({ ...seen, campaign, edgeControllers }).status?.tiers,
+    const campaign = { ...observed.campaign, status: { ...observed.campaign.status, tiers: [unseen] } }
+    const statuses = [[], observed.edgeControllers].map(
+      (edgeControllers) => decide({ ...observed, campaign, edgeControllers }).status?.tiers,
     )
-    expect(shown[0]).toEqual(shown[1])
-    expect(shown[0]).toMatchObject([{ zone: 'north', node: 'a', epoch: 1, pod: aZoneStatus('a').pod }])
+    expect(statuses[0]).toEqual(statuses[1])
+    expect(statuses[0]).toMatchObject([{ zone: 'north', node: 'a', epoch: 1, pod: aZoneStatus('a').pod }])
   })
 
   it('deletes the controllers of a failed campaign, even if it published a version', () => {
-    const seen = sight({ agents: behind })
-    const campaign = ended(seen.campaign.spec, T0 + 19 * MINUTE, 'Failed')
-    expect(outcome({ ...seen, campaign }).controllerGoes).toBe(true)
+    const observed = observe({ agents: behind })
+    const campaign = ended(observed.campaign.spec, T0 + 19 * MINUTE, 'Failed')
+    expect(outcome({ ...observed, campaign }).controllerGoes).toBe(true)
   })
 
   it('stops requeuing once the controllers are gone', () => {
-    const seen = sight({ agents: behind, completedAt: T0 + 11 * MINUTE, changes: { edgeControllers: [] } })
-    expect(decide(seen).requeueAfterMs).toBeUndefined()
+    const observed = observe({
+      agents: behind,
+      completedAt: T0 + 11 * MINUTE,
+      changes: { edgeControllers: [] },
+    })
+    expect(decide(observed).requeueAfterMs).toBeUndefined()
   })
 })

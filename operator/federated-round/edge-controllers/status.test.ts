@@ -8,7 +8,7 @@ import {
   aNode,
   aCampaign,
   aRoundState,
-  aSight,
+  anObservation,
   aZoneStatus,
   SECOND,
   T0,
@@ -19,22 +19,22 @@ import type { Observation } from '../decision.ts'
 const labels = { site: 'north', 'topology.kubernetes.io/zone': 'north' }
 const nodes = ['a', 'b', 'c'].map((name) => aNode(name, { labels }))
 
-function sight(changes: Partial<Observation>, status?: FederatedRoundStatus): Observation {
+function observe(changes: Partial<Observation>, status?: FederatedRoundStatus): Observation {
   const campaign = aCampaign({ hierarchy: { type: 'Zones', zones: {} } }, { status })
-  return aSight({ campaign, nodes, hub: aHubState({ current: aRoundState() }), ...changes })
+  return anObservation({ campaign, nodes, hub: aHubState({ current: aRoundState() }), ...changes })
 }
 
-const zone = (seen: Observation) => decide(seen).status?.tiers?.[0]
-const available = (seen: Observation) =>
-  decide(seen).status?.conditions?.find(({ type }) => type === 'ControllersAvailable')
+const zone = (observed: Observation) => decide(observed).status?.tiers?.[0]
+const available = (observed: Observation) =>
+  decide(observed).status?.conditions?.find(({ type }) => type === 'ControllersAvailable')
 
 it('reports a zone as Starting before the first round is planned', () => {
-  const seen = sight(
+  const observed = observe(
     { model: undefined, hub: aHubState() },
     { tiers: [aZoneStatus('', { epoch: 0, pod: '' })] },
   )
-  expect(zone(seen)).toMatchObject({ state: 'Starting', message: 'no round has started yet' })
-  expect(available(seen)).toMatchObject({ status: 'Unknown', reason: 'ControllersStarting' })
+  expect(zone(observed)).toMatchObject({ state: 'Starting', message: 'no round has started yet' })
+  expect(available(observed)).toMatchObject({ status: 'Unknown', reason: 'ControllersStarting' })
 })
 
 it('reports NoNode both during and between rounds if no node can run the controller', () => {
@@ -43,13 +43,13 @@ it('reports NoNode both during and between rounds if no node can run the control
   const phases = [Phase.COLLECTING, Phase.DONE, Phase.SHORT]
   const states = phases.map((phase) => {
     const hub = aHubState({ current: aRoundState({ phase, closedUnixMs: T0 }) })
-    return zone(sight({ nodes: cordoned, hub }, status))?.state
+    return zone(observe({ nodes: cordoned, hub }, status))?.state
   })
   expect(states).toEqual(['NoNode', 'NoNode', 'NoNode'])
 })
 
 it('reports NoZones if no node has the zone label', () => {
-  expect(available(sight({ nodes: [aNode('d')] }))).toMatchObject({ status: 'False', reason: 'NoZones' })
+  expect(available(observe({ nodes: [aNode('d')] }))).toMatchObject({ status: 'False', reason: 'NoZones' })
 })
 
 it('reports a zone as Lost if its controller pod was deleted and all nodes are drained', () => {
@@ -58,8 +58,8 @@ it('reports a zone as Lost if its controller pod was deleted and all nodes are d
   // The state must be the same during a round, between rounds and during backoff, so that it warns only once.
   for (const phase of [Phase.COLLECTING, Phase.DONE, Phase.SHORT]) {
     const hub = aHubState({ current: aRoundState({ phase, closedUnixMs: T0 + 9 * SECOND }) })
-    const seen = sight({ nodes: drained, hub }, { tiers: [aZoneStatus('a')] })
-    expect(zone(seen)).toMatchObject({ state: 'Lost', message, epoch: 1 })
-    expect(available(seen)).toMatchObject({ status: 'False', reason: 'ControllersMissing' })
+    const observed = observe({ nodes: drained, hub }, { tiers: [aZoneStatus('a')] })
+    expect(zone(observed)).toMatchObject({ state: 'Lost', message, epoch: 1 })
+    expect(available(observed)).toMatchObject({ status: 'False', reason: 'ControllersMissing' })
   }
 })

@@ -1,62 +1,62 @@
 // Builds status.tiers and the ControllersAvailable condition, which also counts the zones over the zone limit.
 import type { FederatedRoundStatus } from '#crds/federated-round.ts'
-import { zonesOf } from '#crds/hierarchy.ts'
-import type { ConditionFacts, Verdict } from '#operator/conditions.ts'
+import { getZoneSettings } from '#crds/hierarchy.ts'
+import type { ConditionInput, ConditionState } from '#operator/conditions.ts'
 import { hubUnreachable, truncate } from '#operator/conditions.ts'
 import type { Observation } from '../decision.ts'
-import { askedOf } from './plan.ts'
-import { furtherZones, obstacleOf, stateOf, wasHeard } from './placement.ts'
+import { countSelected } from './plan.ts'
+import { countExcessZones, describePodProblem, findControllerState, hasEverConnected } from './placement.ts'
 import type { Placement, ZoneStatus } from './placement.ts'
 
 /** States in which an edge controller accepts updates. */
-const AVAILABLE = ['Connected', 'Delivered', 'QuorumNotReached']
+const AVAILABLE_STATES = ['Connected', 'Delivered', 'QuorumNotReached']
 /** Maximum number of zones listed in a message. */
-const NAMED = 5
+const MAX_LISTED_ZONES = 5
 
 /** @param isOver the status is final, so omit pod UIDs, which only serve to detect deleted pods */
-export function zonesStatus(
-  seen: Observation,
-  placed: Placement[],
+export function buildZonesStatus(
+  observed: Observation,
+  placements: Placement[],
   isOver: boolean,
 ): Partial<FederatedRoundStatus> {
-  if (!zonesOf(seen.campaign.spec.hierarchy)) return {}
-  const tiers = placed.map(({ podUid, ...placement }) =>
-    zoneStatusOf(seen, { ...placement, podUid: isOver ? undefined : podUid }),
+  if (!getZoneSettings(observed.campaign.spec.hierarchy)) return {}
+  const tiers = placements.map(({ podUid, ...placement }) =>
+    toZoneStatus(observed, { ...placement, podUid: isOver ? undefined : podUid }),
   )
   const wanted = tiers.filter(({ state }) => state !== 'Empty')
   return { tiers, zonesProgress: `${wanted.filter(isAvailable).length}/${wanted.length}` }
 }
 
-function zoneStatusOf(seen: Observation, placement: Placement): ZoneStatus {
+function toZoneStatus(observed: Observation, placement: Placement): ZoneStatus {
   const { zone, node, pod, podUid, placedAt, epoch, members } = placement
-  const current = seen.hub.kind === 'known' ? seen.hub.state.current : undefined
-  const state = stateOf(seen, placement)
+  const current = observed.hub.kind === 'known' ? observed.hub.state.current : undefined
+  const state = findControllerState(observed, placement)
   const fresh = state?.round === current?.round ? state : undefined
-  const said = stateAndMessage(seen, placement)
+  const diagnosis = diagnoseZone(observed, placement)
   return {
     zone,
-    state: truncate(said.state, 64),
+    state: truncate(diagnosis.state, 64),
     node,
     pod,
     epoch,
     ...(podUid === undefined ? {} : { podUid }),
     ...(placedAt === undefined ? {} : { placedAt }),
     received: fresh?.received ?? 0,
-    wanted: fresh?.wanted ?? askedOf(members, current?.participants ?? []),
-    ...(said.message === '' ? {} : { message: truncate(said.message, 512) }),
+    wanted: fresh?.wanted ?? countSelected(members, current?.participants ?? []),
+    ...(diagnosis.message === '' ? {} : { message: truncate(diagnosis.message, 512) }),
   }
 }
 
-interface Said {
+interface Diagnosis {
   state: string
   message: string
 }
 
 /** The first problem found wins, in this order: the zone, the node, the connection, the controller's own report. */
-function stateAndMessage(seen: Observation, placement: Placement): Said {
-  const { node, lost, trains } = placement
+function diagnoseZone(observed: Observation, placement: Placement): Diagnosis {
+  const { node, lostReason: lost, hasCandidates: trains } = placement
   if (!trains) return { state: 'Empty', message: 'no node in the zone matches the campaign anymore' }
-  if (node === '' && !hasBegun(seen)) return { state: 'Starting', message: 'no round has started yet' }
+  if (node === '' && !hasStarted(observed)) return { state: 'Starting', message: 'no round has started yet' }
   if (node === '')
     return {
       state: 'NoNode',
@@ -64,59 +64,69 @@ function stateAndMessage(seen: Observation, placement: Placement): Said {
         "no Ready node in this zone matches the controller's nodeSelector and tolerations; its nodes connect directly to the hub",
     }
   if (lost !== undefined) return { state: 'Lost', message: lost }
-  const state = stateOf(seen, placement)
-  if (!state?.connected) return unheard(seen, placement)
+  const state = findControllerState(observed, placement)
+  if (!state?.connected) return diagnoseDisconnected(observed, placement)
   if (state.problemReason !== '') return { state: state.problemReason, message: state.problemMessage }
   return { state: state.delivered ? 'Delivered' : 'Connected', message: '' }
 }
 
 /** Edge controllers are not placed until the first round starts. */
-function hasBegun({ hub }: Observation): boolean {
+function hasStarted({ hub }: Observation): boolean {
   return hub.kind === 'known' && hub.state.current !== undefined
 }
 
 /** Explains why the edge controller is not connected to the hub. */
-function unheard(seen: Observation, placement: Placement): Said {
-  const pod = seen.edgeControllers.find(({ name }) => name === placement.pod)
-  const obstacle = pod ? obstacleOf(pod) : ''
-  if (!pod || isNew(seen, placement))
-    return { state: 'Starting', message: obstacle || (placement.because ?? '') }
-  const silent =
+function diagnoseDisconnected(observed: Observation, placement: Placement): Diagnosis {
+  const pod = observed.edgeControllers.find(({ name }) => name === placement.pod)
+  const podProblem = pod ? describePodProblem(pod) : ''
+  if (!pod || isNew(observed, placement))
+    return { state: 'Starting', message: podProblem || (placement.replaceReason ?? '') }
+  const fallback =
     pod.phase === 'Running'
       ? 'the edge controller is running but is not connected to the hub'
       : `the edge controller pod is ${pod.phase}`
-  return { state: 'NotConnected', message: obstacle || silent }
+  return { state: 'NotConnected', message: podProblem || fallback }
 }
 
 /** Whether the epoch began so recently that the pod may still be starting. */
-function isNew(seen: Observation, placement: Placement): boolean {
-  const controller = zonesOf(seen.campaign.spec.hierarchy)?.controller
+function isNew(observed: Observation, placement: Placement): boolean {
+  const controller = getZoneSettings(observed.campaign.spec.hierarchy)?.controller
   const placedMs = Date.parse(placement.placedAt ?? '')
-  return !wasHeard(seen, placement) && seen.now - placedMs < (controller?.lostAfterSeconds ?? 0) * 1000
+  return (
+    !hasEverConnected(observed, placement) &&
+    observed.now - placedMs < (controller?.lostAfterSeconds ?? 0) * 1000
+  )
 }
 
-const isAvailable = ({ state }: ZoneStatus): boolean => AVAILABLE.includes(state)
+const isAvailable = ({ state }: ZoneStatus): boolean => AVAILABLE_STATES.includes(state)
 
 /** Returns no condition for a campaign without zones. */
-export function edgeControllersFact(seen: Observation, placed: Placement[]): ConditionFacts[] {
-  const zones = zonesOf(seen.campaign.spec.hierarchy)
+export function buildControllerConditions(observed: Observation, placements: Placement[]): ConditionInput[] {
+  const zones = getZoneSettings(observed.campaign.spec.hierarchy)
   if (!zones) return []
   const type = 'ControllersAvailable'
-  if (seen.hub.kind === 'unreachable') return [{ type, ...hubUnreachable(seen.hub.message) }]
-  const tiers = placed
-    .map((placement) => zoneStatusOf(seen, placement))
+  if (observed.hub.kind === 'unreachable') return [{ type, ...hubUnreachable(observed.hub.message) }]
+  const tiers = placements
+    .map((placement) => toZoneStatus(observed, placement))
     .filter(({ state }) => state !== 'Empty')
   if (tiers.length === 0) {
     const message = `no matching node has the label ${zones.nodeLabel}; all nodes connect directly to the hub`
     return [{ type, status: 'False', reason: 'NoZones', message }]
   }
   const missing = tiers.filter((tier) => !isAvailable(tier))
-  const verdict = verdictOf(missing)
+  const verdict = evaluateAvailability(missing)
   const message = `${tiers.length - missing.length} of ${tiers.length} zones have a working edge controller`
-  return [{ type, ...verdict, message: message + named(missing) + further(furtherZones(seen, placed)) }]
+  return [
+    {
+      type,
+      ...verdict,
+      message:
+        message + formatMissingZones(missing) + formatExcessZones(countExcessZones(observed, placements)),
+    },
+  ]
 }
 
-function verdictOf(missing: ZoneStatus[]): Omit<Verdict, 'message'> {
+function evaluateAvailability(missing: ZoneStatus[]): Omit<ConditionState, 'message'> {
   if (missing.length === 0) return { status: 'True', reason: 'AllConnected' }
   if (missing.every(({ state }) => state === 'Starting'))
     return { status: 'Unknown', reason: 'ControllersStarting' }
@@ -124,12 +134,12 @@ function verdictOf(missing: ZoneStatus[]): Omit<Verdict, 'message'> {
   return { status: 'False', reason: 'ControllersMissing' }
 }
 
-function named(missing: ZoneStatus[]): string {
+function formatMissingZones(missing: ZoneStatus[]): string {
   if (missing.length === 0) return ''
-  const names = missing.slice(0, NAMED).map(({ zone, state }) => `${zone} (${state})`)
-  return `; not working: ${names.join(', ')}${missing.length > NAMED ? ` and ${missing.length - NAMED} more` : ''}`
+  const names = missing.slice(0, MAX_LISTED_ZONES).map(({ zone, state }) => `${zone} (${state})`)
+  return `; not working: ${names.join(', ')}${missing.length > MAX_LISTED_ZONES ? ` and ${missing.length - MAX_LISTED_ZONES} more` : ''}`
 }
 
-function further(count: number): string {
+function formatExcessZones(count: number): string {
   return count === 0 ? '' : `; nodes in ${count} more zones (over the zone limit) connect directly to the hub`
 }

@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
 import type { Reason } from '#crds/reasons.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import { sendFile } from '#federation/wire/send-file.ts'
 
 /** Content-addressed bytes that can be written to a stream. */
@@ -11,7 +11,7 @@ export interface Content extends BlobReference {
   readonly write: (outgoing: Writable) => Promise<void>
 }
 
-export interface CopiedVersion {
+export interface ExportedVersion {
   /** Namespace and name of the EdgeModel. */
   readonly namespace: string
   readonly name: string
@@ -24,10 +24,10 @@ export interface CopiedVersion {
 }
 
 /** Uploads the parts that the destination lacks and returns the version's address there. Throws ExportError. */
-export type Publisher = (storageUri: string, copied: CopiedVersion, signal: AbortSignal) => Promise<string>
+export type Exporter = (storageUri: string, exported: ExportedVersion, signal: AbortSignal) => Promise<string>
 
 /** An export failure, with the reason to show in the `Published` condition. */
-export class PublishError extends Error {
+export class ExportError extends Error {
   override name = 'ExportError'
   readonly reason: Reason
 
@@ -39,7 +39,7 @@ export class PublishError extends Error {
 
 export function bytesContent(bytes: Uint8Array): Content {
   return {
-    digest: digestOf(bytes),
+    digest: computeDigest(bytes),
     size: bytes.byteLength,
     write: async (outgoing) => {
       outgoing.write(bytes)

@@ -3,8 +3,8 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { unlessMissing } from '#federation/disk-errors.ts'
-import { PublishError } from './copied.ts'
+import { ignoreMissing } from '#federation/disk-errors.ts'
+import { ExportError } from './copied.ts'
 
 export interface Registry {
   /** Uses https:// unless the Secret's entry specifies http://. */
@@ -12,7 +12,7 @@ export interface Registry {
   /** Base64 of `user:password`. Undefined for anonymous access. */
   readonly login: string | undefined
   /** Whether the Secret lists the URL's origin. A registry cannot direct the hub to any other server. */
-  readonly isNamed: (url: string) => boolean
+  readonly isAllowed: (url: string) => boolean
 }
 
 export interface Bucket {
@@ -29,8 +29,8 @@ export interface Credentials {
   bucket(): Promise<Bucket>
 }
 
-const REGISTRIES = 'the Secret in hub.publish.registrySecret'
-const BUCKETS = 'the Secret in hub.publish.s3Secret'
+const REGISTRY_SECRET = 'the Secret in hub.publish.registrySecret'
+const S3_SECRET = 'the Secret in hub.publish.s3Secret'
 
 const DockerConfig = z.object({
   auths: z.record(
@@ -44,22 +44,22 @@ const DockerConfig = z.object({
 })
 
 /** @param dir contains the subdirectories `registries` and `s3`; either may be missing */
-export function mountedCredentials(folder: string): Credentials {
+export function mountedCredentials(dir: string): Credentials {
   const read = async (...names: string[]): Promise<string | undefined> =>
-    readFile(join(folder, ...names), 'utf8').catch(unlessMissing)
+    readFile(join(dir, ...names), 'utf8').catch(ignoreMissing)
   return {
     registry: async (host, repository) =>
-      registryOf((await read('registries', '.dockerconfigjson')) ?? '{"auths":{}}', host, repository),
+      findRegistry((await read('registries', '.dockerconfigjson')) ?? '{"auths":{}}', host, repository),
     bucket: async () => {
       const value = async (name: string): Promise<string | undefined> =>
-        given((await read('s3', name))?.trim())
+        nonEmpty((await read('s3', name))?.trim())
       const [accessKeyId, secretAccessKey] = [
         await value('AWS_ACCESS_KEY_ID'),
         await value('AWS_SECRET_ACCESS_KEY'),
       ]
       if (accessKeyId === undefined || secretAccessKey === undefined) {
         const needed = 'needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'
-        throw new PublishError('CredentialsMissing', `${BUCKETS} ${needed}`)
+        throw new ExportError('CredentialsMissing', `${S3_SECRET} ${needed}`)
       }
       const region = (await value('AWS_REGION')) ?? 'us-east-1'
       const endpoint = (await value('AWS_ENDPOINT_URL')) ?? `https://s3.${region}.amazonaws.com`
@@ -69,7 +69,7 @@ export function mountedCredentials(folder: string): Credentials {
   }
 }
 
-const given = (text: string | undefined): string | undefined => (text === '' ? undefined : text)
+const nonEmpty = (text: string | undefined): string | undefined => (text === '' ? undefined : text)
 
 interface Entry {
   readonly origin: string
@@ -79,28 +79,31 @@ interface Entry {
   readonly login: string | undefined
 }
 
-function registryOf(text: string, host: string, repository: string): Registry {
-  const entries = entriesOf(text)
-  const meant = entries
+function findRegistry(text: string, host: string, repository: string): Registry {
+  const entries = parseEntries(text)
+  const match = entries
     .filter((entry) => entry.host === host && `${repository}/`.startsWith(entry.path))
     .sort((a, b) => b.path.length - a.path.length)[0]
-  if (!meant) {
+  if (!match) {
     const remedy = 'add one (without a user for anonymous access)'
-    throw new PublishError('CredentialsMissing', `${REGISTRIES} has no entry for ${host}: ${remedy}`)
+    throw new ExportError('CredentialsMissing', `${REGISTRY_SECRET} has no entry for ${host}: ${remedy}`)
   }
   const origins = new Set(entries.map(({ origin }) => origin))
-  const isNamed = (url: string): boolean => origins.has(URL.parse(url)?.origin ?? '')
-  return { origin: meant.origin, login: meant.login, isNamed }
+  const isAllowed = (url: string): boolean => origins.has(URL.parse(url)?.origin ?? '')
+  return { origin: match.origin, login: match.login, isAllowed }
 }
 
 /** Parses a Docker config as the kubelet does: an address may include a protocol and a path. */
-function entriesOf(text: string): Entry[] {
+function parseEntries(text: string): Entry[] {
   let config: z.infer<typeof DockerConfig>
   try {
     config = DockerConfig.parse(JSON.parse(text))
   } catch {
     const remedy = 'create it with kubectl create secret docker-registry'
-    throw new PublishError('CredentialsMissing', `${REGISTRIES} is not of type dockerconfigjson: ${remedy}`)
+    throw new ExportError(
+      'CredentialsMissing',
+      `${REGISTRY_SECRET} is not of type dockerconfigjson: ${remedy}`,
+    )
   }
   return Object.entries(config.auths).flatMap(([address, { auth, username, password }]) => {
     const [, protocol = 'https://', host = '', path = ''] =
@@ -108,7 +111,7 @@ function entriesOf(text: string): Entry[] {
     const origin = URL.parse(protocol + host)?.origin
     const user = username === undefined ? undefined : `${username}:${password ?? ''}`
     const login = auth ?? (user && Buffer.from(user).toString('base64'))
-    const below = ['', 'v1', 'v2'].includes(path) ? '' : `${path}/`
-    return origin === undefined ? [] : [{ origin, host, path: below, login: given(login) }]
+    const prefix = ['', 'v1', 'v2'].includes(path) ? '' : `${path}/`
+    return origin === undefined ? [] : [{ origin, host, path: prefix, login: nonEmpty(login) }]
   })
 }

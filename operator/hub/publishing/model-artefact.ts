@@ -2,7 +2,7 @@
 // file. The signed manifest is attached as a referrer, so tools that copy the artifact can find it.
 import { MANIFEST_PAYLOAD_TYPE } from '#federation/artefact/manifest.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
-import { bytesContent, type Content, type CopiedVersion } from './copied.ts'
+import { bytesContent, type Content, type ExportedVersion } from './copied.ts'
 import { IMAGE_MANIFEST } from './repository.ts'
 
 export const MODEL_FILE = 'model.onnx'
@@ -12,11 +12,11 @@ const MODEL = 'application/vnd.cncf.model.manifest.v1+json'
 const CONFIG = 'application/vnd.cncf.model.config.v1+json'
 const WEIGHTS = 'application/vnd.cncf.model.weight.v1.raw'
 const ENVELOPE = 'application/vnd.dsse.envelope.v1+json'
-const NOTHING = 'application/vnd.oci.empty.v1+json'
+const EMPTY = 'application/vnd.oci.empty.v1+json'
 
 const TITLE = 'org.opencontainers.image.title'
 
-export interface Artefact {
+export interface Artifact {
   readonly manifest: Content
   /** The blobs that the manifest references; push them first. */
   readonly blobs: readonly Content[]
@@ -28,20 +28,20 @@ export interface Descriptor extends BlobReference {
   readonly annotations?: Readonly<Record<string, string>>
 }
 
-export function modelArtefact({ name, version, createdMs, model }: CopiedVersion): Artefact {
+export function buildModelArtifact({ name, version, createdMs, model }: ExportedVersion): Artifact {
   const created = new Date(createdMs).toISOString()
-  const config = json({
+  const config = jsonContent({
     descriptor: { createdAt: created, name, version: `v${version}` },
     config: { format: 'onnx' },
     modelfs: { type: 'layers', diffIds: [model.digest] },
   })
   const names = { [TITLE]: MODEL_FILE, 'org.cncf.model.filepath': MODEL_FILE }
-  const manifest = json({
+  const manifest = jsonContent({
     schemaVersion: 2,
     mediaType: IMAGE_MANIFEST,
     artifactType: MODEL,
-    config: described(config, CONFIG),
-    layers: [{ ...described(model, WEIGHTS), annotations: names }],
+    config: toDescriptor(config, CONFIG),
+    layers: [{ ...toDescriptor(model, WEIGHTS), annotations: names }],
     annotations: {
       'org.opencontainers.image.created': created,
       'org.opencontainers.image.version': `v${version}`,
@@ -50,28 +50,31 @@ export function modelArtefact({ name, version, createdMs, model }: CopiedVersion
   return { manifest, blobs: [model, config] }
 }
 
-export function signatureArtefact({ manifest: signed }: CopiedVersion, subject: BlobReference): Artefact {
-  const config = json({})
-  const manifest = json({
+export function buildSignatureArtifact(
+  { manifest: signed }: ExportedVersion,
+  subject: BlobReference,
+): Artifact {
+  const config = jsonContent({})
+  const manifest = jsonContent({
     schemaVersion: 2,
     mediaType: IMAGE_MANIFEST,
     artifactType: MANIFEST_PAYLOAD_TYPE,
-    config: described(config, NOTHING),
-    layers: [{ ...described(signed, ENVELOPE), annotations: { [TITLE]: SIGNED_MANIFEST_FILE } }],
-    subject: described(subject, IMAGE_MANIFEST),
+    config: toDescriptor(config, EMPTY),
+    layers: [{ ...toDescriptor(signed, ENVELOPE), annotations: { [TITLE]: SIGNED_MANIFEST_FILE } }],
+    subject: toDescriptor(subject, IMAGE_MANIFEST),
   })
   return { manifest, blobs: [signed, config] }
 }
 
 /** The signature's entry in a referrers index. */
-export function signatureDescriptor({ manifest }: Artefact): Descriptor {
-  return { ...described(manifest, IMAGE_MANIFEST), artifactType: MANIFEST_PAYLOAD_TYPE }
+export function signatureDescriptor({ manifest }: Artifact): Descriptor {
+  return { ...toDescriptor(manifest, IMAGE_MANIFEST), artifactType: MANIFEST_PAYLOAD_TYPE }
 }
 
-function described({ digest, size }: BlobReference, mediaType: string): Descriptor {
+function toDescriptor({ digest, size }: BlobReference, mediaType: string): Descriptor {
   return { mediaType, digest, size }
 }
 
-export function json(value: unknown): Content {
+export function jsonContent(value: unknown): Content {
   return bytesContent(Buffer.from(JSON.stringify(value)))
 }

@@ -1,14 +1,14 @@
 // Exports a version to an OCI registry (oci://) or an S3 bucket (s3://). Each EdgeModel gets its own path, so users
 // cannot overwrite each other's models with the hub's credentials. Only configured servers are contacted.
 import type { Send } from '../outbound.ts'
-import { PublishError, type Publisher } from './copied.ts'
+import { ExportError, type Exporter } from './copied.ts'
 import type { Credentials } from './credentials.ts'
 import { MODEL_FILE } from './model-artefact.ts'
-import { Repository } from './repository.ts'
-import { copyToBucket } from './to-bucket.ts'
-import { copyToRegistry } from './to-registry.ts'
+import { OciRepository } from './repository.ts'
+import { exportToBucket } from './to-bucket.ts'
+import { exportToRegistry } from './to-registry.ts'
 
-export interface PublisherOptions {
+export interface ExporterOptions {
   readonly credentials: Credentials
   readonly send: Send
   readonly now: () => number
@@ -17,21 +17,21 @@ export interface PublisherOptions {
 /** Timeout for all requests of one export together. */
 const TIMEOUT_MS = 3_600_000
 
-export function publisher({ credentials, send, now }: PublisherOptions): Publisher {
-  return async (storageUri, copied, stopped) => {
+export function createExporter({ credentials, send, now }: ExporterOptions): Exporter {
+  return async (storageUri, exported, stopped) => {
     const signal = AbortSignal.any([stopped, AbortSignal.timeout(TIMEOUT_MS)])
     const [, scheme, host = '', path = ''] = /^(oci|s3):\/\/([^/]+)\/?(.*)$/.exec(storageUri) ?? []
-    const own = [path, copied.namespace, copied.name].filter((part) => part !== '').join('/')
+    const modelPath = [path, exported.namespace, exported.name].filter((part) => part !== '').join('/')
     if (scheme === 'oci') {
-      const registry = await credentials.registry(host, own)
-      await copyToRegistry(new Repository(registry, own, { send, signal }), copied)
-      return `${host}/${own}:v${copied.version}`
+      const registry = await credentials.registry(host, modelPath)
+      await exportToRegistry(new OciRepository(registry, modelPath, { send, signal }), exported)
+      return `${host}/${modelPath}:v${exported.version}`
     }
     if (scheme === 's3') {
-      const folder = `${host}/${own}/${copied.version}`
-      await copyToBucket({ bucket: await credentials.bucket(), send, signal, now }, folder, copied)
-      return `s3://${folder}/${MODEL_FILE}`
+      const prefix = `${host}/${modelPath}/${exported.version}`
+      await exportToBucket({ bucket: await credentials.bucket(), send, signal, now }, prefix, exported)
+      return `s3://${prefix}/${MODEL_FILE}`
     }
-    throw new PublishError('PublishFailed', 'storageUri must start with oci:// or s3://')
+    throw new ExportError('PublishFailed', 'storageUri must start with oci:// or s3://')
   }
 }

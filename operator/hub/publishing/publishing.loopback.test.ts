@@ -1,37 +1,39 @@
 // Exports from a real hub to an in-memory registry, including a restart.
 import { expect, it } from 'vitest'
-import { modelPlan, Story, until } from '../testing/story.ts'
-import { publisher } from './publisher.ts'
-import { registryStandIn } from './testing/servers.ts'
+import { modelPlan, Scenario, until } from '../testing/story.ts'
+import { createExporter } from './publisher.ts'
+import { fakeRegistry } from './testing/servers.ts'
 
 const REGISTRY = 'oci://registry.example/models'
 
 it('exports a rolled-out version once to the registry in the plan', async () => {
-  const registry = registryStandIn()
-  const login = { origin: 'https://registry.example', login: undefined, isNamed: () => true }
+  const registry = fakeRegistry()
+  const login = { origin: 'https://registry.example', login: undefined, isAllowed: () => true }
   const credentials = {
     registry: async () => Promise.resolve(login),
     bucket: async () => Promise.reject(new Error('no bucket credentials')),
   }
-  const copies = publisher({ credentials, send: registry.send, now: () => Date.now() })
-  const story = await Story.begin({ publisher: copies })
+  const exporter = createExporter({ credentials, send: registry.send, now: () => Date.now() })
+  const scenario = await Scenario.start({ exporter: exporter })
   try {
     // The plan may refer to a version before that version exists.
     const plan = modelPlan({ publishing: { storageUris: [REGISTRY], rolledOut: 1 } })
-    await story.applyModel(plan)
-    await until(async () => (await story.model()).places[0]?.version === 1)
-    const { places, versions } = await story.model()
+    await scenario.applyModel(plan)
+    await until(async () => (await scenario.model()).places[0]?.version === 1)
+    const { places, versions } = await scenario.model()
     expect(places).toMatchObject([
       { address: 'registry.example/models/city/traffic:v1', next: 0, reason: '' },
     ])
-    expect([...registry.kept.keys()]).toContain(`/v2/models/city/traffic/blobs/${versions[0]?.digest ?? ''}`)
+    expect([...registry.objects.keys()]).toContain(
+      `/v2/models/city/traffic/blobs/${versions[0]?.digest ?? ''}`,
+    )
 
-    const asked = registry.asked.length
-    await story.restart()
-    await story.applyModel(plan)
-    expect((await story.model()).places).toEqual(places)
-    expect(registry.asked).toHaveLength(asked)
+    const requestCount = registry.requests.length
+    await scenario.restart()
+    await scenario.applyModel(plan)
+    expect((await scenario.model()).places).toEqual(places)
+    expect(registry.requests).toHaveLength(requestCount)
   } finally {
-    await story.end()
+    await scenario.stop()
   }
 })

@@ -6,8 +6,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import { PublishError, type Publisher } from './copied.ts'
-import { Publishing, type PublishedModel } from './publishing.ts'
+import { ExportError, type Exporter } from './copied.ts'
+import { ExportQueue, type ExportedModel } from './publishing.ts'
 
 const blob = (name: string) => ({ digest: `sha256:${name.padEnd(64, '0')}`, size: 1 })
 
@@ -25,7 +25,7 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true }))
 
-type Model = { -readonly [Field in keyof PublishedModel]: PublishedModel[Field] }
+type Model = { -readonly [Field in keyof ExportedModel]: ExportedModel[Field] }
 
 const planned = (rolledOut: number, ...storageUris: string[]): CheckedModelPlan => ({
   ...{
@@ -45,19 +45,19 @@ function aModel(plan: CheckedModelPlan): Model {
 }
 
 /** Loads an export queue with a fake exporter, which records exports and fails for the destinations in `away`. */
-async function begin(model: PublishedModel, publisher?: Publisher) {
+async function startQueue(model: ExportedModel, publisher?: Exporter) {
   const copied: string[] = []
   const away = new Set<string>()
   let changed = Promise.withResolvers<undefined>()
   const pauses: (() => void)[] = []
-  const copy: Publisher = async (uri, { version }) => {
-    if (away.has(uri)) throw new PublishError('PublishFailed', 'away')
+  const copy: Exporter = async (uri, { version }) => {
+    if (away.has(uri)) throw new ExportError('PublishFailed', 'away')
     copied.push(`${version} ${uri}`)
     return Promise.resolve(`${uri}:v${version}`)
   }
-  const publishing = await Publishing.load(model, {
+  const publishing = await ExportQueue.load(model, {
     blobs: new BlobStore(directory),
-    publisher: publisher ?? copy,
+    exporter: publisher ?? copy,
     clock: {
       now: () => 0,
       after: (_ms, wake) => {
@@ -69,8 +69,8 @@ async function begin(model: PublishedModel, publisher?: Publisher) {
     logger: pino({ level: 'silent' }),
     onChange: () => changed.resolve(undefined),
   })
-  const until = async (isSo: () => boolean): Promise<void> => {
-    while (!isSo()) {
+  const until = async (condition: () => boolean): Promise<void> => {
+    while (!condition()) {
       await changed.promise
       changed = Promise.withResolvers()
     }
@@ -85,12 +85,14 @@ async function begin(model: PublishedModel, publisher?: Publisher) {
 describe('ExportQueue', () => {
   it('rejects the record of a newer release', async () => {
     await writeFile(join(directory, 'publishing.json'), JSON.stringify({ formatVersion: 2, places: [] }))
-    await expect(begin(aModel(planned(0, REGISTRY)))).rejects.toThrow(/publishing\.json: format version 2 /)
+    await expect(startQueue(aModel(planned(0, REGISTRY)))).rejects.toThrow(
+      /publishing\.json: format version 2 /,
+    )
   })
 
   it('exports a version to each destination once it is rolled out', async () => {
     const model = aModel(planned(0, REGISTRY, BUCKET))
-    const hub = await begin(model)
+    const hub = await startQueue(model)
     hub.publishing.poke()
     expect(hub.publishing.states).toMatchObject([
       { version: 0, next: 0 },
@@ -106,7 +108,7 @@ describe('ExportQueue', () => {
 
   it('resumes pending exports after a restart without repeating finished exports', async () => {
     const model = aModel(planned(1, REGISTRY, BUCKET))
-    const first = await begin(model)
+    const first = await startQueue(model)
     first.away.add(REGISTRY)
     first.publishing.poke()
     await first.until(() => first.pauses.length > 0)
@@ -116,7 +118,7 @@ describe('ExportQueue', () => {
     ])
     await first.end()
 
-    const second = await begin(aModel(planned(2, REGISTRY, BUCKET)))
+    const second = await startQueue(aModel(planned(2, REGISTRY, BUCKET)))
     second.publishing.poke()
     await second.until(() => second.publishing.states.every(({ version }) => version === 2))
     expect(second.copied).toEqual([`1 ${REGISTRY}`, `2 ${REGISTRY}`, `2 ${BUCKET}`])
@@ -124,7 +126,7 @@ describe('ExportQueue', () => {
   })
 
   it('retries a failed export after a backoff', async () => {
-    const hub = await begin(aModel(planned(1, REGISTRY)))
+    const hub = await startQueue(aModel(planned(1, REGISTRY)))
     hub.away.add(REGISTRY)
     hub.publishing.poke()
     await hub.until(() => hub.pauses.length === 1)
@@ -140,8 +142,8 @@ describe('ExportQueue', () => {
     const model = aModel(planned(1, REGISTRY))
     let isTaken = true
     const copied: number[] = []
-    const hub = await begin(model, async (_uri, { version }) => {
-      if (version === 1 && isTaken) throw new PublishError('VersionTaken', 'taken')
+    const hub = await startQueue(model, async (_uri, { version }) => {
+      if (version === 1 && isTaken) throw new ExportError('VersionTaken', 'taken')
       copied.push(version)
       return Promise.resolve(`v${version}`)
     })
@@ -162,7 +164,7 @@ describe('ExportQueue', () => {
 
   it('skips the backoff when the destination changes', async () => {
     const model = aModel(planned(1, REGISTRY))
-    const hub = await begin(model)
+    const hub = await startQueue(model)
     hub.away.add(REGISTRY)
     hub.publishing.poke()
     await hub.until(() => hub.pauses.length === 1)
@@ -175,7 +177,7 @@ describe('ExportQueue', () => {
 
   it('exports a version again after its manifest is re-signed', async () => {
     const model = aModel(planned(1, REGISTRY))
-    const hub = await begin(model)
+    const hub = await startQueue(model)
     hub.publishing.poke()
     await hub.until(() => hub.copied.length === 1)
     model.versions = [aVersion(1, 'b')]
@@ -185,9 +187,9 @@ describe('ExportQueue', () => {
   })
 
   it('stops immediately when its model is deleted', async () => {
-    const waits: Publisher = async (_uri, _version, signal) =>
+    const waits: Exporter = async (_uri, _version, signal) =>
       new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(new Error('ended'))))
-    const hub = await begin(aModel(planned(1, REGISTRY)), waits)
+    const hub = await startQueue(aModel(planned(1, REGISTRY)), waits)
     hub.publishing.poke()
     await hub.end()
     expect(hub.publishing.states).toMatchObject([{ next: 1, reason: '' }])

@@ -10,22 +10,22 @@ import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { formatVersion } from '#federation/format-version.ts'
 import type { PlaceState } from '#federation/wire/generated/tributary.ts'
-import { fileContent, PublishError, type Publisher } from './copied.ts'
+import { fileContent, ExportError, type Exporter } from './copied.ts'
 
-const Place = z.object({
+const Destination = z.object({
   storageUri: z.string(),
   /** Versions still to be exported, oldest first. */
   pending: z.array(z.int()),
   /** The most recently exported version. */
   copied: z.object({ version: z.int(), manifest: z.string(), address: z.string() }).optional(),
 })
-type Place = z.infer<typeof Place>
-const PublishingRecord = z.object({ formatVersion, places: z.array(Place) })
+type Destination = z.infer<typeof Destination>
+const ExportRecord = z.object({ formatVersion, places: z.array(Destination) })
 
-export interface PublishingContext {
+export interface ExportContext {
   readonly blobs: BlobStore
   /** Undefined if the hub has no export credentials. */
-  readonly publisher: Publisher | undefined
+  readonly exporter: Exporter | undefined
   readonly clock: Clock
   readonly logger: Logger
   /** Notifies the operator. */
@@ -33,61 +33,61 @@ export interface PublishingContext {
 }
 
 /** The part of Model that ExportQueue uses. */
-export interface PublishedModel {
+export interface ExportedModel {
   readonly directory: string
   readonly plan: CheckedModelPlan
   readonly versions: readonly VersionRecord[]
   readonly deleted: AbortController
 }
 
-const FIRST_PAUSE_MS = 5_000
-const LONGEST_PAUSE_MS = 600_000
+const FIRST_RETRY_MS = 5_000
+const MAX_RETRY_MS = 600_000
 
-export class Publishing {
-  readonly #model: PublishedModel
-  readonly #context: PublishingContext
-  #places: readonly Place[]
+export class ExportQueue {
+  readonly #model: ExportedModel
+  readonly #context: ExportContext
+  #destinations: readonly Destination[]
   /** The last error of each pending export, by destination and version. */
-  readonly #troubles = new Map<string, PublishError>()
+  readonly #errors = new Map<string, ExportError>()
   #isRunning = false
-  #isNew = false
+  #isDirty = false
   #running: Promise<void> = Promise.resolve()
-  #endPause = (): void => undefined
+  #cancelBackoff = (): void => undefined
 
-  private constructor(model: PublishedModel, context: PublishingContext, places: readonly Place[]) {
+  private constructor(model: ExportedModel, context: ExportContext, places: readonly Destination[]) {
     this.#model = model
     this.#context = context
-    this.#places = places
+    this.#destinations = places
   }
 
-  static async load(model: PublishedModel, context: PublishingContext): Promise<Publishing> {
-    const record = await readRecord(fileOf(model), PublishingRecord)
-    return new Publishing(model, context, record?.places ?? [])
+  static async load(model: ExportedModel, context: ExportContext): Promise<ExportQueue> {
+    const record = await readRecord(recordPath(model), ExportRecord)
+    return new ExportQueue(model, context, record?.places ?? [])
   }
 
   /** Starts any pending exports. Call it after startup and whenever the plan may have changed. */
   poke(): void {
-    const wanted = this.#wanted()
-    const isNew = JSON.stringify(wanted) !== JSON.stringify(this.#places)
-    if (isNew) {
-      this.#isNew = true
-      this.#endPause()
+    const desired = this.#getDesired()
+    const hasChanged = JSON.stringify(desired) !== JSON.stringify(this.#destinations)
+    if (hasChanged) {
+      this.#isDirty = true
+      this.#cancelBackoff()
     }
-    if (this.#isRunning || (!isNew && wanted.every(({ pending }) => pending.length === 0))) return
+    if (this.#isRunning || (!hasChanged && desired.every(({ pending }) => pending.length === 0))) return
     this.#isRunning = true
     this.#running = this.#run()
   }
 
   /** Call after the model's `deleted` signal has aborted. */
   async stop(): Promise<void> {
-    this.#endPause()
+    this.#cancelBackoff()
     await this.#running
   }
 
   get states(): PlaceState[] {
-    return this.#wanted().map(({ storageUri, pending, copied }) => {
-      const troubles = pending.flatMap((version) => this.#troubles.get(keyOf(storageUri, version)) ?? [])
-      const { reason = '', message = '' } = troubles[0] ?? {}
+    return this.#getDesired().map(({ storageUri, pending, copied }) => {
+      const errors = pending.flatMap((version) => this.#errors.get(toKey(storageUri, version)) ?? [])
+      const { reason = '', message = '' } = errors[0] ?? {}
       const { version = 0, address = '' } = copied ?? {}
       return { storageUri, version, address, next: pending[0] ?? 0, reason, message }
     })
@@ -96,66 +96,69 @@ export class Publishing {
   /**
    * Returns the state of each destination in the plan, with the rolled-out version queued if it is not exported yet.
    */
-  #wanted(): Place[] {
+  #getDesired(): Destination[] {
     const { storageUris = [], rolledOut = 0 } = this.#model.plan.publishing ?? {}
     const version = this.#model.versions.find((each) => each.version === rolledOut)
     return storageUris.map((storageUri) => {
-      const place = this.#places.find((each) => each.storageUri === storageUri) ?? { storageUri, pending: [] }
-      const { pending, copied } = place
+      const destination = this.#destinations.find((each) => each.storageUri === storageUri) ?? {
+        storageUri,
+        pending: [],
+      }
+      const { pending, copied } = destination
       // Compare the manifest too: a key rotation re-signs it, and it must then be exported again.
-      const isThere = copied?.version === version?.version && copied?.manifest === version?.manifest.digest
-      if (!version || isThere || pending.includes(version.version)) return place
-      return { ...place, pending: [...pending, version.version] }
+      const isExported = copied?.version === version?.version && copied?.manifest === version?.manifest.digest
+      if (!version || isExported || pending.includes(version.version)) return destination
+      return { ...destination, pending: [...pending, version.version] }
     })
   }
 
   async #run(): Promise<void> {
     const { signal } = this.#model.deleted
-    let pauseMs = FIRST_PAUSE_MS
+    let retryMs = FIRST_RETRY_MS
     while (!signal.aborted) {
-      this.#isNew = false
-      const isDone = await this.#copyAll()
-      if (this.#hasNews()) pauseMs = FIRST_PAUSE_MS
+      this.#isDirty = false
+      const isDone = await this.#exportAll()
+      if (this.#hasChanges()) retryMs = FIRST_RETRY_MS
       else if (isDone) break
       else {
-        await this.#pause(pauseMs)
-        pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
+        await this.#backOff(retryMs)
+        retryMs = Math.min(2 * retryMs, MAX_RETRY_MS)
       }
     }
     this.#isRunning = false
   }
 
-  #hasNews(): boolean {
-    return this.#isNew
+  #hasChanges(): boolean {
+    return this.#isDirty
   }
 
   /** @returns true if no export is pending */
-  async #copyAll(): Promise<boolean> {
+  async #exportAll(): Promise<boolean> {
     try {
-      await this.#write(this.#wanted())
-      for (const { storageUri, pending } of this.#places)
-        for (const version of pending) await this.#copy(storageUri, version)
+      await this.#save(this.#getDesired())
+      for (const { storageUri, pending } of this.#destinations)
+        for (const version of pending) await this.#exportVersion(storageUri, version)
     } catch (error) {
       this.#context.logger.error({ err: error }, 'failed to persist export state')
       return false
     }
-    return this.#places.every(({ pending }) => pending.length === 0)
+    return this.#destinations.every(({ pending }) => pending.length === 0)
   }
 
-  async #copy(storageUri: string, number: number): Promise<void> {
+  async #exportVersion(storageUri: string, number: number): Promise<void> {
     const { logger, onChange } = this.#context
     const version = this.#model.versions.find((each) => each.version === number)
     const isDeleted = (): boolean => this.#model.deleted.signal.aborted
     if (!version || isDeleted()) return
-    const key = keyOf(storageUri, number)
+    const key = toKey(storageUri, number)
     try {
-      const address = await this.#publish(storageUri, version)
-      this.#troubles.delete(key)
+      const address = await this.#upload(storageUri, version)
+      this.#errors.delete(key)
       const copied = { version: number, manifest: version.manifest.digest, address }
-      await this.#write(
-        this.#places.map((place) => {
-          if (place.storageUri !== storageUri) return place
-          return { storageUri, pending: place.pending.filter((each) => each !== number), copied }
+      await this.#save(
+        this.#destinations.map((destination) => {
+          if (destination.storageUri !== storageUri) return destination
+          return { storageUri, pending: destination.pending.filter((each) => each !== number), copied }
         }),
       )
       logger.info({ address }, 'exported version')
@@ -163,19 +166,19 @@ export class Publishing {
       this.poke()
     } catch (error) {
       if (isDeleted()) return
-      const trouble = troubleOf(error)
-      if (this.#troubles.get(key)?.message === trouble.message) return
-      this.#troubles.set(key, trouble)
+      const exportError = toExportError(error)
+      if (this.#errors.get(key)?.message === exportError.message) return
+      this.#errors.set(key, exportError)
       logger.warn({ err: error, storageUri, version: number }, 'failed to export version; retrying')
     }
     onChange()
   }
 
-  async #publish(storageUri: string, version: VersionRecord): Promise<string> {
-    const { publisher, blobs } = this.#context
-    if (!publisher) {
+  async #upload(storageUri: string, version: VersionRecord): Promise<string> {
+    const { exporter, blobs } = this.#context
+    if (!exporter) {
       const message = 'the hub has no credentials for registries or buckets'
-      throw new PublishError('CredentialsMissing', message)
+      throw new ExportError('CredentialsMissing', message)
     }
     const { namespace, name } = this.#model.plan
     const { digest, size, manifest, createdMs } = version
@@ -184,20 +187,20 @@ export class Publishing {
       model: fileContent(blobs.path(digest), { digest, size }),
       manifest: fileContent(blobs.path(manifest.digest), manifest),
     }
-    return publisher(storageUri, copied, this.#model.deleted.signal)
+    return exporter(storageUri, copied, this.#model.deleted.signal)
   }
 
-  async #write(places: readonly Place[]): Promise<void> {
-    if (JSON.stringify(places) !== JSON.stringify(this.#places))
-      await writeRecord(fileOf(this.#model), { places })
-    this.#places = places
+  async #save(places: readonly Destination[]): Promise<void> {
+    if (JSON.stringify(places) !== JSON.stringify(this.#destinations))
+      await writeRecord(recordPath(this.#model), { places })
+    this.#destinations = places
   }
 
-  async #pause(ms: number): Promise<void> {
-    if (this.#isNew || this.#model.deleted.signal.aborted) return
+  async #backOff(ms: number): Promise<void> {
+    if (this.#isDirty || this.#model.deleted.signal.aborted) return
     await new Promise<void>((resolve) => {
       const cancel = wakeAfter(this.#context.clock, ms, resolve)
-      this.#endPause = () => {
+      this.#cancelBackoff = () => {
         cancel()
         resolve()
       }
@@ -215,15 +218,15 @@ export function withLastRolledOut(plan: CheckedModelPlan, before: CheckedModelPl
   return { ...plan, publishing: { ...publishing, rolledOut: before.publishing.rolledOut } }
 }
 
-function troubleOf(error: unknown): PublishError {
-  if (error instanceof PublishError) return error
+function toExportError(error: unknown): ExportError {
+  if (error instanceof ExportError) return error
   const { message, code } = error as Partial<NodeJS.ErrnoException>
   // A connection that fails on several addresses throws an AggregateError with an empty message.
-  return new PublishError('PublishFailed', [message, code, String(error)].find((text) => text) ?? '')
+  return new ExportError('PublishFailed', [message, code, String(error)].find((text) => text) ?? '')
 }
 
-const keyOf = (storageUri: string, version: number): string => `${version} ${storageUri}`
+const toKey = (storageUri: string, version: number): string => `${version} ${storageUri}`
 
-function fileOf({ directory }: PublishedModel): string {
+function recordPath({ directory }: ExportedModel): string {
   return join(directory, 'publishing.json')
 }

@@ -2,8 +2,8 @@
 // uploaded last, so its signed manifest is always present. A different existing model is never overwritten.
 import { AwsV4Signer } from 'aws4fetch'
 import { digestHex } from '#federation/wire/digest.ts'
-import type { Answer, Send } from '../outbound.ts'
-import { type Content, type CopiedVersion, PublishError } from './copied.ts'
+import type { HttpResponse, Send } from '../outbound.ts'
+import { type Content, type ExportedVersion, ExportError } from './copied.ts'
 import type { Bucket } from './credentials.ts'
 import { MODEL_FILE, SIGNED_MANIFEST_FILE } from './model-artefact.ts'
 
@@ -16,42 +16,48 @@ export interface BucketContext {
 
 /** Object metadata that holds the digest, because not every S3 server reports a checksum. */
 const DIGEST_HEADER = 'x-amz-meta-sha256'
-const NOTHING = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'
+const EMPTY_SHA256 = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'
 
 /** @param prefix the bucket name and the key prefix */
-export async function copyToBucket(
+export async function exportToBucket(
   context: BucketContext,
-  folder: string,
-  { model, manifest }: CopiedVersion,
+  prefix: string,
+  { model, manifest }: ExportedVersion,
 ): Promise<void> {
-  const there = await digestAt(context, `${folder}/${MODEL_FILE}`)
-  if (there !== undefined && there !== digestHex(model.digest)) {
+  const existing = await getObjectDigest(context, `${prefix}/${MODEL_FILE}`)
+  if (existing !== undefined && existing !== digestHex(model.digest)) {
     const remedy = 'delete the object, or change the storageUri'
-    throw new PublishError('VersionTaken', `${MODEL_FILE} already exists with different content: ${remedy}`)
+    throw new ExportError('VersionTaken', `${MODEL_FILE} already exists with different content: ${remedy}`)
   }
-  const signed = `${folder}/${SIGNED_MANIFEST_FILE}`
-  if ((await digestAt(context, signed)) !== digestHex(manifest.digest))
-    await put(context, signed, manifest, 'application/json')
-  if (there === undefined) await put(context, `${folder}/${MODEL_FILE}`, model, 'application/octet-stream')
+  const signed = `${prefix}/${SIGNED_MANIFEST_FILE}`
+  if ((await getObjectDigest(context, signed)) !== digestHex(manifest.digest))
+    await putObject(context, signed, manifest, 'application/json')
+  if (existing === undefined)
+    await putObject(context, `${prefix}/${MODEL_FILE}`, model, 'application/octet-stream')
 }
 
 /** Returns undefined if the object does not exist, and an empty string if the hub did not write it. */
-async function digestAt(context: BucketContext, path: string): Promise<string | undefined> {
-  const answer = await request(context, { method: 'HEAD', path })
-  if (answer.status === 404) return undefined
-  if (answer.status !== 200) throw refusal('HEAD', answer)
-  return String(answer.headers[DIGEST_HEADER] ?? '')
+async function getObjectDigest(context: BucketContext, path: string): Promise<string | undefined> {
+  const response = await request(context, { method: 'HEAD', path })
+  if (response.status === 404) return undefined
+  if (response.status !== 200) throw toError('HEAD', response)
+  return String(response.headers[DIGEST_HEADER] ?? '')
 }
 
-async function put(context: BucketContext, path: string, content: Content, type: string): Promise<void> {
+async function putObject(
+  context: BucketContext,
+  path: string,
+  content: Content,
+  type: string,
+): Promise<void> {
   const headers = {
     'content-type': type,
     'content-length': String(content.size),
     'x-amz-content-sha256': digestHex(content.digest),
     [DIGEST_HEADER]: digestHex(content.digest),
   }
-  const answer = await request(context, { method: 'PUT', path, headers, body: content.write })
-  if (answer.status !== 200) throw refusal('PUT', answer)
+  const response = await request(context, { method: 'PUT', path, headers, body: content.write })
+  if (response.status !== 200) throw toError('PUT', response)
 }
 
 interface Request {
@@ -64,7 +70,7 @@ interface Request {
 async function request(
   { bucket, send, signal, now }: BucketContext,
   { method, path, headers, body }: Request,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const { endpoint, sessionToken, ...account } = bucket
   const signer = new AwsV4Signer({
     ...account,
@@ -72,18 +78,18 @@ async function request(
     service: 's3',
     method,
     url: `${endpoint.replace(/\/$/, '')}/${path}`,
-    headers: { 'x-amz-content-sha256': NOTHING, ...headers },
+    headers: { 'x-amz-content-sha256': EMPTY_SHA256, ...headers },
     datetime: new Date(now()).toISOString().replace(/[:-]|\.\d{3}/g, ''),
   })
   const signed = await signer.sign()
   return send(signed.url.href, { method, headers: Object.fromEntries(signed.headers), body, signal })
 }
 
-function refusal(method: string, { status, body }: Answer): PublishError {
+function toError(method: string, { status, body }: HttpResponse): ExportError {
   const [, code = ''] = /<Code>([A-Za-z]{1,64})<\/Code>/.exec(body.toString()) ?? []
-  const said = `the S3 server responded to ${method} with ${status} ${code}`.trimEnd()
-  if (status !== 401 && status !== 403) return new PublishError('PublishFailed', said)
-  const rights = 's3:GetObject, s3:PutObject and s3:ListBucket'
-  const remedy = `check the keys in hub.publish.s3Secret, which need ${rights} on the bucket`
-  return new PublishError('PublishDenied', `${said}: ${remedy}`)
+  const message = `the S3 server responded to ${method} with ${status} ${code}`.trimEnd()
+  if (status !== 401 && status !== 403) return new ExportError('PublishFailed', message)
+  const permissions = 's3:GetObject, s3:PutObject and s3:ListBucket'
+  const remedy = `check the keys in hub.publish.s3Secret, which need ${permissions} on the bucket`
+  return new ExportError('PublishDenied', `${message}: ${remedy}`)
 }

@@ -5,41 +5,41 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { unpackedProgram } from '#e2e/broker/package.ts'
-import { digestOf } from '#federation/wire/digest.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
-import { outboundSend } from '../outbound.ts'
+import { ensureUnpackedPackage } from '#e2e/broker/package.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { createSend } from '../outbound.ts'
 import { bytesContent } from './copied.ts'
-import { publisher } from './publisher.ts'
+import { createExporter } from './publisher.ts'
 
 const SIGNED = '{"payload":"the manifest"}'
 
-let folder: string
+let dir: string
 let host: string
 let registry: ChildProcess
 beforeAll(async () => {
-  const program = join(await unpackedProgram('docker-registry'), 'usr/bin/docker-registry')
-  folder = await mkdtemp(join(tmpdir(), 'registry-'))
-  host = `127.0.0.1:${await lastingPort()}`
-  const settings = { version: 0.1, storage: { filesystem: { rootdirectory: folder } }, http: { addr: host } }
-  await writeFile(join(folder, 'config.yml'), JSON.stringify(settings))
-  registry = spawn(program, ['serve', join(folder, 'config.yml')], { stdio: 'ignore' })
+  const program = join(await ensureUnpackedPackage('docker-registry'), 'usr/bin/docker-registry')
+  dir = await mkdtemp(join(tmpdir(), 'registry-'))
+  host = `127.0.0.1:${await findStablePort()}`
+  const settings = { version: 0.1, storage: { filesystem: { rootdirectory: dir } }, http: { addr: host } }
+  await writeFile(join(dir, 'config.yml'), JSON.stringify(settings))
+  registry = spawn(program, ['serve', join(dir, 'config.yml')], { stdio: 'ignore' })
 })
 afterAll(async () => {
   registry.kill('SIGKILL')
   await once(registry, 'exit')
-  await rm(folder, { recursive: true })
+  await rm(dir, { recursive: true })
 })
 
-async function publish(model: string): Promise<string> {
+async function exportModel(model: string): Promise<string> {
   const credentials = {
     registry: async () =>
-      Promise.resolve({ origin: `http://${host}`, login: undefined, isNamed: () => true }),
+      Promise.resolve({ origin: `http://${host}`, login: undefined, isAllowed: () => true }),
     bucket: async () => Promise.reject(new Error('no bucket credentials')),
   }
   const contents = { model: bytesContent(Buffer.from(model)), manifest: bytesContent(Buffer.from(SIGNED)) }
   const version = { namespace: 'city', name: 'digits', version: 5, createdMs: 0, ...contents }
-  const copy = publisher({ credentials, send: outboundSend({}), now: () => 0 })
+  const copy = createExporter({ credentials, send: createSend({}), now: () => 0 })
   return await copy(`oci://${host}/models`, version, new AbortController().signal)
 }
 
@@ -48,18 +48,18 @@ async function pull(path: string): Promise<string> {
   return await (await fetch(`http://${host}/v2/models/city/digits/${path}`, { headers: { accept } })).text()
 }
 
-const firstOf = (text: string, list: 'layers' | 'manifests'): string =>
+const firstDigest = (text: string, list: 'layers' | 'manifests'): string =>
   (JSON.parse(text) as Record<string, { digest: string }[]>)[list]?.[0]?.digest ?? ''
 
 it('exports a model that a client can pull by tag with its signed manifest, and never overwrites it', async () => {
   await expect.poll(async () => (await fetch(`http://${host}/v2/`)).status).toBe(200)
-  expect(await publish('the model')).toBe(`${host}/models/city/digits:v5`)
-  await publish('the model')
-  await expect(publish('another')).rejects.toMatchObject({ reason: 'VersionTaken' })
+  expect(await exportModel('the model')).toBe(`${host}/models/city/digits:v5`)
+  await exportModel('the model')
+  await expect(exportModel('another')).rejects.toMatchObject({ reason: 'VersionTaken' })
 
   const model = await pull('manifests/v5')
-  expect(await pull(`blobs/${firstOf(model, 'layers')}`)).toBe('the model')
-  const referrers = await pull(`manifests/${digestOf(Buffer.from(model)).replace(':', '-')}`)
-  const signature = await pull(`manifests/${firstOf(referrers, 'manifests')}`)
-  expect(await pull(`blobs/${firstOf(signature, 'layers')}`)).toBe(SIGNED)
+  expect(await pull(`blobs/${firstDigest(model, 'layers')}`)).toBe('the model')
+  const referrers = await pull(`manifests/${computeDigest(Buffer.from(model)).replace(':', '-')}`)
+  const signature = await pull(`manifests/${firstDigest(referrers, 'manifests')}`)
+  expect(await pull(`blobs/${firstDigest(signature, 'layers')}`)).toBe(SIGNED)
 })

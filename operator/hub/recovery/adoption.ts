@@ -42,7 +42,7 @@ export async function advanceLineage(
   const { registry, deletions, logger } = context
   const { earlier, onNodes } = candidates
   recordDispute(model, onNodes, deletions)
-  const decision = decideLineage(lineageInput(model, candidates, deletions))
+  const decision = decideLineage(buildLineageInput(model, candidates, deletions))
   const { namespace, name, uid } = model.plan
   if (decision.kind === 'assign') model.history.update({ uid: decision.uid })
   if (decision.kind === 'adoptRecord' && earlier) {
@@ -68,29 +68,33 @@ function recordDispute(model: Model, onNodes: readonly StoredVersion[], deletion
   if (disputed) model.history.update({ disputedUid: disputed.manifest.uid })
 }
 
-function lineageInput(model: Model, { earlier, onNodes }: Candidates, deletions: Deletions): LineageInput {
-  const { plan, known, admission, trouble } = model
+function buildLineageInput(
+  model: Model,
+  { earlier, onNodes }: Candidates,
+  deletions: Deletions,
+): LineageInput {
+  const { plan, known, admission, admissionError: trouble } = model
   const { reported, record } = known
   const isDeleted = (uid: string): boolean => deletions.has(uid)
   // An object that was deliberately deleted and then restored with its status starts over: its versions are gone.
   const status = isDeleted(reported.uid ?? '') ? { uid: undefined, versions: [] } : {}
   const current = onNodes.filter(({ currentOn }) => currentOn.size > 0)
   return {
-    ...describeRecord(model),
+    ...toEarlierRecord(model),
     objectUid: plan.uid,
     uid: record.uid,
     hasTrainedVersions: hasTrainedVersions(model),
     sourceProblem: admission?.outcome === 'Refused' ? admission.message : trouble?.message,
     exists: model.planSerial > 0,
     reported: { ...reported, ...status },
-    earlier: earlier && describeRecord(earlier),
+    earlier: earlier && toEarlierRecord(earlier),
     uidsOnNodes: current.flatMap(({ manifest }) => manifest.uid ?? []),
     disputedUid: record.disputedUid,
     isDeleted,
   }
 }
 
-function describeRecord({ plan, versions, known, signedUid }: Model): EarlierRecord {
+function toEarlierRecord({ plan, versions, known, signedUid }: Model): EarlierRecord {
   const first = versions.find(({ version }) => version === 1)
   return {
     uid: signedUid,

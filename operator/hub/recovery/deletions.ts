@@ -7,8 +7,8 @@ import { readRecord, writeRecord } from '#federation/coordinator/store/files.ts'
 /**
  * The oldest entries are evicted first. A node that reconnects with such a model keeps it for at most the grace period.
  */
-const MAXIMUM_DELETIONS = 1_000
-const MAXIMUM_DIGESTS = 50
+const MAX_DELETIONS = 1_000
+const MAX_DIGESTS = 50
 
 const Deletion = z.object({
   /** The UID that the versions were signed for. */
@@ -49,8 +49,8 @@ export class Deletions {
 
   /** Takes effect in memory even if the write fails. */
   async add({ uid, key, digests }: Deletion): Promise<void> {
-    this.#byUid.set(uid, { uid, key, digests: digests.slice(-MAXIMUM_DIGESTS) })
-    for (const oldest of [...this.#byUid.keys()].slice(0, -MAXIMUM_DELETIONS)) this.#byUid.delete(oldest)
+    this.#byUid.set(uid, { uid, key, digests: digests.slice(-MAX_DIGESTS) })
+    for (const oldest of [...this.#byUid.keys()].slice(0, -MAX_DELETIONS)) this.#byUid.delete(oldest)
     await this.save()
   }
 

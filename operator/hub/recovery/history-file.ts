@@ -33,13 +33,20 @@ const HistoryRecord = z.object({
 })
 export type HistoryRecord = z.infer<typeof HistoryRecord>
 
-const NEW: HistoryRecord = { formatVersion: 1, uid: '', revision: 0, fingerprint: '', highest: 0, lost: [] }
+const EMPTY_RECORD: HistoryRecord = {
+  formatVersion: 1,
+  uid: '',
+  revision: 0,
+  fingerprint: '',
+  highest: 0,
+  lost: [],
+}
 
 /** Updates apply in memory and are persisted by `save`, so that a full disk cannot interrupt a recovery halfway. */
 export class HistoryFile {
   readonly #path: string
-  #record = NEW
-  #saved = JSON.stringify(NEW)
+  #record = EMPTY_RECORD
+  #saved = JSON.stringify(EMPTY_RECORD)
 
   constructor(modelDirectory: string) {
     this.#path = join(modelDirectory, 'history.json')
@@ -47,7 +54,7 @@ export class HistoryFile {
 
   /** The file is missing on volumes from releases up to 0.2.0. */
   async load(): Promise<void> {
-    this.#record = (await readRecord(this.#path, HistoryRecord)) ?? NEW
+    this.#record = (await readRecord(this.#path, HistoryRecord)) ?? EMPTY_RECORD
     this.#saved = JSON.stringify(this.#record)
   }
 

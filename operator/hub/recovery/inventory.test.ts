@@ -8,13 +8,13 @@ const keys = generateKeyPairSync('ed25519')
 
 function sign(version: number, key: KeyObject = keys.privateKey): Buffer {
   const model = { digest: `sha256:${String(version).repeat(64)}`, size: 1 }
-  const facts = { created: '2026-01-01T00:00:00.000Z', metrics: {}, participants: 0, samples: 0 }
-  return signManifest({ namespace: 'city', name: 'traffic', version, model, ...facts }, key)
+  const metadata = { created: '2026-01-01T00:00:00.000Z', metrics: {}, participants: 0, samples: 0 }
+  return signManifest({ namespace: 'city', name: 'traffic', version, model, ...metadata }, key)
 }
 
 const list = (inventory: Inventory): unknown[] =>
   inventory
-    .ofModel('city/traffic')
+    .listByModel('city/traffic')
     .map(({ manifest, nodes, currentOn }) => [manifest.version, [...nodes], [...currentOn]])
 
 it('indexes only manifests signed with the hub key and counts the others as ignored', () => {
@@ -43,7 +43,7 @@ it('requests an upload from one node at a time, moves on after a timeout, and st
   for (const node of ['a', 'b']) inventory.set(node, [sign(2)])
   const asked = [0, 29_000, 30_000, 60_000, 89_000, 90_000].map((time) => {
     nowMs = time
-    return requests.schedule(inventory.ofModel('city/traffic'))
+    return requests.schedule(inventory.listByModel('city/traffic'))
   })
   expect(asked).toEqual([['a'], [], ['b'], [], [], ['a']])
 })

@@ -3,10 +3,10 @@
 import type { KeyObject } from 'node:crypto'
 import { EnvelopeError } from '#federation/artefact/dsse.ts'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artefact/manifest.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 
 /** An agent reports at most 256 models, and stores two versions of each. */
-const MAXIMUM_ENVELOPES = 512
+const MAX_ENVELOPES = 512
 
 export interface StoredVersion {
   readonly key: string
@@ -39,7 +39,7 @@ export class Inventory {
    * @returns the number of envelopes ignored because they fail verification or exceed the limit
    */
   set(node: string, envelopes: readonly Uint8Array[]): number {
-    const versions = envelopes.slice(0, MAXIMUM_ENVELOPES).flatMap((envelope) => this.#verify(envelope) ?? [])
+    const versions = envelopes.slice(0, MAX_ENVELOPES).flatMap((envelope) => this.#verify(envelope) ?? [])
     this.remove(node)
     const seen = new Set<string>()
     for (const version of versions) {
@@ -54,28 +54,28 @@ export class Inventory {
   }
 
   remove(node: string): void {
-    for (const version of this.onNode(node)) {
+    for (const version of this.listByNode(node)) {
       version.nodes.delete(node)
       version.currentOn.delete(node)
       if (version.nodes.size > 0) continue
       this.#byDigest.delete(version.envelopeDigest)
-      const ofModel = this.#byModel.get(version.key)
-      ofModel?.delete(version)
-      if (ofModel?.size === 0) this.#byModel.delete(version.key)
+      const modelVersions = this.#byModel.get(version.key)
+      modelVersions?.delete(version)
+      if (modelVersions?.size === 0) this.#byModel.delete(version.key)
     }
     this.#byNode.delete(node)
   }
 
-  onNode(node: string): readonly StoredVersion[] {
+  listByNode(node: string): readonly StoredVersion[] {
     return this.#byNode.get(node) ?? []
   }
 
-  ofModel(key: string): StoredVersion[] {
+  listByModel(key: string): StoredVersion[] {
     return [...(this.#byModel.get(key) ?? [])]
   }
 
   #verify(envelope: Uint8Array): StoredVersion | undefined {
-    const envelopeDigest = digestOf(envelope)
+    const envelopeDigest = computeDigest(envelope)
     const known = this.#byDigest.get(envelopeDigest)
     if (known) return known
     try {

@@ -5,10 +5,10 @@ const SPEC = { declaredDigest: '', sourceDigest: 'source', data: '{}', dataDiges
 const EARLIER: EarlierRecord = { ...SPEC, uid: 'old', trainedDigests: ['trained'] }
 const trained = (digest: string) => [{ version: 2, digest, createdMs: 0 }]
 
-type Changes = Partial<Omit<LineageInput, 'reported'>> &
+type Overrides = Partial<Omit<LineageInput, 'reported'>> &
   Partial<{ reported: Partial<LineageInput['reported']> }>
 
-function decide({ reported, ...changes }: Changes): string {
+function decide({ reported, ...overrides }: Overrides): string {
   const decision = decideLineage({
     ...SPEC,
     objectUid: 'new',
@@ -21,14 +21,14 @@ function decide({ reported, ...changes }: Changes): string {
     uidsOnNodes: [],
     disputedUid: undefined,
     isDeleted: (uid) => uid === 'deleted',
-    ...changes,
+    ...overrides,
   })
   return Object.values(decision).join(' ')
 }
 
 const SETTLED = { uid: 'new', earlier: undefined }
 
-it.each<[string, Changes, RegExp]>([
+it.each<[string, Overrides, RegExp]>([
   ['no earlier record', { earlier: undefined }, /^assign new$/],
   ['no record, but a restored status', { earlier: undefined, reported: { uid: 'old' } }, /^assign old$/],
   ['a matching spec', {}, /^adoptRecord$/],
@@ -102,6 +102,6 @@ it.each<[string, Changes, RegExp]>([
   ['discard', { reported: { discard: 'old' } }, /^discard old$/],
   ['a leftover spec.recovery.discard', { reported: { discard: 'older' } }, /^adoptRecord$/],
   ['trained versions on the nodes', { ...SETTLED, disputedUid: 'old' }, /^ask nodes serve trained versions/],
-])('decides the lineage given %s', (_name, changes, expected) => {
-  expect(decide(changes)).toMatch(expected)
+])('decides the lineage given %s', (_name, overrides, expected) => {
+  expect(decide(overrides)).toMatch(expected)
 })

@@ -52,14 +52,14 @@ export type LineageDecision =
   | { readonly kind: 'ask'; readonly message: string }
 
 export function decideLineage(input: LineageInput): LineageDecision {
-  const explicit = followAdopt(input) ?? followDiscard(input)
+  const explicit = decideAdopt(input) ?? decideDiscard(input)
   if (explicit) return explicit
   if (input.uid === '') return chooseLineage(input)
   if (input.disputedUid === undefined) return { kind: 'settled' }
-  return ask(input.disputedUid, 'nodes serve trained versions of')
+  return askUser(input.disputedUid, 'nodes serve trained versions of')
 }
 
-function followAdopt(input: LineageInput): LineageDecision | undefined {
+function decideAdopt(input: LineageInput): LineageDecision | undefined {
   const { reported, uid, objectUid, isDeleted } = input
   const { adopt } = reported
   // Ignore a leftover `adopt` field if it was already applied, its versions were deleted, or the model has its own.
@@ -70,9 +70,9 @@ function followAdopt(input: LineageInput): LineageDecision | undefined {
 
 function findAdoptable(input: LineageInput, adopt: string): LineageDecision {
   const { earlier } = input
-  const reject = (why: string): LineageDecision => ({
+  const reject = (cause: string): LineageDecision => ({
     kind: 'ask',
-    message: `spec.recovery.adopt is ${adopt}, but ${why}`,
+    message: `spec.recovery.adopt is ${adopt}, but ${cause}`,
   })
   if (earlier?.uid === adopt) {
     return earlier.data === input.data
@@ -93,7 +93,7 @@ function hasOwnHistory({ hasTrainedVersions, reported }: LineageInput, adopt: st
   return hasTrainedVersions || isListed
 }
 
-function followDiscard({
+function decideDiscard({
   reported: { discard },
   earlier,
   disputedUid,
@@ -109,16 +109,16 @@ function chooseLineage(input: LineageInput): LineageDecision {
   if (!earlier || input.hasTrainedVersions) return own
   if (!input.exists) return { kind: 'wait' }
   if (earlier.data !== input.data || !isEqualIfKnown(earlier.dataDigest, input.dataDigest))
-    return statusNames(reported, earlier) === false
+    return matchesStatus(reported, earlier) === false
       ? own
-      : ask(earlier.uid, 'inputs or outputs differ from those of')
-  const isNamed = statusNames(reported, earlier)
-  if (isNamed !== undefined) return isNamed ? { kind: 'adoptRecord' } : own
+      : askUser(earlier.uid, 'inputs or outputs differ from those of')
+  const isMatch = matchesStatus(reported, earlier)
+  if (isMatch !== undefined) return isMatch ? { kind: 'adoptRecord' } : own
   return compareSources(input, earlier)
 }
 
 /** Whether the object's status refers to the earlier record; undefined if the status is inconclusive. */
-function statusNames(
+function matchesStatus(
   { uid, versions }: LineageInput['reported'],
   earlier: EarlierRecord,
 ): boolean | undefined {
@@ -136,17 +136,17 @@ function compareSources(input: LineageInput, earlier: EarlierRecord): LineageDec
   if (input.sourceDigest !== undefined) {
     return input.sourceDigest === earlier.sourceDigest
       ? { kind: 'adoptRecord' }
-      : ask(earlier.uid, 'the source file differs from that of')
+      : askUser(earlier.uid, 'the source file differs from that of')
   }
   if (input.sourceProblem === undefined) return { kind: 'wait' }
-  return ask(earlier.uid, `the source file (${input.sourceProblem}) cannot be compared with that of`)
+  return askUser(earlier.uid, `the source file (${input.sourceProblem}) cannot be compared with that of`)
 }
 
 function isEqualIfKnown(one: string | undefined, other: string | undefined): boolean {
   return one === undefined || other === undefined || one === other
 }
 
-function ask(uid: string, finding: string): LineageDecision {
+function askUser(uid: string, finding: string): LineageDecision {
   const choice = `set spec.recovery.adopt to ${uid} to continue its versions, or spec.recovery.discard to ${uid} to drop them`
   return { kind: 'ask', message: `${finding} an earlier EdgeModel with this name; ${choice}` }
 }

@@ -28,7 +28,7 @@ export function hasVersion({ versions }: Pick<KnownHistory, 'versions'>, wanted:
   return versions.some(({ version }) => version === wanted)
 }
 
-export function highestVersion({ record, versions }: Omit<KnownHistory, 'reported'>): number {
+export function getHighestVersion({ record, versions }: Omit<KnownHistory, 'reported'>): number {
   return Math.max(record.highest, versions.at(-1)?.version ?? 0)
 }
 
@@ -49,7 +49,7 @@ export function mergeStatus(
   if (reported.uid !== undefined && reported.uid !== record.uid) return undefined
   const newest = reported.versions[0]?.version
   const highest = Math.max(reported.highestVersion, newest ?? 0)
-  if (reported.revision <= revision && highest <= highestVersion(known)) return undefined
+  if (reported.revision <= revision && highest <= getHighestVersion(known)) return undefined
   const lost = new Map([...record.lost, ...reported.versions].map((each) => [each.version, each]))
   return {
     revision: Math.max(reported.revision, record.revision) + 1,
@@ -79,11 +79,11 @@ export function isDisputed(known: KnownHistory, { manifest, currentOn }: StoredV
   if (uid === undefined || uid === record.uid || version === 1 || currentOn.size === 0) return false
   // A newer version on a node proves that the hub's record predates the object's deletion and recreation.
   if (hasTrainedVersions(known)) return Date.parse(manifest.created) > (known.versions.at(-1)?.createdMs ?? 0)
-  return highestVersion(known) <= 1 || record.lost.some(({ digest }) => digest === model.digest)
+  return getHighestVersion(known) <= 1 || record.lost.some(({ digest }) => digest === model.digest)
 }
 
 /** This model's version numbers stored on the nodes, ascending. */
-export function versionsOnNodes({ record }: KnownHistory, onNodes: readonly StoredVersion[]): number[] {
+export function listVersionsOnNodes({ record }: KnownHistory, onNodes: readonly StoredVersion[]): number[] {
   const own = onNodes.filter(({ manifest }) => manifest.uid === record.uid)
   return own.map(({ manifest }) => manifest.version).sort((a, b) => a - b)
 }
@@ -92,13 +92,13 @@ export function versionsOnNodes({ record }: KnownHistory, onNodes: readonly Stor
  * Returns a replacement for the awaited version if the status comes from a backup and the nodes are ahead of it. Picks
  * the oldest newer version on the nodes, because later ones may have been canaries.
  */
-export function replaceOutdatedAwaited(
+export function findAwaitedReplacement(
   known: KnownHistory,
   onNodes: readonly StoredVersion[],
 ): number | undefined {
   const { record, reported } = known
   const { awaited } = record
-  const stored = versionsOnNodes(known, onNodes)
+  const stored = listVersionsOnNodes(known, onNodes)
   if (awaited === undefined || hasVersion(known, awaited) || stored.includes(awaited)) return undefined
   const highest = Math.max(reported.highestVersion, reported.versions[0]?.version ?? 0)
   if (!stored.some((version) => version > highest)) return undefined

@@ -21,7 +21,7 @@ export interface GuardInput {
   /** The hub's model with this name. */
   readonly model: Model | undefined
   /** The version that the hub would send, if any. */
-  readonly wanted: number | undefined
+  readonly desired: number | undefined
   /** During the grace period, nodes keep models that the hub has no record of. */
   readonly isInGracePeriod: boolean
 }
@@ -29,38 +29,38 @@ export interface GuardInput {
 /** `wait`: send the node nothing, because the operator is about to confirm or correct the hub's state. */
 export type Verdict = 'follow' | 'keep' | 'wait'
 
-export function guardNode({ installed, model, wanted, isInGracePeriod }: GuardInput): Verdict {
+export function guardNode({ installed, model, desired, isInGracePeriod }: GuardInput): Verdict {
   if (!model) return isInGracePeriod && !installed.isDeleted() ? 'keep' : 'follow'
   if (model.history.record.isRetired) return 'follow'
   const own = model.versions.find(({ version }) => version === installed.version)
   if (installed.stored && model.history.record.doubtfulRejections?.includes(installed.version)) return 'keep'
-  if (own?.digest === installed.digest) return guardKnownVersion(model, installed.version, wanted)
-  return guardUnknownVersion(model, installed, wanted)
+  if (own?.digest === installed.digest) return guardKnownVersion(model, installed.version, desired)
+  return guardUnknownVersion(model, installed, desired)
 }
 
-function guardUnknownVersion(model: Model, installed: Installed, wanted: number | undefined): Verdict {
+function guardUnknownVersion(model: Model, installed: Installed, desired: number | undefined): Verdict {
   if (installed.isDeleted()) return 'follow'
   if (model.isFrozen || model.mayBeOutdated) return 'keep'
-  return keepsUnknownVersion(model, installed, wanted) ? 'keep' : 'follow'
+  return shouldKeepUnknownVersion(model, installed, desired) ? 'keep' : 'follow'
 }
 
-function guardKnownVersion(model: Model, version: number, wanted: number | undefined): Verdict {
+function guardKnownVersion(model: Model, version: number, desired: number | undefined): Verdict {
   if (model.isFrozen) return 'keep'
-  if (!model.mayBeOutdated || wanted === version) return 'follow'
+  if (!model.mayBeOutdated || desired === version) return 'follow'
   // Roll back a failing canary even while the operator is down.
   if (model.rollout?.outcome?.refused.includes(version) && !model.rejectedAtStart.includes(version))
     return 'follow'
   return model.history.record.orphanedAtMs === undefined ? 'wait' : 'keep'
 }
 
-function keepsUnknownVersion(model: Model, installed: Installed, wanted: number | undefined): boolean {
+function shouldKeepUnknownVersion(model: Model, installed: Installed, desired: number | undefined): boolean {
   const { node, version, stored } = installed
   const { known } = model
   if (stored && (isRecoverable(known, stored) || isDisputed(known, stored))) return true
   const isOfOtherModel = (stored?.manifest.uid ?? model.signedUid) !== model.signedUid
   if (isOfOtherModel || known.reported.skipVersions.includes(version)) return false
-  if (wanted === undefined) return !model.latest
+  if (desired === undefined) return !model.latest
   if (version === 0 || hasVersion(known, version)) return false
   if (model.plan.rollout?.heldNodes.includes(node)) return true
-  return version > wanted && !model.rollout?.isPinnedOrRejected(version)
+  return version > desired && !model.rollout?.isPinnedOrRejected(version)
 }

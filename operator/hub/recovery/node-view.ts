@@ -36,31 +36,31 @@ export class NodeView {
     this.#loaded = loaded
     this.#summary = loaded.map((model) => `${modelKey(model)} ${model.version} ${model.digest}`).join()
     if (!envelopes && this.#summary === before) return false
-    for (const model of loaded) recovery.poke(modelKey(model))
+    for (const model of loaded) recovery.queueReconcile(modelKey(model))
     if (!envelopes) return true
     const ignored = recovery.inventory.set(this.#node, envelopes)
     if (ignored > 0)
       logger.warn({ node: this.#node, ignored }, 'ignoring versions on node with invalid signatures')
-    for (const { key } of recovery.inventory.onNode(this.#node)) recovery.poke(key)
+    for (const { key } of recovery.inventory.listByNode(this.#node)) recovery.queueReconcile(key)
     return true
   }
 
   close(): void {
     const { recovery } = this.#context
-    const stored = recovery.inventory.onNode(this.#node)
+    const stored = recovery.inventory.listByNode(this.#node)
     recovery.inventory.remove(this.#node)
-    for (const { key, nodes } of stored) if (nodes.size === 0) recovery.poke(key)
+    for (const { key, nodes } of stored) if (nodes.size === 0) recovery.queueReconcile(key)
   }
 
   get upload(): UploadRequest | undefined {
-    return this.#context.recovery.uploads.requestFor(this.#node)
+    return this.#context.recovery.uploads.getRequest(this.#node)
   }
 
   /** Returns the desired models that are safe to send, or undefined if nothing should be sent yet. */
-  guard(wanted: readonly Desired[]): Desired[] | undefined {
+  guard(desired: readonly Desired[]): Desired[] | undefined {
     const { recovery } = this.#context
-    const models = new Map(wanted.map((model) => [modelKey(model), model]))
-    const installed = this.#installed()
+    const models = new Map(desired.map((model) => [modelKey(model), model]))
+    const installed = this.#listInstalled()
     for (const key of models.keys()) {
       const model = recovery.activeModel(key)
       // Do not install a model from hub state that may be stale.
@@ -69,7 +69,12 @@ export class NodeView {
     for (const [key, each] of installed) {
       const model = recovery.activeModel(key)
       const { isInGracePeriod } = recovery
-      const verdict = guardNode({ installed: each, model, wanted: models.get(key)?.version, isInGracePeriod })
+      const verdict = guardNode({
+        installed: each,
+        model,
+        desired: models.get(key)?.version,
+        isInGracePeriod,
+      })
       if (model) this.#markStranded(model, each, verdict)
       if (verdict === 'wait') return undefined
       if (verdict === 'keep') models.set(key, keepInstalled(key, each, model))
@@ -83,13 +88,13 @@ export class NodeView {
     else model.strandedNodes.delete(this.#node)
   }
 
-  #installed(): Map<string, Installed> {
+  #listInstalled(): Map<string, Installed> {
     const { recovery, deletions } = this.#context
     const node = this.#node
-    const onDisk = recovery.inventory.onNode(node)
+    const onDisk = recovery.inventory.listByNode(node)
     const loaded = new Map(this.#loaded.map((model) => [modelKey(model), model]))
     const keys = new Set([...loaded.keys(), ...onDisk.map(({ key }) => key)])
-    const describe = (key: string): Installed => {
+    const toInstalled = (key: string): Installed => {
       const { version = 0, digest = '' } = loaded.get(key) ?? {}
       // While the serving process is down nothing is loaded; it will load the first stored version.
       const stored = onDisk.find(
@@ -105,7 +110,7 @@ export class NodeView {
         uid === undefined ? deletions.hasVersion(key, served.digest) : deletions.has(uid)
       return { node, ...served, stored, isDeleted }
     }
-    return new Map([...keys].map((key) => [key, describe(key)]))
+    return new Map([...keys].map((key) => [key, toInstalled(key)]))
   }
 }
 

@@ -2,7 +2,7 @@
 import type { Model } from '../model.ts'
 
 /** Sorts by ascending precedence: plan order, then how recently the object existed, then the latest version. */
-export function byPrecedence(a: Model, b: Model): number {
+export function compareByPrecedence(a: Model, b: Model): number {
   const existedUntil = ({ history }: Model): number => history.record.orphanedAtMs ?? Number.MAX_SAFE_INTEGER
   return (
     a.planSerial - b.planSerial ||
@@ -12,9 +12,9 @@ export function byPrecedence(a: Model, b: Model): number {
 }
 
 /** Finds the record that a model may continue: the one its object refers to, or else the highest-ranked one. */
-export function findEarlier(model: Model, all: readonly Model[]): Model | undefined {
+export function findEarlierRecord(model: Model, all: readonly Model[]): Model | undefined {
   const records = all.filter((each) => each.key === model.key && each !== model && each.latest)
   const { discard, uid, adopt } = model.known.reported
   const named = [discard, uid, adopt].flatMap((each) => records.filter(({ signedUid }) => signedUid === each))
-  return named[0] ?? records.sort(byPrecedence).at(-1)
+  return named[0] ?? records.sort(compareByPrecedence).at(-1)
 }

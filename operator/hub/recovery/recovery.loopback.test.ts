@@ -1,22 +1,22 @@
 // Recovery after the hub loses data or objects get new UIDs. Nodes install anything, so `served` exposes hub errors.
 import { afterEach, describe, expect, it } from 'vitest'
 import { MODEL } from '#federation/coordinator/testing/plans.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import { MODEL_URI } from '../testing/harness.ts'
 import { tinyModel } from '../testing/fakes.ts'
 import { until } from '../testing/story.ts'
 import { TestFleet } from './testing/fleet.ts'
 
 let fleet: TestFleet
-afterEach(async () => fleet.end())
+afterEach(async () => fleet.stop())
 
 const served = (): number[][] => fleet.nodes.map((node) => node.served)
 const onBoth = (...versions: number[]): number[][] => [versions, versions]
 const versions = async (): Promise<number[]> => (await fleet.state()).versions.map(({ version }) => version)
 const rollout = (spec: object) => ({ rollout: { rollout: JSON.stringify(spec), steps: [], heldNodes: [] } })
-const AT_ONCE = rollout({ steps: [{ nodes: '100%', minReadySeconds: 0 }] })
+const SINGLE_STEP = rollout({ steps: [{ nodes: '100%', minReadySeconds: 0 }] })
 const changeSource = (): unknown =>
-  fleet.story.test.files.set(MODEL_URI, tinyModel(Float32Array.of(9, 9, 9, 9)))
+  fleet.scenario.test.files.set(MODEL_URI, tinyModel(Float32Array.of(9, 9, 9, 9)))
 
 describe('recovery from an empty volume', () => {
   it('recovers versions from the nodes and continues their numbering', async () => {
@@ -25,16 +25,16 @@ describe('recovery from an empty volume', () => {
     await fleet.restore()
     await fleet.applyUntilReady()
     await expect.poll(async () => (await fleet.state()).versions).toEqual(before)
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     expect(served()).toEqual(onBoth(1, 2, 3))
   })
 
   it('recovers without the source file', async () => {
     fleet = await TestFleet.start()
-    fleet.story.test.files.clear()
+    fleet.scenario.test.files.clear()
     await fleet.restore()
     await fleet.applyUntilReady()
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     expect(served()).toEqual(onBoth(1, 2, 3))
   })
 
@@ -50,7 +50,7 @@ describe('recovery from an empty volume', () => {
     expect(served()).toEqual(onBoth(1, 2))
     fleet.history.skipVersions = [2]
     await fleet.applyUntilReady()
-    await fleet.serve(1)
+    await fleet.waitUntilServing(1)
     expect((await fleet.state()).history).toMatchObject({ highestVersion: 2, lostVersions: [2] })
     expect(await fleet.train()).toBe(3)
   })
@@ -71,11 +71,11 @@ describe('recovery from an empty volume', () => {
   it('rejects an unrequested upload', async () => {
     fleet = await TestFleet.start()
     const [node] = fleet.nodes
-    await expect(node.upload(digestOf(node.stored[0]!.envelope))).rejects.toThrow('did not request')
+    await expect(node.upload(computeDigest(node.stored[0]!.envelope))).rejects.toThrow('did not request')
   })
 
   it('lets the user adopt versions of an earlier object that exist only on the nodes', async () => {
-    fleet = await TestFleet.start({}, AT_ONCE)
+    fleet = await TestFleet.start({}, SINGLE_STEP)
     await fleet.restore()
     fleet.recreateObject()
     await fleet.apply()
@@ -83,8 +83,8 @@ describe('recovery from an empty volume', () => {
     expect(history?.reason).toBe('AdoptionRequired')
     fleet.history.adopt = MODEL
     await fleet.applyUntilReady()
-    await fleet.serve(2)
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(2)
+    await fleet.waitUntilServing(await fleet.train())
     expect(served()).toEqual(onBoth(1, 2, 3))
     expect((await fleet.state()).history?.uid).toBe(MODEL)
   })
@@ -93,56 +93,56 @@ describe('recovery from an empty volume', () => {
 describe('recovery from an older backup', () => {
   it.each([
     ['without steps', {}],
-    ['with steps', AT_ONCE],
+    ['with steps', SINGLE_STEP],
   ])('downgrades no node and reuses no version number, %s', async (_name, spec) => {
     fleet = await TestFleet.start({}, spec)
     const backup = await fleet.backUp()
-    for (let campaigns = 0; campaigns < 3; campaigns++) await fleet.serve(await fleet.train())
+    for (let campaigns = 0; campaigns < 3; campaigns++) await fleet.waitUntilServing(await fleet.train())
     await fleet.restore(backup)
     await fleet.applyUntilReady()
     await expect.poll(versions).toEqual([5, 4, 2, 1])
     expect((await fleet.state()).history).toMatchObject({ highestVersion: 5, lostVersions: [3] })
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     expect(served()).toEqual(onBoth(1, 2, 3, 4, 5, 6))
   })
 
   it('takes the rollback target from the status, not from the backup', async () => {
-    fleet = await TestFleet.start({}, AT_ONCE)
+    fleet = await TestFleet.start({}, SINGLE_STEP)
     const backup = await fleet.backUp()
-    for (let campaigns = 0; campaigns < 2; campaigns++) await fleet.serve(await fleet.train())
+    for (let campaigns = 0; campaigns < 2; campaigns++) await fleet.waitUntilServing(await fleet.train())
     await fleet.restore(backup)
     await fleet.applyUntilReady()
     await expect.poll(async () => (await fleet.state()).rollout).toMatchObject({ stable: 4, previous: 3 })
   })
 
   it('ignores a pin that exists only in the backup', async () => {
-    fleet = await TestFleet.start({}, AT_ONCE)
+    fleet = await TestFleet.start({}, SINGLE_STEP)
     fleet.spec = rollout({ version: 1 })
     await fleet.apply()
-    await fleet.serve(1)
+    await fleet.waitUntilServing(1)
     const backup = await fleet.backUp()
-    fleet.spec = AT_ONCE
+    fleet.spec = SINGLE_STEP
     await fleet.apply()
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     const before = structuredClone(served())
     await fleet.restore(backup)
     await expect.poll(versions).toContain(3)
     await fleet.applyUntilReady()
-    await fleet.serve(3)
+    await fleet.waitUntilServing(3)
     expect(served()).toEqual(before)
   })
 
   it('keeps a lost version on agents that cannot upload it when both status and volume are stale', async () => {
     fleet = await TestFleet.start()
     const [backup, status] = [await fleet.backUp(), fleet.history]
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     for (const node of fleet.nodes) node.canUpload = false
     await fleet.restore(backup)
     fleet.history = status
     await fleet.applyUntilReady()
     const reasons = async () => (await fleet.state()).agents.map(({ failureReason }) => failureReason)
     await expect.poll(reasons).toEqual(['HubDataLost', 'HubDataLost'])
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     expect(served()).toEqual(onBoth(1, 2, 3, 4))
   })
 })
@@ -151,11 +151,11 @@ describe('recovery from a backup that predates an adoption', () => {
   const progress = async () => (await fleet.state()).rollout
 
   it('applies a rejection from the status over decisions made before the operator connected', async () => {
-    fleet = await TestFleet.start({}, AT_ONCE)
+    fleet = await TestFleet.start({}, SINGLE_STEP)
     const backup = await fleet.backUp()
     fleet.recreateObject()
     await fleet.applyUntilReady()
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     const { uid } = fleet
     await fleet.restore(backup)
     fleet.uid = MODEL
@@ -168,8 +168,8 @@ describe('recovery from a backup that predates an adoption', () => {
   })
 
   it('prefers a status written after versions were adopted from the nodes', async () => {
-    fleet = await TestFleet.start({}, AT_ONCE)
-    for (let campaigns = 0; campaigns < 3; campaigns++) await fleet.serve(await fleet.train())
+    fleet = await TestFleet.start({}, SINGLE_STEP)
+    for (let campaigns = 0; campaigns < 3; campaigns++) await fleet.waitUntilServing(await fleet.train())
     const backup = await fleet.backUp()
     await fleet.restore()
     fleet.recreateObject()
@@ -177,13 +177,13 @@ describe('recovery from a backup that predates an adoption', () => {
     await fleet.waitFor(/spec.recovery.adopt/)
     fleet.history.adopt = MODEL
     await fleet.applyUntilReady()
-    await fleet.serve(5)
+    await fleet.waitUntilServing(5)
     await expect.poll(versions).toContain(4)
     fleet.spec = rollout({ steps: [{ nodes: '100%', minReadySeconds: 0 }], version: 4 })
     await fleet.apply()
-    await fleet.serve(4)
+    await fleet.waitUntilServing(4)
     const before = structuredClone(served())
-    fleet.spec = AT_ONCE
+    fleet.spec = SINGLE_STEP
     await fleet.restore(backup)
     fleet.history.refused = [5]
     await fleet.applyUntilReady()
@@ -194,14 +194,14 @@ describe('recovery from a backup that predates an adoption', () => {
 
 describe('an EdgeModel with a new UID', () => {
   it('adopts the versions of its predecessor and recovers them after a later data loss', async () => {
-    fleet = await TestFleet.start({}, AT_ONCE)
+    fleet = await TestFleet.start({}, SINGLE_STEP)
     fleet.recreateObject()
     await fleet.applyUntilReady()
     expect(await versions()).toEqual([2, 1])
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     await fleet.restore()
     await fleet.applyUntilReady()
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     expect(served()).toEqual(onBoth(1, 2, 3, 4))
     await fleet.control('deleteModel')
     await until(() => fleet.nodes.every((node) => node.version === 0))
@@ -221,7 +221,7 @@ describe('an EdgeModel with a new UID', () => {
       expect(served()).toEqual(onBoth(1, 2))
       fleet.history[field] = MODEL
       await fleet.applyUntilReady()
-      await fleet.serve(expected[0])
+      await fleet.waitUntilServing(expected[0])
       expect(await versions()).toEqual(expected)
       expect(served().map((each) => each.filter((version) => version > 0))).toEqual(expectedServed)
     },
@@ -234,7 +234,7 @@ describe('an EdgeModel with a new UID', () => {
     fleet.recreateObject()
     await fleet.applyUntilReady()
     fleet.nodes[1].connect()
-    await fleet.serve(1)
+    await fleet.waitUntilServing(1)
     expect(await fleet.train()).toBe(2)
   })
 })
@@ -255,27 +255,27 @@ describe('recovery when both the volume and the object come from a backup', () =
     fleet.recreateObject()
     const successor = fleet.uid
     await fleet.applyUntilReady()
-    await fleet.serve(1)
-    for (let campaigns = 0; campaigns < 2; campaigns++) await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(1)
+    for (let campaigns = 0; campaigns < 2; campaigns++) await fleet.waitUntilServing(await fleet.train())
     const before = served().map((each) => [...each, 4])
     await restoreWithoutStatus(backup)
     await fleet.waitFor(new RegExp(`spec.recovery.adopt to ${successor}`))
     fleet.history.adopt = successor
     await fleet.applyUntilReady()
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     expect(served()).toEqual(before)
   })
 
   it('continues the most recent model of that name, not a deleted one with higher versions', async () => {
     fleet = await TestFleet.start()
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     const withDeleted = await fleet.backUp()
     await fleet.control('deleteModel')
     changeSource()
     fleet.recreateObject()
     await fleet.applyUntilReady()
-    await fleet.serve(1)
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(1)
+    await fleet.waitUntilServing(await fleet.train())
     const successor = fleet.uid
     const markOrphaned = async (uid: string): Promise<void> => {
       fleet.uid = uid
@@ -294,9 +294,9 @@ describe('recovery when both the volume and the object come from a backup', () =
   })
 
   it('starts campaigns from the version that nodes serve while it is rolled out again', async () => {
-    fleet = await TestFleet.start({}, AT_ONCE)
+    fleet = await TestFleet.start({}, SINGLE_STEP)
     const backup = await fleet.backUp()
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     await restoreWithoutStatus(backup, SOAKING)
     await expect.poll(versions).toEqual([3, 2, 1])
     await fleet.train()
@@ -305,16 +305,16 @@ describe('recovery when both the volume and the object come from a backup', () =
   })
 
   it('does not roll back a version that was rejected before the backup and retried after it', async () => {
-    fleet = await TestFleet.start({}, AT_ONCE)
-    const ask = async (request: object, version: number): Promise<void> => {
+    fleet = await TestFleet.start({}, SINGLE_STEP)
+    const applyRequest = async (request: object, version: number): Promise<void> => {
       fleet.spec = rollout({ steps: [{ nodes: '100%', minReadySeconds: 0 }], ...request })
       await fleet.apply()
-      await fleet.serve(version)
+      await fleet.waitUntilServing(version)
     }
-    await ask({ reject: { versions: [2] } }, 1)
+    await applyRequest({ reject: { versions: [2] } }, 1)
     const backup = await fleet.backUp()
-    await ask({ retry: { version: 2 } }, 2)
-    await restoreWithoutStatus(backup, AT_ONCE)
+    await applyRequest({ retry: { version: 2 } }, 2)
+    await restoreWithoutStatus(backup, SINGLE_STEP)
     await expect.poll(async () => (await fleet.state()).rollout?.stable).toBe(2)
     expect(served()).toEqual(onBoth(1, 2, 1, 2))
   })
@@ -322,7 +322,7 @@ describe('recovery when both the volume and the object come from a backup', () =
   it('does not wait for a stable version that the nodes no longer store', async () => {
     fleet = await TestFleet.start()
     const status = fleet.history
-    for (let campaigns = 0; campaigns < 2; campaigns++) await fleet.serve(await fleet.train())
+    for (let campaigns = 0; campaigns < 2; campaigns++) await fleet.waitUntilServing(await fleet.train())
     await fleet.restore()
     fleet.history = status
     await fleet.applyUntilReady()
@@ -331,11 +331,11 @@ describe('recovery when both the volume and the object come from a backup', () =
   })
 
   it('drops a pin that has since been removed and does not reuse a rolled-back version number', async () => {
-    fleet = await TestFleet.start({}, AT_ONCE)
+    fleet = await TestFleet.start({}, SINGLE_STEP)
     const pin = async (version: number): Promise<void> => {
       fleet.spec = rollout({ version })
       await fleet.apply()
-      await fleet.serve(version)
+      await fleet.waitUntilServing(version)
     }
     await pin(1)
     const backup = await fleet.backUp()
@@ -357,8 +357,8 @@ describe('spec.recovery', () => {
     fleet.recreateObject()
     fleet.history = { adopt: MODEL, skipVersions: [2] }
     await fleet.applyUntilReady()
-    await fleet.serve(1)
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(1)
+    await fleet.waitUntilServing(await fleet.train())
     await fleet.restore()
     await fleet.applyUntilReady()
     await expect.poll(versions).toEqual([3, 1])
@@ -367,13 +367,13 @@ describe('spec.recovery', () => {
 
   it('skips a version only after the nodes have had a chance to upload the previous one', async () => {
     fleet = await TestFleet.start()
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(await fleet.train())
     await fleet.restore(undefined, { connect: false })
     fleet.history.skipVersions = [3]
     await fleet.apply()
     await expect.poll(versions).toEqual([1])
     for (const node of fleet.nodes) node.connect()
-    await fleet.serve(2)
+    await fleet.waitUntilServing(2)
     expect(served()).toEqual(onBoth(1, 2, 3, 2))
   })
 })
@@ -390,7 +390,7 @@ describe('a model without an EdgeModel object', () => {
     await until(() => fleet.nodes.every((node) => node.version === 0))
     fleet.recreateObject()
     await fleet.applyUntilReady()
-    await fleet.serve(2)
+    await fleet.waitUntilServing(2)
     expect(served()).toEqual(onBoth(1, 2, 0, 2))
   })
 

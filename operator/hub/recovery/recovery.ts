@@ -6,7 +6,7 @@ import type { Model, PendingRecovery } from '../model.ts'
 import { type AdoptionContext, advanceLineage } from './adoption.ts'
 import { Inventory, type StoredVersion } from './inventory.ts'
 import { isRecoverable } from './lost-versions.ts'
-import { byPrecedence, findEarlier } from './precedence.ts'
+import { compareByPrecedence, findEarlierRecord } from './precedence.ts'
 import { UploadRequests } from './upload-requests.ts'
 import {
   addStoredVersion,
@@ -36,7 +36,7 @@ export class Recovery {
   readonly #queued = new Set<string>()
   /** Last reconcile error by model name. Failed reconciles are retried on every tick. */
   readonly #failures = new Map<string, string>()
-  readonly #announced = new WeakMap<Model, { forNodes: string; forOperator: string }>()
+  readonly #lastNotified = new WeakMap<Model, { forNodes: string; forOperator: string }>()
   #operatorSeenMs: number | undefined
   #isInGracePeriod = true
   #timer: NodeJS.Timeout | undefined
@@ -65,7 +65,7 @@ export class Recovery {
 
   /** Call when a model is added, removed or gets a plan. Names are unique in Kubernetes, so the latest plan wins. */
   electActiveModels(): void {
-    const models = this.#context.registry.all().sort(byPrecedence)
+    const models = this.#context.registry.all().sort(compareByPrecedence)
     this.#active = new Map(models.map((model) => [model.key, model]))
     for (const model of models) {
       model.isActive = this.#active.get(model.key) === model && model.history.record.isRetired !== true
@@ -98,13 +98,13 @@ export class Recovery {
     model.history.update({ orphanedAtMs })
     this.electActiveModels()
     updateNodes()
-    this.poke(model.key)
+    this.queueReconcile(model.key)
     this.onOperatorConnected()
     await model.history.save()
   }
 
   /** Queues a reconcile. */
-  poke(key: string): void {
+  queueReconcile(key: string): void {
     if (this.#queued.has(key) || this.#isStopped || !this.#active.has(key)) return
     this.#queued.add(key)
     const reconcile = async (): Promise<void> => {
@@ -158,10 +158,10 @@ export class Recovery {
     for (;;) {
       const model = this.#active.get(key)
       if (!model?.isActive) return
-      const earlier = findEarlier(model, this.#context.registry.all())
+      const earlier = findEarlierRecord(model, this.#context.registry.all())
       const decision = await advanceLineage(this.#context, model, {
         earlier,
-        onNodes: this.inventory.ofModel(key),
+        onNodes: this.inventory.listByModel(key),
       })
       if (decision.kind === 'settled') return this.#reconcileVersions(model)
       if (decision.kind !== 'wait' && decision.kind !== 'ask') continue
@@ -177,22 +177,27 @@ export class Recovery {
     await applyStatus(context, model)
     model.isConfirmed ||= model.planSerial > 0
     await publishSource(context, model)
-    await applyNodes(model, this.inventory.ofModel(model.key))
+    await applyNodes(model, this.inventory.listByModel(model.key))
     const { awaited } = model.history.record
-    if (awaited !== undefined && this.#maySkip(model, awaited)) await skipAwaited(context, model, awaited)
+    if (awaited !== undefined && this.#canSkip(model, awaited)) await skipAwaited(context, model, awaited)
     await updateHistory(model)
     if (model.latest !== latest) context.registry.notify(model, model.plan.servingNodes)
-    const message = describeLoss(model, this.#recoverable(model), (each) => this.uploads.lastFailure(each))
+    const message = describeLoss(model, this.#listRecoverable(model), (each) =>
+      this.uploads.lastFailure(each),
+    )
     const pending = message === undefined ? undefined : { reason: 'HubDataLost', message }
     await this.#finish(model, { isFrozen: pending !== undefined, pending })
   }
 
   /** Waits for nodes to upload their older versions before skipping, because one of those is the rollback target. */
-  #maySkip(model: Model, awaited: number): boolean {
+  #canSkip(model: Model, awaited: number): boolean {
     if (!model.known.reported.skipVersions.includes(awaited)) return false
     const hasReports =
-      this.inventory.ofModel(model.key).length > 0 || model.agents.all().some(({ connected }) => connected)
-    const isUploading = this.#recoverable(model).some((each) => this.uploads.lastFailure(each) === undefined)
+      this.inventory.listByModel(model.key).length > 0 ||
+      model.agents.all().some(({ connected }) => connected)
+    const isUploading = this.#listRecoverable(model).some(
+      (each) => this.uploads.lastFailure(each) === undefined,
+    )
     return (hasReports || model.plan.servingNodes.length === 0) && !isUploading
   }
 
@@ -206,27 +211,27 @@ export class Recovery {
     const { skipVersions } = model.known.reported
     const forNodes = JSON.stringify([model.isFrozen, model.isConfirmed, model.restores, skipVersions])
     const forOperator = JSON.stringify(model.historyState())
-    const before = this.#announced.get(model)
-    this.#announced.set(model, { forNodes, forOperator })
+    const before = this.#lastNotified.get(model)
+    this.#lastNotified.set(model, { forNodes, forOperator })
     if (before?.forNodes !== forNodes) updateNodes()
     if (before?.forNodes !== forNodes || before.forOperator !== forOperator) registry.notify(model, [])
     await model.history.save()
   }
 
   /** Lost versions that nodes can upload, newest first. */
-  #recoverable(model: Model): StoredVersion[] {
+  #listRecoverable(model: Model): StoredVersion[] {
     if (model.history.record.uid === '' || !model.isActive) return []
-    const stored = this.inventory.ofModel(model.key).filter((each) => isRecoverable(model.known, each))
+    const stored = this.inventory.listByModel(model.key).filter((each) => isRecoverable(model.known, each))
     return stored.sort((a, b) => b.manifest.version - a.manifest.version)
   }
 
-  #wantedUploads(): StoredVersion[] {
-    return [...this.#active.values()].flatMap((model) => this.#recoverable(model))
+  #listNeededUploads(): StoredVersion[] {
+    return [...this.#active.values()].flatMap((model) => this.#listRecoverable(model))
   }
 
   #requestUploads(): void {
-    const asked = this.uploads.schedule(this.#wantedUploads())
-    if (asked.length > 0) this.#context.updateNodes(asked)
+    const requested = this.uploads.schedule(this.#listNeededUploads())
+    if (requested.length > 0) this.#context.updateNodes(requested)
   }
 
   #scheduleTick(): void {
@@ -234,7 +239,7 @@ export class Recovery {
     const isWaiting =
       (this.#isInGracePeriod && this.#operatorSeenMs !== undefined) ||
       this.#failures.size > 0 ||
-      this.#wantedUploads().length > 0 ||
+      this.#listNeededUploads().length > 0 ||
       models.some(({ history: { record } }) => record.orphanedAtMs !== undefined && !record.isRetired)
     if (!isWaiting || this.#isStopped || this.#timer) return
     this.#timer = setTimeout(() => {
@@ -244,8 +249,8 @@ export class Recovery {
   }
 
   #tick(): void {
-    for (const key of [...this.#failures.keys(), ...this.#wantedUploads().map(({ key }) => key)])
-      this.poke(key)
+    for (const key of [...this.#failures.keys(), ...this.#listNeededUploads().map(({ key }) => key)])
+      this.queueReconcile(key)
     const isRecovering = [...this.#active.values()].some(
       (model) => model.isFrozen && model.history.record.orphanedAtMs === undefined,
     )

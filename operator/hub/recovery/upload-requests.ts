@@ -4,10 +4,10 @@ import type { Clock } from '#federation/coordinator/clock.ts'
 import type { UploadRequest } from '#federation/wire/generated/tributary.ts'
 import type { StoredVersion } from './inventory.ts'
 
-const MAXIMUM_CONCURRENT = 4
+const MAX_CONCURRENT = 4
 const START_TIMEOUT_MS = 30_000
 /** Delay before starting over once all nodes have failed. */
-const RETRY_PAUSE_MS = 30_000
+const RETRY_DELAY_MS = 30_000
 
 interface Request {
   readonly version: StoredVersion
@@ -41,21 +41,21 @@ export class UploadRequests {
    */
   schedule(wanted: readonly StoredVersion[]): string[] {
     this.#expire(wanted)
-    const asked: string[] = []
+    const requested: string[] = []
     for (const version of wanted) {
-      if (this.#byNode.size >= MAXIMUM_CONCURRENT) break
+      if (this.#byNode.size >= MAX_CONCURRENT) break
       const key = versionKey(version)
       if ([...this.#byNode.values()].some((request) => versionKey(request.version) === key)) continue
       const node = [...version.nodes].find((each) => !this.#byNode.has(each) && !this.#hasFailed(key, each))
       if (node === undefined) continue
       const deadlineMs = this.#clock.now() + START_TIMEOUT_MS
       this.#byNode.set(node, { version, serial: (this.#serial += 1), deadlineMs })
-      asked.push(node)
+      requested.push(node)
     }
-    return asked
+    return requested
   }
 
-  requestFor(node: string): UploadRequest | undefined {
+  getRequest(node: string): UploadRequest | undefined {
     const request = this.#byNode.get(node)
     return request && { manifestDigest: request.version.envelopeDigest, serial: request.serial }
   }
@@ -101,7 +101,7 @@ export class UploadRequests {
     )
     for (const [key, attempts] of this.#attempts) {
       if (!keys.has(key)) this.#attempts.delete(key)
-      else if (!untried.has(key) && nowMs >= attempts.failedAtMs + RETRY_PAUSE_MS)
+      else if (!untried.has(key) && nowMs >= attempts.failedAtMs + RETRY_DELAY_MS)
         attempts.failedNodes.clear()
     }
   }

@@ -2,9 +2,9 @@
 // its size and digest match the signed manifest.
 import type { ServerReadableStream } from '@grpc/grpc-js'
 import { RequestError, toRequestError } from '#federation/coordinator/errors.ts'
-import { answerOnce, messagesOf, type CallContext } from '#federation/coordinator/server/grpc.ts'
+import { handleCall, readMessages, type CallContext } from '#federation/coordinator/server/grpc.ts'
 import { requireNode, requireUser } from '#federation/coordinator/server/identity.ts'
-import { orAborted } from '#federation/coordinator/sleep.ts'
+import { raceAbort } from '#federation/coordinator/sleep.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { RecoveryServer, VersionPiece, VersionUploaded } from '#federation/wire/generated/tributary.ts'
 import type { StoredVersion } from './inventory.ts'
@@ -18,17 +18,17 @@ export interface UploadContext extends CallContext {
   readonly idleMs: number
 }
 
-type NextPiece = () => Promise<VersionPiece | undefined>
+type NextChunk = () => Promise<VersionPiece | undefined>
 
-export function recoveryService(context: UploadContext): RecoveryServer {
+export function createRecoveryService(context: UploadContext): RecoveryServer {
   const { recovery, logger } = context
   return {
-    uploadVersion: answerOnce(
+    uploadVersion: handleCall(
       context,
       async (call: ServerReadableStream<VersionPiece, VersionUploaded>, identity) => {
         requireUser(identity, context.agentUsername)
         const node = requireNode(identity)
-        const next = readPieces(messagesOf(call), context.idleMs)
+        const next = createChunkReader(readMessages(call), context.idleMs)
         const first = await next()
         const version = first && recovery.uploads.start(node, first.manifestDigest)
         if (!version)
@@ -47,11 +47,11 @@ export function recoveryService(context: UploadContext): RecoveryServer {
   }
 }
 
-function readPieces(pieces: AsyncIterable<VersionPiece>, idleMs: number): NextPiece {
-  const iterator = pieces[Symbol.asyncIterator]()
+function createChunkReader(chunks: AsyncIterable<VersionPiece>, idleMs: number): NextChunk {
+  const iterator = chunks[Symbol.asyncIterator]()
   return async () => {
     try {
-      const result = await orAborted(iterator.next(), AbortSignal.timeout(idleMs))
+      const result = await raceAbort(iterator.next(), AbortSignal.timeout(idleMs))
       return result.done ? undefined : result.value
     } catch {
       throw new RequestError('unavailable', 'UploadInterrupted', 'the upload stalled or was interrupted')
@@ -62,7 +62,7 @@ function readPieces(pieces: AsyncIterable<VersionPiece>, idleMs: number): NextPi
 async function storeVersion(
   { blobs, recovery }: UploadContext,
   version: StoredVersion,
-  { first, next }: { first: VersionPiece; next: NextPiece },
+  { first, next }: { first: VersionPiece; next: NextChunk },
 ): Promise<void> {
   const expected = version.manifest.model
   const mismatch = new RequestError(
@@ -73,16 +73,16 @@ async function storeVersion(
   let release = (): void => undefined
   const verify = (blob: BlobReference): void => {
     if (blob.digest !== expected.digest) throw mismatch
-    release = blobs.keep(blob)
+    release = blobs.pin(blob)
   }
   try {
     await blobs.write(async (write) => {
       let size = 0
-      for (let piece: VersionPiece | undefined = first; piece; piece = await next()) {
-        size += piece.bytes.byteLength
+      for (let chunk: VersionPiece | undefined = first; chunk; chunk = await next()) {
+        size += chunk.bytes.byteLength
         // Reject empty chunks, which could keep an upload open indefinitely.
-        if (size > expected.size || piece.bytes.byteLength === 0) throw mismatch
-        await write(piece.bytes)
+        if (size > expected.size || chunk.bytes.byteLength === 0) throw mismatch
+        await write(chunk.bytes)
       }
     }, verify)
     await recovery.addUploadedVersion(version)

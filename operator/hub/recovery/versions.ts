@@ -8,10 +8,10 @@ import type { Model } from '../model.ts'
 import type { StoredVersion } from './inventory.ts'
 import {
   hasVersion,
-  highestVersion,
+  getHighestVersion,
   mergeStatus,
-  replaceOutdatedAwaited,
-  versionsOnNodes,
+  findAwaitedReplacement,
+  listVersionsOnNodes,
 } from './lost-versions.ts'
 
 export interface VersionsContext extends ManifestsContext {
@@ -19,7 +19,7 @@ export interface VersionsContext extends ManifestsContext {
   readonly logger: Logger
 }
 
-const MAXIMUM_RECOVERED = 20
+const MAX_RECOVERED = 20
 const UNTRAINED = { campaign: '', round: 0, metrics: {}, participants: 0, samples: 0 }
 
 /** If the status is ahead of the hub, its stable and rejected versions replace the hub's. */
@@ -43,21 +43,24 @@ export async function applyStatus({ logger }: VersionsContext, model: Model): Pr
 
 /** Updates the history from the nodes, which can be ahead of both the volume and the status. */
 export async function applyNodes(model: Model, onNodes: readonly StoredVersion[]): Promise<void> {
-  await liftDoubtfulRejections(model, onNodes)
-  const awaited = replaceOutdatedAwaited(model.known, onNodes)
+  await clearUnconfirmedRejections(model, onNodes)
+  const awaited = findAwaitedReplacement(model.known, onNodes)
   if (awaited !== undefined) {
     await setStable(model, awaited, model.known.reported.refused)
     model.history.update({ awaited })
   }
   // Include rolled-back versions that will not be recovered, so that their numbers are not reused.
-  const highest = Math.max(highestVersion(model.known), versionsOnNodes(model.known, onNodes).at(-1) ?? 0)
+  const highest = Math.max(
+    getHighestVersion(model.known),
+    listVersionsOnNodes(model.known, onNodes).at(-1) ?? 0,
+  )
   if (model.latest) model.history.update({ highest })
 }
 
 /** Finds a recovered version that is being rolled out again although all connected nodes serve it or a newer one. */
 export function findServedAhead(model: Model, onNodes: readonly StoredVersion[]): VersionRecord | undefined {
   const { known, base, rollout } = model
-  const [lowest = 0] = versionsOnNodes(
+  const [lowest = 0] = listVersionsOnNodes(
     known,
     onNodes.filter(({ currentOn }) => currentOn.size > 0),
   )
@@ -77,7 +80,7 @@ export async function setStable(model: Model, stable: number, refused: readonly 
 }
 
 /** Restarts the rollout if no status confirms the adopted record, whose pin may have been removed long ago. */
-export async function restartSteps(model: Model): Promise<void> {
+export async function restartRollout(model: Model): Promise<void> {
   const outcome = model.rollout?.outcome
   if (!outcome || model.known.reported.uid !== undefined) return
   await setStable(model, outcome.stable, outcome.refused)
@@ -85,13 +88,13 @@ export async function restartSteps(model: Model): Promise<void> {
 }
 
 /** Clears unconfirmed rejections of versions that nodes serve, so that they are rolled out again, not rolled back. */
-async function liftDoubtfulRejections(model: Model, onNodes: readonly StoredVersion[]): Promise<void> {
+async function clearUnconfirmedRejections(model: Model, onNodes: readonly StoredVersion[]): Promise<void> {
   const { doubtfulRejections = [] } = model.history.record
   const served = onNodes.filter(({ currentOn }) => currentOn.size > 0).map(({ manifest }) => manifest.version)
-  const lifted = doubtfulRejections.filter((version) => served.includes(version))
+  const cleared = doubtfulRejections.filter((version) => served.includes(version))
   const outcome = model.rollout?.outcome
-  if (lifted.length === 0) return
-  const isKept = (version: number): boolean => !lifted.includes(version)
+  if (cleared.length === 0) return
+  const isKept = (version: number): boolean => !cleared.includes(version)
   if (outcome) await setStable(model, outcome.stable, outcome.refused.filter(isKept))
   model.history.update({ doubtfulRejections: doubtfulRejections.filter(isKept) })
 }
@@ -101,7 +104,7 @@ export async function publishSource(context: VersionsContext, model: Model): Pro
   const { source, lost } = model.history.record
   if (!source || hasVersion(model, 1)) return
   const listed = lost.find(({ version }) => version === 1)
-  if (highestVersion(model.known) > 0 && listed?.digest !== source.digest) return
+  if (getHighestVersion(model.known) > 0 && listed?.digest !== source.digest) return
   const createdMs = listed?.createdMs ?? context.clock.now()
   const described = { version: 1, ...source, parentDigest: '', createdMs, ...UNTRAINED }
   await context.blobs.hold(async () => {
@@ -123,7 +126,7 @@ export async function addStoredVersion(
     await model.addVersion({ version, ...file, createdMs: Date.parse(created), ...origin, manifest })
   })
   model.history.update({
-    recovered: [...(model.history.record.recovered ?? []), version].slice(-MAXIMUM_RECOVERED),
+    recovered: [...(model.history.record.recovered ?? []), version].slice(-MAX_RECOVERED),
   })
   const { namespace, name } = model.plan
   context.logger.info({ namespace, name, version }, 'recovered lost version from node')
@@ -152,7 +155,7 @@ export async function updateHistory(model: Model): Promise<void> {
   const stable = model.rollout?.outcome?.stable ?? Infinity
   history.update({
     doubtfulRejections: history.record.doubtfulRejections?.filter((version) => version > stable),
-    highest: highestVersion(known),
+    highest: getHighestVersion(known),
     lost: lost.filter(({ version }) => !hasVersion(known, version)),
     awaited: awaited !== undefined && hasVersion(known, awaited) ? undefined : awaited,
     ...(now !== fingerprint && { fingerprint: now, revision: revision + 1 }),
@@ -180,10 +183,10 @@ export function describeLoss(
   const remedy = `restore the hub's volume, or add ${missing} to spec.recovery.skipVersions to roll back`
   const stored = recoverable.find(({ manifest }) => manifest.version === missing)
   if (!stored) {
-    const why =
+    const cause =
       'no connected agent can upload it (this requires an agent newer than 0.2.0 and the same signing key)'
     const isSkipped = model.known.reported.skipVersions.includes(missing)
-    return `${finding}; ${isSkipped ? 'it will be skipped once an agent has connected and the hub has an older version or the source file' : `${why}: wait for such an agent, ${remedy}`}`
+    return `${finding}; ${isSkipped ? 'it will be skipped once an agent has connected and the hub has an older version or the source file' : `${cause}: wait for such an agent, ${remedy}`}`
   }
   const failure = lastFailure(stored)
   return `${finding}; ${failure === undefined ? 'an agent is uploading it' : `an upload failed (${failure}); wait for the retry, ${remedy}`}`

@@ -2,62 +2,78 @@
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
 import type { FleetView } from './fleet-view.ts'
 import type { Plan } from './plan.ts'
-import { isRefused } from './progress.ts'
+import { isRejected } from './progress.ts'
 import type { Rules } from './rules.ts'
-import { rolloutState } from './state.ts'
-import { installedOn, isBlocked, type FleetNode } from './step-nodes.ts'
-import { placesOf, toldNodes, type Telling } from './told.ts'
-import { windowAt, type SwitchTime } from './windows.ts'
-import type { Handling } from './wish.ts'
+import { buildRolloutState } from './state.ts'
+import { getInstalledVersion, isBlocked, type FleetNode } from './step-nodes.ts'
+import { getMaxConcurrent, selectNodesToNotify, type NotifyOptions } from './told.ts'
+import { findWindow, type SwitchWindow } from './windows.ts'
+import type { SwitchPolicy } from './wish.ts'
 
-export interface Decided {
+export interface Decision {
   readonly rules: Rules
   readonly plan: Plan
   /** Nodes that are sent the candidate. */
-  readonly told: ReadonlySet<string>
+  readonly notified: ReadonlySet<string>
   /** Nodes below the stable version, e.g. after a pin or an outage. Windows and confirmations apply to them too. */
   readonly behind: ReadonlySet<string>
   /** The subset of `behind` that is sent the stable version now. The rest keep their current version. */
   readonly catchingUp: ReadonlySet<string>
-  readonly switchTime: SwitchTime | undefined
+  readonly switchTime: SwitchWindow | undefined
   readonly state: RolloutState
 }
 
-export interface Seen {
+export interface Observation {
   readonly nodes: readonly FleetNode[]
-  readonly fleet: Pick<FleetView, 'preparedOn' | 'canWait'>
+  readonly fleet: Pick<FleetView, 'getPreparedVersion' | 'canDeferSwitch'>
   readonly nowMs: number
   readonly versions: readonly number[]
 }
 
-export function decidedBy(rules: Rules, plan: Plan, { nodes, fleet, nowMs, versions }: Seen): Decided {
+export function buildDecision(
+  rules: Rules,
+  plan: Plan,
+  { nodes, fleet, nowMs, versions }: Observation,
+): Decision {
   const { candidate, stable } = plan.progress
-  const switchTime = rules.windowProblem === undefined ? windowAt(rules.windows, nowMs) : undefined
+  const switchTime = rules.windowProblem === undefined ? findWindow(rules.windows, nowMs) : undefined
   // An agent that is sent no window switches immediately, so send no version if no window will ever open.
   const neverOpens = rules.windows.length > 0 && switchTime === undefined
   const isWindowOpen = !neverOpens && (switchTime?.opensMs ?? nowMs) <= nowMs
-  const telling = (version: number, count: number): Telling => ({
+  const notifyOptions = (version: number, count: number): NotifyOptions => ({
     version,
-    places: placesOf(rules.concurrency, count),
-    mayHear: (node) => !neverOpens && (fleet.canWait(node) || (isWindowOpen && !rules.confirm)),
-    isPrepared: (node) => fleet.preparedOn(node) === version,
-    hasGivenUp: (node) => (version === stable ? node.problem?.version === version : isBlocked(node, version)),
+    maxConcurrent: getMaxConcurrent(rules.concurrency, count),
+    canNotify: (node) => !neverOpens && (fleet.canDeferSwitch(node) || (isWindowOpen && !rules.confirm)),
+    isPrepared: (node) => fleet.getPreparedVersion(node) === version,
+    hasFailedToLoad: (node) =>
+      version === stable ? node.problem?.version === version : isBlocked(node, version),
   })
-  const told = toldNodes(inReach(plan, nodes), telling(candidate?.version ?? 0, plan.chosen.size))
-  const behind = nodes.filter((node) => isBehind(node, plan) && !told.has(node.name))
-  const moving = rules.wanted.paused ? [] : behind.filter(({ name }) => !plan.chosen.has(name))
-  const catchingUp = toldNodes(moving, telling(stable, nodes.length))
-  const state = rolloutState({ rules, plan, nodes, behind, switchTime, isWindowOpen, fleet, versions })
-  return { rules, plan, told, behind: new Set(behind.map(({ name }) => name)), catchingUp, switchTime, state }
+  const notified = selectNodesToNotify(
+    listReachable(plan, nodes),
+    notifyOptions(candidate?.version ?? 0, plan.chosen.size),
+  )
+  const behind = nodes.filter((node) => isBehind(node, plan) && !notified.has(node.name))
+  const moving = rules.spec.paused ? [] : behind.filter(({ name }) => !plan.chosen.has(name))
+  const catchingUp = selectNodesToNotify(moving, notifyOptions(stable, nodes.length))
+  const state = buildRolloutState({ rules, plan, nodes, behind, switchTime, isWindowOpen, fleet, versions })
+  return {
+    rules,
+    plan,
+    notified,
+    behind: new Set(behind.map(({ name }) => name)),
+    catchingUp,
+    switchTime,
+    state,
+  }
 }
 
 /**
  * Returns the chosen nodes that can be sent the candidate. Disconnected nodes wait until they reconnect, because the
  * hub persists the notified nodes first. A node with a stale failure first gets the stable version, which clears it.
  */
-function inReach({ chosen, progress: { candidate } }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
+function listReachable({ chosen, progress: { candidate } }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
   const isReachable = (node: FleetNode): boolean => {
-    if (node.wasTold) return true
+    if (node.wasNotified) return true
     if (node.failedVersion === candidate?.version) return false
     if (candidate?.isRetry) return node.isConnected && !node.isReportStale
     return node.isConnected || node.version === candidate?.version
@@ -67,19 +83,19 @@ function inReach({ chosen, progress: { candidate } }: Plan, nodes: readonly Flee
 
 /** Nodes with no version or a rejected one do not count as behind: they switch immediately. */
 function isBehind(node: FleetNode, { progress }: Plan): boolean {
-  const version = installedOn(node)
-  return version > 0 && version < progress.stable && !isRefused(progress, version)
+  const version = getInstalledVersion(node)
+  return version > 0 && version < progress.stable && !isRejected(progress, version)
 }
 
 /** Whether the node keeps its current version, because it has the hold label or is still waiting for its turn. */
-export function isKept({ rules, behind, catchingUp }: Decided, node: string): boolean {
+export function keepsVersion({ rules, behind, catchingUp }: Decision, node: string): boolean {
   return rules.heldNodes.has(node) || (behind.has(node) && !catchingUp.has(node))
 }
 
-export function handlingOf(decided: Decided, node: string): Handling | undefined {
-  const { rules, plan, switchTime } = decided
+export function getSwitchPolicy(decision: Decision, node: string): SwitchPolicy | undefined {
+  const { rules, plan, switchTime } = decision
   const { slowerThanSeconds, comparedPercent, confirm } = rules
-  if (decided.told.has(node)) {
+  if (decision.notified.has(node)) {
     const shadowPercent = rules.shadowPercents[plan.progress.candidate?.step ?? 0] ?? 0
     const { attempt } = plan.progress
     return {
@@ -93,18 +109,18 @@ export function handlingOf(decided: Decided, node: string): Handling | undefined
     }
   }
   const counting = { slowerThanSeconds, comparedPercent: 0, shadowPercent: 0 }
-  if (decided.catchingUp.has(node)) return { ...counting, switchTime, confirm }
+  if (decision.catchingUp.has(node)) return { ...counting, switchTime, confirm }
   // The remaining nodes report counts so that gates can compare against the stable version.
-  return rules.wanted.gates.length > 0 ? { ...counting, switchTime: undefined, confirm: false } : undefined
+  return rules.spec.gates.length > 0 ? { ...counting, switchTime: undefined, confirm: false } : undefined
 }
 
 /** Returns the nodes whose desired state may have changed since the previous decision. */
-export function nodesConcerned(
-  before: Decided | undefined,
-  now: Decided,
+export function listAffectedNodes(
+  before: Decision | undefined,
+  now: Decision,
   all: readonly string[],
 ): readonly string[] {
-  const forAll = ({ rules, plan, switchTime }: Decided): string =>
+  const toFleetKey = ({ rules, plan, switchTime }: Decision): string =>
     JSON.stringify([
       plan.progress.stable,
       plan.progress.candidate?.version,
@@ -113,9 +129,9 @@ export function nodesConcerned(
       rules.specDigest,
       switchTime,
     ])
-  if (!before || forAll(before) !== forAll(now)) return all
-  const sets = ({ told, behind, catchingUp, rules }: Decided): ReadonlySet<string>[] => [
-    told,
+  if (!before || toFleetKey(before) !== toFleetKey(now)) return all
+  const sets = ({ notified, behind, catchingUp, rules }: Decision): ReadonlySet<string>[] => [
+    notified,
     behind,
     catchingUp,
     rules.heldNodes,

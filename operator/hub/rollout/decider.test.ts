@@ -8,12 +8,13 @@ const STEPS = [{ nodes: 1, minReadySeconds: 600 }, { nodes: 2, minReadySeconds: 
 const ERROR_GATE = [{ metric: 'errorRate', atMost: 0.05 }]
 
 const errors = (bad: number, total: number) => [{ version: 2, metric: 'errorRate', bad, total }]
-const desired = (hub: TestHub): string => hub.plan.servingNodes.map((node) => hub.desired(node)).join('')
-const given = (hub: TestHub, version: number) =>
+const desiredVersions = (hub: TestHub): string =>
+  hub.plan.servingNodes.map((node) => hub.desired(node)).join('')
+const nodesAssigned = (hub: TestHub, version: number) =>
   hub.plan.servingNodes.filter((node) => hub.desired(node) === version)
 
 /** Makes every agent load its desired version. */
-async function follow(hub: TestHub, afterSeconds = 0) {
+async function syncAgents(hub: TestHub, afterSeconds = 0) {
   await hub.decide(afterSeconds)
   await hub.decide()
   for (const node of hub.plan.servingNodes) hub.report(node, { version: hub.desired(node) })
@@ -24,11 +25,11 @@ async function follow(hub: TestHub, afterSeconds = 0) {
 async function start(spec: object = {}, nodes = NODES) {
   const hub = new TestHub(nodes, { steps: STEPS, ...spec })
   hub.publish()
-  await follow(hub)
+  await syncAgents(hub)
   hub.publish()
   await hub.decide()
   const edit = (fields: object): void => hub.apply({ steps: STEPS, ...spec, ...fields })
-  return { hub, edit, canary: given(hub, 2)[0] ?? '' }
+  return { hub, edit, canary: nodesAssigned(hub, 2)[0] ?? '' }
 }
 
 describe('canary failures', () => {
@@ -56,7 +57,7 @@ describe('canary failures', () => {
     const next = await hub.decide()
     expect(next).toMatchObject({ candidate: 4, refused: [2] })
     expect(next.lastRejection).toContain(`version 2 failed on 1 node (${canary}: ModelUnusable`)
-    hub.report(given(hub, 4)[0]!, { version: 1, failure: { reason: 'ModelUnusable', version: 4 } })
+    hub.report(nodesAssigned(hub, 4)[0]!, { version: 1, failure: { reason: 'ModelUnusable', version: 4 } })
     await hub.decide()
     expect(await hub.decide()).toMatchObject({ candidate: 0, refused: [2, 4], waiting: [] })
   })
@@ -67,7 +68,7 @@ describe('canary failures', () => {
       maxFailedNodes: '25%',
       gates: ERROR_GATE,
     })
-    await follow(hub)
+    await syncAgents(hub)
     hub.restart()
     hub.report('a', { version: 2, counts: errors(40, 100) })
     expect(await hub.decide()).toMatchObject({ candidate: 2, refused: [] })
@@ -83,8 +84,8 @@ describe('canary failures', () => {
   it('blocks a step that lost 9 of 10 canaries, even across a restart, until it is promoted', async () => {
     const nodes = Array.from({ length: 100 }, (_, index) => `n${index}`)
     const { hub, edit } = await start({ steps: [{ nodes: 10, minReadySeconds: 600 }, ALL] }, nodes)
-    await follow(hub)
-    const lost = given(hub, 2).slice(1)
+    await syncAgents(hub)
+    const lost = nodesAssigned(hub, 2).slice(1)
     const reportOthers = (): void => {
       for (const node of nodes) if (!lost.includes(node)) hub.report(node, { version: hub.desired(node) })
     }
@@ -103,7 +104,7 @@ describe('canary failures', () => {
 
   it('advances when a canary disconnects after its soak time', async () => {
     const { hub, canary } = await start({ steps: [{ nodes: 2, minReadySeconds: 600 }, ALL] })
-    await follow(hub)
+    await syncAgents(hub)
     hub.nowMs += 600_000
     hub.report(canary, { version: 2 })
     hub.disconnect(canary)
@@ -117,11 +118,11 @@ it.each([
   { what: 'changing a later step', steps: [...STEPS.slice(0, 2), { nodes: 4 }], step: 2 },
 ])('skips no soak time after $what while the hub is down', async ({ steps, step }) => {
   const { hub, edit } = await start()
-  await follow(hub)
-  expect(await follow(hub, 600)).toMatchObject({ step: 2, reason: 'Soaking' })
+  await syncAgents(hub)
+  expect(await syncAgents(hub, 600)).toMatchObject({ step: 2, reason: 'Soaking' })
   edit({ steps })
   hub.restart()
-  expect(await follow(hub, 60)).toMatchObject({ step, chosen: 2, reason: 'Soaking' })
+  expect(await syncAgents(hub, 60)).toMatchObject({ step, chosen: 2, reason: 'Soaking' })
 })
 
 describe('spec.rollout requests', () => {
@@ -148,25 +149,30 @@ describe('spec.rollout requests', () => {
 
   it('rolls back the canary on abort without affecting the next version', async () => {
     const { hub, edit } = await start()
-    await follow(hub)
+    await syncAgents(hub)
     edit({ abort: { version: 2 } })
-    const state = await follow(hub)
-    expect([state.reason, state.refused, desired(hub)]).toEqual(['RolledBack', [2], '1111'])
+    const state = await syncAgents(hub)
+    expect([state.reason, state.refused, desiredVersions(hub)]).toEqual(['RolledBack', [2], '1111'])
     hub.publish()
-    expect(await follow(hub)).toMatchObject({ candidate: 3, reason: 'Soaking', warnings: [] })
+    expect(await syncAgents(hub)).toMatchObject({ candidate: 3, reason: 'Soaking', warnings: [] })
   })
 
   it('rolls back to the previous stable version on reject, not to a skipped one', async () => {
     const { hub, edit } = await start({ steps: [ALL] })
     for (const version of [3, 4]) hub.publish(version)
-    await follow(hub)
-    expect(await follow(hub)).toMatchObject({ stable: 4, previous: 2 })
+    await syncAgents(hub)
+    expect(await syncAgents(hub)).toMatchObject({ stable: 4, previous: 2 })
     edit({ reject: { versions: [4] } })
     expect(hub.decider.base?.version).toBe(2)
-    expect(await follow(hub)).toMatchObject({ stable: 2, candidate: 0, refused: [4], reason: 'RolledBack' })
+    expect(await syncAgents(hub)).toMatchObject({
+      stable: 2,
+      candidate: 0,
+      refused: [4],
+      reason: 'RolledBack',
+    })
     expect(hub.stored?.back).toEqual({ version: 2, nodes: NODES })
     edit({ reject: { versions: [4] }, retry: { version: 3 } })
-    expect(await follow(hub)).toMatchObject({ stable: 3, reason: 'AllAgentsUpdated' })
+    expect(await syncAgents(hub)).toMatchObject({ stable: 3, reason: 'AllAgentsUpdated' })
   })
 
   it('ignores earlier failures on retry, and retries once per id', async () => {
@@ -176,18 +182,18 @@ describe('spec.rollout requests', () => {
     await hub.decide()
     edit({ retry: { version: 2 } })
     await hub.decide()
-    expect([(await hub.decide()).refused, desired(hub)]).toEqual([[], '1111'])
+    expect([(await hub.decide()).refused, desiredVersions(hub)]).toEqual([[], '1111'])
     hub.report(canary, { version: 1 })
     await hub.decide()
-    const first = hub.decider.wishFor(canary)?.handling
+    const first = hub.decider.getTarget(canary)?.handling
     expect(first).toMatchObject({ candidate: true, attempt: 1000 })
     fail()
     await hub.decide()
     hub.restart()
-    expect(await follow(hub)).toMatchObject({ candidate: 0, refused: [2] })
+    expect(await syncAgents(hub)).toMatchObject({ candidate: 0, refused: [2] })
     edit({ retry: { version: 2, id: 1 } })
-    expect(await follow(hub)).toMatchObject({ candidate: 2, refused: [] })
-    expect(hub.decider.wishFor(canary)?.handling?.attempt).toBe(1001)
+    expect(await syncAgents(hub)).toMatchObject({ candidate: 2, refused: [] })
+    expect(hub.decider.getTarget(canary)?.handling?.attempt).toBe(1001)
   })
 
   it.each([
@@ -213,13 +219,13 @@ describe('spec.rollout requests', () => {
     const { hub, edit } = await start()
     const promote = { version: 2, step: 1 }
     edit({ promote })
-    expect(await follow(hub)).toMatchObject({ step: 2, reason: 'Soaking' })
+    expect(await syncAgents(hub)).toMatchObject({ step: 2, reason: 'Soaking' })
     edit({ promote, steps: STEPS.slice(1) })
-    expect(await follow(hub)).toMatchObject({ step: 1, reason: 'Soaking' })
+    expect(await syncAgents(hub)).toMatchObject({ step: 1, reason: 'Soaking' })
     edit({ promote: { version: 2 } })
-    expect(await follow(hub)).toMatchObject({ stable: 2, reason: 'AllAgentsUpdated', warnings: [] })
+    expect(await syncAgents(hub)).toMatchObject({ stable: 2, reason: 'AllAgentsUpdated', warnings: [] })
     hub.publish()
-    expect(await follow(hub)).toMatchObject({ candidate: 3, step: 1 })
+    expect(await syncAgents(hub)).toMatchObject({ candidate: 3, step: 1 })
   })
 
   it.each([
@@ -234,7 +240,7 @@ describe('spec.rollout requests', () => {
   ])('ignores %j and reports a warning', async (fields, warning) => {
     const { hub, edit } = await start()
     edit(fields)
-    const state = await follow(hub)
+    const state = await syncAgents(hub)
     expect(state).toMatchObject({ stable: 1, candidate: 2, step: 1, refused: [] })
     expect(state.warnings).toEqual([expect.stringContaining(warning)])
   })
@@ -244,12 +250,12 @@ describe('base version for campaigns', () => {
   it('is the stable or pinned version, not a candidate or a version above the pin', async () => {
     const { hub, edit } = await start({ steps: [ALL] })
     expect(hub.decider.base?.version).toBe(1)
-    await follow(hub)
+    await syncAgents(hub)
     expect(hub.decider.base?.version).toBe(2)
     edit({ version: 1 })
     expect(hub.decider.base?.version).toBe(1)
     hub.publish()
-    const state = await follow(hub)
+    const state = await syncAgents(hub)
     expect([hub.decider.base?.version, state.reason, state.waiting]).toEqual([1, 'Pinned', [2, 3]])
     expect(state.message).toContain('versions blocked by the pin: 3, 2')
   })
@@ -261,7 +267,7 @@ describe('base version for campaigns', () => {
 })
 
 describe('downgrade protection', () => {
-  async function restored(versions: number[], refused: number[], loaded: number[]) {
+  async function createRestoredHub(versions: number[], refused: number[], loaded: number[]) {
     const hub = new TestHub(NODES, { steps: STEPS, retry: { version: 6 } })
     for (const version of versions) hub.publish(version)
     await hub.decider.restore({ stable: 2, refused })
@@ -270,37 +276,37 @@ describe('downgrade protection', () => {
   }
 
   it('keeps newer versions on nodes after a restore unless they were rejected', async () => {
-    const hub = await restored([2, 4, 5], [5, 6], [2, 4, 4, 5])
+    const hub = await createRestoredHub([2, 4, 5], [5, 6], [2, 4, 4, 5])
     expect(await hub.decide()).toMatchObject({ stable: 2, candidate: 0, ahead: [4], refused: [5, 6] })
-    expect(desired(hub)).toBe('2442')
+    expect(desiredVersions(hub)).toBe('2442')
   })
 
   it('keeps a newer version that a node reports between decisions, even if its agent restarts', async () => {
-    const hub = await restored([2, 4], [6], [2, 2, 2, 2])
+    const hub = await createRestoredHub([2, 4], [6], [2, 2, 2, 2])
     await hub.decide()
     hub.report('a', { version: 4 })
-    expect(desired(hub)).toBe('4222')
+    expect(desiredVersions(hub)).toBe('4222')
     hub.report('a', { version: 0, failure: { reason: 'AgentSilent', version: 4 } })
     await hub.decide()
-    expect(desired(hub)).toBe('4222')
+    expect(desiredVersions(hub)).toBe('4222')
   })
 
   it.each([
     { ahead: ['a'], want: { stable: 4 } },
     { ahead: NODES, want: { stable: 2, candidate: 7 } },
   ])('does not let nodes that are ahead ($ahead) block the rollout', async ({ ahead, want }) => {
-    const hub = await restored([2, 4], [], [2, 2, 2, 2])
+    const hub = await createRestoredHub([2, 4], [], [2, 2, 2, 2])
     await hub.decide()
     hub.publish(7)
     for (const node of ahead) hub.report(node, { version: 7 })
     hub.apply({ steps: ahead.length === 1 ? [ALL] : STEPS })
-    expect(await follow(hub)).toMatchObject(want)
-    expect(given(hub, 7)).toEqual(ahead)
+    expect(await syncAgents(hub)).toMatchObject(want)
+    expect(nodesAssigned(hub, 7)).toEqual(ahead)
   })
 
   it('still rolls back a node that was offline during a pin', async () => {
     const { hub, edit } = await start({ steps: [ALL] })
-    await follow(hub)
+    await syncAgents(hub)
     hub.disconnect('a')
     edit({ version: 1 })
     await hub.decide()
@@ -335,7 +341,7 @@ describe('rollout status', () => {
   ])('reports $reason when the nodeSelector matches $selected', async ({ selected, reason, message }) => {
     const hub = new TestHub(NODES, {})
     hub.publish()
-    await follow(hub)
+    await syncAgents(hub)
     hub.disconnect('a')
     hub.apply({ steps: STEPS }, { selected: [selected] })
     hub.publish()
@@ -360,7 +366,7 @@ describe('rollout status', () => {
 })
 
 describe('rollout.json', () => {
-  const OF_0_2_0 = {
+  const RECORD_0_2_0 = {
     progress: {
       ...{ stable: 1, candidate: { version: 3, step: 1, stepSinceMs: 5 } },
       refused: [{ version: 2, reason: 'GateFailed', message: 'bad', atMs: 4 }],
@@ -371,15 +377,16 @@ describe('rollout.json', () => {
   it('resumes a 0.2.0 file at its step and adds no formatVersion', async () => {
     const hub = new TestHub(NODES, { steps: STEPS })
     for (const version of [1, 2, 3]) hub.publish(version)
-    hub.stored = OF_0_2_0
+    hub.stored = RECORD_0_2_0
     hub.restart()
     expect(await hub.decide()).toMatchObject({ candidate: 3, step: 2, stepSinceUnixMs: 5, refused: [2] })
-    expect(desired(hub)).toBe('3311')
+    expect(desiredVersions(hub)).toBe('3311')
     expect(hub.stored).not.toHaveProperty('formatVersion')
   })
 
   it('accepts formatVersion 1 and rejects higher versions', () => {
-    const opens = (formatVersion: number) => RolloutRecord.safeParse({ ...OF_0_2_0, formatVersion }).success
-    expect([1, 2].map(opens)).toEqual([true, false])
+    const isAccepted = (formatVersion: number) =>
+      RolloutRecord.safeParse({ ...RECORD_0_2_0, formatVersion }).success
+    expect([1, 2].map(isAccepted)).toEqual([true, false])
   })
 })

@@ -1,13 +1,13 @@
 // Simulates 200 agents with unreliable connections, slow loads and late reports, in virtual time.
 import { describe, expect, it } from 'vitest'
 import { Random } from '#training/runtime/random.ts'
-import { decidedBy, type Decided } from './decided.ts'
-import { judge, type Gate } from './gates.ts'
+import { buildDecision, type Decision } from './decided.ts'
+import { evaluateGate, type Gate } from './gates.ts'
 import { planRollout } from './planner.ts'
 import type { Progress } from './progress.ts'
-import { rulesOf } from './rules.ts'
+import { parseRules } from './rules.ts'
 import type { FleetNode } from './step-nodes.ts'
-import { nodesEverTold } from './told.ts'
+import { listEverNotified } from './told.ts'
 
 const ROLLOUT = {
   steps: [
@@ -21,7 +21,7 @@ const ROLLOUT = {
     { metric: 'accuracy', atLeast: 0.9 },
   ],
 }
-const RULES = rulesOf({ rollout: JSON.stringify(ROLLOUT), steps: [], heldNodes: [] })
+const RULES = parseRules({ rollout: JSON.stringify(ROLLOUT), steps: [], heldNodes: [] })
 const SECONDS = 240
 const SEEDS = Array.from({ length: 20 }, (_, seed) => seed)
 
@@ -32,12 +32,12 @@ class Agent {
   /** The hub's view of this agent. */
   known: FleetNode
   version = 1
-  answers = 0
-  #wanted = 1
+  predictions = 0
+  #desired = 1
   #loadedInSeconds = 0
 
   constructor(name: string) {
-    const unheld = { isExpected: false, wasTold: false, isHeld: false }
+    const unheld = { isExpected: false, wasNotified: false, isHeld: false }
     this.known = {
       name,
       isConnected: true,
@@ -50,12 +50,12 @@ class Agent {
   }
 
   /** Advances one second. The agent finishes loading a version even while disconnected. */
-  live(wanted: number, kind: Kind, { random, nowMs }: { random: Random; nowMs: number }): void {
+  tick(desired: number, kind: Kind, { random, nowMs }: { random: Random; nowMs: number }): void {
     const isConnected = random.below(100) < (this.known.isConnected ? 10 : 30) !== this.known.isConnected
-    if (isConnected && wanted !== this.#wanted)
-      [this.#wanted, this.#loadedInSeconds] = [wanted, 1 + random.below(5)]
-    if (--this.#loadedInSeconds === 0) [this.version, this.answers] = [this.#wanted, 0]
-    if (kind !== 'silent') this.answers += 5
+    if (isConnected && desired !== this.#desired)
+      [this.#desired, this.#loadedInSeconds] = [desired, 1 + random.below(5)]
+    if (--this.#loadedInSeconds === 0) [this.version, this.predictions] = [this.#desired, 0]
+    if (kind !== 'silent') this.predictions += 5
     this.known = {
       ...this.known,
       isConnected,
@@ -69,14 +69,14 @@ class Agent {
   }
 }
 
-function look(
+function decide(
   agents: ReadonlyMap<string, Agent>,
   kind: Kind,
   { progress, nowMs }: { progress: Progress; nowMs: number },
-): Decided {
+): Decision {
   const nodes = [...agents.values()].map(({ known }) => known)
-  const countOf = ({ metric }: Gate, { name, version }: FleetNode) => {
-    const total = version === 2 ? (agents.get(name)?.answers ?? 0) : 0
+  const getCounts = ({ metric }: Gate, { name, version }: FleetNode) => {
+    const total = version === 2 ? (agents.get(name)?.predictions ?? 0) : 0
     return {
       node: name,
       before: undefined,
@@ -84,23 +84,23 @@ function look(
     }
   }
   const plan = planRollout({
-    ...{ wanted: RULES.wanted, versions: [1, 2], progress, nodes, nowMs },
-    judge: (gate, _version, judged) =>
-      judge(
+    ...{ spec: RULES.spec, versions: [1, 2], progress, nodes, nowMs },
+    evaluateGate: (gate, _version, measured) =>
+      evaluateGate(
         gate,
-        judged.map((node) => countOf(gate, node)),
+        measured.map((node) => getCounts(gate, node)),
         [],
       ),
   })
-  const decided = decidedBy(RULES, plan!, {
+  const decision = buildDecision(RULES, plan!, {
     nodes,
-    fleet: { canWait: () => true, preparedOn: () => 0 },
+    fleet: { canDeferSwitch: () => true, getPreparedVersion: () => 0 },
     nowMs,
     versions: [1, 2],
   })
-  const told = new Set(nodesEverTold(nodes, decided.told))
-  for (const [name, agent] of agents) agent.known = { ...agent.known, wasTold: told.has(name) }
-  return decided
+  const notified = new Set(listEverNotified(nodes, decision.notified))
+  for (const [name, agent] of agents) agent.known = { ...agent.known, wasNotified: notified.has(name) }
+  return decision
 }
 
 function rollOut(kind: Kind, seed: number) {
@@ -111,10 +111,10 @@ function rollOut(kind: Kind, seed: number) {
   /** Seconds that each node spent online with a rejected version. */
   const lingered = new Map<string, number>()
   for (let nowMs = 0; nowMs < SECONDS * 1000 && progress.stable === 1; nowMs += 1000) {
-    const { plan, told } = look(agents, kind, { progress, nowMs })
+    const { plan, notified } = decide(agents, kind, { progress, nowMs })
     progress = plan.progress
     for (const [name, agent] of agents) {
-      agent.live(told.has(name) ? 2 : progress.stable, kind, { random, nowMs })
+      agent.tick(notified.has(name) ? 2 : progress.stable, kind, { random, nowMs })
       if (agent.version !== 2) continue
       everLoaded.add(name)
       if (progress.refused.length > 0 && agent.known.isConnected)

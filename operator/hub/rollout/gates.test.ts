@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
-import { judge, type NodeCounts } from './gates.ts'
+import { evaluateGate, type NodeCounts } from './gates.ts'
 import type { Count } from './share.ts'
-import { failAtTheLimit } from './testing/at-the-limit.ts'
+import { countFalseFailures } from './testing/at-the-limit.ts'
 
 const times = (nodes: number, bad: number, total: number): Count[] =>
   Array.from({ length: nodes }, () => ({ bad, total }))
-const ofStep = (counts: readonly Count[], before?: Count): NodeCounts[] =>
+const toNodeCounts = (counts: readonly Count[], before?: Count): NodeCounts[] =>
   counts.map((candidate, i) => ({ node: `node-${i}`, candidate, before }))
 
 it.each([
@@ -29,7 +29,7 @@ it.each([
   },
   { what: 'no predictions', counts: [], verdict: 'Undecided' },
 ])('returns $verdict for a 2 % limit with $what', ({ counts, verdict }) => {
-  expect(judge({ metric: 'errorRate', atMost: 0.02 }, ofStep(counts), []).verdict).toBe(verdict)
+  expect(evaluateGate({ metric: 'errorRate', atMost: 0.02 }, toNodeCounts(counts), []).verdict).toBe(verdict)
 })
 
 it.each([
@@ -38,16 +38,16 @@ it.each([
 ])('returns $verdict for a limit relative to the stable version', ({ counts, verdict }) => {
   const gate = { metric: 'accuracy', worseByAtMost: 0.02 }
   const before = times(90, counts[0]?.bad === 40 ? 4 : 1, 400)
-  expect(judge(gate, ofStep(counts), before).verdict).toBe(verdict)
+  expect(evaluateGate(gate, toNodeCounts(counts), before).verdict).toBe(verdict)
 })
 
 it('does not pass until half of the nodes have reported counts', () => {
-  const nodes = ofStep(times(2, 0, 1000)).concat(
+  const nodes = toNodeCounts(times(2, 0, 1000)).concat(
     [3, 4, 5].map((i) => ({ node: `quiet-${i}`, candidate: undefined, before: undefined })),
   )
   const gate = { metric: 'errorRate', atMost: 0.02 }
-  expect(judge(gate, nodes, []).verdict).toBe('Undecided')
-  expect(judge(gate, nodes.slice(0, 4), []).verdict).toBe('Passed')
+  expect(evaluateGate(gate, nodes, []).verdict).toBe('Undecided')
+  expect(evaluateGate(gate, nodes.slice(0, 4), []).verdict).toBe('Passed')
 })
 
 it('lists nodes on which the candidate exceeds the limit, unless the stable version did too', () => {
@@ -61,7 +61,7 @@ it('lists nodes on which the candidate exceeds the limit, unless the stable vers
     { node: 'always-bad', candidate: bad, before: bad },
     { node: 'well', candidate: good, before: good },
   ]
-  expect(judge(gate, nodes, []).failedNodes).toEqual(['broken'])
+  expect(evaluateGate(gate, nodes, []).failedNodes).toEqual(['broken'])
 })
 
 // `make faults T=e2e/faults/gates` runs a longer version of this test.
@@ -69,8 +69,8 @@ it.each([false, true])(
   'fails at most 5 % of fleets that are exactly at the limit, despite repeated evaluation (uneven: %s)',
   (isUneven) => {
     const setting = { fleets: 100, looks: 100, nodes: 5, answers: 10, limit: 0.02, isUneven }
-    const wronglyFailed = failAtTheLimit(setting)
-    expect(wronglyFailed.gates).toBeLessThanOrEqual(5)
-    if (!isUneven) expect(wronglyFailed.nodes).toBeLessThanOrEqual(5)
+    const falseFailures = countFalseFailures(setting)
+    expect(falseFailures.gates).toBeLessThanOrEqual(5)
+    if (!isUneven) expect(falseFailures.nodes).toBeLessThanOrEqual(5)
   },
 )

@@ -1,6 +1,6 @@
 // Evaluates a gate from the counts reported by a step's nodes. Every gate limits the rate of bad predictions: failed,
 // too slow, different from the stable version's, or wrong. Pure.
-import { ERROR, intervalOf, isAbove, together, type Count, type Interval } from './share.ts'
+import { ALPHA, computeInterval, isAbove, poolCounts, type Count, type Interval } from './share.ts'
 
 export type GateVerdict = 'Passed' | 'Failed' | 'Undecided'
 
@@ -21,7 +21,7 @@ export interface NodeCounts {
   readonly before: Count | undefined
 }
 
-export interface Judgement {
+export interface GateResult {
   readonly verdict: GateVerdict
   /** Confidence interval for the candidate's rate of bad predictions. */
   readonly share: Interval
@@ -36,44 +36,47 @@ export interface Judgement {
  * @param nodes counts from the step's connected nodes
  * @param others stable-version counts from the remaining nodes, for comparison
  */
-export function judge(gate: Gate, nodes: readonly NodeCounts[], others: readonly Count[]): Judgement {
+export function evaluateGate(gate: Gate, nodes: readonly NodeCounts[], others: readonly Count[]): GateResult {
   const counted = nodes.flatMap(({ candidate }) => (candidate && candidate.total > 0 ? [candidate] : []))
   const before = [...others, ...nodes.flatMap((node) => node.before ?? [])].filter(({ total }) => total > 0)
   const isEnough = counted.length > 0 && counted.length * 2 >= nodes.length
-  const share = intervalOf(together(counted))
-  const verdict = gate.atMost === undefined ? comparedWith(gate, counted, before) : within(gate.atMost, share)
+  const share = computeInterval(poolCounts(counted))
+  const verdict =
+    gate.atMost === undefined
+      ? checkRelativeLimit(gate, counted, before)
+      : checkAbsoluteLimit(gate.atMost, share)
   return {
     verdict: verdict === 'Passed' && !isEnough ? 'Undecided' : verdict,
     share,
     total: counted.reduce((sum, { total }) => sum + total, 0),
     bad: counted.reduce((sum, { bad }) => sum + bad, 0),
-    failedNodes: failedNodes(limitOf(gate, before), nodes),
+    failedNodes: findFailedNodes(getLimit(gate, before), nodes),
   }
 }
 
-function within(limit: number, { low, high }: Interval): GateVerdict {
+function checkAbsoluteLimit(limit: number, { low, high }: Interval): GateVerdict {
   return low > limit ? 'Failed' : high <= limit ? 'Passed' : 'Undecided'
 }
 
 /** Compares two confidence intervals, each with half of the error probability. */
-function comparedWith(
+function checkRelativeLimit(
   { worseByAtMost = 0 }: Gate,
   counted: readonly Count[],
   before: readonly Count[],
 ): GateVerdict {
-  const now = intervalOf(together(counted), ERROR / 2)
-  const then = intervalOf(together(before), ERROR / 2)
+  const now = computeInterval(poolCounts(counted), ALPHA / 2)
+  const then = computeInterval(poolCounts(before), ALPHA / 2)
   if (now.low - then.high > worseByAtMost) return 'Failed'
   return now.high - then.low <= worseByAtMost ? 'Passed' : 'Undecided'
 }
 
-function limitOf({ atMost, worseByAtMost = 0 }: Gate, before: readonly Count[]): number {
-  return atMost ?? intervalOf(together(before), ERROR / 2).high + worseByAtMost
+function getLimit({ atMost, worseByAtMost = 0 }: Gate, before: readonly Count[]): number {
+  return atMost ?? computeInterval(poolCounts(before), ALPHA / 2).high + worseByAtMost
 }
 
 /** Tests each node separately, with a Bonferroni correction so that large steps do not fail nodes by chance. */
-function failedNodes(limit: number, nodes: readonly NodeCounts[]): string[] {
-  const error = ERROR / Math.max(1, nodes.length)
+function findFailedNodes(limit: number, nodes: readonly NodeCounts[]): string[] {
+  const error = ALPHA / Math.max(1, nodes.length)
   const isBad = (count: Count | undefined): boolean => count !== undefined && isAbove(count, limit, error)
   return nodes.filter(({ candidate, before }) => isBad(candidate) && !isBad(before)).map(({ node }) => node)
 }

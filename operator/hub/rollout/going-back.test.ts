@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import { goBack } from './going-back.ts'
+import { prepareRollback } from './going-back.ts'
 import type { FleetNode } from './step-nodes.ts'
 
 it('re-signs the stable version when a node rolls back a second time', async () => {
@@ -10,13 +10,13 @@ it('re-signs the stable version when a node rolls back a second time', async () 
   const before = { version: 1, nodes: ['a'] }
   const renew = vi.fn(async () => Promise.resolve())
   // A 0.1.0 agent does not report the signing time of its version.
-  const retreat = {
+  const input = {
     stable: 1,
     versions,
     nodes: [{ name: 'a', version: 3 } as FleetNode],
-    floorOn: () => 0,
+    getSignedAtMs: () => 0,
     renew,
   }
-  expect(await goBack(before, retreat)).toBe(before)
+  expect(await prepareRollback(before, input)).toBe(before)
   expect(renew.mock.calls).toEqual([[versions[0], 300]])
 })

@@ -3,15 +3,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ServingLink } from '#edge-agent/agent/serving-link.ts'
-import { checkModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { ServerClient } from '#edge-agent/agent/serving-link.ts'
+import { validateModelPlan } from '#federation/coordinator/plan/plans.ts'
 import { modelPlan } from '../testing/story.ts'
 import { Model } from '../model.ts'
 import { Rollout } from './rollout.ts'
 
 const STEPS = { steps: [{ nodes: 1, minReadySeconds: 600 }] }
-const WITHOUT_STEPS = checkModelPlan(modelPlan())
-const IN_STEPS = checkModelPlan(
+const WITHOUT_STEPS = validateModelPlan(modelPlan())
+const WITH_STEPS = validateModelPlan(
   modelPlan({ rollout: { rollout: JSON.stringify(STEPS), steps: [], heldNodes: [] } }),
 )
 
@@ -25,62 +25,63 @@ afterEach(async () => rm(directory, { recursive: true, force: true }))
 
 /** Publishes a version. Node a serves it; node b is offline and has the previous one. */
 async function publish(version: number): Promise<void> {
-  const digestOf = (number: number): string => `sha256:${String(number).padStart(64, '0')}`
-  const facts = { parentDigest: '', createdMs: 0, campaign: '', round: 0, metrics: {}, participants: 1 }
-  const blob = { digest: digestOf(version), size: 1 }
-  await model.addVersion({ version, ...blob, ...facts, samples: 1, manifest: blob })
+  const fakeDigest = (number: number): string => `sha256:${String(number).padStart(64, '0')}`
+  const metadata = { parentDigest: '', createdMs: 0, campaign: '', round: 0, metrics: {}, participants: 1 }
+  const blob = { digest: fakeDigest(version), size: 1 }
+  await model.addVersion({ version, ...blob, ...metadata, samples: 1, manifest: blob })
   const loaded = { failureReason: '', failureMessage: '', failedVersion: 0, lastReportMs: 0 }
   const nodes = { a: version, b: version - 1 }
   for (const [node, has] of Object.entries(nodes))
-    if (has > 0) model.agents.report({ node, version: has, digest: digestOf(has), ...loaded })
+    if (has > 0) model.agents.report({ node, version: has, digest: fakeDigest(has), ...loaded })
   model.agents.setConnected('a', true, 0)
 }
 
-interface Life {
+interface RunningHub {
   readonly rollout: Rollout
   /** Triggers a reconcile and waits for it. */
-  readonly look: () => Promise<void>
+  readonly reconcile: () => Promise<void>
 }
 
-async function begin(): Promise<Life> {
-  let looked = Promise.withResolvers<undefined>()
+async function startHub(): Promise<RunningHub> {
+  let reconciled = Promise.withResolvers<undefined>()
   const rollout = await Rollout.load(model, {
     clock: { now: () => 0, after: () => () => undefined },
     logger: pino({ level: 'silent' }),
     renew: async () => Promise.resolve(),
-    onChange: () => looked.resolve(undefined),
+    onChange: () => reconciled.resolve(undefined),
   })
-  const look = async (): Promise<void> => {
-    looked = Promise.withResolvers()
-    rollout.poke()
-    await looked.promise
+  const reconcile = async (): Promise<void> => {
+    reconciled = Promise.withResolvers()
+    rollout.queueReconcile()
+    await reconciled.promise
   }
-  return { rollout, look }
+  return { rollout, reconcile }
 }
 
 describe('adding spec.rollout to an existing model', () => {
-  const versions = ({ rollout }: Life) => ['a', 'b'].map((node) => rollout.wishFor(node)?.version.version)
+  const versions = ({ rollout }: RunningHub) =>
+    ['a', 'b'].map((node) => rollout.getTarget(node)?.version.version)
 
   it('makes the newest version stable', async () => {
-    const hub = await begin()
+    const hub = await startHub()
     await publish(1)
     expect(versions(hub)).toEqual([1, 1])
     for (const version of [2, 3]) await publish(version)
     expect(versions(hub)).toEqual([3, 3])
-    model.plan = IN_STEPS
-    await hub.look()
+    model.plan = WITH_STEPS
+    await hub.reconcile()
     expect(hub.rollout.state).toMatchObject({ stable: 3, candidate: 0 })
     expect(versions(hub)).toEqual([3, 3])
     await hub.rollout.stop()
   })
 
   it('discards the progress of a rollout that was removed earlier', async () => {
-    const lives = [IN_STEPS, WITHOUT_STEPS, IN_STEPS]
-    for (const [index, plan] of lives.entries()) {
+    const plans = [WITH_STEPS, WITHOUT_STEPS, WITH_STEPS]
+    for (const [index, plan] of plans.entries()) {
       model.plan = plan
       await publish(index + 1)
-      const hub = await begin()
-      await hub.look()
+      const hub = await startHub()
+      await hub.reconcile()
       expect(versions(hub)).toEqual([index + 1, index + 1])
       await hub.rollout.stop()
     }
@@ -88,45 +89,45 @@ describe('adding spec.rollout to an existing model', () => {
 })
 
 it('does not reject a version when the serving pod is briefly down before loading it', async () => {
-  model.plan = IN_STEPS
+  model.plan = WITH_STEPS
   await publish(1)
-  const hub = await begin()
-  await hub.look()
+  const hub = await startHub()
+  await hub.reconcile()
   const { record } = model.agents.of('a')
   await publish(2)
   model.agents.report(record!)
-  await hub.look()
+  await hub.reconcile()
   // Get the report that the real fetcher sends while nothing listens on agent.sock.
   const log = pino({ level: 'silent' })
-  const link = new ServingLink({ stateFolder: directory, download: () => Promise.resolve(''), log })
+  const link = new ServerClient({ stateFolder: directory, download: () => Promise.resolve(''), log })
   const wanted = { namespace: 'city', name: 'traffic', version: 2, manifest: model.latest!.manifest }
   await link.install(() => [wanted], AbortSignal.timeout(100)).catch(() => undefined)
   const [report] = await link.report()
   model.agents.report({ ...report!, node: 'a', lastReportMs: 0 })
-  await hub.look()
+  await hub.reconcile()
   await hub.rollout.stop()
   expect(hub.rollout.state).toMatchObject({ candidate: 2, refused: [] })
   expect(hub.rollout.state?.message).toContain('waiting for a (AgentSilent)')
 })
 
 it('does not blame the version for a canary that has not reconnected since a hub restart', async () => {
-  await model.savePlan(IN_STEPS)
+  await model.savePlan(WITH_STEPS)
   await publish(1)
-  const first = await begin()
-  await first.look()
+  const first = await startHub()
+  await first.reconcile()
   await publish(2)
-  await first.look()
+  await first.reconcile()
   await first.rollout.stop()
   await model.agents.save()
 
   model = (await Model.load(directory, 0))!
-  const hub = await begin()
-  await hub.look()
+  const hub = await startHub()
+  await hub.reconcile()
   expect(hub.rollout.state?.message).toContain(
     'is blocked because a did not reconnect after the hub restarted',
   )
   for (const isConnected of [true, false]) model.agents.setConnected('a', isConnected, 0)
-  await hub.look()
+  await hub.reconcile()
   expect(hub.rollout.state?.message).toContain(
     'is blocked because a disconnected soon after receiving version 2',
   )

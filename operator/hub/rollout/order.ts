@@ -2,9 +2,9 @@
 // and is deterministic, so that it survives a hub restart.
 import { createHash } from 'node:crypto'
 
-export class DrawingOrder {
+export class SelectionOrder {
   readonly #model: string
-  #known: { version: number; of: readonly string[]; nodes: readonly string[] } | undefined
+  #cache: { version: number; of: readonly string[]; nodes: readonly string[] } | undefined
 
   /** @param model the model's UID */
   constructor(model: string) {
@@ -13,12 +13,12 @@ export class DrawingOrder {
 
   /** @param nodes cached by identity: pass the same array while it is unchanged */
   of(version: number, nodes: readonly string[]): readonly string[] {
-    if (this.#known?.version !== version || this.#known.of !== nodes) {
+    if (this.#cache?.version !== version || this.#cache.of !== nodes) {
       const ranked = nodes.map((node) => ({ node, rank: this.#rank(version, node) }))
       ranked.sort((a, b) => (a.rank < b.rank ? -1 : 1))
-      this.#known = { version, of: nodes, nodes: ranked.map(({ node }) => node) }
+      this.#cache = { version, of: nodes, nodes: ranked.map(({ node }) => node) }
     }
-    return this.#known.nodes
+    return this.#cache.nodes
   }
 
   #rank(version: number, node: string): string {

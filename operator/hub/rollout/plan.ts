@@ -1,9 +1,9 @@
 // Input and output types of the planner, and list formatting for its messages.
-import type { Gate, Judgement } from './gates.ts'
+import type { Gate, GateResult } from './gates.ts'
 import type { GateRecord, Progress } from './progress.ts'
-import type { FleetNode, Portion, Step } from './step-nodes.ts'
+import type { FleetNode, CountOrPercent, Step } from './step-nodes.ts'
 
-export interface Wanted {
+export interface RolloutSpec {
   /** Stops further upgrades. Rollbacks still proceed. */
   readonly paused: boolean
   /** A version to deploy to all nodes, bypassing steps and gates. */
@@ -16,7 +16,7 @@ export interface Wanted {
   readonly steps: readonly Step[]
   readonly gates: readonly Gate[]
   /** A percentage is relative to the nodes of the current step. */
-  readonly maxFailedNodes: Portion
+  readonly maxFailedNodes: CountOrPercent
   readonly progressDeadlineMs: number
 }
 
@@ -28,8 +28,8 @@ export interface VersionRequest {
   readonly id?: number | undefined
 }
 
-export interface Sight {
-  readonly wanted: Wanted
+export interface PlannerInput {
+  readonly spec: RolloutSpec
   /** Published versions, ascending. */
   readonly versions: readonly number[]
   /** Absent before the first version. */
@@ -38,7 +38,7 @@ export interface Sight {
   readonly nodes: readonly FleetNode[]
   readonly nowMs: number
   /** Evaluates a gate on the connected nodes of a step. */
-  readonly judge: (gate: Gate, version: number, nodes: readonly FleetNode[]) => Judgement
+  readonly evaluateGate: (gate: Gate, version: number, nodes: readonly FleetNode[]) => GateResult
 }
 
 export type Reason =
@@ -73,13 +73,13 @@ export interface Plan {
   readonly wakeAtMs?: number | undefined
 }
 
-const MAXIMUM_LISTED = 5
+const MAX_LISTED = 5
 
 /** Formats a list and truncates it, so that messages stay short in large fleets. */
-export function listSome(items: readonly (string | number)[]): string {
-  const more = items.length - MAXIMUM_LISTED
-  return items.slice(0, MAXIMUM_LISTED).join(', ') + (more > 0 ? ` and ${more} more` : '')
+export function formatList(items: readonly (string | number)[]): string {
+  const more = items.length - MAX_LISTED
+  return items.slice(0, MAX_LISTED).join(', ') + (more > 0 ? ` and ${more} more` : '')
 }
 
-export const listNodes = (nodes: readonly FleetNode[]): string =>
-  listSome(nodes.map(({ name }) => name).sort())
+export const formatNodes = (nodes: readonly FleetNode[]): string =>
+  formatList(nodes.map(({ name }) => name).sort())

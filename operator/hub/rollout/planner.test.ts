@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
-import type { Plan, Sight, Wanted } from './plan.ts'
+import type { Plan, PlannerInput, RolloutSpec } from './plan.ts'
 import { planRollout } from './planner.ts'
 import type { Progress } from './progress.ts'
-import type { FleetNode, Portion, Step } from './step-nodes.ts'
+import type { FleetNode, CountOrPercent, Step } from './step-nodes.ts'
 
-const step = (nodes: Portion, minReadyMs: number): Step => ({
+const step = (nodes: CountOrPercent, minReadyMs: number): Step => ({
   key: `${nodes}/${minReadyMs}`,
   nodes,
   minReadyMs,
 })
 
-const WANTED: Wanted = {
+const SPEC: RolloutSpec = {
   paused: false,
   steps: [step(1, 300), step('50%', 100), step('100%', 0)],
   gates: [],
@@ -19,28 +19,34 @@ const WANTED: Wanted = {
 }
 const ON_STEP_1: Progress = { stable: 1, candidate: { version: 2, step: 0, stepSinceMs: 0 }, refused: [] }
 
-const node = (name: string, changes: Partial<FleetNode> = {}): FleetNode => ({
+const node = (name: string, overrides: Partial<FleetNode> = {}): FleetNode => ({
   name,
   isConnected: true,
   isExpected: false,
-  wasTold: false,
+  wasNotified: false,
   isHeld: false,
   version: 1,
   sinceMs: 0,
   lastReportMs: 0,
   failedVersion: 0,
-  ...changes,
+  ...overrides,
 })
 
-function plan(changes: Partial<Sight>, wanted: Partial<Wanted> = {}): Plan {
+function plan(overrides: Partial<PlannerInput>, spec: Partial<RolloutSpec> = {}): Plan {
   const planned = planRollout({
-    wanted: { ...WANTED, ...wanted },
+    spec: { ...SPEC, ...spec },
     versions: [1, 2],
     progress: { stable: 1, refused: [] },
     nodes: ['a', 'b', 'c', 'd'].map((name) => node(name)),
     nowMs: 1_000,
-    judge: () => ({ verdict: 'Undecided', share: { low: 0, high: 1 }, total: 0, bad: 0, failedNodes: [] }),
-    ...changes,
+    evaluateGate: () => ({
+      verdict: 'Undecided',
+      share: { low: 0, high: 1 },
+      total: 0,
+      bad: 0,
+      failedNodes: [],
+    }),
+    ...overrides,
   })
   if (!planned) throw new Error('expected a plan')
   return planned
@@ -58,12 +64,12 @@ describe('rolling out a new version', () => {
     },
     {
       what: 'selects no replacement when the canary disconnects before reporting',
-      nodes: [node('a', { isConnected: false, wasTold: true }), node('b')],
+      nodes: [node('a', { isConnected: false, wasNotified: true }), node('b')],
       want: ['CanariesLost', 'a'],
     },
     {
       what: 'selects another node when the canary is held',
-      nodes: [node('a', { isHeld: true, wasTold: true }), node('b')],
+      nodes: [node('a', { isHeld: true, wasNotified: true }), node('b')],
       want: ['RollingOut', 'b'],
     },
     {
@@ -88,9 +94,9 @@ describe('rolling out a new version', () => {
 
   it('does not complete a step while most of its nodes are reconnecting', () => {
     const stableWhen = (isExpected: boolean) => {
-      const away = ['b', 'c', 'd'].map((name) => node(name, { isConnected: false, isExpected }))
+      const offline = ['b', 'c', 'd'].map((name) => node(name, { isConnected: false, isExpected }))
       const progress = { ...ON_STEP_1, candidate: { version: 2, step: 1, stepSinceMs: 0 } }
-      return plan({ nodes: [node('a', { version: 2 }), ...away], progress }).progress.stable
+      return plan({ nodes: [node('a', { version: 2 }), ...offline], progress }).progress.stable
     }
     expect([true, false].map(stableWhen)).toEqual([1, 2])
   })
@@ -120,9 +126,9 @@ describe('rolling out a new version', () => {
 
   it('reports AllAgentsUpdated only once an agent has loaded the version, even if it is now offline', () => {
     const offline = { isConnected: false }
-    const reasonOf = (version: number) =>
+    const getReason = (version: number) =>
       plan({ nodes: [node('a', { ...offline, version })], versions: [1] }).reason
-    expect([0, 1].map(reasonOf)).toEqual(['RollingOut', 'AllAgentsUpdated'])
+    expect([0, 1].map(getReason)).toEqual(['RollingOut', 'AllAgentsUpdated'])
   })
 
   it('finishes the current rollout first, then starts the newest version', () => {
@@ -159,7 +165,7 @@ describe('rolling out a new version', () => {
 })
 
 describe('rollback', () => {
-  const failing = [node('a', { failedVersion: 2, wasTold: true }), node('b')]
+  const failing = [node('a', { failedVersion: 2, wasNotified: true }), node('b')]
 
   it('starts when more than maxFailedNodes nodes fail', () => {
     const planned = plan({ nodes: failing, progress: ON_STEP_1 })
@@ -169,12 +175,12 @@ describe('rollback', () => {
   })
 
   it('starts even while the rollout is paused', () => {
-    const nodes = [node('a', { failedVersion: 2, wasTold: true }), node('b', { version: 2 })]
+    const nodes = [node('a', { failedVersion: 2, wasNotified: true }), node('b', { version: 2 })]
     expect(plan({ nodes, progress: ON_STEP_1 }, { paused: true }).reason).toBe('RollingBack')
   })
 
   it('does not start when exactly maxFailedNodes nodes fail', () => {
-    const nodes = [node('a', { failedVersion: 2, wasTold: true }), node('b', { version: 2 }), node('c')]
+    const nodes = [node('a', { failedVersion: 2, wasNotified: true }), node('b', { version: 2 }), node('c')]
     const steps = [step(2, 0), step('100%', 0)]
     const planned = plan({ nodes, progress: ON_STEP_1 }, { maxFailedNodes: 1, steps })
     expect(planned.progress.candidate?.step).toBe(1)
@@ -190,7 +196,7 @@ describe('rollback', () => {
     }
     const nodes = [node('a', { version: 2 }), node('b')]
     const gates = [{ metric: 'errorRate', atMost: 0.01 }]
-    const planned = plan({ nodes, progress: ON_STEP_1, judge: () => failed }, { gates })
+    const planned = plan({ nodes, progress: ON_STEP_1, evaluateGate: () => failed }, { gates })
     expect(planned).toMatchObject({
       reason: 'RollingBack',
       progress: { refused: [{ reason: 'GateFailed' }] },

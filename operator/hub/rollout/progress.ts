@@ -1,7 +1,7 @@
 // Rollout progress and its pure transitions. The hub persists the progress and resumes from it after a restart.
 import { z } from 'zod'
 
-const Refusal = z.object({
+const Rejection = z.object({
   version: z.int(),
   reason: z.string(),
   message: z.string(),
@@ -9,7 +9,7 @@ const Refusal = z.object({
   /** True once another version has completed its rollout after this rejection. */
   isHistory: z.boolean().optional(),
 })
-export type Refusal = z.infer<typeof Refusal>
+export type Rejection = z.infer<typeof Rejection>
 
 const GateRecord = z.object({
   metric: z.string(),
@@ -43,7 +43,7 @@ export const Progress = z.object({
   /** The version being rolled out, if any. */
   candidate: Candidate.optional(),
   /** Rejected and aborted versions, most recent last. */
-  refused: z.array(Refusal),
+  refused: z.array(Rejection),
   /** Gate results at the end of the last rollout. */
   gates: z.array(GateRecord).optional(),
   /** Earlier stable versions, ascending. These are the rollback targets if the stable version is rejected. */
@@ -57,28 +57,30 @@ export const Progress = z.object({
 })
 export type Progress = z.infer<typeof Progress>
 
-const MAXIMUM_PREVIOUS = 20
+const MAX_PREVIOUS = 20
 
-export function isRefused({ refused }: Progress, version: number): boolean {
-  return refused.some((refusal) => refusal.version === version)
+export function isRejected({ refused }: Progress, version: number): boolean {
+  return refused.some((rejection) => rejection.version === version)
 }
 
 /** Returns the versions queued for rollout. Versions below a rejected one count as skipped. */
-export function waitingVersions(versions: readonly number[], progress: Progress): number[] {
+export function listQueuedVersions(versions: readonly number[], progress: Progress): number[] {
   const { stable, candidate, refused } = progress
   const passed = Math.max(stable, candidate?.version ?? 0, ...refused.map(({ version }) => version))
   return versions.filter((version) => version > passed)
 }
 
 /** The version that the fleet rolls back to if the stable one is rejected. */
-export function previousStable(versions: readonly number[], progress: Progress): number | undefined {
-  return progress.previous?.findLast((version) => versions.includes(version) && !isRefused(progress, version))
+export function findPreviousStable(versions: readonly number[], progress: Progress): number | undefined {
+  return progress.previous?.findLast(
+    (version) => versions.includes(version) && !isRejected(progress, version),
+  )
 }
 
 export function withStable(progress: Progress, stable: number): Progress {
   if (stable === progress.stable) return progress
   const previous = [...(progress.previous ?? []), progress.stable].filter((version) => version < stable)
-  return { ...progress, stable, previous: previous.slice(-MAXIMUM_PREVIOUS) }
+  return { ...progress, stable, previous: previous.slice(-MAX_PREVIOUS) }
 }
 
 /**
@@ -90,9 +92,9 @@ export function restorePrevious(
   stable: number,
   named: number | undefined,
 ): number[] {
-  const remembered = backup ? [...(backup.previous ?? []), backup.stable] : []
-  const earlier = remembered.filter((version) => version < (named ?? stable))
-  return [...earlier, ...(named === undefined ? [] : [named])].slice(-MAXIMUM_PREVIOUS)
+  const fromBackup = backup ? [...(backup.previous ?? []), backup.stable] : []
+  const earlier = fromBackup.filter((version) => version < (named ?? stable))
+  return [...earlier, ...(named === undefined ? [] : [named])].slice(-MAX_PREVIOUS)
 }
 
 export function withoutCandidate({ candidate: _candidate, ...progress }: Progress): Progress {
@@ -100,24 +102,24 @@ export function withoutCandidate({ candidate: _candidate, ...progress }: Progres
 }
 
 export function completeRollout(progress: Progress, version: number): Progress {
-  const refused = progress.refused.map((refusal) => ({ ...refusal, isHistory: true }))
+  const refused = progress.refused.map((rejection) => ({ ...rejection, isHistory: true }))
   const { gates: _gates, ...rest } = withStable(withoutCandidate(progress), version)
   return { ...rest, refused }
 }
 
-export function withRefusal(progress: Progress, refusal: Refusal): Progress {
-  const rest = progress.candidate?.version === refusal.version ? withoutCandidate(progress) : progress
-  return { ...rest, refused: [...progress.refused, refusal] }
+export function withRejection(progress: Progress, rejection: Rejection): Progress {
+  const rest = progress.candidate?.version === rejection.version ? withoutCandidate(progress) : progress
+  return { ...rest, refused: [...progress.refused, rejection] }
 }
 
-export function withoutRefusal(progress: Progress, version: number): Progress {
-  return { ...progress, refused: progress.refused.filter((refusal) => refusal.version !== version) }
+export function withoutRejection(progress: Progress, version: number): Progress {
+  return { ...progress, refused: progress.refused.filter((rejection) => rejection.version !== version) }
 }
 
 /** Whether a rejection, an abort or a pin moves nodes off this version. Nothing else may downgrade a node. */
 export function isRolledBack(progress: Progress, version: number): boolean {
   if (version === progress.candidate?.version) return false
-  return isRefused(progress, version) || (version > progress.stable && version <= (progress.pinnedAway ?? 0))
+  return isRejected(progress, version) || (version > progress.stable && version <= (progress.pinnedAway ?? 0))
 }
 
 /** Whether this version is ahead of the rollout, e.g. after a hub restore. Nodes keep such a version. */

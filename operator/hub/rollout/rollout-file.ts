@@ -6,8 +6,8 @@ import { formatVersion } from '#federation/format-version.ts'
 import { Baselines } from './baselines.ts'
 import { Progress } from './progress.ts'
 
-const Back = z.object({ version: z.int(), nodes: z.array(z.string()) })
-export type Back = z.infer<typeof Back>
+const RollbackRecord = z.object({ version: z.int(), nodes: z.array(z.string()) })
+export type RollbackRecord = z.infer<typeof RollbackRecord>
 
 export const RolloutRecord = z.object({
   formatVersion,
@@ -15,7 +15,7 @@ export const RolloutRecord = z.object({
   /** Nodes that were sent the candidate. */
   told: z.array(z.string()).optional(),
   /** Nodes rolled back to this version. They need its re-signed manifest. */
-  back: Back.optional(),
+  back: RollbackRecord.optional(),
   /** Only set while the candidate is being retried. */
   baselines: Baselines.optional(),
 })
@@ -29,12 +29,12 @@ interface Storage {
 export class RolloutFile {
   readonly #storage: Storage
   #record: RolloutRecord | undefined
-  #nodesBack: ReadonlySet<string>
+  #rolledBackNodes: ReadonlySet<string>
 
   constructor(storage: Storage, record: RolloutRecord | undefined) {
     this.#storage = storage
     this.#record = record
-    this.#nodesBack = new Set(record?.back?.nodes)
+    this.#rolledBackNodes = new Set(record?.back?.nodes)
   }
 
   /** @param directory the model's directory */
@@ -56,26 +56,26 @@ export class RolloutFile {
     return this.#record?.baselines ?? []
   }
 
-  get back(): Back | undefined {
+  get back(): RollbackRecord | undefined {
     return this.#record?.back
   }
 
   /** Called for every message to an agent, hence the set lookup. */
-  wentBack(node: string, version: number): boolean {
-    return this.#record?.back?.version === version && this.#nodesBack.has(node)
+  wasRolledBack(node: string, version: number): boolean {
+    return this.#record?.back?.version === version && this.#rolledBackNodes.has(node)
   }
 
   async write(record: RolloutRecord): Promise<void> {
     if (JSON.stringify(record) === JSON.stringify(this.#record)) return
     await this.#storage.write(record)
     this.#record = record
-    this.#nodesBack = new Set(record.back?.nodes)
+    this.#rolledBackNodes = new Set(record.back?.nodes)
   }
 
   async remove(): Promise<void> {
     if (!this.#record) return
     await this.#storage.remove()
     this.#record = undefined
-    this.#nodesBack = new Set()
+    this.#rolledBackNodes = new Set()
   }
 }

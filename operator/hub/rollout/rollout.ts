@@ -5,50 +5,50 @@ import { wakeAfter, type Clock } from '#federation/coordinator/clock.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import { sleep } from '#federation/coordinator/sleep.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import { digestOfRollout } from '#operator/rollout-digest.ts'
+import { hashRollout } from '#operator/rollout-digest.ts'
 import type { Model } from '../model.ts'
 import { Decider } from './decider.ts'
-import type { Retreat } from './going-back.ts'
+import type { RollbackInput } from './going-back.ts'
 import { RolloutFile } from './rollout-file.ts'
-import { NOT_LOOKED_YET } from './state.ts'
-import type { RestoredOutcome, RolloutOfModel, RolloutOutcome, Wish } from './wish.ts'
+import { INITIAL_STATE } from './state.ts'
+import type { RestoredOutcome, ModelRollout, RolloutOutcome, NodeTarget } from './wish.ts'
 
 export interface RolloutContext {
   readonly clock: Clock
   readonly logger: Logger
-  readonly renew: Retreat['renew']
+  readonly renew: RollbackInput['renew']
   /** Called when the rollout status, or the desired state of these nodes, may have changed. */
   readonly onChange: (model: Model, nodes: readonly string[]) => void
 }
 
 /** Minimum time between reconciles, because thousands of agents report continuously. */
-const LOOK_EVERY_MS = 1_000
-const LONGEST_SLEEP_MS = 60_000
+const MIN_RECONCILE_INTERVAL_MS = 1_000
+const MAX_SLEEP_MS = 60_000
 
-interface Trouble {
+interface ReconcileFailure {
   readonly cause: string
   /** Reason and message for the status. `cause` only deduplicates log lines. */
   readonly reason: string
   readonly message: string
 }
 
-export class Rollout implements RolloutOfModel {
+export class Rollout implements ModelRollout {
   readonly #model: Model
   readonly #context: RolloutContext
   readonly #decider: Decider
   readonly #stopping = new AbortController()
   /** Why the last reconcile failed. */
-  #trouble: Trouble | undefined
-  #looking: Promise<void> | undefined
+  #failure: ReconcileFailure | undefined
+  #loop: Promise<void> | undefined
   #deciding: Promise<number> | undefined
-  #isNew = false
+  #isDirty = false
   #cancelTimer = (): void => undefined
 
   private constructor(model: Model, context: RolloutContext, file: RolloutFile) {
     this.#model = model
     this.#context = context
     const onDecided = (nodes: readonly string[]): void => {
-      this.#trouble = undefined
+      this.#failure = undefined
       context.onChange(model, nodes)
     }
     this.#decider = new Decider(model, { ...context, onDecided }, file)
@@ -58,25 +58,25 @@ export class Rollout implements RolloutOfModel {
     return new Rollout(model, context, await RolloutFile.open(model.directory))
   }
 
-  poke(): void {
+  queueReconcile(): void {
     if (!this.#model.plan.rollout && !this.#decider.state && !this.outcome) return
-    this.#isNew = true
-    this.#looking ??= this.#look().finally(() => (this.#looking = undefined))
+    this.#isDirty = true
+    this.#loop ??= this.#runLoop().finally(() => (this.#loop = undefined))
   }
 
   async stop(): Promise<void> {
     this.#stopping.abort()
-    await this.#looking
+    await this.#loop
     this.#cancelTimer()
   }
 
   /** The status for the operator; undefined without spec.rollout. */
   get state(): RolloutState | undefined {
     if (!this.#model.plan.rollout) return undefined
-    const state = this.#decider.state ?? NOT_LOOKED_YET
-    if (!this.#trouble) return state
-    const { reason, message } = this.#trouble
-    const specDigest = digestOfRollout(this.#model.plan.rollout.rollout)
+    const state = this.#decider.state ?? INITIAL_STATE
+    if (!this.#failure) return state
+    const { reason, message } = this.#failure
+    const specDigest = hashRollout(this.#model.plan.rollout.rollout)
     return { ...state, stable: this.#decider.stable, reason, message, specDigest }
   }
 
@@ -98,37 +98,37 @@ export class Rollout implements RolloutOfModel {
     return this.#decider.isPinnedOrRejected(version)
   }
 
-  wishFor(node: string): Wish | undefined {
-    return this.#decider.wishFor(node)
+  getTarget(node: string): NodeTarget | undefined {
+    return this.#decider.getTarget(node)
   }
 
-  async #look(): Promise<void> {
+  async #runLoop(): Promise<void> {
     const { clock } = this.#context
-    const ended = AbortSignal.any([this.#model.deleted.signal, this.#stopping.signal])
+    const stopSignal = AbortSignal.any([this.#model.deleted.signal, this.#stopping.signal])
     // Yield first, so that changes made in the same tick are reconciled together.
     await Promise.resolve()
-    while (this.#isNew && !ended.aborted) {
-      this.#isNew = false
+    while (this.#isDirty && !stopSignal.aborted) {
+      this.#isDirty = false
       this.#cancelTimer()
       this.#deciding = this.#decide().catch((error: unknown) => {
-        if (!ended.aborted) this.#standStill(error)
-        return clock.now() + LOOK_EVERY_MS
+        if (!stopSignal.aborted) this.#reportFailure(error)
+        return clock.now() + MIN_RECONCILE_INTERVAL_MS
       })
       const wakeAtMs = await this.#deciding
-      const sleepMs = Math.min(Math.max(LOOK_EVERY_MS, wakeAtMs - clock.now()), LONGEST_SLEEP_MS)
-      if (this.#model.plan.rollout) this.#cancelTimer = wakeAfter(clock, sleepMs, () => this.poke())
-      await sleep(Math.max(LOOK_EVERY_MS, this.#model.restMs), ended)
+      const sleepMs = Math.min(Math.max(MIN_RECONCILE_INTERVAL_MS, wakeAtMs - clock.now()), MAX_SLEEP_MS)
+      if (this.#model.plan.rollout) this.#cancelTimer = wakeAfter(clock, sleepMs, () => this.queueReconcile())
+      await sleep(Math.max(MIN_RECONCILE_INTERVAL_MS, this.#model.throttleMs), stopSignal)
     }
   }
 
   /** Reports a failed reconcile in the status. Retries run every second, so each cause is logged only once. */
-  #standStill(error: unknown): void {
+  #reportFailure(error: unknown): void {
     const { onChange, logger } = this.#context
     const { reason, message } = toRequestError(error)
     const cause = error instanceof Error && 'code' in error ? String(error.code) : String(error)
-    if (this.#trouble?.cause === cause) return
+    if (this.#failure?.cause === cause) return
     logger.error({ err: error, model: this.#model.plan.uid }, 'failed to reconcile rollout; retrying')
-    this.#trouble = { cause, reason, message: `the rollout is stalled: ${message}` }
+    this.#failure = { cause, reason, message: `the rollout is stalled: ${message}` }
     onChange(this.#model, [])
   }
 

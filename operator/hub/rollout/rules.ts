@@ -1,11 +1,11 @@
 // Parses spec.rollout into the planner's rules. Every gate becomes a limit on the rate of bad predictions.
-import { digestOfRollout } from '#operator/rollout-digest.ts'
+import { hashRollout } from '#operator/rollout-digest.ts'
 import { Rollout, type Gate as WrittenGate } from '#crds/rollout.ts'
 import type { RolloutPlan } from '#federation/wire/generated/tributary.ts'
-import { cronProblem } from '#operator/cron.ts'
+import { validateCronRule } from '#operator/cron.ts'
 import type { Gate } from './gates.ts'
-import type { Wanted } from './plan.ts'
-import type { Portion } from './step-nodes.ts'
+import type { RolloutSpec } from './plan.ts'
+import type { CountOrPercent } from './step-nodes.ts'
 import type { WindowRule } from './windows.ts'
 
 /** A p95 latency limit allows this fraction of requests to be slower. */
@@ -16,9 +16,9 @@ const COMPARED_PERCENT = 10
 export interface Rules {
   /** Digest of the spec that these rules were parsed from. */
   readonly specDigest: string
-  readonly wanted: Wanted
+  readonly spec: RolloutSpec
   /** How many of the target nodes may download the version concurrently. */
-  readonly concurrency: Portion
+  readonly concurrency: CountOrPercent
   readonly windows: readonly WindowRule[]
   /** Set if a window has an invalid schedule or time zone. */
   readonly windowProblem: string | undefined
@@ -30,12 +30,12 @@ export interface Rules {
   readonly heldNodes: ReadonlySet<string>
 }
 
-export function rulesOf(plan: RolloutPlan): Rules {
+export function parseRules(plan: RolloutPlan): Rules {
   const { steps, gates = [], windows = [], ...spec } = Rollout.parse(JSON.parse(plan.rollout))
   const selected = new Map(plan.steps.map(({ step, nodes }) => [step, new Set(nodes)]))
   return {
-    specDigest: digestOfRollout(plan.rollout),
-    wanted: {
+    specDigest: hashRollout(plan.rollout),
+    spec: {
       paused: spec.paused,
       pin: spec.version,
       abort: spec.abort?.version,
@@ -43,18 +43,18 @@ export function rulesOf(plan: RolloutPlan): Rules {
       retry: spec.retry,
       promote: spec.promote,
       steps: steps.map(({ nodes, minReadySeconds, nodeSelector }, index) => ({
-        key: digestOfRollout(JSON.stringify([nodes, minReadySeconds, nodeSelector])),
+        key: hashRollout(JSON.stringify([nodes, minReadySeconds, nodeSelector])),
         nodes,
         minReadyMs: minReadySeconds * 1000,
         selected: selected.get(index),
       })),
-      gates: gates.map(gateOf),
+      gates: gates.map(toGate),
       maxFailedNodes: spec.maxFailedNodes,
       progressDeadlineMs: spec.progressDeadlineSeconds * 1000,
     },
     concurrency: spec.concurrency,
     windows,
-    windowProblem: windows.map(cronProblem).find((problem) => problem !== undefined),
+    windowProblem: windows.map(validateCronRule).find((problem) => problem !== undefined),
     confirm: spec.requireConfirmation,
     slowerThanSeconds: gates.find(({ metric }) => metric === 'latencyP95Seconds')?.atMost ?? 0,
     comparedPercent: gates.some(({ metric }) => metric === 'agreement') ? COMPARED_PERCENT : 0,
@@ -63,7 +63,7 @@ export function rulesOf(plan: RolloutPlan): Rules {
   }
 }
 
-function gateOf({ metric, atMost, atLeast, worseByAtMost }: WrittenGate): Gate {
+function toGate({ metric, atMost, atLeast, worseByAtMost }: WrittenGate): Gate {
   if (worseByAtMost !== undefined) return { metric, worseByAtMost }
   if (metric === 'latencyP95Seconds') return { metric, atMost: ABOVE_P95, limitSeconds: atMost }
   return { metric, atMost: atLeast === undefined ? atMost : 1 - atLeast }

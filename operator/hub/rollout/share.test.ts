@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { intervalOf, together } from './share.ts'
+import { computeInterval, poolCounts } from './share.ts'
 
 describe('computeInterval', () => {
   it.each([
@@ -19,7 +19,7 @@ describe('computeInterval', () => {
     { bad: 100, total: 10000, low: 0.006558, high: 0.014462 },
     { bad: 2.5, total: 62.5, low: 0.00188, high: 0.173361 },
   ])('matches the reference bounds for $bad bad predictions out of $total', ({ bad, total, low, high }) => {
-    const found = intervalOf({ bad, total })
+    const found = computeInterval({ bad, total })
     expect(Math.abs(found.low - low)).toBeLessThan(1e-6)
     expect(Math.abs(found.high - high)).toBeLessThan(1e-6)
   })
@@ -42,6 +42,6 @@ describe('poolCounts', () => {
     { what: 'no bad predictions', nodes: times(3, 0, 10), effect: 1 },
   ])('divides the total by the design effect: $what', ({ nodes, effect }) => {
     const all = nodes.reduce((sum, { total }) => sum + total, 0)
-    expect(together(nodes).total).toBeCloseTo(all / effect, 3)
+    expect(poolCounts(nodes).total).toBeCloseTo(all / effect, 3)
   })
 })

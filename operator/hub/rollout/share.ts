@@ -13,39 +13,39 @@ export interface Interval {
 }
 
 /** Probability that the interval ever excludes the true rate, across all evaluations. */
-export const ERROR = 0.05
+export const ALPHA = 0.05
 
-const HALVINGS = 60
+const BISECTION_STEPS = 60
 
 /** Returns all rates whose e-value is below 1 / error, found by bisection. Counts may be fractional. */
-export function intervalOf({ bad, total }: Count, error = ERROR): Interval {
+export function computeInterval({ bad, total }: Count, error = ALPHA): Interval {
   if (total <= 0) return { low: 0, high: 1 }
   const limit = Math.log(1 / error)
-  const surprise = surpriseOf({ bad, total })
-  const isInside = (share: number): boolean => surprise(share) < limit
-  const edge = (outside: number): number => {
+  const logEValue = createLogEValue({ bad, total })
+  const isInside = (share: number): boolean => logEValue(share) < limit
+  const findBound = (outside: number): number => {
     if (isInside(outside)) return outside
     let [inner, outer] = [bad / total, outside]
-    for (let i = 0; i < HALVINGS; i++) {
+    for (let i = 0; i < BISECTION_STEPS; i++) {
       const middle = (inner + outer) / 2
       if (isInside(middle)) inner = middle
       else outer = middle
     }
     return inner
   }
-  return { low: edge(0), high: edge(1) }
+  return { low: findBound(0), high: findBound(1) }
 }
 
 /** Whether the whole interval is above `share`. Avoids the bisection, because it runs per node on every reconcile. */
 export function isAbove({ bad, total }: Count, share: number, error: number): boolean {
-  return bad > share * total && surpriseOf({ bad, total })(share) >= Math.log(1 / error)
+  return bad > share * total && createLogEValue({ bad, total })(share) >= Math.log(1 / error)
 }
 
 /**
  * Pools the counts of several nodes. A node's requests are correlated, so the counts are divided by the design effect
  * when nodes differ more than chance explains (Rao and Scott 1992).
  */
-export function together(nodes: readonly Count[]): Count {
+export function poolCounts(nodes: readonly Count[]): Count {
   const bad = sum(nodes.map((node) => node.bad))
   const total = sum(nodes.map((node) => node.total))
   const share = bad / total
@@ -57,13 +57,13 @@ export function together(nodes: readonly Count[]): Count {
 }
 
 /** The logarithm of e(p) = B(s + 1/2, n - s + 1/2) / (π pˢ (1 - p)ⁿ⁻ˢ) for s bad of n, as a function of the share p. */
-function surpriseOf({ bad, total }: Count): (share: number) => number {
+function createLogEValue({ bad, total }: Count): (share: number) => number {
   const good = total - bad
   const beta = logGamma(bad + 0.5) + logGamma(good + 0.5) - logGamma(total + 1) - Math.log(Math.PI)
   return (share) => {
-    const ofBad = bad === 0 ? 0 : bad * Math.log(share)
-    const ofGood = good === 0 ? 0 : good * Math.log1p(-share)
-    return beta - ofBad - ofGood
+    const badTerm = bad === 0 ? 0 : bad * Math.log(share)
+    const goodTerm = good === 0 ? 0 : good * Math.log1p(-share)
+    return beta - badTerm - goodTerm
   }
 }
 

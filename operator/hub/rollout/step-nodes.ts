@@ -6,7 +6,7 @@ export interface FleetNode {
   /** The node is expected to reconnect: it disconnected recently, or the hub has just started. */
   readonly isExpected: boolean
   /** The node was sent the candidate, so it may have loaded it without reporting that yet. */
-  readonly wasTold: boolean
+  readonly wasNotified: boolean
   /** A local override or the hold label keeps the node on its current version. */
   readonly isHeld: boolean
   /** The version being served; 0 if none. */
@@ -30,7 +30,7 @@ export interface FleetNode {
 /** Failures that agents recover from without intervention. */
 const TRANSIENT = ['DownloadFailed', 'AgentSilent']
 
-export function installedOn({ version, lastVersion = 0 }: FleetNode): number {
+export function getInstalledVersion({ version, lastVersion = 0 }: FleetNode): number {
   return version > 0 ? version : lastVersion
 }
 
@@ -40,19 +40,19 @@ export function isBlocked({ problem }: FleetNode, version: number): boolean {
 }
 
 /** A number of nodes, or a percentage. */
-export type Portion = number | string
+export type CountOrPercent = number | string
 
 export interface Step {
   /** Changes when the step is edited. */
   readonly key: string
   /** Cumulative number of nodes, including those of earlier steps. */
-  readonly nodes: Portion
+  readonly nodes: CountOrPercent
   /** Nodes that match the step's nodeSelector; all nodes if absent. */
   readonly selected?: ReadonlySet<string> | undefined
   readonly minReadyMs: number
 }
 
-export function portionOf(portion: Portion, all: number, round: (count: number) => number): number {
+export function resolveCount(portion: CountOrPercent, all: number, round: (count: number) => number): number {
   if (typeof portion === 'number') return Math.min(portion, all)
   return round((Number.parseInt(portion, 10) * all) / 100)
 }
@@ -62,17 +62,21 @@ export function portionOf(portion: Portion, all: number, round: (count: number) 
  * that crashes nodes would spread through the fleet. Connected, unheld nodes are preferred, as only they yield results.
  * @param nodes in selection order
  */
-export function stepNodes(nodes: readonly FleetNode[], steps: readonly Step[], version: number): FleetNode[] {
-  const drawn = new Set(
-    nodes.filter((node) => installedOn(node) === version || (node.wasTold && !node.isHeld)),
+export function selectStepNodes(
+  nodes: readonly FleetNode[],
+  steps: readonly Step[],
+  version: number,
+): FleetNode[] {
+  const chosen = new Set(
+    nodes.filter((node) => getInstalledVersion(node) === version || (node.wasNotified && !node.isHeld)),
   )
-  const canTell = (node: FleetNode): boolean => node.isConnected && !node.isHeld
-  const inOrder = [...nodes.filter(canTell), ...nodes.filter((node) => !canTell(node))]
+  const isAvailable = (node: FleetNode): boolean => node.isConnected && !node.isHeld
+  const inOrder = [...nodes.filter(isAvailable), ...nodes.filter((node) => !isAvailable(node))]
   for (const { nodes: portion, selected } of steps) {
     const eligible = selected ? inOrder.filter(({ name }) => selected.has(name)) : inOrder
-    const open = eligible.filter((node) => !drawn.has(node))
-    const places = portionOf(portion, eligible.length, Math.ceil) - (eligible.length - open.length)
-    for (const node of open.slice(0, Math.max(0, places))) drawn.add(node)
+    const open = eligible.filter((node) => !chosen.has(node))
+    const slots = resolveCount(portion, eligible.length, Math.ceil) - (eligible.length - open.length)
+    for (const node of open.slice(0, Math.max(0, slots))) chosen.add(node)
   }
-  return nodes.filter((node) => drawn.has(node))
+  return nodes.filter((node) => chosen.has(node))
 }

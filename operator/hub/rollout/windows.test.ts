@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { windowAt, type WindowRule } from './windows.ts'
+import { findWindow, type WindowRule } from './windows.ts'
 
 const AT_TWO: WindowRule = { schedule: '0 2 * * *', durationSeconds: 10_800, timeZone: 'Europe/Vienna' }
 const at = (text: string): number => Date.parse(text)
@@ -12,12 +12,12 @@ it.each([
   // With daylight saving time, the same local time is an hour earlier in UTC.
   { now: '2026-07-10T00:30:00Z', opens: '2026-07-10T00:00:00Z', closes: '2026-07-10T03:00:00Z' },
 ])('finds the 02:00 Vienna window that opens at $opens when the time is $now', ({ now, opens, closes }) => {
-  expect(windowAt([AT_TWO], at(now))).toEqual({ opensMs: at(opens), closesMs: at(closes) })
+  expect(findWindow([AT_TWO], at(now))).toEqual({ opensMs: at(opens), closesMs: at(closes) })
 })
 
 it('picks the open window that closes last, or else the next one to open', () => {
   const noon = { schedule: '0 12 * * *', durationSeconds: 600, timeZone: 'UTC' }
   const lunch = { schedule: '30 11 * * *', durationSeconds: 7_200, timeZone: 'UTC' }
-  expect(windowAt([noon, lunch], at('2026-01-10T12:05:00Z'))?.closesMs).toBe(at('2026-01-10T13:30:00Z'))
-  expect(windowAt([noon, lunch], at('2026-01-10T10:00:00Z'))?.opensMs).toBe(at('2026-01-10T11:30:00Z'))
+  expect(findWindow([noon, lunch], at('2026-01-10T12:05:00Z'))?.closesMs).toBe(at('2026-01-10T13:30:00Z'))
+  expect(findWindow([noon, lunch], at('2026-01-10T10:00:00Z'))?.opensMs).toBe(at('2026-01-10T11:30:00Z'))
 })

@@ -2,22 +2,22 @@
 import type { RolloutState, SwitchRules } from '#federation/wire/generated/tributary.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
-import type { SwitchTime } from './windows.ts'
+import type { SwitchWindow } from './windows.ts'
 
-export interface Wish {
+export interface NodeTarget {
   readonly version: VersionRecord
   readonly manifest: BlobReference
   /** If absent, the agent switches immediately and reports no counts. */
-  readonly handling?: Handling | undefined
+  readonly handling?: SwitchPolicy | undefined
   /** The candidate that is being rolled out to other nodes. */
   readonly upcoming?: VersionRecord | undefined
 }
 
-export interface Handling {
+export interface SwitchPolicy {
   readonly slowerThanSeconds: number
   readonly comparedPercent: number
   readonly shadowPercent: number
-  readonly switchTime: SwitchTime | undefined
+  readonly switchTime: SwitchWindow | undefined
   readonly confirm: boolean
   /** True if the version is a rollout candidate. */
   readonly candidate?: boolean
@@ -39,7 +39,7 @@ export interface RestoredOutcome extends RolloutOutcome {
 }
 
 /** The staged rollout of one model's versions. */
-export interface RolloutOfModel {
+export interface ModelRollout {
   /** The version that campaigns start from. */
   readonly base: VersionRecord | undefined
   readonly state: RolloutState | undefined
@@ -50,14 +50,14 @@ export interface RolloutOfModel {
   /** Whether a pin or a rejection moves nodes off a version, even one that the hub has lost. */
   isPinnedOrRejected(version: number): boolean
   /** Returns undefined until the first version is published. */
-  wishFor(node: string): Wish | undefined
+  getTarget(node: string): NodeTarget | undefined
   /** Call when the plan, the versions or an agent's report have changed. */
-  poke(): void
+  queueReconcile(): void
   stop(): Promise<void>
 }
 
 /** Converts a policy to its wire format. The window is relative to the time at which the agent receives the message. */
-export function switchRules({ switchTime, ...rules }: Handling, nowMs: number): SwitchRules {
+export function toSwitchRules({ switchTime, ...rules }: SwitchPolicy, nowMs: number): SwitchRules {
   const inSeconds = (timeMs: number): number => Math.max(0, Math.round((timeMs - nowMs) / 1000))
   const window = switchTime && {
     opensInSeconds: inSeconds(switchTime.opensMs),

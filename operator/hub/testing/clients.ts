@@ -26,7 +26,7 @@ export function bearer(token: string): Metadata {
   return metadata
 }
 
-export function clientsOf({ port, authority }: Endpoint): {
+export function createClients({ port, authority }: Endpoint): {
   control: ControlClient
   participation: ParticipationClient
   aggregation: AggregationClient
@@ -97,7 +97,7 @@ export class TestParticipant {
     client: ParticipationClient,
     token: string,
     campaign: string,
-    said: Partial<ParticipantHello> = {},
+    overrides: Partial<ParticipantHello> = {},
   ) {
     this.#stream = client.participate(bearer(token))
     this.ended = new Promise((resolve) => {
@@ -108,7 +108,7 @@ export class TestParticipant {
       this.assignments.push(assignment)
       for (const wake of this.#waiting.splice(0)) wake()
     })
-    const hello = { campaign, softwareVersion: 'test', round: 0, ...said }
+    const hello = { campaign, softwareVersion: 'test', round: 0, ...overrides }
     this.send({ kind: { $case: 'hello', value: hello } })
   }
 
@@ -117,13 +117,13 @@ export class TestParticipant {
   }
 
   /** Waits until the latest assignment has this kind (and round), and returns it. */
-  async told<C extends NonNullable<Assignment['kind']>['$case']>(
+  async waitFor<C extends NonNullable<Assignment['kind']>['$case']>(
     kind: C,
     round?: number,
   ): Promise<Extract<NonNullable<Assignment['kind']>, { $case: C }>['value']> {
     for (;;) {
       const newest = this.assignments.at(-1)?.kind
-      if (newest?.$case === kind && (round === undefined || roundOf(newest.value) === round)) {
+      if (newest?.$case === kind && (round === undefined || getRound(newest.value) === round)) {
         return newest.value as never
       }
       await this.#next()
@@ -131,7 +131,7 @@ export class TestParticipant {
   }
 
   /** Waits until the hub requests retained updates, and returns their rounds. */
-  async wanted(): Promise<readonly number[]> {
+  async waitForRequests(): Promise<readonly number[]> {
     for (;;) {
       const wanted = this.assignments.at(-1)?.wanted
       if (wanted) return wanted.rounds
@@ -140,8 +140,8 @@ export class TestParticipant {
   }
 
   /** Waits until the latest assignment is `idle` with this reason. */
-  async idle(reason: string): Promise<void> {
-    while ((await this.told('idle')).reason !== reason) await this.#next()
+  async waitForIdle(reason: string): Promise<void> {
+    while ((await this.waitFor('idle')).reason !== reason) await this.#next()
   }
 
   cancel(): void {
@@ -153,11 +153,11 @@ export class TestParticipant {
   }
 }
 
-function roundOf(value: object): number | undefined {
+function getRound(value: object): number | undefined {
   return 'round' in value && typeof value.round === 'number' ? value.round : undefined
 }
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number
   readonly headers: Record<string, string | string[] | undefined>
   readonly body: Buffer
@@ -167,7 +167,7 @@ export async function http(
   { port, authority }: Endpoint,
   request: Omit<RequestOptions, 'headers'> & { token?: string; headers?: Record<string, string> },
   body?: Uint8Array,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const { token, ...options } = request
   const headers = { ...(token !== undefined && { authorization: `Bearer ${token}` }), ...request.headers }
   return new Promise((resolve, reject) => {
@@ -175,14 +175,14 @@ export async function http(
     const outgoing = httpsRequest(
       { host: '127.0.0.1', port, agent: false, ...tls, ...options, headers },
       (incoming) => {
-        const pieces: Buffer[] = []
-        incoming.on('data', (piece: Buffer) => pieces.push(piece))
+        const chunks: Buffer[] = []
+        incoming.on('data', (chunk: Buffer) => chunks.push(chunk))
         incoming.on('error', reject)
         incoming.on('end', () => {
           resolve({
             status: incoming.statusCode ?? 0,
             headers: incoming.headers,
-            body: Buffer.concat(pieces),
+            body: Buffer.concat(chunks),
           })
         })
       },
@@ -222,7 +222,7 @@ export async function patch(
   endpoint: Endpoint,
   update: TestUpdate,
   options: { token: string; from?: number; to?: number },
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const { token, from = 0, to = update.bytes.byteLength } = options
   const path = updatePath(update.campaign, update.round, update.participant)
   const body = update.bytes.subarray(from, to)

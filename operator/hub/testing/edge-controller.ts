@@ -10,9 +10,9 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { UPLOAD_HEADERS, updatePath } from '#federation/wire/names.ts'
 import { CAMPAIGN } from '#federation/coordinator/testing/plans.ts'
-import { bearer, call, http, sha256, type Answer } from './clients.ts'
+import { bearer, call, http, sha256, type HttpResponse } from './clients.ts'
 import { edgeControllerToken } from './fakes.ts'
-import type { Story } from './story.ts'
+import type { Scenario } from './story.ts'
 
 export interface Sum {
   readonly members: readonly Member[]
@@ -26,21 +26,21 @@ export interface SentUpdate {
   readonly values: readonly number[]
 }
 
-export function bytesOf({ values }: Pick<SentUpdate, 'values'>): Buffer {
+export function encodeValues({ values }: Pick<SentUpdate, 'values'>): Buffer {
   return Buffer.from(Float32Array.from(values).buffer)
 }
 
 /** Computes Σ samples · update over the nodes, in float64. */
-export function sumOf(updates: readonly SentUpdate[]): Sum {
+export function sumUpdates(updates: readonly SentUpdate[]): Sum {
   const sorted = updates.toSorted((a, b) => (a.node < b.node ? -1 : 1))
   const members = sorted.map(({ node, samples, values }) => {
-    return { node, digest: sha256(bytesOf({ values })), samples, steps: 3, loss: 0.5 }
+    return { node, digest: sha256(encodeValues({ values })), samples, steps: 3, loss: 0.5 }
   })
   const length = sorted[0]?.values.length ?? 0
   const sums = Array.from({ length }, (_, i) =>
     sorted.reduce((sum, { samples, values }) => sum + samples * Math.fround(values[i] ?? NaN), 0),
   )
-  return { members, bytes: bytesOf({ values: sums }) }
+  return { members, bytes: encodeValues({ values: sums }) }
 }
 
 export class TestEdgeController {
@@ -48,21 +48,21 @@ export class TestEdgeController {
   readonly token: string
   readonly assignments: TierAssignment[] = []
   readonly ended: Promise<ServiceError | undefined>
-  readonly #story: Story
+  readonly #scenario: Scenario
   readonly #campaign: string
   readonly #stream
   #waiting: (() => void)[] = []
 
   constructor(
-    story: Story,
+    scenario: Scenario,
     zone: string,
-    { epoch = 1, campaign = CAMPAIGN, certificate = story.test.authority } = {},
+    { epoch = 1, campaign = CAMPAIGN, certificate = scenario.test.authority } = {},
   ) {
     this.zone = zone
     this.token = edgeControllerToken(zone, epoch)
-    this.#story = story
+    this.#scenario = scenario
     this.#campaign = campaign
-    this.#stream = story.clients.aggregation.aggregate(bearer(this.token))
+    this.#stream = scenario.clients.aggregation.aggregate(bearer(this.token))
     this.ended = new Promise((resolve) => {
       this.#stream.on('error', (error: ServiceError) => resolve(error))
       this.#stream.on('end', () => resolve(undefined))
@@ -81,16 +81,16 @@ export class TestEdgeController {
   }
 
   /** Waits until the latest plan satisfies the predicate, and returns it. */
-  async told(wanted: (plan: TierPlan) => boolean): Promise<TierPlan> {
+  async waitFor(predicate: (plan: TierPlan) => boolean): Promise<TierPlan> {
     for (;;) {
       const newest = this.assignments.at(-1)?.kind
-      if (newest?.$case === 'plan' && wanted(newest.value)) return newest.value
+      if (newest?.$case === 'plan' && predicate(newest.value)) return newest.value
       await new Promise<void>((resolve) => this.#waiting.push(resolve))
     }
   }
 
   /** Waits for the digest of a round's initial parameters, as sent while the round was open. */
-  async #startOf(round: number): Promise<string> {
+  async #waitForBasis(round: number): Promise<string> {
     for (;;) {
       for (const { kind } of this.assignments) {
         const basis = kind?.$case === 'plan' ? kind.value.basis : undefined
@@ -101,17 +101,21 @@ export class TestEdgeController {
   }
 
   async offer(members: readonly Member[], round = 1): Promise<OfferAnswer> {
-    const { aggregation } = this.#story.clients
+    const { aggregation } = this.#scenario.clients
     const offer = { campaign: this.#campaign, tier: this.zone, round, members: [...members] }
     return call<IntermediateOffer, OfferAnswer>(aggregation.offer.bind(aggregation), offer, this.token)
   }
 
   /** Sends bytes [from, to) of a sum that was offered. */
-  async patch(sum: Sum, offer: string, { round = 1, from = 0, to = sum.bytes.length } = {}): Promise<Answer> {
+  async patch(
+    sum: Sum,
+    offer: string,
+    { round = 1, from = 0, to = sum.bytes.length } = {},
+  ): Promise<HttpResponse> {
     const body = sum.bytes.subarray(from, to)
-    const parameters = await this.#startOf(round)
+    const parameters = await this.#waitForBasis(round)
     const headers = {
-      ...this.#names(sum, offer),
+      ...this.#digestHeaders(sum, offer),
       [UPLOAD_HEADERS.offset]: String(from),
       [UPLOAD_HEADERS.length]: String(sum.bytes.length),
       [UPLOAD_HEADERS.parameters]: parameters,
@@ -120,14 +124,14 @@ export class TestEdgeController {
     return this.#http('PATCH', round, headers, body)
   }
 
-  async head(sum: Sum, offer: string, round = 1): Promise<Answer> {
-    return this.#http('HEAD', round, this.#names(sum, offer))
+  async head(sum: Sum, offer: string, round = 1): Promise<HttpResponse> {
+    return this.#http('HEAD', round, this.#digestHeaders(sum, offer))
   }
 
   /** Offers and sends a sum, as an edge controller does in a round. */
-  async deliver(updates: readonly SentUpdate[], round = 1): Promise<Answer> {
-    await this.told(({ basis }) => basis?.round === round)
-    const sum = sumOf(updates)
+  async deliver(updates: readonly SentUpdate[], round = 1): Promise<HttpResponse> {
+    await this.waitFor(({ basis }) => basis?.round === round)
+    const sum = sumUpdates(updates)
     const { offerDigest } = await this.offer(sum.members, round)
     return this.patch(sum, offerDigest, { round })
   }
@@ -136,7 +140,7 @@ export class TestEdgeController {
     this.#stream.cancel()
   }
 
-  #names(sum: Sum, offer: string): Record<string, string> {
+  #digestHeaders(sum: Sum, offer: string): Record<string, string> {
     return { [UPLOAD_HEADERS.digest]: sha256(sum.bytes), [UPLOAD_HEADERS.members]: offer }
   }
 
@@ -145,13 +149,13 @@ export class TestEdgeController {
     round: number,
     headers: Record<string, string>,
     body?: Uint8Array,
-  ): Promise<Answer> {
+  ): Promise<HttpResponse> {
     const path = updatePath(this.#campaign, round, this.zone)
-    return http(this.#story.endpoint, { method, path, token: this.token, headers }, body)
+    return http(this.#scenario.endpoint, { method, path, token: this.token, headers }, body)
   }
 }
 
 /** Returns the machine-readable reason of a gRPC error. */
-export function reasonOf(error: { readonly metadata?: Metadata } | undefined): string {
+export function getReason(error: { readonly metadata?: Metadata } | undefined): string {
   return String(error?.metadata?.get('tributary-reason')[0] ?? '')
 }

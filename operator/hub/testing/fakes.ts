@@ -1,18 +1,21 @@
 // Fakes for the hub's dependencies: unsigned tokens that carry their claims, and model files that hold only parameters.
 import { readFile } from 'node:fs/promises'
 import type { ReviewedIdentity, TokenReviewer } from '#federation/coordinator/server/identity.ts'
-import { ModelRefused, type ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { pino } from 'pino'
 import { Fleet, type FleetContext } from '../fleet.ts'
-import { SourceUnreachable, type ModelSource } from '../model-source.ts'
+import { SourceUnreachableError, type ModelSource } from '../model-source.ts'
 
 export const OPERATOR = 'system:serviceaccount:tributary-system:tributary-operator'
 export const AGENT = 'system:serviceaccount:tributary-system:tributary-agent'
 
-export const operatorToken = tokenFor({ namespace: 'tributary-system', serviceAccount: 'tributary-operator' })
+export const operatorToken = createToken({
+  namespace: 'tributary-system',
+  serviceAccount: 'tributary-operator',
+})
 
 export function podToken(node: string, pod = `pod-${node}`, namespace = 'city'): string {
-  return tokenFor({ namespace, serviceAccount: 'default', podName: pod, nodeName: node })
+  return createToken({ namespace, serviceAccount: 'default', podName: pod, nodeName: node })
 }
 
 export function edgeControllerToken(zone: string, epoch = 1, namespace = 'city'): string {
@@ -21,10 +24,10 @@ export function edgeControllerToken(zone: string, epoch = 1, namespace = 'city')
 
 export function agentToken(node: string): string {
   const pod = { podName: `agent-${node}`, nodeName: node }
-  return tokenFor({ namespace: 'tributary-system', serviceAccount: 'tributary-agent', ...pod })
+  return createToken({ namespace: 'tributary-system', serviceAccount: 'tributary-agent', ...pod })
 }
 
-function tokenFor(claims: {
+function createToken(claims: {
   namespace: string
   serviceAccount: string
   podName?: string
@@ -59,13 +62,13 @@ export function tinyModel(parameters: Float32Array): Buffer {
 
 export const tinyCompiler: ModelCompiler = {
   memoryBytes: 1024,
-  admit: async (model) => ({ parameterCount: parametersOf(await readFile(model)).byteLength / 4 }),
+  admit: async (model) => ({ parameterCount: extractParameters(await readFile(model)).byteLength / 4 }),
   compile: async (model, { configuration }) => {
     const { loss } = JSON.parse(configuration) as { loss: { type: string } }
-    if (loss.type === 'Huber') throw new ModelRefused('TrainingNotPossible', 'this loss is impossible')
+    if (loss.type === 'Huber') throw new ModelRejectedError('TrainingNotPossible', 'this loss is impossible')
     const part = (name: string): Buffer => Buffer.from(`${name} of ${loss.type}`)
     const graphs = { manifest: part('manifest'), trainingStep: part('step'), evaluation: part('evaluation') }
-    const parameters = parametersOf(await readFile(model))
+    const parameters = extractParameters(await readFile(model))
     return { ...graphs, parameters, ...oneTensor(parameters.byteLength / 4) }
   },
   publish: async ({ parameters }) => Buffer.concat([PREFIX, await readFile(parameters)]),
@@ -80,10 +83,10 @@ const oneTensor = (trainableCount: number) => ({
   tensors: [{ shape: [trainableCount], trainable: true }],
 })
 
-function parametersOf(model: Uint8Array): Buffer {
+function extractParameters(model: Uint8Array): Buffer {
   const bytes = Buffer.from(model)
   if (bytes.subarray(0, PREFIX.length).equals(PREFIX)) return bytes.subarray(PREFIX.length)
-  throw new ModelRefused('OperatorNotSupported', 'operator Scan has no gradient')
+  throw new ModelRejectedError('OperatorNotSupported', 'operator Scan has no gradient')
 }
 
 /** A model source backed by a map. */
@@ -91,20 +94,20 @@ export function memorySource(files: Map<string, Uint8Array>): ModelSource {
   return {
     load: async function* ({ storageUri }) {
       const bytes = files.get(storageUri)
-      if (!bytes) throw new SourceUnreachable('ConfigMapMissing', `there is no ${storageUri}`)
+      if (!bytes) throw new SourceUnreachableError('ConfigMapMissing', `there is no ${storageUri}`)
       yield await Promise.resolve(bytes)
     },
   }
 }
 
 /** Creates a Fleet with no mirrors and no-op callbacks. */
-export function fleetOf(changes: Partial<FleetContext> = {}): Fleet {
+export function createFleet(changes: Partial<FleetContext> = {}): Fleet {
   return new Fleet({
     clock: { now: () => 0 },
     logger: pino({ level: 'silent' }),
-    mirrorOf: () => undefined,
-    onAgentNews: () => undefined,
-    onRefusal: () => undefined,
+    findMirror: () => undefined,
+    onAgentChange: () => undefined,
+    onStaleManifest: () => undefined,
     ...changes,
   })
 }

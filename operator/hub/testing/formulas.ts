@@ -31,7 +31,7 @@ export const STRATEGIES: readonly StrategyConfigurationInput[] = [
 type Vector = readonly number[]
 
 /** One participant's update in a round. */
-export interface Sent {
+export interface NodeUpdate {
   readonly change: Vector
   /** SCAFFOLD's control variate section. */
   readonly control: Vector
@@ -47,7 +47,7 @@ export interface FormulaContext {
 }
 
 /** Returns the parameters after a round. Keeps the server state between calls. */
-export type Formula = (parameters: Vector, sent: readonly Sent[], context: FormulaContext) => Vector
+export type Formula = (parameters: Vector, sent: readonly NodeUpdate[], context: FormulaContext) => Vector
 
 const zip = (a: Vector, b: Vector, f: (x: number, y: number) => number): Vector =>
   a.map((value, index) => f(value, b[index] ?? NaN))
@@ -55,22 +55,23 @@ const plus = (a: Vector, b: Vector): Vector => zip(a, b, (x, y) => x + y)
 const minus = (a: Vector, b: Vector): Vector => zip(a, b, (x, y) => x - y)
 const times = (factor: number, a: Vector): Vector => a.map((value) => factor * value)
 const total = (vectors: readonly Vector[]): Vector => vectors.reduce(plus)
-const meanOf = (vectors: readonly Vector[]): Vector => times(1 / vectors.length, total(vectors))
+const meanVector = (vectors: readonly Vector[]): Vector => times(1 / vectors.length, total(vectors))
 const squaredNorm = (a: Vector): number => a.reduce((sum, value) => sum + value * value, 0)
 const sum = (values: Vector): number => values.reduce((all, value) => all + value, 0)
-const changes = (sent: readonly Sent[]): readonly Vector[] => sent.map(({ change }) => change)
+const changes = (sent: readonly NodeUpdate[]): readonly Vector[] => sent.map(({ change }) => change)
 
-const bySamples = (sent: readonly Sent[]): Vector => {
+const bySamples = (sent: readonly NodeUpdate[]): Vector => {
   const samples = sum(sent.map((one) => one.samples))
   return total(sent.map((one) => times(one.samples / samples, one.change)))
 }
 
-const stateless = (aggregate: (sent: readonly Sent[], context: FormulaContext) => Vector) => (): Formula => {
-  return (parameters, sent, context) => plus(parameters, aggregate(sent, context))
-}
+const stateless =
+  (aggregate: (sent: readonly NodeUpdate[], context: FormulaContext) => Vector) => (): Formula => {
+    return (parameters, sent, context) => plus(parameters, aggregate(sent, context))
+  }
 
 /** Builds a coordinate-wise strategy. */
-const coordinates = (choose: (sorted: Vector) => number) =>
+const coordinateWise = (choose: (sorted: Vector) => number) =>
   stateless((sent) => {
     const [first = []] = changes(sent)
     return first.map((_, at) =>
@@ -109,16 +110,16 @@ function nearest(own: Vector, among: readonly Vector[], count: number): readonly
 }
 
 function byKrumScore(vectors: readonly Vector[], byzantine: number): readonly Vector[] {
-  const scoreOf = (own: Vector): number => {
+  const krumScore = (own: Vector): number => {
     const others = vectors.filter((other) => other !== own)
     const near = nearest(own, others, Math.max(1, vectors.length - byzantine - 2))
     return sum(near.map((other) => squaredNorm(minus(own, other))))
   }
-  return vectors.toSorted((a, b) => scoreOf(a) - scoreOf(b))
+  return vectors.toSorted((a, b) => krumScore(a) - krumScore(b))
 }
 
 const krum = (byzantine: number, selected: number) =>
-  stateless((sent) => meanOf(byKrumScore(changes(sent), byzantine).slice(0, selected)))
+  stateless((sent) => meanVector(byKrumScore(changes(sent), byzantine).slice(0, selected)))
 
 const bulyan = (byzantine: number) =>
   stateless((sent) => {
@@ -157,19 +158,19 @@ const geometricMedian = ({ maxIterations, tolerance }: Configured<'GeometricMedi
 const normClipping = ({ byzantine, maximumNorm }: Configured<'NormClipping'>) =>
   stateless((sent) => {
     const n = sent.length
-    const mixed = changes(sent).map((own) => meanOf(nearest(own, changes(sent), n - byzantine)))
+    const mixed = changes(sent).map((own) => meanVector(nearest(own, changes(sent), n - byzantine)))
     const norms = mixed.map((vector) => Math.sqrt(squaredNorm(vector)))
     const longest = Math.floor((2 * byzantine * (n - byzantine)) / n)
     const limit = maximumNorm ?? norms.toSorted((a, b) => a - b)[n - longest - 1] ?? NaN
-    return meanOf(mixed.map((vector, index) => times(Math.min(1, limit / (norms[index] ?? NaN)), vector)))
+    return meanVector(mixed.map((vector, index) => times(Math.min(1, limit / (norms[index] ?? NaN)), vector)))
   })
 
-const scaffold = (rate: number) => stateless((sent) => times(rate, meanOf(changes(sent))))
+const scaffold = (rate: number) => stateless((sent) => times(rate, meanVector(changes(sent))))
 
 const fedDyn = (alpha: number) => (): Formula => {
   let h: Vector | undefined
   return (parameters, sent) => {
-    const mean = meanOf(changes(sent))
+    const mean = meanVector(changes(sent))
     h = plus(h ?? times(0, mean), times(-alpha, mean))
     return plus(parameters, minus(mean, times(1 / alpha, h)))
   }
@@ -237,9 +238,9 @@ const DEFINITIONS: Omit<Definitions, 'FedBuff'> = {
   FedNova: () => fedNova,
   QFedAvg: ({ q }) => qFedAvg(q),
   FedDyn: ({ alpha }) => fedDyn(alpha),
-  Median: () => coordinates((sorted) => sorted[(sorted.length - 1) / 2] ?? NaN),
+  Median: () => coordinateWise((sorted) => sorted[(sorted.length - 1) / 2] ?? NaN),
   TrimmedMean: ({ trimmed }) =>
-    coordinates(
+    coordinateWise(
       (sorted) => sum(sorted.slice(trimmed, sorted.length - trimmed)) / (sorted.length - 2 * trimmed),
     ),
   Krum: ({ byzantine }) => krum(byzantine, 1),
@@ -250,7 +251,7 @@ const DEFINITIONS: Omit<Definitions, 'FedBuff'> = {
 }
 
 /** The formulas assume an odd number of participants. */
-export function formulaOf(configuration: StrategyConfiguration): Formula {
+export function createFormula(configuration: StrategyConfiguration): Formula {
   if (configuration.type === 'FedBuff') throw new Error('FedBuff has no per-round formula')
   const define = DEFINITIONS[configuration.type] as (of: StrategyConfiguration) => () => Formula
   return define(configuration)()

@@ -3,7 +3,7 @@ import { createPrivateKey } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { flushCompileCache } from 'node:module'
 import { Registry } from 'prom-client'
-import { reviewByKeys } from '#federation/coordinator/server/token-keys.ts'
+import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
 import type { TestCertificate } from '#federation/wire/testing/certificate.ts'
 import { runHub } from '../hub.ts'
@@ -25,7 +25,7 @@ const settings = JSON.parse(process.argv[2] ?? '') as HubProcessSettings
 const { directory, certificate, port, tokenKeys, time } = settings
 const clock = { now: () => Date.now() }
 const ownClock = { now: () => time.sinceMs + (Date.now() - time.sinceMs) * time.speed }
-const signed = tokenKeys && reviewByKeys(() => tokenKeys, clock)
+const signed = tokenKeys && createKeyReviewer(() => tokenKeys, clock)
 const files = new Map<string, Uint8Array>([[MODEL_URI, await readFile(settings.modelFile)]])
 const hub = await runHub({
   ...testOptions({ directory, certificate, files, registry: new Registry() }),

@@ -3,14 +3,14 @@ import { generateKeyPairSync } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { MortalProcess } from '#federation/coordinator/testing/mortal-process.ts'
+import { KillableProcess } from '#federation/coordinator/testing/mortal-process.ts'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 import type { Endpoint } from './clients.ts'
 import type { HubProcessSettings } from './hub-process.ts'
 
-export interface MortalHubOptions {
+export interface KillableHubOptions {
   /** Modules to load before any hub code. */
   readonly preloads?: readonly URL[]
   /** The hub accepts tokens signed with these keys, in addition to the fake tokens. */
@@ -19,7 +19,7 @@ export interface MortalHubOptions {
   readonly clockSpeed?: number
 }
 
-export class MortalHub extends MortalProcess {
+export class KillableHub extends KillableProcess {
   readonly directory: string
   readonly #settings: HubProcessSettings
 
@@ -29,7 +29,7 @@ export class MortalHub extends MortalProcess {
     this.#settings = settings
   }
 
-  static async create(model: Uint8Array, options: MortalHubOptions = {}): Promise<MortalHub> {
+  static async create(model: Uint8Array, options: KillableHubOptions = {}): Promise<KillableHub> {
     const { preloads = [], tokenKeys, clockSpeed: speed = 1 } = options
     const root = await mkdtemp(join(tmpdir(), 'tributary-mortal-'))
     const modelFile = join(root, 'model')
@@ -39,10 +39,10 @@ export class MortalHub extends MortalProcess {
       .toString()
     const certificate = await testCertificate()
     const directory = join(root, 'volume')
-    const port = await lastingPort()
+    const port = await findStablePort()
     const time = { sinceMs: Date.now(), speed }
     const settings = { directory, port, certificate, signingKey, modelFile, tokenKeys, time }
-    const hub = new MortalHub(settings, preloads)
+    const hub = new KillableHub(settings, preloads)
     await hub.start()
     return hub
   }

@@ -19,12 +19,12 @@ import type { HubOptions } from '../options.ts'
 import {
   bearer,
   call,
-  clientsOf,
+  createClients,
   floats,
   http,
   patch,
   TestParticipant,
-  type Answer,
+  type HttpResponse,
   type Endpoint,
   type TestUpdate,
 } from './clients.ts'
@@ -44,26 +44,26 @@ export function modelPlan(changes: Partial<ModelPlan> = {}): ModelPlan {
   }
 }
 
-const LONGEST_PAUSE_MS = 80
+const MAX_POLL_MS = 80
 
-type Clients = ReturnType<typeof clientsOf>
+type Clients = ReturnType<typeof createClients>
 
-interface Following {
+interface AgentConnection {
   readonly desired: DesiredModels[]
   readonly stream: ReturnType<Clients['distribution']['follow']>
 }
 
-export class Story {
+export class Scenario {
   readonly test: TestHub
   #clients: Clients
 
   private constructor(test: TestHub) {
     this.test = test
-    this.#clients = clientsOf(this.endpoint)
+    this.#clients = createClients(this.endpoint)
   }
 
-  static async begin(changes: Partial<HubOptions> = {}): Promise<Story> {
-    return new Story(await startTestHub(changes))
+  static async start(changes: Partial<HubOptions> = {}): Promise<Scenario> {
+    return new Scenario(await startTestHub(changes))
   }
 
   get endpoint(): Endpoint {
@@ -74,7 +74,7 @@ export class Story {
     return this.#clients
   }
 
-  async end(): Promise<void> {
+  async stop(): Promise<void> {
     this.#clients.close()
     await this.test.close()
   }
@@ -82,7 +82,7 @@ export class Story {
   async restart(whileDown?: () => Promise<void>): Promise<void> {
     this.#clients.close()
     await this.test.restart(whileDown)
-    this.#clients = clientsOf(this.endpoint)
+    this.#clients = createClients(this.endpoint)
   }
 
   async applyModel(plan = modelPlan(), token = operatorToken): Promise<ModelState> {
@@ -120,26 +120,26 @@ export class Story {
   }
 
   /** Waits until the campaign's current round is in this phase. */
-  async phase(phase: NonNullable<CampaignState['current']>['phase']): Promise<CampaignState> {
+  async waitForPhase(phase: NonNullable<CampaignState['current']>['phase']): Promise<CampaignState> {
     await until(async () => (await this.campaign()).current?.phase === phase)
     return this.campaign()
   }
 
   /** @param kept rounds whose updates the pod retains because its controller may have been lost */
   participant(node: string, round = 0, kept: number[] = []): TestParticipant {
-    const said = { round, kept: { updates: kept.map((number) => ({ round: number })) } }
-    return new TestParticipant(this.#clients.participation, podToken(node), CAMPAIGN, said)
+    const hello = { round, kept: { updates: kept.map((number) => ({ round: number })) } }
+    return new TestParticipant(this.#clients.participation, podToken(node), CAMPAIGN, hello)
   }
 
   /** Waits for the pod's training assignment and builds the node's update for it. */
-  async updateOf(pod: TestParticipant, node: string, bytes: Uint8Array, samples = 1): Promise<TestUpdate> {
-    const { round, parameters } = await pod.told('train')
-    const facts = { campaign: CAMPAIGN, round, participant: node, steps: 3, loss: 0.5 }
-    return { ...facts, bytes, samples, parameters: parameters?.digest ?? '' }
+  async buildUpdate(pod: TestParticipant, node: string, bytes: Uint8Array, samples = 1): Promise<TestUpdate> {
+    const { round, parameters } = await pod.waitFor('train')
+    const fields = { campaign: CAMPAIGN, round, participant: node, steps: 3, loss: 0.5 }
+    return { ...fields, bytes, samples, parameters: parameters?.digest ?? '' }
   }
 
   async evaluate(pod: TestParticipant, samples: number, metrics: Record<string, number>): Promise<void> {
-    const { round, parameters } = await pod.told('evaluate')
+    const { round, parameters } = await pod.waitFor('evaluate')
     const value = { round, parametersDigest: parameters?.digest ?? '', samples, metrics }
     pod.send({ kind: { $case: 'evaluation', value } })
   }
@@ -149,29 +149,29 @@ export class Story {
     await this.applyCampaign()
     const [a, b] = [this.participant('a'), this.participant('b')]
     for (const update of [
-      await this.updateOf(a, 'a', floats(1, 1, 1, 1)),
-      await this.updateOf(b, 'b', floats(3, 3, 3, 3)),
+      await this.buildUpdate(a, 'a', floats(1, 1, 1, 1)),
+      await this.buildUpdate(b, 'b', floats(3, 3, 3, 3)),
     ])
       await patch(this.endpoint, update, { token: podToken(update.participant) })
     await Promise.all([this.evaluate(a, 10, { loss: 1 }), this.evaluate(b, 10, { loss: 1 })])
-    await this.phase(RoundState_Phase.DONE)
+    await this.waitForPhase(RoundState_Phase.DONE)
     await this.publish(1)
   }
 
   /** Connects a node's agent, reports the `loaded` models, and records the desired models that it receives. */
-  follow(node: string, loaded: readonly string[] = []): Following {
+  follow(node: string, loaded: readonly string[] = []): AgentConnection {
     const stream = this.#clients.distribution.follow(bearer(agentToken(node)))
     const desired: DesiredModels[] = []
     stream.on('data', (message: DesiredModels) => desired.push(message))
     stream.on('error', () => undefined)
-    const facts = { version: 1, digest: '', failureReason: '', failureMessage: '', failedVersion: 0 }
-    const models = loaded.map((name) => ({ namespace: 'city', name, ...facts }))
+    const fields = { version: 1, digest: '', failureReason: '', failureMessage: '', failedVersion: 0 }
+    const models = loaded.map((name) => ({ namespace: 'city', name, ...fields }))
     stream.write({ softwareVersion: 'test', models })
     return { desired, stream }
   }
 
   /** Downloads a blob. Without a token, reads it directly from the volume and returns status 404 if it is missing. */
-  async blob(digest: string, token?: string): Promise<Answer> {
+  async blob(digest: string, token?: string): Promise<HttpResponse> {
     if (token !== undefined) return http(this.endpoint, { path: blobPath(digest), token })
     const body = await new BlobStore(this.test.directory).read(digest).catch(() => undefined)
     return { status: body ? 200 : 404, headers: {}, body: body ?? Buffer.alloc(0) }
@@ -180,6 +180,6 @@ export class Story {
 
 /** Polls with backoff, to leave CPU for the awaited work. Only the test's own timeout bounds the wait. */
 export async function until(condition: () => Promise<boolean> | boolean): Promise<void> {
-  for (let pauseMs = 5; !(await condition()); pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS))
+  for (let pauseMs = 5; !(await condition()); pauseMs = Math.min(2 * pauseMs, MAX_POLL_MS))
     await new Promise((resolve) => setTimeout(resolve, pauseMs))
 }

@@ -29,15 +29,15 @@ export async function startFaultyCluster(timeoutMs = 2_000): Promise<FaultyClust
   const proxy = await startFaultProxy(kubeConfig)
   const direct = createKubeClient(kubeConfig, { metrics: createHarness().metrics })
   const client = createKubeClient(proxy.kubeConfig, { metrics: createHarness().metrics, timeoutMs })
-  let made = 0
+  let created = 0
   return {
     server,
     proxy,
     direct,
     client,
     namespace: async () => {
-      made += 1
-      const name = `test-${String(made)}`
+      created += 1
+      const name = `test-${String(created)}`
       await direct.create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
       return name
     },

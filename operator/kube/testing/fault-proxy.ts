@@ -8,18 +8,18 @@ import { KubeConfig } from '@kubernetes/client-node'
 import { isWatch, Rules } from './fault-rules.ts'
 import type { ActiveRule, Fault, ProxiedRequest, Rule, WatchedEvent } from './fault-rules.ts'
 import { forwardWatch } from './fault-stream.ts'
-import { selfSigned } from './self-signed.ts'
+import { createLoopbackCertificate } from './self-signed.ts'
 
 export interface FaultProxyOptions {
   /** Rewrites the path and query before they are sent to the server. */
   rewrite?: (path: string) => string
   /** Called with every non-watch response from the server, before response faults are applied. */
-  answered?: (request: ProxiedRequest, answer: { status: number; body: Buffer }) => void
+  onResponse?: (request: ProxiedRequest, answer: { status: number; body: Buffer }) => void
   /** Called with every watch event from the server, before faults are applied. */
-  watched?: (path: string, event: WatchedEvent) => void
+  onWatchEvent?: (path: string, event: WatchedEvent) => void
 }
 
-export interface SeenRequest {
+export interface RecordedRequest {
   method: string
   path: string
   /** The HTTP status of the response; 0 if there was none. */
@@ -31,9 +31,9 @@ export interface FaultProxy {
   readonly url: string
   /** For clients that go through the proxy. */
   readonly kubeConfig: KubeConfig
-  readonly requests: SeenRequest[]
+  readonly requests: RecordedRequest[]
   /** Requests other than GET that the server committed. */
-  writes(): SeenRequest[]
+  writes(): RecordedRequest[]
   add(rule: Rule): ActiveRule
   clear(): void
   /** Resets every open connection. */
@@ -51,8 +51,8 @@ export async function startFaultProxy(
   nowMs = Date.now(),
   options: FaultProxyOptions = {},
 ): Promise<FaultProxy> {
-  const { certificate, key } = await selfSigned(nowMs)
-  const proxy = new Proxy(await upstreamOf(upstream), options)
+  const { certificate, key } = await createLoopbackCertificate(nowMs)
+  const proxy = new Proxy(await createUpstream(upstream), options)
   const server = https.createServer({ cert: certificate, key }, (request, response) => {
     proxy.handle(request, response).catch(() => {
       proxy.reset(request)
@@ -66,7 +66,7 @@ export async function startFaultProxy(
   const url = `https://127.0.0.1:${String((server.address() as AddressInfo).port)}`
   return {
     url,
-    kubeConfig: kubeConfigFor(url, certificate),
+    kubeConfig: createKubeConfig(url, certificate),
     requests: proxy.requests,
     writes: () =>
       proxy.requests.filter(({ method, status }) => method !== 'GET' && status >= 200 && status < 300),
@@ -95,7 +95,7 @@ export async function startFaultProxy(
   }
 }
 
-function kubeConfigFor(server: string, certificate: string): KubeConfig {
+function createKubeConfig(server: string, certificate: string): KubeConfig {
   const kubeConfig = new KubeConfig()
   const caData = Buffer.from(certificate).toString('base64')
   kubeConfig.loadFromClusterAndUser(
@@ -112,7 +112,7 @@ interface Upstream {
   anonymous: https.Agent
 }
 
-async function upstreamOf(kubeConfig: KubeConfig): Promise<Upstream> {
+async function createUpstream(kubeConfig: KubeConfig): Promise<Upstream> {
   const options: https.RequestOptions = {}
   await kubeConfig.applyToHTTPSOptions(options)
   const { ca, cert, key } = options
@@ -126,7 +126,7 @@ async function upstreamOf(kubeConfig: KubeConfig): Promise<Upstream> {
 
 class Proxy {
   readonly rules = new Rules()
-  readonly requests: SeenRequest[] = []
+  readonly requests: RecordedRequest[] = []
   frozen = false
   readonly #upstream: Upstream
   readonly #options: FaultProxyOptions
@@ -159,10 +159,10 @@ class Proxy {
   }
 
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const proxied = await proxiedRequest(request)
+    const proxied = await readRequest(request)
     const { seen, fault } = this.#record(proxied)
     if (this.frozen) return
-    if (fault && this.#answersInstead(fault, request, response)) {
+    if (fault && this.#intercept(fault, request, response)) {
       if (fault.kind === 'status') seen.status = fault.status
       return
     }
@@ -174,16 +174,16 @@ class Proxy {
     else await this.#forward(exchange)
   }
 
-  #record(request: ProxiedRequest): { seen: SeenRequest; fault: Fault | undefined } {
+  #record(request: ProxiedRequest): { seen: RecordedRequest; fault: Fault | undefined } {
     const { method, path } = request
     const fault = this.rules.faultFor(request)
-    const seen: SeenRequest = { method, path, status: 0, ...(fault ? { fault: fault.kind } : {}) }
+    const seen: RecordedRequest = { method, path, status: 0, ...(fault ? { fault: fault.kind } : {}) }
     this.requests.push(seen)
     return { seen, fault }
   }
 
   /** Returns true if the fault handles the request, so that it never reaches the server. */
-  #answersInstead(fault: Fault, request: IncomingMessage, response: ServerResponse): boolean {
+  #intercept(fault: Fault, request: IncomingMessage, response: ServerResponse): boolean {
     switch (fault.kind) {
       case 'reset':
         this.reset(request)
@@ -230,13 +230,13 @@ class Proxy {
       reset: () => {
         this.reset(request)
       },
-      seen: (event) => this.#options.watched?.(proxied.path, event),
+      seen: (event) => this.#options.onWatchEvent?.(proxied.path, event),
     })
   }
 
   async #forward({ request, proxied, response, answer, fault }: Exchange): Promise<void> {
     const body = await readAll(answer)
-    this.#options.answered?.(proxied, { status: answer.statusCode ?? 0, body })
+    this.#options.onResponse?.(proxied, { status: answer.statusCode ?? 0, body })
     if (this.frozen) return
     if (fault?.kind === 'crash') {
       fault.crash()
@@ -262,7 +262,7 @@ interface Exchange {
   fault: Fault | undefined
 }
 
-async function proxiedRequest(request: IncomingMessage): Promise<ProxiedRequest> {
+async function readRequest(request: IncomingMessage): Promise<ProxiedRequest> {
   const { method = 'GET', url: path = '/' } = request
   return { method, path, body: await readAll(request) }
 }

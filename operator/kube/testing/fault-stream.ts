@@ -29,13 +29,13 @@ export async function forwardWatch(
   const until = fault?.kind === 'stream' ? fault : { afterEvents: Infinity, then: 'end' as const }
   let passed = 0
   if (until.afterEvents > 0) {
-    for await (const line of linesOf(answer)) {
-      options.seen?.(eventOf(line))
-      if (!isFrozen()) passed += passLine(line, response, fault)
+    for await (const line of readLines(answer)) {
+      options.seen?.(parseEvent(line))
+      if (!isFrozen()) passed += forwardLine(line, response, fault)
       if (passed >= until.afterEvents) break
     }
   }
-  if (!isFrozen()) end(until.then, response, reset)
+  if (!isFrozen()) endStream(until.then, response, reset)
 }
 
 async function forwardByFate(
@@ -44,8 +44,8 @@ async function forwardByFate(
   { fate, seen, isFrozen }: StreamFault & { fate: (event: WatchedEvent) => EventFate },
 ): Promise<void> {
   const losing = new AbortController()
-  for await (const line of linesOf(answer)) {
-    const event = eventOf(line)
+  for await (const line of readLines(answer)) {
+    const event = parseEvent(line)
     seen?.(event)
     if (losing.signal.aborted || isFrozen()) continue
     const decided = event.type === 'BOOKMARK' ? 'pass' : fate(event)
@@ -66,11 +66,11 @@ function writeLine(line: Buffer, response: ServerResponse): void {
   response.write('\n')
 }
 
-function eventOf(line: Buffer): WatchedEvent {
+function parseEvent(line: Buffer): WatchedEvent {
   return JSON.parse(line.toString('utf8')) as WatchedEvent
 }
 
-async function* linesOf(answer: IncomingMessage): AsyncGenerator<Buffer> {
+async function* readLines(answer: IncomingMessage): AsyncGenerator<Buffer> {
   const lines = new LineSplitter(MAX_LINE_BYTES)
   for await (const chunk of answer as AsyncIterable<Buffer>) {
     lines.push(chunk)
@@ -79,15 +79,15 @@ async function* linesOf(answer: IncomingMessage): AsyncGenerator<Buffer> {
 }
 
 /** Returns the number of forwarded events, not counting bookmarks or duplicates. */
-function passLine(line: Buffer, response: ServerResponse, fault: Fault | undefined): number {
-  const { type } = eventOf(line)
+function forwardLine(line: Buffer, response: ServerResponse, fault: Fault | undefined): number {
+  const { type } = parseEvent(line)
   if (fault?.kind === 'suppressEvents' && fault.types.includes(type)) return 0
   writeLine(line, response)
   if (fault?.kind === 'duplicateEvents' && type !== 'BOOKMARK') writeLine(line, response)
   return type === 'BOOKMARK' ? 0 : 1
 }
 
-function end(how: StreamEnd, response: ServerResponse, reset: () => void): void {
+function endStream(how: StreamEnd, response: ServerResponse, reset: () => void): void {
   if (how === 'end') response.end()
   else if (how === 'close') response.socket?.end()
   else if (how === 'reset') reset()

@@ -16,7 +16,7 @@ export interface SelfSigned {
 
 const DAY_MS = 24 * 60 * 60 * 1000
 
-export async function selfSigned(nowMs: number): Promise<SelfSigned> {
+export async function createLoopbackCertificate(nowMs: number): Promise<SelfSigned> {
   const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify'])
   const certificate = await X509CertificateGenerator.createSelfSigned({

@@ -13,17 +13,17 @@ import { BLOCKED_DOMAIN } from './rewriting.ts'
 /** The smallest channel count that ONNX Runtime accepts. It is less than any block size. */
 const CHANNELS = 4
 
-let known: Promise<number | undefined> | undefined
+let cached: Promise<number | undefined> | undefined
 
 /** The result is cached for the lifetime of the process. */
-export function channelBlock(): Promise<number | undefined> {
-  known ??= ask()
-  return known
+export function getChannelBlockSize(): Promise<number | undefined> {
+  cached ??= probeBlockSize()
+  return cached
 }
 
 /** ONNX Runtime pads the last block, so the output shape reveals the block size. */
-async function ask(): Promise<number | undefined> {
-  const session = await ort.InferenceSession.create(question(), QUIET).catch(() => undefined)
+async function probeBlockSize(): Promise<number | undefined> {
+  const session = await ort.InferenceSession.create(buildProbeModel(), QUIET).catch(() => undefined)
   if (!session) return undefined
   try {
     const x = new ort.Tensor('float32', new Float32Array(CHANNELS), [1, CHANNELS, 1, 1])
@@ -44,7 +44,7 @@ const QUIET: ort.InferenceSession.SessionOptions = {
 }
 
 /** Builds a model that reorders a few channels into the blocked layout. */
-function question(): Uint8Array {
+function buildProbeModel(): Uint8Array {
   const x = { name: 'x', type: 'float32', shape: [1, CHANNELS, 1, 1] } as const
   const graph = writeGraph(
     { inputs: [x], outputs: [{ name: 'y' }], initializers: new Map(), nodes: [] },

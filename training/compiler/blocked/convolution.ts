@@ -9,15 +9,15 @@ import type { Shape } from '../builder.ts'
 import { int } from '../../model/graph.ts'
 import { writeAttributes } from '../../model/graph-proto.ts'
 import { elementCount } from '../../manifest.ts'
-import { BLOCKED_DOMAIN, namesIn, Rewriting } from './rewriting.ts'
+import { BLOCKED_DOMAIN, collectNames, GraphRewriter } from './rewriting.ts'
 
 /** Rewrites the graph and its subgraphs in place. Returns false if no convolution qualifies. */
-export function withBlockedConvolutions(graph: GraphProto, block: number): boolean {
-  return rewrite(graph, block, new Set(namesIn(graph)))
+export function blockConvolutions(graph: GraphProto, block: number): boolean {
+  return rewrite(graph, block, new Set(collectNames(graph)))
 }
 
 function rewrite(graph: GraphProto, block: number, taken: Set<string>): boolean {
-  const convolutions = new BlockedConvolutions(new Rewriting(graph, taken), block)
+  const convolutions = new BlockedConvolutions(new GraphRewriter(graph, taken), block)
   let changed = false
   for (const node of graph.node) {
     for (const { g } of node.attribute) if (g && rewrite(g, block, taken)) changed = true
@@ -35,7 +35,7 @@ function rewrite(graph: GraphProto, block: number, taken: Set<string>): boolean 
  */
 type Form = 'blocks' | 'fewInputs' | 'perChannel'
 
-interface Described {
+interface ConvInfo {
   x: string
   w: string
   bias: readonly string[]
@@ -47,12 +47,12 @@ interface Described {
 }
 
 class BlockedConvolutions {
-  readonly rewriting: Rewriting
+  readonly rewriting: GraphRewriter
   private readonly block: number
   private readonly reordered = new Map<string, string>()
   private readonly weights = new Map<string, string>()
 
-  constructor(rewriting: Rewriting, block: number) {
+  constructor(rewriting: GraphRewriter, block: number) {
     this.rewriting = rewriting
     this.block = block
   }
@@ -65,19 +65,19 @@ class BlockedConvolutions {
     return described !== undefined
   }
 
-  private describe(node: NodeProto): Described | undefined {
+  private describe(node: NodeProto): ConvInfo | undefined {
     if (node.opType !== 'Conv' || node.domain !== '') return undefined
     const [x = '', w = '', ...bias] = node.input
     const kernel = this.rewriting.shape(w)
     if (kernel?.length !== 4) return undefined
     const group = Number(node.attribute.find(({ name }) => name === 'group')?.i ?? 1n)
-    const form = formOf(kernel, group, this.block)
+    const form = chooseForm(kernel, group, this.block)
     return form && { x, w, bias, y: node.output[0] ?? '', form, kernel, attributes: node.attribute }
   }
 
-  private convolution({ x, w, bias, y, form, kernel, attributes }: Described): void {
+  private convolution({ x, w, bias, y, form, kernel, attributes }: ConvInfo): void {
     const { rewriting } = this
-    const data = form === 'fewInputs' ? x : this.inBlocks(x)
+    const data = form === 'fewInputs' ? x : this.toBlocked(x)
     const inputs = [data, this.weight(w, form, kernel), ...bias]
     const made = rewriting.add({ op: 'Conv', domain: BLOCKED_DOMAIN, inputs, attributes })
     const channels = writeAttributes({ channels: int(kernel[0] ?? 0) })
@@ -85,10 +85,10 @@ class BlockedConvolutions {
   }
 
   /** Reorders [batch, channels, height, width] so that channel blocks are innermost. */
-  private inBlocks(value: string): string {
+  private toBlocked(value: string): string {
     const known = this.reordered.get(value)
     if (known !== undefined) return known
-    const made = this.reshapedInBlocks(value) ?? this.reorder(value)
+    const made = this.reshapeBlocked(value) ?? this.reorder(value)
     this.reordered.set(value, made)
     return made
   }
@@ -98,7 +98,7 @@ class BlockedConvolutions {
   }
 
   /** A Reshape that merges the batch and channel axes preserves the blocked layout, so block its source instead. */
-  private reshapedInBlocks(value: string): string | undefined {
+  private reshapeBlocked(value: string): string | undefined {
     const { rewriting, block } = this
     const source = rewriting.source(value)
     const [from, to] = [rewriting.shape(source ?? ''), rewriting.shape(value)]
@@ -106,19 +106,19 @@ class BlockedConvolutions {
     const [batch = 1, channels = 1, ...positions] = from
     const merged = to[0] === 1 ? to[1] === batch * channels : to[1] === 1 && to[0] === batch * channels
     if (!merged || channels % block !== 0 || to.slice(2).join() !== positions.join()) return undefined
-    return rewriting.reshape(this.inBlocks(source), to)
+    return rewriting.reshape(this.toBlocked(source), to)
   }
 
   private weight(w: string, form: Form, kernel: Shape): string {
     const known = this.weights.get(w)
     if (known !== undefined) return known
-    const reshaped = form === 'perChannel' ? this.reshapedInBlocks(w) : undefined
-    const made = reshaped ?? this.turnedWeight(w, form, kernel)
+    const reshaped = form === 'perChannel' ? this.reshapeBlocked(w) : undefined
+    const made = reshaped ?? this.reorderWeight(w, form, kernel)
     this.weights.set(w, made)
     return made
   }
 
-  private turnedWeight(w: string, form: Form, kernel: Shape): string {
+  private reorderWeight(w: string, form: Form, kernel: Shape): string {
     const { rewriting, block } = this
     const [outputs = 1, inputs = 1, height = 1, width = 1] = kernel
     const split =
@@ -130,7 +130,7 @@ class BlockedConvolutions {
   }
 }
 
-function formOf(kernel: Shape, group: number, block: number): Form | undefined {
+function chooseForm(kernel: Shape, group: number, block: number): Form | undefined {
   const [outputs = 0, inputs = 0] = kernel
   // A 1×1 kernel is a matrix product, which is just as fast without reordering.
   if (elementCount(kernel.slice(2)) === 1 || outputs % block !== 0) return undefined

@@ -9,8 +9,8 @@ import { type Attributes, type Graph, int, ints, type Node, type ValueInfo } fro
 import { elementCount } from '../../manifest.ts'
 import { Random } from '../../runtime/random.ts'
 import { COMPILED_OPSET, writeModel } from '../../model/write.ts'
-import { channelBlock } from './block-size.ts'
-import { fittedToMachine } from './index.ts'
+import { getChannelBlockSize } from './block-size.ts'
+import { specializeForCpu } from './index.ts'
 
 interface Case {
   name: string
@@ -51,7 +51,7 @@ const CASES: Case[] = [
     attributes: { group: int(32), pads },
   },
 ]
-const LEFT: Case[] = [
+const UNCHANGED: Case[] = [
   { name: 'a 1×1 kernel', x: [2, 16, 4, 4], w: [16, 16, 1, 1] },
   { name: 'output channels that are not a multiple of the block size', x: [2, 16, 4, 4], w: [20, 16, 3, 3] },
   {
@@ -65,29 +65,29 @@ const LEFT: Case[] = [
 
 describe('specializeForCpu', () => {
   it.each(CASES)('preserves the result of a convolution with $name', async (given) => {
-    const graph = convolutionOf(given)
-    expect(await operatorsOf(graph)).toContain((await hasBlocks()) ? 'com.microsoft.nchwc Conv' : ' Conv')
+    const graph = convolutionGraph(given)
+    expect(await listOperators(graph)).toContain((await hasBlocks()) ? 'com.microsoft.nchwc Conv' : ' Conv')
     expect(await difference(graph)).toBeLessThan(2e-6)
   })
 
-  it.each(LEFT)('does not rewrite a convolution with $name', async (given) => {
-    const file = write(convolutionOf(given))
-    expect(await fittedToMachine(file)).toBe(file)
+  it.each(UNCHANGED)('does not rewrite a convolution with $name', async (given) => {
+    const file = write(convolutionGraph(given))
+    expect(await specializeForCpu(file)).toBe(file)
   })
 
   it('rewrites a computed weight only if the file declares its shape', async () => {
     const described = doubledWeight()
     const { values: _, ...silent } = described
-    expect(await operatorsOf(silent)).toContain(' Conv')
-    expect(await operatorsOf(described)).not.toContain((await hasBlocks()) ? ' Conv' : 'none')
+    expect(await listOperators(silent)).toContain(' Conv')
+    expect(await listOperators(described)).not.toContain((await hasBlocks()) ? ' Conv' : 'none')
     expect(await difference(described)).toBeLessThan(2e-6)
   })
 
   it('reorders a value once even if it has several consumers', async () => {
-    const first = convolutionOf({ name: '', x: [2, 16, 5, 5], w: [16, 16, 3, 3] })
+    const first = convolutionGraph({ name: '', x: [2, 16, 5, 5], w: [16, 16, 3, 3] })
     const again = first.nodes.map((node) => ({ ...node, outputs: ['again'] }))
     const graph = { ...first, nodes: [...first.nodes, ...again], outputs: [{ name: 'y' }, { name: 'again' }] }
-    const operators = await operatorsOf(graph)
+    const operators = await listOperators(graph)
     expect(operators.filter((name) => name.endsWith('ReorderInput'))).toHaveLength(
       (await hasBlocks()) ? 1 : 0,
     )
@@ -95,19 +95,19 @@ describe('specializeForCpu', () => {
   })
 
   it('rewrites convolutions inside a Loop', async () => {
-    const graph = looped(
-      convolutionOf({ name: '', x: [2, 16, 5, 5], w: [16, 16, 3, 3], attributes: { pads } }),
+    const graph = wrapInLoop(
+      convolutionGraph({ name: '', x: [2, 16, 5, 5], w: [16, 16, 3, 3], attributes: { pads } }),
     )
-    expect(await fittedToMachine(write(graph))).not.toEqual((await hasBlocks()) ? write(graph) : undefined)
+    expect(await specializeForCpu(write(graph))).not.toEqual((await hasBlocks()) ? write(graph) : undefined)
     expect(await difference(graph)).toBeLessThan(1e-5)
   })
 })
 
 async function hasBlocks(): Promise<boolean> {
-  return (await channelBlock()) !== undefined
+  return (await getChannelBlockSize()) !== undefined
 }
 
-function convolutionOf({ x, w, bias = false, attributes = {} }: Case): Graph {
+function convolutionGraph({ x, w, bias = false, attributes = {} }: Case): Graph {
   const inputs = [info('x', x), info('w', w), ...(bias ? [info('b', [w[0] ?? 1])] : [])]
   const names = inputs.map(({ name }) => name)
   const node: Node = { op: 'Conv', name: 'convolution', inputs: names, outputs: ['y'], attributes }
@@ -115,14 +115,14 @@ function convolutionOf({ x, w, bias = false, attributes = {} }: Case): Graph {
 }
 
 function doubledWeight(): Graph {
-  const graph = convolutionOf({ name: '', x: [2, 16, 5, 5], w: [16, 16, 3, 3] })
+  const graph = convolutionGraph({ name: '', x: [2, 16, 5, 5], w: [16, 16, 3, 3] })
   const double: Node = { op: 'Add', name: '', inputs: ['w', 'w'], outputs: ['w2'], attributes: {} }
   const nodes = graph.nodes.map((node) => ({ ...node, inputs: ['x', 'w2'] }))
   return { ...graph, nodes: [double, ...nodes], values: [info('w2', [16, 16, 3, 3])] }
 }
 
 /** Wraps the convolution in a Loop that applies it three times. */
-function looped(graph: Graph): Graph {
+function wrapInLoop(graph: Graph): Graph {
   const builder = new GraphBuilder(['x', 'w', 'y'])
   const count = builder.constant({ type: 'int64', shape: [], data: BigInt64Array.of(3n) })
   const body: Graph = {
@@ -159,8 +159,8 @@ function write(graph: Graph): Uint8Array {
 }
 
 /** Lists the domain and operator of each node in the specialized graph. */
-async function operatorsOf(graph: Graph): Promise<string[]> {
-  const model = fromBinary(ModelProtoSchema, await fittedToMachine(write(graph)))
+async function listOperators(graph: Graph): Promise<string[]> {
+  const model = fromBinary(ModelProtoSchema, await specializeForCpu(write(graph)))
   return (model.graph?.node ?? []).map(({ domain, opType }) => `${domain} ${opType}`)
 }
 
@@ -175,7 +175,7 @@ async function difference(graph: Graph): Promise<number> {
     }),
   )
   const file = write(graph)
-  const [plain, fitted] = [await run(file, feeds), await run(await fittedToMachine(file), feeds)]
+  const [plain, fitted] = [await run(file, feeds), await run(await specializeForCpu(file), feeds)]
   const differences = plain.map((value, index) => Math.abs(value - (fitted[index] ?? NaN)))
   return Math.max(...differences) / Math.max(...plain.map(Math.abs))
 }

@@ -7,16 +7,16 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema, OperatorSetIdProtoSchema } from 'onnx-buf'
 
-import { channelBlock } from './block-size.ts'
-import { withBlockedConvolutions } from './convolution.ts'
+import { getChannelBlockSize } from './block-size.ts'
+import { blockConvolutions } from './convolution.ts'
 import { BLOCKED_DOMAIN } from './rewriting.ts'
 
 /** Returns the ONNX file specialized for this CPU, or the same array if nothing was rewritten. */
-export async function fittedToMachine(file: Uint8Array): Promise<Uint8Array> {
+export async function specializeForCpu(file: Uint8Array): Promise<Uint8Array> {
   const model = fromBinary(ModelProtoSchema, file)
   if (!model.graph || !hasConvolution(model.graph)) return file
-  const block = await channelBlock()
-  if (block === undefined || !withBlockedConvolutions(model.graph, block)) return file
+  const block = await getChannelBlockSize()
+  if (block === undefined || !blockConvolutions(model.graph, block)) return file
   model.opsetImport.push(create(OperatorSetIdProtoSchema, { domain: BLOCKED_DOMAIN, version: 1n }))
   return toBinary(ModelProtoSchema, model)
 }

@@ -19,14 +19,14 @@ import { writeTensor } from '../../model/tensor-proto.ts'
 /** ONNX Runtime's operator domain for the blocked channel layout. */
 export const BLOCKED_DOMAIN = 'com.microsoft.nchwc'
 
-export interface Added {
+export interface NodeSpec {
   op: string
   domain?: string
   inputs: readonly string[]
   attributes?: readonly AttributeProto[]
 }
 
-export class Rewriting {
+export class GraphRewriter {
   readonly nodes: NodeProto[] = []
   private readonly graph: GraphProto
   private readonly taken: Set<string>
@@ -38,7 +38,7 @@ export class Rewriting {
   constructor(graph: GraphProto, taken: Set<string>) {
     this.graph = graph
     this.taken = taken
-    this.shapes = shapesIn(graph)
+    this.shapes = collectShapes(graph)
     this.reshaped = new Map(
       graph.node
         .filter(({ opType }) => opType === 'Reshape')
@@ -57,7 +57,7 @@ export class Rewriting {
   }
 
   /** Adds a node and returns its output name, which is generated unless given. */
-  add({ op, domain = '', inputs, attributes = [] }: Added, output = this.fresh(op)): string {
+  add({ op, domain = '', inputs, attributes = [] }: NodeSpec, output = this.fresh(op)): string {
     const node = { opType: op, domain, input: [...inputs], output: [output], attribute: [...attributes] }
     this.nodes.push(create(NodeProtoSchema, node))
     return output
@@ -95,25 +95,27 @@ export class Rewriting {
 }
 
 /** Lists every value name in a graph, including its subgraphs. */
-export function namesIn(graph: GraphProto): string[] {
+export function collectNames(graph: GraphProto): string[] {
   return [
     ...graph.input.map(({ name }) => name),
     ...graph.initializer.map(({ name }) => name),
     ...graph.node.flatMap(({ output, attribute }) => [
       ...output,
-      ...attribute.flatMap(({ g }) => (g ? namesIn(g) : [])),
+      ...attribute.flatMap(({ g }) => (g ? collectNames(g) : [])),
     ]),
   ]
 }
 
-function shapesIn({ input, output, valueInfo, initializer }: GraphProto): Map<string, Shape> {
-  const told = [...input, ...output, ...valueInfo].map((info) => [info.name, shapeOf(info)] as const)
-  const known = told.filter((entry): entry is [string, Shape] => entry[1] !== undefined)
+function collectShapes({ input, output, valueInfo, initializer }: GraphProto): Map<string, Shape> {
+  const declared = [...input, ...output, ...valueInfo].map(
+    (info) => [info.name, getStaticShape(info)] as const,
+  )
+  const known = declared.filter((entry): entry is [string, Shape] => entry[1] !== undefined)
   return new Map([...known, ...initializer.map(({ name, dims }) => [name, dims.map(Number)] as const)])
 }
 
 /** Returns undefined if the shape is not declared or has a dynamic dimension. */
-function shapeOf({ type }: ValueInfoProto): Shape | undefined {
+function getStaticShape({ type }: ValueInfoProto): Shape | undefined {
   const dimensions = type?.value.case === 'tensorType' ? type.value.value.shape?.dim : undefined
   const sizes = dimensions?.map(({ value }) => (value.case === 'dimValue' ? Number(value.value) : -1))
   return sizes?.includes(-1) ? undefined : sizes

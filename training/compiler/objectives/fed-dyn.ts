@@ -3,16 +3,16 @@
  * + α/2 · ‖w - reference‖². Its gradient is g - h + α(w - reference), where h is the gradient of this client's loss at
  * the end of its previous round, initially zero.
  */
-import { plusScaled } from '../gradient.ts'
-import type { GradientRule, ObjectiveContext, ObjectiveOf } from './objective.ts'
+import { addScaled } from '../gradient.ts'
+import type { GradientRule, ObjectiveContext, ObjectiveOptions } from './objective.ts'
 
 export function fedDyn(
-  { alpha }: ObjectiveOf<'FedDyn'>,
+  { alpha }: ObjectiveOptions<'FedDyn'>,
   { builder, constant }: ObjectiveContext,
 ): GradientRule {
   return (parameter) => {
     const distance = builder.add('Sub', [parameter.name, constant(parameter, 'reference')])
-    const pulled = plusScaled(builder, parameter.gradient, { value: distance, factor: alpha })
+    const pulled = addScaled(builder, parameter.gradient, { value: distance, factor: alpha })
     return builder.add('Sub', [pulled, constant(parameter, 'dynamicGradient')])
   }
 }

@@ -23,7 +23,7 @@ export function emitObjective(
   trainable: readonly Trainable[],
 ): LocalObjective {
   const constants: Constant[] = []
-  const rule = ruleFor(objective, {
+  const rule = selectRule(objective, {
     builder,
     constant: ({ name: parameter, shape }, role) => {
       const name = builder.input(`${parameter}.${role}`, shape)
@@ -34,7 +34,7 @@ export function emitObjective(
   return { trainable: trainable.map((entry) => ({ ...entry, gradient: rule(entry) })), constants }
 }
 
-function ruleFor(objective: Objective, context: ObjectiveContext): GradientRule {
+function selectRule(objective: Objective, context: ObjectiveContext): GradientRule {
   switch (objective.type) {
     case 'Plain':
       return ({ gradient }) => gradient

@@ -7,7 +7,7 @@ import type { Objective } from '../../configuration.ts'
 import type { Trainable } from '../gradient.ts'
 import type { ConstantRole } from '../../manifest.ts'
 
-export type ObjectiveOf<Type extends Objective['type']> = Extract<Objective, { type: Type }>
+export type ObjectiveOptions<Type extends Objective['type']> = Extract<Objective, { type: Type }>
 
 export interface ObjectiveContext {
   builder: GraphBuilder

@@ -3,15 +3,15 @@
  * loss, with gradient μ(w - reference). The reference is the global model. Ditto (Li et al., 2021) trains its personal
  * model v with the same objective and μ = λ, starting from v.
  */
-import { plusScaled } from '../gradient.ts'
-import type { GradientRule, ObjectiveContext, ObjectiveOf } from './objective.ts'
+import { addScaled } from '../gradient.ts'
+import type { GradientRule, ObjectiveContext, ObjectiveOptions } from './objective.ts'
 
 export function proximal(
-  { mu }: ObjectiveOf<'Proximal'>,
+  { mu }: ObjectiveOptions<'Proximal'>,
   { builder, constant }: ObjectiveContext,
 ): GradientRule {
   return (parameter) => {
     const distance = builder.add('Sub', [parameter.name, constant(parameter, 'reference')])
-    return plusScaled(builder, parameter.gradient, { value: distance, factor: mu })
+    return addScaled(builder, parameter.gradient, { value: distance, factor: mu })
   }
 }

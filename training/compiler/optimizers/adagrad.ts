@@ -2,10 +2,10 @@
  * torch.optim.Adagrad without learning rate decay (Duchi, Hazan and Singer, 2011):
  * s' = s + g²;  w' = w - rate · g / (√s' + ε)
  */
-import { type OptimizerContext, type OptimizerOf, square, type UpdateRule } from './optimizer.ts'
+import { type OptimizerContext, type OptimizerOptions, square, type UpdateRule } from './optimizer.ts'
 
 export function adagrad(
-  { epsilon, initialAccumulator }: OptimizerOf<'Adagrad'>,
+  { epsilon, initialAccumulator }: OptimizerOptions<'Adagrad'>,
   { builder, learningRate, state }: OptimizerContext,
 ): UpdateRule {
   return (parameter) => {

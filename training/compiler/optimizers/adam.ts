@@ -5,17 +5,23 @@
  * factors are scalars that are computed once per step instead of once per element.
  */
 import type { Trainable } from '../gradient.ts'
-import { decayingSum, type OptimizerContext, type OptimizerOf, square, type UpdateRule } from './optimizer.ts'
+import {
+  decayingSum,
+  type OptimizerContext,
+  type OptimizerOptions,
+  square,
+  type UpdateRule,
+} from './optimizer.ts'
 
-export function adam(options: OptimizerOf<'Adam'>, context: OptimizerContext): UpdateRule {
-  const stepOf = adamStep(options, context)
+export function adam(options: OptimizerOptions<'Adam'>, context: OptimizerContext): UpdateRule {
+  const emitStep = adamStep(options, context)
   return (parameter) =>
-    context.builder.add('Sub', [parameter.name, stepOf(parameter)], {}, `${parameter.name}.next`)
+    context.builder.add('Sub', [parameter.name, emitStep(parameter)], {}, `${parameter.name}.next`)
 }
 
 /** Returns a function that emits the amount Adam subtracts from a parameter. */
 export function adamStep(
-  { beta1, beta2, epsilon }: Pick<OptimizerOf<'Adam'>, 'beta1' | 'beta2' | 'epsilon'>,
+  { beta1, beta2, epsilon }: Pick<OptimizerOptions<'Adam'>, 'beta1' | 'beta2' | 'epsilon'>,
   { builder, learningRate, corrections, state }: OptimizerContext,
 ): (parameter: Trainable) => string {
   const { first, second } = corrections()

@@ -1,18 +1,21 @@
 /* The optimizers, one per file, matching torch.optim. Weight decay is added to the gradient, except in AdamW. */
 import type { GraphBuilder } from '../builder.ts'
 import type { Optimizer } from '../../configuration.ts'
-import { plusScaled, type Trainable } from '../gradient.ts'
+import { addScaled, type Trainable } from '../gradient.ts'
 import type { StateTensor } from '../../manifest.ts'
 import { adagrad } from './adagrad.ts'
 import { adamW } from './adam-w.ts'
 import { adam } from './adam.ts'
-import type { Corrections, OptimizerContext, OptimizerOf, UpdateRule } from './optimizer.ts'
+import type { Corrections, OptimizerContext, OptimizerOptions, UpdateRule } from './optimizer.ts'
 import { rmsProp } from './rms-prop.ts'
 import { sgd } from './sgd.ts'
 import { yogi } from './yogi.ts'
 
 const RULES: {
-  readonly [Type in Optimizer['type']]: (options: OptimizerOf<Type>, context: OptimizerContext) => UpdateRule
+  readonly [Type in Optimizer['type']]: (
+    options: OptimizerOptions<Type>,
+    context: OptimizerContext,
+  ) => UpdateRule
 } = { SGD: sgd, Adam: adam, AdamW: adamW, Adagrad: adagrad, RMSProp: rmsProp, Yogi: yogi }
 
 export interface Update {
@@ -46,7 +49,7 @@ export function emitOptimizer(
 ): Update {
   const learningRate = builder.input('learning_rate', [])
   const update: Update = { parameters: new Map(), state: [], learningRate }
-  const rule = RULES[optimizer.type](optimizer as never, contextFor(builder, update))
+  const rule = RULES[optimizer.type](optimizer as never, createContext(builder, update))
   for (const parameter of trainable) {
     const gradient = withDecay(builder, optimizer, parameter)
     update.parameters.set(parameter.name, rule({ ...parameter, gradient }))
@@ -54,7 +57,7 @@ export function emitOptimizer(
   return update
 }
 
-function contextFor(builder: GraphBuilder, update: Update): OptimizerContext {
+function createContext(builder: GraphBuilder, update: Update): OptimizerContext {
   return {
     builder,
     learningRate: update.learningRate,
@@ -76,5 +79,5 @@ function contextFor(builder: GraphBuilder, update: Update): OptimizerContext {
 
 function withDecay(builder: GraphBuilder, optimizer: Optimizer, { name, gradient }: Trainable): string {
   if (optimizer.type === 'AdamW' || optimizer.weightDecay === 0) return gradient
-  return plusScaled(builder, gradient, { value: name, factor: optimizer.weightDecay })
+  return addScaled(builder, gradient, { value: name, factor: optimizer.weightDecay })
 }

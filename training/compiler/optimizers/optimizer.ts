@@ -6,7 +6,7 @@ import type { GraphBuilder } from '../builder.ts'
 import type { Optimizer } from '../../configuration.ts'
 import type { Trainable } from '../gradient.ts'
 
-export type OptimizerOf<Type extends Optimizer['type']> = Extract<Optimizer, { type: Type }>
+export type OptimizerOptions<Type extends Optimizer['type']> = Extract<Optimizer, { type: Type }>
 
 /** Scalar graph inputs 1/(1 - beta1^t) and 1/(1 - beta2^t) for step t = 1, 2, … */
 export interface Corrections {

@@ -9,12 +9,12 @@ import {
   decayingSum,
   descend,
   type OptimizerContext,
-  type OptimizerOf,
+  type OptimizerOptions,
   square,
   type UpdateRule,
 } from './optimizer.ts'
 
-export function rmsProp(options: OptimizerOf<'RMSProp'>, context: OptimizerContext): UpdateRule {
+export function rmsProp(options: OptimizerOptions<'RMSProp'>, context: OptimizerContext): UpdateRule {
   const { builder, learningRate, state } = context
   const { alpha, epsilon, momentum } = options
   // g / (√((1 - α)V) + ε) = [1/√(1 - α)] · g / (√V + ε/√(1 - α))
@@ -36,7 +36,7 @@ export function rmsProp(options: OptimizerOf<'RMSProp'>, context: OptimizerConte
 /** v'/(1 - α) */
 function variance(
   parameter: Trainable,
-  { alpha, centered }: OptimizerOf<'RMSProp'>,
+  { alpha, centered }: OptimizerOptions<'RMSProp'>,
   { builder, state }: OptimizerContext,
 ): string {
   const average = (kind: string, summand: string): string => {

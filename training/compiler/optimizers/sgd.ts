@@ -4,13 +4,13 @@
  * update) is fused into it.
  */
 import type { GraphBuilder } from '../builder.ts'
-import { plainProduct, plusScaled, type Trainable } from '../gradient.ts'
-import { descend, type OptimizerContext, type OptimizerOf, type UpdateRule } from './optimizer.ts'
+import { findFusableGemm, addScaled, type Trainable } from '../gradient.ts'
+import { descend, type OptimizerContext, type OptimizerOptions, type UpdateRule } from './optimizer.ts'
 
-export function sgd({ momentum, nesterov }: OptimizerOf<'SGD'>, context: OptimizerContext): UpdateRule {
+export function sgd({ momentum, nesterov }: OptimizerOptions<'SGD'>, context: OptimizerContext): UpdateRule {
   const { builder, learningRate } = context
-  if (momentum === 0) return (parameter) => descendAlong(builder, parameter, learningRate)
-  const ahead = nesterov ? lookAhead(momentum, context) : undefined
+  if (momentum === 0) return (parameter) => emitPlainStep(builder, parameter, learningRate)
+  const ahead = nesterov ? nesterovStep(momentum, context) : undefined
   return (parameter) => {
     let previous = ''
     const moment = context.state(parameter, {
@@ -18,7 +18,7 @@ export function sgd({ momentum, nesterov }: OptimizerOf<'SGD'>, context: Optimiz
       next: (state) => {
         previous = state
         const sum = { value: state, factor: momentum, base: `${state}.next` }
-        return plusScaled(builder, parameter.gradient, sum)
+        return addScaled(builder, parameter.gradient, sum)
       },
     })
     return ahead
@@ -28,10 +28,10 @@ export function sgd({ momentum, nesterov }: OptimizerOf<'SGD'>, context: Optimiz
 }
 
 /** Emits w - rate · gradient, fused into the gradient's Gemm if there is one. */
-function descendAlong(builder: GraphBuilder, { name, gradient }: Trainable, learningRate: string): string {
-  const product = plainProduct(builder, gradient)
+function emitPlainStep(builder: GraphBuilder, { name, gradient }: Trainable, learningRate: string): string {
+  const product = findFusableGemm(builder, gradient)
   if (!product) return descend(builder, name, { direction: gradient, rate: learningRate })
-  builder.fused('UpdateInProduct')
+  builder.recordFusion('UpdateInProduct')
   const [left = '', right = ''] = product.inputs
   const step = builder.add('Mul', [left, builder.add('Neg', [learningRate])])
   return builder.add('Gemm', [step, right, name], product.attributes, `${name}.next`)
@@ -41,7 +41,7 @@ function descendAlong(builder: GraphBuilder, { name, gradient }: Trainable, lear
  * g + momentum · m' = (1 + momentum) · m' - momentum · m, because g = m' - momentum · m. This form avoids reading the
  * gradient a second time.
  */
-function lookAhead(
+function nesterovStep(
   momentum: number,
   { builder, learningRate }: OptimizerContext,
 ): (parameter: Trainable, moments: { previous: string; moment: string }) => string {

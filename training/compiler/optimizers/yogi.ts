@@ -3,10 +3,16 @@
  * m' = β₁m + (1 - β₁)g;  v' = v - (1 - β₂) · sign(v - g²) · g²;  w' = w - rate · m' / (√v' + ε)
  * It has no bias correction. The state holds m/(1 - β₁) and v, which starts at `initialAccumulator`.
  */
-import { decayingSum, type OptimizerContext, type OptimizerOf, square, type UpdateRule } from './optimizer.ts'
+import {
+  decayingSum,
+  type OptimizerContext,
+  type OptimizerOptions,
+  square,
+  type UpdateRule,
+} from './optimizer.ts'
 
 export function yogi(
-  { beta1, beta2, epsilon, initialAccumulator }: OptimizerOf<'Yogi'>,
+  { beta1, beta2, epsilon, initialAccumulator }: OptimizerOptions<'Yogi'>,
   { builder, learningRate, state }: OptimizerContext,
 ): UpdateRule {
   const rate = builder.add('Mul', [learningRate, builder.scalar(1 - beta1)])

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { floatTensor, type Graph, int64Tensor } from '../../model/graph.ts'
 import { node } from '../../testdata/models.ts'
 
-import { folded } from './folding.ts'
+import { foldConstants } from './folding.ts'
 
 const GRAPH: Graph = {
   inputs: [{ name: 'x', type: 'float32', shape: [2] }],
@@ -26,7 +26,7 @@ const GRAPH: Graph = {
 
 describe('constant folding', () => {
   it('folds constant nodes except graph outputs and large values', async () => {
-    const { nodes, initializers } = await folded(GRAPH)
+    const { nodes, initializers } = await foldConstants(GRAPH)
     expect(nodes.map(({ outputs }) => outputs[0])).toEqual(['large', 'total', 'c', 'y', 'z'])
     expect(initializers.get('b')).toEqual(floatTensor([2, 6], [2]))
     expect([...initializers.keys()].sort()).toEqual(['all', 'b', 'size', 'two'])
@@ -34,6 +34,6 @@ describe('constant folding', () => {
 
   it('returns a graph without constant nodes unchanged', async () => {
     const graph = { ...GRAPH, nodes: [node('Relu', ['x'], 'y')], outputs: [{ name: 'y' }] }
-    expect(await folded(graph)).toBe(graph)
+    expect(await foldConstants(graph)).toBe(graph)
   })
 })

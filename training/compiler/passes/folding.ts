@@ -5,30 +5,30 @@
 import * as ort from '../../runtime/onnx-runtime.ts'
 
 import type { Graph, Node, TensorData, TensorValue } from '../../model/graph.ts'
-import { bodiesOf, inferShapes, type Shapes } from '../../model/infer.ts'
+import { getSubgraphs, inferShapes, type Shapes } from '../../model/infer.ts'
 import { elementCount } from '../../manifest.ts'
 import { COMPILED_OPSET, writeModel } from '../../model/write.ts'
 
-import { withoutDead } from './dead.ts'
+import { removeDeadNodes } from './dead.ts'
 
 /** Maximum number of elements in a folded value. */
-const ELEMENT_LIMIT = 4096
+const MAX_ELEMENTS = 4096
 const TYPES: ReadonlySet<string> = new Set(['float32', 'int32', 'int64', 'bool'])
 
-export async function folded(graph: Graph): Promise<Graph> {
+export async function foldConstants(graph: Graph): Promise<Graph> {
   const candidates = constantNodes(graph)
   if (candidates.length === 0) return graph
   const given: Graph = { inputs: [], outputs: [], initializers: graph.initializers, nodes: candidates }
-  const shapes = await inferShapes(withoutUnused(given))
+  const shapes = await inferShapes(exposeAllOutputs(given))
   const small = candidates.filter((node) => node.outputs.every((name) => isSmall(name, shapes)))
   const nodes = constantNodes({ ...graph, nodes: small })
   if (nodes.length === 0) return graph
-  const values = await computed(withoutUnused({ ...given, nodes }))
-  const gone = new Set(nodes)
-  return withoutDead({
+  const values = await evaluateGraph(exposeAllOutputs({ ...given, nodes }))
+  const removed = new Set(nodes)
+  return removeDeadNodes({
     ...graph,
     initializers: new Map([...graph.initializers, ...values]),
-    nodes: graph.nodes.filter((node) => !gone.has(node)),
+    nodes: graph.nodes.filter((node) => !removed.has(node)),
   })
 }
 
@@ -38,7 +38,7 @@ function constantNodes({ initializers, outputs, nodes }: Graph): Node[] {
   const wanted = new Set(outputs.map(({ name }) => name))
   return nodes.filter((node) => {
     const isConstant =
-      bodiesOf(node).length === 0 &&
+      getSubgraphs(node).length === 0 &&
       node.inputs.every((name) => known.has(name)) &&
       !node.outputs.some((name) => wanted.has(name))
     if (isConstant) for (const name of node.outputs) known.add(name)
@@ -47,22 +47,21 @@ function constantNodes({ initializers, outputs, nodes }: Graph): Node[] {
 }
 
 /** Makes every node output a graph output, and drops unused initializers. */
-function withoutUnused(graph: Graph): Graph {
+function exposeAllOutputs(graph: Graph): Graph {
   const outputs = graph.nodes.flatMap((node) =>
     node.outputs.filter((name) => name !== '').map((name) => ({ name })),
   )
-  return withoutDead({ ...graph, outputs })
+  return removeDeadNodes({ ...graph, outputs })
 }
 
 function isSmall(name: string, shapes: Shapes): boolean {
   const value = shapes.get(name)
   return (
-    name === '' ||
-    (value !== undefined && TYPES.has(value.type) && elementCount(value.shape) <= ELEMENT_LIMIT)
+    name === '' || (value !== undefined && TYPES.has(value.type) && elementCount(value.shape) <= MAX_ELEMENTS)
   )
 }
 
-async function computed(graph: Graph): Promise<[string, TensorValue][]> {
+async function evaluateGraph(graph: Graph): Promise<[string, TensorValue][]> {
   const session = await ort.InferenceSession.create(writeModel(graph, 'constants', COMPILED_OPSET), {
     intraOpNumThreads: 1,
     interOpNumThreads: 1,

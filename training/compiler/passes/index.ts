@@ -3,19 +3,19 @@
  * folding, which needs ONNX Runtime, and recomputation run afterwards.
  */
 import type { Graph } from '../../model/graph.ts'
-import { withoutRepetition } from './common.ts'
-import { withoutDead } from './dead.ts'
-import { withoutTranspositions } from './transposes.ts'
+import { mergeDuplicateNodes } from './common.ts'
+import { removeDeadNodes } from './dead.ts'
+import { sinkTransposes } from './transposes.ts'
 
 export type Pass = (graph: Graph) => Graph
 
 export const PASSES: Readonly<Record<string, Pass>> = {
-  transpositions: withoutTranspositions,
-  repetition: withoutRepetition,
-  dead: withoutDead,
+  transpositions: sinkTransposes,
+  repetition: mergeDuplicateNodes,
+  dead: removeDeadNodes,
 }
 
-export function optimized(graph: Graph, passes: Iterable<Pass> = Object.values(PASSES)): Graph {
+export function optimizeGraph(graph: Graph, passes: Iterable<Pass> = Object.values(PASSES)): Graph {
   let result = graph
   for (const pass of passes) result = pass(result)
   return result

@@ -6,12 +6,12 @@ import { readModel } from '../../model/model.ts'
 import { LocalTrainer } from '../../runtime/session.ts'
 import { modelBytes, node, someNumbers, weight, x } from '../../testdata/models.ts'
 
-import { type Known, lastSteps } from './last-step.ts'
+import { type StaticInfo, rewriteLastSteps } from './last-step.ts'
 
 const STEPS = 5
 const string = (value: string) => ({ kind: 'string', value }) as const
 
-interface Picking {
+interface GatherCase {
   op?: string
   layer?: Attributes
   directions?: number
@@ -22,7 +22,7 @@ interface Picking {
 }
 
 /** sequence → layer with 3 units → Squeeze → Transpose to [batch, time, 3] → Gather of one step → y */
-function picking({ op = 'LSTM', layer = {}, outputs = ['all'], between = [] }: Picking): Node[] {
+function buildNodes({ op = 'LSTM', layer = {}, outputs = ['all'], between = [] }: GatherCase): Node[] {
   const attributes = { hidden_size: int(3), ...layer }
   return [
     node('Transpose', ['x'], 'sequence', { perm: ints([1, 0, 2]) }),
@@ -34,7 +34,7 @@ function picking({ op = 'LSTM', layer = {}, outputs = ['all'], between = [] }: P
   ]
 }
 
-function known({ directions = 1, index = -1 }: Picking): Known {
+function known({ directions = 1, index = -1 }: GatherCase): StaticInfo {
   return {
     shapes: new Map([['all', [STEPS, directions, 2, 3]]]),
     constants: new Map([
@@ -45,9 +45,9 @@ function known({ directions = 1, index = -1 }: Picking): Known {
 }
 
 describe('rewriteLastSteps', () => {
-  const reads = (given: Picking): Node | undefined =>
-    lastSteps(picking(given), known(given), (base) => `${base}.new`).nodes.at(-1)
-  const cases: { name: string; given: Picking; want: string[] }[] = [
+  const reads = (given: GatherCase): Node | undefined =>
+    rewriteLastSteps(buildNodes(given), known(given), (base) => `${base}.new`).nodes.at(-1)
+  const cases: { name: string; given: GatherCase; want: string[] }[] = [
     { name: 'reads the final state for index -1', given: {}, want: ['Flatten', 'last_state.new'] },
     {
       name: 'reads the final state for the explicit last index',
@@ -87,7 +87,7 @@ describe('rewriteLastSteps', () => {
   })
 
   it('adds the final state output to the layer and returns its shape', () => {
-    const { nodes, shapes } = lastSteps(picking({}), known({}), (base) => `${base}.new`)
+    const { nodes, shapes } = rewriteLastSteps(buildNodes({}), known({}), (base) => `${base}.new`)
     expect(nodes[1]?.outputs).toEqual(['all', 'last_state.new'])
     expect(shapes).toEqual(new Map([['last_state.new', [1, 2, 3]]]))
   })
@@ -97,10 +97,10 @@ describe('rewriteLastSteps', () => {
     { op: 'GRU', gates: 3 },
     { op: 'RNN', gates: 1 },
   ])('trains $op bit-identically to a Gather over all steps', async ({ op, gates }) => {
-    const trained = async (between: Node[]): Promise<unknown> => {
+    const train = async (between: Node[]): Promise<unknown> => {
       const bytes = modelBytes({
         inputs: [x('batch', STEPS, 2)],
-        nodes: picking({ op, between }),
+        nodes: buildNodes({ op, between }),
         initializers: {
           w: weight(1, gates * 3, 2),
           r: weight(1, gates * 3, 3),
@@ -129,6 +129,6 @@ describe('rewriteLastSteps', () => {
       return { parameters, epochLosses }
     }
     const unpicked = [node('Cast', ['squeezed'], 'same', { to: int(1) })]
-    expect(await trained([])).toEqual(await trained(unpicked))
+    expect(await train([])).toEqual(await train(unpicked))
   })
 })

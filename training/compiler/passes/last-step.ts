@@ -3,9 +3,9 @@
  * computing the all-zero output gradients of the other steps.
  */
 import type { Shape } from '../builder.ts'
-import { int, intOf, intsOf, type Node, stringOf, type TensorValue, RECURRENT } from '../../model/graph.ts'
+import { int, getInt, getInts, type Node, getString, type TensorValue, RECURRENT } from '../../model/graph.ts'
 
-export interface Known {
+export interface StaticInfo {
   shapes: ReadonlyMap<string, Shape>
   constants: ReadonlyMap<string, TensorValue>
 }
@@ -20,16 +20,16 @@ interface Origin {
  * Returns the rewritten nodes and the shapes of the new values.
  * @param fresh generates an unused name from a base name
  */
-export function lastSteps(
+export function rewriteLastSteps(
   nodes: readonly Node[],
-  known: Known,
+  known: StaticInfo,
   fresh: (base: string) => string,
 ): { nodes: Node[]; shapes: Map<string, Shape> } {
-  const makers = new Map(nodes.flatMap((node) => node.outputs.map((name) => [name, node] as const)))
+  const producers = new Map(nodes.flatMap((node) => node.outputs.map((name) => [name, node] as const)))
   const states = new Map<Node, string>()
   const shapes = new Map<string, Shape>()
   const picked = nodes.map((node) => {
-    const layer = node.op === 'Gather' ? layerOf(node, makers, known) : undefined
+    const layer = node.op === 'Gather' ? findLastStepLayer(node, producers, known) : undefined
     if (!layer) return node
     const [, named = ''] = layer.outputs
     const state = states.get(layer) ?? (named === '' ? fresh('last_state') : named)
@@ -46,32 +46,40 @@ export function lastSteps(
 }
 
 /** Returns the unidirectional layer whose last step this Gather selects, or undefined if it selects anything else. */
-function layerOf(gather: Node, makers: ReadonlyMap<string, Node>, known: Known): Node | undefined {
+function findLastStepLayer(
+  gather: Node,
+  producers: ReadonlyMap<string, Node>,
+  known: StaticInfo,
+): Node | undefined {
   const [from = '', which = ''] = gather.inputs
-  const origin = originOf(from, makers, known)
+  const origin = traceOrigin(from, producers, known)
   const index = known.constants.get(which)
   if (!origin || index?.shape.length !== 0) return undefined
   const { layer, axes } = origin
   const [steps = 0, directions = 0] = known.shapes.get(layer.outputs[0] ?? '') ?? []
-  const axis = intOf(gather, 'axis', 0)
+  const axis = getInt(gather, 'axis', 0)
   const rest = axes.toSpliced(axis, 1)
   const given = Number(index.data[0])
-  const last = stringOf(layer, 'direction', 'forward') === 'reverse' ? 0 : steps - 1
+  const last = getString(layer, 'direction', 'forward') === 'reverse' ? 0 : steps - 1
   const isLast = axes.at(axis) === 0 && (given < 0 ? given + steps : given) === last
   return isLast && directions === 1 && rest.join() === '2,3' ? layer : undefined
 }
 
-function originOf(name: string, makers: ReadonlyMap<string, Node>, known: Known): Origin | undefined {
-  const node = makers.get(name)
+function traceOrigin(
+  name: string,
+  producers: ReadonlyMap<string, Node>,
+  known: StaticInfo,
+): Origin | undefined {
+  const node = producers.get(name)
   if (!node) return undefined
   if (RECURRENT.has(node.op))
     return node.outputs[0] === name ? { layer: node, axes: [0, 1, 2, 3] } : undefined
   if (node.op !== 'Transpose' && node.op !== 'Squeeze') return undefined
-  const origin = originOf(node.inputs[0] ?? '', makers, known)
+  const origin = traceOrigin(node.inputs[0] ?? '', producers, known)
   if (!origin) return undefined
   const { layer, axes } = origin
   if (node.op === 'Transpose') {
-    const perm = intsOf(node, 'perm') ?? axes.map((_, index) => axes.length - 1 - index)
+    const perm = getInts(node, 'perm') ?? axes.map((_, index) => axes.length - 1 - index)
     return { layer, axes: perm.map((axis) => axes[axis] ?? 0) }
   }
   const squeezed = known.constants.get(node.inputs[1] ?? '')

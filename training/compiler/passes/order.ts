@@ -1,15 +1,17 @@
 /*
  * Node ordering: a topological sort, and an order that lowers ONNX Runtime's peak memory. Neither changes the results.
  */
-import { type Graph, type Node, valuesRead } from '../../model/graph.ts'
+import { type Graph, type Node, getValuesRead } from '../../model/graph.ts'
 
 /** Sorts topologically while staying as close as possible to the given order. */
-export function inTopologicalOrder(nodes: readonly Node[]): Node[] {
-  const makers = new Map(nodes.flatMap((node) => node.outputs.map((name) => [name, node] as const)))
-  makers.delete('')
+export function sortTopologically(nodes: readonly Node[]): Node[] {
+  const producers = new Map(nodes.flatMap((node) => node.outputs.map((name) => [name, node] as const)))
+  producers.delete('')
   const done = new Set<Node>()
   const missing = (node: Node): Node | undefined =>
-    [...valuesRead(node)].map((name) => makers.get(name)).find((maker) => maker && !done.has(maker))
+    [...getValuesRead(node)]
+      .map((name) => producers.get(name))
+      .find((producer) => producer && !done.has(producer))
   const stack: Node[] = []
   for (const first of nodes) {
     if (!done.has(first)) stack.push(first)
@@ -27,8 +29,8 @@ export function inTopologicalOrder(nodes: readonly Node[]): Node[] {
  * Moves nodes without consumers to the end, in graph output order. ONNX Runtime schedules the last of them first, so
  * the gradients of the last layers finish and free their inputs before those of the first layers start.
  */
-export function resultsInOrder(graph: Graph): Graph {
-  const read = new Set(graph.nodes.flatMap((node) => [...valuesRead(node)]))
+export function orderResults(graph: Graph): Graph {
+  const read = new Set(graph.nodes.flatMap((node) => [...getValuesRead(node)]))
   const outputs = graph.outputs.map(({ name }) => name)
   const rank = ({ outputs: [name = ''] }: Node): number => outputs.indexOf(name)
   const isResult = (node: Node): boolean => node.outputs.every((name) => !read.has(name))

@@ -12,16 +12,16 @@ import { type Graph, ints, type Node } from '../../model/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import { UNLIMITED } from '../../memory/memory-plan.ts'
 import { readModel } from '../../model/model.ts'
-import { prepare } from '../prepare.ts'
+import { prepareModel } from '../prepare.ts'
 import { prune } from '../prune.ts'
 import { LocalTrainer } from '../../runtime/session.ts'
 import { emitGradients } from '../step.ts'
 import { modelBytes, node, someNumbers, weight, x } from '../../testdata/models.ts'
 import { COMPILED_OPSET, writeModel } from '../../model/write.ts'
 
-import { folded } from './folding.ts'
-import { optimized, type Pass, PASSES } from './index.ts'
-import { reluAfterPooling } from './relu-after-pooling.ts'
+import { foldConstants } from './folding.ts'
+import { optimizeGraph, type Pass, PASSES } from './index.ts'
+import { moveReluAfterPooling } from './relu-after-pooling.ts'
 
 const zoo = new URL('../../zoo/', import.meta.url)
 const FILES = ['torch', 'tensorflow'].flatMap((folder) =>
@@ -31,13 +31,13 @@ const FILES = ['torch', 'tensorflow'].flatMap((folder) =>
 )
 
 /** Returns the unoptimized gradient graph and its feeds. */
-async function emitted(file: string): Promise<{ graph: Graph; feeds: Tensors }> {
+async function emitGraph(file: string): Promise<{ graph: Graph; feeds: Tensors }> {
   const settings = readConfiguration({
     loss: { type: 'MeanSquaredError' },
     optimizer: { type: 'SGD' },
     batchSize: 3,
   })
-  const prepared = prepare(readModel(readFileSync(new URL(file, zoo))))
+  const prepared = prepareModel(readModel(readFileSync(new URL(file, zoo))))
   const step = await emitGradients(prepared, await discover(prepared, 3), settings, UNLIMITED)
   if (!step) throw new Error('nothing was emitted')
   const outputs = [step.loss, ...step.gradients.values(), ...step.newState.values()]
@@ -58,7 +58,7 @@ async function emitted(file: string): Promise<{ graph: Graph; feeds: Tensors }> 
 }
 
 /** Runs the graph with ONNX Runtime's own optimizations disabled. */
-async function outputsOf(graph: Graph, feeds: Tensors): Promise<Record<string, unknown>> {
+async function runGraph(graph: Graph, feeds: Tensors): Promise<Record<string, unknown>> {
   const session = await ort.InferenceSession.create(writeModel(graph, 'pass', COMPILED_OPSET), {
     graphOptimizationLevel: 'disabled',
     intraOpNumThreads: 1,
@@ -74,12 +74,12 @@ describe('optimization passes', () => {
   it.each(FILES)(
     'keeps the results of %s bit-identical, with each pass alone and with all passes',
     async (file) => {
-      const { graph, feeds } = await emitted(file)
-      const want = await outputsOf(graph, feeds)
-      const passes: [string, Pass][] = [...Object.entries(PASSES), ['all', (given) => optimized(given)]]
+      const { graph, feeds } = await emitGraph(file)
+      const want = await runGraph(graph, feeds)
+      const passes: [string, Pass][] = [...Object.entries(PASSES), ['all', (given) => optimizeGraph(given)]]
       for (const [name, pass] of passes)
-        expect([name, await outputsOf(pass(graph), feeds)]).toEqual([name, want])
-      expect(['folding', await outputsOf(await folded(graph), feeds)]).toEqual(['folding', want])
+        expect([name, await runGraph(pass(graph), feeds)]).toEqual([name, want])
+      expect(['folding', await runGraph(await foldConstants(graph), feeds)]).toEqual(['folding', want])
     },
   )
 })
@@ -99,7 +99,7 @@ describe('moveReluAfterPooling', () => {
 
   it('swaps Relu and MaxPool only if MaxPool reads the Relu directly', () => {
     const order = (given: Node[]): string[] =>
-      reluAfterPooling(given, new Map(), 'y').nodes.map(({ op }) => op)
+      moveReluAfterPooling(given, new Map(), 'y').nodes.map(({ op }) => op)
     expect(order(cases.swapped)).toEqual(['Conv', 'MaxPool', 'Relu', 'Flatten', 'Gemm'])
     expect(order(cases.asWritten)).toEqual(cases.asWritten.map(({ op }) => op))
   })

@@ -6,15 +6,22 @@
  * cut are multiplied by a 1 derived from the incoming gradient, which no graph optimizer can prove to be 1.
  */
 import { GraphBuilder } from '../builder.ts'
-import { type Graph, int, type Node, renamed, valuesOf, valuesRead } from '../../model/graph.ts'
-import type { Inferred, Shapes } from '../../model/infer.ts'
+import {
+  type Graph,
+  int,
+  type Node,
+  renameValues,
+  listAllValueNames,
+  getValuesRead,
+} from '../../model/graph.ts'
+import type { InferredType, Shapes } from '../../model/infer.ts'
 import { elementCount } from '../../manifest.ts'
-import { withoutDead } from './dead.ts'
-import { inTopologicalOrder } from './order.ts'
+import { removeDeadNodes } from './dead.ts'
+import { sortTopologically } from './order.ts'
 
 export interface Recomputation {
   graph: Graph
-  shapes: Map<string, Inferred>
+  shapes: Map<string, InferredType>
   /** Number of recomputed nodes. */
   nodes: number
 }
@@ -27,26 +34,26 @@ export interface StepValues {
 }
 
 /** Returns undefined if the graph has no suitable cut points. */
-export function recomputed(
+export function addRecomputation(
   graph: Graph,
   shapes: Shapes,
   step: StepValues,
   segments: number,
 ): Recomputation | undefined {
-  const sweep = new Sweep(graph, shapes, step)
+  const sweep = new Checkpointer(graph, shapes, step)
   const cuts = sweep.cuts(segments)
   return cuts.length === 0 ? undefined : sweep.cutAt(cuts)
 }
 
-class Sweep {
+class Checkpointer {
   private readonly graph: Graph
-  private readonly shapes: Map<string, Inferred>
+  private readonly shapes: Map<string, InferredType>
   private readonly builder: GraphBuilder
   /** Nodes of the forward pass that depend on the batch, in order. */
   private readonly forward: readonly Node[]
   private readonly backward: readonly Node[]
   /** Maps each value to the index of the forward node that produces it. */
-  private readonly madeAt: ReadonlyMap<string, number>
+  private readonly producerIndex: ReadonlyMap<string, number>
   private readonly batch: ReadonlySet<string>
   private readonly clones = new Map<string, string>()
   private count = 0
@@ -54,13 +61,13 @@ class Sweep {
   constructor(graph: Graph, shapes: Shapes, { batch, results }: StepValues) {
     this.graph = graph
     this.shapes = new Map(shapes)
-    this.builder = new GraphBuilder(valuesOf(graph))
+    this.builder = new GraphBuilder(listAllValueNames(graph))
     this.batch = new Set(batch)
     const before = ancestors(graph.nodes, results)
     const dependent = descendants(graph.nodes, this.batch)
     this.forward = graph.nodes.filter((node) => before.has(node) && dependent.has(node))
     this.backward = graph.nodes.filter((node) => !before.has(node))
-    this.madeAt = new Map(
+    this.producerIndex = new Map(
       this.forward.flatMap(({ outputs }, index) =>
         outputs.filter((name) => name !== '').map((name) => [name, index] as const),
       ),
@@ -69,7 +76,7 @@ class Sweep {
 
   /** Chooses cuts that split the saved activations evenly and have few bytes crossing them. */
   cuts(segments: number): number[] {
-    const read = new Set(this.backward.flatMap((node) => reads(node)))
+    const read = new Set(this.backward.flatMap((node) => listReads(node)))
     const saved = this.forward.map(({ outputs }) =>
       sum(outputs.map((name) => (read.has(name) ? this.bytes(name) : 0))),
     )
@@ -90,32 +97,32 @@ class Sweep {
   }
 
   cutAt(cuts: readonly number[]): Recomputation {
-    const segmentOf = (index: number): number => cuts.filter((cut) => cut <= index).length
+    const getSegment = (index: number): number => cuts.filter((cut) => cut <= index).length
     const kept = new Set<string>()
     for (const [index, node] of this.forward.entries()) {
-      for (const name of reads(node)) {
-        const made = this.madeAt.get(name)
-        if (made !== undefined && segmentOf(made) !== segmentOf(index)) kept.add(name)
+      for (const name of listReads(node)) {
+        const made = this.producerIndex.get(name)
+        if (made !== undefined && getSegment(made) !== getSegment(index)) kept.add(name)
       }
     }
-    const flowing = this.gradientsFlowing((index) => segmentOf(index) === cuts.length)
+    const flowing = this.findGradientNodes((index) => getSegment(index) === cuts.length)
     const isFree = (name: string, segment: number): boolean => {
-      const index = this.madeAt.get(name)
-      return index !== undefined && segmentOf(index) === segment && !kept.has(name)
+      const index = this.producerIndex.get(name)
+      return index !== undefined && getSegment(index) === segment && !kept.has(name)
     }
     for (let segment = cuts.length - 1; segment >= 0; segment--) {
-      this.again(flowing, (name) => isFree(name, segment))
+      this.recomputeSegment(flowing, (name) => isFree(name, segment))
     }
     return this.result()
   }
 
   /** Emits the recomputation of the values selected by `isFree`, for use in the backward pass. */
-  private again(flowing: ReadonlySet<Node>, isFree: (name: string) => boolean): void {
-    const wanted = new Set(this.backward.flatMap((node) => reads(node).filter(isFree)))
+  private recomputeSegment(flowing: ReadonlySet<Node>, isFree: (name: string) => boolean): void {
+    const wanted = new Set(this.backward.flatMap((node) => listReads(node).filter(isFree)))
     const after = descendants(this.backward, wanted)
     const before = ancestors(
       this.backward,
-      this.backward.flatMap((node) => (after.has(node) ? reads(node) : [])),
+      this.backward.flatMap((node) => (after.has(node) ? listReads(node) : [])),
     )
     // Backward nodes are in gradient flow order. The chosen gradient precedes all readers of the segment, so it cannot
     // depend on any of them.
@@ -125,18 +132,18 @@ class Sweep {
       .findLast((node) => flowing.has(node) && before.has(node) && this.isFloat(node.outputs[0]))
     const gradient = arrived?.outputs[0]
     if (gradient === undefined) return
-    const segment = new Segment({ ...this.tools(), isFree, one: this.oneFrom(gradient) })
+    const segment = new Segment({ ...this.tools(), isFree, one: this.emitDependentOne(gradient) })
     for (const name of wanted) this.clones.set(name, segment.value(name))
     this.count += segment.count
   }
 
-  private tools(): Omit<SegmentTools, 'isFree' | 'one'> {
-    const { builder, shapes, forward, madeAt, batch } = this
-    return { builder, shapes, forward, madeAt, batch }
+  private tools(): Omit<SegmentContext, 'isFree' | 'one'> {
+    const { builder, shapes, forward, producerIndex: madeAt, batch } = this
+    return { builder, shapes, forward, producerIndex: madeAt, batch }
   }
 
   /** Emits a tensor of shape [1] that always equals 1 but has a data dependency on the gradient. */
-  private oneFrom(gradient: string): string {
+  private emitDependentOne(gradient: string): string {
     const { builder } = this
     const rank = this.shapes.get(gradient)?.shape.length ?? 0
     const [zeros, ones] = [0, 1].map((value) => builder.int64(Array<number>(rank).fill(value)))
@@ -150,7 +157,7 @@ class Sweep {
   }
 
   /** Returns the backward nodes that depend on the last segment, as opposed to those that only prepare operands. */
-  private gradientsFlowing(isLast: (index: number) => boolean): Set<Node> {
+  private findGradientNodes(isLast: (index: number) => boolean): Set<Node> {
     const last = this.forward.flatMap(({ outputs }, index) => (isLast(index) ? outputs : []))
     return descendants(this.backward, new Set(last))
   }
@@ -158,10 +165,10 @@ class Sweep {
   private crossingBytes(): number[] {
     const lastRead = new Map<string, number>()
     for (const [index, node] of this.forward.entries()) {
-      for (const name of reads(node)) lastRead.set(name, index)
+      for (const name of listReads(node)) lastRead.set(name, index)
     }
     const changes = Array<number>(this.forward.length + 2).fill(0)
-    for (const [name, made] of this.madeAt) {
+    for (const [name, made] of this.producerIndex) {
       const last = lastRead.get(name) ?? made
       changes[made + 1] = (changes[made + 1] ?? 0) + this.bytes(name)
       changes[last + 1] = (changes[last + 1] ?? 0) - this.bytes(name)
@@ -172,13 +179,15 @@ class Sweep {
 
   private result(): Recomputation {
     const backward = new Set(this.backward)
-    const nodes = this.graph.nodes.map((node) => (backward.has(node) ? reading(node, this.clones) : node))
+    const nodes = this.graph.nodes.map((node) =>
+      backward.has(node) ? renameInputs(node, this.clones) : node,
+    )
     const whole: Graph = {
       ...this.graph,
       initializers: new Map([...this.graph.initializers, ...this.builder.initializers]),
-      nodes: inTopologicalOrder([...nodes, ...this.builder.nodes]),
+      nodes: sortTopologically([...nodes, ...this.builder.nodes]),
     }
-    return { graph: withoutDead(whole), shapes: this.shapes, nodes: this.count }
+    return { graph: removeDeadNodes(whole), shapes: this.shapes, nodes: this.count }
   }
 
   private bytes(name: string): number {
@@ -191,11 +200,11 @@ class Sweep {
   }
 }
 
-interface SegmentTools {
+interface SegmentContext {
   builder: GraphBuilder
-  shapes: Map<string, Inferred>
+  shapes: Map<string, InferredType>
   forward: readonly Node[]
-  madeAt: ReadonlyMap<string, number>
+  producerIndex: ReadonlyMap<string, number>
   batch: ReadonlySet<string>
   /** Whether a value is recomputed instead of kept. */
   isFree: (name: string) => boolean
@@ -205,10 +214,10 @@ interface SegmentTools {
 /** Emits a second copy of one segment's nodes. */
 class Segment {
   count = 0
-  private readonly tools: SegmentTools
+  private readonly tools: SegmentContext
   private readonly names = new Map<string, string>()
 
-  constructor(tools: SegmentTools) {
+  constructor(tools: SegmentContext) {
     this.tools = tools
   }
 
@@ -216,15 +225,15 @@ class Segment {
     const known = this.names.get(name)
     if (known !== undefined) return known
     if (this.tools.isFree(name)) this.repeat(name)
-    else this.names.set(name, this.atCut(name))
+    else this.names.set(name, this.gateCheckpoint(name))
     return this.names.get(name) ?? name
   }
 
   private repeat(name: string): void {
-    const { builder, forward, madeAt, shapes } = this.tools
+    const { builder, forward, producerIndex: madeAt, shapes } = this.tools
     const node = forward[madeAt.get(name) ?? -1]
     if (!node) throw new Error(`unreachable: no node produces ${name}`)
-    const inputs = new Map(reads(node).map((each) => [each, this.value(each)]))
+    const inputs = new Map(listReads(node).map((each) => [each, this.value(each)]))
     const outputs = node.outputs.map((each) => (each === '' ? '' : builder.fresh(`${each}.again`)))
     for (const [index, each] of node.outputs.entries()) {
       const shape = shapes.get(each)
@@ -232,13 +241,13 @@ class Segment {
       this.names.set(each, outputs[index] ?? '')
       shapes.set(outputs[index] ?? '', shape)
     }
-    builder.append({ ...reading(node, inputs), name: outputs[0] ?? '', outputs })
+    builder.append({ ...renameInputs(node, inputs), name: outputs[0] ?? '', outputs })
     this.count += 1
   }
 
   /** Returns a kept value. If it depends on the batch, it is gated so that it is available only after the gradient. */
-  private atCut(name: string): string {
-    const { builder, shapes, madeAt, batch, one } = this.tools
+  private gateCheckpoint(name: string): string {
+    const { builder, shapes, producerIndex: madeAt, batch, one } = this.tools
     const value = shapes.get(name)
     const varies = madeAt.has(name) || batch.has(name)
     if (!varies || value?.type !== 'float32' || value.shape.length === 0) return name
@@ -248,14 +257,14 @@ class Segment {
   }
 }
 
-function reads(node: Node): string[] {
-  return [...valuesRead(node)].filter((name) => name !== '')
+function listReads(node: Node): string[] {
+  return [...getValuesRead(node)].filter((name) => name !== '')
 }
 
 /** Returns the node with its inputs renamed. */
-function reading(node: Node, names: ReadonlyMap<string, string>): Node {
+function renameInputs(node: Node, names: ReadonlyMap<string, string>): Node {
   const graph: Graph = { inputs: [], outputs: [], initializers: new Map(), nodes: [node] }
-  const [other = node] = renamed(graph, names).nodes
+  const [other = node] = renameValues(graph, names).nodes
   return { ...other, outputs: node.outputs }
 }
 
@@ -266,7 +275,7 @@ function ancestors(nodes: readonly Node[], values: Iterable<string>): Set<Node> 
   for (const node of nodes.toReversed()) {
     if (!node.outputs.some((name) => wanted.has(name))) continue
     found.add(node)
-    for (const name of reads(node)) wanted.add(name)
+    for (const name of listReads(node)) wanted.add(name)
   }
   return found
 }
@@ -276,7 +285,7 @@ function descendants(nodes: readonly Node[], values: ReadonlySet<string>): Set<N
   const known = new Set(values)
   const found = new Set<Node>()
   for (const node of nodes) {
-    if (!reads(node).some((name) => known.has(name))) continue
+    if (!listReads(node).some((name) => known.has(name))) continue
     found.add(node)
     for (const name of node.outputs) if (name !== '') known.add(name)
   }

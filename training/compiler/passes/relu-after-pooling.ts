@@ -3,10 +3,10 @@
  * both are zero where the maximum is not positive.
  */
 import type { Shape } from '../builder.ts'
-import { intOf, type Node } from '../../model/graph.ts'
+import { getInt, type Node } from '../../model/graph.ts'
 
 /** Swaps Relu and MaxPool in the forward pass. Returns the nodes, the updated shapes and the number of swaps. */
-export function reluAfterPooling(
+export function moveReluAfterPooling(
   nodes: readonly Node[],
   shapes: ReadonlyMap<string, Shape>,
   output: string,
@@ -41,6 +41,6 @@ function canSwap(
     uses.length === 1 &&
     between !== output &&
     pool.outputs.length === 1 &&
-    intOf(pool, 'storage_order', 0) === 0
+    getInt(pool, 'storage_order', 0) === 0
   )
 }

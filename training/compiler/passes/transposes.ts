@@ -1,8 +1,8 @@
 /* Sinks Transpose nodes below elementwise operators and removes pairs that cancel. Results are bit-identical. */
 import type { Graph, Node } from '../../model/graph.ts'
-import { intsOf, ints, valuesOf } from '../../model/graph.ts'
+import { getInts, ints, listAllValueNames } from '../../model/graph.ts'
 import { elementCount } from '../../manifest.ts'
-import { withoutDead } from './dead.ts'
+import { removeDeadNodes } from './dead.ts'
 
 const ELEMENTWISE: ReadonlySet<string> = new Set(
   (
@@ -11,20 +11,20 @@ const ELEMENTWISE: ReadonlySet<string> = new Set(
   ).split(' '),
 )
 
-interface Turned {
+interface Transposed {
   source: string
   perm: readonly number[]
 }
 
-export function withoutTranspositions(graph: Graph): Graph {
-  const sweep = new Sweep(graph)
+export function sinkTransposes(graph: Graph): Graph {
+  const sweep = new TransposeSinker(graph)
   for (const node of graph.nodes) sweep.visit(node)
-  return withoutDead({ ...graph, nodes: sweep.nodes })
+  return removeDeadNodes({ ...graph, nodes: sweep.nodes })
 }
 
-class Sweep {
+class TransposeSinker {
   readonly nodes: Node[] = []
-  private readonly turned = new Map<string, Turned>()
+  private readonly transposed = new Map<string, Transposed>()
   private readonly aliases = new Map<string, string>()
   private readonly taken: Set<string>
   private readonly single: ReadonlySet<string>
@@ -34,9 +34,9 @@ class Sweep {
   private readonly uses: ReadonlyMap<string, readonly Node[]>
 
   constructor(graph: Graph) {
-    this.taken = new Set(valuesOf(graph))
+    this.taken = new Set(listAllValueNames(graph))
     this.outputs = new Set(graph.outputs.map(({ name }) => name))
-    this.uses = usesIn(graph)
+    this.uses = indexConsumers(graph)
     const known = [...graph.initializers, ...graph.inputs.map((info) => [info.name, info] as const)]
     this.ranks = new Map([
       ...known.map(([name, { shape }]) => [name, shape.length] as const),
@@ -57,8 +57,8 @@ class Sweep {
   private transposition(node: Node): void {
     const [input = ''] = node.inputs
     const [output = ''] = node.outputs
-    const perm = intsOf(node, 'perm') ?? []
-    const before = this.turned.get(input)
+    const perm = getInts(node, 'perm') ?? []
+    const before = this.transposed.get(input)
     const whole = before
       ? { source: before.source, perm: perm.map((axis) => before.perm[axis] ?? 0) }
       : { source: input, perm }
@@ -66,7 +66,7 @@ class Sweep {
       this.aliases.set(output, whole.source)
       return
     }
-    this.turned.set(output, whole)
+    this.transposed.set(output, whole)
     this.nodes.push({ ...node, inputs: [whole.source], attributes: { perm: ints(whole.perm) } })
   }
 
@@ -78,7 +78,7 @@ class Sweep {
       return
     }
     const source = this.fresh(`${output}.turned`)
-    const inputs = node.inputs.map((name) => this.before(name, perm))
+    const inputs = node.inputs.map((name) => this.untranspose(name, perm))
     this.nodes.push({ ...node, name: source, inputs, outputs: [source] })
     this.nodes.push({
       op: 'Transpose',
@@ -87,7 +87,7 @@ class Sweep {
       outputs: [output],
       attributes: { perm: ints(perm) },
     })
-    this.turned.set(output, { source, perm })
+    this.transposed.set(output, { source, perm })
   }
 
   /**
@@ -96,11 +96,11 @@ class Sweep {
    */
   private commonTransposition(node: Node): readonly number[] | undefined {
     const large = node.inputs.filter((name) => name !== '' && !this.single.has(name))
-    const perms = large.map((name) => this.turned.get(name)?.perm)
+    const perms = large.map((name) => this.transposed.get(name)?.perm)
     const [first] = perms.filter((perm) => perm !== undefined)
     if (!first || perms.some((perm) => perm && perm.join() !== first.join())) return undefined
     if (perms.every((perm) => perm)) return first
-    const others = large.filter((name) => !this.turned.has(name))
+    const others = large.filter((name) => !this.transposed.has(name))
     const sameRank = others.every((name) => this.ranks.get(name) === first.length)
     return sameRank && this.isUndone(node.outputs[0] ?? '', first) ? first : undefined
   }
@@ -110,14 +110,14 @@ class Sweep {
     const undo = inverse(perm).join()
     return (
       !this.outputs.has(output) &&
-      uses.every((use) => use.op === 'Transpose' && intsOf(use, 'perm')?.join() === undo)
+      uses.every((use) => use.op === 'Transpose' && getInts(use, 'perm')?.join() === undo)
     )
   }
 
   /** Returns the value whose transpose by `perm` is the named value. */
-  private before(name: string, perm: readonly number[]): string {
+  private untranspose(name: string, perm: readonly number[]): string {
     if (name === '' || this.single.has(name)) return name
-    const known = this.turned.get(name)?.source
+    const known = this.transposed.get(name)?.source
     if (known !== undefined) return known
     const source = this.fresh(`${name}.turned`)
     this.nodes.push({
@@ -127,7 +127,7 @@ class Sweep {
       outputs: [source],
       attributes: { perm: ints(inverse(perm)) },
     })
-    this.turned.set(name, { source, perm })
+    this.transposed.set(name, { source, perm })
     return source
   }
 
@@ -139,7 +139,7 @@ class Sweep {
   }
 }
 
-function usesIn({ nodes }: Graph): Map<string, Node[]> {
+function indexConsumers({ nodes }: Graph): Map<string, Node[]> {
   const uses = new Map<string, Node[]>()
   for (const node of nodes) {
     for (const name of node.inputs) uses.set(name, [...(uses.get(name) ?? []), node])

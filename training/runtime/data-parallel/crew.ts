@@ -7,9 +7,9 @@ import { newShardMemories, Shard, type ShardMemory } from './shard.ts'
 import { ShardThread } from './shard-thread.ts'
 
 /** Default worker entry module. Bundles pass their own. */
-const OWN_ENTRY = new URL('./worker-thread.ts', import.meta.url)
+const DEFAULT_ENTRY = new URL('./worker-thread.ts', import.meta.url)
 
-export class Crew {
+export class ShardPool {
   readonly memories: readonly ShardMemory[]
   private readonly shards: readonly (Shard | ShardThread)[]
 
@@ -22,18 +22,18 @@ export class Crew {
     graph: Uint8Array,
     manifest: TrainingManifest,
     base: Uint8Array,
-    entry = OWN_ENTRY,
-  ): Promise<Crew> {
+    entry = DEFAULT_ENTRY,
+  ): Promise<ShardPool> {
     const [own, ...others] = newShardMemories(manifest, base)
     if (!own) throw new Error('unreachable: there is at least one shard')
     const settings = { role: 'shard', graph, manifest } as const
     const starting = others.map(async (memory) => await ShardThread.start(entry, { ...settings, memory }))
     const outcomes = await Promise.allSettled([Shard.load(graph, manifest, own), ...starting])
     const started = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []))
-    const crew = new Crew([own, ...others], started)
+    const pool = new ShardPool([own, ...others], started)
     const failed = outcomes.find((outcome) => outcome.status === 'rejected')
-    if (!failed) return crew
-    await crew.close()
+    if (!failed) return pool
+    await pool.close()
     throw failed.reason
   }
 
@@ -44,8 +44,8 @@ export class Crew {
   async run(count: number): Promise<number[]> {
     const [own, ...others] = this.shards.slice(0, count)
     // Start the workers first, because the local shard blocks this thread.
-    const told = others.map(async (shard) => await shard.run())
-    const outcomes = await Promise.allSettled([own?.run() ?? 0, ...told])
+    const running = others.map(async (shard) => await shard.run())
+    const outcomes = await Promise.allSettled([own?.run() ?? 0, ...running])
     return outcomes.map((outcome) => {
       if (outcome.status === 'fulfilled') return outcome.value
       throw outcome.reason

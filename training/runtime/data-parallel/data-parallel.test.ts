@@ -13,7 +13,7 @@ import type { TrainRequest } from '../requests.ts'
 import type { TrainerOptions } from '../cpu-engine.ts'
 import { LocalTrainer } from '../session.ts'
 import { MLP, modelBytes, type ModelParts, node, someNumbers, weight, x } from '../../testdata/models.ts'
-import { Crew } from './crew.ts'
+import { ShardPool } from './crew.ts'
 
 const GIVEN: TrainingConfigurationInput = {
   loss: { type: 'MeanSquaredError' },
@@ -39,7 +39,7 @@ interface Given extends Partial<TrainingConfigurationInput> {
   options?: TrainerOptions
 }
 
-async function trained(file: Uint8Array, { request = {}, options = {}, ...more }: Given) {
+async function trainModel(file: Uint8Array, { request = {}, options = {}, ...more }: Given) {
   const compiled = await compileTraining(readModel(file), { ...GIVEN, ...more })
   const { manifest } = compiled
   const trainer = await LocalTrainer.load(compiled, options)
@@ -97,10 +97,10 @@ const SUBJECTS: { name: string; file: Uint8Array; given?: Given }[] = [
 
 describe('data-parallel training', () => {
   it.each(SUBJECTS)('matches single-threaded training for $name', async ({ file, given }) => {
-    const want = await trained(file, { ...given })
+    const want = await trainModel(file, { ...given })
     expect(want.manifest).toMatchObject({ threads: 1, shards: 1 })
     for (const threads of [2, 4]) {
-      const got = await trained(file, { ...given, threads })
+      const got = await trainModel(file, { ...given, threads })
       expect(got.manifest).toMatchObject({ threads, shards: threads, batchSize: 8, update: 'Host' })
       expect(got).toMatchObject({ samples: COUNT, steps: want.steps })
       expect(got.parameters).not.toEqual(new Float32Array(got.parameters.length))
@@ -113,9 +113,9 @@ describe('data-parallel training', () => {
 
   it('is reproducible for a given seed, including Dropout', async () => {
     const file = modelBytes(WITH_DROPOUT)
-    const want = await trained(file, { threads: 3 })
-    expect(await trained(file, { threads: 3 })).toEqual(want)
-    const other = await trained(file, { threads: 3, request: { seed: 2 } })
+    const want = await trainModel(file, { threads: 3 })
+    expect(await trainModel(file, { threads: 3 })).toEqual(want)
+    const other = await trainModel(file, { threads: 3, request: { seed: 2 } })
     expect(other.parameters).not.toEqual(want.parameters)
   })
 
@@ -126,14 +126,15 @@ describe('data-parallel training', () => {
     const losses = await Promise.all(
       [1, 2, 3, 4].map(
         async (seed) =>
-          (await trained(modelBytes(WITH_DROPOUT), { ...given, request: { ...given.request, seed } })).loss,
+          (await trainModel(modelBytes(WITH_DROPOUT), { ...given, request: { ...given.request, seed } }))
+            .loss,
       ),
     )
     const alone = await Promise.all(
       [1, 2, 3, 4].map(async (seed) => {
         const one = { ...samples, x: samples.x.slice(0, 3), y: samples.y.slice(0, 2), count: 1 }
         const request = { samples: one, epochs: 1, seed }
-        return (await trained(modelBytes(WITH_DROPOUT), { batchSize: 1, request })).loss
+        return (await trainModel(modelBytes(WITH_DROPOUT), { batchSize: 1, request })).loss
       }),
     )
     // With identical masks, each loss would equal the loss of the first shard alone.
@@ -149,8 +150,8 @@ describe('data-parallel training', () => {
     const want = (await trainer.trainEpochs(request)).parameters.slice()
     const signal = AbortSignal.abort(new Error('enough'))
     await expect(trainer.trainEpochs({ ...request, signal })).rejects.toThrow('enough')
-    const wild = { ...request, learningRate: 3e38, epochs: 3 }
-    await expect(trainer.trainEpochs(wild)).rejects.toThrow(TrainingDiverged)
+    const diverging = { ...request, learningRate: 3e38, epochs: 3 }
+    await expect(trainer.trainEpochs(diverging)).rejects.toThrow(TrainingDiverged)
     const single = { ...request, samples: { x: samples.x.slice(0, 3), y: new Float32Array(2), count: 1 } }
     expect((await trainer.trainEpochs(single)).parameters.some(Number.isNaN)).toBe(false)
     expect((await trainer.trainEpochs(request)).parameters).toEqual(want)
@@ -159,7 +160,7 @@ describe('data-parallel training', () => {
 
   it('rejects constants that the objective does not use', async () => {
     const constants = { serverControl: new Float32Array(26) }
-    await expect(trained(modelBytes(MLP), { threads: 2, request: { constants } })).rejects.toThrow(
+    await expect(trainModel(modelBytes(MLP), { threads: 2, request: { constants } })).rejects.toThrow(
       'constants.serverControl was given, but objective Plain does not use it',
     )
   })
@@ -212,7 +213,7 @@ describe('shard worker failures', () => {
   const file = modelBytes(MLP)
 
   it('fails training if a worker exits during startup', async () => {
-    await expect(trained(file, { threads: 2, options: entry('') })).rejects.toThrow(
+    await expect(trainModel(file, { threads: 2, options: entry('') })).rejects.toThrow(
       'shard worker exited with code 0',
     )
   })
@@ -220,7 +221,7 @@ describe('shard worker failures', () => {
   it('fails training if a worker exits during a step', async () => {
     const text = `import { parentPort } from 'node:worker_threads'
       parentPort.once('message', () => process.exit(3)); parentPort.postMessage({ kind: 'ready' })`
-    await expect(trained(file, { threads: 2, options: entry(text) })).rejects.toThrow(
+    await expect(trainModel(file, { threads: 2, options: entry(text) })).rejects.toThrow(
       'shard worker exited with code 3',
     )
   })
@@ -235,14 +236,14 @@ describe('shard worker failures', () => {
       })
       parentPort.postMessage({ kind: 'ready' })`
     const channel = new BroadcastChannel('shards')
-    const heard = once(channel, 'message') as Promise<[{ data: string }]>
+    const received = once(channel, 'message') as Promise<[{ data: string }]>
     await expect(
-      Crew.start(new Uint8Array(8), manifest, new Uint8Array(), entry(text).threadEntry),
+      ShardPool.start(new Uint8Array(8), manifest, new Uint8Array(), entry(text).threadEntry),
     ).rejects.toThrow('model')
-    const [{ data }] = await heard
+    const [{ data }] = await received
     expect(data).toBe('close')
     channel.close()
-    await expect(Crew.start(new Uint8Array(8), manifest, new Uint8Array())).rejects.toThrow('model')
+    await expect(ShardPool.start(new Uint8Array(8), manifest, new Uint8Array())).rejects.toThrow('model')
   })
 
   it("fails training if a worker's graph throws", async () => {
@@ -252,6 +253,6 @@ describe('shard worker failures', () => {
         else parentPort.postMessage({ kind: 'failed', error: 'no such operator' })
       })
       parentPort.postMessage({ kind: 'ready' })`
-    await expect(trained(file, { threads: 2, options: entry(text) })).rejects.toThrow('no such operator')
+    await expect(trainModel(file, { threads: 2, options: entry(text) })).rejects.toThrow('no such operator')
   })
 })

@@ -5,22 +5,22 @@
  */
 import { checkConstants } from '../constants.ts'
 import { TrainingDiverged } from '../../errors.ts'
-import { hostStep, type HostStep } from '../host-step.ts'
-import { TrainingMemory } from '../memory.ts'
+import { buildHostStep, type HostStep } from '../host-step.ts'
+import { BufferPool } from '../memory.ts'
 import type { TrainingManifest } from '../../manifest.ts'
 import { Random } from '../random.ts'
 import type { TrainRequest } from '../requests.ts'
 import { fillBatch } from '../samples.ts'
-import { checkFinite, DROPOUT_STREAM, noiseSeedOf, type Run, type Step } from '../run.ts'
+import { checkFinite, DROPOUT_STREAM, resolveNoiseSeed, type Run, type Step } from '../run.ts'
 import type { Host } from '../training-state.ts'
-import type { Crew } from './crew.ts'
-import { rowsOfShards } from './shares.ts'
+import type { ShardPool } from './crew.ts'
+import { splitRows } from './shares.ts'
 
 export class DataParallelRun implements Run {
   steps = 0
   private readonly manifest: TrainingManifest
   private readonly request: TrainRequest
-  private readonly crew: Crew
+  private readonly pool: ShardPool
   private readonly host: Host
   private readonly dropout: Random
   private readonly optimizer: HostStep
@@ -28,28 +28,28 @@ export class DataParallelRun implements Run {
   private readonly vectors: readonly Float32Array[]
   private readonly result: Float32Array<ArrayBuffer>
 
-  constructor(manifest: TrainingManifest, crew: Crew, request: TrainRequest, host: Host) {
+  constructor(manifest: TrainingManifest, pool: ShardPool, request: TrainRequest, host: Host) {
     checkConstants(manifest, request.constants ?? {})
-    noiseSeedOf(request, manifest)
+    resolveNoiseSeed(request, manifest)
     this.manifest = manifest
     this.request = request
-    this.crew = crew
+    this.pool = pool
     this.host = host
     this.dropout = new Random(request.seed, DROPOUT_STREAM)
-    this.optimizer = hostStep(manifest.optimizer, manifest.shards)
-    const [first] = crew.memories
+    this.optimizer = buildHostStep(manifest.optimizer, manifest.shards)
+    const [first] = pool.memories
     if (!first) throw new Error('unreachable: there is at least one shard')
     this.parameters = first.parameters
     this.parameters.set(request.parameters)
     for (const [role, vector] of Object.entries(first.constants)) {
       vector.set(request.constants?.[role as keyof typeof first.constants] ?? [])
     }
-    const { memory = new TrainingMemory() } = request
+    const { memory = new BufferPool() } = request
     memory.begin()
     this.result = memory.take(manifest.parameterCount)
     this.vectors = [
       this.parameters,
-      ...crew.memories.map(({ gradients }) => gradients),
+      ...pool.memories.map(({ gradients }) => gradients),
       ...this.optimizer.state.map((initial) => memory.take(manifest.parameterCount).fill(initial)),
     ]
   }
@@ -59,8 +59,8 @@ export class DataParallelRun implements Run {
     this.request.signal?.throwIfAborted()
     const { batchSize, shards } = this.manifest
     const rows = Math.min(batchSize, order.length - first)
-    const shares = this.fill(order.subarray(first, first + rows), rowsOfShards(rows, shards))
-    const losses = await this.crew.run(shares.filter((share) => share > 0).length)
+    const shares = this.fill(order.subarray(first, first + rows), splitRows(rows, shards))
+    const losses = await this.pool.run(shares.filter((share) => share > 0).length)
     this.steps += 1
     const loss = losses.reduce((sum, each, index) => sum + each * (shares[index] ?? 0), 0)
     if (!Number.isFinite(loss)) throw new TrainingDiverged(this.steps, `the loss is ${loss}`)
@@ -81,7 +81,7 @@ export class DataParallelRun implements Run {
     const { samples } = this.request
     let from = 0
     return rows.map((count, index) => {
-      const memory = this.crew.memories[index]
+      const memory = this.pool.memories[index]
       if (!memory) throw new Error('unreachable: each shard has its memory')
       if (count === 0) {
         // This shard has weight 0, but stale gradients could be infinite, and 0 × Infinity is NaN.

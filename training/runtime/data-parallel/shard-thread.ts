@@ -16,43 +16,45 @@ const LIMITS = { maxYoungGenerationSizeMb: 4 }
 export class ShardThread {
   private readonly worker: Worker
   private pending: Pending | undefined
-  private ended: Error | undefined
+  private exitError: Error | undefined
 
   private constructor(entry: URL, settings: ShardSettings) {
     this.worker = new Worker(entry, { workerData: settings, resourceLimits: LIMITS })
     this.worker.on('message', (reply: ShardReply) => this.settle(reply))
-    this.worker.on('error', (error) => this.end(error instanceof Error ? error : new Error(String(error))))
-    this.worker.on('exit', (code) => this.end(new Error(`shard worker exited with code ${code}`)))
+    this.worker.on('error', (error) =>
+      this.handleExit(error instanceof Error ? error : new Error(String(error))),
+    )
+    this.worker.on('exit', (code) => this.handleExit(new Error(`shard worker exited with code ${code}`)))
   }
 
   /** @param entry a module that imports worker-thread.ts */
   static async start(entry: URL, settings: ShardSettings): Promise<ShardThread> {
     const thread = new ShardThread(entry, settings)
-    await thread.next()
+    await thread.nextReply()
     return thread
   }
 
   /** Resolves to the shard's loss once its gradients are written. */
   async run(): Promise<number> {
-    const loss = this.next()
-    this.ask('run')
+    const loss = this.nextReply()
+    this.send('run')
     return await loss
   }
 
   async close(): Promise<void> {
-    if (this.ended) return
+    if (this.exitError) return
     const exit = once(this.worker, 'exit')
-    this.ask('close')
+    this.send('close')
     await exit
   }
 
-  private ask(request: ShardRequest): void {
+  private send(request: ShardRequest): void {
     this.worker.postMessage(request)
   }
 
-  private async next(): Promise<number> {
+  private async nextReply(): Promise<number> {
     return await new Promise((resolve, reject) => {
-      if (this.ended) reject(this.ended)
+      if (this.exitError) reject(this.exitError)
       else this.pending = { resolve, reject }
     })
   }
@@ -64,9 +66,9 @@ export class ShardThread {
     else pending?.resolve(reply.kind === 'done' ? reply.loss : 0)
   }
 
-  private end(error: Error): void {
-    this.ended ??= error
-    this.pending?.reject(this.ended)
+  private handleExit(error: Error): void {
+    this.exitError ??= error
+    this.pending?.reject(this.exitError)
     this.pending = undefined
   }
 }

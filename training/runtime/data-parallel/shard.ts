@@ -7,8 +7,8 @@ import { InferenceSession } from '../onnx-runtime.ts'
 import { baseTensors } from '../base.ts'
 import { constantTensors, type Constants } from '../constants.ts'
 import { parameterTensors, tensor, type Tensors } from '../feeds.ts'
-import { freeCopies } from '../free-copies.ts'
-import { elementCount, rowsAShard, type TrainingManifest } from '../../manifest.ts'
+import { freeOutputCopies } from '../free-copies.ts'
+import { elementCount, rowsPerShard, type TrainingManifest } from '../../manifest.ts'
 import { type Batch, newBatch } from '../samples.ts'
 import { sessionOptions } from '../session-options.ts'
 
@@ -26,16 +26,16 @@ export interface ShardMemory {
 }
 
 export function newShardMemories(manifest: TrainingManifest, base: Uint8Array): ShardMemory[] {
-  const { parameterCount, trainableCount, constants: wanted, shards, uniforms } = manifest
+  const { parameterCount, trainableCount, constants: required, shards, uniforms } = manifest
   const parameters = sharedFloats(parameterCount)
-  const roles = new Set(wanted.map(({ role }) => role))
+  const roles = new Set(required.map(({ role }) => role))
   const constants = Object.fromEntries([...roles].map((role) => [role, sharedFloats(trainableCount)]))
   return Array.from({ length: shards }, () => ({
     parameters,
     constants,
     base,
     gradients: sharedFloats(parameterCount),
-    batch: newBatch(manifest, rowsAShard(manifest), (bytes) => new SharedArrayBuffer(bytes)),
+    batch: newBatch(manifest, rowsPerShard(manifest), (bytes) => new SharedArrayBuffer(bytes)),
     uniforms: uniforms.map(({ shape }) => sharedFloats(elementCount(shape))),
   }))
 }
@@ -53,7 +53,7 @@ export class Shard {
   private constructor(session: InferenceSession, manifest: TrainingManifest, memory: ShardMemory) {
     this.session = session
     this.loss = manifest.training.loss
-    this.feeds = feedsOf(manifest, memory)
+    this.feeds = buildFeeds(manifest, memory)
     this.fetches = { ...parameterTensors(manifest, memory.gradients, 'output'), [this.loss]: null }
   }
 
@@ -65,7 +65,7 @@ export class Shard {
   /** Computes the gradients and returns the mean loss of the shard's rows. */
   async run(): Promise<number> {
     const outputs = await this.session.run(this.feeds, this.fetches)
-    freeCopies(outputs, this.fetches)
+    freeOutputCopies(outputs, this.fetches)
     return Number(outputs[this.loss]?.data[0])
   }
 
@@ -74,7 +74,7 @@ export class Shard {
   }
 }
 
-function feedsOf(manifest: TrainingManifest, memory: ShardMemory): Tensors {
+function buildFeeds(manifest: TrainingManifest, memory: ShardMemory): Tensors {
   const { input, label, rows, sampleWeight, uniforms } = manifest
   const { batch } = memory
   const count = batch.weight.length

@@ -1,36 +1,41 @@
 import { describe, expect, it } from 'vitest'
 
 import { readConfiguration, type TrainingConfigurationInput } from '../../configuration.ts'
-import { type Nature, rowsOfShards, shardsFor } from './shares.ts'
+import { type StepProfile, splitRows, chooseShardCount } from './shares.ts'
 
-const LONG: Nature = { mixesRows: false, microseconds: 20_000, parameters: 10_000 }
+const LONG: StepProfile = { mixesRows: false, microseconds: 20_000, parameters: 10_000 }
 
-const CASES: { name: string; more: Partial<TrainingConfigurationInput>; nature?: Nature; want: number }[] = [
+const CASES: {
+  name: string
+  more: Partial<TrainingConfigurationInput>
+  profile?: StepProfile
+  want: number
+}[] = [
   { name: 'one shard per thread', more: { threads: 3 }, want: 3 },
   { name: 'one shard for one thread', more: {}, want: 1 },
   { name: 'no more shards than rows', more: { threads: 8, batchSize: 5 }, want: 5 },
   {
     name: 'one shard for a short step',
     more: { threads: 2 },
-    nature: { ...LONG, microseconds: 900 },
+    profile: { ...LONG, microseconds: 900 },
     want: 1,
   },
   {
     name: 'one shard for a step that is short relative to its parameter count',
     more: { threads: 2 },
-    nature: { ...LONG, parameters: 2_000_000 },
+    profile: { ...LONG, parameters: 2_000_000 },
     want: 1,
   },
   {
     name: 'several shards for a short step with explicit host updates',
     more: { threads: 2, update: 'Host' },
-    nature: { ...LONG, microseconds: 900 },
+    profile: { ...LONG, microseconds: 900 },
     want: 2,
   },
   {
     name: 'one shard if the rows of a batch interact',
     more: { threads: 2 },
-    nature: { ...LONG, mixesRows: true },
+    profile: { ...LONG, mixesRows: true },
     want: 1,
   },
   {
@@ -48,14 +53,14 @@ const CASES: { name: string; more: Partial<TrainingConfigurationInput>; nature?:
 ]
 
 describe('chooseShardCount', () => {
-  it.each(CASES)('chooses $name', ({ more, nature = LONG, want }) => {
+  it.each(CASES)('chooses $name', ({ more, profile = LONG, want }) => {
     const configuration = readConfiguration({
       loss: { type: 'SoftmaxCrossEntropy' },
       optimizer: { type: 'SGD' },
       batchSize: 32,
       ...more,
     })
-    expect(shardsFor(configuration, nature)).toBe(want)
+    expect(chooseShardCount(configuration, profile)).toBe(want)
   })
 })
 
@@ -65,5 +70,5 @@ it.each([
   { rows: 3, shards: 2, want: [2, 1] },
   { rows: 1, shards: 3, want: [1, 0, 0] },
 ])('splits $rows rows across $shards shards as $want', ({ rows, shards, want }) => {
-  expect(rowsOfShards(rows, shards)).toEqual(want)
+  expect(splitRows(rows, shards)).toEqual(want)
 })

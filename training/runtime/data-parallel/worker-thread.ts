@@ -22,13 +22,13 @@ export type ShardReply =
 async function serve(port: MessagePort, { graph, manifest, memory }: ShardSettings): Promise<void> {
   const shard = await Shard.load(graph, manifest, memory)
   port.on('message', (request: ShardRequest) => {
-    const done = request === 'run' ? answer(port, shard) : end(port, shard)
-    done.catch(endThread)
+    const done = request === 'run' ? handleRun(port, shard) : handleClose(port, shard)
+    done.catch(crashWorker)
   })
   port.postMessage({ kind: 'ready' } satisfies ShardReply)
 }
 
-async function answer(port: MessagePort, shard: Shard): Promise<void> {
+async function handleRun(port: MessagePort, shard: Shard): Promise<void> {
   try {
     port.postMessage({ kind: 'done', loss: await shard.run() } satisfies ShardReply)
   } catch (error) {
@@ -37,12 +37,12 @@ async function answer(port: MessagePort, shard: Shard): Promise<void> {
 }
 
 /** Rethrows so that the unhandled rejection terminates the worker, which the parent sees as an `error` event. */
-function endThread(error: unknown): never {
+function crashWorker(error: unknown): never {
   throw error
 }
 
 /** Closing the port lets the worker exit. */
-async function end(port: MessagePort, shard: Shard): Promise<void> {
+async function handleClose(port: MessagePort, shard: Shard): Promise<void> {
   await shard.close()
   port.close()
 }

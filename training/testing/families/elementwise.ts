@@ -6,12 +6,12 @@ import { elementCount } from '../../manifest.ts'
 import {
   type Family,
   type NodeCase,
-  type Numbers,
+  type ValueRange,
   POSITIVE,
   seeds,
   shapes,
   tensors,
-  USUAL,
+  DEFAULT_RANGE,
 } from '../node-case.ts'
 
 const number = (min: number, max: number): fc.Arbitrary<number> =>
@@ -19,7 +19,7 @@ const number = (min: number, max: number): fc.Arbitrary<number> =>
 
 interface Unary {
   op: string
-  numbers?: Numbers
+  numbers?: ValueRange
   attributes?: fc.Arbitrary<Attributes>
 }
 
@@ -69,7 +69,7 @@ const unary: Family = {
   name: 'functions of one number',
   cases: fc
     .tuple(fc.constantFrom(...UNARY), shapes({ minLength: 0, maxLength: 3 }), seeds)
-    .chain(([{ op, numbers = USUAL, attributes = fc.constant({}) }, shape, seed]) =>
+    .chain(([{ op, numbers = DEFAULT_RANGE, attributes = fc.constant({}) }, shape, seed]) =>
       attributes.map((chosen) => ({
         op,
         inputs: tensors([shape], seed, numbers),
@@ -80,7 +80,7 @@ const unary: Family = {
 }
 
 /** Generates broadcastable shapes by dropping leading dimensions of a common shape and setting others to 1. */
-function together(count: number): fc.Arbitrary<number[][]> {
+function broadcastableShapes(count: number): fc.Arbitrary<number[][]> {
   return shapes({ minLength: 0, maxLength: 3 }).chain((full) =>
     fc.tuple(
       ...Array.from({ length: count }, () =>
@@ -98,26 +98,30 @@ function together(count: number): fc.Arbitrary<number[][]> {
 const all = (values: readonly unknown[]): number[] => values.map((_, index) => index)
 
 const binary = fc
-  .tuple(fc.constantFrom('Add', 'Sub', 'Mul', 'Div', 'Pow', 'Max', 'Min'), together(2), seeds)
+  .tuple(fc.constantFrom('Add', 'Sub', 'Mul', 'Div', 'Pow', 'Max', 'Min'), broadcastableShapes(2), seeds)
   .map(([op, shapes, seed]): NodeCase => {
-    const numbers = op === 'Div' || op === 'Pow' ? POSITIVE : USUAL
+    const numbers = op === 'Div' || op === 'Pow' ? POSITIVE : DEFAULT_RANGE
     return { op, inputs: tensors(shapes, seed, numbers), learning: [0, 1] }
   })
 
 const many = fc
-  .tuple(fc.constantFrom('Sum', 'Mean', 'Max', 'Min'), fc.integer({ min: 1, max: 4 }).chain(together), seeds)
+  .tuple(
+    fc.constantFrom('Sum', 'Mean', 'Max', 'Min'),
+    fc.integer({ min: 1, max: 4 }).chain(broadcastableShapes),
+    seeds,
+  )
   .map(([op, shapes, seed]): NodeCase => {
     const inputs = tensors(shapes, seed)
     return { op, inputs, learning: all(inputs) }
   })
 
-function truths(shape: readonly number[], seed: number): TensorValue {
+function booleanTensor(shape: readonly number[], seed: number): TensorValue {
   const data = Uint8Array.from({ length: elementCount(shape) }, (_, index) => (seed >> (index % 20)) & 1)
   return { type: 'bool', shape, data }
 }
 
-const where = fc.tuple(together(3), seeds).map(([[condition = [], ...rest], seed]): NodeCase => {
-  return { op: 'Where', inputs: [truths(condition, seed), ...tensors(rest, seed)], learning: [1, 2] }
+const where = fc.tuple(broadcastableShapes(3), seeds).map(([[condition = [], ...rest], seed]): NodeCase => {
+  return { op: 'Where', inputs: [booleanTensor(condition, seed), ...tensors(rest, seed)], learning: [1, 2] }
 })
 
 const pRelu = fc

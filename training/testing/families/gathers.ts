@@ -3,7 +3,7 @@ import fc from 'fast-check'
 
 import { int } from '../../model/graph.ts'
 import { elementCount } from '../../manifest.ts'
-import { axisOf, type Family, integers, type NodeCase, seeds, shapes, tensors } from '../node-case.ts'
+import { anyAxis, type Family, integers, type NodeCase, seeds, shapes, tensors } from '../node-case.ts'
 
 const shaped = fc.tuple(shapes({ minLength: 1, maxLength: 3 }), seeds)
 const few = shapes({ minLength: 0, maxLength: 2 })
@@ -13,7 +13,7 @@ function indicesBelow(size: number, count: number): fc.Arbitrary<number[]> {
 }
 
 const gather = fc.tuple(shaped, few).chain(([[shape, seed], chosen]) =>
-  axisOf(shape.length).chain((axis) =>
+  anyAxis(shape.length).chain((axis) =>
     indicesBelow(shape.at(axis) ?? 1, elementCount(chosen)).map((indices): NodeCase => ({
       op: 'Gather',
       inputs: [...tensors([shape], seed), integers(indices, chosen)],
@@ -24,7 +24,7 @@ const gather = fc.tuple(shaped, few).chain(([[shape, seed], chosen]) =>
 )
 
 const gatherElements = fc.tuple(shaped, fc.integer({ min: 1, max: 4 })).chain(([[shape, seed], count]) =>
-  axisOf(shape.length).chain((axis) => {
+  anyAxis(shape.length).chain((axis) => {
     const chosen = shape.with(axis < 0 ? axis + shape.length : axis, count)
     return indicesBelow(shape.at(axis) ?? 1, elementCount(chosen)).map((indices): NodeCase => ({
       op: 'GatherElements',
@@ -53,7 +53,7 @@ const gatherND = fc
   })
 
 const scatterElements = shaped.chain(([shape, seed]) =>
-  axisOf(shape.length).chain((axis) => {
+  anyAxis(shape.length).chain((axis) => {
     const size = shape.at(axis) ?? 1
     const all = Array.from({ length: size }, (_, index) => index)
     return fc.shuffledSubarray(all, { minLength: 1 }).map((places): NodeCase => {
@@ -87,7 +87,7 @@ const scatterND = shaped.chain(([shape, seed]) => {
 })
 
 const topK = fc.tuple(shaped, fc.boolean()).chain(([[shape, seed], largest]) =>
-  axisOf(shape.length).chain((axis) =>
+  anyAxis(shape.length).chain((axis) =>
     fc.integer({ min: 1, max: shape.at(axis) ?? 1 }).map((k): NodeCase => ({
       op: 'TopK',
       inputs: [...tensors([shape], seed), integers([k])],

@@ -3,7 +3,7 @@ import type { Family } from '../node-case.ts'
 import { elementwise } from './elementwise.ts'
 import { gathers } from './gathers.ts'
 import { imageNormalizations } from './image-normalizations.ts'
-import { movers } from './movers.ts'
+import { dataMovement } from './movers.ts'
 import { products } from './products.ts'
 import { recurrent } from './recurrent.ts'
 import { reductions } from './reductions.ts'
@@ -13,7 +13,7 @@ export const FAMILIES: readonly Family[] = [
   ...elementwise,
   ...reductions,
   ...products,
-  ...movers,
+  ...dataMovement,
   ...gathers,
   ...imageNormalizations,
   ...windows,

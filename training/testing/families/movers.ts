@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { int, ints, type TensorValue } from '../../model/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import {
-  axisOf,
+  anyAxis,
   type Family,
   integers,
   type NodeCase,
@@ -16,7 +16,7 @@ import {
 
 const shaped = fc.tuple(shapes({ minLength: 1, maxLength: 3 }), seeds)
 
-function moving(
+function movementCase(
   op: string,
   inputs: (TensorValue | undefined)[],
   attributes: NodeCase['attributes'] = {},
@@ -25,34 +25,36 @@ function moving(
 }
 
 const reshape = shaped.map(([shape, seed]) =>
-  moving('Reshape', [...tensors([shape], seed), integers([1, elementCount(shape)])]),
+  movementCase('Reshape', [...tensors([shape], seed), integers([1, elementCount(shape)])]),
 )
 
 const flatten = shaped.chain(([shape, seed]) =>
   fc
     .integer({ min: 0, max: shape.length })
-    .map((axis) => moving('Flatten', tensors([shape], seed), { axis: int(axis) })),
+    .map((axis) => movementCase('Flatten', tensors([shape], seed), { axis: int(axis) })),
 )
 
 const squeeze = shaped.map(([shape, seed]) =>
-  moving('Squeeze', [...tensors([[...shape, 1]], seed), integers([-1])]),
+  movementCase('Squeeze', [...tensors([[...shape, 1]], seed), integers([-1])]),
 )
 
 const unsqueeze = shaped.chain(([shape, seed]) =>
-  axisOf(shape.length + 1).map((axis) => moving('Unsqueeze', [...tensors([shape], seed), integers([axis])])),
+  anyAxis(shape.length + 1).map((axis) =>
+    movementCase('Unsqueeze', [...tensors([shape], seed), integers([axis])]),
+  ),
 )
 
 const transpose = shaped.chain(([shape, seed]) => {
   const axes = shape.map((_, axis) => axis)
   return fc
     .shuffledSubarray(axes, { minLength: axes.length })
-    .map((perm) => moving('Transpose', tensors([shape], seed), { perm: ints(perm) }))
+    .map((perm) => movementCase('Transpose', tensors([shape], seed), { perm: ints(perm) }))
 })
 
 const concat = fc
   .tuple(shaped, fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 1, maxLength: 3 }))
   .chain(([[shape, seed], sizes]) =>
-    axisOf(shape.length).map((axis): NodeCase => {
+    anyAxis(shape.length).map((axis): NodeCase => {
       const from = axis < 0 ? axis + shape.length : axis
       const inputs = tensors(
         sizes.map((size) => shape.with(from, size)),
@@ -71,26 +73,26 @@ const expand = fc
   .tuple(shaped, fc.array(fc.boolean(), { minLength: 3, maxLength: 3 }), fc.integer({ min: 1, max: 2 }))
   .map(([[shape, seed], ones, more]) => {
     const given = shape.map((size, axis) => (ones[axis] ? 1 : size))
-    return moving('Expand', [...tensors([given], seed), integers([more, ...shape])])
+    return movementCase('Expand', [...tensors([given], seed), integers([more, ...shape])])
   })
 
 const tile = shaped.chain(([shape, seed]) =>
   fc
     .array(fc.integer({ min: 1, max: 3 }), { minLength: shape.length, maxLength: shape.length })
-    .map((repeats) => moving('Tile', [...tensors([shape], seed), integers(repeats)])),
+    .map((repeats) => movementCase('Tile', [...tensors([shape], seed), integers(repeats)])),
 )
 
 const trilu = fc
   .tuple(shapes({ minLength: 2, maxLength: 3 }), seeds, fc.integer({ min: -3, max: 3 }), fc.boolean())
   .map(([shape, seed, k, upper]) =>
-    moving('Trilu', [...tensors([shape], seed), integers([k], [])], { upper: int(upper ? 1 : 0) }),
+    movementCase('Trilu', [...tensors([shape], seed), integers([k], [])], { upper: int(upper ? 1 : 0) }),
   )
 
 const reverseSequence = fc
   .tuple(fc.integer({ min: 1, max: 4 }), fc.integer({ min: 1, max: 3 }), fc.boolean(), seeds)
   .chain(([time, batch, isTimeFirst, seed]) =>
     fc.array(fc.integer({ min: 1, max: time }), { minLength: batch, maxLength: batch }).map((lengths) =>
-      moving(
+      movementCase(
         'ReverseSequence',
         [...tensors([isTimeFirst ? [time, batch, 2] : [batch, time, 2]], seed), integers(lengths)],
         {
@@ -110,9 +112,11 @@ const depth = fc
   )
   .map(([mode, height, width, seed]) => {
     if (mode === 'back')
-      return moving('SpaceToDepth', tensors([[1, 1, 2 * height, 2 * width]], seed), { blocksize: int(2) })
+      return movementCase('SpaceToDepth', tensors([[1, 1, 2 * height, 2 * width]], seed), {
+        blocksize: int(2),
+      })
     const attributes = { blocksize: int(2), mode: { kind: 'string', value: mode } as const }
-    return moving('DepthToSpace', tensors([[1, 4, height, width]], seed), attributes)
+    return movementCase('DepthToSpace', tensors([[1, 4, height, width]], seed), attributes)
   })
 
 /** Generates a non-empty slice along one axis. */
@@ -146,18 +150,18 @@ const slice = shaped.chain(([shape, seed]) =>
         axes,
         parts.map(({ step }) => step),
       ]
-      return moving('Slice', [...tensors([shape], seed), ...bounds.map((values) => integers(values))])
+      return movementCase('Slice', [...tensors([shape], seed), ...bounds.map((values) => integers(values))])
     }),
 )
 
 const split = fc
   .tuple(shaped, fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 1, maxLength: 3 }))
   .chain(([[shape, seed], sizes]) =>
-    axisOf(shape.length).map((axis): NodeCase => {
+    anyAxis(shape.length).map((axis): NodeCase => {
       const from = axis < 0 ? axis + shape.length : axis
       const total = sizes.reduce((sum, size) => sum + size, 0)
       const inputs = [...tensors([shape.with(from, total)], seed), integers(sizes)]
-      return { ...moving('Split', inputs, { axis: int(axis) }), outputs: sizes.length }
+      return { ...movementCase('Split', inputs, { axis: int(axis) }), outputs: sizes.length }
     }),
   )
 
@@ -174,11 +178,13 @@ const pad = fc
     return fc
       .tuple(...sides)
       .map((pads) =>
-        moving('Pad', [...tensors([shape], seed), integers(pads)], { mode: { kind: 'string', value: mode } }),
+        movementCase('Pad', [...tensors([shape], seed), integers(pads)], {
+          mode: { kind: 'string', value: mode },
+        }),
       )
   })
 
-export const movers: readonly Family[] = [
+export const dataMovement: readonly Family[] = [
   {
     name: 'shapes',
     cases: fc.oneof(

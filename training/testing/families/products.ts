@@ -74,12 +74,12 @@ const attention = fc
     cap: fc.constantFrom(0, 1.5),
     seed: seeds,
   })
-  .map(({ sizes, heads, isApart, isCausal, isMasked, cap, seed }): NodeCase => {
+  .map(({ sizes, heads, isApart: hasHeadAxis, isCausal, isMasked, cap, seed }): NodeCase => {
     const { batch, queries, keys, head, valueHead } = sizes
     const all = heads.keys * heads.sharing
     const shape = (count: number, rows: number, width: number): number[] =>
-      isApart ? [batch, count, rows, width] : [batch, rows, count * width]
-    const ofInputs = [
+      hasHeadAxis ? [batch, count, rows, width] : [batch, rows, count * width]
+    const inputShapes = [
       shape(all, queries, head),
       shape(heads.keys, keys, head),
       shape(heads.keys, keys, valueHead),
@@ -87,12 +87,12 @@ const attention = fc
     ]
     return {
       op: 'Attention',
-      inputs: tensors(ofInputs, seed),
-      learning: ofInputs.map((_, index) => index),
+      inputs: tensors(inputShapes, seed),
+      learning: inputShapes.map((_, index) => index),
       attributes: {
         is_causal: int(isCausal ? 1 : 0),
         softcap: float(cap),
-        ...(!isApart && { q_num_heads: int(all), kv_num_heads: int(heads.keys) }),
+        ...(!hasHeadAxis && { q_num_heads: int(all), kv_num_heads: int(heads.keys) }),
       },
     }
   })

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 
 import { float, int, type TensorValue } from '../../model/graph.ts'
 import {
-  axisOf,
+  anyAxis,
   type Family,
   integers,
   type NodeCase,
@@ -12,7 +12,7 @@ import {
   shapes,
   someAxes,
   tensors,
-  USUAL,
+  DEFAULT_RANGE,
 } from '../node-case.ts'
 
 const OPS = ['Sum', 'Mean', 'Max', 'Min', 'Prod', 'L1', 'L2', 'SumSquare', 'LogSum', 'LogSumExp'].map(
@@ -23,7 +23,7 @@ const reduction = fc
   .tuple(fc.constantFrom(...OPS), shapes({ minLength: 1, maxLength: 4 }), fc.boolean(), seeds)
   .chain(([op, shape, keep, seed]) =>
     someAxes(shape.length).map((axes): NodeCase => {
-      const inputs = tensors([shape], seed, op === 'ReduceLogSum' ? POSITIVE : USUAL)
+      const inputs = tensors([shape], seed, op === 'ReduceLogSum' ? POSITIVE : DEFAULT_RANGE)
       const attributes = { keepdims: int(keep ? 1 : 0) }
       return { op, inputs: axes.length > 0 ? [...inputs, integers(axes)] : inputs, learning: [0], attributes }
     }),
@@ -32,7 +32,7 @@ const reduction = fc
 const cumulative = fc
   .tuple(shapes({ minLength: 1, maxLength: 3 }), fc.boolean(), fc.boolean(), seeds)
   .chain(([shape, exclusive, reverse, seed]) =>
-    axisOf(shape.length).map((axis): NodeCase => ({
+    anyAxis(shape.length).map((axis): NodeCase => ({
       op: 'CumSum',
       inputs: [...tensors([shape], seed), integers([axis], [])],
       learning: [0],
@@ -43,7 +43,7 @@ const cumulative = fc
 const softmax = fc
   .tuple(fc.constantFrom('Softmax', 'LogSoftmax'), shapes({ minLength: 1, maxLength: 4 }), seeds)
   .chain(([op, shape, seed]) =>
-    axisOf(shape.length).map((axis): NodeCase => ({
+    anyAxis(shape.length).map((axis): NodeCase => ({
       op,
       inputs: tensors([shape], seed),
       learning: [0],
@@ -60,7 +60,7 @@ const layer = fc
   )
   .chain(([op, head, seed, bias]) => {
     const shape = [...head, 3]
-    return axisOf(shape.length).map((axis): NodeCase => {
+    return anyAxis(shape.length).map((axis): NodeCase => {
       const own = shape.slice(axis)
       const isLayer = op === 'LayerNormalization'
       const inputs = tensors(isLayer && bias ? [shape, own, own] : [shape, own], seed)

@@ -18,9 +18,9 @@ type Axis = typeof axis extends fc.Arbitrary<infer T> ? T : never
 const axes = fc.array(axis, { minLength: 1, maxLength: 2 })
 
 /** Input size: the extent of the dilated kernel plus `extra`. */
-const sizeOf = ({ kernel, extra, dilation }: Axis): number => dilation * (kernel - 1) + 1 + extra
+const inputSize = ({ kernel, extra, dilation }: Axis): number => dilation * (kernel - 1) + 1 + extra
 
-function windowOf(spatial: readonly Axis[]): Attributes {
+function windowAttributes(spatial: readonly Axis[]): Attributes {
   return {
     kernel_shape: ints(spatial.map(({ kernel }) => kernel)),
     strides: ints(spatial.map(({ stride }) => stride)),
@@ -39,10 +39,10 @@ const channels = fc.record({
 const convolutions = fc
   .tuple(channels, axes, fc.boolean(), seeds)
   .map(([{ batch, group, inputs, outputs }, spatial, bias, seed]): NodeCase => {
-    const x = [batch, group * inputs, ...spatial.map(sizeOf)]
+    const x = [batch, group * inputs, ...spatial.map(inputSize)]
     const w = [group * outputs, inputs, ...spatial.map(({ kernel }) => kernel)]
     const values = tensors([x, w, ...(bias ? [[group * outputs]] : [])], seed)
-    const attributes = { ...windowOf(spatial), group: int(group) }
+    const attributes = { ...windowAttributes(spatial), group: int(group) }
     return { op: 'Conv', attributes, inputs: values, learning: values.map((_, index) => index) }
   })
 
@@ -50,9 +50,9 @@ const convolutions = fc
 const depthwise = fc
   .tuple(fc.integer({ min: 1, max: 3 }), fc.tuple(axis, axis), seeds)
   .map(([batch, spatial, seed]): NodeCase => {
-    const x = [batch, 16, ...spatial.map(sizeOf)]
+    const x = [batch, 16, ...spatial.map(inputSize)]
     const w = [16, 1, ...spatial.map(({ kernel }) => kernel)]
-    const attributes = { ...windowOf(spatial), group: int(16) }
+    const attributes = { ...windowAttributes(spatial), group: int(16) }
     return { op: 'Conv', attributes, inputs: tensors([x, w], seed), learning: [1] }
   })
 
@@ -68,10 +68,10 @@ const keepingWidth = fc
       { ...across, kernel, stride: 1, before, after: reach - before },
     ]
     const shapes = [
-      [batch, 8, ...spatial.map(sizeOf)],
+      [batch, 8, ...spatial.map(inputSize)],
       [2, 8, ...spatial.map((each) => each.kernel)],
     ]
-    return { op: 'Conv', attributes: windowOf(spatial), inputs: tensors(shapes, seed), learning: [1] }
+    return { op: 'Conv', attributes: windowAttributes(spatial), inputs: tensors(shapes, seed), learning: [1] }
   })
 
 /** Shapes with specialized gradient implementations. Winograd needs inputs too large for finite differences. */
@@ -92,10 +92,10 @@ const special = fc
       extra: each.extra % 2,
       stride: 1 + (each.stride % 2),
     }))
-    const x = [1, group * inputs, ...spatial.map(sizeOf)]
+    const x = [1, group * inputs, ...spatial.map(inputSize)]
     const w = [group * outputs, inputs, kernel, kernel]
     const values = tensors([x, w, ...(bias ? [[group * outputs]] : [])], seed)
-    const attributes = { ...windowOf(spatial), group: int(group) }
+    const attributes = { ...windowAttributes(spatial), group: int(group) }
     return { op: 'Conv', attributes, inputs: values, learning: values.map((_, index) => index) }
   })
 
@@ -113,15 +113,15 @@ const transposed = fc
     const w = [group * inputs, outputs, ...spatial.map(({ kernel }) => kernel)]
     const values = tensors([x, w, ...(bias ? [[group * outputs]] : [])], seed)
     const output_padding = ints(spatial.map(({ extra, stride }) => Math.min(extra, stride - 1)))
-    const attributes = { ...windowOf(spatial), group: int(group), output_padding }
+    const attributes = { ...windowAttributes(spatial), group: int(group), output_padding }
     return { op: 'ConvTranspose', attributes, inputs: values, learning: values.map((_, index) => index) }
   })
 
 /** Whether ceil_mode would add a window that starts past the input, which the compiler rejects. */
-function endsBehind(each: Axis): boolean {
+function startsPastInput(each: Axis): boolean {
   const { kernel, dilation, stride, before, after } = each
-  const covered = sizeOf(each) + before + after - dilation * (kernel - 1) - 1
-  return Math.ceil(covered / stride) * stride >= sizeOf(each) + before
+  const covered = inputSize(each) + before + after - dilation * (kernel - 1) - 1
+  return Math.ceil(covered / stride) * stride >= inputSize(each) + before
 }
 
 const pools = fc
@@ -133,11 +133,11 @@ const pools = fc
       after: Math.min(each.after, each.kernel - 1),
     }))
     const attributes = {
-      ...windowOf(spatial),
-      ceil_mode: int(spatial.some(endsBehind) ? 0 : ceil),
+      ...windowAttributes(spatial),
+      ceil_mode: int(spatial.some(startsPastInput) ? 0 : ceil),
       ...(op === 'AveragePool' && { count_include_pad: int(include) }),
     }
-    return { op, attributes, inputs: tensors([[2, 2, ...spatial.map(sizeOf)]], seed), learning: [0] }
+    return { op, attributes, inputs: tensors([[2, 2, ...spatial.map(inputSize)]], seed), learning: [0] }
   })
 
 const string = (value: string): { kind: 'string'; value: string } => ({ kind: 'string', value })

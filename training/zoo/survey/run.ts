@@ -44,31 +44,31 @@ interface Verdict {
   text: string
 }
 
-const [folder = '.', ...wanted] = process.argv.slice(2)
+const [dir = '.', ...selected] = process.argv.slice(2)
 const counts = new Map<string, number>()
-for (const golden of goldens(folder)) {
-  if (wanted.length > 0 && !wanted.includes(golden.model)) continue
-  const { verdict, text } = await judged(golden)
+for (const golden of readGoldens(dir)) {
+  if (selected.length > 0 && !selected.includes(golden.model)) continue
+  const { verdict, text } = await checkModel(golden)
   counts.set(verdict, (counts.get(verdict) ?? 0) + 1)
   console.log(`${golden.model} | ${golden.exporter} | ${verdict} | ${text}`)
 }
 console.log([...counts].map(([verdict, count]) => `${count} ${verdict}`).join(', '))
 if (counts.has('WRONG')) process.exitCode = 1
 
-function* goldens(from: string): Generator<Golden> {
+function* readGoldens(from: string): Generator<Golden> {
   for (const name of readdirSync(from).filter((each) => each.endsWith('.jsonl'))) {
     const lines = readFileSync(path.join(from, name), 'utf8').trim().split('\n')
     for (const line of lines) yield Golden.parse(JSON.parse(line))
   }
 }
 
-async function judged(golden: Golden): Promise<Verdict> {
+async function checkModel(golden: Golden): Promise<Verdict> {
   let isExamined = false
   try {
-    const model = readModel(readFileSync(path.join(folder, golden.file)))
+    const model = readModel(readFileSync(path.join(dir, golden.file)))
     await assertTrainable(model)
     isExamined = true
-    return await compared(model, golden)
+    return await compareWithFramework(model, golden)
   } catch (error) {
     if (!(error instanceof ModelError)) return { verdict: 'WRONG', text: String(error) }
     // `inspect` does not know the loss, so mention it for errors raised after that check.
@@ -77,7 +77,7 @@ async function judged(golden: Golden): Promise<Verdict> {
   }
 }
 
-async function compared(model: Model, golden: Golden): Promise<Verdict> {
+async function compareWithFramework(model: Model, golden: Golden): Promise<Verdict> {
   const compiled = await compileTraining(model, golden.configuration)
   const { manifest, report } = compiled
   const losses: number[] = []

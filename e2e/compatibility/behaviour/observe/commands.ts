@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
-import { CommandFailed, run } from '#e2e/cluster/run.ts'
-import { COMPILED_ONCE, startable } from '#federation/process/testing/startable.ts'
+import { CommandError, run } from '#e2e/cluster/run.ts'
+import { COMPILE_CACHE_ENV, resolveEntry } from '#federation/process/testing/startable.ts'
 
 import type { CommandCase } from '../corpus/cases.ts'
 import { COMMAND_FILES } from '../corpus/commands.ts'
@@ -25,14 +25,14 @@ export async function observeCommand(sources: string, { line, prints }: CommandC
   const [entry = '', ...args] = line.split(' ')
   const source = join(sources, entry)
   // The test bundles start faster than the sources, but lack the examples that `new` copies.
-  const program = args[0] === 'new' ? source : fileURLToPath(startable(pathToFileURL(source)))
-  const options = { cwd: folder.path, environment: COMPILED_ONCE, timeoutMs: TIMEOUT_MS }
+  const program = args[0] === 'new' ? source : fileURLToPath(resolveEntry(pathToFileURL(source)))
+  const options = { cwd: folder.path, environment: COMPILE_CACHE_ENV, timeoutMs: TIMEOUT_MS }
   try {
     const output = await run(process.execPath, [program, ...args], options)
     const written = (await readdir(folder.path, { recursive: true })).filter((name) => !before.has(name))
     return accepted({ files: asSet(written), ...(prints && { output: parseOutput(output, prints) }) })
   } catch (error) {
-    if (error instanceof CommandFailed && error.exitCode !== null) return rejected(error.message)
+    if (error instanceof CommandError && error.exitCode !== null) return rejected(error.message)
     throw error
   }
 }

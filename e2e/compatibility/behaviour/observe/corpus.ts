@@ -1,5 +1,5 @@
 // Runs the corpus against a release or the current code. Shared by the recorder and the test.
-import { lastingPort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
 
 import { Site } from '../../testing/site.ts'
 import { COMMANDS } from '../corpus/commands.ts'
@@ -52,7 +52,7 @@ export class Observer implements AsyncDisposable {
 
   async #serveModels() {
     const site = (this.#site = await Site.open())
-    const installation = { site, sources: this.#sources, port: await lastingPort() }
+    const installation = { site, sources: this.#sources, port: await findStablePort() }
     await site.startHub(this.#sources)
     await site.startAgent(this.#sources, installation.port)
     const models = await observeEach(MODELS, async (one, name) => observeModel(installation, one, name))

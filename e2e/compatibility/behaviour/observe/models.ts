@@ -33,31 +33,31 @@ const ROWS = 80
 
 export async function observeModel(
   { site, port }: Installation,
-  one: ModelCase,
+  testCase: ModelCase,
   name: string,
 ): Promise<Outcome> {
-  const uid = uidOf(`model ${name}`)
-  const storageUri = site.offerModel(name, one.onnx)
-  const data = one.data ? JSON.stringify(one.data) : ''
+  const uid = deriveUid(`model ${name}`)
+  const storageUri = site.addModel(name, testCase.onnx)
+  const data = testCase.data ? JSON.stringify(testCase.data) : ''
   await site.applyModel(undefined, { uid, name, storageUri, data })
   let failure: string | undefined
   await site.until(async () => {
     const state = await site.operator.getModel(uid)
-    failure = failureOfModel(state)
+    failure = getModelFailure(state)
     return failure !== undefined || state.agents.some(({ version }) => version === 1)
   }, `model ${name} to be served or rejected`)
   if (failure !== undefined) return rejected(failure)
 
   const metadata = await observeRequest(port, { path: `/v2/models/${name}` })
   if (!metadata.accepted) return metadata
-  const body = JSON.stringify({ inputs: makeInputs(metadata.result as Metadata, one.batch ?? 2) })
+  const body = JSON.stringify({ inputs: makeInputs(metadata.result as Metadata, testCase.batch ?? 2) })
   const prediction = await observeRequest(port, { path: `/v2/models/${name}/infer`, body })
   return prediction.accepted
     ? accepted({ metadata: metadata.result, prediction: prediction.result })
     : prediction
 }
 
-function failureOfModel({ phase, reason, message, agents }: ModelState): string | undefined {
+function getModelFailure({ phase, reason, message, agents }: ModelState): string | undefined {
   // The hub retries a failed model indefinitely, so check `reason` instead of waiting for a final phase.
   if (phase !== ModelState_Phase.READY && reason !== '') return `${reason}: ${message}`
   const agent = agents.find(({ failureReason }) => failureReason !== '')
@@ -92,17 +92,17 @@ export async function observeTraining(
   const read = async (): Promise<CampaignState> => await site.operator.getCampaign(plan.uid)
   await site.until(async () => {
     const state = await read()
-    return failureOfCampaign(state) !== undefined || state.current?.phase === RoundState_Phase.DONE
+    return getCampaignFailure(state) !== undefined || state.current?.phase === RoundState_Phase.DONE
   }, `training of model ${name} to finish or fail`)
   const state = await read()
   await pod.kill()
-  const failure = failureOfCampaign(state)
+  const failure = getCampaignFailure(state)
   if (failure !== undefined) return rejected(failure)
   const { samples, trainingLoss, metrics } = state.current ?? {}
   return accepted({ samples, trainingLoss, metrics })
 }
 
-function failureOfCampaign(state: CampaignState): string | undefined {
+function getCampaignFailure(state: CampaignState): string | undefined {
   const failed = [state, ...state.participants].find(({ failureReason }) => failureReason !== '')
   return failed && `${failed.failureReason}: ${failed.failureMessage}`
 }
@@ -114,7 +114,7 @@ function planTraining({ targets, batchSize = 4, output }: Training, name: string
   const configuration = JSON.stringify({ loss, optimizer: { type: 'SGD' }, batchSize, output })
   const alone = { participants: [name], minimumUpdates: 1, population: 1, deadlineSeconds: 3600 }
   return {
-    ...{ ...plan, uid: uidOf(`campaign ${name}`), name, modelUid: uidOf(`model ${name}`) },
+    ...{ ...plan, uid: deriveUid(`campaign ${name}`), name, modelUid: deriveUid(`model ${name}`) },
     training: training && { ...training, training: configuration },
     participants: [{ node: name, pod: nodePod(name) }],
     round: round && { ...round, ...alone },
@@ -136,6 +136,6 @@ function makeSamples({ features, targets = 1 }: Training): { csv: string; labelC
   }
 }
 
-function uidOf(text: string): string {
+function deriveUid(text: string): string {
   return `00000000-0000-4000-8000-${createHash('sha256').update(text).digest('hex').slice(0, 12)}`
 }

@@ -9,8 +9,8 @@ import { type Outcome, accepted, rejected } from '../outcome.ts'
 const TIMEOUT_MS = 120_000
 
 /** Uses node:http because fetch normalizes unusual headers. */
-export async function observeRequest(port: number, one: RequestCase): Promise<Outcome> {
-  const { path = '/v2/models/dense/infer', headers = {}, body } = one
+export async function observeRequest(port: number, testCase: RequestCase): Promise<Outcome> {
+  const { path = '/v2/models/dense/infer', headers = {}, body } = testCase
   const method = body === undefined ? 'GET' : 'POST'
   const signal = AbortSignal.timeout(TIMEOUT_MS)
   const outgoing = request({ host: '127.0.0.1', port, path, method, headers, signal, agent: false }).end(body)

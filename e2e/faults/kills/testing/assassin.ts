@@ -7,29 +7,29 @@ import { existsSync, promises, readFileSync, rmSync, writeFileSync } from 'node:
 import type { FileHandle } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 
-export interface Orders {
+export interface CrashPoint {
   /** 1-based index of the disk operation. */
   readonly operation: number
   readonly when: 'before' | 'after'
 }
 
-export function assassin(ordersPath: string): URL {
+export function crashHookUrl(ordersPath: string): URL {
   return new URL(`?orders=${encodeURIComponent(ordersPath)}`, import.meta.url)
 }
 
 /** Returns the number of disk operations counted under the previous crash point. */
-export function countedAt(ordersPath: string): number {
+export function readOperationCount(ordersPath: string): number {
   return Number(readFileSync(`${ordersPath}.counted`, 'utf8'))
 }
 
 type Operation = (this: unknown, ...parameters: unknown[]) => Promise<unknown>
 
-const OF_FOLDERS = ['open', 'rename', 'rm', 'mkdir'] as const
-const OF_FILES = ['write', 'writev', 'writeFile', 'sync', 'datasync', 'truncate'] as const
+const FS_METHODS = ['open', 'rename', 'rm', 'mkdir'] as const
+const FILE_HANDLE_METHODS = ['write', 'writev', 'writeFile', 'sync', 'datasync', 'truncate'] as const
 
-class Assassin {
+class CrashHook {
   readonly #path: string
-  #orders: Orders | undefined
+  #crashPoint: CrashPoint | undefined
   #counted = 0
 
   constructor(path: string) {
@@ -39,29 +39,29 @@ class Assassin {
   watch<Name extends string>(target: Record<Name, unknown>, names: readonly Name[]): void {
     for (const name of names) {
       const operation = target[name] as Operation
-      const strike = (when: Orders['when']): void => this.#strike(when)
+      const crashIfDue = (when: CrashPoint['when']): void => this.#crashIfDue(when)
       target[name] = async function (this: unknown, ...parameters: unknown[]): Promise<unknown> {
-        strike('before')
+        crashIfDue('before')
         try {
           return await operation.apply(this, parameters)
         } finally {
-          strike('after')
+          crashIfDue('after')
         }
       }
     }
   }
 
-  #strike(when: Orders['when']): void {
+  #crashIfDue(when: CrashPoint['when']): void {
     if (when === 'before') {
-      if (existsSync(this.#path)) this.#take()
+      if (existsSync(this.#path)) this.#loadCrashPoint()
       this.#counted += 1
     }
-    if (this.#orders?.when !== when || this.#counted !== this.#orders.operation) return
+    if (this.#crashPoint?.when !== when || this.#counted !== this.#crashPoint.operation) return
     process.kill(process.pid, 'SIGKILL')
   }
 
-  #take(): void {
-    this.#orders = JSON.parse(readFileSync(this.#path, 'utf8')) as Orders
+  #loadCrashPoint(): void {
+    this.#crashPoint = JSON.parse(readFileSync(this.#path, 'utf8')) as CrashPoint
     writeFileSync(`${this.#path}.counted`, String(this.#counted))
     rmSync(this.#path)
     this.#counted = 0
@@ -70,11 +70,11 @@ class Assassin {
 
 const path = new URL(import.meta.url).searchParams.get('orders')
 if (path !== null) {
-  const own = new Assassin(path)
+  const hook = new CrashHook(path)
   const file = await promises.open(process.execPath)
-  const prototype = Object.getPrototypeOf(file) as Pick<FileHandle, (typeof OF_FILES)[number]>
+  const prototype = Object.getPrototypeOf(file) as Pick<FileHandle, (typeof FILE_HANDLE_METHODS)[number]>
   await file.close()
-  own.watch(prototype, OF_FILES)
-  own.watch(promises, OF_FOLDERS)
+  hook.watch(prototype, FILE_HANDLE_METHODS)
+  hook.watch(promises, FS_METHODS)
   syncBuiltinESMExports()
 }

@@ -59,7 +59,7 @@ export const CONTROLLER_MUTANTS = {
 
 export const MUTANTS = { ...HUB_MUTANTS, ...CONTROLLER_MUTANTS }
 
-export function mutant(name: keyof typeof MUTANTS): URL {
+export function mutantUrl(name: keyof typeof MUTANTS): URL {
   return new URL(`?${CHANGES_SOURCES}=${name}`, import.meta.url)
 }
 

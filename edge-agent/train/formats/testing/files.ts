@@ -13,12 +13,12 @@ export type Columns = Readonly<Record<string, readonly Cell[]>>
 
 export const FORMATS: Readonly<Record<string, (path: string, columns: Columns) => void>> = {
   CSV: (path, columns) => {
-    const lines = [Object.keys(columns), ...rowsOf(columns)]
-    writeFileSync(path, lines.map((cells) => `${cells.map(quoted).join(',')}\n`).join(''))
+    const lines = [Object.keys(columns), ...toRows(columns)]
+    writeFileSync(path, lines.map((cells) => `${cells.map(quoteCell).join(',')}\n`).join(''))
   },
   'JSON lines': (path, columns) => {
     const names = Object.keys(columns)
-    const objects = rowsOf(columns).map((cells) =>
+    const objects = toRows(columns).map((cells) =>
       Object.fromEntries<Cell>(cells.map((cell, at) => [names[at] ?? '', cell])),
     )
     writeFileSync(path, objects.map((object) => `${JSON.stringify(object)}\n`).join(''))
@@ -50,7 +50,7 @@ export const FORMATS: Readonly<Record<string, (path: string, columns: Columns) =
     database.exec(`CREATE TABLE history (${names.join(', ')})`)
     const insert = database.prepare(`INSERT INTO history VALUES (${names.map(() => '?').join(', ')})`)
     database.exec('BEGIN')
-    for (const cells of rowsOf(columns))
+    for (const cells of toRows(columns))
       insert.run(...cells.map((cell) => (typeof cell === 'boolean' ? Number(cell) : cell)))
     database.exec('COMMIT')
   },
@@ -64,12 +64,12 @@ export const FORMATS: Readonly<Record<string, (path: string, columns: Columns) =
   },
 }
 
-function rowsOf(columns: Columns): Cell[][] {
+function toRows(columns: Columns): Cell[][] {
   const all = Object.values(columns)
   return (all[0] ?? []).map((_, row) => all.map((cells) => cells[row] ?? null))
 }
 
-function quoted(cell: Cell): string {
+function quoteCell(cell: Cell): string {
   return cell === null ? '' : `"${String(cell).replaceAll('"', '""')}"`
 }
 
@@ -103,8 +103,8 @@ function encode(cells: readonly Cell[]): { type: string; size: number; bytes: Bu
     return { type: '<f8', size: 8, bytes: Buffer.from(numbers.buffer) }
   }
   const texts = cells.map((cell) => String(cell ?? ''))
-  const letters = texts.reduce((most, text) => Math.max(most, text.length), 1)
-  const padded = texts.map((text) => text.padEnd(letters, '\0')).join('')
+  const maxLength = texts.reduce((most, text) => Math.max(most, text.length), 1)
+  const padded = texts.map((text) => text.padEnd(maxLength, '\0')).join('')
   const codes = Uint32Array.from({ length: padded.length }, (_, at) => padded.charCodeAt(at))
-  return { type: `<U${letters}`, size: 4 * letters, bytes: Buffer.from(codes.buffer) }
+  return { type: `<U${maxLength}`, size: 4 * maxLength, bytes: Buffer.from(codes.buffer) }
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ModelVersionManifest, verifyManifest } from '#federation/artefact/manifest.ts'
 import { CAMPAIGN, campaignPlan, MODEL } from '#federation/coordinator/testing/plans.ts'
-import { digestOf } from '#federation/wire/digest.ts'
+import { computeDigest } from '#federation/wire/digest.ts'
 import {
   type DesiredModels,
   type ModelPlan,
@@ -20,7 +20,7 @@ import type { ModelHistory } from '#federation/wire/model-history.ts'
 import type { HubOptions } from '../../options.ts'
 import { bearer, call, floats, patch, TestParticipant } from '../../testing/clients.ts'
 import { agentToken, operatorToken, podToken } from '../../testing/fakes.ts'
-import { modelPlan, Story, until } from '../../testing/story.ts'
+import { modelPlan, Scenario, until } from '../../testing/story.ts'
 
 interface Stored {
   readonly manifest: ModelVersionManifest
@@ -37,13 +37,13 @@ export class TestNode {
   canUpload = true
   corruptsUploads = false
   messages = 0
-  readonly #story: Story
+  readonly #scenario: Scenario
   readonly #name: string
-  #stream: ReturnType<Story['follow']>['stream'] | undefined
+  #stream: ReturnType<Scenario['follow']>['stream'] | undefined
   #installs = Promise.resolve()
 
-  constructor(story: Story, name: string) {
-    this.#story = story
+  constructor(scenario: Scenario, name: string) {
+    this.#scenario = scenario
     this.#name = name
   }
 
@@ -52,7 +52,7 @@ export class TestNode {
   }
 
   connect(): void {
-    const stream = this.#story.clients.distribution.follow(bearer(agentToken(this.#name)))
+    const stream = this.#scenario.clients.distribution.follow(bearer(agentToken(this.#name)))
     let serial = 0
     stream.on('error', () => undefined)
     stream.on('data', (message: DesiredModels) => {
@@ -73,9 +73,9 @@ export class TestNode {
 
   async upload(manifestDigest: string): Promise<void> {
     const file =
-      this.stored.find(({ envelope }) => digestOf(envelope) === manifestDigest)?.file ?? Buffer.alloc(1)
+      this.stored.find(({ envelope }) => computeDigest(envelope) === manifestDigest)?.file ?? Buffer.alloc(1)
     await new Promise<void>((resolve, reject) => {
-      const { recovery } = this.#story.clients
+      const { recovery } = this.#scenario.clients
       const upload = recovery.uploadVersion(bearer(agentToken(this.#name)), (error) =>
         error ? reject(error) : resolve(),
       )
@@ -84,15 +84,15 @@ export class TestNode {
     })
   }
 
-  async #install({ models: [wanted] }: DesiredModels): Promise<void> {
+  async #install({ models: [desired] }: DesiredModels): Promise<void> {
     const before = this.stored[0]
-    const digest = wanted?.manifest?.digest
+    const digest = desired?.manifest?.digest
     if (digest === undefined) this.stored = []
-    else if (digest !== '' && digest !== (before && digestOf(before.envelope))) {
+    else if (digest !== '' && digest !== (before && computeDigest(before.envelope))) {
       const read = async (blob: string): Promise<Buffer> =>
-        (await this.#story.blob(blob, agentToken(this.#name))).body
+        (await this.#scenario.blob(blob, agentToken(this.#name))).body
       const envelope = await read(digest)
-      const manifest = verifyManifest(envelope, [this.#story.test.verificationKey])
+      const manifest = verifyManifest(envelope, [this.#scenario.test.verificationKey])
       const older = this.stored.filter((each) => each.manifest.version !== manifest.version).slice(0, 1)
       this.stored = [{ manifest, envelope, file: await read(manifest.model.digest) }, ...older]
     }
@@ -119,7 +119,7 @@ export class TestNode {
 }
 
 export class TestFleet {
-  readonly story: Story
+  readonly scenario: Scenario
   readonly nodes: readonly [TestNode, TestNode]
   /** UID of the EdgeModel. */
   uid = MODEL
@@ -129,25 +129,25 @@ export class TestFleet {
   readonly #backups: string[] = []
   #campaigns = 0
 
-  private constructor(story: Story) {
-    this.story = story
-    this.nodes = [new TestNode(story, 'a'), new TestNode(story, 'b')]
+  private constructor(scenario: Scenario) {
+    this.scenario = scenario
+    this.nodes = [new TestNode(scenario, 'a'), new TestNode(scenario, 'b')]
   }
 
   /** Starts a fleet and waits until both nodes serve version 2. */
   static async start(options: Partial<HubOptions> = {}, spec: Partial<ModelPlan> = {}): Promise<TestFleet> {
-    const fleet = new TestFleet(await Story.begin(options))
+    const fleet = new TestFleet(await Scenario.start(options))
     fleet.spec = spec
     for (const node of fleet.nodes) node.connect()
     await fleet.applyUntilReady()
-    await fleet.serve(1)
-    await fleet.serve(await fleet.train())
+    await fleet.waitUntilServing(1)
+    await fleet.waitUntilServing(await fleet.train())
     return fleet
   }
 
-  async end(): Promise<void> {
+  async stop(): Promise<void> {
     for (const node of this.nodes) node.disconnect()
-    await this.story.end()
+    await this.scenario.stop()
     for (const backup of this.#backups) await rm(backup, { recursive: true })
   }
 
@@ -155,9 +155,9 @@ export class TestFleet {
     return this.control<ModelState>('getModel')
   }
 
-  async control<Answer>(method: 'getModel' | 'deleteModel' | 'orphanModel'): Promise<Answer> {
-    const { control } = this.story.clients
-    return call<ModelReference, Answer>(
+  async control<Result>(method: 'getModel' | 'deleteModel' | 'orphanModel'): Promise<Result> {
+    const { control } = this.scenario.clients
+    return call<ModelReference, Result>(
       control[method].bind(control) as never,
       { uid: this.uid },
       operatorToken,
@@ -165,7 +165,7 @@ export class TestFleet {
   }
 
   async apply(): Promise<ModelState> {
-    return this.story.applyModel(
+    return this.scenario.applyModel(
       modelPlan({ uid: this.uid, history: JSON.stringify(this.history), ...this.spec }),
     )
   }
@@ -181,7 +181,7 @@ export class TestFleet {
   }
 
   /** Waits until the nodes serve the version, and then writes the status as the operator does. */
-  async serve(version: number): Promise<void> {
+  async waitUntilServing(version: number): Promise<void> {
     await until(() => this.nodes.every((node) => node.version === version))
     await until(async () => ((await this.state()).rollout?.stable ?? version) === version)
     await this.writeStatus()
@@ -206,22 +206,22 @@ export class TestFleet {
 
   /** Runs a one-round campaign and returns the published version number. */
   async train(): Promise<number> {
-    const { story } = this
-    const { control, participation } = story.clients
+    const { scenario } = this
+    const { control, participation } = scenario.clients
     const value = (this.#campaigns += 1)
-    await story.applyCampaign(campaignPlan({ modelUid: this.uid, uid: this.#campaignUid }))
+    await scenario.applyCampaign(campaignPlan({ modelUid: this.uid, uid: this.#campaignUid }))
     const run = async (node: string): Promise<void> => {
       const pod = new TestParticipant(participation, podToken(node), this.#campaignUid)
       const update = {
-        ...(await story.updateOf(pod, node, floats(value, 0, 0, 0))),
+        ...(await scenario.buildUpdate(pod, node, floats(value, 0, 0, 0))),
         campaign: this.#campaignUid,
       }
-      await patch(story.endpoint, update, { token: podToken(node) })
-      await story.evaluate(pod, 10, { loss: 1 })
+      await patch(scenario.endpoint, update, { token: podToken(node) })
+      await scenario.evaluate(pod, 10, { loss: 1 })
     }
     await Promise.all(['a', 'b'].map(run))
     await until(
-      async () => (await story.campaign(this.#campaignUid)).current?.phase === RoundState_Phase.DONE,
+      async () => (await scenario.campaign(this.#campaignUid)).current?.phase === RoundState_Phase.DONE,
     )
     const request = { modelUid: this.uid, campaign: this.#campaignUid, round: 1 }
     const publish = control.publishVersion.bind(control)
@@ -256,7 +256,7 @@ export class TestFleet {
 
   async #restart(whileDown: (volume: string) => Promise<void>, connect = true): Promise<void> {
     for (const node of this.nodes) node.disconnect()
-    await this.story.restart(async () => whileDown(this.story.test.directory))
+    await this.scenario.restart(async () => whileDown(this.scenario.test.directory))
     if (connect) for (const node of this.nodes) node.connect()
   }
 }

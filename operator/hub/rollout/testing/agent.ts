@@ -2,7 +2,7 @@
 import { verifyManifest } from '#federation/artefact/manifest.ts'
 import type { DesiredModel, ModelPlan } from '#federation/wire/generated/tributary.ts'
 import { agentToken } from '../../testing/fakes.ts'
-import { modelPlan, type Story } from '../../testing/story.ts'
+import { modelPlan, type Scenario } from '../../testing/story.ts'
 
 export const NODES = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6']
 
@@ -15,36 +15,36 @@ export function planWith(rollout: object): ModelPlan {
 export class Agent {
   readonly node: string
   version = 0
-  readonly #story: Story
-  readonly #following: ReturnType<Story['follow']>
+  readonly #scenario: Scenario
+  readonly #connection: ReturnType<Scenario['follow']>
   #createdMs = 0
   #digest = ''
   readonly #bad: (version: number) => number
 
   /** @param bad returns how many of its 500 predictions are bad for a version */
-  constructor(story: Story, node: string, bad: (version: number) => number = () => 0) {
-    this.#story = story
+  constructor(scenario: Scenario, node: string, bad: (version: number) => number = () => 0) {
+    this.#scenario = scenario
     this.node = node
     this.#bad = bad
-    this.#following = story.follow(node, [])
-    this.#following.stream.on('data', ({ models }: { models: DesiredModel[] }) => {
-      this.#take(models[0]).catch(() => undefined)
+    this.#connection = scenario.follow(node, [])
+    this.#connection.stream.on('data', ({ models }: { models: DesiredModel[] }) => {
+      this.#install(models[0]).catch(() => undefined)
     })
   }
 
-  leave(): void {
-    this.#following.stream.cancel()
+  disconnect(): void {
+    this.#connection.stream.cancel()
   }
 
-  async #take(wish: DesiredModel | undefined): Promise<void> {
-    if (!wish?.manifest) return
-    const envelope = await this.#story.blob(wish.manifest.digest, agentToken(this.node))
-    const manifest = verifyManifest(envelope.body, [this.#story.test.verificationKey])
+  async #install(desired: DesiredModel | undefined): Promise<void> {
+    if (!desired?.manifest) return
+    const envelope = await this.#scenario.blob(desired.manifest.digest, agentToken(this.node))
+    const manifest = verifyManifest(envelope.body, [this.#scenario.test.verificationKey])
     const createdMs = Date.parse(manifest.created)
-    const isRefused = manifest.version < this.version && createdMs <= this.#createdMs
-    if (!isRefused)
+    const isRejected = manifest.version < this.version && createdMs <= this.#createdMs
+    if (!isRejected)
       [this.version, this.#createdMs, this.#digest] = [manifest.version, createdMs, manifest.model.digest]
-    this.#report(isRefused ? manifest.version : 0)
+    this.#report(isRejected ? manifest.version : 0)
   }
 
   #report(refused: number): void {
@@ -56,6 +56,6 @@ export class Agent {
       failedVersion: refused,
     }
     const loaded = { namespace: 'city', name: 'traffic', version: this.version, digest: this.#digest }
-    this.#following.stream.write({ softwareVersion: 'test', models: [{ ...loaded, ...failure, details }] })
+    this.#connection.stream.write({ softwareVersion: 'test', models: [{ ...loaded, ...failure, details }] })
   }
 }

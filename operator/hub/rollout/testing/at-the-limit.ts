@@ -1,8 +1,8 @@
 // Measures false gate failures by repeatedly evaluating simulated fleets whose error rate equals the gate's limit.
 import { Random } from '#training/runtime/random.ts'
-import { judge } from '../gates.ts'
+import { evaluateGate } from '../gates.ts'
 
-export interface AtTheLimit {
+export interface SimulationOptions {
   readonly fleets: number
   readonly looks: number
   readonly nodes: number
@@ -13,23 +13,23 @@ export interface AtTheLimit {
   readonly isUneven: boolean
 }
 
-export interface WronglyFailed {
+export interface FalseFailures {
   /** Number of fleets whose gate failed in any evaluation. */
   readonly gates: number
   /** Number of fleets in which any evaluation reported a failed node. */
   readonly nodes: number
 }
 
-export function failAtTheLimit(setting: AtTheLimit): WronglyFailed {
+export function countFalseFailures(setting: SimulationOptions): FalseFailures {
   const random = new Random(7)
-  const outcomes = Array.from({ length: setting.fleets }, () => watchFleet(setting, random))
+  const outcomes = Array.from({ length: setting.fleets }, () => simulateFleet(setting, random))
   return {
     gates: outcomes.filter(({ gate }) => gate).length,
     nodes: outcomes.filter(({ node }) => node).length,
   }
 }
 
-function watchFleet(setting: AtTheLimit, random: Random): { gate: boolean; node: boolean } {
+function simulateFleet(setting: SimulationOptions, random: Random): { gate: boolean; node: boolean } {
   const { looks, nodes, answers, limit, isUneven } = setting
   const chance = (): number => random.uint32() / 2 ** 32
   const shares = Array.from({ length: nodes }, () => (isUneven ? 2 * limit * chance() : limit))
@@ -44,7 +44,7 @@ function watchFleet(setting: AtTheLimit, random: Random): { gate: boolean; node:
       candidate: { bad: each, total: look * answers },
       before: undefined,
     }))
-    const { verdict, failedNodes } = judge({ metric: 'errorRate', atMost: limit }, counted, [])
+    const { verdict, failedNodes } = evaluateGate({ metric: 'errorRate', atMost: limit }, counted, [])
     failed.gate ||= verdict === 'Failed'
     failed.node ||= failedNodes.length > 0
   }

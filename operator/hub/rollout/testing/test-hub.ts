@@ -1,5 +1,5 @@
 // Runs one model's rollout with a virtual clock and in-memory storage.
-import { checkModelPlan, type CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
+import { validateModelPlan, type CheckedModelPlan } from '#federation/coordinator/plan/plans.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { ModelPlan, type AnswerCount, type RolloutState } from '#federation/wire/generated/tributary.ts'
 import { AgentStates } from '../../agent-states.ts'
@@ -13,9 +13,9 @@ export interface TestReport {
   readonly preparedVersion?: number
 }
 
-const digestOf = (version: number): string => (version > 0 ? `sha256:${version}` : '')
+const fakeDigest = (version: number): string => (version > 0 ? `sha256:${version}` : '')
 
-const PLAN = checkModelPlan(
+const PLAN = validateModelPlan(
   ModelPlan.fromPartial({
     uid: 'uid',
     namespace: 'city',
@@ -50,14 +50,14 @@ export class TestHub {
   }
 
   publish(version = (this.latest?.version ?? 0) + 1): number {
-    const blob = { digest: digestOf(version), size: 1 }
+    const blob = { digest: fakeDigest(version), size: 1 }
     const origin = { parentDigest: '', createdMs: 0, campaign: '', round: 0, participants: 1, samples: 1 }
     this.versions.push({ version, ...blob, ...origin, metrics: {}, manifest: blob })
     return version
   }
 
   report(node: string, { version, failure, counts = [], preparedVersion = 0 }: TestReport): void {
-    const loaded = { node, version, digest: digestOf(version), lastReportMs: this.nowMs }
+    const loaded = { node, version, digest: fakeDigest(version), lastReportMs: this.nowMs }
     const failed = {
       failureReason: failure?.reason ?? '',
       failureMessage: failure ? 'details' : '',
@@ -85,7 +85,7 @@ export class TestHub {
   }
 
   desired(node: string): number {
-    return this.decider.wishFor(node)?.version.version ?? 0
+    return this.decider.getTarget(node)?.version.version ?? 0
   }
 
   #start(): Decider {
