@@ -133,7 +133,7 @@ const rules = [
   ),
   rule(
     'onnx-runtime-through-one-door',
-    'training/runtime/onnx-runtime.ts switches off its reports to its maker.',
+    'training/onnx/onnx-runtime.ts switches off its reports to its maker.',
     { pathNot: '^training/runtime/onnx-runtime\\.ts$|node_modules' },
     { path: 'node_modules/onnxruntime-node/', dependencyTypesNot: ['type-only'] },
   ),

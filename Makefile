@@ -7,11 +7,11 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 
 # T limits a target to a directory or a file: make test T=operator/kube, make lint T=federation/wire.
 T ?=
-FOLDERS := $(wildcard crds kernels training operator federation edge-agent local simulation cli charts e2e examples bench)
+FOLDERS := $(wildcard lib crds kernels training datasets federation hub operator edge-agent local simulation cli charts build e2e examples bench)
 GENERATED := crds wire chart
 LINTS := rules types imports unused format
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
-SUITES := node e2e/suites/main.ts $(if $(T),--path $(T))
+SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
 
 DEMO := .tributary/demo
 
@@ -44,7 +44,7 @@ test-cluster: deps-cluster ## Run the tests against a real kube-apiserver [T=pat
 	@$(SUITES) cluster
 
 test-e2e: deps-cluster ## Run the e2e tests on a real cluster with edge nodes [T=path]
-	@$(SUITES) story
+	@$(SUITES) e2e
 
 bench: deps-cluster ## Run the benchmarks, including comparisons with other systems, and write docs/performance.md [T=bench/one]
 	node e2e/cluster/main.ts tools --for apiserver
@@ -94,29 +94,29 @@ generate-chart: deps
 	node charts/main.ts
 
 verify-%: deps
-	node e2e/suites/verify.ts $*
+	node build/test-runner/verify.ts $*
 
 ##@ Build it
 build: deps ## Bundle the operator, the edge agent and the tributary CLI into dist/
-	node e2e/images/bundle.ts
+	node build/images/bundle.ts
 
 package: deps ## Build the self-contained npm package of the tributary CLI into dist/
-	node e2e/release/main.ts package
+	node build/release/main.ts package
 
 release: deps ## Build the release into dist/release: chart, images, CLI and SBOM
-	node e2e/release/main.ts
+	node build/release/main.ts
 
 images: deps ## Build both container images for this machine's cluster
-	node e2e/images/build.ts
+	node build/images/build.ts
 
 deps: ## Install dependencies (other targets do this automatically)
-	@e2e/suites/install.sh
+	@build/test-runner/install.sh
 
 deps-cluster:
-	@e2e/suites/install.sh cluster
+	@build/test-runner/install.sh cluster
 
 deps-demo:
-	@e2e/suites/install.sh demo
+	@build/test-runner/install.sh demo
 
 clean: ## Remove build and test output, but keep the cluster tools (.tributary)
 	rm -rf dist coverage .tributary/test-results kernels/native/*.node

@@ -50,6 +50,9 @@ const PURE_GLOBALS = [
 const PRODUCT = [
   'crds/**/*.ts',
   'operator/**/*.ts',
+  'hub/**/*.ts',
+  'datasets/**/*.ts',
+  'lib/**/*.ts',
   'federation/**/*.ts',
   'training/**/*.ts',
   'kernels/**/*.ts',
@@ -124,7 +127,10 @@ export default defineConfig(
     },
   },
   { files: ENTRIES, rules: { 'no-restricted-syntax': 'off' } },
-  { files: ['e2e/**/*.ts', 'examples/**/*.ts', 'bench/**/*.ts'], rules: { 'no-restricted-syntax': 'off' } },
+  {
+    files: ['build/**/*.ts', 'e2e/**/*.ts', 'examples/**/*.ts', 'bench/**/*.ts'],
+    rules: { 'no-restricted-syntax': 'off' },
+  },
   {
     files: TESTS,
     rules: {

@@ -2,15 +2,15 @@
 // protocol on localhost; cluster tests use a real kube-apiserver; e2e tests use a full cluster.
 import { configDefaults, defineConfig } from 'vitest/config'
 import { SOFTWARE_GPU } from './e2e/gpu/environment.ts'
-import { COMPILE_CACHE_ENV } from './federation/process/testing/startable.ts'
+import { COMPILE_CACHE_ENV } from './lib/process/testing/bundles.ts'
 
 const seconds = (n: number): number => n * 1000
 const minutes = (n: number): number => seconds(60 * n)
 
 const suffixed = (suffix: string): string[] => [`**/*.${suffix}.test.ts`]
-const OTHER_SUITES = ['loopback', 'cluster', 'story'].flatMap(suffixed)
+const OTHER_SUITES = ['loopback', 'cluster', 'e2e'].flatMap(suffixed)
 const EXCLUDED = [...configDefaults.exclude, '.tributary/**', 'dist/**']
-const SEED_SETUP = './e2e/suites/seed.ts'
+const SEED_SETUP = './build/test-runner/seed.ts'
 
 /** Generous poll timeout: a loaded machine can stall for many seconds, which must not fail a test. */
 const LONG_POLL = { timeout: seconds(90) }
@@ -23,7 +23,7 @@ export default defineConfig({
           name: 'unit',
           include: ['**/*.test.ts'],
           exclude: [...EXCLUDED, ...OTHER_SUITES],
-          setupFiles: ['./e2e/suites/no-sockets.ts', SEED_SETUP],
+          setupFiles: ['./build/test-runner/no-sockets.ts', SEED_SETUP],
           env: { ...COMPILE_CACHE_ENV, ...SOFTWARE_GPU },
           // Test files share a worker process, because reloading modules for each file dominated the run time.
           isolate: false,
@@ -39,7 +39,7 @@ export default defineConfig({
           name: 'loopback',
           include: suffixed('loopback'),
           exclude: EXCLUDED,
-          globalSetup: './e2e/suites/bundles.ts',
+          globalSetup: './build/test-runner/bundles.ts',
           setupFiles: [SEED_SETUP],
           env: { ...COMPILE_CACHE_ENV, ...SOFTWARE_GPU },
           // These tests mostly wait for child processes, so one worker per CPU would leave the CPUs idle.
@@ -63,8 +63,8 @@ export default defineConfig({
       },
       {
         test: {
-          name: 'story',
-          include: suffixed('story'),
+          name: 'e2e',
+          include: suffixed('e2e'),
           exclude: EXCLUDED,
           // No two files share a cluster, and they spend most of their time waiting.
           maxWorkers: 2,

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 
 import { readLines, toShuffled } from '../examples/prepared.ts'
 import type { Samples } from '#training/index.ts'
-import { Random } from '#training/runtime/random.ts'
+import { Random } from '#training/random.ts'
 
 const FILE = join(import.meta.dirname, '../examples/digits/data/mnist_5k.csv.gz')
 const PIXELS = 28 * 28

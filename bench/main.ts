@@ -1,5 +1,5 @@
 // `make bench`: compares Tributary with other systems and writes docs/performance.md. Options: build/report/measure.ts.
 import { PERFORMANCE } from './performance.ts'
-import { measurePage } from './report/measure.ts'
+import { measurePage } from '#build/report/measure.ts'
 
 measurePage(PERFORMANCE, ['onnxruntime-node', '@grpc/grpc-js'])

@@ -3,7 +3,7 @@ import type { StrategyConfigurationInput } from '#federation/aggregation/configu
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { mergeUpdates } from '#federation/aggregation/merge.ts'
 import type { OpenReader } from '#federation/aggregation/reader.ts'
-import { createStrategy } from '#federation/aggregation/strategies.ts'
+import { createStrategy } from '#federation/aggregation/create-strategy.ts'
 
 export interface LocalUpdate {
   readonly participant: string

@@ -11,9 +11,9 @@ import {
   ints,
   type Node,
   type TensorValue,
-} from '#training/model/graph.ts'
-import { Random } from '#training/runtime/random.ts'
-import { writeModel } from '#training/model/write.ts'
+} from '#training/graph/graph.ts'
+import { Random } from '#training/random.ts'
+import { writeModel } from '#training/onnx/write.ts'
 
 const OPSET = 17
 

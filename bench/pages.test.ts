@@ -6,8 +6,8 @@ import { describe, expect, it } from 'vitest'
 
 import { RELIABILITY } from '#e2e/faults/reliability.ts'
 import { PERFORMANCE } from './performance.ts'
-import { getPageName, renderMarkdown } from './report/page.ts'
-import { ResultsFile } from './report/record.ts'
+import { getPageName, renderMarkdown } from '#build/report/page.ts'
+import { ResultsFile } from '#build/report/record.ts'
 
 const DOCS = join(import.meta.dirname, '../docs')
 

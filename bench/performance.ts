@@ -2,7 +2,7 @@
  * Content of docs/performance.md: a description of each benchmark and the rows to show. These are the rows that best
  * compare Tributary with the other system, including missed goals.
  */
-import type { Page } from './report/page.ts'
+import type { Page } from '#build/report/page.ts'
 
 export const PERFORMANCE: Page = {
   title: 'Performance',

@@ -8,10 +8,10 @@ import { createKubectl, captureRejection, type Kubectl } from '#crds/testing/clu
 import { profileWithSensor } from '#crds/testing/manifests.ts'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { testCertificate, type TestCertificate } from '#federation/wire/testing/certificate.ts'
-import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
 import { parseOperatorEnvironment } from '#operator/settings.ts'
-import { startOperator, type RunningOperator } from '#operator/start-operator.ts'
+import { startOperator, type RunningOperator } from '#operator/start.ts'
 import {
   ADDRESS,
   CHART,

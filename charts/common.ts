@@ -1,6 +1,6 @@
 // Names, labels and pod security settings shared by all components.
 import { k8s } from 'cdk8s-plus-27'
-import { EDGE_TOKEN_SECONDS, TOKEN_AUDIENCE } from '#federation/wire/names.ts'
+import { EDGE_TOKEN_SECONDS, TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import { action, block, blockFrom, onlyIf, text } from './helm.ts'
 
 export type Component = 'operator' | 'hub' | 'agent'

@@ -1,6 +1,6 @@
 // Emits the CRDs as ordinary templates, because Helm never upgrades files in a chart's crds/ directory.
 import { customResourceDefinition, KINDS, type Kind } from '#crds/definition.ts'
-import { GROUP } from '#crds/names.ts'
+import { GROUP } from '#crds/common/names.ts'
 import { action, onlyIf, renderTemplate } from './helm.ts'
 
 interface Manifest {

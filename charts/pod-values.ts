@@ -1,7 +1,7 @@
 // Pod values common to all components, with their cloud and edge defaults.
 import { z } from 'zod'
-import { ResourceRequirements, Toleration } from '#crds/kubernetes.ts'
-import { PriorityClassName } from '#operator/collector-settings.ts'
+import { ResourceRequirements, Toleration } from '#crds/common/kubernetes.ts'
+import { PriorityClassName } from '#operator/pods/collector-settings.ts'
 
 export const Annotations = z.record(z.string(), z.string())
 export const NodeLabels = z.record(z.string(), z.string())

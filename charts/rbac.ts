@@ -2,7 +2,7 @@
 // under their namespace's default account with a token that only the hub accepts.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
-import { GROUP } from '#crds/names.ts'
+import { GROUP } from '#crds/common/names.ts'
 import { KINDS } from '#crds/definition.ts'
 import { AGENT_ACCESS_SECRET } from '#operator/device-profile/agent-access.ts'
 import { IS_PROTECTED } from './agent-protection.ts'

@@ -1,8 +1,8 @@
 // The schema of the chart's values: the single source of values.yaml, values.schema.json and the paths that templates
 // may read. Unknown values are rejected rather than silently ignored.
 import { z } from 'zod'
-import { HOST_PATH, ResourceRequirements } from '#crds/kubernetes.ts'
-import { CollectorSettings } from '#operator/collector-settings.ts'
+import { HOST_PATH, ResourceRequirements } from '#crds/common/kubernetes.ts'
+import { CollectorSettings } from '#operator/pods/collector-settings.ts'
 import { DEFAULT_ORPHAN_GRACE_SECONDS, MAX_ORPHAN_GRACE_SECONDS } from '#operator/settings.ts'
 import { protectionValues } from './protection-values.ts'
 import { AllowedSources, Authorities, NetworkPolicy, Proxy, Publish } from './network-values.ts'

@@ -7,14 +7,14 @@ import { fileURLToPath } from 'node:url'
 
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
-import { LOCAL, ScriptedCampaign, rowsAsCsv } from '#edge-agent/testing/campaign.ts'
+import { LOCAL, ScriptedCampaign, rowsAsCsv } from '#edge-agent/testing/scripted-campaign.ts'
 import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
-import { SIGNING } from '#edge-agent/testing/published.ts'
+import { SIGNING } from '#edge-agent/testing/published-models.ts'
 import { ScriptedDistribution, probeServedVersion } from '#edge-agent/testing/scripted-distribution.ts'
-import { resolveEntry } from '#federation/process/testing/startable.ts'
-import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
-const PARENT = new URL('../federation/process/testing/parent.ts', import.meta.url)
+const PARENT = new URL('../lib/process/testing/parent.ts', import.meta.url)
 const TOOL = resolveEntry(new URL('./main.ts', import.meta.url))
 const program = [fileURLToPath(PARENT), fileURLToPath(TOOL), 'edge']
 

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type CompileReport, readModel } from '#training/index.ts'
 import { readManifest } from '#training/manifest.ts'
 import { MLP, modelBytes, node, x } from '#training/testdata/models.ts'
-import { readModelFile } from './files.ts'
+import { readModelFile } from './model/read-model.ts'
 
 const entry = fileURLToPath(new URL('main.ts', import.meta.url))
 const cnn = fileURLToPath(new URL('../training/testdata/cnn.onnx', import.meta.url))
@@ -290,8 +290,10 @@ describe('tributary check', () => {
     const options = ['--import', `data:text/javascript,${encodeURIComponent(hook)}`]
     const args = [...options, entry, 'check', path.join(digits, 'edge-model.yaml')]
     const { stderr } = await promisify(execFile)(process.execPath, args)
-    expect(stderr).toContain('/crds/judge/')
-    expect(stderr).not.toMatch(/onnxruntime|\/operator\/(hub|kube)\/|\/edge-agent\/(agent|train|program)/)
+    expect(stderr).toContain('/crds/validation/')
+    expect(stderr).not.toMatch(
+      /onnxruntime|\/(hub|operator\/kube|datasets)\/|\/edge-agent\/(server|fetcher|trainer|program)/,
+    )
   })
 
   it('fails if a file does not exist', async () => {

@@ -3,19 +3,19 @@
 // that one bundle contains them all. Each command loads its implementation lazily.
 import { Command } from 'commander'
 import { EDGE_ROLES } from '#edge-agent/roles.ts'
-import { runOwnRole } from '#federation/process/role.ts'
-import { HUB_ROLES } from '#operator/roles.ts'
+import { runOwnRole } from '#lib/process/role.ts'
+import { HUB_ROLES } from '#hub/roles.ts'
 import { SIMULATION_ROLES } from '#simulation/roles.ts'
 import packageDescription from '../package.json' with { type: 'json' }
-import { createCheckCommand } from './check-command.ts'
-import { createDataCommand } from './data-command.ts'
-import { createModelCommand } from './model-command.ts'
-import { createNewCommand } from './new-command.ts'
-import { createRolloutCommand } from './rollout-command.ts'
-import { createRunCommand } from './run-command.ts'
-import { createSimulateCommand } from './simulate-command.ts'
-import type { Dependencies } from './surroundings.ts'
-import { createWatchCommand } from './watch-command.ts'
+import { createCheckCommand } from './check/command.ts'
+import { createDataCommand } from './data/command.ts'
+import { createModelCommand } from './model/command.ts'
+import { createNewCommand } from './new/command.ts'
+import { createRolloutCommand } from './rollout/command.ts'
+import { createRunCommand } from './run/command.ts'
+import { createSimulateCommand } from './simulate/command.ts'
+import type { Dependencies } from './dependencies.ts'
+import { createWatchCommand } from './watch/command.ts'
 
 const dependencies: Dependencies = {
   entry: new URL(import.meta.url),

@@ -5,10 +5,10 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { startApiServer, type ApiServer } from '#e2e/cluster/api-server.ts'
 import { KINDS } from './definition.ts'
-import { DeviceProfileSpec } from './device-profile.ts'
-import { EdgeModelSpec } from './edge-model.ts'
-import { FederatedRoundSpec } from './federated-round.ts'
-import { GROUP } from './names.ts'
+import { DeviceProfileSpec } from './device-profile/device-profile.ts'
+import { EdgeModelSpec } from './edge-model/edge-model.ts'
+import { FederatedRoundSpec } from './federated-round/federated-round.ts'
+import { GROUP } from './common/names.ts'
 import { VALID_CHANGES, INVALID_CHANGES, type Change } from './testing/changes.ts'
 import { installCrds, createKubectl, captureRejection, type Kubectl } from './testing/cluster.ts'
 import {
@@ -20,7 +20,7 @@ import {
   modelWithRollout,
   type Manifest,
 } from './testing/manifests.ts'
-import { INVALID_MANIFESTS } from './testing/wrong-manifests.ts'
+import { INVALID_MANIFESTS } from './testing/invalid-manifests.ts'
 
 const SHAPES = {
   FederatedRound: FederatedRoundSpec,

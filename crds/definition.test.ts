@@ -87,7 +87,7 @@ describe.each(KINDS.map((kind) => ({ name: kind.kind, kind })))('$name', ({ kind
 
   it('has up-to-date generated YAML committed', () => {
     const committed = readFileSync(
-      new URL(`./yaml/${customResourceDefinitionFile(kind)}`, import.meta.url),
+      new URL(`yaml/${customResourceDefinitionFile(kind)}`, import.meta.url),
       'utf8',
     )
     expect(committed).toBe(customResourceDefinitionYaml(kind))

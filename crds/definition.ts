@@ -1,11 +1,11 @@
 // Converts the zod schemas to CustomResourceDefinitions. The API server accepts only structural schemas:
 // definition.test.ts checks for unsupported keywords, and the cluster test has a real server compile the CEL rules.
 import { z } from 'zod'
-import { GROUP, VERSION } from './names.ts'
-import { DeviceProfileSpec, DeviceProfileStatus } from './device-profile.ts'
-import { EdgeModelSpec, EdgeModelStatus } from './edge-model.ts'
-import { FederatedRoundSpec, FederatedRoundStatus } from './federated-round.ts'
-import { rule, validations, type Rule } from './rules.ts'
+import { GROUP, VERSION } from './common/names.ts'
+import { DeviceProfileSpec, DeviceProfileStatus } from './device-profile/device-profile.ts'
+import { EdgeModelSpec, EdgeModelStatus } from './edge-model/edge-model.ts'
+import { FederatedRoundSpec, FederatedRoundStatus } from './federated-round/federated-round.ts'
+import { rule, validations, type Rule } from './common/rules.ts'
 
 export interface PrinterColumn {
   name: string

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { stringify } from 'yaml'
 import { customResourceDefinition, KINDS, type Kind } from './definition.ts'
-import { GROUP } from './names.ts'
+import { GROUP } from './common/names.ts'
 import { REASONS } from './reasons.ts'
 import { withFields, withReasons } from './reference.ts'
 

@@ -1,8 +1,8 @@
 // Every condition reason, with the conditions that use it and its meaning. The reason tables in docs/api.md are
 // generated from this list, and the operator cannot set any other reason.
 
-import { MODEL_REASONS } from './model-reasons.ts'
-import { PROFILE_REASONS } from './profile-reasons.ts'
+import { MODEL_REASONS } from './edge-model/reasons.ts'
+import { PROFILE_REASONS } from './device-profile/reasons.ts'
 
 export interface Row {
   /** Excludes `Ready`, which can have the reason of any other condition. */

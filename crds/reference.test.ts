@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { KINDS, type Kind } from './definition.ts'
 import { REASONS } from './reasons.ts'
 import { withFields, withReasons } from './reference.ts'
-import { rule, validations } from './rules.ts'
+import { rule, validations } from './common/rules.ts'
 
 const PAGE =
   'Above.\n<!-- fields Pump.spec -->\nold\n<!-- end -->\n<!-- fields Pump.status -->\n<!-- end -->\nBelow.\n'

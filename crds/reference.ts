@@ -2,7 +2,7 @@
 // The text around the tables is maintained separately.
 import { openApiSchema, type Kind } from './definition.ts'
 import type { Row } from './reasons.ts'
-import type { Rule } from './rules.ts'
+import type { Rule } from './common/rules.ts'
 
 interface Field {
   type?: string

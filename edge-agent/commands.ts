@@ -1,8 +1,8 @@
 // Declares the commands and flags of the edge program. program.ts implements them.
 import { Command } from 'commander'
 
-import { OVERRIDE_COMMANDS, type OverrideCommand } from './agent/owners-commands.ts'
-import { TERMINATION_LOG } from './ending.ts'
+import { OVERRIDE_COMMANDS, type OverrideCommand } from './server/store/override-commands.ts'
+import { TERMINATION_LOG } from './shutdown.ts'
 
 export interface CommonFlags {
   terminationLog: string

@@ -5,7 +5,7 @@ import { isIP } from 'node:net'
 
 import { z } from 'zod'
 
-import { MIN_BYTES_PER_SECOND } from '#federation/wire/pacer.ts'
+import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
 

@@ -1,7 +1,7 @@
 // Entry point of the edge program and of its worker threads and child processes. Injects the environment, clock and
 // random source. Modules load lazily, so a pod that is waiting for its round holds neither ONNX Runtime nor the model
 // server in memory.
-import { runOwnRole } from '#federation/process/role.ts'
+import { runOwnRole } from '#lib/process/role.ts'
 
 import { EDGE_ROLES } from './roles.ts'
 

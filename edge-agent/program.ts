@@ -6,12 +6,12 @@ import { join } from 'node:path'
 
 import { destination, type Logger, pino } from 'pino'
 
-import { LOG_FORMAT } from '#federation/log.ts'
+import { LOG_FORMAT } from '#lib/log.ts'
 import { type HubEndpoint, formatHubAddress } from '#federation/wire/endpoint.ts'
 import { PodToken } from '#federation/wire/token.ts'
 
 import packageDescription from '../package.json' with { type: 'json' }
-import type { ServerOptions } from './agent/serving.ts'
+import type { ServerOptions } from './server/lifecycle.ts'
 import {
   type Actions,
   type AggregateFlags,
@@ -23,7 +23,7 @@ import {
   type TrainFlags,
   createCli,
 } from './commands.ts'
-import { TokenExpiredError, runAndExit } from './ending.ts'
+import { TokenExpiredError, runAndExit } from './shutdown.ts'
 import {
   AggregateSettings,
   AgentSettings,
@@ -37,7 +37,7 @@ import {
   readPublicKeys,
   readSettings,
 } from './environment.ts'
-import type { TrainOptions } from './train/train.ts'
+import type { TrainOptions } from './trainer/trainer.ts'
 
 /** Process-level dependencies that the entry file injects. */
 export interface Dependencies {
@@ -108,8 +108,8 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
   const { entry, log, random, now } = context
   const { signal } = context.shutdown
   const settings = readSettings(TrainSettings, context.environment)
-  const { runTraining } = await import('./train/train.ts')
-  const { withExclusiveDir } = await import('./folder/own.ts')
+  const { runTraining } = await import('./trainer/trainer.ts')
+  const { withExclusiveDir } = await import('./state-dir/exclusive.ts')
   await mkdir(flags.workFolder, { recursive: true })
   const options: TrainOptions = {
     hub: createHubEndpoint(settings, flags.tokenFile, context),
@@ -133,7 +133,7 @@ async function train(flags: TrainFlags, context: Context): Promise<string> {
 
 async function prepare(flags: PrepareFlags, { environment, log, now }: Context): Promise<string> {
   const owner = readNumber('--owner', flags.owner, 0xffff_fffe)
-  const { ensureOwnedDir, prepareCampaignDir } = await import('./folder/prepare.ts')
+  const { ensureOwnedDir, prepareCampaignDir } = await import('./state-dir/prepare.ts')
   if (flags.folder !== undefined) return await ensureOwnedDir(flags.folder, owner)
   const settings = readSettings(PrepareSettings, environment)
   const { TRIBUTARY_CAMPAIGN: campaign, TRIBUTARY_DELETED_CAMPAIGNS: deleted = [] } = settings
@@ -162,13 +162,13 @@ function readServerOptions(flags: ServeFlags, { entry, environment, log, shutdow
 
 async function serve(flags: ServeFlags, context: Context): Promise<never> {
   const options = readServerOptions(flags, context)
-  const { runServer } = await import('./agent/serve.ts')
+  const { runServer } = await import('./server/start.ts')
   return await runServer(options)
 }
 
 async function fetchModels(flags: FetchFlags, context: Context): Promise<never> {
   const hub = createHubEndpoint(readSettings(HubSettings, context.environment), flags.tokenFile, context)
-  const { runFetcher } = await import('./agent/fetch.ts')
+  const { runFetcher } = await import('./fetcher/start.ts')
   const { stateFolder } = flags
   const { log, random, shutdown } = context
   return await runFetcher({ hub, stateFolder, softwareVersion, log, random, signal: shutdown.signal })
@@ -177,7 +177,7 @@ async function fetchModels(flags: FetchFlags, context: Context): Promise<never> 
 async function agent(flags: ServeFlags & FetchFlags, context: Context): Promise<never> {
   const settings = readSettings(AgentSettings, context.environment)
   const hub = createHubEndpoint(settings, flags.tokenFile, context)
-  const { runAgent } = await import('./agent/agent.ts')
+  const { runAgent } = await import('./fetcher/single-process.ts')
   return await runAgent({ ...readServerOptions(flags, context), hub, random: context.random })
 }
 
@@ -185,9 +185,9 @@ async function aggregate(flags: AggregateFlags, context: Context): Promise<strin
   const { log, random, now } = context
   const { signal } = context.shutdown
   const settings = readSettings(AggregateSettings, context.environment)
-  const { runAggregation } = await import('./controller/aggregate.ts')
+  const { runAggregation } = await import('./aggregator/aggregator.ts')
   const { loadKernels } = await import('#kernels/native-kernels.ts')
-  const { withExclusiveDir } = await import('./folder/own.ts')
+  const { withExclusiveDir } = await import('./state-dir/exclusive.ts')
   const options = {
     hub: createHubEndpoint(settings, flags.tokenFile, context),
     campaign: settings.TRIBUTARY_CAMPAIGN,
@@ -216,9 +216,9 @@ async function aggregate(flags: AggregateFlags, context: Context): Promise<strin
 async function collect(flags: CollectFlags, context: Context): Promise<never> {
   const { entry, environment, log, random, now, shutdown } = context
   const settings = readSettings(CollectSettings, environment)
-  const { parseCollectorConfig } = await import('./collect/configuration.ts')
-  const { runCollector } = await import('./collect/collect.ts')
-  const { withExclusiveDir } = await import('./folder/own.ts')
+  const { parseCollectorConfig } = await import('./collector/configuration.ts')
+  const { runCollector } = await import('./collector/start.ts')
+  const { withExclusiveDir } = await import('./state-dir/exclusive.ts')
   const { readingsFolder, secretsFolder, certificatesFolder, tokenFile } = flags
   const { signal } = shutdown
   const options = {
@@ -239,8 +239,8 @@ async function runOverrideCommand(
   [command, path, { stateFolder }]: Parameters<Actions['override']>,
   { now }: Dependencies,
 ): Promise<void> {
-  const { applyOverride } = await import('./agent/owners-word.ts')
-  const { ModelStore } = await import('./agent/model-store.ts')
+  const { applyOverride } = await import('./server/store/local-override.ts')
+  const { ModelStore } = await import('./server/store/store.ts')
   try {
     const store = new ModelStore(join(stateFolder, 'models'))
     process.stdout.write(`${await applyOverride(store, { command, path, nowMs: now() })}\n`)

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 
 import { describe, expect, it } from 'vitest'
 
-import { REJECTION_REASONS } from './agent/refusals.ts'
-import { FAILURE_REASONS } from './train/failures.ts'
+import { REJECTION_REASONS } from './server/store/rejections.ts'
+import { FAILURE_REASONS } from '#federation/wire/training-failures.ts'
 
 const page = readFileSync(new URL('../docs/api.md', import.meta.url), 'utf8')
 

@@ -4,15 +4,24 @@ import { join } from 'node:path'
 
 import { parse } from 'yaml'
 
-import { DeviceProfileSpec } from '#crds/device-profile.ts'
-import { withFiles } from '#crds/readings.ts'
-import { EdgeModelSpec } from '#crds/edge-model.ts'
-import { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { type Baseline, type Campaign, openCampaign, readTables, splitTrainingSamples } from '#cli/arms.ts'
-import { applyDataSettings } from '#training/data/described-model.ts'
+import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
+import { withFiles } from '#crds/device-profile/readings.ts'
+import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import {
+  type Baseline,
+  type Campaign,
+  openCampaign,
+  readTables,
+  splitTrainingSamples,
+} from '#cli/run/baselines.ts'
+import { applyDataSettings } from '#training/data/data.ts'
 import type { Samples } from '#training/index.ts'
-import { serializeDataSpec } from '#operator/edge-model/data.ts'
-import { buildNodeDataset, getModelDataConfig } from '#operator/federated-round/model-part.ts'
+import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
+import {
+  buildNodeDataset,
+  getModelDataConfig,
+} from '#operator/federated-round/training-pod/dataset-config.ts'
 
 import { getExampleDir, type PreparedData } from './prepared.ts'
 

@@ -9,7 +9,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
-import { type BaselineResult, exportModel, type Campaign, readSamples, runBaseline } from '#cli/arms.ts'
+import {
+  type BaselineResult,
+  exportModel,
+  type Campaign,
+  readSamples,
+  runBaseline,
+} from '#cli/run/baselines.ts'
 import type { Samples } from '#training/index.ts'
 
 import { buildBaselines, openExample } from './campaign.ts'

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 
-import { DeviceProfileSpec } from '#crds/device-profile.ts'
-import { EdgeModelSpec } from '#crds/edge-model.ts'
-import { FederatedRoundSpec } from '#crds/federated-round.ts'
+import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
+import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { assertTrainable, readModel } from '#training/index.ts'
 
 const CONFIG_MAP_LIMIT = 1024 * 1024

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 
-import type { Random } from '#training/runtime/random.ts'
+import type { Random } from '#training/random.ts'
 
 export interface PrepareRequest {
   /** Names of the edge nodes; each gets a directory. */

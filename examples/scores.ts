@@ -1,5 +1,5 @@
 /* Evaluates a trained model as a user of the ONNX file would: by running it on the test set. */
-import * as ort from '#training/runtime/onnx-runtime.ts'
+import * as ort from '#training/onnx/onnx-runtime.ts'
 
 import type { Samples } from '#training/index.ts'
 

@@ -1,9 +1,9 @@
 // Builds a node's agent pod, replacing the chart's DaemonSets. Locally, one process both fetches and serves models.
-import { LABELS } from '#crds/names.ts'
+import { LABELS } from '#crds/common/names.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
-import { TOKEN_DIR } from '#operator/edge-pod.ts'
-import { pinToNode } from '#operator/federated-round/pod.ts'
+import { TOKEN_DIR } from '#operator/pods/edge-pod.ts'
+import { pinToNode } from '#operator/federated-round/training-pod/training-pod.ts'
 
 export interface AgentSettings {
   readonly namespace: string

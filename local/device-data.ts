@@ -3,7 +3,7 @@
 // `data/<device>/samples.csv`. A multi-file data set may also use data/<device>/ itself as its directory.
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import type { FileDataset } from '#crds/readings.ts'
+import type { FileDataset } from '#crds/device-profile/readings.ts'
 
 type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files'>
 

@@ -3,14 +3,14 @@
 import { Command } from 'commander'
 import { pino } from 'pino'
 import { collectDefaultMetrics, Registry } from 'prom-client'
-import { runOwnRole } from '#federation/process/role.ts'
-import { createFetch, createSend } from './hub/outbound.ts'
-import { LOG_FORMAT } from '#federation/log.ts'
+import { runOwnRole } from '#lib/process/role.ts'
+import { createFetch, createSend } from '#hub/http-client.ts'
+import { LOG_FORMAT } from '#lib/log.ts'
 import { createClock } from './kube/clock.ts'
-import { HUB_ROLES } from './roles.ts'
+import { HUB_ROLES } from '#hub/roles.ts'
 import { parseHubEnvironment, parseOperatorEnvironment } from './settings.ts'
-import { startHub } from './start-hub.ts'
-import { startOperator } from './start-operator.ts'
+import { startHub } from '#hub/start.ts'
+import { startOperator } from './start.ts'
 
 const program = new Command('tributary').description(
   'The cloud side of Tributary: federated learning as a Kubernetes resource',

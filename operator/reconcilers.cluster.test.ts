@@ -15,9 +15,9 @@ import {
   waitForRound,
   SCENARIOS,
   withCampaign,
-} from './testing/reconciler-stories.ts'
-import type { TestCluster } from './testing/reconciler-stories.ts'
-import { RESTORE_SCENARIOS } from './testing/restore-stories.ts'
+} from './testing/reconciler-scenarios.ts'
+import type { TestCluster } from './testing/reconciler-scenarios.ts'
+import { RESTORE_SCENARIOS } from './testing/restore-scenarios.ts'
 
 interface Policy {
   name: string

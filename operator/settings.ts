@@ -1,9 +1,9 @@
 // Parses and validates the environment variables that the chart sets. Errors name the variable, its value and what was
 // expected.
 import { z } from 'zod'
-import { HOST_PATH } from '#crds/kubernetes.ts'
-import { CollectorSettings } from './collector-settings.ts'
-import { ALL_SOURCES, SOURCE_PATTERN } from './hub/source-policy.ts'
+import { HOST_PATH } from '#crds/common/kubernetes.ts'
+import { CollectorSettings } from './pods/collector-settings.ts'
+import { ALL_SOURCES, SOURCE_PATTERN } from '#hub/source-policy.ts'
 
 const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error'] as const
 

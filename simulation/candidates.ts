@@ -1,11 +1,11 @@
 // Uses the operator's selection logic to find a campaign's eligible devices, their data paths and their bandwidth
 // limits.
-import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round.ts'
+import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
-import { getCampaignModel } from '#local/folder/model-of.ts'
-import { getModelDataConfig } from '#operator/federated-round/model-part.ts'
-import { findCandidates, type Candidate } from '#operator/federated-round/participants.ts'
-import { toDataProfile, toNodeView, toObserved } from '#operator/views.ts'
+import { getCampaignModel } from '#local/folder/campaign-model.ts'
+import { getModelDataConfig } from '#operator/federated-round/training-pod/dataset-config.ts'
+import { findCandidates, type Candidate } from '#operator/federated-round/participants/participants.ts'
+import { toDataProfile, toNodeView, toObserved } from '#operator/runtime/views.ts'
 
 export function candidatesOf(
   folder: Pick<CampaignFolder, 'profiles' | 'models' | 'nodes'>,

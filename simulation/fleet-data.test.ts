@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { candidatesOf } from './candidates.ts'
-import type { DeviceParts } from './device.ts'
+import type { DeviceParts } from './engine/device.ts'
 import { loadDeviceData, buildDevices } from './fleet-data.ts'
 import { prepareSimulation } from './prepare.ts'
-import { toDeviceTable, type DeviceData } from './tables.ts'
+import { toDeviceTable, type DeviceData } from './fleet/tables.ts'
 import { writeTestFolder, type TestFolder } from './testing/folder.ts'
 
 let folder: string

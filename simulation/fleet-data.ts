@@ -2,19 +2,25 @@
 // rows.
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { TrainingFailure } from '#edge-agent/train/failures.ts'
-import { Random } from '#training/runtime/random.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { Random } from '#training/random.ts'
 import { getTestFileName } from '#local/device-data.ts'
 import { readCampaignFolder, readFolderManifests } from '#local/folder/campaign-folder.ts'
-import type { Candidate } from '#operator/federated-round/participants.ts'
+import type { Candidate } from '#operator/federated-round/participants/participants.ts'
 import { candidatesOf } from './candidates.ts'
-import { type PartitionedTable, readByDevice } from './device-column.ts'
-import type { DeviceParts } from './device.ts'
-import { createOutageSchedule, drawSpeeds } from './devices.ts'
-import { FleetError, type Fleet } from './fleet.ts'
-import type { SimulationInput } from './prepared.ts'
-import { partitionRows } from './split.ts'
-import { readDeviceData, readSharedTable, readCombinedTable, countRows, type DeviceData } from './tables.ts'
+import { type PartitionedTable, readByDevice } from './fleet/split-by-column.ts'
+import type { DeviceParts } from './engine/device.ts'
+import { createOutageSchedule, drawSpeeds } from './fleet/speeds-and-outages.ts'
+import { FleetError, type Fleet } from './fleet/fleet.ts'
+import type { SimulationInput } from './input.ts'
+import { partitionRows } from './fleet/split.ts'
+import {
+  readDeviceData,
+  readSharedTable,
+  readCombinedTable,
+  countRows,
+  type DeviceData,
+} from './fleet/tables.ts'
 
 /** The test set is evaluated after every round, and more rows would add little precision. */
 const MAX_TEST_ROWS = 5000

@@ -1,12 +1,12 @@
 // Loads an EdgeModel's local ONNX file and prepares it as the hub's admission would. Never downloads anything.
-import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model.ts'
-import { readBounded } from '#federation/files.ts'
-import { DEFAULT_LIMITS } from '#training/model/model.ts'
-import { applyDataSettings } from '#training/data/described-model.ts'
-import { computeDigest } from '#federation/wire/digest.ts'
+import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { readBounded } from '#lib/files/bounded.ts'
+import { DEFAULT_LIMITS } from '#training/onnx/read.ts'
+import { applyDataSettings } from '#training/data/data.ts'
+import { computeDigest } from '#lib/digest.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
-import { InvalidFolderError } from '#local/folder/refused.ts'
-import { serializeDataSpec } from '#operator/edge-model/data.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
+import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
 import { getConfigMapBytes } from '#operator/kube/config-map.ts'
 
 export async function loadModelBytes(

@@ -1,17 +1,17 @@
 // Loads and validates a campaign folder for simulation, before anything starts.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { EdgeModelSpec } from '#crds/edge-model.ts'
-import type { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { readBounded } from '#federation/files.ts'
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { readBounded } from '#lib/files/bounded.ts'
 import { FLEET_FILE, readCampaignFolder } from '#local/folder/campaign-folder.ts'
 import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { validateNotSuspended } from '#local/folder/references.ts'
-import { InvalidFolderError } from '#local/folder/refused.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
 import { listVirtualDevices } from './fleet-data.ts'
-import { MAX_FLEET_BYTES, readFleet } from './fleet.ts'
+import { MAX_FLEET_BYTES, readFleet } from './fleet/fleet.ts'
 import { loadModelBytes } from './model-bytes.ts'
-import type { SimulationInput } from './prepared.ts'
+import type { SimulationInput } from './input.ts'
 
 /** Throws InvalidFolderError, FleetError or FileError. */
 export async function prepareSimulation(folder: string): Promise<SimulationInput> {

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
-import { FederatedRoundSpec } from '#crds/federated-round.ts'
+import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { minimalRound } from '#crds/testing/manifests.ts'
 import { estimateModelCopies, chooseScratchDir } from './scratch.ts'
 

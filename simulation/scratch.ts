@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import type { FederatedRoundSpec } from '#crds/federated-round.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 
 const RAM_DISK = '/dev/shm'
 /** Larger simulations use the disk. */

@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CompiledTraining, ModelCompiler } from '#federation/coordinator/compiler.ts'
-import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
+import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { prepareSimulation } from './prepare.ts'
-import { formatResultsCsv, formatResultsTable } from './report.ts'
-import type { RunResult } from './run-arm.ts'
+import { formatResultsCsv, formatResultsTable } from './report/report.ts'
+import type { RunResult } from './engine/engine.ts'
 import { simulate } from './simulate.ts'
 import { writeTestFolder } from './testing/folder.ts'
 
-const THREAD = new URL('./thread.ts', import.meta.url)
+const THREAD = new URL('./engine/thread.ts', import.meta.url)
 
 let folder: string
 beforeEach(async () => {

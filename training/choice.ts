@@ -1,5 +1,5 @@
 // Tagged unions such as losses and codecs, each defined by a table with one row per type. This file derives the schema
-// for configurations and plans from a table; crds/members.ts derives the schema for Kubernetes manifests.
+// for configurations and plans from a table; crds/common/unions.ts derives the schema for Kubernetes manifests.
 import { z } from 'zod'
 
 type Shape = z.core.$ZodShape

@@ -13,9 +13,9 @@ export {
   type TrainingConfiguration,
   type TrainingConfigurationInput,
 } from './configuration.ts'
-export type { Constants } from './runtime/constants.ts'
+export type { Constants } from './runtime/objective-constants.ts'
 export { ModelError, TrainingDiverged } from './errors.ts'
-export { assertTrainable } from './compiler/examination.ts'
+export { assertTrainable } from './compiler/trainability.ts'
 export {
   type Constant,
   type ConstantRole,
@@ -26,10 +26,10 @@ export {
   type StateTensor,
   type TrainingManifest,
 } from './manifest.ts'
-export { BufferPool } from './runtime/memory.ts'
-export { type Model, type ModelLimits, readModel } from './model/model.ts'
+export { BufferPool } from './runtime/buffer-pool.ts'
+export { type Model, type ModelLimits, readModel } from './onnx/read.ts'
 export { compilePersonalized, type PersonalizedModel } from './compiler/personalization.ts'
-export { publishModel } from './model/publish.ts'
+export { publishModel } from './onnx/publish.ts'
 export type { CompileReport, OperatorCount, ParameterKind, ReportedParameter } from './compiler/report.ts'
 export type {
   EvaluateRequest,
@@ -40,7 +40,7 @@ export type {
   TrainResult,
 } from './runtime/requests.ts'
 export type { Samples } from './runtime/samples.ts'
-export { assertLoadable, assertServable, countParameters } from './model/servable.ts'
+export { assertLoadable, assertServable, countParameters } from './onnx/servable.ts'
 export type { TrainerOptions } from './runtime/cpu-engine.ts'
 export type { TrainingArtifacts } from './runtime/engine.ts'
-export { LocalTrainer } from './runtime/session.ts'
+export { LocalTrainer } from './runtime/local-trainer.ts'

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 
 import { compileTraining } from './compiler/compile.ts'
 import { readManifest, type TrainingManifest } from './manifest.ts'
-import { readModel } from './model/model.ts'
+import { readModel } from './onnx/read.ts'
 import { MLP, modelBytes } from './testdata/models.ts'
 
 describe('readManifest', () => {

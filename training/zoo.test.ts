@@ -5,10 +5,10 @@
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from './compiler/compile.ts'
-import { assertTrainable } from './compiler/examination.ts'
-import { readModel } from './model/model.ts'
-import { publishModel } from './model/publish.ts'
-import { LocalTrainer } from './runtime/session.ts'
+import { assertTrainable } from './compiler/trainability.ts'
+import { readModel } from './onnx/read.ts'
+import { publishModel } from './onnx/publish.ts'
+import { LocalTrainer } from './runtime/local-trainer.ts'
 import { type Golden, predictions, buildTrainRequest, maxAbsoluteError, ZOO, zooFile } from './testing/zoo.ts'
 
 describe('exported models', () => {

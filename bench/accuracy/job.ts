@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 
-import { Random } from '#training/runtime/random.ts'
+import { Random } from '#training/random.ts'
 
 import { type Digits, type Distribution, readDigits } from '../digits.ts'
 

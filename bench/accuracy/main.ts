@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
-import { getBenchmarkPython, readRequirements } from '../peers.ts'
-import { type Plot, report, row, type Row } from '../rows.ts'
+import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { type Plot, report, row, type Row } from '#build/report/rows.ts'
 import { type Job, createJob, runPeer, type Setting } from './job.ts'
 import { openModel, runOurs } from './ours.ts'
 

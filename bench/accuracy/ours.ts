@@ -1,5 +1,5 @@
 /* Tributary's side of the accuracy benchmark: compiled training for each participant, then the merging engine. */
-import { roundSeed } from '#edge-agent/train/seed.ts'
+import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
 import { compileTraining, LocalTrainer, readModel } from '#training/index.ts'
 
 import { selectRows } from '../digits.ts'

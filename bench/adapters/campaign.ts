@@ -4,8 +4,8 @@ import { globSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { API_VERSION } from '#crds/names.ts'
-import { computeFileDigest } from '#federation/wire/digest.ts'
+import { API_VERSION } from '#crds/common/names.ts'
+import { computeFileDigest } from '#lib/digest.ts'
 
 import { readPeakMegabytes, startProcess } from '../processes.ts'
 import { TRAINING } from './settings.ts'

@@ -5,8 +5,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { ensureUnpackedPackage } from '#e2e/broker/package.ts'
-import { run } from '#e2e/cluster/run.ts'
+import { ensureUnpackedPackage } from '#build/common/unpack-package.ts'
+import { run } from '#build/common/run.ts'
 import {
   type CompiledModel,
   compileTraining,
@@ -15,11 +15,11 @@ import {
   type Samples,
 } from '#training/index.ts'
 import { elementCount } from '#training/manifest.ts'
-import { Random } from '#training/runtime/random.ts'
+import { Random } from '#training/random.ts'
 import { sequentialIndices } from '#training/runtime/samples.ts'
 
-import { getBenchmarkPython, readRequirements } from '../peers.ts'
-import { type Plot, report, type Row, row } from '../rows.ts'
+import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { type Plot, report, type Row, row } from '#build/report/rows.ts'
 import { ROUNDS, runCampaign } from './campaign.ts'
 import { LEARNING_RATES, LORA, TRAINING } from './settings.ts'
 

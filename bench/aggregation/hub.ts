@@ -5,9 +5,9 @@ import { readFile } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
 import { Registry } from 'prom-client'
 import { loadKernels } from '#kernels/native-kernels.ts'
-import { runHub } from '#operator/hub/hub.ts'
-import { tinyModel } from '#operator/hub/testing/fakes.ts'
-import { MODEL_URI, testOptions } from '#operator/hub/testing/harness.ts'
+import { runHub } from '#hub/hub.ts'
+import { tinyModel } from '#hub/testing/fakes.ts'
+import { MODEL_URI, testOptions } from '#hub/testing/harness.ts'
 
 const [directory = '', values = '0', keyPath = '', certificatePath = ''] = process.argv.slice(2)
 const [key, certificate] = await Promise.all([readFile(keyPath, 'utf8'), readFile(certificatePath, 'utf8')])

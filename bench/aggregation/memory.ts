@@ -3,8 +3,8 @@
 // Flower holds all updates in memory, so it runs only if the machine has enough.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { STRATEGIES } from '#operator/hub/testing/formulas.ts'
-import { row, type Row } from '../rows.ts'
+import { STRATEGIES } from '#hub/testing/formulas.ts'
+import { row, type Row } from '#build/report/rows.ts'
 import { Driver } from './driver.ts'
 import { spoolUpdates } from './inputs.ts'
 import type { MergingOptions } from './merging.ts'

@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { row, type Row, SHARE_OF_LIMIT } from '../rows.ts'
+import { row, type Row, SHARE_OF_LIMIT } from '#build/report/rows.ts'
 import { measureBest, Driver } from './driver.ts'
 import { spoolUpdates } from './inputs.ts'
 import { buildOurProgram } from './program.ts'

@@ -7,7 +7,7 @@ import { float32File } from '#federation/aggregation/float32-file.ts'
 import { mergeUpdates } from '#federation/aggregation/merge.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { inMemory, zeros, type OpenReader } from '#federation/aggregation/reader.ts'
-import { createStrategy } from '#federation/aggregation/strategies.ts'
+import { createStrategy } from '#federation/aggregation/create-strategy.ts'
 import { updatePath, updateValues } from './inputs.ts'
 
 const WARM = { merges: 100, updates: 25, values: 64 }

@@ -1,7 +1,7 @@
 // Builds ours.ts the way the images are built: one bundle, with the native kernels next to it.
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { bundle } from '#e2e/images/bundle.ts'
+import { bundle } from '#build/images/bundle.ts'
 import { addonName, buildAddon } from '#kernels/native/build.ts'
 
 /** Builds the bundle in `folder` and returns its path. */

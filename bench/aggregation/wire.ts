@@ -3,8 +3,8 @@
 // memory over gRPC, with and without TLS, and merges with Flower. Only the second round is measured.
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { HUB_SERVER_NAME } from '#federation/wire/names.ts'
-import { row, type Row } from '../rows.ts'
+import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
+import { row, type Row } from '#build/report/rows.ts'
 import { BenchHub, writeKeys, type Keys } from './campaign.ts'
 import { measureBest, Driver } from './driver.ts'
 import type { MergingOptions } from './merging.ts'

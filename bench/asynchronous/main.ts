@@ -10,7 +10,7 @@ import { compileTraining, LocalTrainer, readModel } from '#training/index.ts'
 
 import { readDigits } from '../digits.ts'
 import { twoLayerNetwork } from '../models.ts'
-import { report, row } from '../rows.ts'
+import { report, row } from '#build/report/rows.ts'
 import {
   type RunResult,
   type Fleet,

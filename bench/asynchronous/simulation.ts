@@ -2,7 +2,7 @@
  * Runs synchronous and asynchronous rounds over the same clients. Training and merging are real; the clock is
  * simulated.
  */
-import { Random } from '#training/runtime/random.ts'
+import { Random } from '#training/random.ts'
 import type { LocalTrainer } from '#training/index.ts'
 
 import { normal } from '../../examples/digits/samples.ts'

@@ -3,12 +3,12 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 
-import { encodeWithFeedback, openUpdate, getQuantization } from '#federation/tensors/codec.ts'
-import type { UploadCodec } from '#federation/tensors/configuration.ts'
-import { type Layout, updateLayout } from '#federation/tensors/layout.ts'
-import { type QuantizedDelta, encodeQuantizedDelta } from '#federation/tensors/publication.ts'
-import { decodeAll } from '#federation/tensors/reader.ts'
-import { bytesSource } from '#federation/tensors/source.ts'
+import { encodeWithFeedback, openUpdate, getQuantization } from '#federation/codecs/codec.ts'
+import type { UploadCodec } from '#federation/codecs/configuration.ts'
+import { type Layout, updateLayout } from '#federation/codecs/layout.ts'
+import { type QuantizedDelta, encodeQuantizedDelta } from '#federation/codecs/deltas/quantized-delta.ts'
+import { decodeAll } from '#federation/codecs/reader.ts'
+import { bytesSource } from '#federation/codecs/source.ts'
 import {
   compileTraining,
   LocalTrainer,
@@ -16,7 +16,7 @@ import {
   type Samples,
   type TrainingManifest,
 } from '#training/index.ts'
-import { Random } from '#training/runtime/random.ts'
+import { Random } from '#training/random.ts'
 
 const DATA = new URL('../../examples/digits/data/mnist_5k.csv.gz', import.meta.url)
 const PIXELS = 784

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { applyModelDelta, encodeModelDelta } from '#federation/artefact/model-delta.ts'
+import { applyModelDelta, encodeModelDelta } from '#federation/artifact/model-delta.ts'
 import { publishModel } from '#training/index.ts'
 
 import { convolutionalNetwork, recurrentNetwork, twoLayerNetwork } from '../models.ts'

@@ -12,16 +12,16 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type MqttClient, connectAsync } from 'mqtt'
 
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
-import { bundleImages, bundlePath } from '#e2e/images/bundle.ts'
-import { startCollector } from '#edge-agent/testing/collector.ts'
+import { bundleImages, bundlePath } from '#build/images/bundle.ts'
+import { startCollector } from '#edge-agent/testing/collector-process.ts'
 import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
-import { SIGNING } from '#edge-agent/testing/published.ts'
+import { SIGNING } from '#edge-agent/testing/published-models.ts'
 import { ScriptedDistribution } from '#edge-agent/testing/scripted-distribution.ts'
-import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
-import { applyDataSettings } from '#training/data/described-model.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
+import { applyDataSettings } from '#training/data/data.ts'
 
 import { cpuSeconds, readMemoryUsage } from '../processes.ts'
-import { report, row } from '../rows.ts'
+import { report, row } from '#build/report/rows.ts'
 
 const MODEL = new URL('../../examples/traffic/model.onnx', import.meta.url)
 const COLUMNS = Array.from({ length: 9 }, (_, column) => `c${column}`)

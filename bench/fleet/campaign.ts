@@ -1,12 +1,12 @@
 // Runs one campaign on the fleet and measures the cost of each round.
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { federatedRounds } from '#operator/resources.ts'
-import { diffSnapshots, takeSnapshot } from './figures.ts'
-import type { Cost } from './figures.ts'
-import type { Testbed } from './laboratory.ts'
+import { federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { diffSnapshots, takeSnapshot } from './cost.ts'
+import type { Cost } from './cost.ts'
+import type { Testbed } from './testbed.ts'
 import { campaignObject, CITY } from './objects.ts'
 import type { CampaignOptions } from './objects.ts'
-import type { NodeEvent } from './said.ts'
+import type { NodeEvent } from './simulated/node-event.ts'
 
 const ROUND_TIMEOUT_MS = 600_000
 

@@ -1,14 +1,14 @@
 // Runs a fleet of any size and prints the cost of each step, for finding bottlenecks.
 import { mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { Agents } from './agents.ts'
+import { Agents } from './agent-scenario.ts'
 import { measureCleanup, runCampaign } from './campaign.ts'
 import type { RoundCost } from './campaign.ts'
-import { formatCost, peakMegabytes } from './figures.ts'
-import type { Cost } from './figures.ts'
-import { startTestbed } from './laboratory.ts'
-import type { Testbed } from './laboratory.ts'
-import { CpuProfiler } from './profiles.ts'
+import { formatCost, peakMegabytes } from './cost.ts'
+import type { Cost } from './cost.ts'
+import { startTestbed } from './testbed.ts'
+import type { Testbed } from './testbed.ts'
+import { CpuProfiler } from './cpu-profiles.ts'
 
 const CAMPAIGN = 'campaign'
 const REST_SECONDS = 30

@@ -1,9 +1,9 @@
 // Checks fleet invariants on a small fleet. bench/fleet/main.ts measures the large one.
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { Agents } from './agents.ts'
+import { Agents } from './agent-scenario.ts'
 import { runCampaign } from './campaign.ts'
-import { startTestbed } from './laboratory.ts'
-import type { Testbed } from './laboratory.ts'
+import { startTestbed } from './testbed.ts'
+import type { Testbed } from './testbed.ts'
 
 const NODES = 200
 const ASKED = 40

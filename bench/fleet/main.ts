@@ -6,7 +6,7 @@
  * of operator and hub cover all rounds after the first.
  */
 import { parseArgs } from 'node:util'
-import { report } from '../rows.ts'
+import { report } from '#build/report/rows.ts'
 import { explore } from './explore.ts'
 import { measureGoals } from './goals.ts'
 

@@ -1,8 +1,8 @@
 // The objects that a user would apply: a model served on all nodes, device profiles and campaigns.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { API_VERSION } from '#crds/names.ts'
-import { EDGE, SELECTED } from './nodes.ts'
+import { API_VERSION } from '#crds/common/names.ts'
+import { EDGE, SELECTED } from './simulated/nodes.ts'
 
 export const CITY = 'city'
 export const MODEL = 'digits'

@@ -8,7 +8,7 @@ import type {
   ServerHttp2Stream,
 } from 'node:http2'
 import type { AddressInfo } from 'node:net'
-import { HUB_SERVER_NAME } from '#federation/wire/names.ts'
+import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
 import type { Install } from '#e2e/faults/idle/install.ts'
 
 /** Large enough that flow control does not stall messages of several megabytes. */

@@ -2,8 +2,8 @@
 // that has exited is restarted before the next step.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Install } from '#e2e/faults/idle/install.ts'
-import { formatRow, row } from '../rows.ts'
-import type { Row } from '../rows.ts'
+import { formatRow, row } from '#build/report/rows.ts'
+import type { Row } from '#build/report/rows.ts'
 
 /** An upper bound. */
 export interface Goal {

@@ -5,13 +5,13 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { tryRun } from '#e2e/cluster/run.ts'
-import { findGpuProblem } from '#training/gpu/provider.ts'
+import { tryRun } from '#build/common/run.ts'
+import { findGpuProblem } from '#training/runtime/gpu/provider.ts'
 
-import { getBenchmarkPython, readRequirements } from '../peers.ts'
-import { report, type Row, row } from '../rows.ts'
-import { TrainerProcess } from '../training/contender.ts'
-import { compareSpeed } from '../training/race.ts'
+import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { report, type Row, row } from '#build/report/rows.ts'
+import { TrainerProcess } from '../training/trainer-process.ts'
+import { compareSpeed } from '../training/compare.ts'
 
 const LIMIT_SECONDS = 300
 /** With more than one thread, the comparison uses wall-clock time. */

@@ -5,8 +5,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { ModelThread } from '#edge-agent/agent/model-thread.ts'
-import { floatTensor } from '#training/model/graph.ts'
+import { ModelThread } from '#edge-agent/server/runtime/model-thread.ts'
+import { floatTensor } from '#training/graph/graph.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 const MIB = 1024 * 1024
@@ -51,7 +51,10 @@ async function load(path: string): Promise<void> {
   const before = memory('VmRSS')
   const bytes = readFileSync(path)
   const size = bytes.byteLength
-  const thread = await ModelThread.load(new URL('../../edge-agent/agent/thread.ts', import.meta.url), bytes)
+  const thread = await ModelThread.load(
+    new URL('../../edge-agent/server/runtime/worker.ts', import.meta.url),
+    bytes,
+  )
   const times = (field: string) => ((memory(field) - before) / size).toFixed(1)
   process.stdout.write(
     `${Math.round(size / MIB)} MiB: ${times('VmHWM')} times while it is loaded, ${times('VmRSS')} afterwards\n`,

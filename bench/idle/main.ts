@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Flower } from '../round/flower.ts'
 import { Tributary } from '../round/tributary.ts'
 import { killTree, readMemoryUsage, type Memory, startProcess } from '../processes.ts'
-import { report, row, type Row, SHARE_OF_LIMIT } from '../rows.ts'
+import { report, row, type Row, SHARE_OF_LIMIT } from '#build/report/rows.ts'
 
 const SETTLE_MS = 10_000
 

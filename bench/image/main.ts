@@ -9,14 +9,14 @@ import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { imageArchive } from '#e2e/images/build.ts'
-import { toImageArchitecture } from '#e2e/images/platform.ts'
+import { imageArchive } from '#build/images/build.ts'
+import { toImageArchitecture } from '#build/images/platform.ts'
 
-import { report, row } from '../rows.ts'
+import { report, row } from '#build/report/rows.ts'
 
 const ONLY_FOR_GPUS = /^(nvidia|cuda|triton)/
 
-execFileSync('node', [join(import.meta.dirname, '../../e2e/images/build.ts')], { stdio: 'inherit' })
+execFileSync('node', [join(import.meta.dirname, '../../build/images/build.ts')], { stdio: 'inherit' })
 const ours = statSync(imageArchive('edge-agent', toImageArchitecture(process.arch))).size / 1e6
 const folder = mkdtempSync(join(tmpdir(), 'tributary-image-'))
 try {

@@ -11,7 +11,7 @@ import { createHarness } from '#operator/kube/testing/harness.ts'
 import { startFaultyCluster } from '#operator/kube/testing/cluster.ts'
 import type { FaultyCluster } from '#operator/kube/testing/cluster.ts'
 
-import { report, row } from '../rows.ts'
+import { report, row } from '#build/report/rows.ts'
 
 const CONCURRENCY = 16
 const clock = createClock({ now: Date.now, monotonic: () => performance.now() })

@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { type Columns, FORMATS, npy } from '#edge-agent/train/formats/testing/files.ts'
-import { zip } from '#edge-agent/train/formats/testing/zip.ts'
+import { type Columns, FORMATS, npy } from '#datasets/formats/testing/files.ts'
+import { zip } from '#datasets/formats/testing/zip.ts'
 
-import { type Row, row } from '../rows.ts'
+import { type Row, row } from '#build/report/rows.ts'
 import { type Reading, measureOurs, median } from './measure.ts'
 
 const FACTOR = 10

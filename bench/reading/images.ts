@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 
-import { type Row, row } from '../rows.ts'
+import { type Row, row } from '#build/report/rows.ts'
 import { measureOurs, measurePeer, median } from './measure.ts'
 
 const REPETITIONS = 5

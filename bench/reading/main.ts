@@ -8,10 +8,10 @@ import { appendFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { Random } from '#training/runtime/random.ts'
+import { Random } from '#training/random.ts'
 
-import { getBenchmarkPython, readRequirements } from '../peers.ts'
-import { type Row, report, row } from '../rows.ts'
+import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { type Row, report, row } from '#build/report/rows.ts'
 import { measureGrowth } from './growth.ts'
 import { measureImages } from './images.ts'
 import { measureOurs, measurePeer, median } from './measure.ts'

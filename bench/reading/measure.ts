@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { columnsDigest } from '#edge-agent/train/campaign-samples.ts'
-import { readDatasetConfiguration } from '#edge-agent/train/dataset-configuration.ts'
-import { readDataset, toSamples } from '#edge-agent/train/dataset.ts'
+import { columnsDigest } from '#edge-agent/trainer/data/campaign-samples.ts'
+import { readDatasetConfiguration } from '#datasets/configuration.ts'
+import { readDataset, toSamples } from '#datasets/dataset.ts'
 import type { TrainingManifest } from '#training/index.ts'
 
 /** A reader with superlinear cost could take hours. */

@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-import { NO_TELEMETRY, getBenchmarkPython, readRequirements } from '../peers.ts'
+import { NO_TELEMETRY, getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
 import { cpuSeconds, killTree, readMemoryUsage, type Memory, startProcess } from '../processes.ts'
 
 const REQUIREMENTS = new URL('requirements.txt', import.meta.url)

@@ -8,9 +8,9 @@ import { readFile } from 'node:fs/promises'
 import { Registry } from 'prom-client'
 
 import type { TestCertificate } from '#federation/wire/testing/certificate.ts'
-import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
-import { runHub } from '#operator/hub/hub.ts'
-import { MODEL_URI, testOptions } from '#operator/hub/testing/harness.ts'
+import { startModelCompiler } from '#hub/compiler/compiler.ts'
+import { runHub } from '#hub/hub.ts'
+import { MODEL_URI, testOptions } from '#hub/testing/harness.ts'
 
 export interface HubSettings {
   readonly directory: string

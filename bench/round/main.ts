@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
-import { report, row } from '../rows.ts'
+import { report, row } from '#build/report/rows.ts'
 import { Flower, type RoundTimes } from './flower.ts'
 import { Tributary } from './tributary.ts'
 

@@ -8,7 +8,7 @@ import { generateKeyPairSync } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { bundle } from '#e2e/images/bundle.ts'
+import { bundle } from '#build/images/bundle.ts'
 import { formatHubAddress } from '#federation/wire/endpoint.ts'
 import {
   type CampaignReference,
@@ -17,10 +17,10 @@ import {
   RoundState_Phase,
 } from '#federation/wire/generated/tributary.ts'
 import { testCertificate } from '#federation/wire/testing/certificate.ts'
-import { bearer, call, createClients, type Endpoint } from '#operator/hub/testing/clients.ts'
-import { agentToken, operatorToken, podToken } from '#operator/hub/testing/fakes.ts'
+import { bearer, call, createClients, type Endpoint } from '#hub/testing/clients.ts'
+import { agentToken, operatorToken, podToken } from '#hub/testing/fakes.ts'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
-import { modelPlan } from '#operator/hub/testing/story.ts'
+import { modelPlan } from '#hub/testing/scenario.ts'
 
 import { denseModel } from '../models.ts'
 import { cpuSeconds, killTree, readMemoryUsage, type Memory, startProcess } from '../processes.ts'

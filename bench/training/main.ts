@@ -9,10 +9,10 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
 import { convolutionalNetwork, twoLayerNetwork } from '../models.ts'
-import { getBenchmarkPython, readRequirements } from '../peers.ts'
-import { formatRow, report, type Row } from '../rows.ts'
-import { TrainerProcess } from './contender.ts'
-import { type Case, compareMemory, type Pair, compareSpeed, type CompareOptions } from './race.ts'
+import { getBenchmarkPython, readRequirements } from '#e2e/clients/python-venv.ts'
+import { formatRow, report, type Row } from '#build/report/rows.ts'
+import { TrainerProcess } from './trainer-process.ts'
+import { type Case, compareMemory, type Pair, compareSpeed, type CompareOptions } from './compare.ts'
 
 /** Steps per epoch at batch size 10 (halved at 50), chosen so that a round takes about as long for each model. */
 const STEPS: Readonly<Record<string, number>> = {

@@ -1,8 +1,8 @@
 // Runs Helm on the committed chart and parses its output.
 import { fileURLToPath } from 'node:url'
 import { parseAllDocuments } from 'yaml'
-import { run } from '#e2e/cluster/run.ts'
-import { toolPath } from '#e2e/cluster/tools.ts'
+import { run } from '#build/common/run.ts'
+import { toolPath } from '#build/tools/tools.ts'
 
 export const CHART = fileURLToPath(new URL('../tributary', import.meta.url))
 export const NAMESPACE = 'tributary-system'

@@ -1,17 +1,14 @@
 // Reads one device's data with the training pod's reader. The result contains cell values and must stay on this
 // machine.
 import { resolve } from 'node:path'
-import { divideSamples } from '#edge-agent/train/campaign-samples.ts'
-import { type Dataset, fitToModel, readDataset } from '#edge-agent/train/dataset.ts'
-import {
-  type DatasetConfiguration,
-  readDatasetConfiguration,
-} from '#edge-agent/train/dataset-configuration.ts'
-import { TrainingFailure } from '#edge-agent/train/failures.ts'
-import type { DetectedFormat } from '#edge-agent/train/table/detected.ts'
-import { dropPandasIndex } from '#edge-agent/train/table/row-numbers.ts'
-import type { Rows } from '#edge-agent/train/table/rows.ts'
-import type { Skipped } from '#federation/wire/skipped.ts'
+import { divideSamples } from '#edge-agent/trainer/data/campaign-samples.ts'
+import { type Dataset, fitToModel, readDataset } from '#datasets/dataset.ts'
+import { type DatasetConfiguration, readDatasetConfiguration } from '#datasets/configuration.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { DetectedFormat } from '#datasets/table/detected-format.ts'
+import { dropPandasIndex } from '#datasets/table/pandas-index.ts'
+import type { Rows } from '#datasets/table/table.ts'
+import type { Skipped } from '#federation/wire/reports/skipped.ts'
 import { resolveDatasetPath } from '#local/device-data.ts'
 import { resolveErrorLocations } from './places.ts'
 import type { Target } from './plan.ts'

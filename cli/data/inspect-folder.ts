@@ -1,11 +1,11 @@
 // `tributary data inspect`. Exit status 0: all data was read; 1: a device's data was rejected; 2: the folder is
 // invalid.
-import { FileError } from '#federation/files.ts'
-import { escapeControlChars } from '#local/folder/printable.ts'
-import { InvalidFolderError } from '#local/folder/refused.ts'
+import { FileError } from '#lib/files/bounded.ts'
+import { escapeControlChars } from '#local/folder/escape.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
 import { type Inspection, inspectDevice } from './inspect-device.ts'
 import { planInspection } from './plan.ts'
-import { formatInspection } from './text.ts'
+import { formatInspection } from './format.ts'
 
 export interface InspectFlags {
   readonly device?: string

@@ -1,10 +1,10 @@
 // Compiles a folder's model as the hub would, to get the shapes and classes that samples are validated against.
-import type { EdgeModelSpec } from '#crds/edge-model.ts'
-import type { FederatedRoundSpec } from '#crds/federated-round.ts'
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { type FolderManifests, type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
 import { loadModelBytes } from '#simulation/model-bytes.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
-import { compileCampaign, getHoldout } from '../arms.ts'
+import { compileCampaign, getHoldout } from '../run/baselines.ts'
 
 export interface Training {
   readonly spec: FederatedRoundSpec

@@ -1,8 +1,8 @@
 // Reader errors leave the node, so they identify files, lines and columns by number. This resolves the numbers locally.
-import { readRows } from '#edge-agent/train/formats/format.ts'
-import type { DatasetConfiguration } from '#edge-agent/train/dataset-configuration.ts'
-import { readTextChunks } from '#edge-agent/train/table/content.ts'
-import { listFiles } from '#edge-agent/train/table/files.ts'
+import { readRows } from '#datasets/formats/read.ts'
+import type { DatasetConfiguration } from '#datasets/configuration.ts'
+import { readTextChunks } from '#datasets/formats/text-chunks.ts'
+import { listFiles } from '#datasets/files/list-files.ts'
 
 const FILE = /(?=file \d+ of \d+ by name)/
 const MAX_LOCATIONS = 5

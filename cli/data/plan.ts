@@ -1,7 +1,7 @@
 // Decides which device reads which data set for which model. FederatedRounds select devices as on a cluster; if there
 // are none, each device reads the data sets of its DeviceProfiles.
 import { join } from 'node:path'
-import type { EdgeModelSpec } from '#crds/edge-model.ts'
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import {
   type FolderManifests,
   type Manifest,
@@ -9,18 +9,18 @@ import {
   listDataDirs,
   readFolderManifests,
 } from '#local/folder/campaign-folder.ts'
-import { getCampaignModel } from '#local/folder/model-of.ts'
+import { getCampaignModel } from '#local/folder/campaign-model.ts'
 import { buildNodes } from '#local/folder/nodes.ts'
 import { validateCampaignRefs } from '#local/folder/references.ts'
-import { InvalidFolderError } from '#local/folder/refused.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
 import {
   type NodeDataset,
   buildNodeDataset,
   getModelDataConfig,
-} from '#operator/federated-round/model-part.ts'
+} from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { Node } from '#operator/kube/resources.ts'
-import { matchesSelector } from '#operator/selector.ts'
-import { toDataProfile } from '#operator/views.ts'
+import { matchesSelector } from '#operator/runtime/selector.ts'
+import { toDataProfile } from '#operator/runtime/views.ts'
 import { candidatesOf } from '#simulation/candidates.ts'
 import type { Training } from './model-manifest.ts'
 

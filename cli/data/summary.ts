@@ -1,7 +1,7 @@
 // Summarizes a table: column ranges, class counts and example rows. Pure.
-import type { Table } from '#edge-agent/train/csv.ts'
-import type { Rows } from '#edge-agent/train/table/rows.ts'
-import type { NodeDataset } from '#operator/federated-round/model-part.ts'
+import type { Table } from '#datasets/read.ts'
+import type { Rows } from '#datasets/table/table.ts'
+import type { NodeDataset } from '#operator/federated-round/training-pod/dataset-config.ts'
 import { getLossActivation } from '#training/configuration.ts'
 import type { Target } from './plan.ts'
 

@@ -3,8 +3,8 @@
 import { createReadStream, globSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { createInterface } from 'node:readline'
-import { DATA_READ } from '#edge-agent/train/data-log.ts'
-import { type DataReport, describeData } from '#federation/wire/data-report.ts'
+import { DATA_READ } from '#edge-agent/trainer/data/data-log.ts'
+import { type DataReport, describeData } from '#federation/wire/reports/data-report.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 
 interface LogLine {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
+import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { getOutcome } from './outcome.ts'
 
 const NOW = Date.UTC(2026, 0, 1)

@@ -1,7 +1,7 @@
 // Waits until every campaign has finished and every agent serves the result, or until a permanent failure occurs.
-import { isConditionTrue } from '#operator/conditions.ts'
-import type { Caches } from '#operator/caches.ts'
-import type { EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
+import { isConditionTrue } from '#operator/runtime/conditions.ts'
+import type { Caches } from '#operator/runtime/caches.ts'
+import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 
 export type Outcome = 'completed' | { readonly failed: FederatedRoundResource | EdgeModelResource }
 

@@ -5,15 +5,15 @@ import { join } from 'node:path'
 
 import { expect, it } from 'vitest'
 
-import { EdgeModelSpec } from '#crds/edge-model.ts'
-import { ServedModels } from '#edge-agent/testing/served.ts'
-import { readTable } from '#edge-agent/train/csv.ts'
-import { toSamples } from '#edge-agent/train/dataset.ts'
-import { applyDataSettings } from '#training/data/described-model.ts'
+import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { ServedModels } from '#edge-agent/testing/served-models.ts'
+import { readTable } from '#datasets/read.ts'
+import { toSamples } from '#datasets/dataset.ts'
+import { applyDataSettings } from '#training/data/data.ts'
 import { compileTraining, LocalTrainer, publishModel, readModel } from '#training/index.ts'
 import { modelBytes, node, weight, x } from '#training/testdata/models.ts'
-import { serializeDataSpec } from '#operator/edge-model/data.ts'
-import { getModelDataConfig } from '#operator/federated-round/model-part.ts'
+import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
+import { getModelDataConfig } from '#operator/federated-round/training-pod/dataset-config.ts'
 
 const fixed = (members: object) => ({ type: 'Fixed', fixed: members })
 const { inputs } = EdgeModelSpec.parse({

@@ -3,12 +3,12 @@
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
-import { withFileErrors } from '#federation/files.ts'
+import { withFileErrors } from '#lib/files/bounded.ts'
 import { MODELS_DIR } from '#local/agent-pod.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import { events, nodes, pods } from '#operator/kube/resources.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
-import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
+import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
 import type { LocalCampaign } from './local-campaign.ts'
 
 const TYPES: readonly ResourceType<KubeObject>[] = [

@@ -3,8 +3,8 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { rowsAsCsv } from '#edge-agent/testing/campaign.ts'
-import { API_VERSION } from '#crds/names.ts'
+import { rowsAsCsv } from '#edge-agent/testing/scripted-campaign.ts'
+import { API_VERSION } from '#crds/common/names.ts'
 
 const MODEL = fileURLToPath(new URL('../../training/testdata/regression.onnx', import.meta.url))
 const EDGE = { matchLabels: { site: 'north' } }

@@ -1,11 +1,11 @@
 // Runs kubectl against a test API server and installs the CRDs.
 import { fileURLToPath } from 'node:url'
 import type { ApiServer } from '#e2e/cluster/api-server.ts'
-import { CommandError, run } from '#e2e/cluster/run.ts'
-import { toolPath } from '#e2e/cluster/tools.ts'
+import { CommandError, run } from '#build/common/run.ts'
+import { toolPath } from '#build/tools/tools.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { KINDS } from '../definition.ts'
-import { GROUP } from '../names.ts'
+import { GROUP } from '../common/names.ts'
 
 export type Kubectl = (args: string[], input?: unknown) => Promise<string>
 

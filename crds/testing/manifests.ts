@@ -1,5 +1,5 @@
 // Minimal valid manifests for tests to modify.
-import { API_VERSION } from '../names.ts'
+import { API_VERSION } from '../common/names.ts'
 
 export interface Manifest {
   apiVersion: string

@@ -5,9 +5,9 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
-import { run } from '#e2e/cluster/run.ts'
-import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
-import { ensureUnpackedPackage } from './package.ts'
+import { run } from '#build/common/run.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
+import { ensureUnpackedPackage } from '#build/common/unpack-package.ts'
 
 export interface BrokerOptions {
   /** If set, clients must log in with these credentials. */

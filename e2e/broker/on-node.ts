@@ -3,8 +3,8 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { run } from '#e2e/cluster/run.ts'
-import { ensureUnpackedPackage } from './package.ts'
+import { run } from '#build/common/run.ts'
+import { ensureUnpackedPackage } from '#build/common/unpack-package.ts'
 
 const FOLDER = '/srv/tributary/broker'
 const PORT = 1883

@@ -6,9 +6,9 @@ import path from 'node:path'
 
 import { expect, it } from 'vitest'
 
-import { goEnvironment } from '#e2e/cluster/go-build.ts'
-import { run } from '#e2e/cluster/run.ts'
-import { publish } from '#edge-agent/testing/published.ts'
+import { goEnvironment } from '#build/tools/go-build.ts'
+import { run } from '#build/common/run.ts'
+import { publish } from '#edge-agent/testing/published-models.ts'
 
 it('verifies a signed version manifest with go-securesystemslib', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'dsse-'))

@@ -6,10 +6,10 @@ import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 
-import { run } from '#e2e/cluster/run.ts'
+import { run } from '#build/common/run.ts'
 import { compileTraining, publishModel, readModel } from '#training/index.ts'
-import { buildIrVersion3Model } from '#training/testdata/old-file.ts'
-import { withOutputTypes } from '#training/model/described-outputs.ts'
+import { buildIrVersion3Model } from '#training/testdata/ir-version-3.ts'
+import { withOutputTypes } from '#training/onnx/output-types.ts'
 
 import { ensureClientsPython } from './python.ts'
 

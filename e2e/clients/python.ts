@@ -1,9 +1,9 @@
 // Python environment for the third-party tools used in tests: inference clients, the ONNX checker and an OPC UA server.
 // `make test` installs it once, with `node e2e/clients/main.ts`, before the tests that need it.
-import { ensureVenv, readRequirements } from '#bench/peers.ts'
-import { ensurePackages } from '#e2e/cluster/packages.ts'
-import { silentProgress } from '#e2e/cluster/progress.ts'
-import { tryRun } from '#e2e/cluster/run.ts'
+import { ensureVenv, readRequirements } from './python-venv.ts'
+import { ensurePackages } from '#build/common/system-packages.ts'
+import { silentProgress } from '#build/common/progress.ts'
+import { tryRun } from '#build/common/run.ts'
 
 const REQUIREMENTS = new URL('requirements.txt', import.meta.url)
 const PIP_OPTIONS = ['--no-deps', '--no-compile', '--only-binary=:all:']

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { stat } from 'node:fs/promises'
 import { startApiServer, type ApiServer } from './api-server.ts'
-import { run, tryRun } from './run.ts'
-import { toolPath } from './tools.ts'
+import { run, tryRun } from '#build/common/run.ts'
+import { toolPath } from '#build/tools/tools.ts'
 import { waitFor } from './wait.ts'
 
 describe('standalone API server', () => {

@@ -8,8 +8,8 @@ import type { CertificateAuthority, PemPair } from './certificates.ts'
 import { apiServerCommand, etcdCommand, writeCredentials } from './control-plane.ts'
 import { findFreePorts } from '#local/free-ports.ts'
 import { kubeconfig } from './kubeconfig.ts'
-import { stateFolder } from './paths.ts'
-import { BoundProcess } from './program.ts'
+import { stateFolder } from '#build/common/paths.ts'
+import { BoundProcess } from './bound-process.ts'
 
 /** Handle to etcd or kube-apiserver, for crash tests. */
 export interface ServerProcess {

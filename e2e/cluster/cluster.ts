@@ -1,5 +1,5 @@
 // Provider-independent interface that e2e tests use to control a cluster. Node names come from the topology.
-import type { Progress } from './progress.ts'
+import type { Progress } from '#build/common/progress.ts'
 import type { NodeTopology, Topology } from './topology.ts'
 
 export type ProviderName = 'netns' | 'kind'

@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { stringify } from 'yaml'
 import { CertificateAuthority, generateServiceAccountKey, type PemPair } from './certificates.ts'
-import { toolPath } from './tools.ts'
+import { toolPath } from '#build/tools/tools.ts'
 
 export interface EtcdAddresses {
   readonly dataFolder: string

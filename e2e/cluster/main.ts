@@ -4,10 +4,10 @@ import path from 'node:path'
 import { Command, Option } from 'commander'
 import { startApiServer } from './api-server.ts'
 import type { ProviderName } from './cluster.ts'
-import { createProgress } from './progress.ts'
+import { createProgress } from '#build/common/progress.ts'
 import { attachCluster, chooseProvider } from './providers.ts'
-import { apiServerTools, kindTools, netnsTools } from './tool-list.ts'
-import { ensureTools } from './tools.ts'
+import { apiServerTools, kindTools, netnsTools } from '#build/tools/tool-list.ts'
+import { ensureTools } from '#build/tools/tools.ts'
 import { defaultTopology } from './topology.ts'
 
 const progress = createProgress({

@@ -5,8 +5,8 @@ import { mkdir, readFile, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 
-import { checkoutFolder, stateFolder } from '#e2e/cluster/paths.ts'
-import { run } from '#e2e/cluster/run.ts'
+import { checkoutFolder, stateFolder } from '#build/common/paths.ts'
+import { run } from '#build/common/run.ts'
 
 /** The first release, 0.1.0: the longest way that an upgrade can take. */
 export const RELEASED = '9a42cf6'
@@ -50,13 +50,20 @@ export async function sourcesOf(commit: string): Promise<string> {
   await run('tar', ['-xf', join(making, 'sources.tar'), '-C', making])
   await rm(join(making, 'sources.tar'))
   await installPackages(making)
-  await run(process.execPath, ['e2e/images/bundle.ts'], { cwd: making })
+  await run(process.execPath, [findPath(making, 'build/images/bundle.ts', 'e2e/images/bundle.ts')], {
+    cwd: making,
+  })
   // Another test may have made it meanwhile, which is as good.
   await rename(making, folder).catch(async (error: unknown) => {
     if (!existsSync(folder)) throw error
     await rm(making, { recursive: true, force: true })
   })
   return folder
+}
+
+/** Returns the path of a file that has moved since 0.2.0, whichever of the two `sources` has. */
+export function findPath(sources: string, current: string, released: string): string {
+  return existsSync(join(sources, current)) ? current : released
 }
 
 /** A module of a release, or of this checkout. The caller states which part of its interface it relies on. */

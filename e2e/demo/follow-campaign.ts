@@ -1,8 +1,8 @@
 // Polls the demo's campaign until it completes. Throws if the campaign fails or is deleted.
-import type { FederatedRoundStatus } from '#crds/federated-round.ts'
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
-import { describeStatus, type Ref } from '#e2e/product/campaign.ts'
+import { describeStatus, type Ref } from '../product/campaign-status.ts'
 import { getObject } from '#e2e/product/install.ts'
 
 const TIMEOUT_MS = 20 * 60_000

@@ -1,5 +1,5 @@
-// `make faults`: runs the fault-injection suites and writes docs/reliability.md. Options: bench/report/measure.ts.
-import { measurePage } from '#bench/report/measure.ts'
+// `make faults`: runs the fault-injection suites and writes docs/reliability.md. Options: build/report/measure.ts.
+import { measurePage } from '#build/report/measure.ts'
 import { RELIABILITY } from './reliability.ts'
 
 measurePage(RELIABILITY, ['@kubernetes/client-node', '@grpc/grpc-js'])

@@ -4,9 +4,9 @@
  * --keep leaves the cluster running.
  */
 import { Command } from 'commander'
-import { report, type Row } from '#bench/rows.ts'
+import { report, type Row } from '#build/report/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { type Progress, createProgress } from '#e2e/cluster/progress.ts'
+import { type Progress, createProgress } from '#build/common/progress.ts'
 import { EXAMPLE } from '#e2e/product/campaign-namespace.ts'
 import { copyDataToNodes } from '#e2e/product/example.ts'
 import { clusterDown, clusterUp, productUp, type ClusterChoice } from '#e2e/product/up.ts'

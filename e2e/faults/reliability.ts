@@ -1,5 +1,5 @@
 // The description of each fault suite in docs/reliability.md.
-import type { Page } from '#bench/report/page.ts'
+import type { Page } from '#build/report/page.ts'
 
 export const RELIABILITY: Page = {
   title: 'Reliability',

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs'
 import { copyFile, mkdir, rename } from 'node:fs/promises'
 import path from 'node:path'
-import { ensureUnpackedPackage } from '#e2e/broker/package.ts'
-import { withLockWaiting } from '#e2e/cluster/lock.ts'
+import { ensureUnpackedPackage } from '#build/common/unpack-package.ts'
+import { withLockWaiting } from '#build/common/lock.ts'
 import { DRIVER_FILES, DRIVER_FOLDER } from './environment.ts'
 
 export async function ensureSoftwareGpu(): Promise<void> {

@@ -1,6 +1,6 @@
 // Tests always use SwiftShader, a software Vulkan driver, even if the machine has a GPU.
 import path from 'node:path'
-import { stateFolder } from '../cluster/paths.ts'
+import { stateFolder } from '#build/common/paths.ts'
 
 export const DRIVER_FOLDER = path.join(stateFolder, 'software-gpu')
 export const DRIVER_FILES = ['vk_swiftshader_icd.json', 'libvk_swiftshader.so'] as const

@@ -4,13 +4,13 @@ import { join } from 'node:path'
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { runAgent } from '#edge-agent/agent/agent.ts'
+import { runAgent } from '#edge-agent/fetcher/single-process.ts'
 import { ENTRY } from '#edge-agent/testing/edge-process.ts'
 import { type CompiledModel, LocalTrainer } from '#training/index.ts'
-import { computeDigest } from '#federation/wire/digest.ts'
+import { computeDigest } from '#lib/digest.ts'
 import type { ModelVersion, PublishRequest } from '#federation/wire/generated/tributary.ts'
-import { call } from '#operator/hub/testing/clients.ts'
-import { agentToken, operatorToken } from '#operator/hub/testing/fakes.ts'
+import { call } from '#hub/testing/clients.ts'
+import { agentToken, operatorToken } from '#hub/testing/fakes.ts'
 
 import { CAMPAIGN, LocalCampaign, MODEL, NODES, localRequest } from './testing/local-campaign.ts'
 

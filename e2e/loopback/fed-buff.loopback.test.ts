@@ -6,11 +6,11 @@ import { join } from 'node:path'
 
 import { afterEach, describe, expect, it } from 'vitest'
 
-import type { TransferConfigurationInput } from '#federation/tensors/configuration.ts'
+import type { TransferConfigurationInput } from '#federation/codecs/configuration.ts'
 import { LocalTrainer } from '#training/index.ts'
 import { type CampaignState, RoundState_Phase } from '#federation/wire/generated/tributary.ts'
 
-import { CodecChannel } from './testing/channel.ts'
+import { CodecChannel } from './testing/codec-channel.ts'
 import { CAMPAIGN, LocalCampaign, NODES, localRequest } from './testing/local-campaign.ts'
 
 const ROUNDS = 5

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 
 import type { StrategyConfigurationInput } from '#federation/aggregation/configuration.ts'
-import type { TransferConfigurationInput } from '#federation/tensors/configuration.ts'
+import type { TransferConfigurationInput } from '#federation/codecs/configuration.ts'
 import type { Objective, Personalization } from '#training/index.ts'
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
 

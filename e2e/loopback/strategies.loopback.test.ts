@@ -3,10 +3,10 @@
 import { afterEach, describe, expect, it } from 'vitest'
 
 import type { StrategyConfigurationInput } from '#federation/aggregation/configuration.ts'
-import type { TransferConfigurationInput } from '#federation/tensors/configuration.ts'
+import type { TransferConfigurationInput } from '#federation/codecs/configuration.ts'
 import { type Constants, LocalTrainer, type Objective } from '#training/index.ts'
 
-import { CodecChannel } from './testing/channel.ts'
+import { CodecChannel } from './testing/codec-channel.ts'
 import { LOCAL, LocalCampaign, NODES, localRequest } from './testing/local-campaign.ts'
 
 const ROUNDS = 3

@@ -7,8 +7,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { SmallDisk } from '#federation/coordinator/testing/small-disk.ts'
 import type { TierState } from '#federation/wire/generated/tributary.ts'
-import { HubHttp, readProblem } from '#federation/wire/http.ts'
-import { UPLOAD_HEADERS, updatePath } from '#federation/wire/names.ts'
+import { HubHttp, readProblem } from '#federation/wire/transfer/http.ts'
+import { UPLOAD_HEADERS, updatePath } from '#federation/wire/protocol.ts'
 
 import { expectClose, flatModel, SETTINGS } from './testing/flat-model.ts'
 import { CAMPAIGN, NODES } from './testing/local-campaign.ts'

@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { AttemptRecord } from '#federation/coordinator/store/records.ts'
-import { computeDigest } from '#federation/wire/digest.ts'
+import { computeDigest } from '#lib/digest.ts'
 import { LateUpdates, type RoundPlan, type RoundState } from '#federation/wire/generated/tributary.ts'
-import { HubHttp } from '#federation/wire/http.ts'
-import { type UploadOutcome, uploadUpdate } from '#federation/wire/upload.ts'
+import { HubHttp } from '#federation/wire/transfer/http.ts'
+import { type UploadOutcome, uploadUpdate } from '#federation/wire/transfer/upload.ts'
 
 import { SETTINGS } from './testing/flat-model.ts'
 import { CAMPAIGN, type CampaignSettings, NODES } from './testing/local-campaign.ts'

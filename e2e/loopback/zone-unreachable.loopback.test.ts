@@ -3,8 +3,8 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { RoundState_Phase } from '#federation/wire/generated/tributary.ts'
-import { TestParticipant } from '#operator/hub/testing/clients.ts'
-import { podToken } from '#operator/hub/testing/fakes.ts'
+import { TestParticipant } from '#hub/testing/clients.ts'
+import { podToken } from '#hub/testing/fakes.ts'
 
 import { expectClose, flatModel, SETTINGS } from './testing/flat-model.ts'
 import { CAMPAIGN, NODES } from './testing/local-campaign.ts'

@@ -1,11 +1,11 @@
 // Checks that no program phones home. Each runs a full campaign in an isolated network namespace, and must connect only
 // to the expected servers and write only to its own directories.
 import { beforeAll, describe, expect, it } from 'vitest'
-import { ensurePackages } from '#e2e/cluster/packages.ts'
-import { checkoutFolder } from '#e2e/cluster/paths.ts'
-import { createProgress } from '#e2e/cluster/progress.ts'
-import { run } from '#e2e/cluster/run.ts'
-import type { Traces } from './traced.ts'
+import { ensurePackages } from '#build/common/system-packages.ts'
+import { checkoutFolder } from '#build/common/paths.ts'
+import { createProgress } from '#build/common/progress.ts'
+import { run } from '#build/common/run.ts'
+import type { Traces } from './traced-program.ts'
 
 const PROGRAMS: readonly { name: string; peers: readonly string[] }[] = [
   { name: 'operator', peers: ['API server', 'hub'] },

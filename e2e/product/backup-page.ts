@@ -3,9 +3,9 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { binFolder, checkoutFolder } from '#e2e/cluster/paths.ts'
-import { run } from '#e2e/cluster/run.ts'
-import { ensureBusyboxArchive, busyboxReference } from '#e2e/images/busybox.ts'
+import { binFolder, checkoutFolder } from '#build/common/paths.ts'
+import { run } from '#build/common/run.ts'
+import { ensureBusyboxArchive, busyboxReference } from '#build/images/busybox.ts'
 import { cloudNode } from './install.ts'
 
 /** The headings of the sections that contain commands. */

@@ -1,9 +1,9 @@
 // Installs Tributary on a cluster as a user would, with only the images and Helm.
 import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import { checkoutFolder } from '#e2e/cluster/paths.ts'
-import { run, tryRun } from '#e2e/cluster/run.ts'
-import { toolPath } from '#e2e/cluster/tools.ts'
+import { checkoutFolder } from '#build/common/paths.ts'
+import { run, tryRun } from '#build/common/run.ts'
+import { toolPath } from '#build/tools/tools.ts'
 
 export const NAMESPACE = 'tributary-system'
 

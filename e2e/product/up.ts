@@ -2,13 +2,13 @@
 import os from 'node:os'
 import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import type { Progress } from '#e2e/cluster/progress.ts'
+import type { Progress } from '#build/common/progress.ts'
 import { chooseProvider } from '#e2e/cluster/providers.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import type { Topology } from '#e2e/cluster/topology.ts'
-import { buildImages, imageArchive } from '#e2e/images/build.ts'
-import { images } from '#e2e/images/bundle.ts'
-import { toImageArchitecture } from '#e2e/images/platform.ts'
+import { buildImages, imageArchive } from '#build/images/build.ts'
+import { images } from '#build/images/bundle.ts'
+import { toImageArchitecture } from '#build/images/platform.ts'
 import { CHART, installRelease } from './install.ts'
 
 /** Name of the cluster shared by `make up`, `make demo-cluster` and the e2e tests. */

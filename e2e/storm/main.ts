@@ -2,10 +2,10 @@
 // and clean up. Then restarts everything and checks that nothing is written for five minutes.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command } from 'commander'
-import { createProgress } from '#e2e/cluster/progress.ts'
+import { createProgress } from '#build/common/progress.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { EXAMPLE } from '#e2e/product/campaign-namespace.ts'
-import { runWithKills, runBaseline } from '#e2e/product/disturbed-campaigns.ts'
+import { runWithKills, runBaseline } from '../product/kill-scenario.ts'
 import { copyDataToNodes } from '#e2e/product/example.ts'
 import { listOperatorWrites, restartEverything } from '#e2e/product/idle.ts'
 import { clusterUp, productUp } from '#e2e/product/up.ts'

@@ -6,10 +6,10 @@ import { flushCompileCache } from 'node:module'
 import { pino } from 'pino'
 
 import { loadKernels } from '#kernels/native-kernels.ts'
-import type { BackoffOptions } from '#federation/wire/backoff.ts'
+import type { BackoffOptions } from '#lib/backoff.ts'
 
-import { runAggregation } from '../controller/aggregate.ts'
-import { withExclusiveDir } from '../folder/own.ts'
+import { runAggregation } from '../aggregator/aggregator.ts'
+import { withExclusiveDir } from '../state-dir/exclusive.ts'
 
 export interface ControllerProcessSettings {
   readonly hub: { readonly host: string; readonly port: number; readonly authority: string }

@@ -5,10 +5,10 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-import { COMPILE_CACHE_ENV, resolveEntry } from '#federation/process/testing/startable.ts'
+import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
 import { type HubEndpoint, formatHubAddress } from '#federation/wire/endpoint.ts'
 
-import { SIGNING } from './published.ts'
+import { SIGNING } from './published-models.ts'
 
 /** The edge program's entry file, which its worker threads also start from. */
 export const ENTRY = resolveEntry(new URL('../main.ts', import.meta.url))

@@ -9,7 +9,7 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
 
-import { type PublishOptions, publish } from './published.ts'
+import { type PublishOptions, publish } from './published-models.ts'
 
 export class ScriptedDistribution {
   readonly reports: AgentReport[] = []

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 
-import { readSamples } from '#cli/arms.ts'
+import { readSamples } from '#cli/run/baselines.ts'
 
 import { openExample } from '../campaign.ts'
 import { prepare as prepareTraffic } from '../traffic/samples.ts'

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path'
 
-import { Random } from '#training/runtime/random.ts'
+import { Random } from '#training/random.ts'
 
 import {
   checkNodes,

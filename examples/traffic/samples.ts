@@ -3,7 +3,7 @@
  * congestion ten minutes later. Each node sees only its own district. A whole day is held out as the test set, so that
  * test and training samples never overlap in time.
  */
-import { Random } from '#training/runtime/random.ts'
+import { Random } from '#training/random.ts'
 
 import { checkNodes, type PreparedData, type PrepareRequest, toShuffled, writePrepared } from '../prepared.ts'
 import {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { replayIntoCheck } from '#federation/wire/body.ts'
+import { replayIntoCheck } from '../wire/transfer/receive-body.ts'
 import { Float32Scan, UpdateCheck, type UpdateVerdict } from './check-update.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
 

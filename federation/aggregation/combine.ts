@@ -1,7 +1,7 @@
 // Combines one slice of the updates into a float64 aggregate, as the strategy specifies. Skips updates with zero
 // weight. Weighted sums are accumulated in update order.
 import type { Kernels } from '#kernels/kernels.ts'
-import type { RowReader } from './rows.ts'
+import type { RowReader } from './row-reader.ts'
 import { UPDATES_PER_PASS, type Slice } from './slices.ts'
 import type { Combination } from './strategy.ts'
 

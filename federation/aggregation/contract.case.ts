@@ -9,7 +9,7 @@ import { sameBits } from '#kernels/kernels.case.ts'
 import { mergeUpdates } from './merge.ts'
 import { inMemory, type OpenReader } from './reader.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { createStrategy } from './strategies.ts'
+import { createStrategy } from './create-strategy.ts'
 import type { Strategy } from './strategy.ts'
 import { mergeInMemory, type MergeResult, type TestUpdate } from './testing/merging.ts'
 

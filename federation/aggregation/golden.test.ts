@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { readStrategyConfiguration, type StrategyConfigurationInput } from './configuration.ts'
-import { weiszfeld } from './geometric-median.ts'
+import { weiszfeld } from './strategies/geometric-median.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { createStrategy } from './strategies.ts'
+import { createStrategy } from './create-strategy.ts'
 import { generateUpdates, Lcg } from './testing/inputs.ts'
 import { mergeInMemory, type MergeResult } from './testing/merging.ts'
 

@@ -4,7 +4,7 @@ import { GRAM_BLOCK } from '#kernels/kernels.ts'
 import { measureGeometry } from './measure.ts'
 import { inMemory, Sources } from './reader.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { RowReader } from './rows.ts'
+import { RowReader } from './row-reader.ts'
 import type { Geometry } from './strategy.ts'
 
 const length = 5 * GRAM_BLOCK + 333

@@ -1,7 +1,7 @@
 // The first pass for strategies that need norms or inner products. Accumulates slice by slice in float64, so the result
 // does not depend on the slice length or the memory budget.
 import type { Kernels } from '#kernels/kernels.ts'
-import type { RowReader } from './rows.ts'
+import type { RowReader } from './row-reader.ts'
 import { measuringSlice, iterateSlices } from './slices.ts'
 import type { Geometry } from './strategy.ts'
 

@@ -12,7 +12,7 @@ import { loadCompiledKernels } from '#kernels/native-kernels.ts'
 import { ensureAddon } from '#kernels/native/build.ts'
 import { inMemory, type OpenReader } from './reader.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { createStrategy } from './strategies.ts'
+import { createStrategy } from './create-strategy.ts'
 
 await ensureAddon()
 const compiled = loadCompiledKernels()[0]!

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { float32File } from './float32-file.ts'
 import { mergeUpdates, type AcceptedUpdate, type MergeOptions } from './merge.ts'
 import { zeros } from './reader.ts'
-import { createStrategy } from './strategies.ts'
+import { createStrategy } from './create-strategy.ts'
 import { mergeInMemory } from './testing/merging.ts'
 
 let directory: string

@@ -7,9 +7,9 @@ import { GRAM_LANES, type Kernels } from '#kernels/kernels.ts'
 import { measureGeometry } from './measure.ts'
 import { Sources, type OpenReader, type Source } from './reader.ts'
 import { referenceKernels } from '#kernels/reference-kernels.ts'
-import { RowReader } from './rows.ts'
+import { RowReader } from './row-reader.ts'
 import { combiningSlice, pairsBytes, iterateSlices, type Slice } from './slices.ts'
-import { adjustAllForSums } from './summed.ts'
+import { adjustAllForSums } from './sum-weights.ts'
 import type {
   Combination,
   Combinations,

@@ -1,6 +1,6 @@
 // The hub's interface to the training compiler, which runs in a separate process and is faked in tests. Model-sized
 // data is passed as files, so the hub never holds it in memory.
-import type { ColumnStatistics } from '#training/data/learnt-scales.ts'
+import type { ColumnStatistics } from '#training/data/learned-scales.ts'
 import type { Range } from '#training/compiler/personalization.ts'
 
 /** Bytes, or a file that the receiver now owns. BlobStore.put() moves the file into the store. */

@@ -1,7 +1,7 @@
 // Errors that are safe to return to clients. Each kind maps to a gRPC code and an HTTP status. Any other error is
 // logged, and the client gets a generic message.
 import { status } from '@grpc/grpc-js'
-import { isDiskFull } from '../disk-errors.ts'
+import { isDiskFull } from '#lib/files/disk-errors.ts'
 import { ModelRejectedError } from './compiler.ts'
 
 const CODES = {

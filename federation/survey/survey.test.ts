@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 
-import { Random } from '#training/runtime/random.ts'
+import { Random } from '#training/random.ts'
 
-import { toFixedPoint, ratio, SCALE_BITS } from './exact.ts'
+import { toFixedPoint, ratio, SCALE_BITS } from './fixed-point.ts'
 import { summarize, type Summary } from './summary.ts'
-import { SurveyAggregator } from './total.ts'
+import { SurveyAggregator } from './aggregator.ts'
 
 const PLAIN = { minimum: 2, columns: 2, columnOf: (value: number) => value, classes: 2 }
 

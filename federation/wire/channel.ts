@@ -11,9 +11,9 @@ import {
   status,
 } from '@grpc/grpc-js'
 
-import { RECONNECT_BACKOFF } from './backoff.ts'
+import { RECONNECT_BACKOFF } from '#lib/backoff.ts'
 import { type HubEndpoint, formatHubAddress, serverIdentity } from './endpoint.ts'
-import { MAXIMUM_MESSAGE_BYTES, REASON_TRAILER } from './names.ts'
+import { MAXIMUM_MESSAGE_BYTES, REASON_TRAILER } from './protocol.ts'
 import { proxyAddress } from './proxy.ts'
 
 type ClientConstructor<Client> = new (

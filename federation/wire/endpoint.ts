@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto'
 import { type PeerCertificate, checkServerIdentity } from 'node:tls'
 
 import type { Parent } from './generated/tributary.ts'
-import { CONTROLLER_SERVER_NAME, HUB_SERVER_NAME } from './names.ts'
+import { CONTROLLER_SERVER_NAME, HUB_SERVER_NAME } from './protocol.ts'
 
 const MAXIMUM_CERTIFICATE_LENGTH = 64 * 1024
 

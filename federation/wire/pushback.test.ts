@@ -1,8 +1,8 @@
 import { Metadata } from '@grpc/grpc-js'
 import { expect, it } from 'vitest'
 
-import { Backoff } from './backoff.ts'
-import { PUSHBACK_TRAILER } from './names.ts'
+import { Backoff } from '#lib/backoff.ts'
+import { PUSHBACK_TRAILER } from './protocol.ts'
 import { toRetryableError } from './pushback.ts'
 
 function rejectedCall(value: string): Error {

@@ -2,7 +2,7 @@
 // 50% jitter so that they do not all retry at once.
 import type { IncomingMessage } from 'node:http'
 
-import { PUSHBACK_TRAILER } from './names.ts'
+import { PUSHBACK_TRAILER } from './protocol.ts'
 
 /** Caps the delay that a server can request. */
 const MAX_PUSHBACK_MS = 10 * 60_000

@@ -2,8 +2,8 @@
 // sends the initial messages of each new stream. Messages are delivered in order.
 import type { ClientDuplexStream } from '@grpc/grpc-js'
 
-import { Backoff, type BackoffOptions, sleep } from './backoff.ts'
-import { addTlsHint } from './foreign-certificate.ts'
+import { Backoff, type BackoffOptions, sleep } from '#lib/backoff.ts'
+import { addTlsHint } from './tls-hint.ts'
 
 /** A newly opened call and its cleanup function. */
 export interface OpenCall<Request, Response> {

@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises'
 import { decodeJwt } from 'jose'
 import { z } from 'zod'
 
-import { TOKEN_AUDIENCE } from './names.ts'
+import { TOKEN_AUDIENCE } from './protocol.ts'
 
 const MAXIMUM_TOKEN_BYTES = 64 * 1024
 /** If the process started without a valid token, restarting did not help, so wait this long before restarting again. */

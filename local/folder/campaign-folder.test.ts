@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { readCampaignFolder, type CampaignFolder } from './campaign-folder.ts'
-import { InvalidFolderError } from './refused.ts'
+import { InvalidFolderError } from './errors.ts'
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/digits', import.meta.url))
 

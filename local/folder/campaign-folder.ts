@@ -4,18 +4,18 @@
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import type { DeviceProfileSpec } from '#crds/device-profile.ts'
-import type { EdgeModelSpec } from '#crds/edge-model.ts'
-import type { FederatedRoundSpec } from '#crds/federated-round.ts'
-import type { Fields } from '#crds/judge/schema.ts'
-import { withFileErrors } from '#federation/files.ts'
+import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import type { Fields } from '#crds/validation/schema.ts'
+import { withFileErrors } from '#lib/files/bounded.ts'
 import type { ConfigMap, Node } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
 import { readAndValidate, formatKindAndName } from './manifests.ts'
 import { buildModelConfigMaps, findLocalDownloads } from './model-files.ts'
 import { isServedBy, buildNodes } from './nodes.ts'
 import { validateReferences } from './references.ts'
-import { InvalidFolderError } from './refused.ts'
+import { InvalidFolderError } from './errors.ts'
 
 export interface Manifest<Spec> extends KubeObject {
   spec: Spec

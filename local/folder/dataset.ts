@@ -1,13 +1,13 @@
 // Resolves the data set configuration that a campaign's nodes receive: its location and the model's columns.
-import type { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { toDataProfile } from '#operator/views.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { toDataProfile } from '#operator/runtime/views.ts'
 import {
   type NodeDataset,
   buildNodeDataset,
   getModelDataConfig,
-} from '#operator/federated-round/model-part.ts'
+} from '#operator/federated-round/training-pod/dataset-config.ts'
 import type { CampaignFolder, Manifest } from './campaign-folder.ts'
-import { getCampaignModel } from './model-of.ts'
+import { getCampaignModel } from './campaign-model.ts'
 
 /** Uses the first profile that defines the data set. Folder validation guarantees that one exists. */
 export function resolveDataset(

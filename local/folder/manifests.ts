@@ -1,11 +1,11 @@
 /* Reads manifest files and validates them as the API server would. Objects of other API groups are not validated. */
-import type { DeviceProfileSpec } from '#crds/device-profile.ts'
-import { isTributaryManifest, validate } from '#crds/judge/judge.ts'
-import { MAX_MANIFEST_BYTES, readManifests } from '#crds/judge/read.ts'
-import type { Fields } from '#crds/judge/schema.ts'
-import { profileWarnings } from '#crds/profile-warnings.ts'
-import { readBounded } from '#federation/files.ts'
-import { escapeControlChars } from './printable.ts'
+import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
+import { isTributaryManifest, validate } from '#crds/validation/validate.ts'
+import { MAX_MANIFEST_BYTES, readManifests } from '#crds/validation/read.ts'
+import type { Fields } from '#crds/validation/schema.ts'
+import { profileWarnings } from '#crds/device-profile/warnings.ts'
+import { readBounded } from '#lib/files/bounded.ts'
+import { escapeControlChars } from './escape.ts'
 
 export interface ValidatedFile {
   /** One message per validation error. */

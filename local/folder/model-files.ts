@@ -4,11 +4,11 @@
  */
 import { existsSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model.ts'
-import { readBounded } from '#federation/files.ts'
+import { parseConfigMapUri, type EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { readBounded } from '#lib/files/bounded.ts'
 import type { ConfigMap } from '#operator/kube/resources.ts'
 import { toKey, type KubeObject } from '#operator/kube/types.ts'
-import { InvalidFolderError } from './refused.ts'
+import { InvalidFolderError } from './errors.ts'
 
 type Model = KubeObject & { spec: EdgeModelSpec }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { LabelSelector } from '#crds/kubernetes.ts'
+import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import { generateLabels } from './node-labels.ts'
 
 const edge: LabelSelector = { matchExpressions: [{ key: 'edge', operator: 'Exists' }] }

@@ -1,6 +1,6 @@
 // Generates labels for a device that has no Node manifest, so that it matches the folder's node selectors.
-import type { LabelSelector } from '#crds/kubernetes.ts'
-import { matchesSelector } from '#operator/selector.ts'
+import type { LabelSelector } from '#crds/common/kubernetes.ts'
+import { matchesSelector } from '#operator/runtime/selector.ts'
 
 /** Always set, so that selecting nodes by hostname works as on a cluster. */
 const HOST_NAME = 'kubernetes.io/hostname'

@@ -1,7 +1,7 @@
 // Builds a folder's Nodes: its Node manifests, plus a generated Node for every other data directory.
-import type { LabelSelector } from '#crds/kubernetes.ts'
+import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import type { Node } from '#operator/kube/resources.ts'
-import { matchesSelector } from '#operator/selector.ts'
+import { matchesSelector } from '#operator/runtime/selector.ts'
 import { generateLabels } from './node-labels.ts'
 
 interface SelectorSources {

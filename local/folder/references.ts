@@ -2,12 +2,12 @@
  * Validates references between a folder's manifests. On a cluster a campaign waits for a missing object; locally it
  * would never appear, so it is an error.
  */
-import type { DeviceProfileSpec } from '#crds/device-profile.ts'
-import type { EdgeModelSpec } from '#crds/edge-model.ts'
-import type { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { hasLabels } from '#operator/federated-round/undeclared.ts'
+import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { hasLabels } from '#operator/federated-round/participants/profile-errors.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
-import { toDataProfile } from '#operator/views.ts'
+import { toDataProfile } from '#operator/runtime/views.ts'
 
 interface Parts {
   readonly profiles: readonly (KubeObject & { spec: DeviceProfileSpec })[]

@@ -1,6 +1,6 @@
 // A KubeClient backed by an in-memory store, for running without a cluster. It returns the same errors as the API
 // server, and throws for features that the operator does not use. Contract tests compare it with a real API server.
-import { API_VERSION } from '#crds/names.ts'
+import { API_VERSION } from '#crds/common/names.ts'
 import type {
   ApplyOptions,
   KubeClient,
@@ -14,7 +14,7 @@ import type { WatchStream } from '#operator/kube/watch-stream.ts'
 import { applyFields, merge, recordWrite } from './fields.ts'
 import type { Fields, Owned } from './fields.ts'
 import { openWatch } from './history.ts'
-import { conflict, invalid, unsupported } from './refusals.ts'
+import { conflict, invalid, unsupported } from './errors.ts'
 import { createFilter } from './selection.ts'
 import type { ObjectStore } from './store.ts'
 

@@ -5,7 +5,7 @@ import type { Clock } from '#operator/kube/clock.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import type { WatchEvent, WatchStream } from '#operator/kube/watch-stream.ts'
-import { expired, unsupported } from './refusals.ts'
+import { expired, unsupported } from './errors.ts'
 import { createFilter } from './selection.ts'
 import type { Filter } from './selection.ts'
 

@@ -1,8 +1,8 @@
 // An in-memory object store with the API server semantics that the operator relies on: resource versions,
 // preconditions, generations, finalizers and graceful pod deletion. It does not validate schemas or require namespaces
 // to exist.
-import { API_VERSION } from '#crds/names.ts'
-import { formatTimestamp } from '#operator/conditions.ts'
+import { API_VERSION } from '#crds/common/names.ts'
+import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import type { DeleteOptions } from '#operator/kube/api.ts'
 import type { Clock } from '#operator/kube/clock.ts'
 import { equalValues } from '#operator/kube/compare.ts'
@@ -11,7 +11,7 @@ import type { KubeObject, ObjectMeta, ObjectRef, ResourceType } from '#operator/
 import { hasSameOwners } from './fields.ts'
 import type { Fields, Owned } from './fields.ts'
 import { History } from './history.ts'
-import { alreadyExists, conflict, invalid, notFound, unsupported } from './refusals.ts'
+import { alreadyExists, conflict, invalid, notFound, unsupported } from './errors.ts'
 
 type Type = ResourceType<KubeObject>
 

@@ -1,10 +1,10 @@
 // Translates a Pod manifest into a process command line. A process has no mounts, so volume paths are passed as flags.
 // Each hostPath maps to a path under the node's disk directory.
 import { join } from 'node:path'
-import { TOKEN_DIR } from '#operator/edge-pod.ts'
+import { TOKEN_DIR } from '#operator/pods/edge-pod.ts'
 import { STATE_DIR } from '#operator/federated-round/edge-controllers/manifest.ts'
-import { WORK_DIR } from '#operator/federated-round/pod.ts'
-import { DATA_DIR } from '#operator/federated-round/profile-part.ts'
+import { WORK_DIR } from '#operator/federated-round/training-pod/training-pod.ts'
+import { DATA_DIR } from '#operator/federated-round/training-pod/profile-config.ts'
 import type { Container, Pod, Volume } from '#operator/kube/resources.ts'
 
 export interface PodLocation {

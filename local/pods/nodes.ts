@@ -9,7 +9,7 @@ import { startInformer, type Informer } from '#operator/kube/informer.ts'
 import type { KubeMetrics } from '#operator/kube/metrics.ts'
 import { pods, type Pod } from '#operator/kube/resources.ts'
 import { toKey, type Logger, type Random } from '#operator/kube/types.ts'
-import { toPodView } from '#operator/views.ts'
+import { toPodView } from '#operator/runtime/views.ts'
 import { buildPodCommand } from './command.ts'
 import { PodProcess } from './pod-process.ts'
 

@@ -1,5 +1,5 @@
 // Builds the status of a local pod as the kubelet would, so that the operator reads it as on a cluster.
-import { formatTimestamp } from '#operator/conditions.ts'
+import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import type { ContainerState, Pod } from '#operator/kube/resources.ts'
 
 type PodStatus = NonNullable<Pod['status']>

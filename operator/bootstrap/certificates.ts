@@ -3,7 +3,7 @@
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
-import { HUB_SERVER_NAME } from '#federation/wire/names.ts'
+import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'
 
 export interface HubCertificates {
   /** CA certificate (PEM) that edge nodes trust. */

@@ -3,13 +3,13 @@
 // permission to read the agents' Secrets, and never sees the private key or the feedback tokens.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { API_VERSION, COMPONENTS, LABELS } from '#crds/names.ts'
+import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
 import { secrets } from '#operator/kube/resources.ts'
 import type { Secret } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
-import type { DeviceProfileResource } from '#operator/resources.ts'
+import type { DeviceProfileResource } from '../runtime/custom-resources.ts'
 
 /** The only Secret that the operator may write outside its own namespace. */
 export const AGENT_ACCESS_SECRET = 'tributary-agent-access'

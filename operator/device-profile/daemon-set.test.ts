@@ -4,7 +4,7 @@ import { testCertificate } from '#federation/wire/testing/certificate.ts'
 import type { PodSpec } from '#operator/kube/resources.ts'
 import { buildDaemonSet } from './daemon-set.ts'
 import type { CollectorPodSettings } from './daemon-set.ts'
-import { aSensorProfile, settings } from './testing/listening.ts'
+import { aSensorProfile, settings } from './testing/builders.ts'
 
 function buildPod(spec: Record<string, unknown> = {}, changes: Partial<CollectorPodSettings> = {}): PodSpec {
   const { spec: built } = buildDaemonSet(aSensorProfile(spec), '{}', { ...settings, ...changes })

@@ -1,9 +1,9 @@
 // Builds the DaemonSet that runs a collector on each node that a profile selects. Collectors are as restricted as
 // training pods, open no port, and write to one host directory (two with OPC UA). The kubelet mounts their Secrets.
-import { API_VERSION, COMPONENTS, LABELS } from '#crds/names.ts'
-import type { LabelSelector } from '#crds/kubernetes.ts'
-import { getProfileDir } from '#crds/readings.ts'
-import type { CollectorSettings } from '#operator/collector-settings.ts'
+import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
+import type { LabelSelector } from '#crds/common/kubernetes.ts'
+import { getProfileDir } from '#crds/device-profile/readings.ts'
+import type { CollectorSettings } from '../pods/collector-settings.ts'
 import {
   containerSecurity,
   buildHubEnv,
@@ -11,11 +11,11 @@ import {
   buildInitContainer,
   TOKEN_DIR,
   buildTokenVolume,
-} from '#operator/edge-pod.ts'
-import type { EdgePodSettings } from '#operator/edge-pod.ts'
+} from '../pods/edge-pod.ts'
+import type { EdgePodSettings } from '../pods/edge-pod.ts'
 import type { Container, DaemonSet, PodSpec, Volume } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
-import type { DeviceProfile } from '#operator/objects.ts'
+import type { DeviceProfile } from '../runtime/types.ts'
 import { AGENT_ACCESS_SECRET, callsAgent } from './agent-access.ts'
 import type { AgentProtection } from './agent-access.ts'
 

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { parseCollectorConfig } from '#edge-agent/collect/configuration.ts'
-import { PROBLEMS } from '#edge-agent/collect/problems.ts'
+import { parseCollectorConfig } from '#edge-agent/collector/configuration.ts'
+import { PROBLEMS } from '#edge-agent/collector/problems.ts'
 import type { CollectorProblem } from '#federation/wire/generated/tributary.ts'
 import type { DaemonSet } from '#operator/kube/resources.ts'
 import { aNode, aPod, aProfile, SECOND, T0 } from '#operator/testing/builders.ts'
 import type { AgentProtection } from './agent-access.ts'
 import { decide, deriveEvents } from './decide.ts'
 import type { Observation } from './observe.ts'
-import { aCollection, aSensorProfile, aModelSpec, settings } from './testing/listening.ts'
+import { aCollection, aSensorProfile, aModelSpec, settings } from './testing/builders.ts'
 
 describe('DeviceProfile decide', () => {
   it('counts matching nodes and Ready nodes', () => {

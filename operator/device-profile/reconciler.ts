@@ -1,10 +1,10 @@
 // Wires the DeviceProfile's observe, decide and act steps into the shared reconcile loop.
-import type { DeviceProfileStatus } from '#crds/device-profile.ts'
+import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ensureObject } from '#operator/kube/apply.ts'
 import { daemonSets } from '#operator/kube/resources.ts'
-import type { Reconciler } from '#operator/reconcile.ts'
-import { deviceProfiles } from '#operator/resources.ts'
+import type { Reconciler } from '../runtime/reconcile.ts'
+import { deviceProfiles } from '../runtime/custom-resources.ts'
 import { AgentAccess } from './agent-access.ts'
 import type { CollectorPodSettings } from './daemon-set.ts'
 import { decide, deriveEvents } from './decide.ts'

@@ -1,10 +1,10 @@
 // Executes one decided action for an EdgeModel. Every action is idempotent.
-import { setFinalizer } from '#operator/finalizers.ts'
+import { setFinalizer } from '../runtime/finalizers.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ensureCreated } from '#operator/kube/apply.ts'
-import { edgeModels, federatedRounds } from '#operator/resources.ts'
-import type { Action, Observation } from './decision.ts'
+import { edgeModels, federatedRounds } from '../runtime/custom-resources.ts'
+import type { Action, Observation } from './types.ts'
 
 export async function act(
   context: { client: KubeClient; hub: HubClient },

@@ -1,11 +1,11 @@
 // Builds the manifest that copies a finished campaign for retraining. Pure. The name includes the due time, so retries
 // cannot create a second copy.
 import { hash } from 'node:crypto'
-import { API_VERSION, COPY_OF_LABEL, REASON_ANNOTATION } from '#crds/names.ts'
+import { API_VERSION, COPY_OF_LABEL, REASON_ANNOTATION } from '#crds/common/names.ts'
 import type { Applied } from '#operator/kube/types.ts'
-import type { EdgeModel } from '#operator/objects.ts'
-import type { FederatedRoundResource } from '#operator/resources.ts'
-import type { CampaignView } from './decision.ts'
+import type { EdgeModel } from '../runtime/types.ts'
+import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
+import type { CampaignView } from './types.ts'
 
 /** The maximum length of a FederatedRound name, minus a suffix such as `-20261222-0200`. */
 const MAX_PREFIX_LENGTH = 63 - 14

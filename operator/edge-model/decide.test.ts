@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
-import { EdgeModelSpec } from '#crds/edge-model.ts'
-import { FINALIZER } from '#crds/names.ts'
+import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { FINALIZER } from '#crds/common/names.ts'
 import {
   AgentState,
   ModelState,
   ModelState_Phase as Phase,
   ModelVersion,
 } from '#federation/wire/generated/tributary.ts'
-import type { EdgeModel } from '#operator/objects.ts'
+import type { EdgeModel } from '../runtime/types.ts'
 import { aNode, SECOND, T0 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
-import type { Observation } from './decision.ts'
+import type { Observation } from './types.ts'
 import { deriveEvents } from './status.ts'
 
 const V1 = ModelVersion.fromPartial({ version: 1, digest: 'sha256:1', createdUnixMs: T0 })

@@ -1,18 +1,18 @@
 // Decides an EdgeModel's actions and status as a pure function of one observation. The hub admits the model file,
 // stores versions and tracks agents; this module builds the plan sent to the hub and the status shown to users.
-import type { EdgeModelStatus } from '#crds/edge-model.ts'
-import { FINALIZER } from '#crds/names.ts'
+import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import { FINALIZER } from '#crds/common/names.ts'
 import type { ModelPlan } from '#federation/wire/generated/tributary.ts'
-import { selectNodes } from '#operator/nodes.ts'
-import type { EdgeModel, NodeView } from '#operator/objects.ts'
-import { serializeDataSpec } from './data.ts'
-import type { Decision, Observation } from './decision.ts'
-import { isExportUnacknowledged, buildExportPlan } from './published.ts'
+import { selectNodes } from '../runtime/nodes.ts'
+import type { EdgeModel, NodeView } from '../runtime/types.ts'
+import { serializeDataSpec } from './data-spec.ts'
+import type { Decision, Observation } from './types.ts'
+import { isExportUnacknowledged, buildExportPlan } from './export.ts'
 import { isHubUnconfirmed, serializeHistory } from './recovery.ts'
 import { planRetraining } from './retraining.ts'
 import { buildRolloutPlan } from './rollout-plan.ts'
-import { hasAgentInGracePeriod } from './rollout.ts'
-import { isRolloutUnreported } from './staged.ts'
+import { hasAgentInGracePeriod } from './agent-summary.ts'
+import { isRolloutUnreported } from './staged-rollout.ts'
 import { buildStatus } from './status.ts'
 
 /** Phases that need no polling: only an external change can end them. */

@@ -1,9 +1,9 @@
 // Computes the Drifted condition: whether predictions have drifted from the version's first day on at least
 // spec.retraining.drift.nodesPercent of the nodes. The hub counts the drifted nodes. Pure.
 import type { DriftState } from '#federation/wire/generated/tributary.ts'
-import type { ConditionInput, ConditionState } from '#operator/conditions.ts'
-import { hubUnreachable } from '#operator/conditions.ts'
-import type { Observation } from './decision.ts'
+import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
+import { hubUnreachable } from '../runtime/conditions.ts'
+import type { Observation } from './types.ts'
 
 export interface Drift {
   fact: ConditionInput

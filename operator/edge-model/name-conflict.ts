@@ -1,10 +1,10 @@
 // Detects serving-name conflicts. Agents serve a model as `<namespace>.<name>` and, if unambiguous on the node, as
 // `<name>`, so one team's new model can break another team's clients. Both models get a condition. Pure.
 import { type NamedModel, qualifiedName } from '#federation/model-name.ts'
-import type { ConditionInput } from '#operator/conditions.ts'
-import { selectNodes } from '#operator/nodes.ts'
-import type { NodeView } from '#operator/objects.ts'
-import type { Observation } from './decision.ts'
+import type { ConditionInput } from '../runtime/conditions.ts'
+import { selectNodes } from '../runtime/nodes.ts'
+import type { NodeView } from '../runtime/types.ts'
+import type { Observation } from './types.ts'
 
 const MAX_LISTED = 5
 

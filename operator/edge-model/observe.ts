@@ -1,15 +1,15 @@
 // Gathers the input for an EdgeModel decision from the caches and the hub.
-import { REASON_ANNOTATION } from '#crds/names.ts'
-import { tryHubCall } from '#operator/hub-client/from-hub.ts'
+import { REASON_ANNOTATION } from '#crds/common/names.ts'
+import { tryHubCall } from '../hub-client/hub-result.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'
-import { indexAgentPods } from '#operator/installation.ts'
+import { indexAgentPods } from '../runtime/system-pods.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
-import type { EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
-import { hasEnded, toNodeViews, toObserved } from '#operator/views.ts'
-import type { EdgeModel } from '#operator/objects.ts'
-import type { CampaignView, Observation } from './decision.ts'
+import type { EdgeModelResource, FederatedRoundResource } from '../runtime/custom-resources.ts'
+import { hasEnded, toNodeViews, toObserved } from '../runtime/views.ts'
+import type { EdgeModel } from '../runtime/types.ts'
+import type { CampaignView, Observation } from './types.ts'
 import { hasNameConflict } from './name-conflict.ts'
 
 export interface Sources {

@@ -1,18 +1,18 @@
 // Detects that the hub has lost model history. The status holds a second copy of that history, used to check and
 // recover the hub, so it must never be overwritten from a hub that may have lost data. Pure.
-import type { EdgeModelStatus } from '#crds/edge-model.ts'
-import { RECOVERY_REASONS } from '#crds/recovery.ts'
-import { computeDigest } from '#federation/wire/digest.ts'
+import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
+import { computeDigest } from '#lib/digest.ts'
 import {
   type HistoryState,
   type ModelState,
   ModelState_Phase as Phase,
 } from '#federation/wire/generated/tributary.ts'
-import type { ModelHistory } from '#federation/wire/model-history.ts'
-import type { ConditionState } from '#operator/conditions.ts'
-import type { EdgeModel } from '#operator/objects.ts'
-import { toSortedJson } from '#operator/sorted-json.ts'
-import type { Observation } from './decision.ts'
+import type { ModelHistory } from '#federation/wire/reports/model-history.ts'
+import type { ConditionState } from '../runtime/conditions.ts'
+import type { EdgeModel } from '../runtime/types.ts'
+import { toSortedJson } from '#lib/sorted-json.ts'
+import type { Observation } from './types.ts'
 
 /** Builds the JSON for ModelPlan.history. */
 export function serializeHistory({ spec }: EdgeModel, status: EdgeModelStatus): string {

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { EdgeModelSpec } from '#crds/edge-model.ts'
-import { FederatedRoundSpec } from '#crds/federated-round.ts'
+import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import { minimalModel, minimalRound } from '#crds/testing/manifests.ts'
 import { ModelState, ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { DriftState } from '#federation/wire/generated/tributary.ts'
 import { aCampaign, aNode, T0 } from '#operator/testing/builders.ts'
 import { getCopyName } from './campaign-copy.ts'
 import { decide } from './decide.ts'
-import type { Action, CampaignView, Observation } from './decision.ts'
+import type { Action, CampaignView, Observation } from './types.ts'
 import { deriveEvents } from './status.ts'
 
 const HOUR = 3_600_000

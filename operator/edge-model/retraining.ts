@@ -1,15 +1,15 @@
 // Decides whether an EdgeModel is due for retraining, which copies a finished campaign. Pure. All state is in the
 // cluster: a copy is named after its due time, and the status keeps that time until the copy is observed. So no copy is
 // created twice, and several missed schedule times produce only one copy.
-import type { EdgeModelSpec } from '#crds/edge-model.ts'
-import type { RetrainingStatus } from '#crds/retraining.ts'
-import type { ConditionInput, ConditionState } from '#operator/conditions.ts'
-import { formatTimestamp } from '#operator/conditions.ts'
-import { validateCronRule, nextRunAfter } from '#operator/cron.ts'
-import type { CronRule } from '#operator/cron.ts'
-import type { StatusEvent } from '#operator/events.ts'
+import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import type { RetrainingStatus } from '#crds/edge-model/retraining.ts'
+import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
+import { formatTimestamp } from '../runtime/conditions.ts'
+import { validateCronRule, nextRunAfter } from '#lib/cron/cron.ts'
+import type { CronRule } from '#lib/cron/cron.ts'
+import type { StatusEvent } from '../runtime/status-events.ts'
 import { getCopyName, buildCampaignCopy } from './campaign-copy.ts'
-import type { Action, CampaignView, Observation } from './decision.ts'
+import type { Action, CampaignView, Observation } from './types.ts'
 import { evaluateDrift } from './drift.ts'
 
 /** Number of finished copies kept for inspection. */

@@ -1,9 +1,9 @@
 // Builds the hub's plan for spec.rollout. Only the operator knows node labels, so it resolves which nodes each step
 // selects and which nodes are held. Pure.
-import { HOLD_LABEL } from '#crds/names.ts'
+import { HOLD_LABEL } from '#crds/common/names.ts'
 import type { RolloutPlan } from '#federation/wire/generated/tributary.ts'
-import { selectNodes } from '#operator/nodes.ts'
-import type { EdgeModel, NodeView } from '#operator/objects.ts'
+import { selectNodes } from '../runtime/nodes.ts'
+import type { EdgeModel, NodeView } from '../runtime/types.ts'
 
 /** Returns undefined without spec.rollout; versions then go to all nodes at once. */
 export function buildRolloutPlan(model: EdgeModel, serving: readonly NodeView[]): RolloutPlan | undefined {

@@ -1,21 +1,26 @@
 // Builds an EdgeModel's status (admission result, versions, rollout progress) and the events for its changes.
-import type { EdgeModelStatus } from '#crds/edge-model.ts'
+import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { ModelState, ModelVersion, RolloutState } from '#federation/wire/generated/tributary.ts'
-import { buildCommonStatus, formatTimestamp } from '#operator/conditions.ts'
-import type { StatusEvent } from '#operator/events.ts'
-import { conditionEvents, nodeEvents } from '#operator/events.ts'
-import type { NodeView } from '#operator/objects.ts'
-import { toStatusMetrics } from '#operator/shown-metrics.ts'
-import { buildConditions, MAX_AGENTS, BENIGN_REASONS, derivePhase } from './condition-facts.ts'
-import type { Observation } from './decision.ts'
+import { buildCommonStatus, formatTimestamp } from '../runtime/conditions.ts'
+import type { StatusEvent } from '../runtime/status-events.ts'
+import { conditionEvents, nodeEvents } from '../runtime/status-events.ts'
+import type { NodeView } from '../runtime/types.ts'
+import { toStatusMetrics } from '../runtime/status-metrics.ts'
+import { buildConditions, MAX_AGENTS, BENIGN_REASONS, derivePhase } from './conditions.ts'
+import type { Observation } from './types.ts'
 import { buildNameConflictConditions } from './name-conflict.ts'
 import { buildHistoryStatus, isHubUnconfirmed, evaluateRecovery } from './recovery.ts'
 import { retrainingEvents } from './retraining.ts'
 import type { Retraining } from './retraining.ts'
 import { listHeldNodes } from './rollout-plan.ts'
-import { summarizeAgents } from './rollout.ts'
-import type { AgentSummary, RolloutTarget } from './rollout.ts'
-import { isRolloutStarting, buildRolloutStatus, getStagedRollout, listAllowedVersions } from './staged.ts'
+import { summarizeAgents } from './agent-summary.ts'
+import type { AgentSummary, RolloutTarget } from './agent-summary.ts'
+import {
+  isRolloutStarting,
+  buildRolloutStatus,
+  getStagedRollout,
+  listAllowedVersions,
+} from './staged-rollout.ts'
 
 export function buildStatus(
   observed: Observation,

@@ -12,8 +12,8 @@ import {
   T0,
 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
-import type { Action, Observation } from './decision.ts'
-import { desiredConfigKey } from './profile-part.ts'
+import type { Action, Observation } from './types.ts'
+import { desiredConfigKey } from './training-pod/profile-config.ts'
 
 const DATASET = { hostPath: '/srv/digits/samples.csv', labelColumns: ['label'] }
 const done = (roundNumber: number, changes = {}) =>

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { Observation } from './decision.ts'
+import type { Observation } from './types.ts'
 import { aNode, aPod, aCampaign, anObservation, SECOND, T0 } from '#operator/testing/builders.ts'
 import { decide } from './decide.ts'
-import { deriveEvents } from './transitions.ts'
+import { deriveEvents } from './status/events.ts'
 
 const DELETED = T0 + 100 * SECOND
 const unreachable = aNode('a', { ready: 'Unknown', readySince: '2026-01-01T00:00:07Z' })

@@ -1,13 +1,13 @@
 // Deletes a FederatedRound: first its hub data and pods, then the object. A pod on an unreachable node may still be
 // running, so the finalizer waits for it for up to maxOfflineSeconds. It waits only briefly for an unreachable hub,
 // because orphan cleanup removes campaigns without an object once the hub is back.
-import { FINALIZER } from '#crds/names.ts'
-import type { FederatedRoundStatus } from '#crds/federated-round.ts'
-import { buildCommonStatus, formatTimestamp } from '#operator/conditions.ts'
-import type { ConditionInput } from '#operator/conditions.ts'
-import type { PodView } from '#operator/objects.ts'
-import type { Action, Decision, Observation } from './decision.ts'
-import { findNode } from './pool.ts'
+import { FINALIZER } from '#crds/common/names.ts'
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { buildCommonStatus, formatTimestamp } from '../runtime/conditions.ts'
+import type { ConditionInput } from '../runtime/conditions.ts'
+import type { PodView } from '../runtime/types.ts'
+import type { Action, Decision, Observation } from './types.ts'
+import { findNode } from './participants/pool.ts'
 
 /** Maximum interval between reconciles. */
 const REQUEUE_MS = 15_000

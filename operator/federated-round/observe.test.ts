@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 
-import { API_VERSION, COMPONENTS, LABELS } from '#crds/names.ts'
+import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { Cache } from '#operator/kube/cache.ts'
 import type { Pod } from '#operator/kube/resources.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
-import type { FederatedRoundResource } from '#operator/resources.ts'
+import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
 import { ScriptedHub } from '#operator/testing/scripted-hub.ts'
 import { observe, type Sources } from './observe.ts'
 

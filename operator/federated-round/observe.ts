@@ -1,27 +1,31 @@
 // Gathers the input for a FederatedRound decision from the caches and the hub into one value. Missing objects are
 // undefined, and an unreachable hub is reported as a value instead of an exception.
-import { RECOVERY_REASONS } from '#crds/recovery.ts'
-import { tryHubCall } from '#operator/hub-client/from-hub.ts'
+import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
+import { tryHubCall } from '../hub-client/hub-result.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
 import type { Selection } from '#operator/kube/api.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'
 import type { ObjectRef } from '#operator/kube/types.ts'
-import { COMPONENTS, LABELS } from '#crds/names.ts'
+import { COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import type { ModelState } from '#federation/wire/generated/tributary.ts'
-import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
+import type {
+  DeviceProfileResource,
+  EdgeModelResource,
+  FederatedRoundResource,
+} from '../runtime/custom-resources.ts'
 import {
   toDataProfile,
   toEdgeControllerView,
   toNodeViews,
   toObserved,
   toTrainingPodView,
-} from '#operator/views.ts'
-import type { FederatedRound } from '#operator/objects.ts'
-import type { ModelView, Observation } from './decision.ts'
-import { getModelDataConfig, getSurveyShape } from './model-part.ts'
-import { identifyCampaign, parseRecord } from './record.ts'
+} from '../runtime/views.ts'
+import type { FederatedRound } from '../runtime/types.ts'
+import type { ModelView, Observation } from './types.ts'
+import { getModelDataConfig, getSurveyShape } from './training-pod/dataset-config.ts'
+import { identifyCampaign, parseRecord } from './restore/record.ts'
 
 export interface Sources {
   campaigns: ReadonlyCache<FederatedRoundResource>

@@ -1,6 +1,6 @@
 // Checks that every setting in the manifest reaches the configurations sent to the hub.
 import { describe, expect, it } from 'vitest'
-import { readTransferConfiguration } from '#federation/tensors/configuration.ts'
+import { readTransferConfiguration } from '#federation/codecs/configuration.ts'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { LearningRateSchedule } from '#training/runtime/schedule.ts'
 import { Personalization, TrainingConfiguration } from '#training/configuration.ts'

@@ -1,6 +1,6 @@
 // Builds the campaign plan for the hub. The plan is deterministic, so resending it is idempotent.
-import type { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { flattenUnion } from '#crds/members.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { flattenUnion } from '#crds/common/unions.ts'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import type {
   CampaignPlan,
@@ -10,10 +10,10 @@ import type {
   TrainingPlan,
 } from '#federation/wire/generated/tributary.ts'
 import { HoldoutSplit, LateUpdates } from '#federation/wire/generated/tributary.ts'
-import { parseQuantity } from '#crds/quantity.ts'
-import { getLocalObjective } from '#federation/aggregation/strategies.ts'
-import type { Observation } from './decision.ts'
-import { getPodName } from './participants.ts'
+import { parseQuantity } from '#crds/common/quantity.ts'
+import { getLocalObjective } from '#federation/aggregation/create-strategy.ts'
+import type { Observation } from './types.ts'
+import { getPodName } from './participants/participants.ts'
 
 export interface PlanParts {
   round: RoundPlan | undefined

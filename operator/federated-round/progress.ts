@@ -1,7 +1,7 @@
 // Reads a campaign's progress from the hub's state. Pure.
 import type { RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import type { Observation } from './decision.ts'
+import type { Observation } from './types.ts'
 
 /** Returns the last round that was merged and evaluated. */
 export function findLastDoneRound(observed: Observation): RoundState | undefined {

@@ -1,16 +1,16 @@
 // Wires the FederatedRound's observe, decide, act and event steps into the shared reconcile loop.
-import type { FederatedRoundStatus } from '#crds/federated-round.ts'
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { toKey } from '#operator/kube/types.ts'
-import type { Reconciler } from '#operator/reconcile.ts'
-import { federatedRounds } from '#operator/resources.ts'
+import type { Reconciler } from '../runtime/reconcile.ts'
+import { federatedRounds } from '../runtime/custom-resources.ts'
 import { act } from './act.ts'
 import type { ActContext } from './act.ts'
 import { decide } from './decide.ts'
-import type { Action, Observation } from './decision.ts'
+import type { Action, Observation } from './types.ts'
 import { observe } from './observe.ts'
 import type { Sources } from './observe.ts'
-import { getCreatedPodName, RejectedPods } from './rejected-pods.ts'
-import { deriveEvents } from './transitions.ts'
+import { getCreatedPodName, RejectedPods } from './training-pod/rejected-pods.ts'
+import { deriveEvents } from './status/events.ts'
 
 export function federatedRoundReconciler(
   sources: Sources,

@@ -7,21 +7,21 @@
 import type { Reason } from '#crds/reasons.ts'
 import type { ParticipantState, RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
-import { isConditionTrue, formatTimestamp } from '#operator/conditions.ts'
-import { sampleParticipants, listTrainingNodes } from './participants.ts'
-import type { Observation } from './decision.ts'
+import { isConditionTrue, formatTimestamp } from '../runtime/conditions.ts'
+import { sampleParticipants, listTrainingNodes } from './participants/participants.ts'
+import type { Observation } from './types.ts'
 import { isBuffered } from './plan.ts'
-import { getPool, getUsableNodes } from './pool.ts'
+import { getPool, getUsableNodes } from './participants/pool.ts'
 import {
   findLastDoneRound,
   getPublishedVersion,
   findRoundBelowQuorum,
   describeReachedTarget,
 } from './progress.ts'
-import type { CampaignResult } from './record.ts'
-import { getReportedRejection } from './rejected-pods.ts'
-import { describeRestored, findLostProgress } from './restore.ts'
-import { findProfileError } from './undeclared.ts'
+import type { CampaignResult } from './restore/record.ts'
+import { getReportedRejection } from './training-pod/rejected-pods.ts'
+import { describeRestored, findLostProgress } from './restore/restore.ts'
+import { findProfileError } from './participants/profile-errors.ts'
 
 export type Situation =
   | {

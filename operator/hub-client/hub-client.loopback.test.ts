@@ -2,11 +2,11 @@
 import { once } from 'node:events'
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
-import { operatorToken } from '#operator/hub/testing/fakes.ts'
-import { startTestHub } from '#operator/hub/testing/harness.ts'
-import type { TestHub } from '#operator/hub/testing/harness.ts'
-import type { HubOptions } from '#operator/hub/options.ts'
-import { until } from '#operator/hub/testing/story.ts'
+import { operatorToken } from '#hub/testing/fakes.ts'
+import { startTestHub } from '#hub/testing/harness.ts'
+import type { TestHub } from '#hub/testing/harness.ts'
+import type { HubOptions } from '#hub/options.ts'
+import { until } from '#hub/testing/scenario.ts'
 import { createControlClient } from './hub-client.ts'
 
 let test: TestHub | undefined

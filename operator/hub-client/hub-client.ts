@@ -1,8 +1,8 @@
 // Client of the hub's Control service. The change stream only names changed objects, and reconnects indefinitely.
-import { Backoff } from '#federation/wire/backoff.ts'
+import { Backoff } from '#lib/backoff.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
-import { computeDigest } from '#federation/wire/digest.ts'
+import { computeDigest } from '#lib/digest.ts'
 import { Change_Kind, ControlClient, Plan } from '#federation/wire/generated/tributary.ts'
 import type {
   CampaignIdentity,
@@ -16,8 +16,8 @@ import type {
   ModelVersion,
   PublishRequest,
 } from '#federation/wire/generated/tributary.ts'
-import { HubRpc, type CallOptions } from './calls.ts'
-import { StateCache } from './states.ts'
+import { HubRpc, type CallOptions } from './rpc.ts'
+import { StateCache } from './state-cache.ts'
 
 /** Receives notifications from the hub's change stream. */
 export interface HubListener {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { canonicalJson, equalValues, findDifference } from './compare.ts'
-import { parseQuantity } from '#crds/quantity.ts'
+import { parseQuantity } from '#crds/common/quantity.ts'
 
 describe('canonical JSON', () => {
   it('ignores key order and undefined fields', () => {

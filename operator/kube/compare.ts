@@ -1,6 +1,6 @@
 // Compares desired objects with those stored by the API server. Pure.
 
-import { parseQuantity } from '#crds/quantity.ts'
+import { parseQuantity } from '#crds/common/quantity.ts'
 
 /** JSON with sorted keys and without undefined, so that equal values give equal text. */
 export function canonicalJson(value: unknown): string {

@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { run } from '#e2e/cluster/run.ts'
-import { toolPath } from '#e2e/cluster/tools.ts'
+import { run } from '#build/common/run.ts'
+import { toolPath } from '#build/tools/tools.ts'
 import type { KubeClient } from './client.ts'
 import { createEventRecorder } from './events.ts'
 import type { EventRecorder, EventRecorderOptions, EventSubject } from './events.ts'

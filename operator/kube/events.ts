@@ -2,7 +2,7 @@
 // same series, even across restarts. Recording never throws or blocks, and its buffer is bounded. Failed writes are
 // retried a limited number of times, then counted and dropped.
 
-import { SerialQueue } from '#federation/serial-queue.ts'
+import { SerialQueue } from '#lib/serial-queue.ts'
 import { createHash } from 'node:crypto'
 import type { KubeClient } from './api.ts'
 import type { Clock } from './clock.ts'

@@ -1,7 +1,7 @@
 // A deduplicating work queue. Each key is queued at most once and processed by one worker at a time. It becomes ready
 // at the earliest requested time, backs off after failures, and cools down between runs. Idle keys use no memory.
 
-import { backoffMs } from '#federation/wire/backoff.ts'
+import { backoffMs } from '#lib/backoff.ts'
 import type { Clock } from './clock.ts'
 import type { Key, Random } from './types.ts'
 

@@ -4,7 +4,7 @@
 
 import type { IncomingMessage } from 'node:http'
 import { ApiError, errorMessage } from './errors.ts'
-import { LineSplitter } from './lines.ts'
+import { LineSplitter } from './line-splitter.ts'
 import type { KubeObject } from './types.ts'
 
 export interface WatchEvent<T extends KubeObject> {

@@ -9,13 +9,13 @@
 // After a failure it falls back a state and retries with jittered exponential backoff, honoring Retry-After.
 // Resource versions are opaque: they are passed back to the server and never ordered.
 
-import { Backoff } from '#federation/wire/backoff.ts'
+import { Backoff } from '#lib/backoff.ts'
 import type { ListPage } from './api.ts'
 import type { Clock } from './clock.ts'
 import { sleep } from './clock.ts'
 import { ApiError, errorMessage } from './errors.ts'
-import { RelistSchedule } from './list-age.ts'
-import type { RelistIntervals } from './list-age.ts'
+import { RelistSchedule } from './relist-schedule.ts'
+import type { RelistIntervals } from './relist-schedule.ts'
 import type { KubeObject, Random } from './types.ts'
 import type { WatchEvent, WatchStream } from './watch-stream.ts'
 

@@ -1,19 +1,19 @@
 // Builders for table tests of decide. Every field has a sensible default, so a test sets only what matters to it.
-import { withFiles } from '#crds/readings.ts'
-import { DeviceProfileSpec } from '#crds/device-profile.ts'
-import { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { FINALIZER } from '#crds/names.ts'
+import { withFiles } from '#crds/device-profile/readings.ts'
+import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
+import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { FINALIZER } from '#crds/common/names.ts'
 import {
   CampaignState,
   ParticipantState,
   RoundState,
   RoundState_Phase as Phase,
 } from '#federation/wire/generated/tributary.ts'
-import type { Observation } from '#operator/federated-round/decision.ts'
-import { getPodName } from '#operator/federated-round/participants.ts'
+import type { Observation } from '../federated-round/types.ts'
+import { getPodName } from '../federated-round/participants/participants.ts'
 import { getControllerPodName } from '#operator/federated-round/edge-controllers/placement.ts'
 import type { ZoneStatus } from '#operator/federated-round/edge-controllers/placement.ts'
-import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '#operator/objects.ts'
+import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '../runtime/types.ts'
 
 /** 2026-01-01T00:00:00Z, the creation time of the test campaigns. */
 export const T0 = Date.UTC(2026, 0, 1)

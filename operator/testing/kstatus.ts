@@ -1,5 +1,5 @@
 // The rules of sigs.k8s.io/cli-utils/pkg/kstatus, by which Flux, Helm and cli-utils classify a custom resource.
-import type { Condition } from '#crds/kubernetes.ts'
+import type { Condition } from '#crds/common/kubernetes.ts'
 
 export type Kstatus = 'Terminating' | 'InProgress' | 'Failed' | 'Current'
 

@@ -1,8 +1,8 @@
 import { TierState } from '#federation/wire/generated/tributary.ts'
 import { decide } from '#operator/federated-round/decide.ts'
-import type { Observation } from '#operator/federated-round/decision.ts'
+import type { Observation } from '../federated-round/types.ts'
 import type { ZoneStatus } from '#operator/federated-round/edge-controllers/placement.ts'
-import type { NodeView } from '#operator/objects.ts'
+import type { NodeView } from '../runtime/types.ts'
 import { aCampaign, aHubState, aNode, aPod, aRoundState, anObservation } from './builders.ts'
 
 export const LABEL = 'topology.kubernetes.io/zone'

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { minimalModel, minimalProfile, minimalRound } from '#crds/testing/manifests.ts'
 import { MLP, modelBytes } from '#training/testdata/models.ts'
-import { Random } from '#training/runtime/random.ts'
+import { Random } from '#training/random.ts'
 
 export interface TestFolder {
   /** FederatedRound spec overrides, by campaign name. */

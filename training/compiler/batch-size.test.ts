@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from './compile.ts'
-import { checkTrainability } from './examination.ts'
-import { int, int64Tensor, ints } from '../model/graph.ts'
-import { readModel } from '../model/model.ts'
-import { LocalTrainer } from '../runtime/session.ts'
+import { checkTrainability } from './trainability.ts'
+import { int, int64Tensor, ints } from '../graph/graph.ts'
+import { readModel } from '../onnx/read.ts'
+import { LocalTrainer } from '../runtime/local-trainer.ts'
 import { modelBytes, type ModelParts, node, someNumbers, weight, x } from '../testdata/models.ts'
 
 const SETTINGS = { loss: { type: 'MeanSquaredError' }, optimizer: { type: 'SGD' } } as const

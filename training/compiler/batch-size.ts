@@ -2,12 +2,12 @@
  * Some models run with only one batch size, because it is a constant in the graph or a recurrent layer takes its state
  * as an input. This file finds that size so that the error message can suggest it.
  */
-import { discover, type Discovered } from './discover.ts'
+import { discover, type Discovered } from './frontend/discover.ts'
 import { ModelError } from '../errors.ts'
-import { findBatchAxes } from '../model/batch-axis.ts'
-import { collectConstants } from '../model/fixed-batch.ts'
-import type { PreparedModel } from './prepare.ts'
-import { probeRows } from './rows.ts'
+import { findBatchAxes } from '../onnx/batch-axis.ts'
+import { collectConstants } from '../onnx/transforms/fixed-batch.ts'
+import type { PreparedModel } from './frontend/prepare.ts'
+import { probeRows } from './row-probe.ts'
 
 /** Each candidate costs a discovery run. */
 const MAX_CANDIDATES = 4

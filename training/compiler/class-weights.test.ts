@@ -5,9 +5,9 @@ import { describe, expect, it } from 'vitest'
 import { balancedWeights } from './class-weights.ts'
 import { compileTraining } from './compile.ts'
 import type { TrainingConfigurationInput } from '../configuration.ts'
-import { readModel } from '../model/model.ts'
+import { readModel } from '../onnx/read.ts'
 import type { Samples } from '../runtime/samples.ts'
-import { LocalTrainer } from '../runtime/session.ts'
+import { LocalTrainer } from '../runtime/local-trainer.ts'
 
 const MODEL = readModel(readFileSync(new URL('../testdata/mlp.onnx', import.meta.url)))
 const settings = (changes: Partial<TrainingConfigurationInput>): TrainingConfigurationInput => ({

@@ -1,15 +1,15 @@
-import { InferenceSession } from '../runtime/onnx-runtime.ts'
+import { InferenceSession } from '../onnx/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from './compile.ts'
-import { assertTrainable } from './examination.ts'
+import { assertTrainable } from './trainability.ts'
 import type { TrainingConfigurationInput } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
-import { floatTensor, int, int64Tensor, ints, MAX_FLOAT32 } from '../model/graph.ts'
+import { floatTensor, int, int64Tensor, ints, MAX_FLOAT32 } from '../graph/graph.ts'
 import { readManifest } from '../manifest.ts'
-import { readModel } from '../model/model.ts'
-import { findProblems } from './prepare.ts'
-import { LocalTrainer } from '../runtime/session.ts'
+import { readModel } from '../onnx/read.ts'
+import { findProblems } from './frontend/prepare.ts'
+import { LocalTrainer } from '../runtime/local-trainer.ts'
 import { filled, MLP, modelBytes, type ModelParts, node, weight, x } from '../testdata/models.ts'
 
 const SGD: TrainingConfigurationInput = {

@@ -3,33 +3,33 @@
  * optimizer) and an evaluation graph. The output is deterministic: the same model and configuration give the same
  * bytes.
  */
-import { computeBaseLayout, writeBase } from '../adapters/base.ts'
-import { addBaseInputs } from '../adapters/base-readers.ts'
-import { insertAdapters } from '../adapters/insert.ts'
+import { computeBaseLayout, writeBase } from './frontend/base-weights.ts'
+import { addBaseInputs } from './adapters/base-inputs.ts'
+import { insertAdapters } from './adapters/insert.ts'
 import { resolveClassWeights } from './class-weights.ts'
 import {
   readConfiguration,
   type TrainingConfiguration,
   type TrainingConfigurationInput,
 } from '../configuration.ts'
-import { chooseShardCount } from '../runtime/data-parallel/shares.ts'
-import { discover, type Discovered } from './discover.ts'
-import { emitForward } from './emit.ts'
+import { chooseShardCount } from './sharding.ts'
+import { discover, type Discovered } from './frontend/discover.ts'
+import { emitForward } from './step/forward.ts'
 import { ModelError } from '../errors.ts'
-import type { Graph, ValueInfo } from '../model/graph.ts'
-import { listMetrics, type SampleMetric } from './losses.ts'
+import type { Graph, ValueInfo } from '../graph/graph.ts'
+import { listMetrics, type SampleMetric } from './step/losses.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
-import { estimateArenaBytes, countHeldElements, estimateTrainingBytes } from '../memory/memory-estimate.ts'
-import { memoryLimitError, type MemoryPlan, listMemoryPlans, UNLIMITED } from '../memory/memory-plan.ts'
-import type { Model } from '../model/model.ts'
-import { getFrameworkNames, type ModelParameter } from './parameters.ts'
-import { prepareModel, type PreparedModel, selectOutput } from './prepare.ts'
-import { prune } from './prune.ts'
+import { estimateArenaBytes, countHeldElements, estimateTrainingBytes } from './memory/estimate.ts'
+import { memoryLimitError, type MemoryPlan, listMemoryPlans, UNLIMITED } from './memory/plan.ts'
+import type { Model } from '../onnx/read.ts'
+import { getFrameworkNames, type ModelParameter } from './frontend/parameters.ts'
+import { prepareModel, type PreparedModel, selectOutput } from './frontend/prepare.ts'
+import { prune } from '../graph/prune.ts'
 import { type CompileReport, buildReport } from './report.ts'
-import { addLoss } from './step.ts'
-import { analyzeModel, type AnalyzedModel } from './subject.ts'
-import { type CompiledStep, compileGpuStep, compileStep } from './training-step.ts'
-import { COMPILED_OPSET, writeModel } from '../model/write.ts'
+import { addLoss } from './step/batch-gradients.ts'
+import { analyzeModel, type AnalyzedModel } from './analyze.ts'
+import { type CompiledStep, compileGpuStep, compileStep } from './step/training-step.ts'
+import { COMPILED_OPSET, writeModel } from '../onnx/write.ts'
 
 export interface CompiledModel {
   /** ONNX file of the training step. */

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 
-import { type ExporterMetadata, EMPTY_METADATA } from '../model/exporter-notes.ts'
-import { floatTensor, type Node, type TensorValue } from '../model/graph.ts'
+import { type ExporterMetadata, EMPTY_METADATA } from '../onnx/exporter-metadata.ts'
+import { floatTensor, type Node, type TensorValue } from '../graph/graph.ts'
 import { collectHints } from './hints.ts'
-import { readModel } from '../model/model.ts'
-import { listParameters } from './prepare.ts'
+import { readModel } from '../onnx/read.ts'
+import { listParameters } from './frontend/prepare.ts'
 import { MLP, modelBytes, node, weight, x } from '../testdata/models.ts'
 
 const named = (name: string, each: Node): Node => ({ ...each, name })

@@ -2,18 +2,18 @@
  * Hints for a model that will train differently than in its framework: what the exporter changed, and which export
  * setting avoids it. Hints never cause a model to be rejected.
  */
-import { isGeneratedName } from '../model/exporter-notes.ts'
-import type { FrameworkNames } from '../model/framework-names.ts'
-import { quote, type TensorValue } from '../model/graph.ts'
+import { isGeneratedName } from '../onnx/exporter-metadata.ts'
+import type { FrameworkNames } from '../onnx/framework-names.ts'
+import { quote, type TensorValue } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'
-import type { Model } from '../model/model.ts'
+import type { Model } from '../onnx/read.ts'
 import { isRandom } from '../operators/random.ts'
 import {
   type FoundParameters,
   getFrameworkNames,
   type FrozenParameter,
   type ModelParameter,
-} from './parameters.ts'
+} from './frontend/parameters.ts'
 
 /** The number of tensors and elements that one `frozen` pattern matches. */
 export interface FrozenSummary {

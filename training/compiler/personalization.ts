@@ -5,11 +5,11 @@
 import { compileTraining, type CompiledModel } from './compile.ts'
 import type { Personalization, TrainingConfigurationInput } from '../configuration.ts'
 import { ModelError } from '../errors.ts'
-import { summarizeNames, type FrameworkNames } from '../model/framework-names.ts'
-import { quote } from '../model/graph.ts'
+import { summarizeNames, type FrameworkNames } from '../onnx/framework-names.ts'
+import { quote } from '../graph/graph.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
-import type { Model } from '../model/model.ts'
-import { getFrameworkNames } from './parameters.ts'
+import type { Model } from '../onnx/read.ts'
+import { getFrameworkNames } from './frontend/parameters.ts'
 
 export interface PersonalizedModel {
   /** The model that nodes train together. With LocalParameters, its graph descriptor marks the local ones. */

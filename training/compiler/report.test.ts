@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from './compile.ts'
 import type { TrainingConfigurationInput } from '../configuration.ts'
-import { int } from '../model/graph.ts'
-import { readModel } from '../model/model.ts'
+import { int } from '../graph/graph.ts'
+import { readModel } from '../onnx/read.ts'
 import { MLP, modelBytes, node, x } from '../testdata/models.ts'
 
 const ADAM: TrainingConfigurationInput = {

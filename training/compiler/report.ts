@@ -2,15 +2,15 @@
  * The compile report, as plain JSON: operator counts before and after compiling, the trainable parameters, and the
  * resources that a step needs. Estimates cover the model's own values, not runtime overhead.
  */
-import type { Fusion, Shape } from './builder.ts'
-import { type Graph, getInt, type Node } from '../model/graph.ts'
+import type { Fusion, Shape } from '../graph/builder.ts'
+import { type Graph, getInt, type Node } from '../graph/graph.ts'
 import { type FrozenSummary, summarizeFrozen, collectHints } from './hints.ts'
-import { buildHostStep } from '../runtime/host-step.ts'
+import { buildHostStep } from './optimizers/host-step.ts'
 import { elementCount, type TrainingManifest } from '../manifest.ts'
-import type { Model } from '../model/model.ts'
-import { getFrameworkNames, type ModelParameter } from './parameters.ts'
-import type { PreparedModel } from './prepare.ts'
-import type { CompiledStep } from './training-step.ts'
+import type { Model } from '../onnx/read.ts'
+import { getFrameworkNames, type ModelParameter } from './frontend/parameters.ts'
+import type { PreparedModel } from './frontend/prepare.ts'
+import type { CompiledStep } from './step/training-step.ts'
 
 export interface OperatorCount {
   operator: string

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { compileTraining } from '../compiler/compile.ts'
-import { applyDataSettings } from './described-model.ts'
-import { floatTensor, int } from '../model/graph.ts'
-import * as ort from '../runtime/onnx-runtime.ts'
-import { readModel } from '../model/model.ts'
+import { applyDataSettings } from './data.ts'
+import { floatTensor, int } from '../graph/graph.ts'
+import * as ort from '../onnx/onnx-runtime.ts'
+import { readModel } from '../onnx/read.ts'
 import { modelBytes, node, weight, x } from '../testdata/models.ts'
 
 const wind = { name: 'wind', categories: ['N', 'E', 'S', 'W'] }

@@ -3,9 +3,9 @@ import { ModelProtoSchema } from 'onnx-buf'
 import { describe, expect, it } from 'vitest'
 import { compileTraining } from '../compiler/compile.ts'
 import { descriptionIn, withDescription } from './data-description.ts'
-import { applyDataSettings } from './described-model.ts'
-import { decodeModel, readModel } from '../model/model.ts'
-import { publishModel } from '../model/publish.ts'
+import { applyDataSettings } from './data.ts'
+import { decodeModel, readModel } from '../onnx/read.ts'
+import { publishModel } from '../onnx/publish.ts'
 import { MLP, modelBytes } from '../testdata/models.ts'
 
 const plain = modelBytes(MLP)

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { compileTraining } from '../compiler/compile.ts'
-import * as ort from '../runtime/onnx-runtime.ts'
-import { readModel } from '../model/model.ts'
-import { publishModel } from '../model/publish.ts'
-import { LocalTrainer } from '../runtime/session.ts'
+import * as ort from '../onnx/onnx-runtime.ts'
+import { readModel } from '../onnx/read.ts'
+import { publishModel } from '../onnx/publish.ts'
+import { LocalTrainer } from '../runtime/local-trainer.ts'
 import { withScaledInput } from './scaled-input.ts'
 import { filled, MLP, modelBytes, node } from '../testdata/models.ts'
 

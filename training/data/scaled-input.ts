@@ -7,13 +7,13 @@ import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 
 import { ModelError } from '../errors.ts'
-import { floatTensor, type Node, type ValueInfo } from '../model/graph.ts'
-import { writeNode } from '../model/graph-proto.ts'
-import { listDefinedValues } from '../model/graph-values.ts'
-import { constant, findInput, operator, insertPreprocessing } from './input-front.ts'
-import { decodeModel, readModel } from '../model/model.ts'
+import { floatTensor, type Node, type ValueInfo } from '../graph/graph.ts'
+import { writeNode } from '../onnx/proto/graph-proto.ts'
+import { listDefinedValues } from '../onnx/proto/graph-values.ts'
+import { constant, findInput, operator, insertPreprocessing } from './preprocessing.ts'
+import { decodeModel, readModel } from '../onnx/read.ts'
 import { elementCount } from '../manifest.ts'
-import { CENTERS, isScale, SUBSTITUTES, WIDTHS } from './scale-names.ts'
+import { CENTERS, isScale, SUBSTITUTES, WIDTHS } from '../onnx/proto/scale-names.ts'
 
 /** Normalization of one input value. A model has one per value of a sample, in input order. */
 export interface Scale {

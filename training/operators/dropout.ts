@@ -4,8 +4,8 @@
  * identity.
  */
 import { ModelError } from '../errors.ts'
-import { describeNode, type Node } from '../model/graph.ts'
-import { type Emitter, emitReplacement, input, type Operator } from './operator.ts'
+import { describeNode, type Node } from '../graph/graph.ts'
+import { type Emitter, emitReplacement, input, type Operator } from './common/operator.ts'
 
 const DEFAULT_RATIO = 0.5
 

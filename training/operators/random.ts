@@ -3,11 +3,11 @@
  * numbers, as for Dropout, so a seed gives the same training anywhere. In evaluation and in published models the node
  * draws its own. No gradient flows through them.
  */
-import type { Shape } from '../compiler/builder.ts'
-import { getFloat, int, type Node } from '../model/graph.ts'
+import type { Shape } from '../graph/builder.ts'
+import { getFloat, int, type Node } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { toDataType } from '../model/tensor-proto.ts'
-import { emitAsIs, emitReplacement, type Emitter, input, type Operator, output } from './operator.ts'
+import { toDataType } from '../onnx/proto/tensor-proto.ts'
+import { emitAsIs, emitReplacement, type Emitter, input, type Operator, output } from './common/operator.ts'
 
 /** Emits the node's output from uniform random inputs. */
 type Draw = (node: Node, emitter: Emitter) => string

@@ -2,12 +2,19 @@
  * The Reduce operators. In the compiled graph their axes are a constant input. Tied maxima or minima share the gradient
  * equally, as in PyTorch.
  */
-import type { GraphBuilder, Shape } from '../compiler/builder.ts'
+import type { GraphBuilder, Shape } from '../graph/builder.ts'
 import { ModelError } from '../errors.ts'
-import { describeNode, int, getInt, type Node } from '../model/graph.ts'
+import { describeNode, int, getInt, type Node } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { readConstantInts } from './constants.ts'
-import { type Emitter, emitReplacement, input, type Operator, output, positiveAxis } from './operator.ts'
+import { readConstantInts } from './common/constant-inputs.ts'
+import {
+  type Emitter,
+  emitReplacement,
+  input,
+  type Operator,
+  output,
+  positiveAxis,
+} from './common/operator.ts'
 
 /** `y` and `dy` keep the reduced axes with size 1, so that they broadcast over `x`. */
 interface Values {

@@ -2,12 +2,12 @@
 import { referenceKernels } from '#kernels/reference-kernels.ts'
 
 import { specializeForCpu } from '../compiler/blocked/index.ts'
-import { baseTensors, prepareBaseWeights } from './base.ts'
-import { ShardPool } from './data-parallel/crew.ts'
+import { baseTensors, prepareBaseWeights } from './base-weights.ts'
+import { ShardPool } from './data-parallel/shard-pool.ts'
 import { DataParallelRun } from './data-parallel/run.ts'
 import type { Engine, TrainingArtifacts } from './engine.ts'
 import { loadOnCpu } from './loaded-graph.ts'
-import { TrainingRun } from './training-run.ts'
+import { TrainingRun } from './cpu-run.ts'
 import type { Host } from './training-state.ts'
 
 export interface TrainerOptions {

@@ -1,5 +1,5 @@
 /* Interface of a compiled model that is loaded on a CPU or GPU. */
-import type { InferenceSession } from './onnx-runtime.ts'
+import type { InferenceSession } from '../onnx/onnx-runtime.ts'
 
 import type { TrainingManifest } from '../manifest.ts'
 import type { Tensors } from './feeds.ts'

@@ -1,5 +1,5 @@
 /* Wraps typed arrays as ONNX Runtime tensors without copying, so a graph sees the array's contents at run time. */
-import { Tensor } from './onnx-runtime.ts'
+import { Tensor } from '../onnx/onnx-runtime.ts'
 
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import type { Batch } from './samples.ts'

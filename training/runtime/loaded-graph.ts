@@ -1,8 +1,8 @@
 /* Wraps an inference session so that constant inputs are fed automatically on every run. */
-import { InferenceSession, type Tensor } from './onnx-runtime.ts'
+import { InferenceSession, type Tensor } from '../onnx/onnx-runtime.ts'
 
 import type { Tensors } from './feeds.ts'
-import { sessionOptions } from './session-options.ts'
+import { sessionOptions } from '../onnx/session-options.ts'
 
 export interface LoadedGraph {
   run: (feeds: Tensors, fetches?: Record<string, Tensor | null>) => Promise<InferenceSession.ReturnType>

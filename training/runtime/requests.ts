@@ -1,7 +1,7 @@
 /* Request and result types of LocalTrainer. */
-import type { Constants } from './constants.ts'
+import type { Constants } from './objective-constants.ts'
 import type { Metric } from '../manifest.ts'
-import type { BufferPool } from './memory.ts'
+import type { BufferPool } from './buffer-pool.ts'
 import type { Samples } from './samples.ts'
 
 export interface Progress {

@@ -1,8 +1,8 @@
 /* Per-step graph inputs: row indices, sample weights and random numbers. Each has one slice per step of a call. */
 import { elementCount, type TrainingManifest } from '../manifest.ts'
 import { tensor, type Tensors } from './feeds.ts'
-import { computeBiasCorrections } from './host-step.ts'
-import { Random } from './random.ts'
+import { computeBiasCorrections } from '../compiler/optimizers/host-step.ts'
+import { Random } from '../random.ts'
 import type { TrainRequest } from './requests.ts'
 import { DROPOUT_STREAM, resolveNoiseSeed } from './run.ts'
 

@@ -8,9 +8,9 @@ import type { Tensor } from 'onnxruntime-node'
 import type { Kernels } from '#kernels/kernels.ts'
 
 import { parameterTensors, tensor, type Tensors } from './feeds.ts'
-import { buildHostStep } from './host-step.ts'
+import { buildHostStep } from '../compiler/optimizers/host-step.ts'
 import { elementCount, type StateTensor, type TrainingManifest } from '../manifest.ts'
-import type { BufferPool } from './memory.ts'
+import type { BufferPool } from './buffer-pool.ts'
 
 export interface TrainingState {
   /** The current parameters, updated by `advance`. */

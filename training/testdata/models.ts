@@ -1,6 +1,6 @@
 /* Helpers for building small test models node by node. */
-import { type Attributes, floatTensor, type Node, type TensorValue, type ValueInfo } from '../model/graph.ts'
-import { writeModel } from '../model/write.ts'
+import { type Attributes, floatTensor, type Node, type TensorValue, type ValueInfo } from '../graph/graph.ts'
+import { writeModel } from '../onnx/write.ts'
 
 export interface ModelParts {
   nodes: readonly Node[]

@@ -2,22 +2,22 @@
  * Test helper that compiles a few nodes and runs them forward and backward with the given parameters, constants and
  * output gradients.
  */
-import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
+import { InferenceSession, Tensor } from '../onnx/onnx-runtime.ts'
 
-import { emitBackward } from '../compiler/backward.ts'
+import { emitBackward } from '../compiler/step/backward.ts'
 import { specializeForCpu } from '../compiler/blocked/index.ts'
-import { runDiscovery } from '../compiler/discover.ts'
-import { emitForward } from '../compiler/emit.ts'
-import { specializeForGpu } from '../gpu/fitting.ts'
-import { lowerForGpu } from '../gpu/lowering.ts'
-import { EMPTY_METADATA } from '../model/exporter-notes.ts'
-import { floatTensor, type Graph, type Node, type TensorValue, type ValueInfo } from '../model/graph.ts'
-import { listFeatureMaps, inferShapes } from '../model/infer.ts'
+import { runDiscovery } from '../compiler/frontend/discover.ts'
+import { emitForward } from '../compiler/step/forward.ts'
+import { specializeForGpu } from '../runtime/gpu/specialize.ts'
+import { lowerForGpu } from '../compiler/passes/gpu-lowering.ts'
+import { EMPTY_METADATA } from '../onnx/exporter-metadata.ts'
+import { floatTensor, type Graph, type Node, type TensorValue, type ValueInfo } from '../graph/graph.ts'
+import { listFeatureMaps, inferShapes } from '../onnx/shape-inference.ts'
 import { elementCount } from '../manifest.ts'
-import type { PreparedModel } from '../compiler/prepare.ts'
-import { prune } from '../compiler/prune.ts'
-import { upgradeOpset } from '../model/upgrade.ts'
-import { COMPILED_OPSET, writeModel } from '../model/write.ts'
+import type { PreparedModel } from '../compiler/frontend/prepare.ts'
+import { prune } from '../graph/prune.ts'
+import { upgradeOpset } from '../onnx/transforms/upgrade-opset.ts'
+import { COMPILED_OPSET, writeModel } from '../onnx/write.ts'
 
 export interface GraphCase {
   nodes: readonly Node[]

@@ -5,7 +5,7 @@
  */
 import fc from 'fast-check'
 
-import { findGradientMismatches } from './differences.ts'
+import { findGradientMismatches } from './finite-differences.ts'
 import { FAMILIES } from './families/index.ts'
 import { elementCount } from '../manifest.ts'
 import { describeMismatch, type NodeCase } from './node-case.ts'

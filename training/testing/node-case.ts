@@ -4,9 +4,9 @@
  */
 import fc from 'fast-check'
 
-import { type Attributes, floatTensor, int64Tensor, type TensorValue } from '../model/graph.ts'
+import { type Attributes, floatTensor, int64Tensor, type TensorValue } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'
-import { Random } from '../runtime/random.ts'
+import { Random } from '../random.ts'
 
 export interface NodeCase {
   op: string

@@ -7,10 +7,10 @@ import path from 'node:path'
 
 import { compileTraining } from '../compiler/compile.ts'
 import { elementCount, readManifest, type TrainingManifest } from '../manifest.ts'
-import { readModel } from '../model/model.ts'
+import { readModel } from '../onnx/read.ts'
 import type { Samples } from '../runtime/samples.ts'
 import type { TrainingArtifacts } from '../runtime/engine.ts'
-import { LocalTrainer } from '../runtime/session.ts'
+import { LocalTrainer } from '../runtime/local-trainer.ts'
 import { MLP, modelBytes } from '../testdata/models.ts'
 
 const dir = process.argv[2] ?? ''

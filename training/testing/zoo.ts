@@ -5,7 +5,7 @@ import { z } from 'zod'
 
 import type { CompiledModel } from '../compiler/compile.ts'
 import { TrainingConfiguration } from '../configuration.ts'
-import { InferenceSession, Tensor } from '../runtime/onnx-runtime.ts'
+import { InferenceSession, Tensor } from '../onnx/onnx-runtime.ts'
 import type { TrainRequest } from '../runtime/requests.ts'
 
 const numbers = z.array(z.number())

@@ -1,11 +1,11 @@
 // Cluster implementation for kind, where each node is a container. Files are copied through Docker instead of shared
 // directories, so no host file ends up owned by a container's root user.
 import path from 'node:path'
-import { readImageArchive } from '../archived-image.ts'
+import { readImageArchive } from '../image-archive.ts'
 import { AGENT_PORT, type Cluster } from '../cluster.ts'
-import { clusterFolder } from '../paths.ts'
-import { run, tryRun } from '../run.ts'
-import { toolPath } from '../tools.ts'
+import { clusterFolder } from '#build/common/paths.ts'
+import { run, tryRun } from '#build/common/run.ts'
+import { toolPath } from '#build/tools/tools.ts'
 import type { NodeTopology } from '../topology.ts'
 import { auditLogInNode } from './config.ts'
 

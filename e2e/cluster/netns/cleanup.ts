@@ -2,7 +2,7 @@
 // crashed at any point. Never touches processes or links that belong to anything else.
 import { access, readFile, readdir, readlink, rm } from 'node:fs/promises'
 import { listRecordNames, stopProcess } from '../process-record.ts'
-import type { Progress } from '../progress.ts'
+import type { Progress } from '#build/common/progress.ts'
 import { findLeftoverCgroups, killProcessesIn, listCgroupProcesses, removeCgroup } from './cgroups.ts'
 import { stopControlPlane } from './control-plane.ts'
 import type { NetnsLayout } from './layout.ts'

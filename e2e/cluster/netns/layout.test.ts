@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { addressBlock } from '../addresses.ts'
-import { checkoutDigest } from '../paths.ts'
+import { addressBlock } from './addresses.ts'
+import { checkoutDigest } from '#build/common/paths.ts'
 import { defaultTopology } from '../topology.ts'
 import { netnsLayout, nodeLayouts, nodeLocalPath } from './layout.ts'
 

@@ -1,8 +1,8 @@
 // Derives every name and path of a netns cluster from the checkout path and cluster name. Cleanup can therefore find
 // all resources without stored state, and names never collide between checkouts.
 import path from 'node:path'
-import { nodeAddress, podRange, type AddressBlock } from '../addresses.ts'
-import { checkoutDigest, clusterFolder } from '../paths.ts'
+import { nodeAddress, podRange, type AddressBlock } from './addresses.ts'
+import { checkoutDigest, clusterFolder } from '#build/common/paths.ts'
 import type { NodeTopology } from '../topology.ts'
 
 export interface NetnsLayout {

@@ -1,10 +1,10 @@
 // Cluster implementation for the netns provider.
 import { copyFile, mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { readImageArchive, type ArchivedImage } from '../archived-image.ts'
+import { readImageArchive, type ArchivedImage } from '../image-archive.ts'
 import { AGENT_PORT, type Cluster } from '../cluster.ts'
-import { run } from '../run.ts'
-import { toolPath } from '../tools.ts'
+import { run } from '#build/common/run.ts'
+import { toolPath } from '#build/tools/tools.ts'
 import type { NodeTopology } from '../topology.ts'
 import { nodeLocalPath, type NetnsLayout, type NodeLayout } from './layout.ts'
 import { setLinkDown, setLinkUp } from './network.ts'

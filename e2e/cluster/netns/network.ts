@@ -1,8 +1,8 @@
 // Sets up the cluster network: a bridge on the host, and a namespace with a veth pair for each node.
 // Edge pods are behind NAT: they can connect out, but are reachable only through hostPorts.
 import { readdir } from 'node:fs/promises'
-import { addressBlock, blockCount, overlapsBlock, type AddressBlock } from '../addresses.ts'
-import { run, tryRun } from '../run.ts'
+import { addressBlock, blockCount, overlapsBlock, type AddressBlock } from './addresses.ts'
+import { run, tryRun } from '#build/common/run.ts'
 import type { NetnsLayout, NodeLayout } from './layout.ts'
 
 interface Link {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { addressBlock } from '../addresses.ts'
+import { addressBlock } from './addresses.ts'
 import { defaultTopology } from '../topology.ts'
 import { netnsLayout, nodeLayouts } from './layout.ts'
 import { containerdConfig, kubeletConfig, kubeProxyConfig, podNetwork } from './node-config.ts'

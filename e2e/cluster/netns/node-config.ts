@@ -1,6 +1,6 @@
 // Renders a node's containerd, CNI, kubelet and kube-proxy configuration files.
 import { stringify } from 'yaml'
-import type { AddressBlock } from '../addresses.ts'
+import type { AddressBlock } from './addresses.ts'
 import type { NodeLayout } from './layout.ts'
 
 export const sandboxImage = 'docker.io/tributary/pause:dev'

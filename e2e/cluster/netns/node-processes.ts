@@ -2,10 +2,10 @@
 // nodes, kube-proxy. All run in the node's network namespace, mount namespace and cgroup.
 import { mkdir, readFile, readlink, rm, stat, symlink } from 'node:fs/promises'
 import path from 'node:path'
-import { stateFolder } from '../paths.ts'
+import { stateFolder } from '#build/common/paths.ts'
 import { isRunning, readProcessRecord, startProcess, stopProcess } from '../process-record.ts'
-import { run, tryRun } from '../run.ts'
-import { toolPath } from '../tools.ts'
+import { run, tryRun } from '#build/common/run.ts'
+import { toolPath } from '#build/tools/tools.ts'
 import { waitFor } from '../wait.ts'
 import { ensureNodeCgroup, killProcessesIn, systemProcsFiles } from './cgroups.ts'
 import { nodeLocalFolders, type NetnsLayout, type NodeLayout } from './layout.ts'

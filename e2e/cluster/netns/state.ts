@@ -2,7 +2,7 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
-import { blockCount } from '../addresses.ts'
+import { blockCount } from './addresses.ts'
 import type { Topology } from '../topology.ts'
 import type { NetnsLayout } from './layout.ts'
 

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { isFields } from '#crds/judge/schema.ts'
+import { isFields } from '#crds/validation/schema.ts'
 
 import { RECORDED } from '../release.ts'
 

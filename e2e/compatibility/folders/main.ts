@@ -6,8 +6,8 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { ModelState_Phase } from '#federation/wire/generated/tributary.ts'
-import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
-import { run } from '#e2e/cluster/run.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
+import { run } from '#build/common/run.ts'
 
 import { type Packed, pack } from './packed.ts'
 import { RECORDED, parseRelease, sourcesOf } from '../release.ts'
@@ -19,7 +19,7 @@ import {
   WITH_FINISHED_UPDATE,
   WITHOUT_EVALUATION,
 } from '../testing/campaign.ts'
-import { crashAfter } from '../testing/dies-after.ts'
+import { crashAfter } from '../testing/crash-after.ts'
 import type { Program } from '../testing/program.ts'
 import { Site } from '../testing/site.ts'
 

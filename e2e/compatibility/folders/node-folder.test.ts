@@ -6,8 +6,8 @@ import { join } from 'node:path'
 
 import { afterEach, beforeEach, expect, it } from 'vitest'
 
-import { ClientState } from '#edge-agent/train/client-state.ts'
-import { UnsettledUpdates } from '#edge-agent/train/unsettled.ts'
+import { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
+import { UnsettledUpdates } from '#edge-agent/trainer/outbox/unsettled.ts'
 
 import { RELEASES } from '../release.ts'
 import { CAMPAIGN, OPEN_ROUND } from '../testing/campaign.ts'

@@ -3,16 +3,16 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import type * as Drift from '#edge-agent/agent/answer-drift.ts'
-import type * as Store from '#edge-agent/agent/model-store.ts'
-import type * as Owner from '#edge-agent/agent/owners-word.ts'
-import type * as Recall from '#edge-agent/collect/actuators/recall.ts'
-import type * as Readings from '#edge-agent/collect/store/writer.ts'
-import type * as Samples from '#edge-agent/train/sample-record.ts'
-import type * as Delta from '#federation/artefact/model-delta.ts'
-import type * as Agents from '#operator/hub/agent-states.ts'
-import type * as Exports from '#operator/hub/publishing/publishing.ts'
-import type * as Rollout from '#operator/hub/rollout/rollout-file.ts'
+import type * as Drift from '#edge-agent/server/monitoring/prediction-drift.ts'
+import type * as Store from '#edge-agent/server/store/store.ts'
+import type * as Owner from '#edge-agent/server/store/local-override.ts'
+import type * as Recall from '#edge-agent/collector/actuators/recent-rows.ts'
+import type * as Readings from '#edge-agent/collector/store/writer.ts'
+import type * as Samples from '#edge-agent/trainer/data/sample-record.ts'
+import type * as Delta from '#federation/artifact/model-delta.ts'
+import type * as Agents from '#hub/fleet/agent-states.ts'
+import type * as Exports from '#hub/export/queue.ts'
+import type * as Rollout from '#hub/rollout/rollout-file.ts'
 import type * as Description from '#training/data/data-description.ts'
 
 import { encodeModel, node, value, weight } from '../behaviour/corpus/onnx.ts'
@@ -46,7 +46,7 @@ function makeModel(step: number): Uint8Array {
 
 /** @param rolledOut 0 when reading, so that what is pending comes from the record */
 async function openExports(load: Load, directory: string, rolledOut: number, onChange = ignore) {
-  const { ExportQueue } = await load<typeof Exports>('operator/hub/publishing/publishing.ts')
+  const { ExportQueue } = await load<typeof Exports>('hub/export/queue.ts')
   const plan = { ...MODEL, publishing: { storageUris: ['oci://registry.example', 's3://away'], rolledOut } }
   const model = {
     directory,
@@ -64,18 +64,18 @@ async function openExports(load: Load, directory: string, rolledOut: number, onC
 }
 
 async function openStore(load: Load, folder: string): Promise<Store.ModelStore> {
-  return new (await load<typeof Store>('edge-agent/agent/model-store.ts')).ModelStore(folder)
+  return new (await load<typeof Store>('edge-agent/server/store/store.ts')).ModelStore(folder)
 }
 
 async function openDrift(load: Load, folder: string, now = () => 0): Promise<Drift.PredictionDrift> {
-  const { PredictionDrift } = await load<typeof Drift>('edge-agent/agent/answer-drift.ts')
+  const { PredictionDrift } = await load<typeof Drift>('edge-agent/server/monitoring/prediction-drift.ts')
   return new PredictionDrift({ file: join(folder, 'answer-drift.json'), now })
 }
 
 export const FORMATS: Readonly<Record<string, Format>> = {
   'rollout.json': {
     write: async (load, folder) => {
-      const { RolloutFile } = await load<typeof Rollout>('operator/hub/rollout/rollout-file.ts')
+      const { RolloutFile } = await load<typeof Rollout>('hub/rollout/rollout-file.ts')
       const progress = {
         ...{ stable: 2, candidate: { version: 4, step: 1, stepSinceMs: 5000 } },
         refused: [{ version: 3, reason: 'GateFailed', message: 'accuracy', atMs: 4000 }],
@@ -85,7 +85,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
       await (await RolloutFile.open(folder)).write(record as never)
     },
     read: async (load, folder) => {
-      const { RolloutFile } = await load<typeof Rollout>('operator/hub/rollout/rollout-file.ts')
+      const { RolloutFile } = await load<typeof Rollout>('hub/rollout/rollout-file.ts')
       const { progress, told, back } = await RolloutFile.open(folder)
       return { progress, told, back }
     },
@@ -103,20 +103,20 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   },
   'agents.json': {
     write: async (load, folder) => {
-      const states = new (await load<typeof Agents>('operator/hub/agent-states.ts')).AgentStates(folder)
+      const states = new (await load<typeof Agents>('hub/fleet/agent-states.ts')).AgentStates(folder)
       const failure = { failureReason: 'ModelUnusable', failureMessage: 'no memory', failedVersion: 3 }
       states.report({ node: 'edge-a', version: 2, digest: FILE.digest, lastReportMs: 7000, ...failure })
       await states.save()
     },
     read: async (load, folder) => {
-      const states = new (await load<typeof Agents>('operator/hub/agent-states.ts')).AgentStates(folder)
+      const states = new (await load<typeof Agents>('hub/fleet/agent-states.ts')).AgentStates(folder)
       await states.load(0, new Set(['edge-a']))
       return states.of('edge-a').record
     },
   },
   'owner.json': {
     write: async (load, folder) => {
-      const { applyOverride } = await load<typeof Owner>('edge-agent/agent/owners-word.ts')
+      const { applyOverride } = await load<typeof Owner>('edge-agent/server/store/local-override.ts')
       const store = await openStore(load, folder)
       await writeFile(join(folder, 'download'), 'model')
       await store.stage(MANIFEST as never, Buffer.from('{}'), join(folder, 'download'))
@@ -124,7 +124,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
         await applyOverride(store, { command, path: 'city/traffic', nowMs: 8000 })
     },
     read: async (load, folder) => {
-      const { readOverride } = await load<typeof Owner>('edge-agent/agent/owners-word.ts')
+      const { readOverride } = await load<typeof Owner>('edge-agent/server/store/local-override.ts')
       const store = await openStore(load, folder)
       return { ...(await readOverride(store, MODEL)), prepared: (await store.findStaged(MODEL))?.name }
     },
@@ -151,7 +151,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   },
   'samples.json': {
     write: async (load, folder) => {
-      const { SampleRecords } = await load<typeof Samples>('edge-agent/train/sample-record.ts')
+      const { SampleRecords } = await load<typeof Samples>('edge-agent/trainer/data/sample-record.ts')
       const record = {
         extent: { source: '["/data/a.sqlite"]', ends: { rows: 90, labels: 9 } },
         round: 3,
@@ -160,7 +160,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
       await new SampleRecords(join(folder, 'samples.json')).save(undefined, record)
     },
     read: async (load, folder) => {
-      const { SampleRecords } = await load<typeof Samples>('edge-agent/train/sample-record.ts')
+      const { SampleRecords } = await load<typeof Samples>('edge-agent/trainer/data/sample-record.ts')
       return await new SampleRecords(join(folder, 'samples.json')).load(undefined)
     },
   },
@@ -169,18 +169,18 @@ export const FORMATS: Readonly<Record<string, Format>> = {
     // The collector must be able to continue it.
     read: async (load, folder) => {
       await appendReading(load, folder, 2000)
-      const { newestRows } = await load<typeof Recall>('edge-agent/collect/actuators/recall.ts')
+      const { newestRows } = await load<typeof Recall>('edge-agent/collector/actuators/recent-rows.ts')
       const sensor = { name: 'road', properties: [{ name: 'speed' }, { name: 'rain' }] }
       return newestRows(join(folder, 'road.sqlite'), sensor as never, { rows: 9, among: 9, beforeMs: DAY_MS })
     },
   },
   TRM1: {
     write: async (load, folder) => {
-      const { encodeModelDelta } = await load<typeof Delta>('federation/artefact/model-delta.ts')
+      const { encodeModelDelta } = await load<typeof Delta>('federation/artifact/model-delta.ts')
       await writeFile(join(folder, 'delta'), (await encodeModelDelta(makeModel(0), makeModel(1))) ?? '')
     },
     read: async (load, folder) => {
-      const { applyModelDelta } = await load<typeof Delta>('federation/artefact/model-delta.ts')
+      const { applyModelDelta } = await load<typeof Delta>('federation/artifact/model-delta.ts')
       const [delta, next] = [await readFile(join(folder, 'delta')), makeModel(1)]
       return { isNext: Buffer.from(await applyModelDelta(makeModel(0), delta, next.length)).equals(next) }
     },
@@ -204,7 +204,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
 }
 
 async function appendReading(load: Load, folder: string, timeMs: number): Promise<void> {
-  const { Writer } = await load<typeof Readings>('edge-agent/collect/store/writer.ts')
+  const { Writer } = await load<typeof Readings>('edge-agent/collector/store/writer.ts')
   const limits = { isStepped: true, retentionMs: DAY_MS, maximumBytes: 2 ** 20 }
   const writer = new Writer({ file: join(folder, 'road.sqlite'), columns: ['speed', 'rain'], ...limits })
   writer.write([{ sensor: 'road', device: 'a', timeMs, values: [31.5, null] }], timeMs)

@@ -4,7 +4,7 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { run } from '#e2e/cluster/run.ts'
+import { run } from '#build/common/run.ts'
 
 import { pack } from '../folders/packed.ts'
 import { RECORDED, importFrom, parseRelease, sourcesOf } from '../release.ts'

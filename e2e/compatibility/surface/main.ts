@@ -2,7 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { run } from '#e2e/cluster/run.ts'
+import { run } from '#build/common/run.ts'
 
 import { RECORDED, fileOf, parseRelease, sourcesOf } from '../release.ts'
 import { readSurface } from './surface.ts'

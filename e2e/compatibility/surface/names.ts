@@ -12,7 +12,7 @@ export interface Names {
 }
 
 /** Source directories to scan. A release may lack some of them. */
-const PRODUCT = ['crds', 'operator', 'federation', 'training', 'kernels', 'edge-agent', 'cli']
+const PRODUCT = 'crds operator hub federation training kernels datasets lib edge-agent cli'.split(' ')
 const REASON = /(?<=['\s])([A-Z][a-z]+[A-Za-z]*)(?=':|:|')/g
 const METRIC = /'(tributary_[a-z_]+)'/g
 /** Matches a flag definition: a flag with a value placeholder, or a bare flag passed to an option call. */
@@ -27,7 +27,9 @@ export async function extractNames(sources: string): Promise<Names> {
   )
   const documentation = new Set(
     findUniqueMatches(
-      await readAllFiles([join(sources, 'docs')], (path) => /(^|\/)docs\/[a-z-]+\.md$/.test(path)),
+      await readAllFiles([join(sources, 'docs')], (path) =>
+        /(^|\/)docs\/((guides|reference|concepts)\/)?[a-z-]+\.md$/.test(path),
+      ),
       IN_DOCUMENTATION,
     ),
   )

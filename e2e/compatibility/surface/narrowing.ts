@@ -1,8 +1,8 @@
 // Detects whether a changed pattern or CEL rule is stricter than the released one, by testing it on sample values that
 // the release accepted. Too few accepted samples prove nothing, so that is reported as a break too.
-import { pruneAndDefault } from '#crds/judge/complete.ts'
-import { validateRules } from '#crds/judge/rules.ts'
-import type { Schema } from '#crds/judge/schema.ts'
+import { pruneAndDefault } from '#crds/validation/prune-and-default.ts'
+import { validateRules } from '#crds/validation/rules.ts'
+import type { Schema } from '#crds/validation/schema.ts'
 
 import { sampleMatches, sampleValues } from './samples.ts'
 

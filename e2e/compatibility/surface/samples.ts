@@ -1,9 +1,9 @@
 // Generates seeded sample values for a schema, biased toward the limits, strings and patterns in its CEL rules.
 import fc from 'fast-check'
 
-import { type Schema, isFields } from '#crds/judge/schema.ts'
-import { validateStructure } from '#crds/judge/structure.ts'
-import { validateRules } from '#crds/judge/rules.ts'
+import { type Schema, isFields } from '#crds/validation/schema.ts'
+import { validateStructure } from '#crds/validation/structure.ts'
+import { validateRules } from '#crds/validation/rules.ts'
 
 const SAMPLES = 3000
 const SEED = 1

@@ -1,7 +1,7 @@
 // Runs the current operator's decision logic against a real hub, for the test model and a one-round campaign.
-import { EdgeModelSpec } from '#crds/edge-model.ts'
-import { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { API_VERSION, FINALIZER } from '#crds/names.ts'
+import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { API_VERSION, FINALIZER } from '#crds/common/names.ts'
 import { decide as decideModel } from '#operator/edge-model/decide.ts'
 import { observe as observeModel } from '#operator/edge-model/observe.ts'
 import { decide as decideCampaign } from '#operator/federated-round/decide.ts'
@@ -9,7 +9,11 @@ import { observe as observeCampaign } from '#operator/federated-round/observe.ts
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import { Cache } from '#operator/kube/cache.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
-import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
+import type {
+  DeviceProfileResource,
+  EdgeModelResource,
+  FederatedRoundResource,
+} from '#operator/runtime/custom-resources.ts'
 
 import { CAMPAIGN, MODEL } from './campaign.ts'
 

@@ -15,10 +15,10 @@ import {
   type ModelVersion,
   RoundState_Phase,
 } from '#federation/wire/generated/tributary.ts'
-import { blobPath } from '#federation/wire/names.ts'
-import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { blobPath } from '#federation/wire/protocol.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { createControlClient, type HubClient } from '#operator/hub-client/hub-client.ts'
-import { http } from '#operator/hub/testing/clients.ts'
+import { http } from '#hub/testing/clients.ts'
 
 import {
   CAMPAIGN,
@@ -31,7 +31,7 @@ import {
 } from './campaign.ts'
 import { clockAt } from './clock-at.ts'
 import { type Cluster, startCluster } from './cluster.ts'
-import { isPortOpen } from './is-open.ts'
+import { isPortOpen } from './is-port-open.ts'
 import { type Decisions, computeDecisions } from './operator.ts'
 import { Program, type ProgramStart } from './program.ts'
 

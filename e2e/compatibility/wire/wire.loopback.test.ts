@@ -3,7 +3,7 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 
 import { type CampaignPlan, ModelState_Phase } from '#federation/wire/generated/tributary.ts'
-import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
 import { hasCommit, PRESENT, RELEASED, RELEASES, sourcesOf } from '../release.ts'
 import { type NodeName, buildPlan } from '../testing/campaign.ts'

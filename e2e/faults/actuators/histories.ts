@@ -1,7 +1,7 @@
 // Runs seeded outage sequences. Devices share broker and collector outages, and also disconnect individually.
 import { setTimeout as delay } from 'node:timers/promises'
 
-import { Rng } from '../ledger/dice.ts'
+import { Rng } from '../ledger/rng.ts'
 import { Device, READING_MS } from './device.ts'
 import { FAIL_SAFE_SECONDS, HOLD_SECONDS, Plant } from './plant.ts'
 

@@ -2,7 +2,7 @@
  * Drives actuators during device, broker and collector outages, and checks the commands that each device received.
  * Usage: node e2e/faults/actuators/main.ts [--out FILE]
  */
-import { report, row } from '#bench/rows.ts'
+import { report, row } from '#build/report/rows.ts'
 
 import { type History, runHistories } from './histories.ts'
 import { HOLD_SECONDS, REPEAT_SECONDS } from './plant.ts'

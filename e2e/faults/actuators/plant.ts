@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers'
 import { connectAsync } from 'mqtt'
 
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
-import { startCollector } from '#edge-agent/testing/collector.ts'
+import { startCollector } from '#edge-agent/testing/collector-process.ts'
 import type { EdgeProcess } from '#edge-agent/testing/edge-process.ts'
 import { TestHub } from '#federation/wire/testing/test-hub.ts'
 

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 
-import { slowModel } from '#edge-agent/testing/published.ts'
+import { slowModel } from '#edge-agent/testing/published-models.ts'
 
 import { LimitedAgent } from './agent.ts'
 import { type Case, CASES, VALID_PAYLOAD } from './cases.ts'

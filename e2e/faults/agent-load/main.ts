@@ -3,7 +3,7 @@
  * ten minutes. Requires root.
  * Usage: node e2e/faults/agent-load/main.ts [--out FILE]
  */
-import { report, row } from '#bench/rows.ts'
+import { report, row } from '#build/report/rows.ts'
 
 import { LIMIT_MIB } from './agent.ts'
 import { GOOD_CLIENT, loadAgent } from './load.ts'

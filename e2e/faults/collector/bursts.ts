@@ -2,7 +2,7 @@
 // the collector acknowledges too slowly.
 import { setTimeout as delay } from 'node:timers/promises'
 
-import { CollectorFixture } from '#edge-agent/testing/collector-stage.ts'
+import { CollectorFixture } from '#edge-agent/testing/collector-fixture.ts'
 
 const BURST = 1_000
 /** If no new row is stored for this long, the remaining messages count as lost. */

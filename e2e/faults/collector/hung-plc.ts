@@ -7,15 +7,15 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 import { connectAsync } from 'mqtt'
 
-import { type Row, row } from '#bench/rows.ts'
+import { type Row, row } from '#build/report/rows.ts'
 import { Mosquitto } from '#e2e/broker/mosquitto.ts'
-import { AsyncuaPlc } from '#edge-agent/collect/testing/asyncua-plc.ts'
-import { readReadings, startCollector } from '#edge-agent/testing/collector.ts'
+import { AsyncuaPlc } from '#edge-agent/collector/testing/asyncua-plc.ts'
+import { readReadings, startCollector } from '#edge-agent/testing/collector-process.ts'
 import { startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
-import { SIGNING } from '#edge-agent/testing/published.ts'
+import { SIGNING } from '#edge-agent/testing/published-models.ts'
 import { ScriptedDistribution } from '#edge-agent/testing/scripted-distribution.ts'
-import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
-import { applyDataSettings } from '#training/data/described-model.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
+import { applyDataSettings } from '#training/data/data.ts'
 import { modelBytes, node, x } from '#training/testdata/models.ts'
 
 /** Each case is a sensor with a constant value, and an actuator that this value switches on. */

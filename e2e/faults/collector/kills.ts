@@ -2,7 +2,7 @@
 // order, and that no persisted value is lost.
 import { setTimeout as delay } from 'node:timers/promises'
 
-import type { CollectorFixture } from '#edge-agent/testing/collector-stage.ts'
+import type { CollectorFixture } from '#edge-agent/testing/collector-fixture.ts'
 
 export interface KillStats {
   kills: number

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 
-import type { CollectorFixture } from '#edge-agent/testing/collector-stage.ts'
+import type { CollectorFixture } from '#edge-agent/testing/collector-fixture.ts'
 
 export interface Load {
   readonly sent: number

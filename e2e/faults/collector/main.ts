@@ -3,9 +3,9 @@
  * collector's OPC UA server.
  * Usage: node e2e/faults/collector/main.ts [--out FILE]
  */
-import { report, row } from '#bench/rows.ts'
-import { CollectorFixture } from '#edge-agent/testing/collector-stage.ts'
-import { restartUnderTraffic } from '#edge-agent/testing/restarts.ts'
+import { report, row } from '#build/report/rows.ts'
+import { CollectorFixture } from '#edge-agent/testing/collector-fixture.ts'
+import { restartUnderTraffic } from '#edge-agent/testing/collector-restarts.ts'
 
 import { sendBursts } from './bursts.ts'
 import { measureHungPlc } from './hung-plc.ts'

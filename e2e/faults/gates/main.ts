@@ -2,8 +2,8 @@
  * Measures the false-failure rate of rollout gates: 1,000 fleets exactly at the threshold, evaluated 500 times each.
  * Usage: node e2e/faults/gates/main.ts [--out FILE]
  */
-import { report, row } from '#bench/rows.ts'
-import { countFalseFailures } from '#operator/hub/rollout/testing/at-the-limit.ts'
+import { report, row } from '#build/report/rows.ts'
+import { countFalseFailures } from '#hub/rollout/testing/false-failures.ts'
 
 const SETTING = { fleets: 1000, looks: 500, nodes: 5, answers: 10, limit: 0.02 }
 

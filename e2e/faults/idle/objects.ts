@@ -1,5 +1,5 @@
 // Builds the Kubernetes objects for the idle test.
-import { API_VERSION } from '#crds/names.ts'
+import { API_VERSION } from '#crds/common/names.ts'
 
 export const NODES = ['edge-1', 'edge-2', 'edge-3'] as const
 

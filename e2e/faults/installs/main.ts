@@ -2,7 +2,7 @@
  * Kills an agent before and during every file system operation of a model install.
  * Usage: node e2e/faults/installs/main.ts [--out FILE]
  */
-import { report, row } from '#bench/rows.ts'
+import { report, row } from '#build/report/rows.ts'
 
 import { KINDS, describeFailure, type Kind, killInstalls, type Point } from './installs.ts'
 

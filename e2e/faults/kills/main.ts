@@ -6,11 +6,11 @@
  * After every ten kills, a 10 s pause lets the backoff reset.
  */
 import { parseArgs } from 'node:util'
-import { report, row, type Row } from '#bench/rows.ts'
-import { RECONNECT_BACKOFF } from '#federation/wire/backoff.ts'
+import { report, row, type Row } from '#build/report/rows.ts'
+import { RECONNECT_BACKOFF } from '#lib/backoff.ts'
 import type { KillSettings } from './kill-settings.ts'
 import { killAtPoints } from './kills.ts'
-import type { KillPoint } from './point.ts'
+import type { KillPoint } from './kill-point.ts'
 
 const { values } = parseArgs({
   strict: false,

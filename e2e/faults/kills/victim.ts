@@ -1,7 +1,7 @@
 /* Describes the process to kill, its volume, and how to detect that its round has advanced. */
-import type { KillableProcess } from '#federation/coordinator/testing/mortal-process.ts'
+import type { KillableProcess } from '#federation/coordinator/testing/killable-process.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
-import type { Topology } from '../ledger/tree.ts'
+import type { Topology } from '../ledger/topology.ts'
 
 export type VictimName = 'hub' | 'controller'
 

@@ -1,6 +1,6 @@
 // Settings and statistics of a chaos run.
-import type { Behavior } from './behaviour.ts'
-import type { KillCounts } from './disturbance.ts'
+import type { Behavior } from './behavior.ts'
+import type { KillCounts } from './process-faults.ts'
 import type { Ledger } from './ledger.ts'
 import type { Finding } from './oracle.ts'
 

@@ -5,11 +5,11 @@
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { BackoffOptions } from '#federation/wire/backoff.ts'
-import { computeDigest } from '#federation/wire/digest.ts'
-import type { Sender } from '#federation/wire/http.ts'
-import { uploadUpdate, type Update, type UploadOutcome } from '#federation/wire/upload.ts'
-import type { Rng } from './dice.ts'
+import type { BackoffOptions } from '#lib/backoff.ts'
+import { computeDigest } from '#lib/digest.ts'
+import type { Sender } from '#federation/wire/transfer/http.ts'
+import { uploadUpdate, type Update, type UploadOutcome } from '#federation/wire/transfer/upload.ts'
+import type { Rng } from './rng.ts'
 import type { Ledger } from './ledger.ts'
 import { toBytes, buildVector, type Shape } from './vectors.ts'
 

@@ -1,9 +1,9 @@
 // Short chaos runs: the real hub and controllers must pass, and the oracle must detect each mutant. `make faults
 // T=e2e/faults/ledger` runs the long version.
 import { describe, expect, it } from 'vitest'
-import { BEHAVIORS } from './behaviour.ts'
+import { BEHAVIORS } from './behavior.ts'
 import type { ChaosResult } from './counts.ts'
-import { runChaos } from './storm.ts'
+import { runChaos } from './chaos-run.ts'
 import { mutantUrl, type CONTROLLER_MUTANTS, type HUB_MUTANTS } from './testing/mutants.ts'
 
 /** Allows for a dozen process starts on a busy machine. */

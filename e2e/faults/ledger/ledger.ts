@@ -7,9 +7,9 @@
  * the hub decides which.
  */
 import { RoundState_Phase, type CampaignState } from '#federation/wire/generated/tributary.ts'
-import type { UploadOutcome } from '#federation/wire/upload.ts'
+import type { UploadOutcome } from '#federation/wire/transfer/upload.ts'
 import type { Entry, Finding } from './oracle.ts'
-import { HUB } from './tree.ts'
+import { HUB } from './topology.ts'
 
 interface Account {
   readonly sent: Set<string>

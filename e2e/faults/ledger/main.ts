@@ -5,9 +5,9 @@
  * acknowledged the update, and 0 if nothing was sent or the hub permanently rejected it. Otherwise either is valid.
  */
 import { parseArgs } from 'node:util'
-import { report, row } from '#bench/rows.ts'
+import { report, row } from '#build/report/rows.ts'
 import { ZERO_COUNTS, type ChaosCounts, type ChaosResult, type ChaosSettings } from './counts.ts'
-import { runChaos } from './storm.ts'
+import { runChaos } from './chaos-run.ts'
 
 const PARTICIPANTS = 50
 const ROUNDS = 2

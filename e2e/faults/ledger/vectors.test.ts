@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Rng } from './dice.ts'
+import { Rng } from './rng.ts'
 import { recoverSum, buildVector } from './vectors.ts'
 
 const shape = { participants: 50, length: 400 }

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { int, type Node, type TensorValue } from '#training/model/graph.ts'
+import { int, type Node, type TensorValue } from '#training/graph/graph.ts'
 import { MLP, type ModelParts, modelBytes, node, weight } from '#training/testdata/models.ts'
 
 const integers = (...values: number[]): TensorValue => ({

@@ -2,17 +2,17 @@
  * `make faults T=e2e/faults/models`: applies twenty pathological or large models, one at a time, to a dedicated cluster
  * while a background campaign runs.
  */
-import { row, type Row } from '#bench/rows.ts'
+import { row, type Row } from '#build/report/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import type { Progress } from '#e2e/cluster/progress.ts'
+import type { Progress } from '#build/common/progress.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { EXAMPLE, startCampaign } from '#e2e/product/campaign-namespace.ts'
-import { waitForRound } from '#e2e/product/campaign.ts'
+import { waitForRound } from '#e2e/product/campaign-status.ts'
 import { edgeNodes } from '#e2e/product/install.ts'
 import { runOnCluster } from '../on-cluster.ts'
-import { placeTrialData, tryModel, type Verdict } from './applied.ts'
+import { placeTrialData, tryModel, type Verdict } from './apply-model.ts'
 import { MODEL_FILES } from './files.ts'
-import { BackgroundCampaign } from './going-campaign.ts'
+import { BackgroundCampaign } from './background-campaign.ts'
 import { restartsSince, countStarts } from './restarts.ts'
 import { installWithServer, withModelFile } from './source.ts'
 

@@ -2,9 +2,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
+import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { MODEL_FILES, textModel } from './files.ts'
-import { tryModels } from './trial.ts'
+import { tryModels } from './in-process-hub.ts'
 
 const MIB = 1024 * 1024
 

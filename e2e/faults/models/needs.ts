@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { CompilerOutput } from '#federation/coordinator/compiler.ts'
-import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
+import { startModelCompiler } from '#hub/compiler/compiler.ts'
 import { textModel } from './files.ts'
-import { measureChildMemory } from './memory-in-use.ts'
+import { measureChildMemory } from './child-memory.ts'
 
 const requestedSizes = process.argv.slice(2).map(Number)
 const sizes = requestedSizes.length > 0 ? requestedSizes : [10, 50, 100, 250]

@@ -1,5 +1,5 @@
 /* Counts container starts of the hub and the agents, to detect restarts. */
-import { row, type Row } from '#bench/rows.ts'
+import { row, type Row } from '#build/report/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { listObjects, NAMESPACE } from '#e2e/product/install.ts'
 

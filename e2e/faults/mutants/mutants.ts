@@ -22,7 +22,7 @@ const ACT = 'operator/federated-round/act.ts'
 const APPLY = 'operator/kube/apply.ts'
 const CACHE = 'operator/kube/cache.ts'
 const CONTROLLER = 'operator/kube/controller.ts'
-const FINALIZERS = 'operator/finalizers.ts'
+const FINALIZERS = 'operator/runtime/finalizers.ts'
 
 export const MUTANTS: readonly Mutant[] = [
   {
@@ -31,7 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
     plans: ['delay at ADDED Pod'],
     edits: [
       {
-        file: 'operator/federated-round/participants.ts',
+        file: 'operator/federated-round/participants/participants.ts',
         from: '`${campaign.uid}/${node}`',
         to: '`${campaign.uid}/${node}/${performance.now()}`',
       },
@@ -61,7 +61,7 @@ export const MUTANTS: readonly Mutant[] = [
     plans: [],
     edits: [
       {
-        file: 'operator/reconcile.ts',
+        file: 'operator/runtime/reconcile.ts',
         from: '  if (status) {\n    const write',
         to: '  for (const action of actions) await reconciler.act(action, seen)\n  if (status) {\n    const write',
       },
@@ -192,7 +192,7 @@ export const MUTANTS: readonly Mutant[] = [
     plans: [],
     edits: [
       {
-        file: 'operator/federated-round/pod.ts',
+        file: 'operator/federated-round/training-pod/training-pod.ts',
         from: 'ownerReferences: [{ ...owner, controller: true, blockOwnerDeletion: false }]',
         to: 'ownerReferences: [owner].slice(1)',
       },
@@ -269,7 +269,7 @@ export const MUTANTS: readonly Mutant[] = [
     plans: [],
     edits: [
       {
-        file: 'operator/reconcile.ts',
+        file: 'operator/runtime/reconcile.ts',
         from: '  if (status) {\n    const write',
         to: "  for (const action of actions) if ((action as { kind: string }).kind === 'createEdgeController') await reconciler.act(action, seen)\n  if (status) {\n    const write",
       },

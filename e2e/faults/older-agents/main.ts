@@ -2,12 +2,12 @@
  * `make faults T=e2e/faults/older-agents`: runs released agents with the current operator and hub. Rolls a new version
  * out in steps, pins it on all nodes, then pins the older version.
  */
-import { row } from '#bench/rows.ts'
+import { row } from '#build/report/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { EXAMPLE, deployModel, startRound } from '#e2e/product/campaign-namespace.ts'
-import { getModel, waitForCompletion, waitForRollout } from '#e2e/product/campaign.ts'
+import { getModel, waitForCompletion, waitForRollout } from '#e2e/product/campaign-status.ts'
 import { predictClasses } from '#e2e/product/inference.ts'
 import { CHART, edgeNodes, installRelease } from '#e2e/product/install.ts'
 import { step } from '#e2e/product/up.ts'

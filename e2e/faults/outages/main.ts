@@ -2,7 +2,7 @@
  * `make faults T=e2e/faults/outages`: partitions a zone from the cloud for a whole round, then removes an edge
  * controller's node mid-round. Runs the same scenarios as `make test` on a dedicated cluster and records the numbers.
  */
-import { row, type Row } from '#bench/rows.ts'
+import { row, type Row } from '#build/report/rows.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { deleteNamespace, EXAMPLE } from '#e2e/product/campaign-namespace.ts'
 import {
@@ -10,7 +10,7 @@ import {
   loseControllerNode,
   type ZonePartitionResult,
   partitionZone,
-} from '#e2e/product/zone-stories.ts'
+} from '#e2e/product/zone-scenarios.ts'
 import { step } from '#e2e/product/up.ts'
 import { runOnCluster } from '../on-cluster.ts'
 

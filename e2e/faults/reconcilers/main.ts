@@ -11,9 +11,9 @@
  * --list: print the plans without running them
  */
 import { parseArgs } from 'node:util'
-import { report, row } from '#bench/rows.ts'
-import type { Row } from '#bench/rows.ts'
-import { startTestEnv } from './laboratory.ts'
+import { report, row } from '#build/report/rows.ts'
+import type { Row } from '#build/report/rows.ts'
+import { startTestEnv } from './test-env.ts'
 import { getFamily, formatPlan, samplePlans, shuffle } from './plan.ts'
 import type { Family, Plan } from './plan.ts'
 import { allPlans, recordGoldenRuns, runPlans } from './run.ts'

@@ -1,8 +1,8 @@
 // Runs a small, fixed sample of the fault plans to catch regressions. To run them all: make faults
 // T=e2e/faults/reconcilers.
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { startTestEnv } from './laboratory.ts'
-import type { TestEnv } from './laboratory.ts'
+import { startTestEnv } from './test-env.ts'
+import type { TestEnv } from './test-env.ts'
 import { getFamily, formatPlan, samplePlans } from './plan.ts'
 import { allPlans, recordGoldenRuns, runPlans } from './run.ts'
 

@@ -1,10 +1,10 @@
 // Records golden runs and executes fault plans concurrently, one per lane.
-import type { TestEnv, Lane } from './laboratory.ts'
+import type { TestEnv, Lane } from './test-env.ts'
 import { intersectTraces, formatPlan, generatePlans } from './plan.ts'
 import type { Plan, Trace } from './plan.ts'
 import { getScenario } from './scenarios.ts'
-import { Fixture } from './stage.ts'
-import type { FixtureOptions } from './stage.ts'
+import { Fixture } from './fixture.ts'
+import type { FixtureOptions } from './fixture.ts'
 import type { State } from './state.ts'
 
 export interface Golden {

@@ -2,9 +2,9 @@
 // Steps wait for conditions, never for a fixed time.
 import { ModelState_Phase, RoundState_Phase } from '#federation/wire/generated/tributary.ts'
 import { AgentState } from '#federation/wire/generated/tributary.ts'
-import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
-import { setReady } from './laboratory.ts'
-import type { Fixture } from './stage.ts'
+import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import { setReady } from './test-env.ts'
+import type { Fixture } from './fixture.ts'
 import {
   applyAll,
   edit,

@@ -1,12 +1,16 @@
 // Steps and manifests shared by the scenarios.
-import type { FederatedRoundSpec } from '#crds/federated-round.ts'
-import { API_VERSION } from '#crds/names.ts'
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { API_VERSION } from '#crds/common/names.ts'
 import { RoundState_Phase } from '#federation/wire/generated/tributary.ts'
 import type { Applied, KubeObject, ResourceType } from '#operator/kube/types.ts'
-import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
-import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
+import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import type {
+  DeviceProfileResource,
+  EdgeModelResource,
+  FederatedRoundResource,
+} from '#operator/runtime/custom-resources.ts'
 
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 
 export const NAME = 'digits'
 export const PROFILE = 'gateway'

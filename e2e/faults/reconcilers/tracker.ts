@@ -1,9 +1,9 @@
 // Assigns each operator request, watch event and hub call a key that is stable across runs: action, object and
 // occurrence number. Plans identify their target by this key.
-import { LABELS } from '#crds/names.ts'
+import { LABELS } from '#crds/common/names.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
-import { LANE_LABEL } from './laboratory.ts'
-import type { Lane } from './laboratory.ts'
+import { LANE_LABEL } from './test-env.ts'
+import type { Lane } from './test-env.ts'
 import type { ProxiedRequest, WatchedEvent } from '#operator/kube/testing/fault-rules.ts'
 import type { Mask } from './mask.ts'
 

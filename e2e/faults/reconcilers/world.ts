@@ -1,5 +1,5 @@
 // Watches the namespace's real state, bypassing the fault proxy, and acts as scheduler and kubelet for its pods.
-import { LABELS } from '#crds/names.ts'
+import { LABELS } from '#crds/common/names.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
 import type { Clock } from '#operator/kube/clock.ts'
@@ -10,9 +10,13 @@ import type { Pod } from '#operator/kube/resources.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
 import { resourceType } from '#operator/kube/types.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
-import { deviceProfiles, edgeModels, federatedRounds } from '#operator/resources.ts'
-import type { DeviceProfileResource, EdgeModelResource, FederatedRoundResource } from '#operator/resources.ts'
-import { toPodView } from '#operator/views.ts'
+import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import type {
+  DeviceProfileResource,
+  EdgeModelResource,
+  FederatedRoundResource,
+} from '#operator/runtime/custom-resources.ts'
+import { toPodView } from '#operator/runtime/views.ts'
 
 export interface LiveCaches {
   rounds: ReadonlyCache<FederatedRoundResource>

@@ -1,17 +1,17 @@
 // The hub loses its volume with three models deployed: one without a rollout, one pinned with a held node, and one
 // mid-rollout after a rejected version. Version lists are ordered: canary, second node, held node.
 import assert from 'node:assert/strict'
-import { HOLD_LABEL } from '#crds/names.ts'
+import { HOLD_LABEL } from '#crds/common/names.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { deployModel } from '#e2e/product/campaign-namespace.ts'
-import { emptyHubVolume } from '#e2e/product/losses.ts'
-import { servedVersions, withRequestLoad, waitForServed } from '#e2e/product/requests.ts'
+import { emptyHubVolume } from '#e2e/product/data-loss.ts'
+import { servedVersions, withRequestLoad, waitForServed } from '#e2e/product/request-load.ts'
 import {
   deployTrainedModel,
   train,
   waitForDataLostEvent,
   waitForRecovery,
-} from '#e2e/product/restore-stories.ts'
+} from '#e2e/product/restore-scenario.ts'
 import {
   CANARY,
   getVersionDigest,

@@ -2,7 +2,7 @@
  * `make faults T=e2e/faults/restores`: destroys and restores the hub's volume, the objects and the whole cluster with
  * the commands in docs/backup.md, under inference load. A failed scenario aborts the run, since it breaks the cluster.
  */
-import { row, type Row } from '#bench/rows.ts'
+import { row, type Row } from '#build/report/rows.ts'
 import { deleteNamespace } from '#e2e/product/campaign-namespace.ts'
 import { ResponseLog, type ResponseCounts } from '#e2e/product/response-log.ts'
 import { step } from '#e2e/product/up.ts'

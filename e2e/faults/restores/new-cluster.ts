@@ -5,20 +5,20 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { parse, stringify } from 'yaml'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import type { Progress } from '#e2e/cluster/progress.ts'
+import type { Progress } from '#build/common/progress.ts'
 import { loadBusybox, runSection, withBackup } from '#e2e/product/backup-page.ts'
 import { EXAMPLE, deployModel } from '#e2e/product/campaign-namespace.ts'
-import { waitForRollout } from '#e2e/product/campaign.ts'
+import { waitForRollout } from '#e2e/product/campaign-status.ts'
 import { copyDataToNodes } from '#e2e/product/example.ts'
 import { restartEverything } from '#e2e/product/idle.ts'
 import { CHART, cloudNode, edgeNodes, hubAddress, NAMESPACE } from '#e2e/product/install.ts'
-import { withRequestLoad, waitForServed } from '#e2e/product/requests.ts'
+import { withRequestLoad, waitForServed } from '#e2e/product/request-load.ts'
 import {
   waitForCompletionReason,
   deployTrainedModel,
   TIMEOUT_MS,
   train,
-} from '#e2e/product/restore-stories.ts'
+} from '#e2e/product/restore-scenario.ts'
 import { clusterDown, clusterUp, imagesUp } from '#e2e/product/up.ts'
 import { CLUSTER, modelRef, waitForReason, type Scenario } from './scenario.ts'
 

@@ -3,16 +3,16 @@ import assert from 'node:assert/strict'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { runSection, withBackup } from '#e2e/product/backup-page.ts'
 import { deployModel } from '#e2e/product/campaign-namespace.ts'
-import { waitForRollout } from '#e2e/product/campaign.ts'
-import { loseObjects } from '#e2e/product/losses.ts'
-import { withRequestLoad, waitForServed } from '#e2e/product/requests.ts'
+import { waitForRollout } from '#e2e/product/campaign-status.ts'
+import { loseObjects } from '#e2e/product/data-loss.ts'
+import { withRequestLoad, waitForServed } from '#e2e/product/request-load.ts'
 import {
   waitForCompletionReason,
   FIRST_CAMPAIGN,
   deployTrainedModel,
   TIMEOUT_MS,
   train,
-} from '#e2e/product/restore-stories.ts'
+} from '#e2e/product/restore-scenario.ts'
 import { modelRef, type Scenario } from './scenario.ts'
 
 const MODEL = modelRef('new-uids')

@@ -1,9 +1,9 @@
 // Restores the hub from a backup that lacks the three newest versions. Nodes keep two, so at least one is lost.
 import assert from 'node:assert/strict'
 import { runSection, withBackup } from '#e2e/product/backup-page.ts'
-import { waitForRollout } from '#e2e/product/campaign.ts'
-import { withRequestLoad, waitForServed } from '#e2e/product/requests.ts'
-import { deployTrainedModel, TIMEOUT_MS, train, waitForRecovery } from '#e2e/product/restore-stories.ts'
+import { waitForRollout } from '#e2e/product/campaign-status.ts'
+import { withRequestLoad, waitForServed } from '#e2e/product/request-load.ts'
+import { deployTrainedModel, TIMEOUT_MS, train, waitForRecovery } from '#e2e/product/restore-scenario.ts'
 import { getVersionDigest, modelRef, type Scenario } from './scenario.ts'
 
 const MODEL = modelRef('older-backup')

@@ -1,13 +1,13 @@
 // Shared by the restore scenarios. A scenario throws if the product does not behave as docs/backup.md describes.
-import type { EdgeModelStatus } from '#crds/edge-model.ts'
-import type { Condition } from '#crds/kubernetes.ts'
+import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import type { Progress } from '#e2e/cluster/progress.ts'
+import type { Progress } from '#build/common/progress.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { EXAMPLE } from '#e2e/product/campaign-namespace.ts'
-import { getModel, type Ref } from '#e2e/product/campaign.ts'
+import { getModel, type Ref } from '#e2e/product/campaign-status.ts'
 import type { ResponseLog } from '#e2e/product/response-log.ts'
-import { TIMEOUT_MS } from '#e2e/product/restore-stories.ts'
+import { TIMEOUT_MS } from '#e2e/product/restore-scenario.ts'
 import type { ClusterChoice } from '#e2e/product/up.ts'
 
 export const CANARY = 'edge-1'

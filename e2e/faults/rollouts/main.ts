@@ -5,11 +5,11 @@
  */
 import { parseArgs } from 'node:util'
 
-import { report, row } from '#bench/rows.ts'
+import { report, row } from '#build/report/rows.ts'
 
-import { LocalFleet, MODEL } from './devices.ts'
-import { countWrites, measureIdleWrites } from './rest.ts'
-import { sendRequestsDuring } from './switches.ts'
+import { LocalFleet, MODEL } from './local-fleet.ts'
+import { countWrites, measureIdleWrites } from './idle-writes.ts'
+import { sendRequestsDuring } from './request-load.ts'
 
 const { values } = parseArgs({
   options: { out: { type: 'string' }, minutes: { type: 'string', default: '5' } },

@@ -1,6 +1,6 @@
 /* Inspects the hub from outside: its traffic metrics and the files on its volume. */
 import { join } from 'node:path'
-import { fetchOnNode } from '#e2e/cluster/ask-on-node.ts'
+import { fetchOnNode } from '#e2e/cluster/fetch-on-node.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { cloudNode, hubVolume, listObjects, NAMESPACE } from '#e2e/product/install.ts'
 import { ResultRecord, StartRecord, VersionRecord } from '#federation/coordinator/store/records.ts'

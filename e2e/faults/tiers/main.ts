@@ -2,7 +2,7 @@
  * `make faults T=e2e/faults/tiers`: runs the same campaign flat and in four zones of two nodes, without faults. Checks
  * that zones do not change the model, and measures how much hub traffic they save.
  */
-import { row, type Row } from '#bench/rows.ts'
+import { row, type Row } from '#build/report/rows.ts'
 import type { Topology } from '#e2e/cluster/topology.ts'
 import { step } from '#e2e/product/up.ts'
 import { runOnCluster } from '../on-cluster.ts'

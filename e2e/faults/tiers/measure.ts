@@ -1,7 +1,7 @@
 /* Runs and measures one digits campaign that requires an update from every edge node in every round. */
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { deleteNamespace, EXAMPLE, deployModel, startRound } from '#e2e/product/campaign-namespace.ts'
-import { waitForCompletion, waitForRollout } from '#e2e/product/campaign.ts'
+import { waitForCompletion, waitForRollout } from '#e2e/product/campaign-status.ts'
 import { edgeNodes } from '#e2e/product/install.ts'
 import { type Artifacts, readArtifacts, type Traffic, readTraffic } from './hub.ts'
 

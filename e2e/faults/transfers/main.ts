@@ -3,7 +3,7 @@
  * over one that silently drops all traffic halfway through.
  * Usage: node e2e/faults/transfers/main.ts [--out FILE]
  */
-import { report, row } from '#bench/rows.ts'
+import { report, row } from '#build/report/rows.ts'
 import type { Direction } from '#federation/wire/testing/link.ts'
 import { type Outcome, Transfers } from './transfers.ts'
 

@@ -6,15 +6,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
-import { type BlobReference, downloadBlob } from '#federation/wire/download.ts'
+import { type BlobReference, downloadBlob } from '#federation/wire/transfer/download.ts'
 import type { CampaignState } from '#federation/wire/generated/tributary.ts'
-import { HubHttp } from '#federation/wire/http.ts'
+import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { type Direction, Link, type LinkOptions } from '#federation/wire/testing/link.ts'
-import { uploadUpdate } from '#federation/wire/upload.ts'
-import { call, createClients } from '#operator/hub/testing/clients.ts'
-import { operatorToken, podToken, tinyModel } from '#operator/hub/testing/fakes.ts'
-import { KillableHub } from '#operator/hub/testing/mortal-hub.ts'
-import { modelPlan, until } from '#operator/hub/testing/story.ts'
+import { uploadUpdate } from '#federation/wire/transfer/upload.ts'
+import { call, createClients } from '#hub/testing/clients.ts'
+import { operatorToken, podToken, tinyModel } from '#hub/testing/fakes.ts'
+import { KillableHub } from '#hub/testing/killable-hub.ts'
+import { modelPlan, until } from '#hub/testing/scenario.ts'
 
 /** 100 Mbit/s. */
 const LINK_BYTES_PER_SECOND = 12_500_000

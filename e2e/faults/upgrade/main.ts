@@ -2,12 +2,12 @@
  * `make faults T=e2e/faults/upgrade`: upgrades from the released chart and images to the current ones while a campaign
  * with zones runs. Operator and hub go first, then agents, edge controllers and training pods.
  */
-import { row } from '#bench/rows.ts'
-import type { FederatedRoundStatus } from '#crds/federated-round.ts'
+import { row } from '#build/report/rows.ts'
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
 import { EXAMPLE, startCampaign } from '#e2e/product/campaign-namespace.ts'
-import { waitForCompletion, waitForRollout, waitForRound } from '#e2e/product/campaign.ts'
+import { waitForCompletion, waitForRollout, waitForRound } from '#e2e/product/campaign-status.ts'
 import { CHART, edgeNodes, installRelease } from '#e2e/product/install.ts'
 import { step } from '#e2e/product/up.ts'
 import { runOnCluster } from '../on-cluster.ts'

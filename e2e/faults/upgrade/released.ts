@@ -1,10 +1,10 @@
 // Installs the released version on a cluster, with images and chart built from that release's sources.
 import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
-import type { Progress } from '#e2e/cluster/progress.ts'
-import { run } from '#e2e/cluster/run.ts'
+import type { Progress } from '#build/common/progress.ts'
+import { run } from '#build/common/run.ts'
 import { RELEASED, sourcesOf } from '#e2e/compatibility/release.ts'
-import { images } from '#e2e/images/bundle.ts'
+import { images } from '#build/images/bundle.ts'
 import { installRelease } from '#e2e/product/install.ts'
 import { imagesUp, step } from '#e2e/product/up.ts'
 

@@ -9,12 +9,12 @@ import { type Logger, pino } from 'pino'
 import { expect } from 'vitest'
 
 import { ENTRY } from '#edge-agent/testing/edge-process.ts'
-import { AcceleratedClock } from '#edge-agent/testing/hurried-clock.ts'
-import { roundSeed } from '#edge-agent/train/seed.ts'
-import { runTraining } from '#edge-agent/train/train.ts'
+import { AcceleratedClock } from '#edge-agent/testing/accelerated-clock.ts'
+import { roundSeed } from '#edge-agent/trainer/participant/seed.ts'
+import { runTraining } from '#edge-agent/trainer/trainer.ts'
 import type { StrategyConfigurationInput } from '#federation/aggregation/configuration.ts'
-import { resolveEntry } from '#federation/process/testing/startable.ts'
-import type { TransferConfigurationInput } from '#federation/tensors/configuration.ts'
+import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import type { TransferConfigurationInput } from '#federation/codecs/configuration.ts'
 import {
   type CompiledModel,
   type Personalization,
@@ -24,7 +24,7 @@ import {
   compileTraining,
   readModel,
 } from '#training/index.ts'
-import { Random } from '#training/runtime/random.ts'
+import { Random } from '#training/random.ts'
 import {
   type CampaignPlan,
   type CampaignState,
@@ -37,13 +37,13 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { BlobStore } from '#federation/coordinator/store/blobs.ts'
-import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
-import { startModelCompiler } from '#operator/hub/compiler-worker.ts'
-import { call, createClients } from '#operator/hub/testing/clients.ts'
-import { operatorToken, podToken } from '#operator/hub/testing/fakes.ts'
-import type { HubOptions } from '#operator/hub/options.ts'
-import { MODEL_URI, type TestHub, startTestHub } from '#operator/hub/testing/harness.ts'
+import { startModelCompiler } from '#hub/compiler/compiler.ts'
+import { call, createClients } from '#hub/testing/clients.ts'
+import { operatorToken, podToken } from '#hub/testing/fakes.ts'
+import type { HubOptions } from '#hub/options.ts'
+import { MODEL_URI, type TestHub, startTestHub } from '#hub/testing/harness.ts'
 
 export const CAMPAIGN = 'f0000000-0000-4000-8000-00000000000a'
 export const MODEL = 'e0000000-0000-4000-8000-00000000000a'

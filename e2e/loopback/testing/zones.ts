@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { expect } from 'vitest'
 
 import { type EdgeProcess, startEdgeProcess } from '#edge-agent/testing/edge-process.ts'
-import { runAggregation } from '#edge-agent/controller/aggregate.ts'
+import { runAggregation } from '#edge-agent/aggregator/aggregator.ts'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { createKeyReviewer } from '#federation/coordinator/server/token-keys.ts'
 import { type TestIssuer, testIssuer } from '#federation/coordinator/testing/issuer.ts'
@@ -19,8 +19,8 @@ import {
   RoundState_Phase,
   type TierNode,
 } from '#federation/wire/generated/tributary.ts'
-import type { HubOptions } from '#operator/hub/options.ts'
-import { reviewTestToken } from '#operator/hub/testing/fakes.ts'
+import type { HubOptions } from '#hub/options.ts'
+import { reviewTestToken } from '#hub/testing/fakes.ts'
 
 import { CAMPAIGN, type CampaignSettings, LocalCampaign, NODES } from './local-campaign.ts'
 

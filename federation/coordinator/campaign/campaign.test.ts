@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { TrainingPlan } from '#federation/wire/generated/tributary.ts'
-import { validateCampaignPlan } from '../plan/plans.ts'
+import { validateCampaignPlan } from '../plan/plan.ts'
 import { campaignPlan, tierNode } from '../testing/plans.ts'
 import { LOST_AFTER_MS } from '../presence/edge-controllers.ts'
-import { acceptUpdate } from '../updates/acceptance.ts'
+import { acceptUpdate } from '../updates/accept-update.ts'
 import { Campaign, RECONNECT_GRACE_MS } from './campaign.ts'
 import { Round } from './round.ts'
-import { getRoundFacts } from './facts.ts'
+import { getRoundFacts } from './round-facts.ts'
 
 const planned = campaignPlan().training as TrainingPlan
 const huber = JSON.stringify({ loss: { type: 'Huber' }, optimizer: { type: 'SGD' }, batchSize: 8 })

@@ -1,9 +1,9 @@
 // State of one campaign: plan, rounds and participants. Changes run exclusively (`locked`) or per node (`lockedFor`)
 // and are persisted before they become visible. Call `changed` afterwards to wake the runner and the streams.
 import { join } from 'node:path'
-import { createStrategy } from '#federation/aggregation/strategies.ts'
+import { createStrategy } from '#federation/aggregation/create-strategy.ts'
 import type { Strategy } from '#federation/aggregation/strategy.ts'
-import type { DownloadType } from '#federation/tensors/configuration.ts'
+import type { DownloadType } from '#federation/codecs/configuration.ts'
 import { RETAINED_ROUNDS, toLateRule, type HubRules, type LateRule } from '../placement.ts'
 import {
   CampaignPlanSchema,
@@ -11,16 +11,16 @@ import {
   parseStrategy,
   parseTransfer,
   type CheckedCampaignPlan,
-} from '../plan/plans.ts'
+} from '../plan/plan.ts'
 import { withNewestEpochs } from '../plan/zone-map.ts'
 import { EdgeControllers } from '../presence/edge-controllers.ts'
 import { Presence } from '../presence/presence.ts'
-import { listDirectory, makeDirectory, readRecord, writeRecord } from '../store/files.ts'
+import { listDirectory, makeDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
 import { CampaignFailureRecord, StartRecord, type AttemptRecord } from '../store/records.ts'
 import { ChangeQueue } from './change-queue.ts'
 import { UpdateCodec } from './codec.ts'
 import { CountedUpdates } from './counted-updates.ts'
-import { Blockers } from './hindrances.ts'
+import { Blockers } from './blockers.ts'
 import { Observers, zoneKey } from './observers.ts'
 import { referencedBlobs } from './referenced-blobs.ts'
 import { Round } from './round.ts'

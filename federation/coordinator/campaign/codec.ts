@@ -3,11 +3,11 @@
 import { float32File } from '#federation/aggregation/float32-file.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { OpenReader } from '#federation/aggregation/reader.ts'
-import { openUpdate, updateSizeBound } from '#federation/tensors/codec.ts'
-import type { UploadCodec } from '#federation/tensors/configuration.ts'
-import { EncodingError } from '#federation/tensors/errors.ts'
-import { updateLayout, type Layout } from '#federation/tensors/layout.ts'
-import { openFile } from '#federation/tensors/source.ts'
+import { openUpdate, updateSizeBound } from '#federation/codecs/codec.ts'
+import type { UploadCodec } from '#federation/codecs/configuration.ts'
+import { EncodingError } from '#federation/codecs/errors.ts'
+import { updateLayout, type Layout } from '#federation/codecs/layout.ts'
+import { openFile } from '#federation/codecs/source.ts'
 import type { StartRecord } from '../store/records.ts'
 
 const SLICE = 64 * 1024

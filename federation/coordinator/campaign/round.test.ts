@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { SpareFiles } from '../store/spares.ts'
+import { SpareFiles } from '../store/spare-files.ts'
 import { Round } from './round.ts'
 
 const SIZE = 100_000

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import type { z } from 'zod'
-import { listDirectory, readRecord, removeTree, writeRecord } from '../store/files.ts'
+import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
 import {
   AttemptRecord,
   ClosedRecord,
@@ -18,8 +18,8 @@ import {
   ShortRecord,
   UpdateRecord,
 } from '../store/records.ts'
-import type { SpareFiles } from '../store/spares.ts'
-import { sumKey, toMemberUpdates } from './members.ts'
+import type { SpareFiles } from '../store/spare-files.ts'
+import { sumKey, toMemberUpdates } from './sum-members.ts'
 import { dropUpdateFiles, listUnaccepted, uploadDirectory, uploadPath } from './update-files.ts'
 
 interface Spool {

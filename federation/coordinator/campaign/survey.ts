@@ -1,6 +1,6 @@
 // Collects the nodes' data summaries before the first round. Held in memory only, so the hub repeats the survey after a
 // restart. The result is persisted in the campaign's start record.
-import { SurveyAggregator, type Statistics } from '../../survey/total.ts'
+import { SurveyAggregator, type Statistics } from '../../survey/aggregator.ts'
 import type { DataSummary, SurveyPlan } from '../../wire/generated/tributary.ts'
 import type { BlobReference } from '../store/blobs.ts'
 import type { Round } from './round.ts'

@@ -2,7 +2,7 @@
 // opening record, so a merge repeated after a crash is bit-identical.
 import { float32File } from '#federation/aggregation/float32-file.ts'
 import type { Kernels } from '#kernels/kernels.ts'
-import { stalenessDiscount } from '#federation/aggregation/mean.ts'
+import { stalenessDiscount } from '#federation/aggregation/strategies/mean.ts'
 import type { OpenReader } from '#federation/aggregation/reader.ts'
 import {
   mergeUpdates,
@@ -10,13 +10,13 @@ import {
   type MergeOptions,
   type Sink,
 } from '#federation/aggregation/merge.ts'
-import { toUpdateRanges, maskRanges } from './local-values.ts'
+import { toUpdateRanges, maskRanges } from './local-parameters.ts'
 import type { ResultRecord } from '../store/records.ts'
 import type { BlobReference, BlobStore } from '../store/blobs.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
 import { updateFilePath, uploadPath } from '../campaign/update-files.ts'
-import { countSamples } from '../campaign/members.ts'
+import { countSamples } from '../campaign/sum-members.ts'
 import { rebaseRunningState } from './running-state.ts'
 
 export type Merged = Pick<ResultRecord, 'parameters' | 'state'>

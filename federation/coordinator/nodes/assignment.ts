@@ -1,5 +1,5 @@
 // Computes a training pod's current assignment as a pure function of the campaign. It is resent whenever it changes.
-import { isQuantized } from '#federation/tensors/configuration.ts'
+import { isQuantized } from '#federation/codecs/configuration.ts'
 import type {
   Assignment,
   CompiledGraphs,
@@ -18,7 +18,7 @@ import {
   getSettledRound,
   findTrainingRound,
 } from '../placement.ts'
-import type { CheckedCampaignPlan } from '../plan/plans.ts'
+import type { CheckedCampaignPlan } from '../plan/plan.ts'
 import type { StartRecord } from '../store/records.ts'
 
 export function computeAssignment(campaign: Campaign, node: string): Assignment {

@@ -7,15 +7,15 @@ import type {
   ParticipantMessage,
   ParticipationServer,
 } from '#federation/wire/generated/tributary.ts'
-import { requireParticipant } from '../campaign/callers.ts'
+import { requireParticipant } from '../campaign/authorization.ts'
 import type { Campaign, CampaignsByUid } from '../campaign/campaign.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '#lib/clock.ts'
 import { HUB, RequestError } from '../errors.ts'
 import { endWithError, isCancelled, type CallContext } from '../server/grpc.ts'
 import type { ReviewedIdentity } from '../server/identity.ts'
 import type { HubMetrics } from '../server/metrics.ts'
 import { afterHello, handleStream, type Listener } from '../server/streams.ts'
-import { ParticipantHandler } from './attendance.ts'
+import { ParticipantHandler } from './participant-handler.ts'
 
 export interface ParticipationContext extends CallContext {
   readonly campaigns: CampaignsByUid

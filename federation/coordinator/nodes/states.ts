@@ -2,8 +2,8 @@
 import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import { findTrainingRound } from '../placement.ts'
-import { limitFailureMessages } from './few-messages.ts'
-import { findColumnMismatches } from './other-columns.ts'
+import { limitFailureMessages } from './failure-messages.ts'
+import { findColumnMismatches } from './column-mismatch.ts'
 
 export function buildParticipantStates(campaign: Campaign): ParticipantState[] {
   const mismatched = findColumnMismatches(campaign.rounds.values())

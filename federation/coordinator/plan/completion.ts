@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import type { CampaignPlan } from '../../wire/generated/tributary.ts'
 import { name, uid } from './fields.ts'
-import { parsePlan } from './plans.ts'
+import { parsePlan } from './plan.ts'
 
 export const CompletionPlanSchema = z.object({
   uid,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { validateCampaignPlan } from './plans.ts'
+import { validateCampaignPlan } from './plan.ts'
 import { campaignPlan, tierNode } from '../testing/plans.ts'
 import { withNewestEpochs, getZoneMap } from './zone-map.ts'
 

@@ -2,7 +2,7 @@
 // its quorum before the round ends, and the strategy can merge sums.
 import { z } from 'zod'
 import type { StrategyConfiguration } from '#federation/aggregation/configuration.ts'
-import { createStrategy } from '#federation/aggregation/strategies.ts'
+import { createStrategy } from '#federation/aggregation/create-strategy.ts'
 import { name, seconds } from './fields.ts'
 
 export const MAX_ZONES = 1000

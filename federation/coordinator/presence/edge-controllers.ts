@@ -4,9 +4,9 @@
 import { join } from 'node:path'
 import type { Parent, ParticipantState, TierReport } from '#federation/wire/generated/tributary.ts'
 import type { PlannedZone } from '../plan/zones.ts'
-import { listDirectory, readRecord, writeRecord } from '../store/files.ts'
+import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
 import { ControllerRecord } from '../store/records.ts'
-import { FallbackNodes } from './out-of-reach.ts'
+import { FallbackNodes } from './fallback-nodes.ts'
 
 /** Grace period for a controller disconnected from the hub. Pods leave a silent controller after the same time. */
 export const LOST_AFTER_MS = 30_000

@@ -2,16 +2,16 @@
 // campaign's blobs.
 import { open, type FileHandle } from 'node:fs/promises'
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
-import { byteCountHeader } from '#federation/wire/http.ts'
-import { TRANSFER_LIMIT_HEADER } from '#federation/wire/names.ts'
-import { MIN_BYTES_PER_SECOND, Pacer } from '#federation/wire/pacer.ts'
-import { sendFile, type ByteRange } from '#federation/wire/send-file.ts'
-import { writeBlobHeaders } from './blob-head.ts'
+import { byteCountHeader } from '#federation/wire/transfer/http.ts'
+import { TRANSFER_LIMIT_HEADER } from '#federation/wire/protocol.ts'
+import { MIN_BYTES_PER_SECOND, Pacer } from '#federation/wire/transfer/pacer.ts'
+import { sendFile, type ByteRange } from '#federation/wire/transfer/send-file.ts'
+import { writeBlobHeaders } from './blob-headers.ts'
 import { RequestError } from '../errors.ts'
 import { requireMethod, type Exchange } from './http.ts'
 import type { HubMetrics } from './metrics.ts'
 import type { ReviewedIdentity } from './identity.ts'
-import { SmallBlobCache } from './small-blobs.ts'
+import { SmallBlobCache } from './small-blob-cache.ts'
 import type { BlobStore } from '../store/blobs.ts'
 
 export interface BlobServerContext {

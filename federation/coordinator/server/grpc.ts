@@ -2,7 +2,7 @@
 import { Metadata, type sendUnaryData, type ServerUnaryCall, type ServiceError } from '@grpc/grpc-js'
 import type { Readable } from 'node:stream'
 import type { Logger } from 'pino'
-import { REASON_TRAILER } from '#federation/wire/names.ts'
+import { REASON_TRAILER } from '#federation/wire/protocol.ts'
 import { RequestError, toRequestError } from '../errors.ts'
 import type { Authenticator } from './identity.ts'
 import type { ReviewedIdentity } from './identity.ts'

@@ -1,7 +1,7 @@
 // Routes HTTP requests and returns errors as application/problem+json.
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import type { Logger } from 'pino'
-import { MAXIMUM_CHUNK_BYTES } from '#federation/wire/names.ts'
+import { MAXIMUM_CHUNK_BYTES } from '#federation/wire/protocol.ts'
 import { RequestError, toRequestError } from '../errors.ts'
 
 export interface Exchange {

@@ -2,8 +2,8 @@
 // Authorization depends only on this identity, never on a message field or path.
 import { createHash } from 'node:crypto'
 import { RequestError } from '../errors.ts'
-import { ConcurrencyLimiter, type Limits } from './limiter.ts'
-import type { Clock } from '../clock.ts'
+import { ConcurrencyLimiter, type Limits } from './concurrency-limiter.ts'
+import type { Clock } from '#lib/clock.ts'
 
 /** The subject of a token issued for the hub's audience. */
 export interface ReviewedIdentity {

@@ -9,9 +9,9 @@ import {
 import { createServer as createHttpServer, type RequestListener, type Server as HttpServer } from 'node:http'
 import { createServer as createTcpServer, type AddressInfo, type Server as TcpServer } from 'node:net'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
-import { MAXIMUM_MESSAGE_BYTES } from '#federation/wire/names.ts'
+import { MAXIMUM_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
 import { Connections, type ConnectionLimits } from './connections.ts'
-import { limitCalls, limitRequests } from './turn-away.ts'
+import { limitCalls, limitRequests } from './overload.ts'
 
 export interface MuxOptions {
   readonly key: string

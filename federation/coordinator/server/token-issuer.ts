@@ -1,7 +1,7 @@
 // Issues service account tokens when there is no API server. The key pair exists only in this process.
 import { SignJWT, exportJWK, generateKeyPair } from 'jose'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
-import { TOKEN_AUDIENCE } from '#federation/wire/names.ts'
+import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 
 export interface TokenOwner {
   readonly namespace: string

@@ -3,8 +3,8 @@
 import { createLocalJWKSet, errors, jwtVerify, type JSONWebKeySet, type JWTPayload } from 'jose'
 import { z } from 'zod'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
-import { TOKEN_AUDIENCE } from '#federation/wire/names.ts'
-import type { Clock } from '../clock.ts'
+import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
+import type { Clock } from '#lib/clock.ts'
 import type { ReviewedIdentity, TokenReviewer } from './identity.ts'
 
 const MAXIMUM_KEY_SET = 256 * 1024

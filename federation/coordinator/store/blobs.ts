@@ -5,12 +5,12 @@ import { createHash, type Hash } from 'node:crypto'
 import { readdirSync, rmSync } from 'node:fs'
 import { open, readFile, rename, rm, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fsyncPath } from '#federation/durable.ts'
-import { writeFully } from '#federation/wire/body.ts'
-import { computeFileDigest } from '#federation/wire/digest.ts'
+import { fsyncPath } from '#lib/files/durable.ts'
+import { writeFully } from '#federation/wire/transfer/receive-body.ts'
+import { computeFileDigest } from '#lib/digest.ts'
 import type { CompilerOutput } from '../compiler.ts'
-import { makeDirectory, getFileSize, temporaryPath } from './files.ts'
-import { retryOnFullDisk } from './full-disk.ts'
+import { makeDirectory, getFileSize, temporaryPath } from '#lib/files/records.ts'
+import { retryOnFullDisk } from '#lib/files/reclaim-space.ts'
 
 export interface BlobReference {
   digest: string

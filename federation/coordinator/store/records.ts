@@ -22,8 +22,8 @@
 //
 // A round's phase is derived solely from which of these files exist.
 import { z } from 'zod'
-import { DataReport } from '#federation/wire/data-report.ts'
-import { AcceleratorUse } from '#federation/wire/devices.ts'
+import { DataReport } from '#federation/wire/reports/data-report.ts'
+import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
 const BlobRecord = z.object({ digest: z.string(), size: z.number() })
 const ServerState = z.record(z.string(), BlobRecord)

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 
-import { freeBytes } from '../store/room.ts'
+import { freeBytes } from '../store/disk-space.ts'
 
 const run = promisify(execFile)
 

@@ -4,15 +4,15 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { rm } from 'node:fs/promises'
 import type { UpdateCheck } from '#federation/aggregation/check-update.ts'
 import type { Kernels } from '#kernels/kernels.ts'
-import { acceptUpdate } from './acceptance.ts'
-import { acceptSum } from './zone-sums.ts'
+import { acceptUpdate } from './accept-update.ts'
+import { acceptSum } from './accept-zone-sum.ts'
 import {
   checkAlreadyAccepted,
   toUpdateStats,
   updateRejectedError,
   assertUpdateAcceptable,
   assertSumAcceptable,
-} from './upload-refusals.ts'
+} from './validate-upload.ts'
 import {
   readUpdateHeaders,
   readTransferHeaders,

@@ -3,9 +3,9 @@
 import { constants } from 'node:fs'
 import { open, rename, rm, type FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { fsyncPath, syncOrTruncate } from '#federation/durable.ts'
-import { getFileSize, temporaryPath } from '../store/files.ts'
-import type { SpareFiles } from '../store/spares.ts'
+import { fsyncPath, syncOrTruncate } from '#lib/files/durable.ts'
+import { getFileSize, temporaryPath } from '#lib/files/records.ts'
+import type { SpareFiles } from '../store/spare-files.ts'
 
 export interface SpoolOptions {
   readonly path: string

@@ -1,7 +1,7 @@
 // Parses and validates the headers of an upload before its body is read.
 import type { IncomingHttpHeaders } from 'node:http'
-import { isDigest } from '#federation/wire/digest.ts'
-import { MAXIMUM_BLOB_BYTES, MAXIMUM_CHUNK_BYTES, UPLOAD_HEADERS } from '#federation/wire/names.ts'
+import { isDigest } from '#lib/digest.ts'
+import { MAXIMUM_BLOB_BYTES, MAXIMUM_CHUNK_BYTES, UPLOAD_HEADERS } from '#federation/wire/protocol.ts'
 import { MAXIMUM_METRIC, MAXIMUM_SAMPLES, MAXIMUM_STEPS } from './bounds.ts'
 import { RequestError, type ErrorKind } from '../errors.ts'
 

@@ -1001,7 +1001,7 @@ export interface ModelPlan {
   /** expected sha256 of the file, empty: not checked (configmap only) */
   digest: string;
   servingNodes: string[];
-  /** JSON: the EdgeModel's data description (operator/edge-model/data.ts); empty: none */
+  /** JSON: the EdgeModel's data description (operator/edge-model/data-spec.ts); empty: none */
   data: string;
   /** absent: a new version goes to all nodes at once */
   rollout?:

@@ -8,7 +8,7 @@ import {
   X509CertificateGenerator,
 } from '@peculiar/x509'
 
-import { CONTROLLER_SERVER_NAME, HUB_SERVER_NAME } from '../names.ts'
+import { CONTROLLER_SERVER_NAME, HUB_SERVER_NAME } from '../protocol.ts'
 
 export interface TestCertificate {
   readonly authority: string

@@ -6,7 +6,7 @@ import { type TLSSocket, createServer as createTlsServer } from 'node:tls'
 
 import { Server as GrpcServer, ServerCredentials, type UntypedServiceImplementation } from '@grpc/grpc-js'
 
-import { computeDigest } from '../digest.ts'
+import { computeDigest } from '#lib/digest.ts'
 import { type HubEndpoint, formatHubAddress } from '../endpoint.ts'
 import {
   type CollectionServer,
@@ -17,7 +17,7 @@ import {
   type ParticipationServer,
   ParticipationService,
 } from '../generated/tributary.ts'
-import { TRANSFER_LIMIT_HEADER, UPLOAD_HEADERS, blobPath } from '../names.ts'
+import { TRANSFER_LIMIT_HEADER, UPLOAD_HEADERS, blobPath } from '../protocol.ts'
 import { type TestCertificate, testCertificate } from './certificate.ts'
 
 /** A fault to inject into one request. */

@@ -9,8 +9,8 @@ import { configMaps, nodes, pods } from '#operator/kube/resources.ts'
 import type { ConfigMap, Pod } from '#operator/kube/resources.ts'
 import type { Applied, KubeObject, ResourceType } from '#operator/kube/types.ts'
 import type { WatchStream } from '#operator/kube/watch-stream.ts'
-import { edgeModels } from '#operator/resources.ts'
-import type { EdgeModelResource } from '#operator/resources.ts'
+import { edgeModels } from '#operator/runtime/custom-resources.ts'
+import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
 
 export interface Case {
   name: string

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Pod } from '#operator/kube/resources.ts'
 import { aCampaign } from '#operator/testing/builders.ts'
-import { toPodView, toEdgeControllerView } from '#operator/views.ts'
+import { toPodView, toEdgeControllerView } from '#operator/runtime/views.ts'
 import { buildEdgeControllerPod } from './manifest.ts'
 
 const settings = {

@@ -1,12 +1,12 @@
 // Builds the manifest of an edge controller pod. It uses the host network, because the zone's training pods and agents
 // reach it at the node's address. It persists accepted updates in a host directory (see the threat model).
-import { getZoneSettings } from '#crds/hierarchy.ts'
-import { COMPONENTS, LABELS } from '#crds/names.ts'
-import { containerSecurity, podSecurity, TOKEN_DIR } from '#operator/edge-pod.ts'
+import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { COMPONENTS, LABELS } from '#crds/common/names.ts'
+import { containerSecurity, podSecurity, TOKEN_DIR } from '#operator/pods/edge-pod.ts'
 import type { Container, EnvironmentVariable, Pod, Volume } from '#operator/kube/resources.ts'
 import type { Applied } from '#operator/kube/types.ts'
-import type { FederatedRound } from '#operator/objects.ts'
-import type { EdgeControllerPod } from '../decision.ts'
+import type { FederatedRound } from '#operator/runtime/types.ts'
+import type { EdgeControllerPod } from '../types.ts'
 import {
   buildCampaignEnv,
   campaignPreparation,
@@ -14,9 +14,9 @@ import {
   buildPodMetadata,
   pinToNode,
   tolerateOffline,
-} from '../pod.ts'
-import type { PodSettings } from '../pod.ts'
-import { buildRateLimitEnv } from '../profile-part.ts'
+} from '../training-pod/training-pod.ts'
+import type { PodSettings } from '../training-pod/training-pod.ts'
+import { buildRateLimitEnv } from '../training-pod/profile-config.ts'
 
 export const STATE_DIR = '/var/lib/tributary'
 

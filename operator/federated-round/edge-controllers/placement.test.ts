@@ -1,8 +1,8 @@
 // Table tests of edge controller placement: from an observation to the epoch, node, pods, plan and status.
 import { describe, expect, it } from 'vitest'
-import { MAX_ZONES } from '#crds/federated-round-status.ts'
+import { MAX_ZONES } from '#crds/federated-round/status.ts'
 import { RoundState_Phase as Phase, type TierState } from '#federation/wire/generated/tributary.ts'
-import type { NodeView } from '#operator/objects.ts'
+import type { NodeView } from '#operator/runtime/types.ts'
 import {
   aHubState,
   anEdgeController,
@@ -15,8 +15,8 @@ import {
 } from '#operator/testing/builders.ts'
 import { type Given, inZone, LABEL, nodes, decideZones, observeZones } from '#operator/testing/zones.ts'
 import { decide } from '../decide.ts'
-import type { Observation } from '../decision.ts'
-import { deriveEvents } from '../transitions.ts'
+import type { Observation } from '../types.ts'
+import { deriveEvents } from '../status/events.ts'
 import { getControllerPodName } from './placement.ts'
 
 const lostSince = (seconds: number): Partial<NodeView> => ({

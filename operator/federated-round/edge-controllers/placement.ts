@@ -2,19 +2,19 @@
 // The operator writes the result to the status before acting, so a zone's epoch only increases and no two controller
 // pods ever share a name. The name serves as a fencing token.
 import { createHash } from 'node:crypto'
-import { MAX_ZONES } from '#crds/federated-round-status.ts'
-import type { FederatedRoundStatus } from '#crds/federated-round.ts'
-import { getZoneSettings } from '#crds/hierarchy.ts'
-import type { Zones } from '#crds/hierarchy.ts'
+import { MAX_ZONES } from '#crds/federated-round/status.ts'
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import type { Zones } from '#crds/federated-round/hierarchy.ts'
 import type { TierState } from '#federation/wire/generated/tributary.ts'
-import type { EdgeControllerView, FederatedRound, NodeView } from '#operator/objects.ts'
-import { isReady } from '#operator/objects.ts'
-import { formatTimestamp } from '#operator/conditions.ts'
-import { matchesSelector } from '#operator/selector.ts'
-import { explainUnschedulable } from '#operator/taints.ts'
-import type { Observation } from '../decision.ts'
-import { compareNames } from '../participants.ts'
-import { findNode, getPool } from '../pool.ts'
+import type { EdgeControllerView, FederatedRound, NodeView } from '#operator/runtime/types.ts'
+import { isReady } from '#operator/runtime/types.ts'
+import { formatTimestamp } from '#operator/runtime/conditions.ts'
+import { matchesSelector } from '#operator/runtime/selector.ts'
+import { explainUnschedulable } from '#operator/pods/taints.ts'
+import type { Observation } from '../types.ts'
+import { compareNames } from '../participants/participants.ts'
+import { findNode, getPool } from '../participants/pool.ts'
 
 /** Bounds of the grace period before a pod that cannot run is moved to another node. */
 const MIN_GRACE_MS = 60_000

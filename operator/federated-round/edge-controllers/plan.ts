@@ -1,9 +1,9 @@
 // Builds the hub's plan for each edge controller: its member nodes, quorum and deadline. Pure.
-import { getZoneSettings } from '#crds/hierarchy.ts'
-import type { Zones } from '#crds/hierarchy.ts'
+import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import type { Zones } from '#crds/federated-round/hierarchy.ts'
 import type { TierNode } from '#federation/wire/generated/tributary.ts'
-import { memoize } from '#operator/once.ts'
-import type { Observation } from '../decision.ts'
+import { memoize } from '#lib/memoize.ts'
+import type { Observation } from '../types.ts'
 import type { Placement } from './placement.ts'
 
 /** Omits zones without an edge controller; their nodes connect directly to the hub. */

@@ -1,7 +1,7 @@
 // Decides which edge controller pods to create and delete for the given placements. Pure.
-import type { EdgeControllerView } from '#operator/objects.ts'
-import type { Action, Observation } from '../decision.ts'
-import { getPoolByName } from '../pool.ts'
+import type { EdgeControllerView } from '#operator/runtime/types.ts'
+import type { Action, Observation } from '../types.ts'
+import { getPoolByName } from '../participants/pool.ts'
 import { isFinished, type Placement } from './placement.ts'
 
 /** Lists pods that match no placement. A pod of a later epoch is kept, as it means that the observation is stale. */

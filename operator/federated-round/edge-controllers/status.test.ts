@@ -1,6 +1,6 @@
 // Tests the status of a zone without a working controller.
 import { expect, it } from 'vitest'
-import type { FederatedRoundStatus } from '#crds/federated-round.ts'
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import {
   aHubState,
@@ -14,7 +14,7 @@ import {
   T0,
 } from '#operator/testing/builders.ts'
 import { decide } from '../decide.ts'
-import type { Observation } from '../decision.ts'
+import type { Observation } from '../types.ts'
 
 const labels = { site: 'north', 'topology.kubernetes.io/zone': 'north' }
 const nodes = ['a', 'b', 'c'].map((name) => aNode(name, { labels }))

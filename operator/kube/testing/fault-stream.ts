@@ -1,7 +1,7 @@
 // Forwards watch events line by line, injecting the requested fault.
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { LineSplitter } from '../lines.ts'
+import { LineSplitter } from '../line-splitter.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { EventFate, Fault, StreamEnd, WatchedEvent } from './fault-rules.ts'
 

@@ -4,10 +4,10 @@
  */
 import { create, toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema, NodeProtoSchema, OperatorSetIdProtoSchema } from 'onnx-buf'
-import * as ort from '../../runtime/onnx-runtime.ts'
+import * as ort from '../../onnx/onnx-runtime.ts'
 
-import { writeGraph } from '../../model/graph-proto.ts'
-import { COMPILED_OPSET, IR_VERSION } from '../../model/write.ts'
+import { writeGraph } from '../../onnx/proto/graph-proto.ts'
+import { COMPILED_OPSET, IR_VERSION } from '../../onnx/write.ts'
 import { BLOCKED_DOMAIN } from './rewriting.ts'
 
 /** The smallest channel count that ONNX Runtime accepts. It is less than any block size. */

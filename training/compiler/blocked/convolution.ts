@@ -5,9 +5,9 @@
  */
 import type { AttributeProto, GraphProto, NodeProto } from 'onnx-buf'
 
-import type { Shape } from '../builder.ts'
-import { int } from '../../model/graph.ts'
-import { writeAttributes } from '../../model/graph-proto.ts'
+import type { Shape } from '../../graph/builder.ts'
+import { int } from '../../graph/graph.ts'
+import { writeAttributes } from '../../onnx/proto/graph-proto.ts'
 import { elementCount } from '../../manifest.ts'
 import { BLOCKED_DOMAIN, collectNames, GraphRewriter } from './rewriting.ts'
 

@@ -1,14 +1,14 @@
 /* Compares graphs specialized for this CPU with the portable originals. */
 import { fromBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
-import { InferenceSession, Tensor } from '../../runtime/onnx-runtime.ts'
+import { InferenceSession, Tensor } from '../../onnx/onnx-runtime.ts'
 import { describe, expect, it } from 'vitest'
 
-import { GraphBuilder, type Shape } from '../builder.ts'
-import { type Attributes, type Graph, int, ints, type Node, type ValueInfo } from '../../model/graph.ts'
+import { GraphBuilder, type Shape } from '../../graph/builder.ts'
+import { type Attributes, type Graph, int, ints, type Node, type ValueInfo } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
-import { Random } from '../../runtime/random.ts'
-import { COMPILED_OPSET, writeModel } from '../../model/write.ts'
+import { Random } from '../../random.ts'
+import { COMPILED_OPSET, writeModel } from '../../onnx/write.ts'
 import { getChannelBlockSize } from './block-size.ts'
 import { specializeForCpu } from './index.ts'
 

@@ -11,10 +11,10 @@ import {
   type ValueInfoProto,
 } from 'onnx-buf'
 
-import type { Shape } from '../builder.ts'
-import { ints, int64Tensor } from '../../model/graph.ts'
-import { writeAttributes } from '../../model/graph-proto.ts'
-import { writeTensor } from '../../model/tensor-proto.ts'
+import type { Shape } from '../../graph/builder.ts'
+import { ints, int64Tensor } from '../../graph/graph.ts'
+import { writeAttributes } from '../../onnx/proto/graph-proto.ts'
+import { writeTensor } from '../../onnx/proto/tensor-proto.ts'
 
 /** ONNX Runtime's operator domain for the blocked channel layout. */
 export const BLOCKED_DOMAIN = 'com.microsoft.nchwc'

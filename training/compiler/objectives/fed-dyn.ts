@@ -3,7 +3,7 @@
  * + α/2 · ‖w - reference‖². Its gradient is g - h + α(w - reference), where h is the gradient of this client's loss at
  * the end of its previous round, initially zero.
  */
-import { addScaled } from '../gradient.ts'
+import { addScaled } from '../optimizers/gradient.ts'
 import type { GradientRule, ObjectiveContext, ObjectiveOptions } from './objective.ts'
 
 export function fedDyn(

@@ -2,9 +2,9 @@
  * Local objectives of federated strategies, one per file. Their terms are added to the gradient before clipping and
  * before the optimizer's weight decay.
  */
-import type { GraphBuilder } from '../builder.ts'
+import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Objective } from '../../configuration.ts'
-import type { Trainable } from '../gradient.ts'
+import type { Trainable } from '../optimizers/gradient.ts'
 import type { Constant } from '../../manifest.ts'
 import { fedDyn } from './fed-dyn.ts'
 import type { GradientRule, ObjectiveContext } from './objective.ts'

@@ -2,9 +2,9 @@
  * A local objective is a rule that adds a term to a parameter's gradient. Vectors that are constant during a round (the
  * round's starting model, control variates) are graph inputs that the host fills once.
  */
-import type { GraphBuilder } from '../builder.ts'
+import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Objective } from '../../configuration.ts'
-import type { Trainable } from '../gradient.ts'
+import type { Trainable } from '../optimizers/gradient.ts'
 import type { ConstantRole } from '../../manifest.ts'
 
 export type ObjectiveOptions<Type extends Objective['type']> = Extract<Objective, { type: Type }>

@@ -3,7 +3,7 @@
  * loss, with gradient μ(w - reference). The reference is the global model. Ditto (Li et al., 2021) trains its personal
  * model v with the same objective and μ = λ, starting from v.
  */
-import { addScaled } from '../gradient.ts'
+import { addScaled } from '../optimizers/gradient.ts'
 import type { GradientRule, ObjectiveContext, ObjectiveOptions } from './objective.ts'
 
 export function proximal(

@@ -2,7 +2,7 @@
  * SCAFFOLD (Karimireddy et al., "SCAFFOLD: Stochastic Controlled Averaging for Federated Learning", 2020): each local
  * step follows g + c - cᵢ, with the control variates of the server (c) and of this client (cᵢ).
  */
-import { addScaled } from '../gradient.ts'
+import { addScaled } from '../optimizers/gradient.ts'
 import type { GradientRule, ObjectiveContext } from './objective.ts'
 
 export function scaffold({ builder, constant }: ObjectiveContext): GradientRule {

@@ -4,7 +4,7 @@
  * with c₁ = 1/(1 - β₁ᵗ) and c₂ = 1/(1 - β₂ᵗ). The state tensors hold m/(1 - β₁) and v/(1 - β₂), so the remaining
  * factors are scalars that are computed once per step instead of once per element.
  */
-import type { Trainable } from '../gradient.ts'
+import type { Trainable } from './gradient.ts'
 import {
   decayingSum,
   type OptimizerContext,

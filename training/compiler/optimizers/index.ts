@@ -1,7 +1,7 @@
 /* The optimizers, one per file, matching torch.optim. Weight decay is added to the gradient, except in AdamW. */
-import type { GraphBuilder } from '../builder.ts'
+import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Optimizer } from '../../configuration.ts'
-import { addScaled, type Trainable } from '../gradient.ts'
+import { addScaled, type Trainable } from './gradient.ts'
 import type { StateTensor } from '../../manifest.ts'
 import { adagrad } from './adagrad.ts'
 import { adamW } from './adam-w.ts'

@@ -2,9 +2,9 @@
  * An optimizer is a rule that emits the nodes computing one parameter's new value. Its state tensors have the
  * parameter's shape. The host initializes them and keeps them between steps.
  */
-import type { GraphBuilder } from '../builder.ts'
+import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Optimizer } from '../../configuration.ts'
-import type { Trainable } from '../gradient.ts'
+import type { Trainable } from './gradient.ts'
 
 export type OptimizerOptions<Type extends Optimizer['type']> = Extract<Optimizer, { type: Type }>
 

@@ -4,7 +4,7 @@
  * The centered variant subtracts the square of ā' = αā + (1 - α)g from v'. Rounding can make the difference negative,
  * which gives NaN in PyTorch; here it is clamped to 0. The state holds v/(1 - α) and ā/(1 - α).
  */
-import type { Trainable } from '../gradient.ts'
+import type { Trainable } from './gradient.ts'
 import {
   decayingSum,
   descend,

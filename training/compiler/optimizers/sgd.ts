@@ -3,8 +3,8 @@
  * rate · (g + momentum · m'). If a Gemm produces the gradient, the momentum update (or, without momentum, the parameter
  * update) is fused into it.
  */
-import type { GraphBuilder } from '../builder.ts'
-import { findFusableGemm, addScaled, type Trainable } from '../gradient.ts'
+import type { GraphBuilder } from '../../graph/builder.ts'
+import { findFusableGemm, addScaled, type Trainable } from './gradient.ts'
 import { descend, type OptimizerContext, type OptimizerOptions, type UpdateRule } from './optimizer.ts'
 
 export function sgd({ momentum, nesterov }: OptimizerOptions<'SGD'>, context: OptimizerContext): UpdateRule {

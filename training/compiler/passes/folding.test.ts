@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { floatTensor, type Graph, int64Tensor } from '../../model/graph.ts'
+import { floatTensor, type Graph, int64Tensor } from '../../graph/graph.ts'
 import { node } from '../../testdata/models.ts'
 
 import { foldConstants } from './folding.ts'

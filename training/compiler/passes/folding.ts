@@ -2,14 +2,14 @@
  * Constant folding: ONNX Runtime evaluates constant subgraphs at compile time. Large results are not folded, so that
  * the file does not grow.
  */
-import * as ort from '../../runtime/onnx-runtime.ts'
+import * as ort from '../../onnx/onnx-runtime.ts'
 
-import type { Graph, Node, TensorData, TensorValue } from '../../model/graph.ts'
-import { getSubgraphs, inferShapes, type Shapes } from '../../model/infer.ts'
+import type { Graph, Node, TensorData, TensorValue } from '../../graph/graph.ts'
+import { getSubgraphs, inferShapes, type Shapes } from '../../onnx/shape-inference.ts'
 import { elementCount } from '../../manifest.ts'
-import { COMPILED_OPSET, writeModel } from '../../model/write.ts'
+import { COMPILED_OPSET, writeModel } from '../../onnx/write.ts'
 
-import { removeDeadNodes } from './dead.ts'
+import { removeDeadNodes } from '../../graph/dead-code.ts'
 
 /** Maximum number of elements in a folded value. */
 const MAX_ELEMENTS = 4096

@@ -2,9 +2,9 @@
  * The optimization passes, in order of application. Each maps a graph to one with bit-identical results. Constant
  * folding, which needs ONNX Runtime, and recomputation run afterwards.
  */
-import type { Graph } from '../../model/graph.ts'
-import { mergeDuplicateNodes } from './common.ts'
-import { removeDeadNodes } from './dead.ts'
+import type { Graph } from '../../graph/graph.ts'
+import { mergeDuplicateNodes } from './duplicates.ts'
+import { removeDeadNodes } from '../../graph/dead-code.ts'
 import { sinkTransposes } from './transposes.ts'
 
 export type Pass = (graph: Graph) => Graph

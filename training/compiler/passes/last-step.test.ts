@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from '../compile.ts'
-import { type Attributes, int, int64Tensor, ints, type Node } from '../../model/graph.ts'
-import { readModel } from '../../model/model.ts'
-import { LocalTrainer } from '../../runtime/session.ts'
+import { type Attributes, int, int64Tensor, ints, type Node } from '../../graph/graph.ts'
+import { readModel } from '../../onnx/read.ts'
+import { LocalTrainer } from '../../runtime/local-trainer.ts'
 import { modelBytes, node, someNumbers, weight, x } from '../../testdata/models.ts'
 
 import { type StaticInfo, rewriteLastSteps } from './last-step.ts'

@@ -2,8 +2,8 @@
  * Replaces a Gather of the last time step of a recurrent layer with the layer's final hidden state output. This avoids
  * computing the all-zero output gradients of the other steps.
  */
-import type { Shape } from '../builder.ts'
-import { int, getInt, getInts, type Node, getString, type TensorValue, RECURRENT } from '../../model/graph.ts'
+import type { Shape } from '../../graph/builder.ts'
+import { int, getInt, getInts, type Node, getString, type TensorValue, RECURRENT } from '../../graph/graph.ts'
 
 export interface StaticInfo {
   shapes: ReadonlyMap<string, Shape>

@@ -5,7 +5,7 @@
  * The runtime must neither merge the recomputation with the first run nor start it early. To prevent both, values at a
  * cut are multiplied by a 1 derived from the incoming gradient, which no graph optimizer can prove to be 1.
  */
-import { GraphBuilder } from '../builder.ts'
+import { GraphBuilder } from '../../graph/builder.ts'
 import {
   type Graph,
   int,
@@ -13,11 +13,11 @@ import {
   renameValues,
   listAllValueNames,
   getValuesRead,
-} from '../../model/graph.ts'
-import type { InferredType, Shapes } from '../../model/infer.ts'
+} from '../../graph/graph.ts'
+import type { InferredType, Shapes } from '../../onnx/shape-inference.ts'
 import { elementCount } from '../../manifest.ts'
-import { removeDeadNodes } from './dead.ts'
-import { sortTopologically } from './order.ts'
+import { removeDeadNodes } from '../../graph/dead-code.ts'
+import { sortTopologically } from '../../graph/order.ts'
 
 export interface Recomputation {
   graph: Graph

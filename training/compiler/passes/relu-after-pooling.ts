@@ -2,8 +2,8 @@
  * MaxPool(Relu(x)) equals Relu(MaxPool(x)), and the latter applies Relu to fewer elements. The gradients are equal too:
  * both are zero where the maximum is not positive.
  */
-import type { Shape } from '../builder.ts'
-import { getInt, type Node } from '../../model/graph.ts'
+import type { Shape } from '../../graph/builder.ts'
+import { getInt, type Node } from '../../graph/graph.ts'
 
 /** Swaps Relu and MaxPool in the forward pass. Returns the nodes, the updated shapes and the number of swaps. */
 export function moveReluAfterPooling(

@@ -1,8 +1,8 @@
 /* Sinks Transpose nodes below elementwise operators and removes pairs that cancel. Results are bit-identical. */
-import type { Graph, Node } from '../../model/graph.ts'
-import { getInts, ints, listAllValueNames } from '../../model/graph.ts'
+import type { Graph, Node } from '../../graph/graph.ts'
+import { getInts, ints, listAllValueNames } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
-import { removeDeadNodes } from './dead.ts'
+import { removeDeadNodes } from '../../graph/dead-code.ts'
 
 const ELEMENTWISE: ReadonlySet<string> = new Set(
   (

@@ -8,12 +8,12 @@ import { compileTraining } from '../../compiler/compile.ts'
 import type { TrainingConfigurationInput } from '../../configuration.ts'
 import { TrainingDiverged } from '../../errors.ts'
 import { readManifest } from '../../manifest.ts'
-import { readModel } from '../../model/model.ts'
+import { readModel } from '../../onnx/read.ts'
 import type { TrainRequest } from '../requests.ts'
 import type { TrainerOptions } from '../cpu-engine.ts'
-import { LocalTrainer } from '../session.ts'
+import { LocalTrainer } from '../local-trainer.ts'
 import { MLP, modelBytes, type ModelParts, node, someNumbers, weight, x } from '../../testdata/models.ts'
-import { ShardPool } from './crew.ts'
+import { ShardPool } from './shard-pool.ts'
 
 const GIVEN: TrainingConfigurationInput = {
   loss: { type: 'MeanSquaredError' },

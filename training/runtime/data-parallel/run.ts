@@ -3,18 +3,18 @@
  * gradients, to float32 accuracy. The optimizer step sums them in a fixed order, so results are bit-identical for a
  * given number of shards.
  */
-import { checkConstants } from '../constants.ts'
+import { checkConstants } from '../objective-constants.ts'
 import { TrainingDiverged } from '../../errors.ts'
-import { buildHostStep, type HostStep } from '../host-step.ts'
-import { BufferPool } from '../memory.ts'
+import { buildHostStep, type HostStep } from '../../compiler/optimizers/host-step.ts'
+import { BufferPool } from '../buffer-pool.ts'
 import type { TrainingManifest } from '../../manifest.ts'
-import { Random } from '../random.ts'
+import { Random } from '../../random.ts'
 import type { TrainRequest } from '../requests.ts'
 import { fillBatch } from '../samples.ts'
 import { checkFinite, DROPOUT_STREAM, resolveNoiseSeed, type Run, type Step } from '../run.ts'
 import type { Host } from '../training-state.ts'
-import type { ShardPool } from './crew.ts'
-import { splitRows } from './shares.ts'
+import type { ShardPool } from './shard-pool.ts'
+import { splitRows } from '../../compiler/sharding.ts'
 
 export class DataParallelRun implements Run {
   steps = 0

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 
-import '../no-telemetry.ts'
+import '../../onnx/no-telemetry.ts'
 import type { ShardReply, ShardRequest, ShardSettings } from './worker-thread.ts'
 
 interface Pending {

@@ -2,15 +2,15 @@
  * A shard is one session of the training graph that operates on shared memory. The caller fills the batch before `run`
  * and reads the gradients afterwards.
  */
-import { InferenceSession } from '../onnx-runtime.ts'
+import { InferenceSession } from '../../onnx/onnx-runtime.ts'
 
-import { baseTensors } from '../base.ts'
-import { constantTensors, type Constants } from '../constants.ts'
+import { baseTensors } from '../base-weights.ts'
+import { constantTensors, type Constants } from '../objective-constants.ts'
 import { parameterTensors, tensor, type Tensors } from '../feeds.ts'
 import { freeOutputCopies } from '../free-copies.ts'
 import { elementCount, rowsPerShard, type TrainingManifest } from '../../manifest.ts'
 import { type Batch, newBatch } from '../samples.ts'
-import { sessionOptions } from '../session-options.ts'
+import { sessionOptions } from '../../onnx/session-options.ts'
 
 /** Views of SharedArrayBuffers. */
 export interface ShardMemory {

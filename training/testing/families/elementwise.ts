@@ -1,7 +1,7 @@
 /* Gradient test cases for unary operators and broadcasting operators. */
 import fc from 'fast-check'
 
-import { type Attributes, float, type TensorValue } from '../../model/graph.ts'
+import { type Attributes, float, type TensorValue } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import {
   type Family,

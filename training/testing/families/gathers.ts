@@ -1,7 +1,7 @@
 /* Gradient test cases for gather, scatter and TopK. */
 import fc from 'fast-check'
 
-import { int } from '../../model/graph.ts'
+import { int } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import { anyAxis, type Family, integers, type NodeCase, seeds, shapes, tensors } from '../node-case.ts'
 

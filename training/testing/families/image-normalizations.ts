@@ -1,7 +1,7 @@
 /* Gradient test cases for instance, group and local response normalization in one and two spatial dimensions. */
 import fc from 'fast-check'
 
-import { float, int } from '../../model/graph.ts'
+import { float, int } from '../../graph/graph.ts'
 import { type Family, type NodeCase, seeds, tensors } from '../node-case.ts'
 
 /** A large epsilon, because tiny groups have near-zero variance, which makes finite differences inaccurate. */

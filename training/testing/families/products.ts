@@ -1,7 +1,7 @@
 /* Gradient test cases for MatMul, Gemm, Einsum and Attention. */
 import fc from 'fast-check'
 
-import { float, int, type TensorValue } from '../../model/graph.ts'
+import { float, int, type TensorValue } from '../../graph/graph.ts'
 import { type Family, type NodeCase, seeds, tensors } from '../node-case.ts'
 
 const size = fc.integer({ min: 1, max: 3 })

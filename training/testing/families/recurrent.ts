@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check'
 
-import { int } from '../../model/graph.ts'
+import { int } from '../../graph/graph.ts'
 import { type Family, type NodeCase, seeds, tensors } from '../node-case.ts'
 
 const GATES = { LSTM: 4, GRU: 3, RNN: 1 }

@@ -1,7 +1,7 @@
 /* Gradient test cases for reductions, cumulative sums, softmax and normalization. */
 import fc from 'fast-check'
 
-import { float, int, type TensorValue } from '../../model/graph.ts'
+import { float, int, type TensorValue } from '../../graph/graph.ts'
 import {
   anyAxis,
   type Family,

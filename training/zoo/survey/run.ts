@@ -11,9 +11,9 @@ import { z } from 'zod'
 import { compileTraining } from '../../compiler/compile.ts'
 import { TrainingConfiguration } from '../../configuration.ts'
 import { ModelError } from '../../errors.ts'
-import { assertTrainable } from '../../compiler/examination.ts'
-import { type Model, readModel } from '../../model/model.ts'
-import { LocalTrainer } from '../../runtime/session.ts'
+import { assertTrainable } from '../../compiler/trainability.ts'
+import { type Model, readModel } from '../../onnx/read.ts'
+import { LocalTrainer } from '../../runtime/local-trainer.ts'
 
 const numbers = z.array(z.number())
 const Golden = z.object({

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
-import { CommandError, run } from '#e2e/cluster/run.ts'
-import { COMPILE_CACHE_ENV, resolveEntry } from '#federation/process/testing/startable.ts'
+import { CommandError, run } from '#build/common/run.ts'
+import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
 
 import type { CommandCase } from '../corpus/cases.ts'
 import { COMMAND_FILES } from '../corpus/commands.ts'

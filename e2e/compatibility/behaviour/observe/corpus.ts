@@ -1,5 +1,5 @@
 // Runs the corpus against a release or the current code. Shared by the recorder and the test.
-import { findStablePort } from '#federation/wire/testing/lasting-port.ts'
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
 import { Site } from '../../testing/site.ts'
 import { COMMANDS } from '../corpus/commands.ts'

@@ -3,10 +3,10 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import type { readDatasetConfiguration } from '#edge-agent/train/dataset-configuration.ts'
-import type { readDataset } from '#edge-agent/train/dataset.ts'
+import type { readDatasetConfiguration } from '#datasets/configuration.ts'
+import type { readDataset } from '#datasets/dataset.ts'
 
-import { importFrom } from '../../release.ts'
+import { findPath, importFrom } from '../../release.ts'
 import type { DataCase } from '../corpus/cases.ts'
 import { type Outcome, accepted, rejected } from '../outcome.ts'
 
@@ -35,9 +35,15 @@ export async function observeDataFile(sources: string, one: DataCase): Promise<O
 }
 
 async function loadReader(sources: string): Promise<Reader> {
-  const dataset = await importFrom<Partial<Reader>>(sources, 'edge-agent/train/dataset.ts')
+  const dataset = await importFrom<Partial<Reader>>(
+    sources,
+    findPath(sources, 'datasets/dataset.ts', 'edge-agent/train/dataset.ts'),
+  )
   // The first release has both functions in one module.
   if (dataset.readDatasetConfiguration) return dataset as Reader
-  const configuration = await importFrom<Reader>(sources, 'edge-agent/train/dataset-configuration.ts')
+  const configuration = await importFrom<Reader>(
+    sources,
+    findPath(sources, 'datasets/configuration.ts', 'edge-agent/train/dataset-configuration.ts'),
+  )
   return { ...dataset, ...configuration }
 }

@@ -3,7 +3,7 @@
  * `mutants.ts?mutant=<name>`. Loading fails if the line no longer exists, so a mutant cannot silently be correct.
  */
 import { registerHooks } from 'node:module'
-import { CHANGES_SOURCES } from '#federation/process/testing/startable.ts'
+import { CHANGES_SOURCES } from '#lib/process/testing/bundles.ts'
 
 export interface Mutant {
   /** Path suffix of the file to change. */

@@ -14,7 +14,7 @@ const settings = JSON.parse(process.argv[2] ?? '') as TrialSettings
 const golden = JSON.parse(readFileSync(settings.golden, 'utf8')) as Golden[]
 const mutant = MUTANTS.find(({ name }) => name === settings.mutant) ?? NO_MUTANT
 loadMutated(mutant)
-const { joinTestEnv } = await import('../../reconcilers/laboratory.ts')
+const { joinTestEnv } = await import('../../reconcilers/test-env.ts')
 const { runWithoutFaults, runPlans, allPlans } = await import('../../reconcilers/run.ts')
 const { formatPlan, samplePlans } = await import('../../reconcilers/plan.ts')
 

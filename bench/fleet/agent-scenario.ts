@@ -1,0 +1,160 @@
+// Runs a simulated agent on every node and measures the hub's cost for startup, idling, a rollout and reconnection.
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { NAMESPACE } from '#charts/testing/helm.ts'
+import { waitFor } from '#e2e/cluster/wait.ts'
+import { tokenFromFile } from '#federation/wire/token.ts'
+import { createControlClient } from '#operator/hub-client/hub-client.ts'
+import { nodes } from '#operator/kube/resources.ts'
+import { edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
+import { diffSnapshots, residentMegabytes, takeSnapshot } from './cost.ts'
+import type { Cost } from './cost.ts'
+import type { Testbed } from './testbed.ts'
+import { forEachIndex, nodeName } from './simulated/nodes.ts'
+import { CITY, MODEL } from './objects.ts'
+import type { NodeEvent } from './simulated/node-event.ts'
+import { requestToken } from './simulated/tokens.ts'
+
+const TIMEOUT_MS = 600_000
+const MAX_STARTING = 200
+const ACCOUNT = { namespace: NAMESPACE, name: 'tributary-agent' }
+
+export class Agents {
+  readonly #lab: Testbed
+  readonly #count: number
+  #megabytesBefore = 0
+  readonly #served = new Set<string>()
+  /** Number of events already processed. */
+  #read = 0
+
+  constructor(lab: Testbed, count: number) {
+    this.#lab = lab
+    this.#count = count
+  }
+
+  /** Starts the agents gradually, like DaemonSet pods, and waits until all serve the first version. */
+  async start(): Promise<Cost> {
+    const { client, crowds, install } = this.#lab
+    this.#megabytesBefore = residentMegabytes(install.pidOf('hub'))
+    return await this.#measure(async () => {
+      await forEachIndex(this.#count, 16, async (index) => {
+        const node = nodeName(index)
+        const uid = (await client.get(nodes, { name: node }))?.metadata.uid
+        const bound = { apiVersion: 'v1', kind: 'Node', name: node, uid }
+        crowds.send(node, { kind: 'serve', node, token: await requestToken(client, ACCOUNT, bound) })
+        // Real agents have their own CPU. Here they would all time out if too many started at once.
+        while (index - this.#serving() > MAX_STARTING) await sleep(100)
+      })
+      await this.#waitForVersion(1)
+    })
+  }
+
+  /** Counts the agents that have loaded a version. */
+  #serving(): number {
+    const { events } = this.#lab.crowds
+    for (; this.#read < events.length; this.#read++) {
+      const one = events[this.#read]
+      if (one?.kind === 'serves') this.#served.add(one.node)
+    }
+    return this.#served.size
+  }
+
+  /** Growth of the hub's memory since the agents started, per agent. */
+  kilobytesEach(): number {
+    const grown = residentMegabytes(this.#lab.install.pidOf('hub')) - this.#megabytesBefore
+    return (grown * 1000) / this.#count
+  }
+
+  async idle(seconds: number): Promise<Cost> {
+    return this.#measure(() => sleep(seconds * 1000))
+  }
+
+  /** Publishes the given round of a campaign as the next version and waits for the rollout. */
+  async publish(campaign: string, round: number): Promise<Cost> {
+    const { client, install, server } = this.#lab
+    const model = await this.#model()
+    const resource = await client.get(federatedRounds, { namespace: CITY, name: campaign })
+    const readToken = tokenFromFile(join(server.folder, 'token'))
+    const control = createControlClient(
+      { endpoint: { ...install.hub, readToken }, random: Math.random, onStreamError: () => undefined },
+      Date.now,
+    )
+    try {
+      return await this.#measure(async () => {
+        const request = { modelUid: model.metadata.uid ?? '', campaign: resource?.metadata.uid ?? '', round }
+        const { version } = await control.publishVersion(request)
+        await this.#waitForVersion(version)
+      })
+    } finally {
+      control.close()
+    }
+  }
+
+  /** Kills and restarts the hub, then waits until all agents have reconnected. */
+  async restartHub(): Promise<Cost> {
+    const { crowds, install } = this.#lab
+    const before = await takeSnapshot(install, this.#lab.recorder)
+    await install.restart('hub')
+    await this.#waitForEvent((events) => events.kind === 'heard', crowds.events.length)
+    await this.#waitUntilUpdated()
+    const after = await takeSnapshot(install, this.#lab.recorder)
+    // The hub is a new process, so its CPU time counts from zero.
+    return diffSnapshots({ ...before, cpu: { ...before.cpu, hub: 0 } }, after)
+  }
+
+  /** Makes every agent report a failure with a message of the given length. */
+  async fail(characters: number): Promise<Cost> {
+    return this.#measure(async () => {
+      this.#lab.crowds.broadcast({ kind: 'fail', characters })
+      await this.#waitForStatus(`0/${this.#count}`)
+    })
+  }
+
+  async #measure(work: () => Promise<unknown>): Promise<Cost> {
+    const { install, recorder } = this.#lab
+    const before = await takeSnapshot(install, recorder)
+    await work()
+    return diffSnapshots(before, await takeSnapshot(install, recorder))
+  }
+
+  async #waitForVersion(version: number): Promise<void> {
+    await this.#waitForEvent(({ kind, number }) => kind === 'serves' && number === version, 0)
+    await this.#waitUntilUpdated()
+  }
+
+  /** Waits until every agent has emitted a matching event at or after index `from`. */
+  async #waitForEvent(matches: (events: NodeEvent) => boolean, from: number): Promise<void> {
+    const { events } = this.#lab.crowds
+    const seen = new Set<string>()
+    let next = from
+    await waitFor({ what: 'an event from every agent', timeoutMs: TIMEOUT_MS }, () => {
+      for (const one of events.slice(next)) if (matches(one)) seen.add(one.node)
+      next = events.length
+      if (seen.size < this.#count) {
+        const errors = this.#lab.crowds.summarizeErrors(from).slice(0, 3)
+        throw new Error([`${seen.size} of ${this.#count}`, ...errors].join('; '))
+      }
+      return Promise.resolve(true)
+    })
+  }
+
+  /** Waits until the EdgeModel status, which users see, reports all nodes as updated. */
+  async #waitUntilUpdated(): Promise<void> {
+    await this.#waitForStatus(`${this.#count}/${this.#count}`)
+  }
+
+  async #waitForStatus(updated: string): Promise<void> {
+    await waitFor({ what: `status.updated ${updated}`, timeoutMs: TIMEOUT_MS }, async () => {
+      const found = (await this.#model()).status?.updated
+      if (found === updated) return true
+      throw new Error(`currently ${found ?? 'absent'}`)
+    })
+  }
+
+  async #model(): Promise<EdgeModelResource> {
+    const model = await this.#lab.client.get(edgeModels, { namespace: CITY, name: MODEL })
+    if (!model) throw new Error(`EdgeModel ${MODEL} not found`)
+    return model
+  }
+}

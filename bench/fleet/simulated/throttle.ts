@@ -1,0 +1,34 @@
+// Limits how many agents in a worker connect or download at once. Real agents have their own CPU, but thousands in one
+// process would starve each other, miss the hub's pings and reconnect forever.
+import { ConcurrencyLimiter } from '#federation/coordinator/server/concurrency-limiter.ts'
+import { Backoff, sleep } from '#lib/backoff.ts'
+import { keepStreamOpen, type StreamOptions } from '#federation/wire/stream.ts'
+
+export const AGENT_LIMITER = new ConcurrencyLimiter({ running: 100, waiting: Infinity, waitMs: 3_600_000 })
+
+/** Like keepStreamOpen, but each attempt holds a limiter slot until the hub responds or the attempt fails. */
+export async function keepOpenThrottled<Request, Response>(
+  stream: StreamOptions<Request, Response>,
+): Promise<never> {
+  const backoff = new Backoff(stream.random)
+  for (;;) {
+    const [responded, failed] = [Promise.withResolvers<undefined>(), Promise.withResolvers<Error>()]
+    const over = new AbortController()
+    await AGENT_LIMITER.run(async () => {
+      const onMessage = (message: Response): void => {
+        responded.resolve(undefined)
+        backoff.reset()
+        stream.onMessage(message)
+      }
+      keepStreamOpen({ ...stream, onMessage, onRetry: failed.resolve, signal: over.signal }).catch(
+        failed.resolve,
+      )
+      await Promise.race([responded.promise, failed.promise])
+    })
+    const error = await failed.promise
+    over.abort()
+    const waitMs = backoff.next(error)
+    stream.onRetry(error, waitMs)
+    await sleep(waitMs, stream.signal)
+  }
+}

@@ -1,0 +1,143 @@
+// Measures one training case with Tributary and each PyTorch mode, alternating so that they see the same load, until
+// the rounds or the time run out. A failure is reported in the row and does not stop the other modes.
+import { loadavg } from 'node:os'
+
+import { type Row, row } from '#build/report/rows.ts'
+import type { TrainerProcess, Measurement } from './trainer-process.ts'
+
+export interface Case {
+  model: string
+  optimizer: 'SGD' | 'Adam'
+  batch: number
+  threads: number
+}
+
+export interface Pair {
+  ours: TrainerProcess
+  peer: TrainerProcess
+}
+
+export interface CompareOptions {
+  /** Path of the model file. */
+  file: string
+  /** Steps in the measured epoch. */
+  steps: number
+  /** The PyTorch modes to try; the fastest counts. */
+  ways: readonly string[]
+  /** Name of the compared system in the report. */
+  peer: string
+  rounds: number
+  /** Time budget. Rounds 2 and 3 may start until twice this time has passed; the first round always runs. */
+  seconds: number
+  /** Timeout for one measurement, including setup. */
+  limitSeconds: number
+  goal: number
+}
+
+interface Best extends Measurement {
+  rounds: number
+}
+
+type Results = ReadonlyMap<string, Best | Error>
+
+const OURS = 'ours'
+/** A single measurement on a loaded machine is unreliable. */
+const MIN_ROUNDS = 3
+
+export async function compareSpeed(pair: Pair, each: Case, rules: CompareOptions): Promise<Row> {
+  const results = new Map<string, Best | Error>()
+  const begin = performance.now()
+  const shouldContinue = (round: number): boolean => {
+    const times = (performance.now() - begin) / 1000 / rules.seconds
+    return round === 0 || (round < rules.rounds && times < (round < MIN_ROUNDS ? 2 : 1))
+  }
+  const names = [OURS, ...rules.ways]
+  for (let round = 0; shouldContinue(round); round++) {
+    for (const name of names) {
+      const before = results.get(name)
+      if (before instanceof Error) continue
+      results.set(name, await measureOnce(pair, { ...rules, ...each, name }, before))
+    }
+    if (results.get(OURS) instanceof Error || rules.ways.every((way) => results.get(way) instanceof Error))
+      break
+  }
+  return buildRow(each, rules, results)
+}
+
+type MeasureRequest = Pick<CompareOptions, 'file' | 'steps' | 'limitSeconds'> & Case & { name: string }
+
+async function measureOnce(
+  pair: Pair,
+  request: MeasureRequest,
+  before: Best | undefined,
+): Promise<Best | Error> {
+  const { name, model, optimizer, batch, steps, file, limitSeconds } = request
+  const common = { model, optimizer, batch, steps }
+  try {
+    const now =
+      name === OURS
+        ? await pair.ours.measure({ ...common, file }, limitSeconds)
+        : await pair.peer.measure({ ...common, way: name }, limitSeconds)
+    return {
+      cpu: Math.min(before?.cpu ?? Infinity, now.cpu),
+      wall: Math.min(before?.wall ?? Infinity, now.wall),
+      memory: now.memory,
+      rounds: (before?.rounds ?? 0) + 1,
+    }
+  } catch (error) {
+    return error instanceof Error ? error : new Error(String(error))
+  }
+}
+
+function buildRow(each: Case, rules: CompareOptions, results: Results): Row {
+  const { model, optimizer, batch, threads } = each
+  const subject = {
+    name: `${model}, ${optimizer}, batch ${batch}, ${threads} thread${threads > 1 ? 's' : ''} against ${rules.peer}`,
+    goal: rules.goal,
+  }
+  const failed = [...results].flatMap(([name, result]) =>
+    result instanceof Error ? [`${name}: ${result.message}`] : [],
+  )
+  const ours = results.get(OURS)
+  const theirs = rules.ways.flatMap((way) => {
+    const result = results.get(way)
+    return result instanceof Error || !result ? [] : [result]
+  })
+  if (!ours || ours instanceof Error || theirs.length === 0) {
+    return row({ ...subject, value: null, note: failed.join('; ') })
+  }
+  const time = threads === 1 ? 'cpu' : 'wall'
+  const seconds = Math.min(...theirs.map((result) => result[time]))
+  const figures = `${milliseconds(ours[time])} against ${milliseconds(seconds)} ms a step`
+  const processor = Math.min(...theirs.map(({ cpu }) => cpu))
+  const how = [
+    `${threads === 1 ? 'processor' : 'wall'} time, best of ${ours.rounds}`,
+    ...(threads === 1 ? [] : [`processor time ${milliseconds(ours.cpu)} against ${milliseconds(processor)}`]),
+    `load ${loadavg()[0]?.toFixed(1)}`,
+  ]
+  const note = [`${figures} (${how.join('; ')})`, ...failed].join('; ')
+  return row({ ...subject, value: seconds / ours[time], note })
+}
+
+const milliseconds = (seconds: number): string => (seconds * 1000).toPrecision(3)
+
+/** Peak memory of processes that train one model only, interpreter and libraries included. */
+export async function compareMemory(pair: Pair, each: Case, rules: CompareOptions): Promise<Row> {
+  const results = new Map<string, Best | Error>()
+  for (const name of [OURS, 'eager']) {
+    results.set(name, await measureOnce(pair, { ...rules, ...each, name }, undefined))
+  }
+  const [ours, peer] = [results.get(OURS), results.get('eager')]
+  const subject = {
+    name: `peak memory, ${each.model}, ${each.optimizer}, batch ${each.batch}, PyTorch's by ours`,
+    goal: 2,
+  }
+  if (!ours || !peer || ours instanceof Error || peer instanceof Error) {
+    const reasons = [ours, peer].flatMap((result) => (result instanceof Error ? [result.message] : []))
+    return row({ ...subject, value: null, note: reasons.join('; ') })
+  }
+  const note = `${megabytes(ours.memory)} against ${megabytes(peer.memory)} MB`
+  return row({ ...subject, value: peer.memory / ours.memory, note })
+}
+
+const megabytes = (bytes: number): string => (bytes / 1e6).toFixed(0)

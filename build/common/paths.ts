@@ -1,0 +1,19 @@
+// Paths of local state. Clusters and builds write to one git-ignored directory in the checkout, so deleting the
+// checkout deletes their state too.
+import { createHash } from 'node:crypto'
+import path from 'node:path'
+
+export const checkoutFolder = path.resolve(import.meta.dirname, '..', '..')
+export const stateFolder = path.join(checkoutFolder, '.tributary')
+export const binFolder = path.join(stateFolder, 'bin')
+export const imagesFolder = path.join(stateFolder, 'images')
+export const toolModulesFolder = path.join(checkoutFolder, 'build', 'tools', 'modules')
+
+export function clusterFolder(clusterName: string): string {
+  return path.join(stateFolder, 'clusters', clusterName)
+}
+
+/** Eight hex digits that distinguish this checkout's cluster from all others on the machine. */
+export function checkoutDigest(clusterName: string, checkout = checkoutFolder): string {
+  return createHash('sha256').update(`${checkout}\0${clusterName}`).digest('hex').slice(0, 8)
+}

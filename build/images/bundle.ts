@@ -1,0 +1,89 @@
+// Bundles the operator, edge agent and CLI with all dependencies except the native ONNX Runtime. Dynamic imports become
+// separate chunks, because Node.js keeps all loaded source in memory. Run directly, writes all bundles to dist/.
+import { chmod, cp, glob, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { build, type Plugin } from 'esbuild'
+import { checkoutFolder } from '../common/paths.ts'
+
+export const images = ['operator', 'edge-agent'] as const
+export type ImageName = (typeof images)[number]
+
+// Bundled CommonJS packages load Node.js built-ins with `require`, which ES modules lack.
+const requireBanner =
+  "import { createRequire as __createRequire } from 'node:module';" +
+  'const require = __createRequire(import.meta.url);'
+
+/**
+ * Loads ONNX Runtime (20 MB) through `require`, so that it is loaded on first use. A static import would be hoisted and
+ * loaded in every process, even if only a dynamically imported module needs it.
+ */
+const lazyOnnxRuntime: Plugin = {
+  name: 'lazy-onnxruntime',
+  setup: (bundling) => {
+    bundling.onResolve({ filter: /^onnxruntime-node$/ }, ({ path: name, namespace }) =>
+      namespace === 'lazy' ? { path: name, external: true } : { path: name, namespace: 'lazy' },
+    )
+    bundling.onLoad({ filter: /^/, namespace: 'lazy' }, ({ path: name }) => ({
+      contents: `module.exports = require(${JSON.stringify(name)})`,
+    }))
+  },
+}
+
+export function bundlePath(image: ImageName): string {
+  return path.join(checkoutFolder, 'dist', image, 'main.mjs')
+}
+
+/** @param output path of the .mjs entry file; chunks are written to the same directory */
+export async function bundle(entry: string, output: string): Promise<void> {
+  await bundleTogether({ [path.basename(output, '.mjs')]: entry }, path.dirname(output))
+}
+
+/** Bundles several programs with shared chunks. @param entries entry points, keyed by output name without .mjs */
+export async function bundleTogether(
+  entries: Readonly<Record<string, string>>,
+  folder: string,
+): Promise<void> {
+  await build({
+    absWorkingDir: checkoutFolder,
+    entryPoints: { ...entries },
+    outdir: folder,
+    outExtension: { '.js': '.mjs' },
+    splitting: true,
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    target: 'node24',
+    banner: { js: requireBanner },
+    plugins: [lazyOnnxRuntime],
+    // An optional file-locking backend of a node-opcua dependency, which uses its other backend.
+    external: ['proper-lockfile'],
+    legalComments: 'none',
+    // Node.js keeps the source in memory, so strip whitespace. Keep identifiers for readable stack traces.
+    minifyWhitespace: true,
+    sourcemap: false,
+    logLevel: 'warning',
+  })
+}
+
+export async function bundleImages(): Promise<void> {
+  await Promise.all(
+    images.map(async (image) => {
+      // Remove stale chunks, which would otherwise end up in the image.
+      await rm(path.dirname(bundlePath(image)), { recursive: true, force: true })
+      await bundle(path.join(checkoutFolder, image, 'main.ts'), bundlePath(image))
+    }),
+  )
+}
+
+/** Bundles the CLI and copies the examples next to it, where `tributary new` looks for them. */
+export async function bundleCli(folder: string): Promise<void> {
+  const output = path.join(folder, 'main.mjs')
+  await bundle(path.join(checkoutFolder, 'cli', 'main.ts'), output)
+  await chmod(output, 0o755)
+  for await (const file of glob('examples/*/{manifests/*,data/*,model.onnx}', { cwd: checkoutFolder })) {
+    await cp(path.join(checkoutFolder, file), path.join(folder, file))
+  }
+}
+
+if (import.meta.main)
+  await Promise.all([bundleImages(), bundleCli(path.join(checkoutFolder, 'dist', 'tributary'))])

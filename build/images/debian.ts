@@ -1,0 +1,69 @@
+// Downloads Debian packages for any architecture from the host's apt sources and unpacks them into the state directory.
+// Nothing is installed, and the host's package state is unchanged.
+import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { stateFolder } from '../common/paths.ts'
+import { run } from '../common/run.ts'
+import type { Architecture } from './platform.ts'
+
+const timeoutMs = 5 * 60_000
+
+export interface UnpackedPackages {
+  /** Directory that contains the files of all packages. */
+  readonly files: string
+  readonly packages: readonly { readonly name: string; readonly version: string }[]
+}
+
+/** The result is cached per package list. */
+export async function unpackPackages(
+  names: readonly string[],
+  architecture: Architecture,
+): Promise<UnpackedPackages> {
+  const folder = path.join(stateFolder, 'debian', architecture, [...names].sort().join('+'))
+  const files = path.join(folder, 'files')
+  const stamp = path.join(folder, 'unpacked.json')
+  const release = await readFile('/etc/debian_version', 'utf8').catch(() => undefined)
+  if (release === undefined)
+    throw new Error(
+      'building images requires a Debian host, because their C library comes from Debian packages',
+    )
+  const known = JSON.parse(await readFile(stamp, 'utf8').catch(() => '{}')) as Partial<Stamp>
+  if (known.release === release && known.packages) return { files, packages: known.packages }
+  await rm(folder, { recursive: true, force: true })
+  await mkdir(files, { recursive: true })
+  const apt = await preparePrivateApt(path.join(stateFolder, 'debian', architecture, 'apt'), architecture)
+  await run('apt-get', [...apt, 'update', '-qq'], { timeoutMs })
+  await run('apt-get', [...apt, 'download', '-qq', ...names], { cwd: folder, timeoutMs })
+  const packages: UnpackedPackages['packages'][number][] = []
+  for (const archive of (await readdir(folder)).filter((file) => file.endsWith('.deb')).sort()) {
+    const file = path.join(folder, archive)
+    await run('dpkg-deb', ['--extract', file, files])
+    const fields = await run('dpkg-deb', ['--show', '--showformat=${Package} ${Version}', file])
+    const [name = '', version = ''] = fields.split(' ')
+    packages.push({ name, version })
+    await rm(file)
+  }
+  await writeFile(stamp, JSON.stringify({ release, packages } satisfies Stamp))
+  return { files, packages }
+}
+
+interface Stamp extends Pick<UnpackedPackages, 'packages'> {
+  /** The Debian release. */
+  readonly release: string
+}
+
+/** Returns apt options for private package lists, cache and state. */
+async function preparePrivateApt(folder: string, architecture: Architecture): Promise<string[]> {
+  await mkdir(path.join(folder, 'lists', 'partial'), { recursive: true })
+  await mkdir(path.join(folder, 'cache', 'archives', 'partial'), { recursive: true })
+  const settings = {
+    'APT::Architecture': architecture,
+    'APT::Architectures': architecture,
+    'APT::Sandbox::User': 'root',
+    'Dir::State': folder,
+    'Dir::State::lists': path.join(folder, 'lists'),
+    'Dir::State::status': '/dev/null',
+    'Dir::Cache': path.join(folder, 'cache'),
+  }
+  return Object.entries(settings).flatMap(([name, value]) => ['-o', `${name}=${value}`])
+}

@@ -1,0 +1,30 @@
+// Compiles the native kernels for an image's architecture, cross-compiling if necessary. Both images include them (a
+// few dozen kB): the hub for merging, training pods for optimizer steps.
+import { mkdir } from 'node:fs/promises'
+import path from 'node:path'
+import { ensurePackages } from '../common/system-packages.ts'
+import type { Progress } from '../common/progress.ts'
+import { addonName, buildAddon } from '#kernels/native/build.ts'
+import { toNodeArchitecture, type Architecture } from './platform.ts'
+
+const crossCompilers: Readonly<Record<Architecture, { prefix: string; packages: readonly string[] }>> = {
+  amd64: { prefix: 'x86_64-linux-gnu', packages: ['gcc-x86-64-linux-gnu', 'libc6-dev-amd64-cross'] },
+  arm64: { prefix: 'aarch64-linux-gnu', packages: ['gcc-aarch64-linux-gnu', 'libc6-dev-arm64-cross'] },
+}
+
+/** Builds the add-on into `app`/native, where the bundle loads it from. */
+export async function addKernels(app: string, architecture: Architecture, progress: Progress): Promise<void> {
+  const target = toNodeArchitecture(architecture)
+  const folder = path.join(app, 'native')
+  await mkdir(folder, { recursive: true })
+  const compiler = process.arch === target ? 'cc' : await ensureCrossCompiler(architecture, progress)
+  await buildAddon(compiler, target, path.join(folder, addonName(target)))
+}
+
+async function ensureCrossCompiler(architecture: Architecture, progress: Progress): Promise<string> {
+  const { prefix, packages } = crossCompilers[architecture]
+  const files = [`/usr/bin/${prefix}-gcc`, `/usr/${prefix}/include/stdio.h`]
+  const requirements = packages.map((name, index) => ({ file: files[index] ?? '', package: name }))
+  await ensurePackages(requirements, progress)
+  return `${prefix}-gcc`
+}

@@ -1,0 +1,5 @@
+# Pod sandbox image for netns clusters: one static binary, built from build/tools/modules/pause.
+FROM scratch
+COPY pause /pause
+USER 65535:65535
+ENTRYPOINT ["/pause"]

@@ -1,0 +1,56 @@
+// Finds the shared libraries that binaries need by reading their ELF headers, so it works for any architecture.
+import { cp, mkdir, readdir, realpath } from 'node:fs/promises'
+import path from 'node:path'
+import { run } from '../common/run.ts'
+
+export interface LibrarySearch {
+  readonly programs: readonly string[]
+  /** Libraries loaded at run time with dlopen. */
+  readonly opened?: readonly string[]
+  /** Libraries that ship with the programs. */
+  readonly provided: readonly string[]
+  /** Root of the unpacked packages. */
+  readonly packages: string
+}
+
+/** Copies all direct and transitive dependencies to the dynamic loader's search paths under `root`. */
+export async function copyLibraries(search: LibrarySearch, root: string): Promise<void> {
+  const available = await indexSharedObjects(search.packages)
+  const done = new Set(search.provided)
+  const pending = [...search.programs]
+  for (let file = pending.pop(); file !== undefined; file = pending.pop()) {
+    for (const name of [...(await readNeededLibraries(file)), ...(search.opened ?? [])]) {
+      if (done.has(name)) continue
+      done.add(name)
+      const paths = available.get(name)
+      if (paths === undefined)
+        throw new Error(`${path.basename(file)} needs ${name}, which is in none of the packages`)
+      for (const place of paths) {
+        pending.push(place)
+        await copyAs(place, path.join(root, path.relative(search.packages, place)))
+      }
+    }
+  }
+}
+
+async function readNeededLibraries(file: string): Promise<string[]> {
+  const dynamic = await run('readelf', ['--dynamic', '--wide', file])
+  return [...dynamic.matchAll(/\(NEEDED\)\s+Shared library: \[([^\]]+)\]/g)].map((match) => match[1] ?? '')
+}
+
+/** Maps each shared object's file name to its paths. The dynamic loader can have two paths. */
+async function indexSharedObjects(root: string): Promise<Map<string, string[]>> {
+  const found = new Map<string, string[]>()
+  for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
+    if (entry.isDirectory() || !/\.so(\.|$)/.test(entry.name)) continue
+    const paths = found.get(entry.name) ?? []
+    found.set(entry.name, [...paths, path.join(entry.parentPath, entry.name)])
+  }
+  return found
+}
+
+/** Copies the file under the requested name, resolving symlinks. */
+async function copyAs(from: string, to: string): Promise<void> {
+  await mkdir(path.dirname(to), { recursive: true })
+  await cp(await realpath(from), to)
+}

@@ -1,0 +1,57 @@
+// Reads the CPU architecture of each ELF binary in a directory or image archive, without running it.
+import { mkdir, mkdtemp, open, readdir, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { run } from '../common/run.ts'
+import type { Architecture } from '../images/platform.ts'
+
+/** Values of the ELF header's e_machine field. */
+const MACHINES: Readonly<Record<number, Architecture>> = { 62: 'amd64', 183: 'arm64' }
+const ELF = 0x7f454c46
+const GZIP = 0x1f8b
+
+/** Architecture by path; `undefined` for an unsupported architecture. */
+export type BinaryArchitectures = ReadonlyMap<string, Architecture | undefined>
+
+/** Scans all layers of an OCI archive. */
+export async function scanImageBinaries(archive: string): Promise<BinaryArchitectures> {
+  const folder = await mkdtemp(path.join(tmpdir(), 'tributary-image-'))
+  try {
+    await run('tar', ['--extract', `--file=${archive}`, `--directory=${folder}`])
+    const root = path.join(folder, 'root')
+    await mkdir(root)
+    const blobs = path.join(folder, 'blobs', 'sha256')
+    for (const name of await readdir(blobs)) {
+      const blob = path.join(blobs, name)
+      if ((await readHeader(blob)).readUInt16BE(0) === GZIP)
+        await run('tar', ['--extract', '--gzip', `--file=${blob}`, `--directory=${root}`])
+    }
+    return await scanBinaries(root)
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+}
+
+export async function scanBinaries(folder: string): Promise<BinaryArchitectures> {
+  const found = new Map<string, Architecture | undefined>()
+  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+    if (!entry.isFile()) continue
+    const file = path.join(entry.parentPath, entry.name)
+    const bytes = await readHeader(file)
+    if (bytes.readUInt32BE(0) === ELF)
+      found.set(path.relative(folder, file), MACHINES[bytes.readUInt16LE(18)])
+  }
+  return found
+}
+
+/** Reads the first 20 bytes, zero-padded if the file is shorter. */
+async function readHeader(file: string): Promise<Buffer> {
+  const opened = await open(file)
+  try {
+    const bytes = Buffer.alloc(20)
+    await opened.read(bytes, 0, bytes.length, 0)
+    return bytes
+  } finally {
+    await opened.close()
+  }
+}

@@ -1,0 +1,80 @@
+// Tests the CLI as users install it: from the npm package, offline, unprivileged and without a checkout.
+import { chown, copyFile, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { checkoutFolder } from '../common/paths.ts'
+import { silentProgress } from '../common/progress.ts'
+import { run } from '../common/run.ts'
+import { buildNpmPackage } from './npm-package.ts'
+
+const NOBODY = 65534
+const LIMIT_MS = 5 * 60_000
+const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin'
+
+let home: string
+beforeAll(async () => {
+  home = await mkdtemp(path.join(tmpdir(), 'tributary-installed-'))
+  const tarball = await buildNpmPackage(home, silentProgress)
+  await mkdir(path.join(home, 'bin'))
+  await copyFile(process.execPath, path.join(home, 'bin', 'node'))
+  await chown(home, NOBODY, NOBODY)
+  await runAsUser(SYSTEM_PATH, [
+    'npm',
+    'install',
+    '--global',
+    '--offline',
+    `--prefix=${home}/installed`,
+    tarball,
+  ])
+})
+afterAll(async () => rm(home, { recursive: true, force: true }))
+
+it('creates, checks and inspects an example', async () => {
+  expect(await tributary('new', 'traffic', 'looked-into')).toContain('on 4 devices')
+  expect(await tributary('check', 'looked-into/manifests/federated-round.yaml')).toContain('1 valid')
+  expect(await tributary('model', 'inspect', 'looked-into/model.onnx')).toContain('learns')
+})
+
+it('runs a campaign in child processes', async () => {
+  await tributary('new', 'traffic')
+  expect(await tributary('run', 'traffic')).toMatch(/^traffic +Completed +10\/10 +4\/4/m)
+})
+
+it('simulates a campaign in worker threads', async () => {
+  const folder = await createSimulationDir()
+  expect(await tributary('simulate', folder)).toContain('8 virtual devices')
+})
+
+it('simulates a campaign from sources under node_modules, as installed from git', async () => {
+  const folder = await createSimulationDir()
+  const place = path.join(home, 'node_modules', 'tributary')
+  await mkdir(place, { recursive: true })
+  const name = await run('npm', ['pack', '--silent', checkoutFolder, `--pack-destination=${home}`])
+  const tarball = path.join(home, name.trim())
+  await run('tar', ['--extract', `--file=${tarball}`, `--directory=${place}`, '--strip-components=1'])
+  await symlink(path.join(checkoutFolder, 'node_modules'), path.join(place, 'node_modules'))
+  const launcher = path.join(place, 'bin', 'tributary.mjs')
+  const text = await run(process.execPath, [launcher, 'simulate', folder], { timeoutMs: LIMIT_MS })
+  expect(text).toContain('8 virtual devices')
+})
+
+/** Creates a campaign directory for `tributary simulate` and returns its path. */
+async function createSimulationDir(): Promise<string> {
+  const folder = await mkdtemp(path.join(home, 'simulated-'))
+  await chown(folder, NOBODY, NOBODY)
+  await tributary('new', 'traffic', folder)
+  const fleet = { devices: 8, data: { file: 'test.csv', split: { type: 'Even' } } }
+  await writeFile(path.join(folder, 'fleet.yaml'), JSON.stringify(fleet))
+  return folder
+}
+
+async function tributary(...args: string[]): Promise<string> {
+  return runAsUser(`${home}/installed/bin:${home}/bin:${SYSTEM_PATH}`, ['tributary', ...args])
+}
+
+async function runAsUser(programs: string, command: string[]): Promise<string> {
+  const user = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups']
+  const bare = ['--ignore-environment', `HOME=${home}`, `PATH=${programs}`]
+  return run('env', [...bare, ...user, ...command], { cwd: home, timeoutMs: LIMIT_MS })
+}

@@ -1,0 +1,45 @@
+import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import path from 'node:path'
+import { build } from 'esbuild'
+import { expect, it } from 'vitest'
+import { checkoutFolder } from '../common/paths.ts'
+import packageDescription from '../../package.json' with { type: 'json' }
+
+const launcher = path.join(checkoutFolder, 'bin/tributary.mjs')
+
+it('exits with a clear error on an unsupported Node.js version', () => {
+  const older = "data:text/javascript,Object.defineProperty(process.versions,'node',{value:'22.22.0'})"
+  const { status, stderr } = spawnSync(process.execPath, [`--import=${older}`, launcher, '--version'])
+  expect([status, stderr.toString()]).toEqual([2, 'tributary: needs Node.js 24 or newer; this is 22.22.0\n'])
+})
+
+it('includes every file that the CLI imports when installed from git', async () => {
+  const { metafile } = await build({
+    absWorkingDir: checkoutFolder,
+    entryPoints: ['cli/main.ts', 'bin/tributary.mjs', 'bin/sources.mjs'],
+    outdir: 'unwritten',
+    write: false,
+    metafile: true,
+    bundle: true,
+    packages: 'external',
+    platform: 'node',
+    format: 'esm',
+  })
+  const packed = listPackedFiles()
+  const imported = Object.keys(metafile.inputs).filter((file) => existsSync(path.join(checkoutFolder, file)))
+  expect(imported.length).toBeGreaterThan(100)
+  expect(imported.filter((file) => !packed.includes(file))).toEqual([])
+  expect(packed.filter((file) => /\.test\.ts$|^(e2e|bench|build)\//.test(file))).toEqual([])
+})
+
+it('defines no npm scripts, which would break installation from git', () => {
+  // With a script such as `prepare`, `build` or `install`, npm breaks global installations from a git URL (npm/cli 8440).
+  expect(packageDescription).not.toHaveProperty('scripts')
+})
+
+function listPackedFiles(): string[] {
+  const { stdout } = spawnSync('npm', ['pack', '--dry-run', '--json'], { cwd: checkoutFolder })
+  const [pack] = JSON.parse(stdout.toString()) as [{ files: { path: string }[] }]
+  return pack.files.map((file) => file.path)
+}

@@ -1,0 +1,55 @@
+// Builds the self-contained `tributary` npm package: the CLI, ONNX Runtime and the native kernels for both
+// architectures, and the examples for `tributary new`.
+import { cp, rm, stat, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { checkoutFolder } from '../common/paths.ts'
+import type { Progress } from '../common/progress.ts'
+import { run } from '../common/run.ts'
+import { addKernels } from '../images/native-kernels.ts'
+import { copyOnnxRuntime } from '../images/base-layer.ts'
+import { formatMegabytes } from '../images/build.ts'
+import { bundleCli } from '../images/bundle.ts'
+import packageDescription from '../../package.json' with { type: 'json' }
+
+const MAX_PACKAGE_BYTES = 35_000_000
+
+/** @returns the tarball's path in `folder` */
+export async function buildNpmPackage(folder: string, progress: Progress): Promise<string> {
+  const step = progress.begin('npm package')
+  const staged = path.join(folder, 'package')
+  try {
+    await rm(staged, { recursive: true, force: true })
+    await stagePackage(staged, progress)
+    const name = await run('npm', ['pack', '--silent', staged, `--pack-destination=${folder}`])
+    const tarball = path.join(folder, name.trim())
+    const { size } = await stat(tarball)
+    if (size > MAX_PACKAGE_BYTES) {
+      throw new Error(
+        `${tarball} is ${formatMegabytes(size)}; the limit is ${formatMegabytes(MAX_PACKAGE_BYTES)}`,
+      )
+    }
+    step.end()
+    return tarball
+  } catch (error) {
+    step.fail()
+    throw error
+  } finally {
+    await rm(staged, { recursive: true, force: true })
+  }
+}
+
+async function stagePackage(staged: string, progress: Progress): Promise<void> {
+  // bin/tributary.mjs loads the bundle from this directory.
+  const program = path.join(staged, 'program')
+  await bundleCli(program)
+  for (const architecture of ['amd64', 'arm64'] as const) {
+    await copyOnnxRuntime(path.join(program, 'node_modules'), architecture)
+    await addKernels(program, architecture, progress)
+  }
+  for (const file of ['bin/tributary.mjs', 'LICENSE', 'README.md']) {
+    await cp(path.join(checkoutFolder, file), path.join(staged, file))
+  }
+  const { name, version, description, license, type, engines, bin } = packageDescription
+  const about = { name, version, description, license, type, engines, bin }
+  await writeFile(path.join(staged, 'package.json'), `${JSON.stringify(about, undefined, 2)}\n`)
+}

@@ -1,0 +1,86 @@
+// Builds all release artifacts into one directory, without a registry. Builds of the same commit are byte-identical,
+// given the same compiler and Debian packages.
+import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { copyFile, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { checkoutFolder } from '../common/paths.ts'
+import type { Progress } from '../common/progress.ts'
+import { run } from '../common/run.ts'
+import { buildImages, imageArchive, imageReference } from '../images/build.ts'
+import { REPRODUCIBLE_TAR_FLAGS } from '../images/buildah.ts'
+import { images, type ImageName } from '../images/bundle.ts'
+import type { Architecture } from '../images/platform.ts'
+import packageDescription from '../../package.json' with { type: 'json' }
+import { generateSbom, type Commit } from './sbom.ts'
+import { buildNpmPackage } from './npm-package.ts'
+
+const { version } = packageDescription
+const architectures = ['amd64', 'arm64'] as const
+
+/** File names of the release artifacts. */
+export const releaseFiles = {
+  chart: `tributary-chart-${version}.tgz`,
+  definitions: 'crds.yaml',
+  image: (image: ImageName, architecture: Architecture) => `${image}-${version}-${architecture}.tar`,
+  images: 'images.txt',
+  tool: `tributary-npm-${version}.tgz`,
+  materials: 'sbom.cdx.json',
+  sums: 'SHA256SUMS',
+} as const
+
+/** Replaces the contents of `folder`. */
+export async function buildRelease(folder: string, progress: Progress): Promise<void> {
+  const commit = await readCleanCommit()
+  await rm(folder, { recursive: true, force: true })
+  await mkdir(folder, { recursive: true })
+  const into = (name: string): string => path.join(folder, name)
+  for (const architecture of architectures) {
+    await buildImages(architecture, progress)
+    for (const image of images) {
+      await copyFile(imageArchive(image, architecture), into(releaseFiles.image(image, architecture)))
+    }
+  }
+  await writeFile(into(releaseFiles.images), images.map((image) => `${imageReference(image)}\n`).join(''))
+  await rename(await buildNpmPackage(folder, progress), into(releaseFiles.tool))
+  await packChart(into(releaseFiles.chart))
+  await writeFile(into(releaseFiles.definitions), await concatenateCrds())
+  await writeFile(into(releaseFiles.materials), await generateSbom(commit))
+  await writeFile(into(releaseFiles.sums), await computeChecksums(folder))
+}
+
+async function readCleanCommit(): Promise<Commit> {
+  const git = async (...args: string[]): Promise<string> => run('git', args, { cwd: checkoutFolder })
+  const changed = await git('status', '--porcelain', '--untracked-files=no')
+  if (changed !== '')
+    throw new Error(
+      `a release requires a clean working tree; these files have uncommitted changes:\n${changed}`,
+    )
+  const [id = '', seconds] = (await git('show', '--no-patch', '--format=%H %ct', 'HEAD')).trim().split(' ')
+  return { id, time: new Date(Number(seconds) * 1000).toISOString() }
+}
+
+/** Equivalent to `helm package`, but reproducible: Helm writes timestamps into the archive. */
+export async function packChart(file: string): Promise<void> {
+  const source = [`--directory=${path.join(checkoutFolder, 'charts')}`, 'tributary']
+  const compressed = ['--use-compress-program=gzip --no-name', `--file=${file}`]
+  await run('tar', ['--create', ...compressed, ...REPRODUCIBLE_TAR_FLAGS, ...source])
+}
+
+async function concatenateCrds(): Promise<string> {
+  const folder = path.join(checkoutFolder, 'crds', 'yaml')
+  const texts = (await readdir(folder)).sort().map((name) => readFile(path.join(folder, name), 'utf8'))
+  return (await Promise.all(texts)).join('---\n')
+}
+
+/** Returns checksums in the format of `sha256sum --check`. */
+async function computeChecksums(folder: string): Promise<string> {
+  const lines: string[] = []
+  for (const name of (await readdir(folder)).sort()) {
+    const hash = createHash('sha256')
+    await pipeline(createReadStream(path.join(folder, name)), hash)
+    lines.push(`${hash.digest('hex')}  ${name}\n`)
+  }
+  return lines.join('')
+}

@@ -1,0 +1,106 @@
+/*
+ * Runs a report page's programs in sequence, each in its own process, and writes the page, its JSON and its plots. A
+ * program that fails keeps its previously recorded rows.
+ * `main.ts [<directory>/<part> …]` runs the given parts (default: all).
+ * `main.ts --collect DIR` runs nothing and reads DIR/<part>.json, as written with --out.
+ * `main.ts --page` runs nothing and regenerates the page from its JSON.
+ */
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { parseArgs } from 'node:util'
+
+import { Result } from './rows.ts'
+import { getPageName, renderMarkdown, type Page } from './page.ts'
+import { type PartResult, ResultsFile, mergeResults } from './record.ts'
+import { describeMachine, readVersions } from './environment.ts'
+import { renderBarChart, lines } from './svg.ts'
+
+const ROOT = join(import.meta.dirname, '../..')
+const DOCS = join(ROOT, 'docs')
+
+/** @param packages the packages whose versions the page lists */
+export function measurePage(page: Page, packages: readonly string[]): void {
+  const { positionals, values } = parseArgs({
+    allowPositionals: true,
+    options: { collect: { type: 'string' }, page: { type: 'boolean', default: false } },
+  })
+  const json = join(DOCS, `${getPageName(page)}.json`)
+  const known = existsSync(json) ? ResultsFile.parse(JSON.parse(readFileSync(json, 'utf8'))) : undefined
+  if (values.page && known) {
+    write(page, known)
+    return
+  }
+  const names = selectParts(page, positionals)
+  const measured = values.collect === undefined ? runAll(page, names) : readAll(names, values.collect)
+  const failed = values.collect === undefined ? names.filter((name) => !has(measured, name)) : []
+  const recorded = mergeResults(known, measured, {
+    machine: describeMachine(),
+    versions: readVersions(packages),
+    command: page.command,
+    date: new Date().toISOString().slice(0, 10),
+  })
+  writeFileSync(json, `${JSON.stringify(recorded, null, 2)}\n`)
+  write(page, recorded)
+  if (failed.length > 0) process.stderr.write(`failed (previous results kept): ${failed.join(', ')}\n`)
+  const missed = page.mustReach && measured.some(({ result }) => result.rows.some((row) => !row.reached))
+  if (failed.length > 0 || missed) process.exitCode = 1
+}
+
+/** Returns the parts to run in page order, followed by parts that the page does not list. */
+function selectParts({ folder, parts }: Page, paths: readonly string[]): string[] {
+  const wanted = paths.map((path) => basename(path))
+  const present = readdirSync(join(ROOT, folder))
+    .filter((name) => existsSync(join(ROOT, folder, name, 'main.ts')))
+    .sort()
+  for (const name of wanted) {
+    if (!present.includes(name)) throw new Error(`${folder}/${name}: expected one of ${present.join(', ')}`)
+  }
+  return [...new Set([...Object.keys(parts), ...present])].filter(
+    (name) => present.includes(name) && (wanted.length === 0 || wanted.includes(name)),
+  )
+}
+
+function runAll({ folder }: Page, names: readonly string[]): PartResult[] {
+  const results = mkdtempSync(join(tmpdir(), 'tributary-figures-'))
+  try {
+    for (const name of names) {
+      process.stdout.write(`\n=== ${folder}/${name}\n`)
+      const args = [
+        '--expose-gc',
+        join(ROOT, folder, name, 'main.ts'),
+        '--out',
+        join(results, `${name}.json`),
+      ]
+      spawnSync(process.execPath, args, { stdio: 'inherit' })
+    }
+    return readAll(names, results)
+  } finally {
+    rmSync(results, { recursive: true, force: true })
+  }
+}
+
+function readAll(names: readonly string[], folder: string): PartResult[] {
+  return names
+    .map((name) => ({ name, path: join(folder, `${name}.json`) }))
+    .filter(({ path }) => existsSync(path))
+    .map(({ name, path }) => ({ name, result: Result.parse(JSON.parse(readFileSync(path, 'utf8'))) }))
+}
+
+function has(measured: readonly PartResult[], name: string): boolean {
+  return measured.some((one) => one.name === name)
+}
+
+function write(page: Page, recorded: ResultsFile): void {
+  const file = join(DOCS, getPageName(page))
+  writeFileSync(`${file}.md`, renderMarkdown(page, recorded))
+  for (const { name, rows, plots } of recorded.parts) {
+    if (page.parts[name]?.headlines === undefined) continue
+    mkdirSync(file, { recursive: true })
+    writeFileSync(join(file, `${name}.svg`), renderBarChart(name, rows))
+    for (const [index, plot] of plots.entries()) {
+      writeFileSync(join(file, `${name}-${index + 1}.svg`), lines(plot))
+    }
+  }
+}

@@ -1,0 +1,71 @@
+/*
+ * The JSON file next to a report page: every row, with the machine and versions used. Measuring a part again replaces
+ * only that part's rows.
+ */
+import { z } from 'zod'
+
+import { Plot, type Result, Row } from './rows.ts'
+
+const Part = z.strictObject({
+  name: z.string(),
+  date: z.string(),
+  /** Set only if the part was measured on a different machine from the rest. */
+  machine: z.string().optional(),
+  rows: z.array(Row).min(1),
+  plots: z.array(Plot).default([]),
+})
+export type Part = z.output<typeof Part>
+
+export const ResultsFile = z.strictObject({
+  machine: z.string(),
+  versions: z.record(z.string(), z.string()),
+  command: z.string(),
+  date: z.string(),
+  /** The rows of all parts as one flat list. */
+  rows: z.array(Row.pick({ name: true, value: true, goal: true, reached: true })),
+  /** Sorted by name. */
+  parts: z.array(Part),
+})
+export type ResultsFile = z.output<typeof ResultsFile>
+
+export interface PartResult {
+  readonly name: string
+  readonly result: Result
+}
+
+export interface RunEnvironment {
+  readonly machine: string
+  readonly versions: Readonly<Record<string, string>>
+  readonly command: string
+  /** ISO date. */
+  readonly date: string
+}
+
+export function mergeResults(
+  known: ResultsFile | undefined,
+  measured: readonly PartResult[],
+  { machine, versions, command, date }: RunEnvironment,
+): ResultsFile {
+  const kept = (known?.parts ?? []).filter(({ name }) => !measured.some((one) => one.name === name))
+  const mainMachine = known && kept.length > 0 ? known.machine : machine
+  const elsewhere = machine === mainMachine ? {} : { machine }
+  const fresh = measured.map(({ name, result: { rows, plots } }) => ({
+    ...{ name, date, rows, plots },
+    ...elsewhere,
+  }))
+  const parts = [...kept, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  const peerVersions = Object.assign({}, ...measured.map(({ result }) => result.versions)) as Record<
+    string,
+    string
+  >
+  return {
+    machine: mainMachine,
+    versions: { ...known?.versions, ...versions, ...peerVersions },
+    command,
+    date,
+    rows: parts.flatMap(({ rows }) =>
+      rows.map(({ name, value, goal, reached }) => ({ name, value, goal, reached })),
+    ),
+    parts,
+  }
+}

@@ -1,0 +1,44 @@
+// Global setup of the loopback suite: bundles the programs that its tests start, once per run.
+import { execFile } from 'node:child_process'
+import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { checkoutFolder } from '../common/paths.ts'
+import { bundleTogether } from '../images/bundle.ts'
+import { ensureAddon } from '#kernels/native/build.ts'
+import { BUNDLES, bundleName, COMPILE_CACHE_ENV } from '#lib/process/testing/bundles.ts'
+
+const PROGRAMS = ['edge-agent/main.ts', 'cli/main.ts', 'operator/main.ts']
+const FOR_TESTS = ['hub/testing/hub-process.ts', 'edge-agent/testing/controller-process.ts']
+
+export default async function setup(): Promise<void> {
+  const folder = join(checkoutFolder, '.tributary', 'test-bundles')
+  await mkdir(folder, { recursive: true })
+  await ensureAddon()
+  await linkAddon(folder)
+  // Build elsewhere and move entry files in last, so that a concurrent run never sees an incomplete bundle.
+  const staging = `${folder}.${process.pid}`
+  const entries = [...PROGRAMS, ...FOR_TESTS].map((entry) => [bundleName(entry).replace('.mjs', ''), entry])
+  await bundleTogether(Object.fromEntries(entries) as Record<string, string>, staging)
+  const isEntry = (name: string) => entries.some(([entry]) => name === `${entry}.mjs`)
+  const names = await readdir(staging)
+  for (const name of names.toSorted((one, other) => Number(isEntry(one)) - Number(isEntry(other)))) {
+    await rename(join(staging, name), join(folder, name))
+  }
+  await rm(staging, { recursive: true })
+  for (const entry of PROGRAMS) await warmCompileCache(join(folder, bundleName(entry)))
+  process.env[BUNDLES] = folder
+}
+
+/** Warms the compile cache. Node.js writes it only on a normal exit, and tests kill their processes. */
+async function warmCompileCache(program: string): Promise<void> {
+  const env = { ...process.env, ...COMPILE_CACHE_ENV }
+  await promisify(execFile)(process.execPath, [program, '--help'], { env, timeout: 120_000 })
+}
+
+/** Bundles load the native add-on from their own directory. */
+async function linkAddon(folder: string): Promise<void> {
+  const link = join(folder, 'native')
+  await rm(link, { force: true })
+  await symlink(join(checkoutFolder, 'kernels', 'native'), link)
+}

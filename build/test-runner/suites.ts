@@ -1,0 +1,52 @@
+// Defines the suites, their setup scripts and their order. Suite names match the vitest projects; "checks" are make
+// targets, each counted as one test.
+
+export const CHECKS = 'checks'
+
+export type SuiteName = typeof CHECKS | VitestSuite['name']
+
+export interface VitestSuite {
+  readonly name: 'unit' | 'loopback' | 'cluster' | 'e2e'
+  readonly files: string
+  /** Setup scripts to run before the suite. */
+  readonly prepare: readonly (readonly string[])[]
+  readonly limitMinutes: number
+}
+
+const PYTHON = ['e2e/clients/main.ts']
+/** Only loopback tests need the broker, but it is downloaded earlier, while other suites wait for clusters. */
+const BROKER = ['e2e/broker/main.ts']
+const GPU_DRIVER = ['e2e/gpu/main.ts']
+const API_SERVER = ['e2e/cluster/main.ts', 'tools', '--for', 'apiserver']
+const WHOLE_CLUSTER = ['e2e/cluster/main.ts', 'tools']
+const IMAGES = ['build/images/build.ts']
+
+export const CHECK_LIMIT_MINUTES = 20
+export const PREPARE_LIMIT_MINUTES = 45
+
+export const SUITES: readonly VitestSuite[] = [
+  { name: 'unit', files: '**/*.test.ts', prepare: [PYTHON, BROKER, GPU_DRIVER], limitMinutes: 50 },
+  { name: 'cluster', files: '**/*.cluster.test.ts', prepare: [API_SERVER], limitMinutes: 30 },
+  { name: 'e2e', files: '**/*.e2e.test.ts', prepare: [WHOLE_CLUSTER, IMAGES], limitMinutes: 75 },
+  {
+    name: 'loopback',
+    files: '**/*.loopback.test.ts',
+    prepare: [PYTHON, BROKER, GPU_DRIVER],
+    limitMinutes: 40,
+  },
+]
+
+interface Stage {
+  readonly suites: readonly SuiteName[]
+  /** Suites that run concurrently at a lower CPU priority. */
+  readonly background: readonly SuiteName[]
+}
+
+/**
+ * Cluster and e2e tests mostly wait for timeouts, so the CPU-bound checks and unit tests run alongside them. Loopback
+ * tests need CPU and are timing-sensitive, so they run alone.
+ */
+export const STAGES: readonly Stage[] = [
+  { suites: ['cluster', 'e2e'], background: [CHECKS, 'unit'] },
+  { suites: ['loopback'], background: [] },
+]

@@ -1,0 +1,15 @@
+// Defines the arguments of `tributary check`.
+import { Command } from 'commander'
+import { runAndReportErrors } from '../errors.ts'
+
+export function createCheckCommand(): Command {
+  return new Command('check')
+    .description(
+      'validate manifests as the API server would (exit status 2 on errors) and warn about settings that cannot work',
+    )
+    .argument('<file...>', 'YAML or JSON files; objects of other API groups are skipped')
+    .option('--json', 'print the counts, errors and warnings as one JSON object')
+    .action((files: string[], options: { json?: boolean }) =>
+      runAndReportErrors(async () => (await import('./check.ts')).checkFiles(files, options)),
+    )
+}

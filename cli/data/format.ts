@@ -1,0 +1,128 @@
+// Formats one device's inspection for the terminal. Long lists are truncated; `--json` prints them in full.
+import type { DetectedFormat } from '#datasets/table/detected-format.ts'
+import { describeLoss } from '#federation/wire/reports/data-report.ts'
+import { SKIP_REASONS, type SkipReason } from '#federation/wire/reports/skipped.ts'
+import { escapeControlChars } from '#local/folder/escape.ts'
+import type { Inspection } from './inspect-device.ts'
+import type { Column, Example } from './summary.ts'
+
+const MAX_LINES = 40
+const MAX_VALUES = 24
+const TITLE_WIDTH = 10
+
+export function formatInspection(inspection: Inspection): string {
+  const { name, dataset, model, columns, notes, error, errorAt, examples } = inspection
+  const loss = describeLoss({ ...inspection, notes: [] })
+  const sections = {
+    format: truncateList(formatFiles(inspection.files), MAX_LINES),
+    time: formatTimes(inspection),
+    columns: formatColumns(columns),
+    samples: formatSamples(inspection),
+    skipped: formatSkipped(inspection),
+    warning: loss === undefined ? [] : [loss],
+    notes,
+    examples: examples.map(formatExample),
+    REJECTED: error === null ? [] : [error, ...errorAt],
+  }
+  const lines = Object.entries(sections).flatMap(([title, texts]) =>
+    texts.map(
+      (text, index) => `  ${(index === 0 ? title : '').padEnd(TITLE_WIDTH)}${escapeControlChars(text)}`,
+    ),
+  )
+  return [`${name}: data set ${dataset}${model === null ? '' : ` for EdgeModel ${model}`}`, ...lines].join(
+    '\n',
+  )
+}
+
+/** Groups files with the same detected format on one line. */
+function formatFiles(files: readonly DetectedFormat[]): string[] {
+  return [...Map.groupBy(files, formatDetected)].map(([text, [first, ...others]]) => {
+    if (first?.file === undefined) return text
+    return `${text} (${first.file}${others.length > 0 ? ` and ${others.length} more` : ''})`
+  })
+}
+
+function formatDetected({
+  format,
+  compression,
+  encoding,
+  delimiter,
+  decimal,
+  headerLine,
+}: DetectedFormat): string {
+  return [
+    format,
+    compression,
+    encoding,
+    delimiter && `delimiter ${JSON.stringify(delimiter)}`,
+    decimal && `decimal mark "${decimal}"`,
+    headerLine && `header in line ${headerLine}`,
+  ]
+    .filter(Boolean)
+    .join(', ')
+}
+
+function formatTimes({ timeFormat, timeZone, timeRange }: Inspection): string[] {
+  if (timeFormat === null) return []
+  return [
+    timeZone === null ? timeFormat : `${timeFormat}; local times are in ${timeZone}`,
+    ...(timeRange ? [timeRange.join(' to ')] : []),
+  ]
+}
+
+function formatColumns(columns: readonly Column[]): string[] {
+  if (columns.length === 0) return []
+  const { input = [], label = [] } = Object.groupBy(columns, ({ role }) => role)
+  const shown = [...input.slice(0, MAX_LINES), ...label.slice(0, MAX_LINES)]
+  const rows = [
+    ['NAME', 'ROLE', 'MINIMUM', 'MAXIMUM', 'MISSING'],
+    ...shown.map(({ name, role, minimum, maximum, missingShare }) => [
+      ...[escapeControlChars(name) || '""', role, String(minimum ?? '-'), String(maximum ?? '-')],
+      formatShare(missingShare),
+    ]),
+  ]
+  const getWidth = (column: number): number => Math.max(...rows.map((row) => row[column]?.length ?? 0))
+  const lines = rows.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(getWidth(column)))
+      .join('  ')
+      .trimEnd(),
+  )
+  return shown.length < columns.length ? [...lines, `… ${columns.length - shown.length} more`] : lines
+}
+
+function formatShare(share: number): string {
+  return share > 0 && share < 0.001 ? '<0.1 %' : `${(100 * share).toFixed(1)} %`
+}
+
+function formatSamples({ rows, samples, heldOut, classes, error }: Inspection): string[] {
+  if (samples === 0 && error !== null) return rows > 0 ? [`none from ${rows} rows`] : []
+  const counts = truncateList(classes?.map((entry) => `${entry.name}: ${entry.samples}`) ?? [], MAX_VALUES)
+  return [
+    `${samples} from ${rows} rows${heldOut === null ? '' : `, ${heldOut} of them held out`}`,
+    ...(counts.length > 0 ? [`by class: ${counts.join(', ')}`] : []),
+  ]
+}
+
+function formatSkipped({ skipped, skippedAt, error }: Inspection): string[] {
+  const lines = Object.entries(skipped).map(
+    ([reason, count]) => `${count} ${reason}: ${SKIP_REASONS[reason as SkipReason].meaning}`,
+  )
+  return lines.length === 0 && error === null
+    ? ['nothing']
+    : [...lines, ...truncateList(skippedAt, MAX_LINES)]
+}
+
+function formatExample({ inputs, labels, times }: Example): string {
+  const format = (values: Example['inputs']): string =>
+    truncateList(
+      values.map((value) => String(value ?? 'missing')),
+      MAX_VALUES,
+    ).join(' ')
+  const span = times ? `  (${[...new Set(times)].join(' to ')})` : ''
+  return `${format(inputs)} -> ${format(labels)}${span}`
+}
+
+function truncateList(texts: readonly string[], limit: number): readonly string[] {
+  return texts.length > limit ? [...texts.slice(0, limit), `… ${texts.length - limit} more`] : texts
+}

@@ -1,0 +1,65 @@
+// Defines the subcommands and flags of `tributary model`. Their implementations are loaded lazily.
+import { Command } from 'commander'
+import { listTypes } from '#training/choice.ts'
+import { LOSSES, OPTIMIZERS } from '#training/configuration.ts'
+import type { CompileFlags } from './compile.ts'
+import { runAndReportErrors } from '../errors.ts'
+import type { InspectFlags, PackFlags } from './model.ts'
+
+export function createModelCommand(): Command {
+  const model = new Command('model').description('inspect, compile or pack an ONNX model')
+  model
+    .command('inspect')
+    .description(
+      "list a model's trainable parameters and any problems that prevent training (exit status 1 if there are problems)",
+    )
+    .argument('<file>', 'an ONNX file')
+    .option('--output <name>', 'output to train; optional if the model has only one')
+    .option('--frozen <pattern...>', 'parameters to freeze, such as body.*; * matches any characters')
+    .option('--json', 'print JSON')
+    .action((file: string, flags: InspectFlags) =>
+      runAndReportErrors(async () => (await import('./model.ts')).inspectFile(file, flags)),
+    )
+
+  addCompileFlags(
+    model
+      .command('compile')
+      .description('write training-step.onnx, evaluation.onnx, manifest.json, parameters.bin and report.json')
+      .argument('<file>', 'an ONNX file'),
+  )
+    .option('--json', 'print the report as JSON')
+    .action((file: string, flags: CompileFlags) =>
+      runAndReportErrors(async () => (await import('./model.ts')).compileFile(file, flags)),
+    )
+
+  model
+    .command('pack')
+    .description(
+      "write a model as a single file for an EdgeModel: inline external weights (PyTorch's default export) and convert " +
+        'scikit-learn linear models to trainable operators',
+    )
+    .argument('<file>', 'an ONNX file')
+    .requiredOption('--out <file>', 'output file')
+    .option(
+      '--size <dimension=size...>',
+      'fix the size of a dynamic dimension, given by name or as input:axis, for example sequence=128; can be repeated',
+    )
+    .action((file: string, flags: PackFlags) =>
+      runAndReportErrors(async () => (await import('./model.ts')).packFile(file, flags)),
+    )
+  return model
+}
+
+function addCompileFlags(command: Command): Command {
+  return command
+    .requiredOption('--out <folder>', 'output directory; created if missing')
+    .option('--loss <type>', listTypes(LOSSES).join(', '))
+    .option('--optimizer <type>', listTypes(OPTIMIZERS).join(', '))
+    .option('--batch-size <rows>', 'rows per training batch')
+    .option('--evaluation-batch-size <rows>', 'rows per evaluation batch (default: the training batch size)')
+    .option('--memory-limit <bytes>', 'memory limit for training, excluding the samples, for example 64Mi')
+    .option('--threads <number>', 'CPU threads for training (default: 1)')
+    .option('--output <name>', 'output to train; optional if the model has only one')
+    .option('--frozen <pattern...>', 'parameters to freeze, such as body.*; * matches any characters')
+    .option('--configuration <file>', 'JSON file with the full training configuration; flags override it')
+}

@@ -1,0 +1,155 @@
+/* Formats model inspections and compile reports as plain text with aligned columns and no colors. */
+import type { Fusion } from '#training/graph/builder.ts'
+import { quote, type ValueInfo } from '#training/graph/graph.ts'
+import type { FrozenSummary } from '#training/compiler/hints.ts'
+import { elementCount } from '#training/manifest.ts'
+import { formatMemoryPlan } from '#training/compiler/memory/plan.ts'
+import type { CompileReport, ReportedParameter } from '#training/compiler/report.ts'
+import type { Inspection } from './inspect.ts'
+
+export function formatInspection(inspection: Inspection): string {
+  const { inputs, outputs, operators, parameters, elements, problems } = inspection
+  return joinLines([
+    `opset ${inspection.opset}, ${inspection.nodes} nodes`,
+    ...inputs.map((info) => `input  ${formatValueInfo(info)}`),
+    ...outputs.map((info) => `output ${formatValueInfo(info)}`),
+    '',
+    ...formatTable([
+      ['operator', 'count', 'gradient'],
+      ...operators.map(({ operator, count, gradient }) => [escapeName(operator), String(count), gradient]),
+    ]),
+    '',
+    ...formatTable([
+      ['parameter', 'shape', 'elements', ''],
+      ...parameters.map((parameter) => [...toParameterCells(parameter), parameter.part]),
+    ]),
+    '',
+    `elements: ${elements.learns} trainable, ${elements.state} running state, ${elements.constant} constant`,
+    ...formatFrozen(inspection.frozen),
+    ...formatHints(inspection.hints),
+    ...(problems.length === 0
+      ? ['can be trained']
+      : ['cannot be trained:', ...problems.map((text) => `  - ${text}`)]),
+  ])
+}
+
+export function formatReport(report: CompileReport): string {
+  const { operators, parameters, elements, nodes, memory, files } = report
+  return joinLines([
+    ...formatTable([
+      ['operator', 'model', 'training step', 'evaluation'],
+      ...operators.map((entry) => [
+        escapeName(entry.operator),
+        ...[entry.model, entry.trainingStep, entry.evaluation].map(String),
+      ]),
+      ['all', String(nodes.model), String(nodes.trainingStep), String(nodes.evaluation)],
+    ]),
+    '',
+    ...formatTable([
+      ['parameter', 'shape', 'elements', ''],
+      ...parameters.map((parameter) => [...toParameterCells(parameter), parameter.kind]),
+    ]),
+    '',
+    `elements     ${elements.trained} trained, ${elements.state} state, ${elements.frozen} frozen; ` +
+      `${elements.optimizerState} optimizer state, ${elements.constants} objective constants`,
+    `folded       ${nodes.folded} of ${nodes.model} model nodes (constant or unused), ${nodes.foldedInStep} more in ` +
+      'the training step',
+    `removed      ${nodes.repeatedInStep} redundant nodes from the training step`,
+    `fused        ${formatFusions(report)}`,
+    `batch        ${report.batchSize} rows in training, ${report.evaluationBatchSize} in evaluation`,
+    `threads      ${formatThreads(report)}`,
+    `calls        up to ${report.stepsPerCall} steps each`,
+    `memory       ${formatBytes(memory.parameters)} parameters, ${formatBytes(memory.optimizerState)} optimizer state, ` +
+      `${formatBytes(memory.values)} activations; estimated training peak ${formatBytes(memory.peak)}`,
+    `plan         ${formatPlan(report)}`,
+    `arithmetic   ${report.multiplyAddsPerSample} multiply-adds per sample in the forward pass`,
+    `files        training step ${formatBytes(files.trainingStep)}, evaluation ${formatBytes(files.evaluation)}`,
+    ...formatFrozen(report.frozen),
+    ...formatHints(report.hints),
+  ])
+}
+
+function formatFrozen(frozen: readonly FrozenSummary[]): string[] {
+  return frozen.map(
+    ({ pattern, tensors, elements }) =>
+      `${escapeName(pattern)} freezes ${elements} elements in ${tensors} ${tensors === 1 ? 'tensor' : 'tensors'}`,
+  )
+}
+
+function formatHints(hints: readonly string[]): string[] {
+  return hints.length === 0 ? [] : ['hints:', ...hints.map((text) => `  - ${text}`)]
+}
+
+function formatFusions({ fusions }: CompileReport): string {
+  const texts = fusions.map(({ fusion, count }) => `${FUSIONS[fusion]} (${count})`)
+  return texts.length === 0 ? 'nothing' : texts.join(', ')
+}
+
+const FUSIONS: Readonly<Record<Fusion, string>> = {
+  ActivationInLoss: 'last activation into the loss',
+  UpdateInProduct: 'update into a matrix product',
+  WinogradConvolution: 'Winograd convolution',
+  ConvolutionAsProduct: 'convolution as a matrix product',
+  ReluAfterPooling: 'Relu after MaxPool',
+  LastStepAsState: 'last recurrent step from the state',
+}
+
+function formatThreads({ threads, shards }: CompileReport): string {
+  if (threads === 1) return '1'
+  return `${threads}, ${shards > 1 ? `each batch in ${shards} shards` : 'used within each operator'}`
+}
+
+function formatPlan({ plan }: CompileReport): string {
+  const { memoryLimitBytes, recomputedNodes } = plan
+  const limit = memoryLimitBytes === undefined ? 'no limit' : `limit ${formatBytes(memoryLimitBytes)}`
+  const recomputed = recomputedNodes > 0 ? ` (${recomputedNodes} nodes)` : ''
+  return `${limit}: ${formatMemoryPlan(plan)}${recomputed}`
+}
+
+function joinLines(parts: readonly string[]): string {
+  return `${parts.join('\n')}\n`
+}
+
+function toParameterCells({
+  name,
+  knownAs,
+  shape,
+}: ReportedParameter | Inspection['parameters'][number]): string[] {
+  const both = knownAs === undefined ? escapeName(name) : `${escapeName(name)} (${escapeName(knownAs)})`
+  return [both, `[${shape.join(', ')}]`, String(elementCount(shape))]
+}
+
+function formatValueInfo(info: ValueInfo | { name: string }): string {
+  if (!('type' in info)) return escapeName(info.name)
+  const sizes = info.shape.map((entry) =>
+    typeof entry === 'number' ? entry : escapeName(entry === '' ? '?' : entry),
+  )
+  return `${escapeName(info.name)} ${info.type} [${sizes.join(', ')}]`
+}
+
+/** Escapes control characters, because names come from an untrusted model file. */
+function escapeName(text: string): string {
+  return quote(text).slice(1, -1)
+}
+
+/** Pads each column to its widest cell and right-aligns numbers. */
+function formatTable(rows: readonly (readonly string[])[]): string[] {
+  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)))
+  return rows.map((row, index) =>
+    row
+      .map((cell, column) => {
+        const isNumber = /^\d+$/.test((index === 0 ? rows[1] : row)?.[column] ?? '')
+        return isNumber ? cell.padStart(widths[column] ?? 0) : cell.padEnd(widths[column] ?? 0)
+      })
+      .join('  ')
+      .trimEnd(),
+  )
+}
+
+const UNITS = ['bytes', 'KiB', 'MiB', 'GiB'] as const
+
+function formatBytes(bytes: number): string {
+  const power = bytes < 1 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(bytes) / 10))
+  const value = bytes / 2 ** (10 * power)
+  return `${power === 0 ? value : value.toFixed(1)} ${UNITS[power] ?? ''}`
+}

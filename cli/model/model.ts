@@ -1,0 +1,50 @@
+// Implements `tributary model inspect`, `compile` and `pack`.
+import { writeFile } from 'node:fs/promises'
+
+import { compileInto, type CompileFlags } from './compile.ts'
+import { readModel } from '#training/index.ts'
+import { foldShapeConditions } from '#training/onnx/transforms/fold-conditions.ts'
+import { withFixedSizes } from '#training/onnx/transforms/fixed-sizes.ts'
+import { assertReadable } from '#training/compiler/frontend/unsupported.ts'
+import { lowerLinearOperators } from '#training/onnx/transforms/linear-operators.ts'
+import { removeUnusedInputs } from '#training/onnx/transforms/unused-inputs.ts'
+import { withOutputTypes } from '#training/onnx/output-types.ts'
+import { withFileErrors } from '#lib/files/bounded.ts'
+import { inspectModel } from './inspect.ts'
+import { readModelBytes, readModelFile } from './read-model.ts'
+import { formatInspection, formatReport } from './format.ts'
+
+export interface InspectFlags {
+  readonly frozen?: string[]
+  readonly output?: string
+  readonly json?: true
+}
+
+const print = (value: unknown, text: string, json: true | undefined): boolean =>
+  process.stdout.write(json ? `${JSON.stringify(value, undefined, 2)}\n` : text)
+
+export async function inspectFile(file: string, flags: InspectFlags): Promise<void> {
+  const inspection = await inspectModel(await readModelFile(file), flags)
+  print(inspection, formatInspection(inspection), flags.json)
+  if (!inspection.trainable) process.exitCode = 1
+}
+
+export async function compileFile(file: string, flags: CompileFlags): Promise<void> {
+  const report = await compileInto(flags.out, await readModelFile(file), flags)
+  print(report, `${formatReport(report)}\nwritten to ${flags.out}\n`, flags.json)
+}
+
+export interface PackFlags {
+  readonly out: string
+  readonly size?: string[]
+}
+
+export async function packFile(file: string, { out, size = [] }: PackFlags): Promise<void> {
+  const sized = withFixedSizes(await readModelBytes(file), size)
+  const bytes = await withOutputTypes(
+    removeUnusedInputs(await foldShapeConditions(lowerLinearOperators(sized))),
+  )
+  assertReadable(readModel(bytes))
+  await withFileErrors(out, 'write', () => writeFile(out, bytes))
+  process.stdout.write(`${bytes.length} bytes written to ${out}\n`)
+}

@@ -1,0 +1,20 @@
+// Formats a failed object: its `kubectl describe` output, followed by each affected node and its reason.
+import type { Event } from '#operator/kube/resources.ts'
+import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import { describeObject } from './describe.ts'
+
+export function formatFailure(
+  failed: FederatedRoundResource | EdgeModelResource,
+  events: readonly Event[],
+  now: number,
+): string {
+  const { status } = failed
+  const nodes = [
+    ...(status && 'participants' in status ? (status.participants ?? []) : []),
+    ...(status && 'agents' in status ? (status.agents ?? []) : []),
+  ]
+  return [
+    `\n${describeObject(failed, events, now)}`,
+    ...nodes.map(({ node, reason, message }) => `${node}: ${reason}: ${message}`),
+  ].join('\n')
+}

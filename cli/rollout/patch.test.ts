@@ -1,0 +1,63 @@
+import { expect, it } from 'vitest'
+import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import { minimalModel } from '#crds/testing/manifests.ts'
+import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
+import { planChange, type Action, type ActionFlags } from './patch.ts'
+
+const NOW = '2026-01-02T03:04:05Z'
+
+function createModel(versions: number[], status: EdgeModelStatus = {}): EdgeModelResource {
+  return {
+    ...minimalModel({ rollout: {} }),
+    status: {
+      versions: versions.map((version) => ({ version, digest: '', createdAt: NOW })),
+      history: { uid: 'uid', revision: 1, highestVersion: 30, lostVersions: [3] },
+      rollout: { stableVersion: 1, heldNodes: 0 },
+      ...status,
+    },
+  } as EdgeModelResource
+}
+
+const FEW = [6, 5, 1]
+const MANY = [21, 20, 19, 18, 17, 16, 14, 13, 12, 11]
+
+const COMMANDS: { action: Action; flag: keyof ActionFlags }[] = [
+  { action: 'retry', flag: 'revision' },
+  { action: 'reject', flag: 'revision' },
+  { action: 'undo', flag: 'toRevision' },
+]
+
+it.each(COMMANDS)('$action fails for a version that does not exist or was lost', ({ action, flag }) => {
+  const plan = (versions: number[], version: number) => () =>
+    planChange(action, createModel(versions), { [flag]: version })
+  expect(plan([], 2)).toThrow('the EdgeModel has no version yet')
+  expect(plan(FEW, 7)).toThrow('version 7 does not exist; the newest is 6')
+  expect(plan(FEW, 4)).toThrow('version 4 does not exist; the newest are 6, 5, 1')
+  expect(plan([6, 5], 4)).toThrow('version 4 does not exist')
+  expect(plan(MANY, 15)).toThrow('version 15 does not exist')
+  expect(plan(FEW, 3)).toThrow('the hub has lost version 3')
+  expect(plan(MANY, 3)).toThrow('the hub has lost version 3')
+})
+
+it.each(COMMANDS)(
+  '$action accepts a version that is listed in the status or older than the list',
+  ({ action, flag }) => {
+    expect(planChange(action, createModel(FEW), { [flag]: 5 }).summary).toContain('version 5')
+    expect(planChange(action, createModel(MANY), { [flag]: 4 }).summary).toContain('version 4')
+  },
+)
+
+it('retry without a revision fails if the rejected version was lost', () => {
+  const model = createModel(FEW, { rollout: { stableVersion: 1, refusedVersions: [3], heldNodes: 0 } })
+  expect(() => planChange('retry', model, {})).toThrow('the hub has lost version 3')
+})
+
+it.each(['HubDataLost', 'AdoptionRequired'])('%s blocks retry and promote, but not abort', (reason) => {
+  const model = createModel(FEW, {
+    rollout: { stableVersion: 1, candidateVersion: 6, heldNodes: 0 },
+    conditions: [{ type: 'Stalled', status: 'True', reason, message: 'details', lastTransitionTime: NOW }],
+  })
+  expect(() => planChange('retry', model, { revision: 5 })).toThrow(`stalled with ${reason}`)
+  expect(() => planChange('promote', model, {})).toThrow(`stalled with ${reason}`)
+  expect(planChange('abort', model, {}).patch).toEqual({ abort: { version: 6 } })
+})

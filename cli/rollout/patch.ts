@@ -1,0 +1,173 @@
+// Turns a rollout command into a merge patch of spec.rollout. Pure. Throws if the rollout's state does not allow the
+// command.
+import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import type { Rollout } from '#crds/edge-model/rollout.ts'
+import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
+import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
+
+export type Action = 'abort' | 'reject' | 'retry' | 'promote' | 'undo'
+
+export interface ActionFlags {
+  revision?: number
+  toRevision?: number
+  full?: boolean
+}
+
+interface Change {
+  /** A null value removes the field. */
+  readonly patch: object
+  readonly summary: string
+}
+
+interface RolloutState {
+  readonly spec: Rollout
+  readonly status: NonNullable<EdgeModelStatus['rollout']>
+  readonly model: EdgeModelResource
+  /** Request ID, different from that of every earlier retry or promotion. */
+  readonly id: number
+}
+
+/** Maximum length of spec.rollout.reject.versions. */
+const MAX_REJECTED = 64
+/** Maximum length of status.versions. */
+const MAX_LISTED = 10
+
+export function planChange(action: Action, model: EdgeModelResource, flags: ActionFlags): Change {
+  if (flags.toRevision !== undefined) {
+    requireVersion(model, flags.toRevision)
+    const patch = { ...clearRejections(model.spec.rollout, flags.toRevision), version: flags.toRevision }
+    return {
+      patch,
+      summary: `pinned version ${flags.toRevision}; remove spec.rollout.version to roll out newer ones`,
+    }
+  }
+  return { abort, reject, retry, promote, undo }[action](readRolloutState(model), flags)
+}
+
+function readRolloutState(model: EdgeModelResource): RolloutState {
+  const { metadata, status } = model
+  const spec = model.spec.rollout
+  if (!spec)
+    throw new Error('the EdgeModel has no spec.rollout; use `rollout undo --to-revision` to pin a version')
+  if (!status?.rollout) throw new Error('the EdgeModel has no rollout status yet; see `kubectl describe`')
+  const { generation = 0 } = metadata
+  // The generation alone is not unique: it restarts at 1 when the object is restored from a backup.
+  const id = Math.max(generation, spec.retry?.id ?? 0, spec.promote?.id ?? 0) + 1
+  return { spec, status: status.rollout, model, id }
+}
+
+function requireVersion({ status = {} }: EdgeModelResource, version: number): void {
+  const listed = status.versions?.map((each) => each.version) ?? []
+  if (listed.includes(version)) return
+  if (listed.length === 0) throw new Error('the EdgeModel has no version yet; see `kubectl describe`')
+  const known = `the newest are ${listed.join(', ')}`
+  if (status.history?.lostVersions?.includes(version))
+    throw new Error(`the hub has lost version ${version}, and no node has uploaded it; ${known}`)
+  // The version may be too old to be listed in the status; only the hub can check it.
+  if (listed.length === MAX_LISTED && version < Math.min(...listed)) return
+  const newest = Math.max(...listed)
+  throw new Error(
+    `version ${version} does not exist; ${version > newest ? `the newest is ${newest}` : known}`,
+  )
+}
+
+/**
+ * During a recovery the status is frozen, and the hub discards any retry or promotion in the spec when it restores the
+ * rollout.
+ */
+function requireNoRecovery({ status }: EdgeModelResource): void {
+  const found = status?.conditions?.find(({ reason }) => RECOVERY_REASONS.some((each) => each === reason))
+  if (found)
+    throw new Error(
+      `the EdgeModel is stalled with ${found.reason}; retry after it has recovered: ${found.message}`,
+    )
+}
+
+function requireCandidate({ status }: RolloutState): number {
+  if (status.candidateVersion === undefined) throw new Error('no rollout is in progress')
+  return status.candidateVersion
+}
+
+function requireNoPin({ spec }: RolloutState, remedy: string): void {
+  if (spec.version !== undefined)
+    throw new Error(`spec.rollout.version pins version ${spec.version}; ${remedy}`)
+}
+
+/** Removes the fields that would roll the version out. */
+function clearRolloutRequests(spec: Rollout, version: number): object {
+  return {
+    ...(spec.retry?.version === version && { retry: null }),
+    ...(spec.promote?.version === version && { promote: null }),
+  }
+}
+
+/** Removes the fields that would reject the version. */
+function clearRejections(spec: Rollout | undefined, version: number): object {
+  const versions = spec?.reject?.versions.filter((each) => each !== version) ?? []
+  return {
+    ...(spec?.abort?.version === version && { abort: null }),
+    ...(spec?.reject && { reject: versions.length > 0 ? { versions } : null }),
+  }
+}
+
+function abort(current: RolloutState): Change {
+  const version = requireCandidate(current)
+  return {
+    patch: { ...clearRolloutRequests(current.spec, version), abort: { version } },
+    summary: `abort of version ${version} requested`,
+  }
+}
+
+function reject(current: RolloutState, { revision: version = 0 }: ActionFlags): Change {
+  const { spec, status, model } = current
+  requireVersion(model, version)
+  if (spec.version === version) requireNoPin(current, 'pin another version with `rollout undo --to-revision`')
+  if (version === status.stableVersion && status.previousVersion === undefined)
+    throw new Error(
+      `no stable version before ${version} is known; pin one with \`rollout undo --to-revision\``,
+    )
+  // Truncating is safe: the hub remembers rejected versions after they leave the list.
+  const versions = [...new Set([...(spec.reject?.versions ?? []), version])].slice(-MAX_REJECTED)
+  return {
+    patch: { ...clearRolloutRequests(spec, version), reject: { versions } },
+    summary: `rejection of version ${version} requested`,
+  }
+}
+
+function retry(current: RolloutState, { revision }: ActionFlags): Change {
+  const { spec, status, model, id } = current
+  requireNoRecovery(model)
+  const { stableVersion = 0, refusedVersions = [] } = status
+  const version = revision ?? refusedVersions.findLast((each) => each > stableVersion)
+  if (version === undefined)
+    throw new Error(`no version newer than the stable version ${stableVersion} was rejected`)
+  requireVersion(model, version)
+  requireNoPin(current, 'remove the field first')
+  if (version <= stableVersion)
+    throw new Error(`version ${version} is not newer than the stable version ${stableVersion}`)
+  if (status.candidateVersion !== undefined)
+    throw new Error(`the rollout of version ${status.candidateVersion} is in progress; abort it first`)
+  const patch = {
+    ...clearRolloutRequests(spec, version),
+    ...clearRejections(spec, version),
+    retry: { version, id },
+  }
+  return { patch, summary: `retry of version ${version} requested` }
+}
+
+function promote(current: RolloutState, { full }: ActionFlags): Change {
+  const { spec, status, model, id } = current
+  if (spec.paused && !full) return { patch: { paused: false }, summary: 'rollout resumed' }
+  requireNoRecovery(model)
+  const version = requireCandidate(current)
+  const step = full ? null : Number.parseInt(status.step ?? '1', 10)
+  const summary = `promotion of version ${version} ${step === null ? 'to all nodes' : `past step ${step}`} requested`
+  return { patch: { promote: { version, step, id }, ...(spec.paused && { paused: false }) }, summary }
+}
+
+function undo(current: RolloutState): Change {
+  const { candidateVersion, stableVersion = 0, previousVersion = 0 } = current.status
+  if (candidateVersion !== undefined) return abort(current)
+  const { patch, summary } = reject(current, { revision: stableVersion })
+  return { patch, summary: `${summary}; the fleet rolls back to version ${previousVersion}` }
+}

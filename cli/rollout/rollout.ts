@@ -1,0 +1,99 @@
+// Watches and controls the rollout of an EdgeModel. Commands edit only spec.rollout, so they need no write permission
+// other than patch.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Registry } from 'prom-client'
+import { createKubeClient } from '#operator/kube/client.ts'
+import { isConflict } from '#operator/kube/errors.ts'
+import { loadUserKubeConfig, getNamespace } from '#operator/kube/kube-config.ts'
+import { createKubeMetrics } from '#operator/kube/metrics.ts'
+import { edgeModels, type EdgeModelResource } from '#operator/runtime/custom-resources.ts'
+import { planChange, type Action, type ActionFlags } from './patch.ts'
+import { describeRollout } from './status.ts'
+import type { WatchFlags } from '../watch/watch.ts'
+
+interface ConnectionFlags extends WatchFlags {
+  as?: string
+  asGroup?: string[]
+}
+
+export interface ChangeFlags extends ConnectionFlags, ActionFlags {}
+
+export interface StatusFlags extends ConnectionFlags {
+  watch: boolean
+  /** In seconds; 0 disables the timeout. */
+  timeout: number
+}
+
+const POLL_MS = 1_000
+const MAX_ATTEMPTS = 5
+
+/** Adds impersonation headers to every request, because the Kubernetes client cannot impersonate groups. */
+function impersonate(config: ReturnType<typeof loadUserKubeConfig>, { as, asGroup }: ConnectionFlags): void {
+  if (as === undefined && !asGroup) return
+  // The API server ignores an empty user and would apply the caller's own permissions.
+  if (!as) throw new Error('--as must name a user; --as-group also requires it')
+  const headers = { 'Impersonate-User': as, ...(asGroup && { 'Impersonate-Group': asGroup }) }
+  const applyCredentials = config.applyToHTTPSOptions.bind(config)
+  config.applyToHTTPSOptions = async (options) => {
+    await applyCredentials(options)
+    options.headers = Object.assign({}, options.headers, headers)
+  }
+}
+
+function connect(name: string, flags: ConnectionFlags) {
+  const { context, kubeconfig: file, namespace } = flags
+  const config = loadUserKubeConfig({ ...(file && { file }), ...(context && { context }) })
+  impersonate(config, flags)
+  const metrics = createKubeMetrics(new Registry())
+  const client = createKubeClient(config, { metrics, userAgent: 'kubectl-tributary' })
+  const ref = { namespace: namespace ?? getNamespace(config), name }
+  const read = async (): Promise<EdgeModelResource> => {
+    const model = await client.get(edgeModels, ref)
+    if (!model) throw new Error(`EdgeModel ${name} not found in namespace ${ref.namespace}`)
+    return model
+  }
+  return { client, ref, read }
+}
+
+export async function changeRollout(action: Action, name: string, flags: ChangeFlags): Promise<void> {
+  const { client, ref, read } = connect(name, flags)
+  try {
+    let intended: string | undefined
+    for (let attempt = 1; ; attempt++) {
+      const model = await read()
+      const { patch, summary } = planChange(action, model, flags)
+      // A retry after a conflict must not act on a version or step that the user has not seen.
+      if ((intended ??= summary) !== summary)
+        throw new Error('the rollout changed while the command was running; check its status')
+      const body = { metadata: { resourceVersion: model.metadata.resourceVersion }, spec: { rollout: patch } }
+      const patched = await client.mergePatch(edgeModels, ref, body).catch((error: unknown) => {
+        if (isConflict(error) && attempt < MAX_ATTEMPTS) return undefined
+        throw error
+      })
+      if (!patched) continue
+      process.stdout.write(`EdgeModel ${name}: ${summary}\n`)
+      return
+    }
+  } finally {
+    client.close()
+  }
+}
+
+export async function showStatus(name: string, flags: StatusFlags): Promise<void> {
+  const { client, read } = connect(name, flags)
+  const deadlineMs = flags.timeout > 0 ? performance.now() + flags.timeout * 1000 : Infinity
+  try {
+    for (let printed = ''; ;) {
+      const { text, outcome } = describeRollout(await read())
+      if (text !== printed) process.stdout.write(`${text}\n`)
+      printed = text
+      if (outcome === 'failed') throw new Error(`the rollout of ${name} did not succeed`)
+      if (outcome === 'succeeded' || !flags.watch) return
+      if (performance.now() >= deadlineMs)
+        throw new Error(`timed out after ${flags.timeout} s waiting for the rollout of ${name}`)
+      await sleep(POLL_MS)
+    }
+  } finally {
+    client.close()
+  }
+}

@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest'
+import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
+import { describeRollout } from './status.ts'
+
+const CAUSE = 'version 2 was aborted'
+
+function getDetailLines(message: string, rollout: object): string[] {
+  const conditions = [{ type: 'RolledOut', status: 'False', reason: 'Measuring', message }]
+  const model = { metadata: { generation: 1 }, status: { observedGeneration: 1, conditions, rollout } }
+  return describeRollout(model as EdgeModelResource)
+    .text.split('\n  ')
+    .slice(1)
+}
+
+it.each([
+  { message: 'undecided: accuracy', want: [`last rejection: ${CAUSE}`] },
+  { message: `${CAUSE}; 2 of 2 nodes`, want: [] },
+])('shows the last rejection only once when the condition message is $message', ({ message, want }) => {
+  expect(getDetailLines(message, { lastRejection: CAUSE })).toEqual(want)
+})
+
+it.each([
+  { metric: 'accuracy', verdict: 'Undecided', value: 0.79, range: ' (the true value may be 0.75 to 0.82)' },
+  { metric: 'errorRate', verdict: 'Undecided', value: 0.21, range: ' (the true value may be 0.18 to 0.25)' },
+  { metric: 'accuracy', verdict: 'Passed', value: 0.79, range: '' },
+])(
+  'shows the confidence interval of $metric only for an undecided gate (verdict $verdict)',
+  ({ range, ...gate }) => {
+    expect(
+      getDetailLines('', { gates: [{ ...gate, low: 0.18, high: 0.25, count: 1880, limit: 'the limit' }] }),
+    ).toEqual([
+      `gate ${gate.metric}: ${gate.verdict}; measured ${gate.value} over 1880 predictions${range}, required the limit`,
+    ])
+  },
+)
+
+it('labels the value of a latency gate as a share of requests, not as seconds', () => {
+  const gate = { metric: 'latencyP95Seconds', verdict: 'Failed', value: 0, low: 0.7, high: 1, count: 8 }
+  expect(getDetailLines('', { gates: [gate] })[0]).toContain(
+    'measured a share of 0 within the limit over 8 predictions',
+  )
+})

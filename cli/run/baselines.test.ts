@@ -1,0 +1,22 @@
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { openCampaign } from './baselines.ts'
+
+const MODEL = readFileSync(new URL('../../training/testdata/mlp.onnx', import.meta.url))
+
+it('compiles a campaign with balanced class weights without running the survey', async () => {
+  const training = {
+    loss: { type: 'SoftmaxCrossEntropy' },
+    optimizer: { type: 'SGD', learningRate: 0.1 },
+    classWeights: 'Balanced',
+  }
+  const participants = { profiles: ['gateway'] }
+  const spec = FederatedRoundSpec.parse({
+    ...{ modelRef: { name: 'model' }, dataset: 'data', rounds: 1 },
+    ...{ participants, training },
+  })
+  const campaign = await openCampaign(spec, MODEL, { labelColumns: ['label'] })
+  await campaign.trainer.close()
+  expect(campaign.compiled.manifest.classWeights).toBeUndefined()
+})

@@ -1,0 +1,27 @@
+// Defines the arguments of `tributary run`.
+import { mkdtemp } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Command } from 'commander'
+import type { RunFlags } from './process.ts'
+import type { Dependencies } from '../dependencies.ts'
+
+export function createRunCommand(dependencies: Dependencies): Command {
+  return new Command('run')
+    .description(
+      "run a campaign folder locally without a cluster: starts the hub, the operator, and each device's training and agent processes",
+    )
+    .argument(
+      '<folder>',
+      'folder with manifests, the model and data/<device>/, as created by `tributary new`',
+    )
+    .option('--serve', 'keep serving predictions until Ctrl-C; makes the FederatedRound optional')
+    .option('--out <folder>', 'save the merged model, its signed manifest and all objects to this directory')
+    .action(async (folder: string, flags: RunFlags) => {
+      const root = await mkdtemp(join(tmpdir(), 'tributary-run-'))
+      const { warmCompileCache } = await import('./compile-cache.ts')
+      dependencies.environment['NODE_COMPILE_CACHE'] = await warmCompileCache(join(root, 'code'))
+      const { runAndExit } = await import('./process.ts')
+      await runAndExit(folder, flags, root, dependencies)
+    })
+}

@@ -1,0 +1,18 @@
+// Fills the Node.js compile cache with the modules that a campaign's child processes need, so that they start faster.
+import { constants, enableCompileCache, flushCompileCache } from 'node:module'
+
+/** Call before those modules are imported. Returns the cache directory, or '' if the cache is unavailable. */
+export async function warmCompileCache(folder: string): Promise<string> {
+  const { status, directory } = enableCompileCache(folder)
+  const { ENABLED, ALREADY_ENABLED } = constants.compileCacheStatus
+  if (status !== ENABLED && status !== ALREADY_ENABLED) return ''
+  await Promise.all([
+    import('#edge-agent/program.ts'),
+    import('#edge-agent/fetcher/single-process.ts'),
+    import('#edge-agent/trainer/trainer.ts'),
+    import('#edge-agent/state-dir/exclusive.ts'),
+    import('#training/index.ts'),
+  ])
+  flushCompileCache()
+  return directory ?? folder
+}

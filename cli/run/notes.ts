@@ -1,0 +1,31 @@
+// Notes printed by `tributary run`: memory use, differences from a cluster, and the commands to deploy to one.
+import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
+import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
+
+export const CLUSTER_DIFFERENCES = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.
+Not tested locally: scheduling, image pulls, memory limits, Pod Security, leader election, network links (docs/local.md).`
+
+/** Above this number of devices, the estimated memory use is printed. */
+const MANY_DEVICES = 16
+/** Measured memory use of the hub and operator together, one training process and one agent. */
+const MEBIBYTES = { cloud: 290, training: 115, agent: 125 }
+
+export function formatMemoryNote(nodes: number, withData: number): string[] {
+  if (nodes <= MANY_DEVICES) return []
+  const gibibytes = (MEBIBYTES.cloud + MEBIBYTES.agent * nodes + MEBIBYTES.training * withData) / 1024
+  return [
+    `Estimated memory use: ${gibibytes.toFixed(1)} GiB. \`tributary simulate\` trains hundreds of devices in one process.`,
+  ]
+}
+
+export function formatClusterCommands({ path, manifests, models }: CampaignFolder): string {
+  const files = models.flatMap(({ metadata, spec }) => {
+    const source = parseConfigMapUri(spec.source.storageUri)
+    if (!source) return []
+    const { name, key } = source
+    const namespace = metadata.namespace === 'default' ? '' : ` --namespace=${metadata.namespace ?? ''}`
+    return [`kubectl create configmap ${name}${namespace} --from-file=${key}=${path}/${key}`]
+  })
+  const install = 'helm install tributary (docs/install.md)'
+  return `On a cluster: ${[install, ...files, `kubectl apply -f ${manifests}`].join('; ')}`
+}

@@ -1,0 +1,122 @@
+// Runs `tributary run` as a process and checks its output, exit status and cleanup.
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { int } from '#training/graph/graph.ts'
+import { modelBytes, node, x } from '#training/testdata/models.ts'
+import { predict } from './inference.ts'
+import { writeCampaign } from '../testing/campaign-folder.ts'
+import { ProcessGroup } from '../testing/process-group.ts'
+
+const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
+/** 127.0.0.1 in the notation of /proc/net/tcp. */
+const LOOPBACK = '0100007F'
+
+let folder: string
+let run: ProcessGroup | undefined
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'tributary-test-'))
+})
+afterEach(() => {
+  run?.killAll()
+  rmSync(folder, { recursive: true })
+})
+
+const start = (...flags: string[]): ProcessGroup =>
+  (run = new ProcessGroup([TOOL, 'run', join(folder, 'campaign'), ...flags], folder, { TMPDIR: folder }))
+
+describe('tributary run', () => {
+  it('trains a campaign, queries every agent and saves the results to --out', async () => {
+    writeCampaign(join(folder, 'campaign'))
+    appendFileSync(join(folder, 'campaign/data/a/rows.csv'), '\n0.1,0.2,0.3,0.4,,\n')
+    appendFileSync(join(folder, 'campaign/test.csv'), '\n0.1\n')
+    const { ended } = start('--out=kept')
+    expect(await ended, run?.errors).toBe(0)
+    expect(run?.output).toMatch(/\nforecast\s+Completed\s+2\/2\s+2\/2\s+\S+\s+v2\n/)
+    expect(run?.output).toMatch(/\nforecast\s+v2\s+Ready\s+2\/2 /)
+    for (const device of ['a', 'b']) expect(run?.output).toMatch(`  ${device}: version 2, `)
+    expect(readdirSync(join(folder, 'kept')).sort()).toEqual([
+      ...['forecast.manifest.json', 'forecast.onnx', 'objects.yaml', 'signing-key.pem'],
+    ])
+    const objects = readFileSync(join(folder, 'kept/objects.yaml'), 'utf8')
+    expect(objects).toContain('kind: FederatedRound\n')
+    expect(objects).toMatch(/ data:\s+nodes: 2\s+rows: 82\s+samples: 82\s+skipped:\s+missingLabel: 1\n/)
+    expect(run?.output).toContain('\nwarning: test.csv: 30 samples; skipped: brokenLine 1\n')
+    expect(run?.output).toContain('\nwarning: a: 2.4 % of the data is dropped: missingLabel 1\n')
+    expect(run?.alive()).toEqual([])
+    expect(run?.addresses).toEqual([LOOPBACK])
+  })
+
+  it('keeps serving with --serve until SIGINT', async () => {
+    writeCampaign(join(folder, 'campaign'), { rounds: 1 })
+    rmSync(join(folder, 'campaign/test.csv'))
+    const rows = ['1.125,0,0,0,0,0', ...Array<string>(9).fill('2,0,0,0,0,0')]
+    writeFileSync(join(folder, 'campaign/data/a/rows.csv'), `a,b,c,d,target,other\n${rows.join('\n')}\n`)
+    const { ended } = start('--serve')
+    await expect.poll(() => run?.output).toMatch(/\n {2}b: http:\S+\n$/)
+    expect(run?.output).toContain('  b: version 2, ready\n')
+    expect(run?.output).toContain('\nwarning: a: line 2 has a number like 1.234')
+    const address = /a: (http:\S+)/.exec(run?.output ?? '')?.[1] ?? ''
+    expect(address).toMatch(/\/v2\/models\/default\.forecast$/)
+    expect(await (await fetch(address)).json()).toMatchObject({ versions: ['2'] })
+    run?.kill('SIGINT')
+    expect(await ended).toBe(130)
+  })
+
+  it('serves an untrainable model from a folder that has no campaign or data', async () => {
+    writeCampaign(join(folder, 'campaign'))
+    for (const name of ['data', 'manifests/FederatedRound.json', 'manifests/DeviceProfile.json'])
+      rmSync(join(folder, 'campaign', name), { recursive: true })
+    const nodes = [node('ArgMax', ['x'], 'y', { axis: int(1) })]
+    writeFileSync(join(folder, 'campaign/model.onnx'), modelBytes({ inputs: [x('batch', 4)], nodes }))
+    const { ended } = start('--serve')
+    await expect.poll(() => run?.output).toMatch(/\n {2}device-1: http:\S+\n$/)
+    const address = /device-1: (http:\S+)/.exec(run?.output ?? '')?.[1] ?? ''
+    expect(run?.output).not.toContain('ROUND')
+    const [agent = '', model = ''] = address.split('/v2/models/')
+    expect(await predict(agent, model, [[0, 9, 0, 0]])).toEqual({ modelVersion: '1', rows: [[1]] })
+    run?.kill('SIGINT')
+    expect(await ended).toBe(130)
+  })
+
+  it('ends its output with each node and its failure reason when the campaign fails', async () => {
+    writeCampaign(join(folder, 'campaign'), {
+      completion: { minUpdates: 2, deadlineSeconds: 5, maxAttempts: 1 },
+    })
+    rmSync(join(folder, 'campaign/data/b/rows.csv'))
+    const { ended } = start()
+    expect(await ended, run?.errors).toBe(1)
+    expect(run?.output).toContain('QuorumNotReached')
+    expect(run?.output).toContain('\nwarning: b: DatasetUnreadable: data set /srv/tributary/rows.csv: ')
+    expect(run?.output.trimEnd().split('\n').at(-1)).toMatch(
+      /^b: DatasetUnreadable: data set \/srv\/tributary\/rows.csv: /,
+    )
+    expect(run?.alive()).toEqual([])
+  })
+
+  it.each([
+    { spec: { rounds: 0 }, says: 'spec.rounds: Invalid value: 0' },
+    { spec: { suspend: true }, says: 'spec.suspend: true would prevent training' },
+  ])('exits with 2 and starts nothing if the spec has $spec', async ({ spec, says }) => {
+    writeCampaign(join(folder, 'campaign'), spec)
+    const { ended } = start()
+    expect(await ended).toBe(2)
+    expect(run?.errors).toContain(`FederatedRound "forecast": ${says}`)
+    expect(run?.output).toBe('')
+  })
+
+  it.each([
+    { signal: 'SIGINT' as const, status: 130 },
+    { signal: 'SIGKILL' as const, status: 'SIGKILL' },
+  ])('leaves no process running after $signal', async ({ signal, status }) => {
+    writeCampaign(join(folder, 'campaign'), { rounds: 100_000 })
+    const { ended } = start()
+    await expect.poll(() => run?.output).toMatch(/Training\s+\d+\/100000\s+\d\/2/)
+    run?.kill(signal)
+    expect(await ended).toBe(status)
+    await expect.poll(() => run?.alive()).toEqual([])
+  })
+})

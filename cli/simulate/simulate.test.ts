@@ -1,0 +1,85 @@
+// Runs `tributary simulate` as a process and checks its output, files and exit status.
+import { appendFileSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { resolveEntry } from '#lib/process/testing/bundles.ts'
+import { writeTestFolder } from '#simulation/testing/folder.ts'
+import { ProcessGroup } from '../testing/process-group.ts'
+
+const TOOL = fileURLToPath(resolveEntry(new URL('../main.ts', import.meta.url)))
+const FLEET = 'devices: 6'
+
+let folder: string
+let tool: ProcessGroup | undefined
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'tributary-test-'))
+})
+afterEach(() => {
+  tool?.killAll()
+  rmSync(folder, { recursive: true })
+})
+
+const start = (...flags: string[]): ProcessGroup =>
+  (tool = new ProcessGroup([TOOL, 'simulate', folder, ...flags], folder))
+
+describe('tributary simulate', () => {
+  it('compares campaigns and writes the --csv and --plot files', async () => {
+    const scaffold = { aggregation: { strategy: { type: 'Scaffold' } } }
+    writeTestFolder(folder, { rounds: { average: {}, scaffold }, data: { a: 30, b: 30 }, fleet: FLEET })
+    const { ended } = start(`--csv=${join(folder, 'rounds.csv')}`, `--plot=${join(folder, 'rounds.svg')}`)
+    expect(await ended, tool?.errors).toBe(0)
+    expect(tool?.output).toMatch(/^Simulating average, scaffold on 6 virtual devices\n/)
+    expect(tool?.output).toMatch(/\naccuracy after round +average +scaffold\n1 +0\.\d{3} +0\.\d{3}\n/)
+    expect(readFileSync(join(folder, 'rounds.csv'), 'utf8').trim().split('\n')).toHaveLength(1 + 2 * 3)
+    expect(readFileSync(join(folder, 'rounds.svg'), 'utf8')).toMatch(/^<svg /)
+    expect(tool?.addresses).toEqual([])
+  })
+
+  it('exits with 1 and prints the reason last when a campaign fails', async () => {
+    const completion = { minUpdates: 2, deadlineSeconds: 5, maxAttempts: 1 }
+    writeTestFolder(folder, {
+      rounds: { short: { completion, participants: { profiles: ['gateway'] } } },
+      data: { a: 30, b: 1 },
+    })
+    expect(await start().ended).toBe(1)
+    expect(tool?.output).toContain('QuorumNotReached')
+    expect(tool?.output.trimEnd().split('\n').at(-1)).toMatch(/^b: DatasetMismatch: /)
+  })
+
+  it('warns about skipped rows and about a device whose data is rejected', async () => {
+    const completion = { minUpdates: 1, deadlineSeconds: 5 }
+    const participants = { profiles: ['gateway'] }
+    writeTestFolder(folder, {
+      rounds: { short: { rounds: 1, completion, participants } },
+      data: { a: 30, b: 30 },
+    })
+    const getDataFile = (device: string): string => globSync(join(folder, 'data', device, '*'))[0] ?? ''
+    appendFileSync(getDataFile('a'), '\n1\n')
+    writeFileSync(getDataFile('b'), 'something,else\n1,2\n')
+    expect(await start().ended, tool?.errors).toBe(0)
+    expect(tool?.output).toMatch(/\nwarning: \S+: 30 samples; skipped: brokenLine 1\n/)
+    expect(tool?.output).toContain('\nwarning: b: DatasetMismatch: ')
+  })
+
+  it('exits with 2 and starts nothing if fleet.yaml is invalid', async () => {
+    writeTestFolder(folder, { rounds: { average: {} }, data: 60, fleet: 'devices: none' })
+    expect(await start().ended).toBe(2)
+    expect(tool?.errors).toBe('fleet.yaml: devices is "none"; expected an integer from 1 to 10000\n')
+    expect(tool?.output).toBe('')
+  })
+
+  it('exits with 130 on SIGINT and leaves no process running', async () => {
+    writeTestFolder(folder, {
+      rounds: { endless: { rounds: 100_000 } },
+      data: { a: 9, b: 9, c: 9 },
+      fleet: FLEET,
+    })
+    const { ended } = start()
+    await expect.poll(() => tool?.output).toContain('endless')
+    tool?.kill('SIGINT')
+    expect(await ended).toBe(130)
+    expect(tool?.alive()).toEqual([])
+  })
+})

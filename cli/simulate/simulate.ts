@@ -1,0 +1,98 @@
+// Simulates a campaign folder and prints the results. Exit status 0: all FederatedRounds completed; 1: at least one
+// failed; 2: the folder is invalid and nothing was started; 130: interrupted.
+import { writeFile } from 'node:fs/promises'
+import { availableParallelism } from 'node:os'
+import { pino } from 'pino'
+import { raceAbort } from '#lib/sleep.ts'
+import { withFileErrors, FileError } from '#lib/files/bounded.ts'
+import { InvalidFolderError } from '#local/folder/errors.ts'
+import { startModelCompiler } from '#hub/compiler/compiler.ts'
+import { FleetError } from '#simulation/fleet/fleet.ts'
+import { renderPlot } from '#simulation/report/plot.ts'
+import { prepareSimulation } from '#simulation/prepare.ts'
+import type { SimulationInput } from '#simulation/input.ts'
+import { formatResultsCsv, formatResultsTable } from '#simulation/report/report.ts'
+import type { RunResult } from '#simulation/engine/engine.ts'
+import { simulate } from '#simulation/simulate.ts'
+import { formatFailure } from '../output/failure.ts'
+
+export interface SimulateFlags {
+  readonly csv?: string
+  readonly plot?: string
+}
+
+interface Options extends SimulateFlags {
+  readonly entry: URL
+}
+
+/** Additional threads would be mostly idle, and each one uses memory. */
+const MAX_THREADS = 16
+
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+
+/** Returns the exit status. */
+export async function simulateFolder(folder: string, options: Options): Promise<number> {
+  const stop = new AbortController()
+  const interrupt = (): void => stop.abort(new Error('interrupted'))
+  for (const name of SIGNALS) process.once(name, interrupt)
+  try {
+    const prepared = await raceAbort(prepareSimulation(folder), stop.signal)
+    print(formatIntro(prepared))
+    const runs = await simulateWithProgress(prepared, options, stop.signal)
+    print(`\n${formatResultsTable(runs)}`)
+    const { csv, plot } = options
+    if (csv !== undefined) await withFileErrors(csv, 'write', () => writeFile(csv, formatResultsCsv(runs)))
+    if (plot !== undefined) await withFileErrors(plot, 'write', () => writeFile(plot, renderPlot(runs)))
+    const failed = runs.filter(({ round }) => round.status?.phase !== 'Completed')
+    for (const { round, events, endedMs } of failed) print(formatFailure(round, events, endedMs))
+    return failed.length === 0 ? 0 : 1
+  } catch (error) {
+    // Exit explicitly: a file read may still be in progress and would keep the process alive.
+    if (stop.signal.aborted) process.exit(130)
+    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
+    return [InvalidFolderError, FleetError, FileError].some((kind) => error instanceof kind) ? 2 : 1
+  } finally {
+    for (const name of SIGNALS) process.off(name, interrupt)
+  }
+}
+
+async function simulateWithProgress(
+  prepared: SimulationInput,
+  { entry }: Options,
+  signal: AbortSignal,
+): Promise<RunResult[]> {
+  const { isTTY } = process.stderr
+  const replaceLine = (text: string): void => {
+    if (isTTY) process.stderr.write(`\r\u001B[K${text}`)
+  }
+  const threads = Math.min(MAX_THREADS, availableParallelism(), prepared.campaign.nodes.length)
+  try {
+    return await simulate(prepared, {
+      pool: { entry, shardEntry: entry, threads },
+      startCompiler: (own) => startModelCompiler({ entry, folder: own, onWarning: warn }),
+      log: pino({ level: 'fatal' }, pino.destination(2)),
+      onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
+      onWarning: warn,
+      signal,
+    })
+  } finally {
+    replaceLine('')
+  }
+}
+
+function formatIntro({ campaign: { nodes, rounds, ignored: leftOut } }: SimulationInput): string {
+  const names = rounds.map(({ metadata }) => metadata.name)
+  const devices = `${nodes.length} virtual ${nodes.length === 1 ? 'device' : 'devices'}`
+  return [
+    `Simulating ${names.join(', ')} on ${devices}`,
+    ...(leftOut.length > 0 ? [`ignored manifests: ${leftOut.join(', ')}`] : []),
+  ].join('\n')
+}
+
+function print(text: string): void {
+  process.stdout.write(`${text}\n`)
+}
+
+function warn(warning: string): void {
+  print(`warning: ${warning}`)
+}

@@ -1,0 +1,85 @@
+// Watches one campaign on a cluster and prints the same progress lines as `tributary run`.
+import { pino } from 'pino'
+import { Registry } from 'prom-client'
+import type { KubeClient } from '#operator/kube/api.ts'
+import { createKubeClient } from '#operator/kube/client.ts'
+import { createClock } from '#operator/kube/clock.ts'
+import { errorMessage } from '#operator/kube/errors.ts'
+import { startInformer } from '#operator/kube/informer.ts'
+import { loadUserKubeConfig, getNamespace } from '#operator/kube/kube-config.ts'
+import { createKubeMetrics } from '#operator/kube/metrics.ts'
+import { events } from '#operator/kube/resources.ts'
+import type { ObjectRef } from '#operator/kube/types.ts'
+import { federatedRounds, type FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import { formatFailure } from '../output/failure.ts'
+import { ProgressPrinter } from '../output/progress.ts'
+import type { Dependencies } from '../dependencies.ts'
+
+export interface WatchFlags {
+  namespace?: string
+  context?: string
+  kubeconfig?: string
+}
+
+const EXIT = { completed: 0, failed: 1, interrupted: 130 }
+
+/** Exits the process when the campaign finishes. */
+export async function watchAndExit(
+  name: string,
+  flags: WatchFlags,
+  dependencies: Dependencies,
+): Promise<never> {
+  process.once('SIGINT', () => process.exit(EXIT.interrupted))
+  try {
+    const { context, kubeconfig: file } = flags
+    const config = loadUserKubeConfig({ ...(file && { file }), ...(context && { context }) })
+    const metrics = createKubeMetrics(new Registry())
+    const client = createKubeClient(config, { metrics, userAgent: 'kubectl-tributary' })
+    const ref = { namespace: flags.namespace ?? getNamespace(config), name }
+    const print = (line: string): void => void process.stdout.write(`${line}\n`)
+    const round = await watchUntilFinished(client, ref, { print, surroundings: dependencies })
+    if (round.status?.phase === 'Completed') process.exit(EXIT.completed)
+    print(
+      formatFailure(round, await client.listAll(events, { namespace: ref.namespace }), dependencies.now()),
+    )
+  } catch (error) {
+    process.stderr.write(`tributary: ${errorMessage(error)}\n`)
+  }
+  process.exit(EXIT.failed)
+}
+
+/** Prints progress until the campaign completes or fails, and returns its final state. */
+async function watchUntilFinished(
+  client: KubeClient,
+  ref: ObjectRef,
+  { print, surroundings: dependencies }: { print: (line: string) => void; surroundings: Dependencies },
+): Promise<FederatedRoundResource> {
+  const first = await client.get(federatedRounds, ref)
+  if (!first) throw new Error(`FederatedRound ${ref.name} not found in namespace ${ref.namespace ?? ''}`)
+  const progress = new ProgressPrinter(print, [ref.name])
+  const finished = Promise.withResolvers<FederatedRoundResource>()
+  const informer = startInformer({
+    client,
+    type: federatedRounds,
+    namespace: ref.namespace,
+    fieldSelector: `metadata.name=${ref.name}`,
+    clock: createClock({ now: dependencies.now, monotonic: () => performance.now() }),
+    random: dependencies.random,
+    log: pino({ level: 'warn' }, pino.destination(2)),
+    metrics: createKubeMetrics(new Registry()),
+  })
+  const unsubscribe = informer.cache.subscribe(({ type, object }) => {
+    if (type === 'deleted') finished.reject(new Error(`FederatedRound ${ref.name} was deleted`))
+    else progress.show(object)
+    if (isFinished(object)) finished.resolve(object)
+  })
+  try {
+    return await finished.promise
+  } finally {
+    unsubscribe()
+    await informer.stop()
+  }
+}
+
+const isFinished = ({ status }: FederatedRoundResource): boolean =>
+  status?.phase === 'Completed' || status?.phase === 'Failed'

@@ -1,0 +1,132 @@
+// spec.actuators of a DeviceProfile: commands sent to devices based on a model's predictions.
+import { z } from 'zod'
+import { oneConnection } from './connections.ts'
+import { MqttTarget } from './mqtt.ts'
+import { OpcUaTarget } from './opcua.ts'
+import { ObjectName } from '../common/kubernetes.ts'
+import { rule, seconds, validations } from '../common/rules.ts'
+import { ShortName } from './sensors.ts'
+
+const Payload = z.string().max(4096).describe('Payload to send.')
+const Level = z.number().min(-1e15).max(1e15)
+
+// Not named `on` and `off`: kubectl parses YAML 1.1, where these are booleans.
+const On = z
+  .object({
+    atLeast: Level.describe('Threshold: a class index (from 0), or the value of a single-output model.'),
+    payload: Payload,
+  })
+  .describe('Sent when the prediction reaches the threshold.')
+
+const Off = z
+  .object({ below: Level.describe('Threshold, as in switchOn.'), payload: Payload })
+  .describe('Sent when the prediction falls below the threshold. Between the thresholds the state is kept.')
+
+const SetPoint = z
+  .object({
+    minimum: Level.optional().describe('Lower predictions are clamped to this value.'),
+    maximum: Level.optional().describe('Higher predictions are clamped to this value.'),
+  })
+  .meta(
+    validations(
+      rule(
+        '!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum',
+        'must not be greater than maximum',
+        { fieldPath: '.minimum' },
+      ),
+    ),
+  )
+  .describe('Sends the prediction as a plain number, such as 21.5. Requires failSafe.')
+
+const FailSafe = z
+  .object({
+    afterSeconds: seconds(1, 86_400).describe('Timeout for the next prediction.'),
+    payload: Payload,
+  })
+  .describe(
+    'Sent when predictions for a device time out because readings, the model or the agent are missing.',
+  )
+
+const Actuator = z
+  .object({
+    name: ShortName.describe('Name used in messages and metrics.'),
+    mqtt: MqttTarget.optional(),
+    opcua: OpcUaTarget.optional(),
+    model: ObjectName.describe(
+      "EdgeModel in the same namespace, queried through the node's agent for each new row or window. It must declare inputs.",
+    ),
+    dataset: ObjectName.describe('Input data set, from this profile. It must have a sensor.'),
+    switchOn: On.optional(),
+    switchOff: Off.optional(),
+    setPoint: SetPoint.optional(),
+    holdSeconds: seconds(0, 86_400)
+      .optional()
+      .describe('Minimum time between delivered state changes. Does not delay failSafe.'),
+    repeatSeconds: seconds(0, 86_400)
+      .optional()
+      .describe('Interval for resending the current state, set point or failSafe. 0: never. Default: 30.'),
+    failSafe: FailSafe.optional(),
+  })
+  .meta(
+    validations(
+      oneConnection,
+      rule(
+        'has(self.switchOn) == has(self.switchOff)',
+        'switchOn and switchOff must be set together; omit both to send every prediction',
+      ),
+      rule(
+        '!has(self.switchOn) || has(self.failSafe)',
+        'switchOn and switchOff require failSafe, which is sent when predictions stop',
+      ),
+      rule(
+        '!has(self.switchOn) || !has(self.switchOff) || self.switchOff.below <= self.switchOn.atLeast',
+        'below must not be greater than switchOn.atLeast',
+        { fieldPath: '.switchOff' },
+      ),
+      rule('!has(self.holdSeconds) || has(self.switchOn)', 'requires switchOn and switchOff', {
+        fieldPath: '.holdSeconds',
+      }),
+      rule('!has(self.setPoint) || !has(self.switchOn)', 'cannot be combined with switchOn and switchOff', {
+        fieldPath: '.setPoint',
+      }),
+      rule(
+        '!has(self.setPoint) || has(self.failSafe)',
+        'requires failSafe, which is sent when predictions stop',
+        {
+          fieldPath: '.setPoint',
+        },
+      ),
+      rule(
+        '!has(self.repeatSeconds) || has(self.failSafe)',
+        'requires failSafe: single predictions are not repeated',
+        {
+          fieldPath: '.repeatSeconds',
+        },
+      ),
+    ),
+  )
+
+export const Actuators = z
+  .array(Actuator)
+  .max(16)
+  .optional()
+  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+  .describe('Devices that the nodes control with predictions on the latest readings.')
+export type Actuator = z.output<typeof Actuator>
+
+const HAS_TOPIC_PER_DEVICE = "(has(a.mqtt) && a.mqtt.topic.contains('{device}'))"
+const HAS_SEVERAL_DEVICES = "has(s.mqtt) && (has(s.device) || s.mqtt.topic.contains('{device}'))"
+
+/** Spec-level rules that relate actuators to sensors. */
+export const actuatorRules = [
+  rule(
+    '!has(self.actuators) || self.actuators.all(a, self.datasets.exists(d, d.name == a.dataset && has(d.sensor)))',
+    'dataset must name an entry of datasets that has a sensor',
+    { fieldPath: '.actuators' },
+  ),
+  rule(
+    `!has(self.actuators) || !has(self.sensors) || self.actuators.all(a, !(has(a.switchOn) || has(a.setPoint)) || ${HAS_TOPIC_PER_DEVICE} || !self.datasets.exists(d, d.name == a.dataset && has(d.sensor) && self.sensors.exists(s, s.name == d.sensor && ${HAS_SEVERAL_DEVICES})))`,
+    'several devices would switch one target: add {device} to the actuator topic, or limit its sensor to one device',
+    { fieldPath: '.actuators' },
+  ),
+]

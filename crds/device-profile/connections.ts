@@ -1,0 +1,20 @@
+// Fields shared by the MQTT and OPC UA connections of a DeviceProfile.
+import { z } from 'zod'
+import { ObjectName } from '../common/kubernetes.ts'
+import { rule } from '../common/rules.ts'
+
+/** A host name, an IPv4 address, or an IPv6 address in brackets. */
+export const HOST = String.raw`([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])`
+
+export const SecretRef = z
+  .object({ name: ObjectName.describe('Name of the Secret.') })
+  .describe(
+    "Secret in the DeviceProfile's namespace with any of username, password, ca.crt and, for MQTT, tls.crt and tls.key. Mounted only into collectors.",
+  )
+  .optional()
+
+/** Applies to sensors and actuators. */
+export const oneConnection = rule(
+  'has(self.mqtt) != has(self.opcua)',
+  'must set exactly one of mqtt and opcua',
+)

@@ -1,0 +1,75 @@
+// Data set fields that order rows by time and group them by source.
+import { z } from 'zod'
+import { patternString, rule, validations } from '../common/rules.ts'
+
+const ColumnName = z.string().min(1).max(256)
+
+export const TimeZone = patternString(
+  /^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$/,
+  64,
+  'an IANA time zone name, such as Europe/Berlin',
+)
+
+export const DataTime = z
+  .object({
+    column: ColumnName.describe('Name of the time column. Not a feature unless the EdgeModel lists it.'),
+    timeOfDayColumn: ColumnName.optional().describe(
+      'Column with the time of day, such as 23:59:00, if column holds only dates.',
+    ),
+    format: z
+      .enum([
+        'Auto',
+        'DayFirst',
+        'MonthFirst',
+        'Milliseconds',
+        'Seconds',
+        'Minutes',
+        'Microseconds',
+        'Nanoseconds',
+        'Compact',
+      ])
+      .default('Auto')
+      .describe(
+        'Auto: ISO 8601, dates with the year first, an English month name or dots (31.12.2026), yyyymmddhh[mm[ss]], and Unix time of 10, 13, 16 or 19 digits. DayFirst, MonthFirst: how to read 03/04/2026. Compact: 2026030100 is yyyymmddhh, never Unix time. Nanoseconds to Minutes: numbers in that unit, from any origin.',
+      ),
+    timeZone: TimeZone.default('UTC').describe('IANA time zone of timestamps that have no offset.'),
+  })
+  .meta(
+    validations(
+      rule('!has(self.timeOfDayColumn) || self.timeOfDayColumn != self.column', 'must differ from column', {
+        fieldPath: '.timeOfDayColumn',
+      }),
+    ),
+  )
+  .describe('Timestamp of each row. Rows are ordered by it, and the newest are held out.')
+
+export const LongForm = z
+  .object({
+    tagColumn: ColumnName.describe('Column with the name of the measurement.'),
+    valueColumn: ColumnName.describe('Column with the value.'),
+    stepSeconds: z
+      .number()
+      .gt(0)
+      .max(31_622_400)
+      .optional()
+      .describe(
+        'For tags recorded at different times: the last value of each tag within a step forms one row. If unset, only values with identical timestamps do.',
+      ),
+  })
+  .meta(
+    validations(
+      rule('self.tagColumn != self.valueColumn', 'must differ from tagColumn', { fieldPath: '.valueColumn' }),
+    ),
+  )
+  .describe(
+    "Reads files in long format, with one row per time and tag. Each tag named by the EdgeModel's inputs or the labels becomes a column. Requires time.",
+  )
+
+export const GroupBy = z
+  .array(ColumnName)
+  .min(1)
+  .max(8)
+  .meta({ 'x-kubernetes-list-type': 'set' })
+  .describe(
+    'Columns that identify the source of a row, such as a sensor or a road. Rows with equal values form a group. Not features unless the EdgeModel lists them.',
+  )

@@ -1,0 +1,134 @@
+// A data set of a DeviceProfile: its location on the nodes and its file format.
+import { z } from 'zod'
+import { CsvSettings } from './csv.ts'
+import { DataTime, GroupBy, LongForm } from './data-time.ts'
+import { ObjectName } from '../common/kubernetes.ts'
+import { type Rule, patternString, rule, validations } from '../common/rules.ts'
+import { ShortName } from './sensors.ts'
+import { SqliteSettings } from './sqlite.ts'
+
+/** Supported file extensions. */
+const [CSV, SQLITE] = [
+  ['csv', 'tsv', 'txt'],
+  ['sqlite', 'sqlite3', 'db'],
+]
+const OTHERS = ['jsonl', 'ndjson', 'parquet', 'npy', 'npz']
+const ARROW = ['arrow', 'arrows', 'feather', 'ipc']
+const EXTENSIONS = [...CSV, ...OTHERS, ...ARROW, ...SQLITE]
+
+/** One segment of a glob. It cannot start with a dot, so the glob cannot escape its directory. */
+const PATTERN_PART = '[A-Za-z0-9_*?-][A-Za-z0-9._*?=%-]*'
+
+/** One path segment, with its leading slash. */
+const PART = '/[A-Za-z0-9_-][A-Za-z0-9._-]*'
+const IS_PLAIN = new RegExp(`^(${PART})+$`)
+const LETTERS = 'using letters, digits, -, _ and ., without hidden or parent directories'
+
+/** @param endings file extensions to which the field does not apply */
+const fileFormatRule = (field: string, what: string, endings: readonly string[]): Rule =>
+  rule(
+    `!has(self.${field}) || !has(self.hostPath) || !(has(self.files) ? self.files : self.hostPath).matches(r'[.](${endings.join('|')})([.]|$)')`,
+    `${field} applies only to ${what}: remove it for other files`,
+    { fieldPath: `.${field}` },
+  )
+
+/** Fields that configure file reading. They do not apply to sensors, whose rows have a fixed format. */
+const FILE_FIELDS = ['files', 'csv', 'sqlite', 'missing', 'rename', 'time', 'groupBy', 'longForm', 'reread']
+
+const ColumnName = z.string().min(1).max(256)
+
+const MissingValue = z
+  .union([z.int(), z.string().max(64)])
+  .meta({ 'x-kubernetes-int-or-string': true, maxLength: 64 })
+
+export const Dataset = z
+  .object({
+    name: ObjectName.describe('Name that FederatedRounds refer to.'),
+    sensor: ShortName.optional().describe(
+      'Sensor of this profile whose readings form the data set, reread in each round. Mutually exclusive with hostPath.',
+    ),
+    hostPath: z
+      .string()
+      .max(1024)
+      // The CEL rules below enforce the same on the API server, and also check the file extension.
+      .refine((path) => IS_PLAIN.test(path), `must be an absolute path ${LETTERS}`)
+      .optional()
+      .describe(
+        'Absolute path on every node of the profile: a file, such as /srv/x.csv, or a directory if files is set. The directory, which cannot be /, is mounted read-only into training pods. Each row is a sample; the format is auto-detected.',
+      ),
+    files: patternString(
+      new RegExp(`^${PATTERN_PART}([/]${PATTERN_PART})*$`),
+      256,
+      'a file pattern, such as counts-*.csv or site=*/*.parquet, using letters, digits, -, _, ., =, %, * and ?, without hidden or parent directories',
+    )
+      .optional()
+      .describe(
+        'Glob of the files to read, such as counts-*.csv, site=*/day=*/*.parquet or **/*.parquet. They form one table, in natural name order (2 before 10), and may differ in format. Subdirectories named key=value add a column.',
+      ),
+    labelColumns: z
+      .array(ColumnName)
+      .min(1)
+      .max(1024)
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .optional()
+      .describe(
+        "Label columns: one integer class from 0 for SoftmaxCrossEntropy, otherwise numbers. If unset, the EdgeModel's outputs name the label.",
+      ),
+    csv: CsvSettings.optional(),
+    sqlite: SqliteSettings.optional(),
+    missing: z
+      .array(MissingValue)
+      .min(1)
+      .max(64)
+      .meta({ 'x-kubernetes-list-type': 'atomic' })
+      .optional()
+      .describe(
+        'Additional strings and numbers treated as missing, such as "?", Offline or -200; quote decimals. Empty cells, NA, NaN, null and similar are always missing.',
+      ),
+    rename: z
+      .record(z.string().max(256), ColumnName)
+      .meta({ maxProperties: 256 })
+      .optional()
+      .describe('Maps column names in the files to the names used by the EdgeModel and labelColumns.'),
+    time: DataTime.optional(),
+    groupBy: GroupBy.optional(),
+    longForm: LongForm.optional(),
+    reread: z
+      .enum(['Never', 'EachRound'])
+      .optional()
+      .describe(
+        'Never: a pod reads the data once, when it first trains. EachRound: it rereads the data before each round. Default: Never.',
+      ),
+  })
+  .meta(
+    validations(
+      rule('has(self.hostPath) != has(self.sensor)', 'must set exactly one of hostPath and sensor'),
+      ...FILE_FIELDS.map((field) =>
+        rule(`!has(self.sensor) || !has(self.${field})`, 'requires hostPath and cannot be used with sensor', {
+          fieldPath: `.${field}`,
+        }),
+      ),
+      rule('!has(self.longForm) || has(self.time)', 'requires time, which groups values into rows', {
+        fieldPath: '.longForm',
+      }),
+      // Training pods mount the file's directory, which must not be the node's root.
+      rule(
+        `!has(self.hostPath) || has(self.files) || self.hostPath.matches(r'^(${PART}){2,}[.](${EXTENSIONS.join('|')})([.](gz|zst))?$')`,
+        `must be an absolute file path outside /, such as /srv/x.csv, ${LETTERS}, ending in .${EXTENSIONS.join(', .')}, optionally plus .gz or .zst; or a directory, if files is set`,
+        { fieldPath: '.hostPath', value: 'self.hostPath' },
+      ),
+      rule(
+        `!has(self.hostPath) || !has(self.files) || self.hostPath.matches(r'^(${PART})+$')`,
+        `must be an absolute directory path, such as /srv/counts, ${LETTERS}`,
+        { fieldPath: '.hostPath', value: 'self.hostPath' },
+      ),
+      fileFormatRule('csv', 'CSV files', [...OTHERS, ...SQLITE]),
+      fileFormatRule('sqlite', 'SQLite databases', [...CSV, ...OTHERS]),
+      rule(
+        `!has(self.hostPath) || has(self.files) || !(has(self.csv) || has(self.sqlite)) || !self.hostPath.matches(r'[.](${ARROW.join('|')})$')`,
+        'csv and sqlite do not apply to Arrow files: remove them',
+      ),
+    ),
+  )
+  .describe('A data set that is stored on the nodes and never leaves them.')
+export type Dataset = z.output<typeof Dataset>

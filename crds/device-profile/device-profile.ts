@@ -1,0 +1,87 @@
+// DeviceProfile: a class of edge nodes and the location of their training data.
+import { z } from 'zod'
+import { Actuators, actuatorRules } from './actuators.ts'
+import { Dataset } from './dataset.ts'
+import { Conditions, LabelSelector, ObservedGeneration, Quantity } from '../common/kubernetes.ts'
+import { rule, validations } from '../common/rules.ts'
+import { Sensors } from './sensors.ts'
+
+const bandwidth = 'string(self.bandwidth)'
+
+const Link = z
+  .object({
+    bandwidth: Quantity.describe(
+      'Bandwidth in bytes per second in each direction, such as 1250k for 10 Mbit/s.',
+    ),
+  })
+  .meta(
+    validations(
+      rule(
+        `!isQuantity(${bandwidth}) || quantity(${bandwidth}).compareTo(quantity('1Ki')) >= 0`,
+        'must be at least 1Ki bytes per second',
+        { fieldPath: '.bandwidth', value: bandwidth },
+      ),
+    ),
+  )
+  .describe('Network link from each node to the hub.')
+
+export const DeviceProfileSpec = z
+  .object({
+    nodeSelector: LabelSelector.describe(
+      'Nodes that belong to the profile. An empty selector matches every node.',
+    ),
+    datasets: z
+      .array(Dataset)
+      .max(32)
+      .default([])
+      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+      .describe('Data sets on these nodes, by name.'),
+    sensors: Sensors,
+    actuators: Actuators,
+    link: Link.optional(),
+  })
+  .meta(
+    validations(
+      rule(
+        'self.datasets.all(d, !has(d.sensor) || (has(self.sensors) && self.sensors.exists(s, s.name == d.sensor)))',
+        'sensor must name an entry of sensors',
+        { fieldPath: '.datasets' },
+      ),
+      ...actuatorRules,
+    ),
+  )
+  .describe('Desired state.')
+export type DeviceProfileSpec = z.output<typeof DeviceProfileSpec>
+
+const countsByReason = (what: string) =>
+  z
+    .record(z.string().max(63), z.int().min(0))
+    .optional()
+    .meta({ maxProperties: 64 })
+    .describe(
+      `${what}, by reason, since the connected collectors started. Updated at least whenever a count doubles.`,
+    )
+
+export const DeviceProfileStatus = z
+  .object({
+    observedGeneration: ObservedGeneration,
+    matchedNodes: z.int().min(0).optional().describe('Nodes that match the selector.'),
+    readyNodes: z.int().min(0).optional().describe('Nodes that match and are Ready.'),
+    collectors: z.int().min(0).optional().describe('Nodes whose collector is connected to the hub.'),
+    devices: z
+      .int()
+      .min(0)
+      .optional()
+      .describe('Devices that recently sent readings, counted once per sensor.'),
+    failSafeDevices: z
+      .int()
+      .min(1)
+      .optional()
+      .describe('Devices in fail-safe because predictions stopped, counted per actuator. Omitted if zero.'),
+    skipped: countsByReason('Dropped messages, readings and values'),
+    guessed: countsByReason('Stored but uncertain readings and values, such as carried-forward ones'),
+    ignored: countsByReason('Rows that actuators did not act on'),
+    conditions: Conditions.optional().describe('Conditions; docs/api.md lists the types and reasons.'),
+  })
+  .describe('Observed state.')
+export type DeviceProfileStatus = z.output<typeof DeviceProfileStatus>

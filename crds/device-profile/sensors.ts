@@ -1,0 +1,181 @@
+// spec.sensors of a DeviceProfile: the messages that nodes collect, and how they become rows.
+import { z } from 'zod'
+import { oneConnection } from './connections.ts'
+import { TimeZone } from './data-time.ts'
+import { MqttSource } from './mqtt.ts'
+import { OpcUaSource } from './opcua.ts'
+import { patternString, rule, seconds, validations } from '../common/rules.ts'
+
+/** Name of a sensor or actuator; also used in file, volume and metric names. */
+export const ShortName = patternString(
+  /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/,
+  63,
+  'a name of at most 63 lower-case letters, digits and -',
+)
+
+/** Avoids \p{Cc}, which the regular expressions of the offline validator (`tributary run`) do not support. */
+// eslint-disable-next-line no-control-regex -- the pattern exists to reject control characters
+const WITHOUT_QUOTES = /^[^"\x00-\x1f\x7f]+$/
+
+const FieldPath = z.string().min(1).max(256)
+const Value = z.number().min(-1e15).max(1e15)
+
+/** A list, not a map: kubectl would silently turn the unquoted keys ON and OFF into "true" and "false". */
+const TextValue = z.object({
+  text: z
+    .string()
+    .min(1)
+    .max(128)
+    .describe('The string, with exact case. Quote ON, OFF, yes and no in YAML.'),
+  value: Value.describe('The number it maps to.'),
+})
+
+const Property = z
+  .object({
+    name: patternString(WITHOUT_QUOTES, 63, 'a name without quotes or control characters').describe(
+      'Column name that EdgeModels refer to.',
+    ),
+    field: FieldPath.optional().describe(
+      'Path of the message field, such as payload.speed, values.0 or readings[name=speed].value. SenML, Sparkplug B: record or metric name. OPC UA: node ID. Defaults to name.',
+    ),
+    index: z.int().min(0).max(1_000_000).optional().describe('OPC UA only: array index, from 0.'),
+    values: z
+      .array(TextValue)
+      .min(1)
+      .max(64)
+      .optional()
+      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['text'] })
+      .describe(
+        'Maps strings such as heat and cool to numbers, before scale. on, off, true, false, yes and no need no entry.',
+      ),
+    scale: Value.default(1).describe('Factor applied to the value.'),
+    offset: Value.default(0).describe('Added after scaling.'),
+    minimum: Value.optional().describe('Lower values are clamped to this.'),
+    maximum: Value.optional().describe('Higher values are clamped to this.'),
+    default: Value.optional().describe(
+      'Used when no message of the row has the value. If unset, the value is missing.',
+    ),
+    carryForwardSeconds: seconds(1, 31_536_000)
+      .optional()
+      .describe(
+        "For values sent only on change: a row without the value reuses the device's last one, up to this age. Takes precedence over default.",
+      ),
+    median: z
+      .int()
+      .min(3)
+      .max(15)
+      .optional()
+      .describe('Window size of a median filter that removes single outliers. Must be odd.'),
+    aggregate: z
+      .enum(['Mean', 'Minimum', 'Maximum', 'Sum', 'Last'])
+      .default('Mean')
+      .describe('How values within one stepSeconds interval are combined.'),
+  })
+  .meta(
+    validations(
+      rule('!has(self.median) || self.median % 2 == 1', 'must be an odd number', { fieldPath: '.median' }),
+      rule(
+        '!has(self.minimum) || !has(self.maximum) || self.minimum <= self.maximum',
+        'must not be greater than maximum',
+        { fieldPath: '.minimum' },
+      ),
+      rule(
+        "!(self.name.lowerAscii() in ['time', 'device', 'rowid'])",
+        'is a reserved column name: choose another name, and put the message field in field',
+        { fieldPath: '.name', value: 'self.name' },
+      ),
+    ),
+  )
+
+const Sensor = z
+  .object({
+    name: ShortName.describe('Name that data sets refer to.'),
+    mqtt: MqttSource.optional(),
+    opcua: OpcUaSource.optional(),
+    device: FieldPath.optional().describe(
+      'Message field with the device name; for OPC UA, the name itself. Defaults to {device} in the topic, or else the node.',
+    ),
+    timestamp: FieldPath.optional().describe(
+      'Message field with the time: RFC 3339, or Unix time in seconds, milliseconds, microseconds or nanoseconds. Defaults to the SenML, Influx or Sparkplug B time, or else the arrival time.',
+    ),
+    timeZone: TimeZone.optional().describe('Time zone of timestamps without an offset. Defaults to UTC.'),
+    format: z
+      .enum(['JSON', 'SenML', 'Influx', 'SparkplugB'])
+      .optional()
+      .describe('Payload format; JSON includes single values. If unset, detected per message.'),
+    batch: FieldPath.optional().describe(
+      "Field of a JSON message that holds a list of readings. A top-level list and Telegraf's metrics need no setting.",
+    ),
+    requestRebirth: z
+      .boolean()
+      .optional()
+      .describe(
+        'Sparkplug B: whether to send Node Control/Rebirth to an edge node whose birth was missed. Defaults to true.',
+      ),
+    stepSeconds: seconds(1, 86_400)
+      .optional()
+      .describe(
+        'Aggregates readings into one row per device and fixed interval. If unset, one row per message.',
+      ),
+    properties: z
+      .array(Property)
+      .min(1)
+      .max(256)
+      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+      .describe('Columns of a row: numbers or numeric strings; true and ON are 1.'),
+    retentionSeconds: seconds(60, 315_360_000)
+      .default(2_592_000)
+      .describe('Older rows are deleted. Default: 30 days.'),
+    maximumSize: patternString(/^[1-9][0-9]{0,5}(Mi|Gi|Ti)$/, 8, 'a size such as 500Mi or 1Gi')
+      .default('1Gi')
+      .describe('Disk space limit for the rows on each node. The oldest are deleted first.'),
+  })
+  .meta(
+    validations(
+      oneConnection,
+      rule(
+        "!has(self.device) || !has(self.mqtt) || !self.mqtt.topic.contains('{device}')",
+        'the topic already has {device}: remove one of the two',
+        { fieldPath: '.device' },
+      ),
+      rule(
+        '!has(self.opcua) || !has(self.timestamp)',
+        'OPC UA values are timestamped on arrival: remove it',
+        { fieldPath: '.timestamp' },
+      ),
+      rule('!has(self.timeZone) || has(self.timestamp)', 'requires timestamp: set it, or remove timeZone', {
+        fieldPath: '.timeZone',
+      }),
+      rule('!has(self.format) || has(self.mqtt)', 'applies to mqtt only: remove it', {
+        fieldPath: '.format',
+      }),
+      rule(
+        "!has(self.batch) || (has(self.mqtt) && (!has(self.format) || self.format == 'JSON'))",
+        'applies to JSON over mqtt only: remove it',
+        { fieldPath: '.batch' },
+      ),
+      rule(
+        "!has(self.timestamp) || !has(self.format) || self.format == 'JSON' || self.format == 'Influx'",
+        'SenML and Sparkplug B carry their own times: remove it',
+        { fieldPath: '.timestamp' },
+      ),
+      rule(
+        "!has(self.requestRebirth) || (has(self.mqtt) && (has(self.format) ? self.format == 'SparkplugB' : self.mqtt.topic.contains('spBv1.0/')))",
+        'applies to Sparkplug B only: remove it',
+        { fieldPath: '.requestRebirth' },
+      ),
+      rule(
+        'has(self.opcua) || self.properties.all(p, !has(p.index))',
+        'index is for OPC UA arrays: select an element of a JSON list with a field such as values.0',
+        { fieldPath: '.properties' },
+      ),
+    ),
+  )
+
+export const Sensors = z
+  .array(Sensor)
+  .max(16)
+  .optional()
+  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+  .describe('Sources of device readings. Each node stores its rows, which data sets can use.')
+export type Sensor = z.output<typeof Sensor>

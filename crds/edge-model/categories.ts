@@ -1,0 +1,27 @@
+// A categorical input column of an EdgeModel. The category list is the same on all nodes and defines the encoding.
+import { z } from 'zod'
+import { rule } from '../common/rules.ts'
+
+export const Categories = z
+  .array(z.string().max(256))
+  .min(2)
+  .max(1024)
+  // Not a set: order matters here, and sets compare equal in any order.
+  .meta({ 'x-kubernetes-list-type': 'atomic' })
+  .describe(
+    'Allowed values of a categorical column. The model takes either a one-hot encoding in this order, or a single input with the 0-based index in this list, as for embeddings. Rows with other values are rejected on the node.',
+  )
+
+/** Column-level rules. */
+export const categoriesRules = [
+  rule(
+    "!has(self.categories) || !has(self.scale) || !has(self.scale.type) || self.scale.type == 'None'",
+    'a column with categories cannot be scaled: remove scale',
+    { fieldPath: '.scale', value: 'self.scale.type' },
+  ),
+  rule(
+    "!has(self.missing) || !has(self.missing.type) || self.missing.type == 'Refuse' || has(self.categories) == (self.missing.type == 'NoCategory')",
+    'columns with categories must use Refuse or NoCategory; other columns cannot use NoCategory',
+    { fieldPath: '.missing', value: 'self.missing.type' },
+  ),
+]

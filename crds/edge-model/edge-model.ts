@@ -1,0 +1,129 @@
+// EdgeModel: a named model with a history of immutable, signed versions, and where it is served.
+import { z } from 'zod'
+import { Conditions, LabelSelector, ObservedGeneration } from '../common/kubernetes.ts'
+import { Inputs, inputsRules } from './inputs.ts'
+import { Outputs, outputsRules } from './outputs.ts'
+import { PublishTo } from './publish-to.ts'
+import { HistoryStatus, Recovery } from './recovery.ts'
+import { Retraining, RetrainingStatus } from './retraining.ts'
+import { Rollout, RolloutStatus } from './rollout.ts'
+import { immutable, patternString, rule, validations } from '../common/rules.ts'
+
+/** Parses a configmap:// storageUri into name and key; undefined for any other URI. */
+export function parseConfigMapUri(storageUri: string): { name: string; key: string } | undefined {
+  const [, name, key] = /^configmap:\/\/([^/]+)\/([^/]+)$/.exec(storageUri) ?? []
+  return name === undefined || key === undefined ? undefined : { name, key }
+}
+
+const Source = z
+  .object({
+    storageUri: patternString(
+      /^(configmap:\/\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[-._a-zA-Z0-9]+|https:\/\/[^\s/?#@]+\/[^\s]*)$/,
+      2048,
+      'configmap://NAME/KEY or https://HOST/PATH',
+    ).describe(
+      'Location of the first version: configmap://NAME/KEY for a ConfigMap in the same namespace (below 1 MiB), or https://HOST/PATH.',
+    ),
+    digest: patternString(/^sha256:[0-9a-f]{64}$/, 71, 'sha256: followed by 64 lower-case hexadecimal digits')
+      .optional()
+      .describe('Expected digest of the file, sha256:HEX. Required for https.'),
+  })
+  .meta(
+    validations(
+      rule(
+        "has(self.digest) || !self.storageUri.startsWith('https://')",
+        'an https storageUri requires a digest, sha256:HEX of the file',
+        { fieldPath: '.digest', value: 'self.storageUri' },
+      ),
+    ),
+  )
+  .describe('A single ONNX file with embedded float32 parameters and standard operators only. Immutable.')
+
+const Serving = z
+  .object({
+    nodeSelector: LabelSelector.describe('Nodes whose agent serves the latest version.'),
+  })
+  .describe('Where the model is served. If unset, it is not served.')
+
+export const EdgeModelSpec = z
+  .object({
+    source: Source,
+    inputs: Inputs.optional(),
+    outputs: Outputs.optional(),
+    serving: Serving.optional(),
+    rollout: Rollout.optional(),
+    retraining: Retraining.optional(),
+    publishTo: PublishTo.optional(),
+    recovery: Recovery.optional(),
+  })
+  .meta(validations(immutable('EdgeModel', 'source'), ...inputsRules, ...outputsRules))
+  .describe('Desired state.')
+export type EdgeModelSpec = z.output<typeof EdgeModelSpec>
+
+const Version = z.object({
+  version: z.int().min(1).describe('Version number, from 1.'),
+  digest: z.string().max(71).describe('sha256 of the .onnx file.'),
+  parentDigest: z.string().max(71).optional().describe('Digest of the version that training started from.'),
+  createdAt: z.iso.datetime().describe('Time of publication.'),
+  federatedRound: z.string().max(64).optional().describe('UID of the FederatedRound that produced it.'),
+  round: z.int().min(1).optional().describe('Round of that campaign.'),
+  participants: z
+    .int()
+    .min(0)
+    .optional()
+    .describe('Number of nodes that contributed to the last round; names are not recorded.'),
+  samples: z.int().min(0).optional().describe('Training samples of the last round.'),
+  metrics: z
+    .record(z.string().max(63), z.number())
+    .meta({ maxProperties: 16 })
+    .optional()
+    .describe('Federated evaluation of this version.'),
+})
+
+const AgentAttention = z.object({
+  node: z.string().max(253).describe('Name of the node.'),
+  version: z.int().min(0).describe('Version that the agent has loaded; 0 for none.'),
+  reason: z
+    .string()
+    .max(64)
+    .describe('Why the node is not counted as updated; docs/api.md lists the reasons.'),
+  message: z.string().max(512).describe('Human-readable details.'),
+})
+
+export const EdgeModelStatus = z
+  .object({
+    observedGeneration: ObservedGeneration,
+    phase: z.string().max(32).optional().describe('One-word summary of the conditions.'),
+    latestVersion: z
+      .string()
+      .max(16)
+      .optional()
+      .describe(
+        'VERSION column, such as v4: the latest version or, with spec.rollout, the target of the fleet.',
+      ),
+    updated: z
+      .string()
+      .max(32)
+      .optional()
+      .describe('UPDATED column: connected agents that have loaded this version, out of all serving nodes.'),
+    metric: z.string().max(32).optional().describe('METRIC column: metric of this version.'),
+    parameterCount: z.int().min(0).optional().describe('Number of trainable parameters.'),
+    versions: z
+      .array(Version)
+      .max(10)
+      .optional()
+      .describe('The latest versions, newest first; older ones are in the hub.'),
+    agents: z
+      .array(AgentAttention)
+      .max(50)
+      .optional()
+      .describe(
+        'Serving nodes whose agent has not loaded its target version, is held, is disconnected or is not running.',
+      ),
+    history: HistoryStatus.optional(),
+    rollout: RolloutStatus.optional(),
+    retraining: RetrainingStatus.optional(),
+    conditions: Conditions.optional().describe('Conditions; docs/api.md lists the types and reasons.'),
+  })
+  .describe('Observed state.')
+export type EdgeModelStatus = z.output<typeof EdgeModelStatus>

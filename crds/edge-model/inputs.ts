@@ -1,0 +1,91 @@
+// spec.inputs of an EdgeModel: the columns that form the model's input, and their preprocessing.
+import { z } from 'zod'
+import { Window, windowRules } from './window.ts'
+import { memberRequiresType, typeRequiresMember } from '../common/unions.ts'
+import { Categories, categoriesRules } from './categories.ts'
+import { rule, validations } from '../common/rules.ts'
+
+const Scale = z
+  .object({
+    type: z
+      .enum(['None', 'Standard', 'Fixed'])
+      .default('None')
+      .describe(
+        'None: raw values. Standard: (value - mean) / standard deviation, with statistics that the hub combines from all nodes before the first round of the first campaign. Fixed: (value - center) / width.',
+      ),
+    fixed: z
+      .object({
+        center: z.number().min(-1e15).max(1e15).default(0).describe('Value mapped to 0, such as the mean.'),
+        width: z.number().gt(0).max(1e15).describe('Divisor, such as the standard deviation.'),
+      })
+      .optional()
+      .describe('Parameters of type Fixed.'),
+  })
+  .meta(validations(...memberRequiresType('Fixed'), ...typeRequiresMember('Fixed')))
+  .describe('Scaling of the column. It is built into the model, so inference requests send raw values.')
+
+const Missing = z
+  .object({
+    type: z
+      .enum(['Refuse', 'Mean', 'NoCategory', 'Fixed'])
+      .default('Refuse')
+      .describe(
+        'Refuse: a node with a missing value does not train. Mean: impute the mean over all nodes. NoCategory: set all category inputs to 0. Fixed: impute a constant.',
+      ),
+    fixed: z
+      .object({ value: z.number().min(-1e15).max(1e15).describe('Imputed value, before scaling.') })
+      .optional()
+      .describe('Parameters of type Fixed.'),
+  })
+  .meta(validations(...memberRequiresType('Fixed'), ...typeRequiresMember('Fixed')))
+  .describe(
+    'Handling of cells that are empty or hold NA, NaN, null or similar. Inference requests send null in JSON and NaN in binary.',
+  )
+
+const Column = z
+  .object({
+    name: z.string().min(1).max(256).describe('Name of the column in the data.'),
+    categories: Categories.optional(),
+    scale: Scale.optional(),
+    missing: Missing.optional(),
+  })
+  .meta(validations(...categoriesRules))
+
+/** Whether the column needs statistics from the survey of the nodes. */
+export function needsSurvey({ scale, missing }: Pick<z.output<typeof Column>, 'scale' | 'missing'>): boolean {
+  return scale?.type === 'Standard' || missing?.type === 'Mean'
+}
+
+const Input = z
+  .object({
+    columns: z
+      .array(Column)
+      .min(1)
+      .max(4096)
+      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+      .describe('Columns of the data set, in input order. Other columns are not read.'),
+    window: Window.optional(),
+  })
+  .meta(validations(...windowRules))
+  .describe('Composition of the model input.')
+
+export const Inputs = z
+  .array(Input)
+  .min(1)
+  .max(1)
+  .meta({ 'x-kubernetes-list-type': 'atomic' })
+  .describe(
+    'Columns that form the model input, matched by name in any order. Immutable. Defaults to all columns except the labels, in file order.',
+  )
+
+/** CEL compares sets and map-type lists ignoring order, but compares the result of map() in order. */
+const names = (object: string): string => `${object}.inputs.map(i, i.columns.map(c, c.name))`
+
+/** Spec-level rules. */
+export const inputsRules = [
+  rule(
+    `has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs && ${names('self')} == ${names('oldSelf')}))`,
+    'inputs cannot be changed: create another EdgeModel',
+    { fieldPath: '.inputs' },
+  ),
+]

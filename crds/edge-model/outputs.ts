@@ -1,0 +1,97 @@
+// spec.outputs of an EdgeModel: the label that the model learns to predict.
+import { z } from 'zod'
+import { ObjectName } from '../common/kubernetes.ts'
+import { rule, seconds, validations } from '../common/rules.ts'
+
+const Later = z
+  .object({
+    dataset: ObjectName.describe(
+      'Data set in the same DeviceProfile that has the label column, such as inspection results. Both must have a sensor.',
+    ),
+    withinSeconds: seconds(1, 31_536_000).describe(
+      'The label comes from the first row for the same device within this time after the sample ends.',
+    ),
+    otherwise: z
+      .string()
+      .min(1)
+      .max(256)
+      .optional()
+      .describe(
+        'Label to use if no row arrives in time, written as in the column, such as "0". If unset, such samples are skipped.',
+      ),
+  })
+  .describe('Takes delayed labels from another data set. Samples without a label yet are not trained on.')
+
+const Output = z
+  .object({
+    column: z
+      .string()
+      .min(1)
+      .max(256)
+      .optional()
+      .describe('Label column, instead of labelColumns of the data set. It may also be an input.'),
+    ahead: z
+      .int()
+      .min(1)
+      .max(100_000)
+      .optional()
+      .describe(
+        'Forecast horizon: the label is taken this many rows after the last input row. If unset, from that row itself.',
+      ),
+    classes: z
+      .array(z.string().min(1).max(256))
+      .min(2)
+      .max(1024)
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .optional()
+      .describe(
+        'Values of the label column, in class order from 0. Rows with other values are rejected on the node. With below: the class names.',
+      ),
+    below: z
+      .array(z.number().min(-1e15).max(1e15))
+      .min(1)
+      .max(64)
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .optional()
+      .describe(
+        'Thresholds that bin a number into classes. With [0.67, 0.4], values from 0.67 are class 0, from 0.4 class 1, and the rest class 2.',
+      ),
+    later: Later.optional(),
+  })
+  .meta(
+    validations(
+      rule(
+        '!has(self.later) || (has(self.column) && !has(self.ahead))',
+        'later requires column (its name in the other data set) and cannot be used with ahead',
+        { fieldPath: '.later' },
+      ),
+      rule(
+        '!has(self.below) || !has(self.classes) || self.classes.size() == self.below.size() + 1',
+        'must have one more entry than below',
+        { fieldPath: '.classes' },
+      ),
+    ),
+  )
+  .describe('Meaning of the model output.')
+
+export const Outputs = z
+  .array(Output)
+  .min(1)
+  .max(1)
+  .meta({ 'x-kubernetes-list-type': 'atomic' })
+  .describe(
+    'How labels are derived from the data. Immutable. Defaults to the numbers in the label columns, with classes from 0.',
+  )
+
+/** CEL compares sets ignoring order, but compares the result of map() in order. */
+const classes = (object: string): string =>
+  `${object}.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : [])`
+
+/** Spec-level rules. */
+export const outputsRules = [
+  rule(
+    `has(self.outputs) == has(oldSelf.outputs) && (!has(self.outputs) || (self.outputs == oldSelf.outputs && ${classes('self')} == ${classes('oldSelf')}))`,
+    'outputs cannot be changed: create another EdgeModel',
+    { fieldPath: '.outputs' },
+  ),
+]

@@ -1,0 +1,27 @@
+// spec.publishTo of an EdgeModel: where rolled-out versions are exported. Credentials come from the installation, never
+// from the manifest.
+import { z } from 'zod'
+import { patternString } from '../common/rules.ts'
+
+const HOST = '[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[0-9]{1,5})?'
+const REPOSITORY = '(/[a-z0-9]+([._-]+[a-z0-9]+)*)*'
+const BUCKET = '[a-z0-9][-a-z0-9.]*[a-z0-9]'
+/** No segment can be `.` or `..`. */
+const PREFIX = '(/[a-zA-Z0-9_][-._a-zA-Z0-9]*)*'
+
+export const PublishTo = z
+  .array(
+    z.object({
+      storageUri: patternString(
+        new RegExp(`^(oci://${HOST}${REPOSITORY}|s3://${BUCKET}${PREFIX})$`),
+        200,
+        'oci://HOST/PATH or s3://BUCKET/PATH, without a tag or trailing slash',
+      ).describe(
+        "A registry (oci://HOST/PATH) or bucket (s3://BUCKET/PATH). The hub appends the EdgeModel's namespace, name and version.",
+      ),
+    }),
+  )
+  .min(1)
+  .max(4)
+  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['storageUri'] })
+  .describe('Destinations to which each version and its signature are exported after rollout.')

@@ -1,0 +1,71 @@
+// Manual interventions in spec.rollout. Each names its version, so it cannot affect a later rollout.
+import { z } from 'zod'
+import { rule } from '../common/rules.ts'
+
+const VersionNumber = z.int().min(1).max(2_147_483_647)
+
+const RequestId = z
+  .int()
+  .min(0)
+  .optional()
+  .describe('The request is carried out once. Change this number to repeat it.')
+
+export const REQUESTS = {
+  abort: z
+    .object({ version: VersionNumber.describe('A version that is not yet stable.') })
+    .optional()
+    .describe(
+      'Stops the rollout of a version and rolls its nodes back. It stays rejected until it is retried or pinned.',
+    ),
+  reject: z
+    .object({
+      versions: z
+        .array(VersionNumber)
+        .max(64)
+        .meta({ 'x-kubernetes-list-type': 'set' })
+        .describe('Version numbers.'),
+    })
+    .optional()
+    .describe(
+      'Versions that no node may serve. If one is stable, the fleet rolls back to the previous stable version.',
+    ),
+  retry: z
+    .object({ version: VersionNumber.describe('A version newer than the stable one.'), id: RequestId })
+    .optional()
+    .describe(
+      'Restarts a rejected, aborted or skipped version at the first step, clearing its failures and counts.',
+    ),
+  promote: z
+    .object({
+      version: VersionNumber.describe('The candidate version.'),
+      step: z
+        .int()
+        .min(1)
+        .max(8)
+        .optional()
+        .describe(
+          'The step to end, from 1. If unset or the last step, the version becomes stable on all nodes.',
+        ),
+      id: RequestId,
+    })
+    .optional()
+    .describe('Advances a version without waiting for soak time or gates.'),
+}
+
+/** A version cannot be pinned or retried while it is also aborted or rejected. */
+export const CONTRADICTIONS = ['version', 'retry.version'].flatMap((path) => {
+  const field = path.replace('.version', '')
+  const options = { fieldPath: `.${path}` }
+  return [
+    rule(
+      `!has(self.${field}) || !has(self.abort) || self.abort.version != self.${path}`,
+      'abort names the same version: remove one of the two',
+      options,
+    ),
+    rule(
+      `!has(self.${field}) || !has(self.reject) || !(self.${path} in self.reject.versions)`,
+      'reject names the same version: remove one of the two',
+      options,
+    ),
+  ]
+})

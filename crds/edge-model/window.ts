@@ -1,0 +1,47 @@
+// spec.inputs[].window of an EdgeModel: samples that span several consecutive rows.
+import { z } from 'zod'
+import { rule } from '../common/rules.ts'
+
+export const Window = z
+  .object({
+    rows: z.int().min(1).max(10_000).describe('Rows per sample, oldest first.'),
+    order: z
+      .enum(['RowsFirst', 'ColumnsFirst'])
+      .describe(
+        'Layout of the input tensor. RowsFirst: [batch, rows, columns], as for recurrent networks. ColumnsFirst: [batch, columns, rows], as for convolutions.',
+      ),
+    everySeconds: z
+      .number()
+      .gt(0)
+      .max(1e9)
+      .optional()
+      .describe(
+        'Stride between windows, aligned to fixed times so that windows are stable when old rows are deleted. If unset, a window starts at every row. Without a time column, rows are one second apart.',
+      ),
+    maximumGapSeconds: z
+      .number()
+      .gt(0)
+      .max(1e9)
+      .optional()
+      .describe('Largest time gap between consecutive rows within a window. Unlimited if unset.'),
+  })
+  .describe(
+    "Builds each sample from consecutive rows of one group, in time order, as defined by the DeviceProfile's data set. If unset, each row is a sample.",
+  )
+
+/** The scales of all values must fit in one message. */
+const MAX_VALUES = 32_768
+
+/** Input-level rules. */
+export const windowRules = [
+  rule(
+    `!has(self.window) || self.window.rows * self.columns.size() <= ${MAX_VALUES}`,
+    `a window may have at most ${MAX_VALUES} values (rows times columns)`,
+    { fieldPath: '.window.rows' },
+  ),
+  rule(
+    '!has(self.window) || !self.columns.exists(column, has(column.categories))',
+    'windows must be numeric: remove columns with categories',
+    { fieldPath: '.window' },
+  ),
+]

@@ -1,0 +1,84 @@
+// spec.aggregation of a FederatedRound. The strategies come from federation/aggregation. The minimum number of updates
+// for each is validated here on apply, and again by the hub.
+import { z } from 'zod'
+import { type CountBound, STRATEGIES } from '#federation/aggregation/configuration.ts'
+import { formatBound, MAX_PAIRWISE_UPDATES } from '#federation/aggregation/preconditions.ts'
+import {
+  hasDefaults,
+  describeTypes,
+  memberName,
+  memberRules,
+  memberSchemas,
+  typeEnum,
+  typesWithMember,
+} from '../common/unions.ts'
+import { celList, rule, validations, type Rule } from '../common/rules.ts'
+
+/** Types with defaults come first; the API server reports errors in this order. */
+const inOrder = typesWithMember(STRATEGIES).toSorted(
+  (a, b) => Number(hasDefaults(STRATEGIES, b)) - Number(hasDefaults(STRATEGIES, a)),
+)
+
+export const Aggregation = z
+  .object({
+    strategy: z
+      .object({
+        type: typeEnum(STRATEGIES).default('FedAvg').describe(describeTypes(STRATEGIES)),
+        ...memberSchemas(STRATEGIES),
+      })
+      .meta(validations(...memberRules(STRATEGIES, inOrder)))
+      .prefault({})
+      .describe('Aggregation strategy; docs/api.md explains how to choose one.'),
+  })
+  .prefault({})
+  .describe('How updates are merged. Immutable.')
+
+const strategy = 'self.aggregation.strategy'
+export const strategyType = `${strategy}.type`
+const quorum = 'self.completion.minUpdates'
+const buffer = `${strategy}.fedBuff`
+
+/** Requires the quorum to cover the strategy's minimum number of updates. */
+function quorumRule(type: string, bound: CountBound): Rule {
+  const member = `${strategy}.${memberName(type)}`
+  const needed = formatBound(bound, (parameter) => `${member}.${parameter}`)
+  return rule(
+    `${strategyType} != '${type}' || !has(${member}) || ${quorum} >= ${needed}`,
+    `completion.minUpdates is too low for ${type}: it needs at least ${formatBound(bound)} updates`,
+    { fieldPath: '.completion.minUpdates' },
+  )
+}
+
+const rows = Object.entries(STRATEGIES)
+const comparing = rows.flatMap(([type, { comparesUpdates }]) => (comparesUpdates ? [type] : []))
+
+/** Strategies for which an edge controller may send the sum of its nodes' updates instead of each update. */
+const summable = rows.flatMap(([type, { allowsTiers }]) => (allowsTiers ? [type] : []))
+
+/** A CEL test for strategies that accept sums, and their names for messages. */
+export const acceptsSums = { cel: `${strategyType} in ${celList(summable)}`, types: summable.join(', ') }
+
+/** Spec-level rules which ensure that every round that reaches its quorum can be merged. */
+export const aggregationRules: Rule[] = [
+  ...rows.flatMap(([type, { minUpdates: fewest = [] }]) => fewest.map((bound) => quorumRule(type, bound))),
+  rule(
+    `!(${strategyType} in ${celList(comparing)}) || (has(self.participants.perRound) && self.participants.perRound <= ${MAX_PAIRWISE_UPDATES})`,
+    `a strategy that compares updates pairwise requires participants.perRound of at most ${MAX_PAIRWISE_UPDATES}`,
+    { fieldPath: '.participants.perRound', value: strategyType },
+  ),
+  rule(
+    `${strategyType} != 'FedBuff' || !has(${buffer}) || ${quorum} <= ${buffer}.bufferSize`,
+    'completion.minUpdates is too high for FedBuff: a round closes with fedBuff.bufferSize updates',
+    { fieldPath: '.completion.minUpdates' },
+  ),
+  rule(
+    `${strategyType} != 'FedBuff' || !has(${buffer}) || !has(self.participants.perRound) || ${buffer}.bufferSize <= self.participants.perRound`,
+    'participants.perRound is too low for FedBuff: it must be at least fedBuff.bufferSize',
+    { fieldPath: '.participants.perRound' },
+  ),
+  rule(
+    `${strategyType} != 'Scaffold' || self.training.optimizer.type == 'SGD'`,
+    'Scaffold requires training.optimizer.type SGD: its control variates are mean gradients',
+    { fieldPath: '.training.optimizer.type', value: 'self.training.optimizer.type' },
+  ),
+]

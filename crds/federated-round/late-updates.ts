@@ -1,0 +1,21 @@
+// spec.lateUpdates of a FederatedRound: how to handle an update from a slow or offline node after its round closed.
+import { z } from 'zod'
+import { strategyType, acceptsSums } from './aggregation.ts'
+import { immutable, rule, type Rule } from '../common/rules.ts'
+
+export const LateUpdates = z
+  .enum(['Drop', 'Carry', 'Discount'])
+  .default('Drop')
+  .describe(
+    'Handling of updates that arrive after their round closed. Drop: discard them; nodes abandon training for a closed round. Carry: count them in the next open round, up to 9 rounds later; nodes keep training. Discount: like Carry, with the weight divided by sqrt(1 + rounds late). Immutable.',
+  )
+
+/** Spec-level rules. Weighted sums can include stale updates; strategies that track nodes or compare updates cannot. */
+export const lateUpdatesRules: Rule[] = [
+  immutable('FederatedRound', 'lateUpdates'),
+  rule(
+    `self.lateUpdates == 'Drop' || ${acceptsSums.cel}`,
+    `this strategy supports lateUpdates Drop only: Carry and Discount support ${acceptsSums.types}`,
+    { fieldPath: '.lateUpdates', value: strategyType },
+  ),
+]

@@ -1,0 +1,178 @@
+// The status of a FederatedRound. Lists of rounds and nodes are bounded; the hub has the full history.
+import { z } from 'zod'
+import { DataStatus } from './data-status.ts'
+import { Conditions, ObservedGeneration } from '../common/kubernetes.ts'
+import { SurveyStatus } from './survey.ts'
+
+const Metrics = z.record(z.string().max(63), z.number()).meta({ maxProperties: 16 })
+
+const Late = z
+  .object({
+    counted: z
+      .int()
+      .min(0)
+      .describe('Updates in this round that were trained from the parameters of an earlier round.'),
+    dropped: z
+      .int()
+      .min(0)
+      .describe('Nodes that submitted an update, or were still training, after it could no longer count.'),
+  })
+  .optional()
+  .describe('Late updates. Omitted if there are none.')
+
+const RoundSummary = z.object({
+  round: z.int().min(1).describe('Round number, from 1.'),
+  updates: z.int().min(0).describe('Number of merged updates.'),
+  wanted: z.int().min(0).describe('Selected nodes; with FedBuff, the buffer size.'),
+  samples: z.int().min(0).describe('Training samples behind the merged model.'),
+  evaluations: z.int().min(0).describe('Nodes whose evaluation is in the metrics.'),
+  metrics: Metrics.describe('Metrics of the merged model, weighted by held-out samples.'),
+  late: Late,
+  completedAt: z.iso.datetime().describe('Time the round completed.'),
+})
+
+const AttentionNeeded = z.object({
+  node: z.string().max(253).describe('Name of the node.'),
+  reason: z.string().max(64).describe('Why it needs attention, in CamelCase; docs/api.md lists the reasons.'),
+  message: z.string().max(512).describe('Human-readable details.'),
+})
+
+const RejectedUpdate = z.object({
+  round: z.int().min(1).describe('Round of the update.'),
+  node: z.string().max(253).describe('Name of the node.'),
+  acceptedDigest: z.string().max(80).describe('SHA-256 of the accepted update.'),
+  refusedDigest: z.string().max(80).describe('SHA-256 of the rejected update.'),
+})
+
+/** Maximum edge controllers per campaign; nodes in further zones connect directly to the hub. */
+export const MAX_ZONES = 100
+
+const ZoneStatus = z.object({
+  zone: z.string().max(63).describe('Zone name: the value of the node label.'),
+  state: z
+    .string()
+    .max(64)
+    .describe('State of the edge controller, in CamelCase; docs/api.md lists the states.'),
+  node: z.string().max(253).describe('Node that runs the controller; empty if there is none.'),
+  pod: z.string().max(253).describe("The controller's pod; empty if there is none."),
+  podUid: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('UID of the pod. Set from when it is observed until the campaign ends.'),
+  epoch: z
+    .int()
+    .min(0)
+    .describe('Number of controller placements in this zone. Controllers of earlier epochs are ignored.'),
+  placedAt: z.iso.datetime().optional().describe('When the controller of this epoch was placed.'),
+  received: z.int().min(0).describe('Updates that the controller has accepted in the current round.'),
+  wanted: z.int().min(0).describe('Nodes of the zone selected for the current round.'),
+  message: z.string().max(512).optional().describe('Human-readable details of a problem.'),
+})
+
+const TrainedOn = z.object({
+  device: z.string().max(16).describe('CPU or GPU.'),
+  reason: z
+    .string()
+    .max(63)
+    .describe(
+      'Requested: set by training.device. Faster: it won the benchmark. NoGpu: the pod has no GPU. GpuFailed: the GPU fails with this model.',
+    ),
+  count: z.int().min(1).describe('Number of such nodes.'),
+  nodes: z.array(z.string().max(253)).max(50).describe('The first 50, by name.'),
+  message: z
+    .string()
+    .max(512)
+    .describe('Report of the first node: step time and operators that its GPU lacks, or the error.'),
+})
+
+export const FederatedRoundStatus = z
+  .object({
+    observedGeneration: ObservedGeneration,
+    observedUid: z
+      .string()
+      .max(64)
+      .optional()
+      .describe(
+        'UID of the object that the status was written for. It differs after a restore from a backup.',
+      ),
+    restarted: z
+      .string()
+      .max(256)
+      .optional()
+      .describe('Why the campaign restarted from round 1. Set only if it was restored before it ended.'),
+    phase: z.string().max(32).optional().describe('One-word summary of the conditions.'),
+    round: z.int().min(0).optional().describe('Current or last round; 0 before the first.'),
+    rounds: z.int().min(0).optional().describe('spec.rounds, for the ROUND column.'),
+    roundProgress: z.string().max(32).optional().describe('ROUND column: current and total rounds.'),
+    updates: z
+      .object({
+        received: z.int().min(0).describe('Updates accepted in the current round.'),
+        wanted: z
+          .int()
+          .min(0)
+          .describe('Nodes selected for the current round; with FedBuff, the buffer size.'),
+        late: Late,
+      })
+      .optional()
+      .describe('Updates of the current round.'),
+    updatesProgress: z.string().max(32).optional().describe('UPDATES column: received and expected.'),
+    attempt: z.int().min(0).optional().describe('Attempt at the current round, from 1.'),
+    waitingSince: z.iso
+      .datetime()
+      .optional()
+      .describe('Time since which the campaign has been waiting for its model or for nodes, if it is.'),
+    roundDeadline: z.iso.datetime().optional().describe('Deadline of the current round.'),
+    metric: z.string().max(32).optional().describe('METRIC column: metric of the last finished round.'),
+    metricName: z.string().max(63).optional().describe('Name of the metric in the METRIC column.'),
+    modelVersion: z
+      .string()
+      .max(16)
+      .optional()
+      .describe('MODEL column: last version published by this campaign.'),
+    baseVersion: z
+      .int()
+      .min(0)
+      .optional()
+      .describe('Version of the EdgeModel that the campaign started from.'),
+    history: z
+      .array(RoundSummary)
+      .max(10)
+      .optional()
+      .describe('The last finished rounds, newest first; older ones are in the hub.'),
+    participants: z
+      .array(AttentionNeeded)
+      .max(50)
+      .optional()
+      .describe(
+        'Nodes that need attention, with reasons: ineligible nodes, and participants of the current round.',
+      ),
+    survey: SurveyStatus.optional(),
+    data: DataStatus.optional(),
+    trainedOn: z
+      .array(TrainedOn)
+      .max(8)
+      .optional()
+      .describe('Accelerators that nodes used in recent rounds. Set only if training.device is GPU or Auto.'),
+    zonesProgress: z
+      .string()
+      .max(32)
+      .optional()
+      .describe('ZONES column: zones whose edge controller accepts updates, out of those with work.'),
+    tiers: z
+      .array(ZoneStatus)
+      .max(MAX_ZONES)
+      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['zone'] })
+      .optional()
+      .describe('Zones and their edge controllers. Omitted if spec.hierarchy is Flat.'),
+    refusedUpdates: z
+      .array(RejectedUpdate)
+      .max(10)
+      .optional()
+      .describe(
+        'Nodes that sent a different update after one was accepted, newest first, at most once per round.',
+      ),
+    conditions: Conditions.optional().describe('Conditions; docs/api.md lists the types and reasons.'),
+  })
+  .describe('Observed state.')
+export type FederatedRoundStatus = z.output<typeof FederatedRoundStatus>

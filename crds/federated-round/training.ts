@@ -1,0 +1,112 @@
+// spec.training and spec.evaluation of a FederatedRound.
+import { z } from 'zod'
+import { ADAPTER_FIELDS, Device, GradientClipping, LOSSES } from '#training/configuration.ts'
+import { Quantity } from '../common/kubernetes.ts'
+import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
+import { Optimizer } from './optimizer.ts'
+import { Schedule } from './schedule.ts'
+import { rule, seconds, validations } from '../common/rules.ts'
+
+const Loss = z
+  .object({ type: typeEnum(LOSSES).describe(describeTypes(LOSSES)), ...memberSchemas(LOSSES) })
+  .meta(validations(...memberRules(LOSSES)))
+  .describe('Loss function, averaged over the samples of a batch.')
+
+export const Training = z
+  .object({
+    loss: Loss,
+    optimizer: Optimizer,
+    schedule: Schedule,
+    epochs: z.int().min(1).max(1000).default(1).describe("Passes over a node's training samples per round."),
+    classWeights: z
+      .enum(['Equal', 'Balanced'])
+      .optional()
+      .describe(
+        "Sample weighting. Balanced gives every class the same total weight, so that rare classes are learned too. The EdgeModel's outputs must declare the classes; nodes report class counts before the first round. Default: Equal.",
+      ),
+    gradientClipping: z
+      .object(GradientClipping.shape)
+      .describe('Clips the gradient of each step.')
+      .optional(),
+    output: z
+      .string()
+      .min(1)
+      .max(512)
+      .optional()
+      .describe(
+        'Model output to train and evaluate; optional if there is only one. Parameters used only by other outputs are unchanged, and published versions keep all outputs.',
+      ),
+    frozenParameters: z
+      .array(z.string().min(1).max(256))
+      .min(1)
+      .max(256)
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .optional()
+      .describe(
+        'Parameters that are not trained: initializer names, framework names, or patterns with * as a wildcard, such as body.* for a layer.',
+      ),
+    adapters: z
+      .object(ADAPTER_FIELDS)
+      .describe(
+        'Fine-tunes a large model by training and transferring only small adapters. Nodes download the base weights once; published versions have the adapters merged in.',
+      )
+      .optional(),
+    memoryLimit: Quantity.optional().describe(
+      'Memory limit for training, excluding the samples and the process itself, such as 64Mi. To meet it, the compiler may run one step per call, recompute activations or split the batch. A model that cannot fit is rejected.',
+    ),
+    batchSize: z.int().min(1).max(65536).default(32).describe('Samples per optimizer step.'),
+    threads: z
+      .int()
+      .min(1)
+      .max(64)
+      .default(1)
+      .describe(
+        'CPU threads per training pod; template.resources should request as many CPUs. If a step is long enough, threads split the batch. With trainable BatchNormalization or gradientClipping they parallelize individual operators instead, which gains less. The same thread count gives bit-identical results.',
+      ),
+    device: Device.optional().describe(
+      'Accelerator to train on. GPU: nodes without a working GPU fail. Auto: each node benchmarks both and uses the faster. Request a GPU with template.resources and template.runtimeClassName. Default: CPU.',
+    ),
+    seed: z
+      .int()
+      .min(0)
+      .max(2147483647)
+      .default(0)
+      .describe(
+        'Seed for all randomness in the campaign: participants, shuffling, dropout and the Random split.',
+      ),
+  })
+  .meta(
+    validations(
+      rule(
+        '!has(self.adapters) || !has(self.frozenParameters)',
+        'adapters freeze everything except adapters.alsoTrain: remove frozenParameters',
+        { fieldPath: '.frozenParameters' },
+      ),
+    ),
+  )
+  .describe('Local training settings. Immutable.')
+
+export const Evaluation = z
+  .object({
+    holdoutFraction: z
+      .number()
+      .gt(0)
+      .lt(1)
+      .default(0.2)
+      .describe(
+        "Fraction of each node's samples held out from training, to evaluate the merged model after each round.",
+      ),
+    split: z
+      .enum(['Tail', 'Random'])
+      .default('Tail')
+      .describe(
+        'Tail: hold out the last rows (the newest, if there is a time column), as time series require. Random: hold out rows drawn with the seed.',
+      ),
+    deadlineSeconds: seconds(1, 86400)
+      .default(120)
+      .describe('Seconds that a round waits for evaluations after merging. Metrics cover those received.'),
+  })
+  .prefault({})
+  .describe(
+    'Federated evaluation: each node evaluates the merged model on its local held-out samples. Immutable.',
+  )

@@ -1,0 +1,58 @@
+// spec.transfer of a FederatedRound: encoding of updates and parameters. The codecs are in federation/codecs.
+import { z } from 'zod'
+import { BIASED, CODECS, Download } from '#federation/codecs/configuration.ts'
+import { describeTypes, memberRules, memberSchemas, typeEnum } from '../common/unions.ts'
+import { celList, rule, validations } from '../common/rules.ts'
+
+const Codec = z
+  .object({
+    type: typeEnum(CODECS).default('Float32').describe(describeTypes(CODECS)),
+    ...memberSchemas(CODECS),
+  })
+  .meta(validations(...memberRules(CODECS)))
+  .prefault({})
+  .describe('Encoding of updates.')
+
+const Upload = z
+  .object({
+    codec: Codec,
+    errorFeedback: z
+      .boolean()
+      .default(false)
+      .describe(
+        `If true, the node keeps the encoding error and adds it to its next update. Required by ${BIASED.join(' and ')}.`,
+      ),
+  })
+  .meta(
+    validations(
+      rule(
+        `!has(self.codec) || !(self.codec.type in ${celList(BIASED)}) || self.errorFeedback`,
+        `${BIASED.join(' and ')} drop most values and require errorFeedback: true`,
+        { fieldPath: '.errorFeedback', value: 'self.codec.type' },
+      ),
+      rule(
+        "!has(self.codec) || self.codec.type != 'Float32' || !self.errorFeedback",
+        'Float32 is exact: there is no error to feed back',
+        { fieldPath: '.errorFeedback' },
+      ),
+    ),
+  )
+  .prefault({})
+  .describe('From the nodes to the hub.')
+
+export const Transfer = z
+  .object({
+    upload: Upload,
+    download: z.object(Download.shape).prefault({}).describe('From the hub to the nodes.'),
+    linkFraction: z
+      .number()
+      .gt(0)
+      .max(1)
+      .meta(validations(rule('self >= 0.001', 'must be from 0.001 to 1')))
+      .optional()
+      .describe(
+        "Share of a node's link.bandwidth (from its DeviceProfile) for all uploads of the campaign together, and for each download; at least 1 KiB/s. An edge controller uses its node's share or, if that node does not train, the lowest in its zone. Unlimited if unset.",
+      ),
+  })
+  .prefault({})
+  .describe('Transfer of updates and parameters. Immutable.')

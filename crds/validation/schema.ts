@@ -1,0 +1,49 @@
+// The subset of a CRD schema that the validator reads, and helpers to navigate it.
+import type { Rule } from '../common/rules.ts'
+
+export interface Schema {
+  readonly type?: 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean'
+  readonly default?: unknown
+  readonly enum?: readonly unknown[]
+  readonly minimum?: number
+  readonly exclusiveMinimum?: boolean
+  readonly maximum?: number
+  readonly exclusiveMaximum?: boolean
+  readonly minLength?: number
+  readonly maxLength?: number
+  readonly pattern?: string
+  readonly minItems?: number
+  readonly maxItems?: number
+  readonly items?: Schema
+  readonly maxProperties?: number
+  readonly properties?: Readonly<Record<string, Schema>>
+  readonly additionalProperties?: Schema
+  readonly required?: readonly string[]
+  readonly 'x-kubernetes-int-or-string'?: true
+  readonly 'x-kubernetes-list-type'?: 'set' | 'map' | 'atomic'
+  readonly 'x-kubernetes-list-map-keys'?: readonly string[]
+  readonly 'x-kubernetes-validations'?: readonly Rule[]
+}
+
+export type Fields = Record<string, unknown>
+
+/** A validation error on one field. */
+export interface FieldError {
+  readonly path: string
+  readonly text: string
+  /** The API server skips CEL rules on an object with such an error. */
+  readonly blocksRules?: true
+}
+
+export const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** Returns undefined for a field that is not in the schema. */
+export function getFieldSchema(
+  { properties = {}, additionalProperties }: Schema,
+  name: string,
+): Schema | undefined {
+  return Object.hasOwn(properties, name) ? properties[name] : additionalProperties
+}
+
+export const joinPath = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`)

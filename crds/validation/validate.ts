@@ -1,0 +1,67 @@
+// Validates a manifest offline with the same CRDs and error messages as an API server: first the schema, then the CEL
+// rules. Webhooks, quotas and RBAC are not checked.
+import { customResourceDefinition, KINDS, type Kind } from '../definition.ts'
+import { API_VERSION, GROUP } from '../common/names.ts'
+import { pruneAndDefault } from './prune-and-default.ts'
+import { METADATA, withGeneratedName, validateName } from './metadata.ts'
+import { validateRules } from './rules.ts'
+import { isFields, type FieldError, type Fields, type Schema } from './schema.ts'
+import { validateStructure } from './structure.ts'
+
+export interface ValidationResult {
+  /** The manifest with all defaults applied. */
+  readonly object: Fields
+  /** One line per error; empty if an API server would accept the manifest. */
+  readonly errors: readonly string[]
+}
+
+/** True for manifests in the tributary.dev group, the only ones validated here. */
+export const isTributaryManifest = ({ apiVersion }: Fields): boolean =>
+  typeof apiVersion === 'string' && apiVersion.split('/')[0] === GROUP
+
+const NOT_CHECKED =
+  'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation'
+
+/** @param before the stored object, if the manifest is an update */
+export function validate(manifest: Fields, before?: Fields): ValidationResult {
+  const { apiVersion, kind, status: _ignoredByTheServer, ...content } = manifest
+  const schema = apiVersion === API_VERSION ? getKindSchema(kind) : undefined
+  if (!schema) {
+    const error = `no matches for kind ${JSON.stringify(kind)} in version ${JSON.stringify(apiVersion)}`
+    return { object: manifest, errors: [error] }
+  }
+  const unknown: string[] = []
+  const completed = pruneAndDefault(schema, { apiVersion, kind, ...content }, '', unknown) as Fields
+  const metadata = isFields(completed['metadata']) ? withGeneratedName(completed['metadata']) : {}
+  const object = { ...completed, metadata }
+  const faults = [...validateName(metadata), ...validateStructure(schema, object, '')]
+  const isBlocked = faults.some(({ blocksRules }) => blocksRules)
+  if (!isBlocked) faults.push(...validateRules(schema, object, before))
+  return {
+    object,
+    errors: [
+      ...unknown.map((path) => `unknown field "${path}"`),
+      ...faults.map(formatError),
+      ...(isBlocked ? [NOT_CHECKED] : []),
+    ],
+  }
+}
+
+const formatError = ({ path, text }: FieldError): string => (path === '' ? text : `${path}: ${text}`)
+
+const schemas = new Map(KINDS.map((kind) => [kind.kind, schemaWithoutStatus(kind)]))
+
+const getKindSchema = (kind: unknown): Schema | undefined =>
+  typeof kind === 'string' ? schemas.get(kind) : undefined
+
+interface Definition {
+  spec: { versions: { schema: { openAPIV3Schema: Schema } }[] }
+}
+
+/** The status is a subresource: the API server ignores it in a manifest. */
+function schemaWithoutStatus(kind: Kind): Schema {
+  const { spec } = customResourceDefinition(kind) as unknown as Definition
+  const schema = spec.versions[0]?.schema.openAPIV3Schema ?? {}
+  const fields = Object.entries({ ...schema.properties, metadata: METADATA })
+  return { ...schema, properties: Object.fromEntries(fields.filter(([name]) => name !== 'status')) }
+}

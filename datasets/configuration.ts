@@ -1,0 +1,130 @@
+// Schema of TRIBUTARY_DATASET, a training pod's data set configuration. The location comes from the DeviceProfile, the
+// column selection from the EdgeModel.
+import { isAbsolute, normalize, relative } from 'node:path'
+
+import { z } from 'zod'
+
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { TIME_FORMATS } from './time/parse-time.ts'
+
+const ColumnName = z.string().min(1).max(256)
+
+const CsvConfiguration = z.strictObject({
+  delimiter: z.enum([',', ';', '\t', '|', ' ']).optional(),
+  decimal: z.enum(['.', ',']).optional(),
+  encoding: z.string().refine(isKnownEncoding, 'expected an encoding such as Windows-1250').optional(),
+  skipLines: z.array(z.int().min(1)).max(1024).optional(),
+  comment: z.string().min(1).max(8).optional(),
+  header: z.array(ColumnName).min(2).max(4096).optional(),
+})
+
+export const DatasetConfiguration = z.strictObject({
+  /** Path inside the pod. The file name may be a glob pattern, such as counts-*.csv. */
+  path: z.string().regex(/^\/.*[^/]$/, 'expected the absolute path of a file'),
+  labelColumns: z
+    .array(ColumnName)
+    .min(1, 'no label column is set; name it in the EdgeModel outputs or the DeviceProfile labelColumns')
+    .max(1024),
+  /** In model input order. Default: every non-label column, in file order. */
+  featureColumns: z.array(ColumnName).min(1).max(4096).optional(),
+  /** Feature columns whose missing values the model imputes. */
+  optionalColumns: z.array(ColumnName).max(4096).optional(),
+  /** Category names of each categorical feature. The model receives the index. */
+  featureCategories: z.record(ColumnName, z.array(z.string().max(256)).min(2).max(1024)).optional(),
+  /** Class names in the label columns, class 0 first. Default: labels are numeric. */
+  labelClasses: z.array(ColumnName).min(2).max(1024).optional(),
+  /** Thresholds that bin numeric labels: class 0 at or above the first, class 1 below it, and so on. */
+  labelLimits: z.array(z.number()).min(1).max(64).optional(),
+  /** Forecast horizon: the label is taken this many rows after the last input row. */
+  ahead: z.int().min(1).max(100_000).optional(),
+  /** Builds each sample from several rows. Default: one row per sample. */
+  window: z
+    .strictObject({
+      rows: z.int().min(1).max(10_000),
+      order: z.enum(['RowsFirst', 'ColumnsFirst']),
+      everySeconds: z.number().gt(0).optional(),
+      maximumGapSeconds: z.number().gt(0).optional(),
+    })
+    .optional(),
+  /** The timestamp column. */
+  time: z
+    .strictObject({
+      column: ColumnName,
+      timeOfDayColumn: ColumnName.optional(),
+      format: z.enum(TIME_FORMATS).default('Auto'),
+      timeZone: z.string().min(1).max(64).default('UTC'),
+    })
+    .optional(),
+  /** Columns that identify a row's group, such as a device id. */
+  groupBy: z.array(ColumnName).min(1).max(8).optional(),
+  /** Long form: each row holds one value of one tag, and feature and label names refer to tags. */
+  longForm: z
+    .strictObject({
+      tagColumn: ColumnName,
+      valueColumn: ColumnName,
+      stepSeconds: z.number().gt(0).optional(),
+    })
+    .optional(),
+  csv: CsvConfiguration.optional(),
+  sqlite: z.strictObject({ table: z.string().min(1).max(256) }).optional(),
+  /** Additional strings and numbers that mark a missing value. */
+  missing: z
+    .array(z.union([z.string().max(64), z.number()]))
+    .max(64)
+    .optional(),
+  /** Maps column names in the file to names in the manifests. */
+  rename: z.record(z.string().max(256), ColumnName).optional(),
+  /** Whether the rows are sensor readings stored by a collector. */
+  collected: z.literal(true).optional(),
+  /** For collected rows: the interval that each row covers, starting at its timestamp. */
+  stepSeconds: z.int().min(1).optional(),
+  /** Delayed labels in a sibling file. A sample takes the first row of its group within `withinSeconds`. */
+  labelsFrom: z
+    .strictObject({
+      file: z.string().regex(/^[^/]+$/, 'expected the name of a file'),
+      withinSeconds: z.number().gt(0),
+      /** The label to use if none arrives in time. Default: the sample is unlabeled. */
+      otherwise: z.string().min(1).max(256).optional(),
+    })
+    .optional(),
+  /** With `EachRound`, the data may grow and is read again before every round. */
+  reread: z.enum(['Never', 'EachRound']).optional(),
+  /** Limit on the decompressed file size. */
+  maximumBytes: z
+    .int()
+    .min(1)
+    .default(4 * 1024 ** 3),
+  maximumRows: z.int().min(1).default(50_000_000),
+})
+export type DatasetConfiguration = z.infer<typeof DatasetConfiguration>
+
+/** @param json the value of TRIBUTARY_DATASET  @param dataFolder the directory that must contain the data */
+export function readDatasetConfiguration(json: string, dataFolder: string): DatasetConfiguration {
+  let value: unknown
+  try {
+    value = JSON.parse(json)
+  } catch {
+    throw new TrainingFailure('DatasetUnreadable', 'data set configuration: expected a JSON object')
+  }
+  const result = DatasetConfiguration.safeParse(value)
+  if (!result.success) {
+    throw new TrainingFailure('DatasetUnreadable', `data set configuration: ${z.prettifyError(result.error)}`)
+  }
+  const inside = relative(dataFolder, normalize(result.data.path))
+  if (inside === '' || inside.startsWith('..') || isAbsolute(inside)) {
+    const { path } = result.data
+    throw new TrainingFailure(
+      'DatasetUnreadable',
+      `data set configuration: path ${path} is not in ${dataFolder}`,
+    )
+  }
+  return result.data
+}
+
+function isKnownEncoding(label: string): boolean {
+  try {
+    return new TextDecoder(label) instanceof TextDecoder
+  } catch {
+    return false
+  }
+}

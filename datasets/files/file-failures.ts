@@ -1,0 +1,54 @@
+// Collects per-file read errors into one data set error. A few files without any usable row are skipped instead.
+import { sumSkipped } from '#federation/wire/reports/skipped.ts'
+
+import type { DataFile, DataFiles } from './list-files.ts'
+import { getBadRowLimit } from '../table/problems.ts'
+import { MismatchError, NoRowsError, UnreadableError } from '../table/errors.ts'
+
+const MAX_SHOWN = 3
+const DELETED = 'it was deleted while the data set was being read'
+
+export class FileFailures {
+  readonly #describeError: (error: unknown) => string
+  readonly #fatal: string[] = []
+  readonly #empty: { readonly title: string; readonly error: NoRowsError }[] = []
+  #isMismatch = false
+
+  constructor(describeError: (error: unknown) => string) {
+    this.#describeError = describeError
+  }
+
+  get areFatal(): boolean {
+    return this.#fatal.length > 0
+  }
+
+  add({ title }: DataFile, error: unknown): void {
+    const isDeleted = (error as NodeJS.ErrnoException).code === 'ENOENT'
+    this.#isMismatch ||= error instanceof MismatchError
+    if (error instanceof NoRowsError) this.#empty.push({ title, error })
+    else this.#fatal.push(`${title}: ${isDeleted ? DELETED : this.#describeError(error)}`)
+  }
+
+  /** @param rows number of rows in the readable files */
+  check(rows: number): void {
+    const excess = this.#empty.length > getBadRowLimit(rows + this.#empty.length, rows) ? this.#empty : []
+    const all = [...this.#fatal, ...excess.map(({ title, error }) => `${title}: ${error.message}`)]
+    if (all.length === 0) return
+    const more = all.length > MAX_SHOWN ? [`${all.length - MAX_SHOWN} more files cannot be read`] : []
+    throw new (this.#isMismatch ? MismatchError : UnreadableError)(
+      [...all.slice(0, MAX_SHOWN), ...more].join('; '),
+    )
+  }
+
+  addSkippedTo(listed: DataFiles): DataFiles {
+    const [first, ...others] = this.#empty
+    if (!first) return listed
+    const more = others.length > 0 ? ` and ${others.length} more` : ''
+    const rows = this.#empty.map(({ error }) => error.skipped)
+    return {
+      ...listed,
+      skipped: sumSkipped([listed.skipped, { emptyFile: rows.length }, ...rows]),
+      notes: [...listed.notes, `${first.title}${more}: skipped because it ends before its first usable row`],
+    }
+  }
+}

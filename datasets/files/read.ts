@@ -1,0 +1,166 @@
+// Reads the files of a data set into one table. Files may differ in format and column order. Errors from all files are
+// reported in one message.
+import { sumSkipped } from '#federation/wire/reports/skipped.ts'
+
+import { GroupNumbers, type RowKeys } from '../table/row-keys.ts'
+import { FileFailures } from './file-failures.ts'
+import { type DataFile, type DataFiles, listFiles } from './list-files.ts'
+import { isMissing } from '../table/missing.ts'
+import { toNotesField } from '../table/notes.ts'
+import { renameColumns } from '../table/match-columns.ts'
+import { getBadRowLimit } from '../table/problems.ts'
+import type { ReadFile, Rows } from '../table/table.ts'
+import type { Limits, TableSettings } from '../table/settings.ts'
+import { MismatchError, UnreadableError } from '../table/errors.ts'
+
+interface Part {
+  readonly file: DataFile
+  readonly table: Rows
+}
+
+export async function readFiles(
+  path: string,
+  settings: TableSettings,
+  { limits, read, reasonOf }: { limits: Limits; read: ReadFile; reasonOf: (error: unknown) => string },
+): Promise<Rows> {
+  const listed = await listFiles(path)
+  if (!listed) return limitRows(await read(path, settings, limits), settings)
+  const groupNumbers = settings.groupNumbers ?? new GroupNumbers()
+  const parts: Part[] = []
+  const failures = new FileFailures(reasonOf)
+  let { maximumBytes, maximumRows } = limits
+  for (const file of listed.files) {
+    try {
+      const own = { ...settings, groupNumbers, ...getPartitionValues(file, settings) }
+      const table = await read(file.path, own, { maximumBytes, maximumRows })
+      maximumRows -= table.rows
+      maximumBytes -= table.features.byteLength + table.labels.byteLength
+      if (!failures.areFatal) parts.push({ file, table: alignColumns(parts[0]?.table ?? table, table) })
+    } catch (error) {
+      failures.add(file, error)
+    }
+  }
+  failures.check(limits.maximumRows - maximumRows)
+  checkMissingValues(parts)
+  const tables = parts.map(({ table }) => table)
+  return limitRows(
+    { ...concatTables(tables), ...mergeReports(parts, failures.addSkippedTo(listed)) },
+    settings,
+  )
+}
+
+function getPartitionValues(
+  { values }: DataFile,
+  { rename }: TableSettings,
+): Pick<TableSettings, 'partitionValues'> {
+  if (values.size === 0) return {}
+  const names = renameColumns([...values.keys()], rename)
+  return { partitionValues: new Map([...values.values()].map((value, place) => [names[place] ?? '', value])) }
+}
+
+/** A null partition loses all its rows, so the bad-row limit is applied to the whole data set, not per file. */
+function checkMissingValues(parts: readonly Part[]): void {
+  let [rows, lost] = [0, 0]
+  for (const { file, table } of parts) {
+    const { invalidTime = 0, missingGroup = 0, missingLabel = 0 } = table.skipped ?? {}
+    if (table.rows === 0 && [...file.values.values()].some(isMissing))
+      lost += invalidTime + missingGroup + missingLabel
+    rows += table.rows
+  }
+  if (lost > getBadRowLimit(rows + lost, rows))
+    throw new UnreadableError(
+      `${lost} of ${rows + lost} rows are in key=value directories whose label, time or group is missing, which is too many to skip; remove those directories, or exclude them from the data set's files`,
+    )
+}
+
+function mergeReports(parts: readonly Part[], listed: DataFiles): Partial<Rows> {
+  return {
+    skipped: sumSkipped([listed.skipped, ...parts.map(({ table }) => table.skipped)]),
+    skippedAt: parts.flatMap(({ file, table }) =>
+      (table.skippedAt ?? []).map((text) => `${file.name}: ${text}`),
+    ),
+    detected: parts.flatMap(({ file, table }) =>
+      (table.detected ?? []).map((one) => ({ ...one, file: file.name })),
+    ),
+    ...toNotesField([...listed.notes, ...mergeNotes(parts)]),
+  }
+}
+
+/** Merges notes that differ only in their line or row number. */
+function mergeNotes(parts: readonly Part[]): string[] {
+  const all = parts.flatMap(({ file, table }) =>
+    (table.notes ?? []).map((note) => ({ title: file.title, note })),
+  )
+  const similar = Map.groupBy(all, ({ note }) => note.replaceAll(/\b(line|row) \d+/g, '$1'))
+  return [...similar.values()].map((notes) => {
+    const more = new Set(notes.map(({ title }) => title)).size - 1
+    return `${notes[0]?.title}${more > 0 ? ` and ${more} more` : ''}: ${notes[0]?.note}`
+  })
+}
+
+/** Truncates the table to `lastRow`, since files only grow at the end, unless the reader already did. */
+function limitRows(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
+  if (table.lastRow !== undefined) return table
+  const { times, groups, features, labels } = table
+  const rows = Math.min(table.rows, lastRow)
+  if (rows === table.rows) return { ...table, lastRow: rows }
+  const part = (values: Float32Array): Float32Array => values.subarray(0, (values.length / table.rows) * rows)
+  return {
+    ...table,
+    ...{ rows, lastRow: rows, features: part(features), labels: part(labels) },
+    ...(times && { times: times.subarray(0, rows) }),
+    ...(groups && { groups: groups.subarray(0, rows) }),
+  }
+}
+
+/** Reorders the feature columns to match the first file. */
+function alignColumns({ featureColumns }: Rows, rows: Rows): Rows {
+  const isSame = (name: string, place: number): boolean => name === rows.featureColumns[place]
+  if (featureColumns.length === rows.featureColumns.length && featureColumns.every(isSame)) return rows
+  const byName = new Map(rows.featureColumns.map((name, place) => [name, place]))
+  const places = featureColumns.map((name) => byName.get(name) ?? -1)
+  const width = places.length
+  if (places.includes(-1) || width !== rows.featureColumns.length)
+    throw new MismatchError(
+      "its columns differ from those of the first file; name the model's columns in the EdgeModel's inputs, or set the data set's rename",
+    )
+  const features = new Float32Array(rows.features.length)
+  for (let start = 0; start < features.length; start += width)
+    for (const [index, place] of places.entries())
+      features[start + index] = rows.features[start + place] as number
+  return { ...rows, featureColumns, features }
+}
+
+/** Concatenates the tables and frees their buffers. */
+function concatTables(tables: readonly Rows[]): Rows {
+  const [first] = tables
+  if (!first || tables.length === 1) return first as Rows
+  const rows = tables.reduce((sum, table) => sum + table.rows, 0)
+  const whole = {
+    features: new Float32Array(tables.reduce((sum, { features }) => sum + features.length, 0)),
+    labels: new Float32Array(tables.reduce((sum, { labels }) => sum + labels.length, 0)),
+  }
+  const filled = { features: 0, labels: 0 }
+  for (const { features, labels } of tables) {
+    whole.features.set(features, filled.features)
+    whole.labels.set(labels, filled.labels)
+    filled.features += features.length
+    filled.labels += labels.length
+    // Free immediately: the files together may take all available memory.
+    for (const { buffer } of [features, labels])
+      if (buffer instanceof ArrayBuffer && !buffer.detached) buffer.transfer(0)
+  }
+  return { ...first, ...whole, ...concatKeys(tables, rows), rows }
+}
+
+function concatKeys(tables: readonly RowKeys[], rows: number): RowKeys {
+  const times = new Float64Array(rows)
+  const groups = new Uint32Array(rows)
+  let filled = 0
+  for (const table of tables) {
+    times.set(table.times ?? [], filled)
+    groups.set(table.groups ?? [], filled)
+    filled += (table.times ?? table.groups)?.length ?? 0
+  }
+  return { ...(tables[0]?.times && { times }), ...(tables[0]?.groups && { groups }) }
+}

@@ -1,0 +1,154 @@
+// Converts a typed cell to the number that the same value would yield in a CSV file.
+import { CellReader } from '../../table/cell-reader.ts'
+import type { KeyRole, ColumnRole } from '../../table/columns.ts'
+import type { Unit } from '../../table/problems.ts'
+import type { TableSettings } from '../../table/settings.ts'
+import { MismatchError } from '../../table/errors.ts'
+import type { Diagnosis } from '../../table/diagnosis.ts'
+
+const MAX_FLOAT32 = (2 - 2 ** -23) * 2 ** 127
+/** Values below this magnitude need no float32 precision check. */
+const LARGE = 1000
+/** The precision check samples the first 1000 rows, then 16 consecutive rows of every 1024. */
+const [FIRST_ROWS, SAMPLE_PERIOD, SAMPLE_ROWS] = [1000, 1024, 16]
+
+const NOT_ONE_VALUE: Diagnosis = {
+  what: 'holds a list, an object or bytes',
+  remedies: ['name nested numbers by their path, such as payload.temperature'],
+}
+const AS_NUMBERS = 'store numbers with a numeric type, not as strings'
+
+/** Maximum number of invalid cells buffered until the rest of their rows is read. */
+const MAX_PENDING = 100_000
+
+/** The line or row numbers of skipped rows. */
+interface SkippedRows {
+  has(place: number): boolean
+  add(place: number): unknown
+}
+
+interface InvalidCell {
+  /** Undefined if the cell is not a scalar. */
+  readonly text: string | undefined
+  readonly role: ColumnRole
+  readonly place: number
+}
+
+export class TypedCells {
+  readonly #cells: CellReader
+  readonly #skipped: SkippedRows
+  /** Invalid cells that reject the file unless another cell causes their row to be skipped. */
+  readonly #pending: InvalidCell[] = []
+  /** Sensor readings may have missing values; sample building handles them later. */
+  readonly #isCollected: boolean
+  /** Number of collected labels that are present but match no class. */
+  #unknownLabels = 0
+
+  constructor(settings: TableSettings, unit: Unit, skipped: SkippedRows) {
+    this.#skipped = skipped
+    this.#isCollected = settings.collected === true
+    this.#cells = new CellReader(settings, unit)
+  }
+
+  /** Returns the magnitude below which toNumber would return a value unchanged, so that callers can skip it. */
+  getFastPathLimit(isFloat32: boolean): number {
+    if (this.#cells.form.missing.numbers.length > 0) return 0
+    return isFloat32 ? Infinity : LARGE
+  }
+
+  /** Returns NaN for a missing or invalid cell. Invalid cells are reported by `check`. */
+  toNumber(cell: unknown, role: ColumnRole, place: number): number {
+    if ((typeof cell === 'number' || typeof cell === 'bigint') && !role.classes) {
+      const value = Number(cell)
+      this.#samplePrecision(value, role, place)
+      if (Math.abs(value) <= MAX_FLOAT32 && !this.#isMissing(value)) return value
+    }
+    const text = toText(cell)
+    const reading = text === undefined ? undefined : this.#cells.read(text, role)
+    if (!reading) this.#reject(text, role, place)
+    else if (reading.mark) this.#cells.marks.note(reading.mark, reading.use, place, role.column)
+    else this.#cells.marks.noteInteger(reading.value, role.column)
+    return reading?.value ?? NaN
+  }
+
+  isUnknownText(cell: unknown, role: ColumnRole): boolean {
+    return typeof cell === 'string' && !this.#cells.read(cell, role) && !this.#cells.skipReason(cell, role)
+  }
+
+  /** Stores a time or group cell. */
+  storeKey(
+    cell: unknown,
+    role: KeyRole,
+    { row, place }: { readonly row: number; readonly place: number },
+  ): void {
+    const text = toText(cell)
+    if (text === undefined || !role.key.put(row, text)) this.#reject(text, role, place)
+  }
+
+  /** Records a fatal problem with a whole line or row. */
+  addError(diagnosis: Diagnosis, place: number): void {
+    this.#cells.addError(diagnosis, place)
+    this.#cells.endLine(place)
+  }
+
+  skipBrokenLine(diagnosis: Diagnosis, place: number): void {
+    this.#cells.skipBrokenLine(diagnosis, place)
+  }
+
+  /** Reports the invalid cells of rows that are not skipped. Call it after their labels and keys are read. */
+  reportInvalidCells(): void {
+    if (this.#pending.length === 0) return
+    for (const { text, role, place } of this.#pending.splice(0)) {
+      if (this.#skipped.has(place)) continue
+      if (text === undefined) this.#cells.addError(NOT_ONE_VALUE, place, role)
+      else this.#cells.addCellError(text, role, place)
+      this.#cells.endLine(place)
+    }
+  }
+
+  /**
+   * Throws if any problem was fatal; otherwise returns the notes and the counts of skipped rows.
+   * @param rows number of rows read, excluding skipped ones
+   */
+  check(rows: number): ReturnType<CellReader['check']> {
+    this.reportInvalidCells()
+    return this.#cells.check('usual', AS_NUMBERS, rows)
+  }
+
+  checkLabels(labels: Float32Array): void {
+    if (this.#unknownLabels > 0 && labels.every(Number.isNaN))
+      throw new MismatchError(
+        `none of its ${this.#unknownLabels} labels is a class declared in the EdgeModel's outputs`,
+      )
+  }
+
+  /** Precision loss affects a whole column, so a sample of rows is enough. */
+  #samplePrecision(value: number, role: ColumnRole, place: number): void {
+    if (Math.abs(value) < LARGE || (place > FIRST_ROWS && place % SAMPLE_PERIOD >= SAMPLE_ROWS)) return
+    this.#cells.precision.note(role, place, value)
+  }
+
+  #isMissing(value: number): boolean {
+    const { numbers } = this.#cells.form.missing
+    return numbers.length > 0 && numbers.includes(Math.fround(value))
+  }
+
+  #reject(text: string | undefined, role: ColumnRole, place: number): void {
+    if (this.#isCollected) {
+      if (role.isLabel && text !== '') this.#unknownLabels += 1
+      return
+    }
+    if (this.#skipped.has(place)) return
+    if (text !== undefined && this.#cells.skipRow(text, role, place)) this.#skipped.add(place)
+    else if (this.#pending.push({ text, role, place }) === MAX_PENDING) this.reportInvalidCells()
+  }
+}
+
+/** Formats the cell as in a CSV file. Returns undefined if it is not a scalar. */
+function toText(cell: unknown): string | undefined {
+  if (typeof cell === 'string') return cell
+  if (cell === null || cell === undefined) return ''
+  if (typeof cell === 'number' || typeof cell === 'bigint' || typeof cell === 'boolean') return String(cell)
+  if (!(cell instanceof Date)) return undefined
+  return Number.isNaN(cell.getTime()) ? '' : cell.toISOString()
+}

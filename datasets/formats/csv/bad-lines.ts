@@ -1,0 +1,140 @@
+// Classifies each unusable line below the header: it is counted under one skip reason or rejects the file.
+import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
+
+import type { CellReader } from '../../table/cell-reader.ts'
+import { isNumber } from '../../table/parse-cell.ts'
+import type { ColumnRole } from '../../table/columns.ts'
+import type { Header } from './header.ts'
+import { compareWithHeader } from './repeated-header.ts'
+import type { Layout } from './layout.ts'
+import { isMissing } from '../../table/missing.ts'
+import { type SplitLine, isComment, mayBeUnits, getHarmlessReason } from './non-data-lines.ts'
+import type { TableSettings } from '../../table/settings.ts'
+import type { Line } from './line-joiner.ts'
+import { NO_NUMBERS, type Diagnosis } from '../../table/diagnosis.ts'
+
+const QUOTE: Diagnosis = { what: 'has a double quote that does not enclose a whole cell', remedies: [] }
+const SPLIT_FILE = 'split the file into one file per part'
+const OTHER_HEADERS = {
+  reordered: { what: 'lists the columns in a different order than the header', remedies: [SPLIT_FILE] },
+  renamed: { what: 'is a header with different columns', remedies: [SPLIT_FILE] },
+} satisfies Record<string, Diagnosis>
+const DECIMAL_COMMAS = 'a number with a decimal comma needs quotes where commas separate cells'
+
+/** Loggers write units, the aggregation type and sometimes a description below the header. */
+const MAX_UNIT_LINES = 3
+
+export class BadLines {
+  readonly #header: Header
+  readonly #cells: CellReader
+  /** Skipped lines that do not count toward the bad-row limit. CellReader counts the rest. */
+  readonly #skipped: Skipped
+  readonly #rename: TableSettings['rename']
+  /** Line number of the last repeated header. */
+  #repeatedAt = -Infinity
+  readonly notes: string[] = []
+
+  constructor(header: Header, cells: CellReader, skipped: Skipped, rename: TableSettings['rename']) {
+    this.#rename = rename
+    this.#header = header
+    this.#cells = cells
+    this.#skipped = skipped
+  }
+
+  /** Handles a line that cannot be split into cells. */
+  handleUnsplit({ text, line, isUnterminated: isCut, afterZeros }: Line): void {
+    if (afterZeros) return
+    if (isComment(text)) countSkipped(this.#skipped, 'comment')
+    else if (isCut) countSkipped(this.#skipped, 'brokenLine')
+    else this.#cells.skipBrokenLine(QUOTE, line)
+  }
+
+  handle(line: SplitLine, layout: Layout): void {
+    const names = compareWithHeader(line, layout, this.#header, this.#rename)
+    const reason = this.#harmlessReason(line, layout, names === 'same')
+    if (reason === 'repeatedHeader') this.#repeatedAt = line.line
+    if (reason === 'comment' && names === 'reordered' && this.notes.length === 0)
+      this.notes.push(
+        `line ${line.line} is a comment that ${OTHER_HEADERS.reordered.what}; if it applies to the rows below it, ${SPLIT_FILE}`,
+      )
+    if (reason) countSkipped(this.#skipped, reason)
+    else if (names && names !== 'same') this.#reject(OTHER_HEADERS[names], line.line)
+    else this.#handleDamaged(line, layout)
+  }
+
+  #harmlessReason(line: SplitLine, layout: Layout, hasSameNames: boolean): SkipReason | undefined {
+    const columns = layout.columns.length
+    const reason = getHarmlessReason(line, columns, this.#header.cells) ?? this.#reasonAtTop(line, layout)
+    if (reason) return reason
+    if (hasSameNames && line.cells.length === columns) return 'repeatedHeader'
+    const isBelowHeader = line.line - this.#repeatedAt <= (this.#skipped.units ? MAX_UNIT_LINES : 0)
+    return isBelowHeader && mayBeUnits(line, columns) && !this.#looksLikeRow(line, layout)
+      ? 'units'
+      : undefined
+  }
+
+  #handleDamaged(line: SplitLine, layout: Layout): void {
+    const columns = layout.columns.length
+    // The NUL run was already counted. Count a second lost row only if it also truncated the previous one.
+    if (line.afterZeros)
+      countSkipped(
+        this.#skipped,
+        'zeroBytes',
+        Number(line.afterZeros === 'cutting' && line.cells.length >= columns),
+      )
+    else if (line.cells.length === columns) this.#handleFullWidth(line, layout)
+    else this.#cells.skipBrokenLine(this.#wrongLength(line, columns), line.line)
+  }
+
+  /** A line without numbers directly below the header holds units, unless one of its cells looks like data. */
+  #reasonAtTop(line: SplitLine, layout: Layout): SkipReason | undefined {
+    const units = this.#skipped.units ?? 0
+    if (!this.#isAtTop(layout) || units >= MAX_UNIT_LINES || !mayBeUnits(line, layout.columns.length))
+      return undefined
+    if (!this.#looksLikeRow(line, layout)) return 'units'
+    // Release 0.2.0 skipped such a first line regardless of its label.
+    const lacksLabel = line.wrong.some((role) => this.#getSkipReason(line, role) === 'missingLabel')
+    return line.line === layout.firstLine && units === 0 && !lacksLabel ? 'brokenLine' : undefined
+  }
+
+  #isAtTop({ matrix }: Layout): boolean {
+    return matrix.rows === 0 && !this.#cells.hasSkipped
+  }
+
+  #looksLikeRow(line: SplitLine, { used }: Layout): boolean {
+    const wrong = new Set(line.wrong)
+    const getCell = ({ column }: ColumnRole): string => line.cells[column] ?? ''
+    const isEvidence = (role: ColumnRole): boolean => {
+      if (wrong.has(role)) return role.isLabel === true && this.#cells.form.missing.has(getCell(role))
+      // Any string is a valid group, so only a valid time is evidence.
+      return role.key ? this.#getSkipReason(line, role) === 'invalidTime' : !isMissing(getCell(role))
+    }
+    return used.some(isEvidence) || used.every((role) => isMissing(getCell(role)))
+  }
+
+  #getSkipReason({ cells }: SplitLine, role: ColumnRole): SkipReason | undefined {
+    return this.#cells.skipReason(cells[role.column] ?? '', role)
+  }
+
+  #handleFullWidth({ cells, wrong, line }: SplitLine, { used }: Layout): void {
+    const isSkipped = (role: ColumnRole): boolean => this.#cells.skipRow(cells[role.column] ?? '', role, line)
+    // Check labels first: a declared-missing label does not count toward the bad-row limit.
+    if (wrong.some((role) => role.isLabel && isSkipped(role)) || wrong.some(isSkipped)) return
+    if (wrong.length === used.length && !cells.some(isNumber) && wrong.some(({ classes }) => !classes)) {
+      this.#cells.skipBrokenLine(NO_NUMBERS, line)
+      return
+    }
+    for (const role of wrong) this.#cells.addCellError(cells[role.column] ?? '', role, line)
+    this.#cells.endLine(line)
+  }
+
+  #wrongLength({ cells: { length } }: SplitLine, columns: number): Diagnosis {
+    const remedies = length > columns && this.#header.delimiter === ',' ? [DECIMAL_COMMAS] : []
+    return { kind: 'cells', what: `has ${length} cells, expected ${columns} as in the header`, remedies }
+  }
+
+  #reject(diagnosis: Diagnosis, line: number): void {
+    this.#cells.addError(diagnosis, line)
+    this.#cells.endLine(line)
+  }
+}

@@ -1,0 +1,240 @@
+// Finds the CSV header and delimiter: the first line that has every column named in the manifests. Titles and comments
+// may precede it. Any candidate line might be data, so messages give counts and never quote it.
+import { type Delimiter, isNumber, splitCells } from '../../table/parse-cell.ts'
+import {
+  type ColumnMatches,
+  describeMissing,
+  listNamedColumns,
+  matchColumns,
+  renameColumns,
+} from '../../table/match-columns.ts'
+import type { TableSettings } from '../../table/settings.ts'
+import type { Line } from './line-joiner.ts'
+import { MismatchError, NoRowsError, UnreadableError } from '../../table/errors.ts'
+
+/** The comma is tried first, for backward compatibility. */
+const DELIMITERS: readonly Delimiter[] = [',', ';', '\t', '|']
+
+/** The header must be within this many non-blank lines. */
+const MAX_LINES = 100
+const HEADER_SETTING = "the data set's csv.header"
+const IN_COMMENT = 'it begins like a comment'
+const BELOW_OTHERS = 'a line above it is as wide or looks like data'
+export const COMMENT = /^\s*(?:#+|\/\/|%)\s*/
+
+export interface Header {
+  readonly line: number
+  readonly delimiter: Delimiter
+  /** Column names after applying `rename`. */
+  readonly columns: readonly string[]
+  /** The raw header cells, used to recognize a repeated header. */
+  readonly cells: readonly string[]
+  /** Index of each column that the manifests name. */
+  readonly positions: ReadonlyMap<string, number>
+  /** Guesses made while finding the header. */
+  readonly notes: readonly string[]
+}
+
+type Candidate = Header & ColumnMatches
+
+export interface HeaderMatch {
+  readonly header: Header
+  /** Number of consumed lines that are neither the header nor in `below`. */
+  readonly above: number
+  /** Lines after the header that were consumed before it was confirmed. */
+  readonly below: readonly Line[]
+}
+
+export class HeaderSearch {
+  readonly #model: TableSettings
+  readonly #delimiters: readonly Delimiter[]
+  readonly #names: readonly string[]
+  /** Consumed lines that may include the header. */
+  readonly #lines: Line[] = []
+  #count = 0
+  /** For each delimiter, the most non-empty cells in any line so far. */
+  readonly #cells = new Map<Delimiter, number>()
+  /** The closest match so far, used in the error message. */
+  #best: Candidate | undefined
+  #comment: Candidate | undefined
+  /** Has all names, but an earlier line is as wide or looks like data. Used unless a better candidate follows. */
+  #fallback: Candidate | undefined
+  #isBelowData = false
+
+  constructor(model: TableSettings) {
+    this.#model = model
+    const { delimiter } = model.csv ?? {}
+    this.#delimiters = delimiter === undefined ? DELIMITERS : [delimiter]
+    this.#names = listNamedColumns(model)
+  }
+
+  /** Consumes the next non-blank line. Returns undefined until the header is found. */
+  push(line: Line): HeaderMatch | undefined {
+    this.#count += 1
+    const names = this.#model.csv?.header
+    if (names) return this.#matchDeclared(names, line)
+    if (!this.#isBelowData && COMMENT.test(line.text)) {
+      this.#checkComment(line)
+      return undefined
+    }
+    this.#lines.push(line)
+    const found = this.#isBelowData ? this.#searchBelowData(line) : this.#searchAboveData(line)
+    return found ?? (this.#lines.length > MAX_LINES ? this.end() : undefined)
+  }
+
+  /** Called at end of file or at the line limit. Returns the fallback candidate or throws. */
+  end(): HeaderMatch {
+    const names = this.#model.csv?.header
+    if (names && this.#lines[0]) throw this.#wrongLength(names, this.#lines[0])
+    if (this.#comment) return this.#toMatch(this.#comment, [], IN_COMMENT)
+    const header = this.#fallback
+    if (!header) throw this.#failure()
+    return this.#toMatch(
+      header,
+      this.#lines.filter(({ line }) => line > header.line),
+      BELOW_OTHERS,
+    )
+  }
+
+  #checkComment({ text, line }: Line): void {
+    const candidates = [text, text.replace(COMMENT, '')].flatMap((names) => this.#candidates(names, line))
+    this.#comment = candidates.find((candidate) => this.#hasAllNames(candidate)) ?? this.#comment
+  }
+
+  #searchAboveData(line: Line): HeaderMatch | undefined {
+    const candidates = this.#candidates(line.text, line.line)
+    const header = candidates.find((candidate) => this.#hasAllNames(candidate))
+    const isFirst = this.#count === 1
+    if (header && (isFirst || this.#isBelowTitles(header))) return this.#toMatch(header, [])
+    const reachedData = candidates.some((candidate) => isData(candidate) || this.#fitsComment(candidate))
+    if (reachedData && this.#comment) return this.#toMatch(this.#comment, [line], IN_COMMENT)
+    if (reachedData && this.#fallback) return this.end()
+    for (const { delimiter, columns } of candidates)
+      this.#cells.set(delimiter, Math.max(this.#cells.get(delimiter) ?? 0, countNonEmpty(columns)))
+    this.#best = [this.#best, ...candidates].reduce(pickBetter)
+    if (header && hasOnlyNames(header.cells)) this.#fallback = pickBetter(this.#fallback, header)
+    this.#isBelowData = reachedData
+    return undefined
+  }
+
+  /** A numeric line may be a title or a headerless row. Below it, a header must contain no numbers. */
+  #searchBelowData({ text, line }: Line): HeaderMatch | undefined {
+    const candidates = this.#delimiters.flatMap((delimiter) => {
+      const cells = splitCells(text, delimiter) ?? []
+      return cells.length > 1 && hasOnlyNames(cells) ? [this.#candidate(cells, delimiter, line)] : []
+    })
+    const header = candidates.find((candidate) => this.#hasAllNames(candidate))
+    if (header) return this.#toMatch(header, [], BELOW_OTHERS)
+    const best = candidates.length > 0 && this.#best && isData(this.#best) ? undefined : this.#best
+    this.#best = [best, ...candidates].reduce(pickBetter)
+    return undefined
+  }
+
+  /** With `csv.header`, the first line that splits into that many cells determines the delimiter. */
+  #matchDeclared(names: readonly string[], line: Line): HeaderMatch | undefined {
+    this.#lines.push(line)
+    const delimiter = this.#delimiters[this.#cellCounts(line).indexOf(names.length)]
+    if (delimiter === undefined) return this.#lines.length > MAX_LINES ? this.end() : undefined
+    const header = this.#candidate(names, delimiter, line.line)
+    if (this.#hasAllNames(header)) return { header, above: 0, below: this.#lines }
+    throw mismatchError(header.missing, this.#model, `in ${HEADER_SETTING}`)
+  }
+
+  #cellCounts({ text }: Line): number[] {
+    return this.#delimiters.map((delimiter) => splitCells(text, delimiter)?.length ?? 0)
+  }
+
+  #wrongLength(names: readonly string[], line: Line): Error {
+    const cells = Math.max(...this.#cellCounts(line))
+    return new UnreadableError(
+      `line ${line.line} has ${cells} cells, expected ${names.length} as in ${HEADER_SETTING}`,
+    )
+  }
+
+  /** @param doubt why the header is uncertain */
+  #toMatch(header: Header, below: readonly Line[], doubt?: string): HeaderMatch {
+    const notes = [
+      ...(doubt ? [`line ${header.line} is used as the header, although ${doubt}`] : []),
+      ...matchColumns(Object.keys(this.#model.rename ?? {}), header.cells).notes,
+      ...header.notes,
+    ]
+    return { header: { ...header, notes }, above: this.#count - below.length - 1, below }
+  }
+
+  #candidates(text: string, line: number): Candidate[] {
+    return this.#delimiters.flatMap((delimiter) => {
+      const cells = splitCells(text, delimiter)
+      return cells ? [this.#candidate(cells, delimiter, line)] : []
+    })
+  }
+
+  #candidate(cells: readonly string[], delimiter: Delimiter, line: number): Candidate {
+    const columns = renameColumns(cells, this.#model.rename)
+    return { line, delimiter, cells, columns, ...matchColumns(this.#names, columns) }
+  }
+
+  #hasAllNames({ columns, missing }: Candidate): boolean {
+    const { featureColumns, labelColumns } = this.#model
+    return missing.length === 0 && (featureColumns !== undefined || columns.length > labelColumns.length)
+  }
+
+  /** A header is wider than the titles above it and not numeric; otherwise a row containing a name could match. */
+  #isBelowTitles(header: Candidate): boolean {
+    return !isData(header) && countNonEmpty(header.columns) > (this.#cells.get(header.delimiter) ?? 0)
+  }
+
+  #fitsComment({ delimiter, columns }: Candidate): boolean {
+    return this.#comment?.delimiter === delimiter && this.#comment.columns.length === columns.length
+  }
+
+  #failure(): Error {
+    const best = this.#best
+    if (!best)
+      return new (this.#count === 0 ? NoRowsError : UnreadableError)(
+        'it is empty; expected a header line and rows of numbers',
+      )
+    if (!this.#hasAllNames(best))
+      return mismatchError(best.missing, this.#model, `in the header: ${describe(best)}`)
+    return new MismatchError(
+      `line ${best.line} has the expected column names, but also numbers; if it is the header, list the lines above it in the data set's csv.skipLines`,
+    )
+  }
+}
+
+function mismatchError(missing: readonly string[], model: TableSettings, where: string): Error {
+  if (missing.length === 0) return new UnreadableError('every column is a label; expected features too')
+  return new MismatchError(`${describeMissing(missing, model)} not ${where}`)
+}
+
+function countNonEmpty(columns: readonly string[]): number {
+  return columns.filter((column) => column.trim() !== '').length
+}
+
+function hasOnlyNames(cells: readonly string[]): boolean {
+  return !cells.some(isNumber)
+}
+
+function isData({ columns }: Header): boolean {
+  return columns.length > 1 && columns.filter(isNumber).length * 2 > columns.length
+}
+
+function pickBetter(one: Candidate | undefined, other: Candidate | undefined): Candidate | undefined {
+  if (!one || !other) return one ?? other
+  if (one.missing.length !== other.missing.length)
+    return one.missing.length < other.missing.length ? one : other
+  return one.columns.length >= other.columns.length ? one : other
+}
+
+/** Describes the line by counts only, because in a headerless file it is a data row. */
+function describe({ line, columns }: Candidate): string {
+  const { length } = columns
+  const numbers = columns.filter(isNumber).length
+  if (length === 1) {
+    return `line ${line} has no comma, semicolon, tab or |; if something else separates cells, set the data set's csv.delimiter`
+  }
+  if (numbers * 2 >= length) {
+    const seen = `line ${line} looks like data (${numbers} of its ${length} cells are numbers)`
+    return `${seen}; write a line above it that names the columns, or name them in ${HEADER_SETTING}`
+  }
+  return `line ${line} has ${length} other names; use the data set's rename to map columns to the expected names`
+}

@@ -1,0 +1,113 @@
+// The column roles, output matrix and scanner of a CSV file. Built from the first row, because trailing columns with
+// neither a name nor a value in that row are ignored.
+import type { KeyColumn } from '../../table/row-keys.ts'
+import { isBlank } from '../../table/parse-cell.ts'
+import { type ColumnRole, type Roles, checkUniqueNames, assignRoles } from '../../table/columns.ts'
+import type { DecimalMark } from '../../table/decimal-marks.ts'
+import type { Header } from './header.ts'
+import { Matrix } from '../../table/matrix.ts'
+import { DeclaredMissing } from '../../table/missing.ts'
+import type { Destination, ScannerConfig } from './scanner-config.ts'
+import { ANY_USE, RowScanner } from './scanner.ts'
+import type { TableSettings } from '../../table/settings.ts'
+
+export interface Layout extends Roles {
+  readonly columns: readonly string[]
+  /** All roles, in column order. */
+  readonly used: readonly ColumnRole[]
+  /** Minimum number of cells that covers every required column. */
+  readonly neededCells: number
+  /** Number of the first line split into cells below the header. */
+  readonly firstLine: number
+  readonly matrix: Matrix
+  /** Absent if a column has several roles. All rows then take the slow path. */
+  readonly scanner: RowScanner | undefined
+  /** The scanner's decimal mark. The other mark is accepted only in quoted cells. */
+  readonly mark: DecimalMark
+}
+
+interface LayoutOptions {
+  readonly firstRow: readonly string[]
+  readonly firstLine: number
+  readonly keyColumns: readonly KeyColumn[]
+  readonly maximumRows: number
+}
+
+export function createLayout(
+  header: Header,
+  settings: TableSettings,
+  { firstRow, firstLine, keyColumns, maximumRows }: LayoutOptions,
+): Layout {
+  const { positions, delimiter } = header
+  const columns = trimEmptyColumns(header, firstRow)
+  checkUniqueNames(columns)
+  const roles = assignRoles(columns, { places: positions, keyColumns }, settings)
+  const matrix = new Matrix({ features: roles.features.length, labels: roles.labels.length, maximumRows })
+  const destinations = planDestinations(columns.length, roles, () => matrix.rows)
+  const hasCommas = delimiter !== ',' && firstRow.some((cell) => cell.includes(','))
+  const mark = settings.csv?.decimal ?? (hasCommas ? ',' : '.')
+  const scanner = destinations && createScanner(destinations, settings, { delimiter, mark })
+  const used = [...roles.features, ...roles.labels, ...roles.keys].sort(
+    (one, other) => one.column - other.column,
+  )
+  const neededCells = (used.findLast(({ isOptional }) => !isOptional)?.column ?? 0) + 1
+  return { ...roles, columns, used, neededCells, firstLine, matrix, scanner, mark }
+}
+
+function trimEmptyColumns({ columns, positions }: Header, firstRow: readonly string[]): readonly string[] {
+  const isNamed = new Set(positions.values())
+  const isEmpty = (column: number) =>
+    column >= 0 && isBlank(columns[column]) && isBlank(firstRow[column]) && !isNamed.has(column)
+  let count = columns.length
+  while (isEmpty(count - 1)) count -= 1
+  return columns.slice(0, count)
+}
+
+function createScanner(
+  columns: readonly Destination[],
+  settings: TableSettings,
+  { delimiter, mark }: { readonly delimiter: string; readonly mark: DecimalMark },
+): RowScanner {
+  const { csv } = settings
+  const code = (text: string): number => text.charCodeAt(0)
+  const scanner = new RowScanner({
+    columns,
+    delimiter: code(delimiter),
+    // In a comma-separated file, decimal commas must be quoted.
+    decimal: delimiter === mark ? -1 : code(mark),
+    quotedDecimals: (csv?.decimal ? [csv.decimal] : ['.', ',']).map(code),
+    comment: csv?.comment?.charCodeAt(0),
+    lacksLabel: missingLabelTest(settings),
+  })
+  if (csv?.decimal) scanner.knownUses = ANY_USE
+  return scanner
+}
+
+/** Returns undefined if no number is declared to mark a missing label. */
+function missingLabelTest({
+  missing,
+  labelColumns,
+  labelClasses,
+}: TableSettings): ScannerConfig['lacksLabel'] {
+  const { numbers } = new DeclaredMissing(missing)
+  if (numbers.length === 0 || labelClasses) return undefined
+  return (values, first) => labelColumns.some((_, place) => numbers.includes(values[first + place] ?? NaN))
+}
+
+/** Returns undefined if a column has more than one role, which the scanner cannot handle. */
+function planDestinations(
+  columns: number,
+  { features, labels, keys }: Roles,
+  nextRow: () => number,
+): Destination[] | undefined {
+  const taken = [...features, ...labels, ...keys].map(({ column }) => column)
+  if (new Set(taken).size < taken.length) return undefined
+  const destinations = Array.from({ length: columns }, (): Destination => ({ part: 'nowhere', place: 0 }))
+  for (const [place, { column, classes, isOptional }] of features.entries())
+    destinations[column] = { part: 'features', place, classes, isOptional }
+  for (const [place, { column, classes }] of labels.entries())
+    destinations[column] = { part: 'labels', place, classes }
+  for (const { column, key } of keys)
+    destinations[column] = { part: 'nowhere', place: 0, consume: (text) => key.put(nextRow(), text) }
+  return destinations
+}

@@ -1,0 +1,81 @@
+// Joins the lines of a quoted multi-line cell. A stray quote loses only its own line, because the lines after it are
+// parsed again.
+import { type Delimiter, splitCells } from '../../table/parse-cell.ts'
+
+export interface Line {
+  readonly text: string
+  /** Line number; for joined lines, the first one's. */
+  readonly line: number
+  /** Whether the line is unterminated and so may be partially written. */
+  readonly isUnterminated?: boolean
+  /** Set if the line follows NUL bytes: `cutting` if they truncated a preceding line, otherwise `alone`. */
+  readonly afterZeros?: 'alone' | 'cutting'
+}
+
+/** Available once the header is found. */
+interface RowFormat {
+  readonly delimiter: Delimiter
+  /** Whether the number of cells is valid for a row. */
+  fits(cells: readonly string[]): boolean
+}
+
+const [MAX_LINES, MAX_CHARACTERS] = [64, 65_536]
+
+export class LineJoiner {
+  readonly #emit: (line: Line) => void
+  readonly #form: () => RowFormat | undefined
+  #open: Line[] = []
+  #characters = 0
+
+  constructor(emit: (line: Line) => void, form: () => RowFormat | undefined) {
+    this.#emit = emit
+    this.#form = form
+  }
+
+  get isOpen(): boolean {
+    return this.#open.length > 0
+  }
+
+  push(line: Line): void {
+    if (!this.isOpen && !this.#endsInQuotes(line.text)) {
+      this.#emit(line)
+      return
+    }
+    this.#open.push(line)
+    this.#characters += line.text.length
+    // A continuation line starts inside quotes, so the earlier lines need not be split again.
+    const closes = this.#open.length > 1 && line.text.includes('"') && !this.#endsInQuotes(`"\n${line.text}`)
+    if (closes) this.#close(this.#open.map((part) => part.text).join('\n'), line)
+    else if (this.#open.length > MAX_LINES || this.#characters > MAX_CHARACTERS) this.#abandonJoin()
+  }
+
+  end(): void {
+    while (this.isOpen) this.#abandonJoin()
+  }
+
+  #endsInQuotes(text: string): boolean {
+    if (!text.includes('"')) return false
+    const form = this.#form()
+    if (!form) return text.split('"').length % 2 === 0
+    return !splitCells(text, form.delimiter) && splitCells(`${text}"`, form.delimiter) !== undefined
+  }
+
+  #close(text: string, last: Line): void {
+    const form = this.#form()
+    if (form && !form.fits(splitCells(text, form.delimiter) ?? [])) this.#abandonJoin()
+    else this.#emit({ ...last, ...this.#drain()[0], text, isUnterminated: last.isUnterminated === true })
+  }
+
+  #abandonJoin(): void {
+    const [first, ...others] = this.#drain()
+    if (first) this.#emit(first)
+    for (const line of others) this.push(line)
+  }
+
+  #drain(): readonly Line[] {
+    const lines = this.#open
+    this.#open = []
+    this.#characters = 0
+    return lines
+  }
+}

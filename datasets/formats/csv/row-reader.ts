@@ -1,0 +1,281 @@
+// Reads the CSV rows below the header. Simple rows take the byte scanner (fast path); others are parsed as text (slow
+// path).
+import { type Skipped, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
+
+import type { RowKeyReader } from '../../table/row-keys.ts'
+import { BadLines } from './bad-lines.ts'
+import { type Delimiter, type ParsedCell, isBlank, splitCells } from '../../table/parse-cell.ts'
+import { CellReader, type PointMeaning } from '../../table/cell-reader.ts'
+import type { ColumnRole } from '../../table/columns.ts'
+import type { Header } from './header.ts'
+import { type Layout, createLayout } from './layout.ts'
+import type { Matrix, MatrixBlock } from '../../table/matrix.ts'
+import {
+  type SplitLine,
+  beginsInNumber,
+  noteIncompleteRow,
+  isEmptyRow,
+  isGroupAnnotation,
+  isComment,
+} from './non-data-lines.ts'
+import { notePandasIndex } from '../../table/pandas-index.ts'
+import type { Rows } from '../../table/table.ts'
+import { resolveMissingValues, forEachInteger } from './scanned-rows.ts'
+import { OTHER_MARK } from './scanner.ts'
+import type { TableSettings } from '../../table/settings.ts'
+import { ShortRows } from './short-rows.ts'
+import type { Line } from './line-joiner.ts'
+import { Totals } from './totals.ts'
+import { UnreadableError } from '../../table/errors.ts'
+import { DECLARED_MISSING, type Diagnosis } from '../../table/diagnosis.ts'
+
+const DECIMAL_MARK = "name the decimal mark in the data set's csv.decimal"
+/** Maximum number of non-data lines between the header and the row that determines the layout. */
+const LINES_BEFORE_LAYOUT = 10
+
+const MAX_NOTES = 3
+
+const POINTS: Partial<Record<Delimiter, PointMeaning>> = { ',': 'decimal', ';': 'unknown' }
+
+/** Budgets for sampling scanned rows in the precision check. */
+const [FIRST_LOOK_BYTES, LOOK_BYTES, LOOK_SHARE] = [16_384, 2048, 0.01]
+const LONG_NUMBER = /\d[\d.,]{7}/
+
+interface Context {
+  readonly maximumRows: number
+  /** Length of the file's text, if known. */
+  readonly bytes: number | undefined
+  readonly keys: RowKeyReader
+  /** The reader increments these counts. */
+  readonly skipped: Skipped
+  readonly allowsShortRows: boolean
+}
+
+export class CsvRowReader {
+  readonly #header: Header
+  readonly #model: TableSettings
+  readonly #context: Context
+  readonly #cells: CellReader
+  readonly #bad: BadLines
+  readonly #short: ShortRows
+  readonly #totals: Totals
+  readonly #notes: string[] = []
+  /** Bytes consumed by the rows so far. */
+  #bytes = 0
+  #sampledBytes = 0
+  #layout: Layout | undefined
+
+  constructor(header: Header, model: TableSettings, context: Context) {
+    this.#header = header
+    this.#model = model
+    this.#context = context
+    this.#cells = new CellReader(model, 'line')
+    this.#bad = new BadLines(header, this.#cells, context.skipped, model.rename)
+    this.#short = new ShortRows(context.allowsShortRows)
+    const layout = (): Layout => this.#layout as Layout
+    this.#totals = new Totals({
+      rows: () => layout().matrix.rows,
+      add: (line) => this.#add(line),
+      getValues: ({ cells }) => layout().features.map((role) => this.#read(cells, role)?.value ?? NaN),
+      sumsFrom: (row) => layout().matrix.sumsFrom(row),
+    })
+  }
+
+  get delimiter(): Delimiter {
+    return this.#header.delimiter
+  }
+
+  fits(cells: readonly string[]): boolean {
+    const { length } = this.#layout?.columns ?? this.#header.columns
+    return cells.length >= (this.#layout?.neededCells ?? 1) && isEmptyRow(cells.slice(length))
+  }
+
+  /**
+   * Fast path: reads simple rows up to the first line that needs the slow path. Returns its offset and the row count.
+   * @param line number of the first line
+   */
+  scan(bytes: Buffer, start: number, end: number, line: number): { at: number; rows: number } {
+    if (!this.#layout?.scanner || this.#cells.marks.isUndecided || this.#totals.isHolding)
+      return { at: start, rows: 0 }
+    const { matrix, scanner } = this.#layout
+    const before = matrix.rows
+    let at = start
+    let target = this.#target(matrix)
+    while (target && at < end) {
+      const [first, row] = [line + matrix.rows - before, target.row]
+      const next = scanner.scan(bytes, at, end, target)
+      this.#findMissing(target, row, first)
+      this.#samplePrecision(bytes, at, next, first)
+      this.#bytes += next - at
+      at = next
+      if (target.row < target.rows) break
+      target = this.#target(matrix)
+    }
+    return { at, rows: matrix.rows - before }
+  }
+
+  push(line: Line): void {
+    const { text, isUnterminated: isCut } = line
+    const cells = splitCells(text, this.#header.delimiter)
+    if (isCut && this.#model.grows && !isComment(text))
+      countSkipped(this.#context.skipped, 'unterminatedLine')
+    else if (!cells) this.#bad.handleUnsplit(line)
+    else if (isEmptyRow(cells) || isGroupAnnotation(text)) countSkipped(this.#context.skipped, 'comment')
+    else this.#processCells(line, cells)
+  }
+
+  /** For damage that is detected before a line is split. */
+  skipBrokenLine(diagnosis: Diagnosis, line: number): void {
+    this.#cells.skipBrokenLine(diagnosis, line)
+  }
+
+  async end(): Promise<Rows> {
+    const { columns, features, matrix } = (this.#layout ??= this.#createLayout([], 0))
+    const { keys, skipped } = this.#context
+    const totals = this.#totals.end()
+    this.#short.check(matrix.rows)
+    const checked = this.#cells.check(POINTS[this.#header.delimiter] ?? 'usual', DECIMAL_MARK, matrix.rows)
+    const featureColumns =
+      this.#model.featureColumns ?? features.map(({ column }) => (columns[column] ?? '').trim())
+    const { delimiter, line } = this.#header
+    const decimal = this.#cells.form.decimal ?? (this.#cells.marks.hasCommas ? ',' : '.')
+    return {
+      notes: [
+        ...(checked.notes ?? []),
+        ...this.#header.notes,
+        ...notePandasIndex(featureColumns),
+        ...this.#bad.notes,
+        ...totals,
+        ...this.#short.notes,
+        ...this.#notes,
+      ],
+      rows: matrix.rows,
+      ...(checked.skippedAt && { skippedAt: checked.skippedAt }),
+      skipped: sumSkipped([skipped, checked.skipped, { totals: this.#totals.count }]),
+      detected: [
+        { format: 'CSV', delimiter, decimal, ...(!this.#model.csv?.header && { headerLine: line }) },
+      ],
+      ...keys.keys(matrix.rows),
+      featureColumns,
+      ...(await matrix.finish()),
+    }
+  }
+
+  #processCells(given: Line, cells: string[]): void {
+    this.#bytes += given.text.length + 1
+    // Rebuild the layout until the first data row, because the lines above it are not representative.
+    const isOpen =
+      this.#layout?.matrix.rows === 0 &&
+      !this.#totals.isHolding &&
+      given.line <= this.#header.line + LINES_BEFORE_LAYOUT
+    if (!this.#layout || isOpen)
+      this.#layout = this.#createLayout(cells, this.#layout?.firstLine ?? given.line)
+    const layout = this.#layout
+    while (cells.length > layout.columns.length && isBlank(cells.at(-1))) cells.pop()
+    const line = { ...given, cells, wrong: this.#findInvalid(cells, given.isUnterminated === true) }
+    const isRow = this.#isRow(line, layout)
+    const isValue = (column: number): boolean =>
+      layout.used.some((role) => role.column === column && !role.key && !line.wrong.includes(role))
+    if (this.#totals.consume(line, isRow, isValue)) return
+    if (isRow) {
+      this.#totals.release()
+      this.#add(line)
+    } else this.#bad.handle(line, layout)
+  }
+
+  /** Runs in time proportional to the line's cells, regardless of the header's width. */
+  #findInvalid(cells: readonly string[], isCut: boolean): ColumnRole[] {
+    const wrong: ColumnRole[] = []
+    for (const role of (this.#layout as Layout).used) {
+      if (role.column >= cells.length) break
+      // An empty last cell of an unterminated line may not be written yet, so it does not count as missing.
+      const isOpen = isCut && role.column === cells.length - 1
+      if (!this.#read(cells, isOpen ? { ...role, isOptional: false } : role)) wrong.push(role)
+    }
+    return wrong
+  }
+
+  #isRow(line: SplitLine, layout: Layout): boolean {
+    const { cells, wrong, text, afterZeros } = line
+    if (wrong.length > 0 || (afterZeros && beginsInNumber(line, layout))) return false
+    if (cells.length >= layout.columns.length) return cells.length === layout.columns.length
+    if (cells.length < layout.neededCells || isComment(text)) return false
+    return line.isUnterminated ? this.#short.areAllowed : this.#short.accept(layout.matrix.rows)
+  }
+
+  #createLayout(firstRow: readonly string[], firstLine: number): Layout {
+    const { keys, maximumRows } = this.#context
+    return createLayout(this.#header, this.#model, {
+      firstRow,
+      firstLine,
+      keyColumns: keys.columns,
+      maximumRows,
+    })
+  }
+
+  #target(matrix: Matrix): MatrixBlock | undefined {
+    const { bytes } = this.#context
+    return matrix.getWriteBlock(bytes === undefined ? undefined : this.#bytes / bytes)
+  }
+
+  #add(given: SplitLine): void {
+    const { cells, line } = given
+    const { matrix, features, labels, keys, scanner, mark } = this.#layout as Layout
+    const target = this.#target(matrix)
+    if (!target) throw new UnreadableError(`it has more than ${this.#context.maximumRows} rows`)
+    const wereOpen = this.#cells.marks.isUndecided
+    const read = (role: ColumnRole): number => {
+      const { value = NaN, mark: used, use = 0 } = this.#read(cells, role) ?? {}
+      if (used) this.#cells.marks.note(used, use, line, role.column)
+      else this.#cells.marks.noteInteger(value, role.column)
+      return value
+    }
+    const { values, firstLabel, row } = target
+    values.set(features.map(read), row * features.length)
+    values.set(labels.map(read), firstLabel + row * labels.length)
+    for (const { key, column } of keys) key.put(matrix.rows, cells[column] ?? '')
+    if (this.#cells.marks.isUndecided && !wereOpen)
+      forEachInteger(target, { features, labels }, (value, column) => {
+        this.#cells.marks.noteInteger(value, column)
+      })
+    this.#notePrecision(cells, line)
+    if (this.#notes.length < MAX_NOTES) this.#notes.push(...noteIncompleteRow(given, this.#layout as Layout))
+    target.row += 1
+    this.#cells.marks.endRow()
+    if (scanner && !this.#cells.form.decimal)
+      scanner.knownUses =
+        this.#cells.marks.uses(mark) | (this.#cells.marks.uses(mark === '.' ? ',' : '.') << OTHER_MARK)
+  }
+
+  #read(cells: readonly string[], role: ColumnRole): ParsedCell | undefined {
+    return this.#cells.read(cells[role.column] ?? '', role)
+  }
+
+  /** @param line line number of row `first` */
+  #findMissing(target: MatrixBlock, first: number, line: number): void {
+    const { numbers } = this.#cells.form.missing
+    for (const { role, row } of resolveMissingValues(target, this.#layout as Layout, { numbers, first }))
+      this.#cells.addError(DECLARED_MISSING, line + row - first, role)
+  }
+
+  /** Checks a sample of the scanned rows, which is enough because precision loss affects a whole column. */
+  #samplePrecision(bytes: Buffer, start: number, end: number, line: number): void {
+    if (this.#sampledBytes > FIRST_LOOK_BYTES + this.#bytes * LOOK_SHARE) return
+    const text = bytes.toString('latin1', start, Math.min(end, start + LOOK_BYTES))
+    this.#sampledBytes += text.length
+    if (!LONG_NUMBER.test(text)) return
+    // Drop the last line, which may be truncated.
+    const rows = text.split(/\r\n?|\n/).slice(0, -1)
+    for (const [index, row] of rows.entries())
+      this.#notePrecision(splitCells(row, this.#header.delimiter) ?? [], line + index)
+  }
+
+  #notePrecision(cells: readonly string[], line: number): void {
+    const { features, labels } = this.#layout as Layout
+    for (const role of [...features, ...labels]) {
+      const cell = cells[role.column]
+      const value = role.classes || isBlank(cell) ? NaN : Number(cell?.replace(',', '.'))
+      if (!Number.isNaN(value)) this.#cells.precision.note(role, line, value)
+    }
+  }
+}

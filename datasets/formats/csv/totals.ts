@@ -1,0 +1,100 @@
+// Detects totals lines by their first word. "average" can also be a data value, so a valid row is dropped only with
+// more evidence: it is among the last lines, it equals the sum of the rows above, or its keyword is unambiguous.
+import { isBlank } from '../../table/parse-cell.ts'
+import type { SplitLine } from './non-data-lines.ts'
+
+const TOTAL =
+  /^(?:(?:grand |sub-?)?totals?|sum(?:me|ma)?|(?:ins)?gesamt(?:summe)?|average|avg|mean|mittelwert|durchschnitt) ?:?$/
+const CERTAIN = /^(?:grand|sub|gesamtsumme)|:$/
+/** Maximum number of trailing totals lines. */
+const MAX_LINES = 5
+/** Relative tolerance, because totals are rounded. */
+const TOLERANCE = 0.001
+
+/** Access to the table being read. */
+interface Sink {
+  rows(): number
+  add(line: SplitLine): void
+  /** Returns the line's feature values. */
+  getValues(line: SplitLine): readonly number[]
+  /** Sums each feature from this row on. */
+  sumsFrom(row: number): Float64Array
+}
+
+export class Totals {
+  readonly #sink: Sink
+  /** Keywords found to mark totals (true) or to be data values (false). */
+  readonly #meanings = new Map<string, boolean>()
+  /** Buffered lines, by keyword, that count as totals if no data row follows. */
+  readonly #held = new Map<string, SplitLine>()
+  /** Index of the first row after the last keyword line. */
+  #firstRow = 0
+  readonly #notes: string[] = []
+  /** The first line that is skipped only because an earlier line with the same keyword was a sum. */
+  #firstUncertain: number | undefined
+  count = 0
+
+  constructor(sink: Sink) {
+    this.#sink = sink
+  }
+
+  get isHolding(): boolean {
+    return this.#held.size > 0
+  }
+
+  /**
+   * Returns whether the line was consumed. If not, and it is a row, call `release` before adding it.
+   * @param isValue whether the model reads this column; a class may be named like a totals keyword
+   */
+  consume(line: SplitLine, isRow: boolean, isValue: (column: number) => boolean): boolean {
+    const first = line.cells.findIndex((cell) => !isBlank(cell))
+    const word = (line.cells[first] ?? '').trim().toLowerCase()
+    if (!TOTAL.test(word) || isValue(first)) return false
+    if (isRow && (this.#held.has(word) || this.#held.size === MAX_LINES)) this.release()
+    if (this.#meanings.get(word) === false) return false
+    if (!isRow || this.#isCertain(word, line)) this.count += 1
+    else this.#held.set(word, line)
+    this.#firstRow = this.#sink.rows()
+    return true
+  }
+
+  /** Adds the buffered lines as data rows, because another row follows them. */
+  release(): void {
+    for (const [word, line] of this.#held) {
+      this.#meanings.set(word, false)
+      this.#notes.push(
+        `line ${line.line} begins like a line of totals, but is read as a row, as are others like it`,
+      )
+      this.#sink.add(line)
+    }
+    this.#held.clear()
+  }
+
+  /** Returns the notes. */
+  end(): readonly string[] {
+    if (this.#held.size > this.#sink.rows()) this.release()
+    this.count += this.#held.size
+    const lines = [...this.#held.values()].map(({ line }) => line)
+    if (this.#firstUncertain !== undefined) lines.unshift(this.#firstUncertain)
+    return [
+      ...this.#notes,
+      ...lines.map((line) => `line ${line} is skipped as totals, because of its first word`),
+    ]
+  }
+
+  #isCertain(word: string, line: SplitLine): boolean {
+    if (CERTAIN.test(word)) return true
+    if (this.#addsUp(line, this.#meanings.has(word) ? 1 : 2)) this.#meanings.set(word, true)
+    else if (this.#meanings.has(word)) this.#firstUncertain ??= line.line
+    return this.#meanings.has(word)
+  }
+
+  #addsUp(line: SplitLine, minRows: number): boolean {
+    if (this.#sink.rows() - this.#firstRow < minRows) return false
+    const sums = this.#sink.sumsFrom(this.#firstRow)
+    const isSum = (value: number, place: number): boolean =>
+      Math.abs(value - (sums[place] ?? NaN)) < Math.abs(value) * TOLERANCE
+    const values = this.#sink.getValues(line)
+    return values.filter(isSum).length * 2 >= Math.max(1, values.filter(Boolean).length)
+  }
+}

@@ -1,0 +1,261 @@
+// Reads JSON lines: one object per line, with fields as columns. Columns are inferred from the first lines, since any
+// line may omit a value. Unless the model names its features, later lines must not add fields. Every non-blank line
+// becomes a row or is counted.
+import { type SkipReason, type Skipped, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
+
+import { toNotesField } from '../../table/notes.ts'
+import { matchColumns, renameColumns } from '../../table/match-columns.ts'
+import { getBadRowLimit } from '../../table/problems.ts'
+import type { Rows } from '../../table/table.ts'
+import type { Limits, TableSettings } from '../../table/settings.ts'
+import { NoRowsError, UnreadableError } from '../../table/errors.ts'
+import { NAME_COLUMNS, type Diagnosis } from '../../table/diagnosis.ts'
+import { isContainer, getAtPath } from '../common/nested-fields.ts'
+import { JsonFields } from './json-fields.ts'
+import { TypedRows } from '../common/typed-rows.ts'
+
+const LINE_FEED = 0x0a
+const MAX_LINE_BYTES = 4 * 1024 * 1024
+/** Lines sampled to infer the columns. */
+const SAMPLE_LINES = 1000
+/** Python's NaN and Infinity. Also matches strings, to skip them; the optional last quote keeps it linear. */
+const PYTHON_LITERALS = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|Infinity/g
+
+/** A JavaScript number holds 15 digits, but an id such as a SIM card's has 20. */
+const LONG_INTEGER = /[:,[]\s*-?\d{16}/
+/** Minimum number of trailing status messages that triggers a note. */
+const MIN_LAST_MESSAGES = 10
+
+const OTHER_SPELLING: Diagnosis = {
+  what: 'spells the fields differently from the first lines',
+  remedies: ['split the file into one file per part'],
+}
+const NO_OBJECT: Diagnosis = { what: 'is not a JSON object', remedies: ['write one object per line'] }
+const OTHER_FIELDS: Diagnosis = {
+  what: 'has fields that the first lines lack',
+  remedies: [NAME_COLUMNS],
+}
+
+interface Line {
+  readonly object: object
+  readonly number: number
+  /** Fraction of the file read so far, if known. */
+  readonly share: number | undefined
+}
+
+type Reviver = (key: string, value: unknown, context?: { source?: string }) => unknown
+
+interface Table {
+  readonly columns: JsonFields
+  readonly rows: TypedRows
+}
+
+/** A CSV column name may also start with a brace. In JSON, a key or the end of the object or line follows it. */
+export function looksLikeJson(start: Buffer): boolean {
+  return /^\uFEFF?[\s\0]*(?:\[\s*)?\{[ \t]*(?:["\0]|\}?[ \t]*(?:[\r\n]|$))/.test(
+    start.toString('utf8', 0, 1024),
+  )
+}
+
+export class JsonLinesReader {
+  readonly #settings: TableSettings
+  readonly #limits: Limits
+  #characters = 0
+  #total: number | undefined
+  /** Chunks of the current incomplete line. */
+  #rest: Buffer[] = []
+  #lines = 0
+  /** Buffered until the columns are known. */
+  #first: Line[] = []
+  /** Numbers of invalid lines, buffered until the columns are known. */
+  readonly #broken: number[] = []
+  #table: Table | undefined
+  /** Skipped lines that do not count toward the bad-row limit. */
+  readonly #skipped: Skipped = {}
+  /** The status messages since the last data row. */
+  #lastMessages: { readonly line: number; count: number } | undefined
+  /** One note per kind, about its first line. */
+  readonly #notes: { lateFields?: string; zeros?: string } = {}
+
+  constructor(settings: TableSettings, limits: Limits) {
+    this.#settings = settings
+    this.#limits = limits
+  }
+
+  /** @param total length of the whole text, if known */
+  read(chunk: Buffer, total?: number): void {
+    this.#total = total
+    const end = chunk.lastIndexOf(LINE_FEED) + 1
+    if (end > 0)
+      this.#processLines(Buffer.concat([...this.#rest.splice(0), chunk.subarray(0, end)]).toString())
+    // The caller reuses the chunk.
+    this.#rest.push(Buffer.from(chunk.subarray(end)))
+    if (this.#rest.reduce((sum, part) => sum + part.length, 0) > MAX_LINE_BYTES)
+      throw new UnreadableError(`it has a line of more than ${MAX_LINE_BYTES} bytes`)
+  }
+
+  async end(): Promise<Rows> {
+    this.#lines += 1
+    this.#processLine(
+      Buffer.concat(this.#rest).toString(),
+      this.#settings.grows ? 'unterminatedLine' : 'brokenLine',
+    )
+    const rows = await (this.#table ?? this.#inferColumns()).rows.end()
+    return {
+      ...rows,
+      ...toNotesField([
+        ...Object.values(this.#notes),
+        ...this.#noteLastMessages(rows.rows),
+        ...(rows.notes ?? []),
+      ]),
+      skipped: sumSkipped([rows.skipped, this.#skipped]),
+    }
+  }
+
+  /** @param text ends with a line feed */
+  #processLines(text: string): void {
+    for (let start = 0; start < text.length; start++) {
+      this.#lines += 1
+      if (text.charCodeAt(start) === LINE_FEED) continue
+      const end = text.indexOf('\n', start)
+      this.#characters += end + 1 - start
+      this.#processLine(text.slice(start, end))
+      start = end
+    }
+  }
+
+  /** @param ifCut for an unterminated line: the skip reason to use unless it is a complete object */
+  #processLine(line: string, ifCut?: SkipReason): void {
+    if (line.includes('\0')) this.#processDamaged(line)
+    else if (this.#processObject(line)) return
+    else if (ifCut) countSkipped(this.#skipped, ifCut)
+    else this.#skipBroken(this.#lines)
+  }
+
+  /** A power failure leaves NUL bytes, possibly with truncated lines before and after them. */
+  #processDamaged(line: string): void {
+    let isWhole = true
+    for (const part of line.split(/\0+/)) if (!this.#processObject(part)) isWhole = false
+    if (isWhole)
+      this.#notes.zeros ??= `line ${this.#lines} has zero bytes, which may have replaced whole lines`
+    else countSkipped(this.#skipped, 'zeroBytes')
+  }
+
+  /** Returns false if the text is neither an object nor blank. */
+  #processObject(text: string): boolean {
+    // Also removes a byte-order mark.
+    const json = text.trim()
+    if (json === '') return true
+    const object =
+      json.startsWith('{') && json.endsWith('}') ? parse(json, this.#getReviver(json)) : undefined
+    if (!isContainer(object)) return false
+    const share = this.#total === undefined ? undefined : Math.max(1, this.#characters) / this.#total
+    const line = { object, number: this.#lines, share }
+    if (this.#table) this.#add(this.#table, line)
+    else if (this.#first.push(line) === SAMPLE_LINES) this.#inferColumns()
+    return true
+  }
+
+  #getReviver(json: string): Reviver | undefined {
+    return this.#settings.groupBy && LONG_INTEGER.test(json) ? keepLongIntegers : undefined
+  }
+
+  #inferColumns(): Table {
+    if (this.#first.length === 0) throw this.#noObjectsError()
+    const columns = findColumns(
+      this.#first.map(({ object }) => object),
+      this.#settings,
+    )
+    const rows = new TypedRows(columns.names, this.#settings, { ...this.#limits, unit: 'line' })
+    this.#table = { columns, rows }
+    for (const number of this.#broken) this.#skipBroken(number)
+    for (const line of this.#first) this.#add(this.#table, line)
+    this.#first = []
+    return this.#table
+  }
+
+  #noObjectsError(): UnreadableError {
+    const message = "it has no JSON objects; write one per line, as jq -c '.[]' does"
+    const isCutObject = this.#lines === 1 && Buffer.concat(this.#rest).toString().trim().startsWith('{')
+    return isCutObject ? new NoRowsError(message, this.#skipped) : new UnreadableError(message)
+  }
+
+  #add({ columns, rows }: Table, { object, number, share }: Line): void {
+    const getCell = (column: number): unknown => getAtPath(object, columns.fields[column]?.path ?? [])
+    if (!rows.hasValues(getCell)) {
+      this.#skipMessage(object, number, { columns, rows })
+      return
+    }
+    this.#lastMessages = undefined
+    if (!rows.add(getCell, number, share) || this.#notes.lateFields || columns.covers(object)) return
+    if (!this.#settings.featureColumns) rows.cells.addError(OTHER_FIELDS, number)
+    else
+      this.#notes.lateFields = `line ${number} has more fields or longer lists than the first ${SAMPLE_LINES} lines; these values are not read`
+  }
+
+  #skipMessage(object: object, line: number, { columns, rows }: Table): void {
+    const { names } = new JsonFields([object])
+    const getName = (column: number): string => columns.fields[column]?.name ?? ''
+    if (
+      names.length >= rows.valueColumns.length &&
+      matchColumns(rows.valueColumns.map(getName), names).missing.length === 0
+    ) {
+      rows.cells.skipBrokenLine(OTHER_SPELLING, line)
+      return
+    }
+    countSkipped(this.#skipped, 'otherMessage')
+    this.#lastMessages ??= { line, count: 0 }
+    this.#lastMessages.count += 1
+  }
+
+  /** If a firmware update renames the fields, all later readings look like status messages. */
+  #noteLastMessages(rows: number): string[] {
+    const { line, count = 0 } = this.#lastMessages ?? {}
+    if (count < MIN_LAST_MESSAGES || count <= getBadRowLimit(rows + count, rows)) return []
+    return [`from line ${line} on, no line has the model's fields; check whether they were renamed`]
+  }
+
+  #skipBroken(line: number): void {
+    if (this.#table) this.#table.rows.cells.skipBrokenLine(NO_OBJECT, line)
+    else if (this.#broken.push(line) > SAMPLE_LINES) this.#inferColumns()
+  }
+}
+
+/** If every field is a feature, only labeled lines define columns, so that status messages add none. */
+function findColumns(objects: readonly object[], settings: TableSettings): JsonFields {
+  const all = new JsonFields(objects)
+  if (settings.featureColumns || settings.labelColumns.length === 0) return all
+  const { positions: places, missing } = matchColumns(
+    settings.labelColumns,
+    renameColumns(all.names, settings.rename),
+  )
+  if (missing.length > 0) return all
+  const paths = [...places.values()].map((place) => all.fields[place]?.path ?? [])
+  const labeled = objects.filter((object) => paths.some((path) => getAtPath(object, path) !== undefined))
+  return labeled.length === objects.length ? all : new JsonFields(labeled)
+}
+
+/** Returns undefined for invalid JSON. */
+function parse(text: string, revive?: Reviver): unknown {
+  return (
+    tryParseJson(text, revive) ??
+    (/NaN|Infinity/.test(text) ? tryParseJson(text.replaceAll(PYTHON_LITERALS, asJson), revive) : undefined)
+  )
+}
+
+function tryParseJson(json: string, revive?: Reviver): unknown {
+  try {
+    return JSON.parse(json, revive)
+  } catch {
+    return undefined
+  }
+}
+
+function keepLongIntegers(_key: string, value: unknown, { source = '' } = {}): unknown {
+  return /^-?\d{16,64}$/.test(source) ? BigInt(source) : value
+}
+
+function asJson(word: string): string {
+  if (word === 'NaN') return 'null'
+  return word === 'Infinity' ? '1e999' : word
+}

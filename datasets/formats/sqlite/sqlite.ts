@@ -1,0 +1,197 @@
+// Reads a table or view of an SQLite database without modifying it. Safe to run concurrently with a writer.
+import { existsSync } from 'node:fs'
+import { open, realpath, stat } from 'node:fs/promises'
+import { DatabaseSync } from 'node:sqlite'
+import { setImmediate, setTimeout } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
+
+import type { Rows } from '../../table/table.ts'
+import { MismatchError, UnreadableError } from '../../table/errors.ts'
+import { quote } from '../../table/diagnosis.ts'
+import type { Limits, TableSettings } from '../../table/settings.ts'
+import { STATE_TABLE, checkReadingsFormat } from './readings-version.ts'
+import { queryInProcess } from './query-process.ts'
+import { TypedRows } from '../common/typed-rows.ts'
+
+/** The header byte that marks WAL mode, and its offset. */
+const [WAL_VERSION, VERSION_OFFSET] = [2, 18]
+/** Timeout and poll interval while a writer holds the lock. */
+const [BUSY_MS, RETRY_MS] = [10_000, 10]
+/** Yield to the event loop after this many cells. */
+const BATCH_CELLS = 10_000
+const TABLES =
+  "SELECT name, type FROM sqlite_schema WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'"
+const [BUSY, CANNOT_OPEN] = [5, 14]
+/** A read is retried if a writer opens or closes the database meanwhile. */
+const MAX_ATTEMPTS = 10
+
+export async function readSqlite(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
+  // The WAL file is next to the real database file, not next to a symlink.
+  const file = await realpath(path)
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+    const before = await readFileState(file)
+    const isUnchanged = async (): Promise<boolean> =>
+      (await readFileState(file)).changedNs === before.changedNs
+    try {
+      const rows = await readDatabase(file, before.isClosed, settings, limits)
+      if (!before.isClosed || (await isUnchanged())) return rows
+    } catch (error) {
+      const mayBeRace = before.isClosed || getErrorCode(error) !== undefined
+      if (!mayBeRace || (await isUnchanged())) throw sanitizeError(error)
+    }
+  }
+  throw new UnreadableError('a writer opened or closed it during every read attempt')
+}
+
+interface State {
+  /** The database is in WAL mode but has no WAL file, so no connection has it open. */
+  readonly isClosed: boolean
+  /** Changes when a writer connects (the sign flips) or the last one disconnects and checkpoints the WAL. */
+  readonly changedNs: bigint
+}
+
+async function readFileState(file: string): Promise<State> {
+  const isClosed = (await isWalMode(file)) && !existsSync(`${file}-wal`)
+  const { mtimeNs } = await stat(file, { bigint: true })
+  return { isClosed, changedNs: isClosed ? mtimeNs : -mtimeNs }
+}
+
+async function isWalMode(path: string): Promise<boolean> {
+  await using file = await open(path)
+  const { buffer } = await file.read(Buffer.alloc(1), 0, 1, VERSION_OFFSET)
+  return buffer[0] === WAL_VERSION
+}
+
+async function readDatabase(
+  file: string,
+  isClosed: boolean,
+  settings: TableSettings,
+  limits: Limits,
+): Promise<Rows> {
+  const location = pathToFileURL(file)
+  // Reading in WAL mode creates files next to the database. Without a WAL, immutable mode avoids that.
+  if (isClosed) location.search = 'immutable=1'
+  using database = new DatabaseSync(location, { readOnly: true })
+  await beginReading(database)
+  // A user's own database may use user_version for anything.
+  if (settings.collected) checkReadingsFormat(database)
+  const { name, type } = findTable(database, settings.sqlite?.table)
+  const table = quoteIdentifier(name)
+  const names = database
+    .prepare(`SELECT * FROM ${table}`)
+    .columns()
+    .map((column) => column.name)
+  const rows = new TypedRows(names, settings, { ...limits, unit: 'row' })
+  const wanted = names.map((column, index) => (rows.columns.has(index) ? quoteIdentifier(column) : 'NULL'))
+  const lastRow = settings.collected ? findLastRowId(database, table, settings.lastRow) : undefined
+  const where = lastRow === undefined ? '' : ` WHERE rowid <= ${lastRow}`
+  // Selecting the last column first makes SQLite parse each row's header once instead of once per column.
+  // NOT INDEXED keeps rowid order.
+  const sql = `SELECT ${wanted.toReversed().join(', ')} FROM ${table} NOT INDEXED${where}`
+  const batchRows = Math.ceil(BATCH_CELLS / names.length)
+  if (type === 'view') {
+    // Release the lock: a writer waiting for it would block the child process.
+    database.exec('COMMIT')
+    await addRows(rows, queryInProcess({ location: location.href, sql, timeoutMs: BUSY_MS, batchRows }))
+  } else {
+    const count = rows.checkRowCount((limit) => countRows(database, table + where, limit))
+    await addRows(rows, query(database, sql, batchRows), count)
+  }
+  return {
+    ...(await rows.end()),
+    ...(lastRow !== undefined && { lastRow }),
+    detected: [{ format: 'SQLite' }],
+  }
+}
+
+/** Takes the read lock by polling. SQLite's busy timeout would block the thread, which could then not be stopped. */
+async function beginReading(database: DatabaseSync): Promise<void> {
+  database.exec('BEGIN')
+  for (let waited = 0; ; waited += RETRY_MS) {
+    try {
+      database.exec('SELECT 1 FROM sqlite_schema LIMIT 1')
+      return
+    } catch (error) {
+      // The low byte of an extended result code is the primary one.
+      if (((getErrorCode(error) ?? 0) & 0xff) !== BUSY || waited >= BUSY_MS) throw error
+    }
+    await setTimeout(RETRY_MS)
+  }
+}
+
+function countRows(database: DatabaseSync, from: string, limit: number): number {
+  const sql = `SELECT count(*) AS count FROM (SELECT 1 FROM ${from} LIMIT ${limit})`
+  return Number(database.prepare(sql).get()?.['count'])
+}
+
+async function* query(
+  database: DatabaseSync,
+  sql: string,
+  batchRows: number,
+): AsyncGenerator<Iterable<unknown[]>> {
+  const statement = database.prepare(sql)
+  statement.setReturnArrays(true)
+  statement.setReadBigInts(true)
+  const rows: unknown[][] = []
+  for (const row of statement.iterate() as Iterable<unknown>) {
+    if (rows.push(row as unknown[]) < batchRows) continue
+    yield rows.splice(0)
+    await setImmediate()
+  }
+  yield rows
+}
+
+/** @param batches rows with their cells in reverse order  @param count total number of rows, if known */
+async function addRows(
+  rows: TypedRows,
+  batches: AsyncIterable<Iterable<unknown[]>>,
+  count?: number,
+): Promise<void> {
+  let row = 0
+  for await (const batch of batches) {
+    for (const cells of batch) {
+      row += 1
+      rows.add((column) => cells[cells.length - 1 - column], row, count && row / count)
+    }
+  }
+}
+
+/** Collectors only append rows and delete the oldest, so rowids are stable and increasing. */
+function findLastRowId(database: DatabaseSync, table: string, wanted = Infinity): number {
+  const newest = database.prepare(`SELECT max(rowid) AS newest FROM ${table}`).get()?.['newest']
+  return Math.min(Number(newest ?? 0), wanted)
+}
+
+/** @param wanted the data set's sqlite.table */
+function findTable(database: DatabaseSync, wanted: string | undefined): { name: string; type: string } {
+  const all = database.prepare(TABLES).all() as { name: string; type: string }[]
+  if (wanted !== undefined) {
+    const found = all.find(({ name }) => name === wanted)
+    if (found) return found
+    throw new MismatchError(`table ${quote(wanted)} is not among its ${all.length} tables and views`)
+  }
+  const [first, ...others] = all.filter(({ name, type }) => type === 'table' && name !== STATE_TABLE)
+  if (first && others.length === 0) return first
+  const count = first ? others.length + 1 : 'no'
+  throw new UnreadableError(`it has ${count} tables; name one in the data set's sqlite.table`)
+}
+
+function quoteIdentifier(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`
+}
+
+/** SQLite's error messages may quote the database, so only the description of the error code is passed on. */
+function sanitizeError(error: unknown): unknown {
+  const errcode = getErrorCode(error)
+  if (errcode === undefined) return error
+  const { errstr } = error as { errstr?: string }
+  const remedy =
+    errcode === CANNOT_OPEN
+      ? '; it has a write-ahead log that no process has open: run PRAGMA wal_checkpoint(TRUNCATE) on the node'
+      : ''
+  return new UnreadableError(`SQLite cannot read it: ${errstr}${remedy}`)
+}
+
+function getErrorCode(error: unknown): number | undefined {
+  return (error as { errcode?: number }).errcode
+}

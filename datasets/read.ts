@@ -1,0 +1,98 @@
+// Entry point: reads a data set in any supported format into float32 feature and label matrices, within the size
+// limits. Features are the columns that the model names, in its order, or else every non-label column in file order.
+// Unused columns may contain anything.
+// Errors leave the node, so they identify files, lines and columns by number. They never quote file contents, only
+// names that appear in the manifests.
+import { redactError } from '#lib/redact-errors.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { Rows } from './table/table.ts'
+import type { Limits, TableSettings } from './table/settings.ts'
+import { type LabelsFrom, readDelayedLabels } from './read-delayed-labels.ts'
+import { MismatchError, UnreadableError } from './table/errors.ts'
+import { withReport } from './table/report.ts'
+import { GroupNumbers } from './table/row-keys.ts'
+import { type SampleRows, type SampleSettings, buildSamples } from './windows/samples.ts'
+import { readSeries } from './windows/series.ts'
+import { DataSource, type SourceSettings } from './windows/data-source.ts'
+
+/** The last row numbers that a read saw. */
+export interface LastRows {
+  readonly rows: number
+  /** Last row of the delayed-labels file. */
+  readonly labels?: number | undefined
+}
+
+export interface TableOptions
+  extends
+    Omit<SourceSettings, 'labelColumns' | 'lastRow'>,
+    Omit<SampleSettings, 'maximumBytes' | 'mayLackValues'>,
+    Limits {
+  /** The file with the label columns, if it is a separate one. */
+  readonly labelsFrom?: LabelsFrom | undefined
+  /** The `ends` of an earlier read. Reproduces its rows and ignores rows appended since. */
+  readonly ends?: LastRows | undefined
+  /** Called with the rows before they become samples. */
+  readonly onRows?: ((rows: Rows) => void) | undefined
+}
+
+export interface Table extends SampleRows {
+  readonly ends?: LastRows
+  /** Number of rows before they became samples. */
+  readonly rowsRead: number
+  readonly path: string
+  readonly labelColumns: readonly string[]
+  /** Number of declared classes; 0 for numeric labels. */
+  readonly classes: number
+}
+
+/** @param path a file, or a directory with a glob pattern, such as /data/counts-*.csv */
+export async function readTable(
+  path: string,
+  labelColumns: readonly string[],
+  { maximumBytes, maximumRows, labelsFrom, ends, onRows, ...model }: TableOptions,
+): Promise<Table> {
+  const createSource = (file: string): DataSource =>
+    new DataSource(file, { maximumBytes, maximumRows }, describeError)
+  // Both files must map a device to the same group number.
+  const settings = { ...model, labelColumns, maximumBytes, groupNumbers: labelsFrom && new GroupNumbers() }
+  let file = path
+  try {
+    const rowSettings = { ...settings, lastRow: ends?.rows, ...(labelsFrom && { labelColumns: [] }) }
+    const { rows, isPivoted } = await readSeries(createSource(path), rowSettings)
+    const later =
+      labelsFrom &&
+      (await readDelayedLabels(
+        labelsFrom,
+        path,
+        { ...settings, lastRow: ends?.labels },
+        async (labelsPath, settings) => {
+          file = labelsPath
+          return (await createSource(labelsPath).read({ ...settings, longForm: undefined })).table
+        },
+      ))
+    file = path
+    onRows?.(rows)
+    const forSamples = { ...settings, mayLackValues: isPivoted || model.collected }
+    return {
+      ...{ path, labelColumns, classes: countClasses(model), rowsRead: rows.rows },
+      ends: { rows: rows.lastRow ?? rows.rows, ...(later && { labels: later.lastRow }) },
+      ...buildSamples(later ? withReport(rows, later.report) : rows, forSamples, later?.labels),
+    }
+  } catch (error) {
+    const reason = error instanceof MismatchError ? 'DatasetMismatch' : 'DatasetUnreadable'
+    throw new TrainingFailure(reason, `data set ${file}: ${describeError(error)}`)
+  }
+}
+
+function countClasses({
+  labelClasses,
+  labelLimits,
+}: SampleSettings & Pick<TableSettings, 'labelClasses'>): number {
+  return labelLimits ? labelLimits.length + 1 : (labelClasses?.length ?? 0)
+}
+
+function describeError(error: unknown): string {
+  return error instanceof UnreadableError || error instanceof MismatchError
+    ? error.message
+    : redactError(error)
+}

@@ -1,0 +1,165 @@
+// Parses cells according to their column's role and collects all problems for a single error message. Also decides
+// which bad rows are skipped and counted, identically for every format.
+import { type SkipReason, type Skipped, countSkipped } from '#federation/wire/reports/skipped.ts'
+
+import type { ParsedCell } from './parse-cell.ts'
+import { type CellFormat, type ColumnRole, readCell } from './columns.ts'
+import { DecimalMarks } from './decimal-marks.ts'
+import { DeclaredMissing, isMissing } from './missing.ts'
+import { LOST_IN_FLOAT32, PrecisionCheck } from './precision.ts'
+import { Problems, type Unit } from './problems.ts'
+import type { TableSettings } from './settings.ts'
+import { toNotesField } from './notes.ts'
+import {
+  NAME_COLUMNS,
+  DECLARED_MISSING,
+  TEXT_LABEL,
+  type Diagnosis,
+  diagnoseUnknownClass,
+  diagnoseCell,
+} from './diagnosis.ts'
+
+/**
+ * How to read an ambiguous point, as in 1.234, in a file without decimal commas. `decimal`: as a decimal point, with a
+ * warning if it may separate thousands. `usual`: as a decimal point, but fail in that case. `unknown`: fail unless
+ * other numbers confirm it.
+ */
+export type PointMeaning = 'decimal' | 'usual' | 'unknown'
+
+/** Missing-value words that could also be class names. */
+const CLASS_WORDS = /^\s*(?:bad|none|nil)\s*$/i
+const MAYBE_CLASS: Diagnosis = {
+  what: 'is a word that is treated as a missing label',
+  remedies: ["if it is a class, add it to the EdgeModel's classes; if not, to the data set's missing"],
+}
+
+interface CheckResult {
+  readonly notes?: readonly string[]
+  readonly skipped?: Skipped
+  readonly skippedAt?: readonly string[]
+}
+
+export class CellReader {
+  readonly form: CellFormat
+  readonly marks = new DecimalMarks()
+  readonly precision = new PrecisionCheck()
+  readonly #problems: Problems
+  readonly #unit: Unit
+  readonly #areFeaturesNamed: boolean
+  readonly #timeColumns: readonly (string | undefined)[]
+  readonly #skipped: Skipped = {}
+  /** Rows with a declared-missing label, which do not count toward the bad-row limit. */
+  #exempt = 0
+  #classNote: string | undefined
+
+  constructor({ csv, missing, featureColumns, time }: TableSettings, unit: Unit) {
+    this.#timeColumns = [time?.column, time?.timeOfDayColumn]
+    this.form = { decimal: csv?.decimal, missing: new DeclaredMissing(missing) }
+    this.#problems = new Problems(unit)
+    this.#unit = unit
+    this.#areFeaturesNamed = featureColumns !== undefined
+  }
+
+  get hasSkipped(): boolean {
+    return Object.keys(this.#skipped).length > 0
+  }
+
+  /** Returns undefined if the cell is invalid for its role. */
+  read(cell: string, role: ColumnRole): ParsedCell | undefined {
+    return readCell(cell, role, this.form)
+  }
+
+  /** Records a fatal problem with a cell. @param place line or row number */
+  addCellError(cell: string, role: ColumnRole, place: number): void {
+    this.addError(this.#diagnose(cell, role), place, role)
+  }
+
+  /** Records a fatal problem. Call endLine after a line's last problem. */
+  addError(diagnosis: Diagnosis, place: number, role?: ColumnRole): void {
+    this.#problems.add(...this.#describe(diagnosis, place, role))
+  }
+
+  /** For a cell that `read` rejected: returns the reason to skip its row, or undefined if the problem is fatal. */
+  skipReason(cell: string, { key, isLabel }: ColumnRole): SkipReason | undefined {
+    if (key) return this.#timeColumns.includes(key.name) ? 'invalidTime' : 'missingGroup'
+    return isLabel && (isMissing(cell) || this.form.missing.has(cell)) ? 'missingLabel' : undefined
+  }
+
+  /**
+   * Counts the row as skipped if this invalid cell allows it. The caller must then report nothing else for the row.
+   * @returns false if the row was not skipped
+   */
+  skipRow(cell: string, role: ColumnRole, place: number): boolean {
+    const reason = this.skipReason(cell, role)
+    if (!reason) return false
+    countSkipped(this.#skipped, reason)
+    if (reason === 'missingLabel' && this.form.missing.has(cell)) this.#exempt += 1
+    else {
+      if (role.classes && CLASS_WORDS.test(cell)) this.#classNote ??= this.#warning(MAYBE_CLASS, place, role)
+      this.#tolerate(this.#diagnose(cell, role), place, role)
+    }
+    return true
+  }
+
+  /** Counts a truncated or malformed line. */
+  skipBrokenLine(diagnosis: Diagnosis, place: number): void {
+    countSkipped(this.#skipped, 'brokenLine')
+    this.#tolerate(diagnosis, place)
+  }
+
+  endLine(place: number): void {
+    this.#problems.endLine(place)
+  }
+
+  /**
+   * Throws if a problem was fatal or too many rows were skipped. Otherwise returns the skip counts and notes about
+   * values that may have been misread. Like errors, notes never quote a cell.
+   * @param remedy advice for ambiguous numbers
+   * @param rows number of rows read, excluding skipped ones
+   */
+  check(point: PointMeaning, remedy: string, rows = 0): CheckResult {
+    const notes = this.precision
+      .losses()
+      .map(({ role, place }) => this.#warning(LOST_IN_FLOAT32, place, role))
+    if (this.#classNote) notes.push(this.#classNote)
+    const ambiguous = this.form.decimal ? undefined : this.marks.findAmbiguity(point !== 'unknown')
+    if (ambiguous && point === 'decimal' && !this.marks.hasCommas) {
+      const what = `${ambiguous.what}, and is read with a decimal point`
+      notes.push(this.#warning({ what, remedies: [remedy] }, ambiguous.line))
+    } else if (ambiguous) this.addError({ what: ambiguous.what, remedies: [remedy] }, ambiguous.line)
+    this.#problems.check(rows, this.#exempt, this.#skipped)
+    return {
+      ...toNotesField(notes),
+      ...(this.hasSkipped && { skipped: this.#skipped, skippedAt: this.#problems.describe() }),
+    }
+  }
+
+  #tolerate(diagnosis: Diagnosis, place: number, role?: ColumnRole): void {
+    this.#problems.tolerate(...this.#describe(diagnosis, place, role))
+    this.#problems.endLine(place)
+  }
+
+  #describe(
+    { what, remedies, kind = what }: Diagnosis,
+    place: number,
+    role?: ColumnRole,
+  ): Parameters<Problems['add']> {
+    const useful = this.#areFeaturesNamed ? remedies.filter((remedy) => remedy !== NAME_COLUMNS) : remedies
+    return [`${role?.column} ${kind}`, `${this.#formatLocation(place, role)} ${what}`, useful]
+  }
+
+  #warning({ what, remedies }: Diagnosis, place: number, role?: ColumnRole): string {
+    return [`${this.#formatLocation(place, role)} ${what}`, ...remedies].join('; ')
+  }
+
+  #formatLocation(place: number, role?: ColumnRole): string {
+    return role ? `${this.#unit} ${place}, ${role.title}` : `${this.#unit} ${place}`
+  }
+
+  #diagnose(cell: string, { classes, key, isLabel }: ColumnRole): Diagnosis {
+    if (key) return key.diagnose(cell.trim())
+    if (classes) return diagnoseUnknownClass(classes)
+    if (this.form.missing.has(cell)) return DECLARED_MISSING
+    return diagnoseCell(cell, isLabel ? TEXT_LABEL : undefined)
+  }
+}

@@ -1,0 +1,25 @@
+// Maps a cell to its class index, accepting equivalent spellings: True for true, 1.0 for 1.
+import { parseNumber } from './parse-cell.ts'
+
+/** Class name to index. */
+export class Classes extends Map<string, number> {
+  /** Keyed by normalized name. The value is undefined if several classes normalize to that name. */
+  readonly #byNormalizedName = new Map<string, number | undefined>()
+
+  constructor(names: readonly string[]) {
+    super(names.map((name, number) => [name, number]))
+    for (const [number, name] of names.entries()) {
+      const text = normalize(name)
+      this.#byNormalizedName.set(text, this.#byNormalizedName.has(text) ? undefined : number)
+    }
+  }
+
+  override get(cell: string): number | undefined {
+    return super.get(cell) ?? this.#byNormalizedName.get(normalize(cell))
+  }
+}
+
+function normalize(name: string): string {
+  const text = name.trim().normalize('NFKC').toLowerCase()
+  return String(parseNumber(text)?.value ?? text)
+}

@@ -1,0 +1,31 @@
+// Parses times of day written as up to four digits. Leading zeros are often dropped, so 15 is 15:00 in a column of
+// hours but 00:15 in an hhmm column. Only the whole column can decide, so cells are first stored as negative codes.
+import { UnreadableError } from './errors.ts'
+
+const MINUTE_MS = 60_000
+/** Added to the code to flag a number of three or four digits. */
+const LONG = 10_000
+/** A smaller share of long numbers may be outliers in a column of hours. */
+const MIN_LONG_SHARE = 0.1
+
+/** Returns undefined if the number is neither a valid hour nor valid hhmm. */
+export function encodeClockNumber(digits: string): number | undefined {
+  const number = Number(digits)
+  if (number >= 2500 || number % 100 >= 60) return undefined
+  return -1 - number - (digits.length > 2 ? LONG : 0)
+}
+
+/** Replaces the codes with milliseconds since midnight. */
+export function decodeClockNumbers(values: Float64Array): void {
+  const count = (least: number): number => values.reduce((sum, value) => sum + Number(-1 - value >= least), 0)
+  const isHhmm = count(25) > 0
+  if (isHhmm && count(LONG) < count(0) * MIN_LONG_SHARE)
+    throw new UnreadableError(
+      'the numbers in time.timeOfDayColumn may be hours or hhmm; write them as in 23:59',
+    )
+  for (const [row, value] of values.entries()) {
+    if (value >= 0) continue
+    const number = (-1 - value) % LONG
+    values[row] = (isHhmm ? Math.floor(number / 100) * 60 + (number % 100) : number * 60) * MINUTE_MS
+  }
+}

@@ -1,0 +1,22 @@
+import type { Skipped } from '#federation/wire/reports/skipped.ts'
+
+/** The file is invalid. The message explains why and never quotes file contents. */
+export class UnreadableError extends Error {
+  override readonly name: string = 'Unreadable'
+}
+
+/** The file ends before its first usable row, as after a power failure. Skipped if other files have rows. */
+export class NoRowsError extends UnreadableError {
+  /** Counts at most one row. */
+  readonly skipped: Skipped
+
+  constructor(message: string, skipped: Skipped = {}) {
+    super(message)
+    this.skipped = skipped
+  }
+}
+
+/** The data's columns or labels do not match the manifests. */
+export class MismatchError extends Error {
+  override readonly name = 'MismatchError'
+}

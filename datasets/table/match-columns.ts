@@ -1,0 +1,126 @@
+// Finds the columns that the manifests name, tolerating differences in case, spacing and Unicode form.
+import { listKeyColumns } from './row-keys.ts'
+import type { ModelColumns } from './columns.ts'
+import type { TableSettings } from './settings.ts'
+import { quote } from './diagnosis.ts'
+
+/** Maximum number of names listed in a message. */
+const MAX_NAMES = 10
+const SEARCHES_WITHOUT_INDEX = 8
+
+export interface ColumnMatches {
+  readonly positions: ReadonlyMap<string, number>
+  /** Names that match no column. */
+  readonly missing: readonly string[]
+  /** One for each name that matched only approximately. */
+  readonly notes: readonly string[]
+}
+
+/** Returns all column names that the manifests refer to. */
+export function listNamedColumns(model: ModelColumns): string[] {
+  return [...new Set([...model.labelColumns, ...(model.featureColumns ?? []), ...listKeyColumns(model)])]
+}
+
+export function matchColumns(names: readonly string[], columns: readonly string[]): ColumnMatches {
+  const index = new ColumnIndex(columns)
+  const positions = new Map<string, number>()
+  const taken = new Set<number>()
+  const missing: string[] = []
+  const notes: string[] = []
+  for (const name of names) {
+    const position = index.find(name)
+    positions.set(name, position)
+    // Two names must not match the same column.
+    if (position < 0 || taken.has(position)) missing.push(name)
+    else if (!isSameName(columns[position] ?? '', name)) notes.push(describeInexactMatch(name, position))
+    taken.add(position)
+  }
+  return { positions, missing, notes }
+}
+
+/** Applies the data set's `rename`. Entries that match no column are ignored. */
+export function renameColumns(
+  columns: readonly string[],
+  rename: TableSettings['rename'] = {},
+): readonly string[] {
+  const index = new ColumnIndex(columns)
+  const names = [...columns]
+  for (const [from, to] of Object.entries(rename)) {
+    const position = index.find(from)
+    if (position >= 0) names[position] = to
+  }
+  return names
+}
+
+/** Returns the start of an error message, such as `label column "y" is`. */
+export function describeMissing(missing: readonly string[], { labelColumns }: ModelColumns): string {
+  const names = missing.slice(0, MAX_NAMES).map(quote).join(', ')
+  const more = missing.length > MAX_NAMES ? ` and ${missing.length - MAX_NAMES} more` : ''
+  const kind = new Set(missing).isSubsetOf(new Set(labelColumns)) ? 'label column' : 'column'
+  return missing.length === 1 ? `${kind} ${names} is` : `${kind}s ${names}${more} are`
+}
+
+function isSameName(one: string, other: string): boolean {
+  return one === other || normalizeName(one) === normalizeName(other)
+}
+
+function describeInexactMatch(name: string, position: number): string {
+  return `column ${position + 1} is read as ${quote(name)}, although its name differs in case, spaces, - or _`
+}
+
+type Normalizer = (name: string) => string
+
+/** Finds each name in constant time: an image has 150,000 columns. */
+class ColumnIndex {
+  readonly #columns: readonly string[]
+  /** Built lazily. */
+  readonly #byNormalizer = new Map<Normalizer, ReadonlyMap<string, number>>()
+  #searches = 0
+
+  constructor(columns: readonly string[]) {
+    this.#columns = columns
+  }
+
+  /** Returns the first exact match, else the only approximate match, else -1. */
+  find(name: string): number {
+    // Usually only a label is looked up, and a linear search is cheaper than indexing all names.
+    const searched = this.#searches++ < SEARCHES_WITHOUT_INDEX ? this.#columns.indexOf(name) : -1
+    if (searched >= 0) return searched
+    for (const normalize of [exact, normalizeName, toLowerName, toLooseName]) {
+      const position = this.#getIndex(normalize).get(normalize(name)) ?? -1
+      if (position >= 0) return position
+    }
+    return -1
+  }
+
+  #getIndex(normalize: Normalizer): ReadonlyMap<string, number> {
+    const known = this.#byNormalizer.get(normalize)
+    if (known) return known
+    const positions = new Map<string, number>()
+    for (const [position, column] of this.#columns.entries()) {
+      const name = normalize(column)
+      if (!positions.has(name)) positions.set(name, position)
+      else if (normalize !== exact) positions.set(name, -1)
+    }
+    this.#byNormalizer.set(normalize, positions)
+    return positions
+  }
+}
+
+function exact(name: string): string {
+  return name
+}
+
+/** Collapses whitespace, since a name may span lines, and composes accents, which macOS decomposes. */
+function normalizeName(name: string): string {
+  return name.trim().replaceAll(/\s+/g, ' ').normalize('NFC')
+}
+
+function toLowerName(name: string): string {
+  return normalizeName(name).toLowerCase()
+}
+
+/** Makes power_kw match Power kW. */
+export function toLooseName(name: string): string {
+  return toLowerName(name).replaceAll(/[\s_-]/g, '')
+}

@@ -1,0 +1,53 @@
+// Detects timestamps and counters whose increments are lost in float32: with 7 digits, 1772434800100 equals
+// 1772434800200. The reader warns about such columns. Measurements that merely lose trailing digits are not reported.
+import type { ColumnRole } from './columns.ts'
+import type { Diagnosis } from './diagnosis.ts'
+
+export const LOST_IN_FLOAT32: Diagnosis = {
+  what: 'changes in steps too small for float32, which has 7 significant digits',
+  remedies: [
+    "remove the column from the EdgeModel's inputs, name it in the data set's time, or store differences instead",
+  ],
+}
+
+/** Smaller values are not checked, which also exempts geographic coordinates. */
+const MIN_MAGNITUDE = 1000
+/** Minimum fractions of steps that must go in one direction, and that must be lost, to trigger a warning. */
+const [MIN_MONOTONIC_SHARE, MIN_LOST_SHARE] = [0.9, 0.05]
+
+interface Steps {
+  place: number
+  value: number
+  ups: number
+  downs: number
+  lost: number
+  firstLost: number
+}
+
+export class PrecisionCheck {
+  readonly #columns = new Map<ColumnRole, Steps>()
+
+  /** @param place line or row number; only consecutive rows are compared */
+  note(role: ColumnRole, place: number, value: number): void {
+    const steps = this.#columns.get(role)
+    if (!steps) {
+      this.#columns.set(role, { place, value, ups: 0, downs: 0, lost: 0, firstLost: 0 })
+      return
+    }
+    if (place === steps.place + 1 && value !== steps.value && Math.abs(value) >= MIN_MAGNITUDE) {
+      steps[value > steps.value ? 'ups' : 'downs'] += 1
+      if (Math.fround(value) === Math.fround(steps.value) && ++steps.lost === 1) steps.firstLost = place
+    }
+    steps.place = place
+    steps.value = value
+  }
+
+  /** Returns the counter columns that lose increments, each with the first affected line or row. */
+  losses(): { readonly role: ColumnRole; readonly place: number }[] {
+    return [...this.#columns].flatMap(([role, { ups, downs, lost, firstLost }]) => {
+      const steps = ups + downs
+      const isCounter = Math.max(ups, downs) >= steps * MIN_MONOTONIC_SHARE
+      return lost > 0 && lost >= steps * MIN_LOST_SHARE && isCounter ? [{ role, place: firstLost }] : []
+    })
+  }
+}

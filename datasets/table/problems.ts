@@ -1,0 +1,97 @@
+// Aggregates a file's row problems into one message: the first line of each kind and a count of the rest. The message
+// leaves the node, so columns are identified by number unless a manifest names them.
+import type { Skipped } from '#federation/wire/reports/skipped.ts'
+
+import { NoRowsError, UnreadableError } from './errors.ts'
+
+/** Stop reading after this many problem lines once the file is certain to be rejected. */
+const MAX_PROBLEM_LINES = 100_000
+const MAX_SHOWN = 10
+/** The bad-row limit, rounded up. More bad rows indicate a systematic cause that the user must see. */
+const TOLERATED_PERCENT = 10
+/** Exceeds the bad-row limit of the largest data set, which has 50 million usable rows. */
+const MAX_TOLERATED = 5_600_000
+
+interface Problem {
+  /** The first occurrence, with its location. */
+  readonly text: string
+  readonly remedies: readonly string[]
+  lines: number
+}
+
+/** Whether messages refer to lines or rows. */
+export type Unit = 'line' | 'row'
+
+/** Returns how many of `all` rows may be bad. None may be if no row is usable. */
+export function getBadRowLimit(all: number, usable: number): number {
+  return usable === 0 ? 0 : Math.ceil((all * TOLERATED_PERCENT) / 100)
+}
+
+export class Problems {
+  readonly #found = new Map<string, Problem>()
+  readonly #unit: Unit
+  #lines = 0
+  #tolerated = 0
+  #isFatal = false
+
+  constructor(unit: Unit) {
+    this.#unit = unit
+  }
+
+  /**
+   * Records a problem that rejects the file.
+   * @param kind problems with the same kind are counted together
+   */
+  add(kind: string, text: string, remedies: readonly string[]): void {
+    this.#isFatal = true
+    this.#record(kind, text, remedies)
+  }
+
+  /** Records the problem of a skipped row; too many reject the file. Call it once per skipped row. */
+  tolerate(kind: string, text: string, remedies: readonly string[]): void {
+    this.#tolerated += 1
+    this.#record(kind, text, remedies)
+  }
+
+  /** Call it after each line with problems. Throws early once the file is certain to be rejected. */
+  endLine(line: number): void {
+    this.#lines += 1
+    if (this.#isFatal ? this.#lines >= MAX_PROBLEM_LINES : this.#tolerated > MAX_TOLERATED)
+      throw new UnreadableError(`${this.#formatMessage()} (read up to ${this.#unit} ${line})`)
+  }
+
+  /**
+   * @param rows number of rows read
+   * @param excused number of skipped rows that are exempt from the limit
+   * @param skipped counts of all skipped rows by reason
+   */
+  check(rows: number, excused: number, skipped: Skipped): void {
+    if (this.#isFatal) throw new UnreadableError(this.#formatMessage())
+    const all = rows + excused + this.#tolerated
+    if (this.#tolerated <= getBadRowLimit(all, rows)) return
+    const share = `${this.#tolerated} of ${all} rows cannot be used, and at most ${TOLERATED_PERCENT} % may be skipped`
+    const message = `${this.#formatMessage()}; ${rows === 0 ? 'no usable row is left' : share}`
+    throw all === 1 ? new NoRowsError(message, skipped) : new UnreadableError(message)
+  }
+
+  /** Describes each kind of problem with its first line, without remedies. */
+  describe(): string[] {
+    const all = [...this.#found.values()]
+    const shown = all.slice(0, MAX_SHOWN).map(({ text, lines }) => {
+      if (lines === 1) return text
+      return `${text} (and ${lines - 1} more ${this.#unit}${lines === 2 ? '' : 's'} like it)`
+    })
+    return all.length > MAX_SHOWN ? [...shown, `${all.length - MAX_SHOWN} more problems`] : shown
+  }
+
+  #record(kind: string, text: string, remedies: readonly string[]): void {
+    const known = this.#found.get(kind)
+    if (known) known.lines += 1
+    else this.#found.set(kind, { text, remedies, lines: 1 })
+  }
+
+  #formatMessage(): string {
+    const remedies = new Set([...this.#found.values()].flatMap(({ remedies }) => remedies))
+    return [...this.describe(), ...remedies].join('; ')
+  }
+}

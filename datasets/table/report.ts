@@ -1,0 +1,24 @@
+// Merges the skip counts, notes and detected formats of one reading step into a table's report.
+import { type Skipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
+
+import type { DetectedFormat } from './detected-format.ts'
+import { toNotesField } from './notes.ts'
+
+export interface ReadReport {
+  readonly skipped?: Skipped | undefined
+  readonly notes?: readonly string[] | undefined
+  readonly detected?: readonly DetectedFormat[] | undefined
+}
+
+export function withReport<T extends ReadReport>(
+  table: T,
+  { skipped, notes = [], detected = [] }: ReadReport,
+): T {
+  const sum = sumSkipped([table.skipped, skipped])
+  return {
+    ...table,
+    ...(Object.keys(sum).length > 0 && { skipped: sum }),
+    ...(notes.length > 0 && toNotesField([...notes, ...(table.notes ?? [])])),
+    ...(detected.length > 0 && { detected: [...(table.detected ?? []), ...detected] }),
+  }
+}

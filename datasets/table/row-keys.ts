@@ -1,0 +1,123 @@
+// Reads each row's timestamp and group. They are stored apart from the features because float32 cannot hold a
+// timestamp. Group names are replaced by numbers.
+import { KeyColumn } from './key-column.ts'
+import { TimeColumns, type TimeKeys } from './time-columns.ts'
+import type { TimeSettings } from '../time/parse-time.ts'
+
+export type { KeyColumn }
+
+export interface RowKeySettings {
+  readonly time?: TimeSettings | undefined
+  /** Columns that identify a row's group, such as a device id. */
+  readonly groupBy?: readonly string[] | undefined
+  /** Shared by all files of a data set, so that a group has the same number in each. */
+  readonly groupNumbers?: GroupNumbers | undefined
+  /** Additional key columns to fill. The caller collects their values after the file is read. */
+  readonly extraKeys?: readonly KeyColumn[] | undefined
+  /** The file's key=value partition values, which apply to every row. Keyed by manifest name. */
+  readonly partitionValues?: ReadonlyMap<string, string> | undefined
+}
+
+export interface RowKeys extends Partial<TimeKeys> {
+  /** Group number of each row. */
+  readonly groups?: Uint32Array
+}
+
+export function listKeyColumns({
+  time,
+  groupBy = [],
+  extraKeys = [],
+  partitionValues,
+}: RowKeySettings): string[] {
+  const names = [time?.column, time?.timeOfDayColumn, ...groupBy, ...extraKeys.map(({ name }) => name)]
+  return names.filter((name) => name !== undefined).filter((name) => !partitionValues?.has(name))
+}
+
+/** Assigns consecutive numbers to the distinct values of each column. */
+export class GroupNumbers {
+  readonly #columns = new Map<string, Map<string, number>>()
+
+  getOrAssign(column: string, text: string): number {
+    const known = this.#columns.get(column) ?? new Map<string, number>()
+    this.#columns.set(column, known)
+    const number = known.get(text) ?? known.size
+    known.set(text, number)
+    return number
+  }
+
+  /** Returns the groupBy cells of each group, indexed by group number. */
+  listGroupCells([first = '', ...others]: readonly string[]): string[][] {
+    const getValues = (column: string): string[] => [...(this.#columns.get(column)?.keys() ?? [])]
+    let groups = getValues(first).map((text) => [text])
+    for (const column of others) {
+      const [before, texts] = [groups, getValues(column)]
+      groups = getValues(`\0${column}`).map((pair) => {
+        const [group = 0, text = 0] = pair.split(' ').map(Number)
+        return [...(before[group] ?? []), texts[text] ?? '']
+      })
+    }
+    return groups
+  }
+}
+
+export class RowKeyReader {
+  readonly #time: TimeColumns | undefined
+  readonly #groups: readonly KeyColumn[]
+  readonly #extra: readonly KeyColumn[]
+  readonly #numbers: GroupNumbers
+  readonly #partitionValues: RowKeySettings['partitionValues']
+
+  constructor({
+    time,
+    groupBy = [],
+    groupNumbers = new GroupNumbers(),
+    extraKeys = [],
+    partitionValues,
+  }: RowKeySettings) {
+    this.#partitionValues = partitionValues
+    this.#extra = extraKeys
+    this.#numbers = groupNumbers
+    this.#time = time && new TimeColumns(time)
+    this.#groups = groupBy.map((name) => createGroupColumn(name, groupNumbers))
+  }
+
+  /** The key columns that come from the file, not from partitions. */
+  get columns(): readonly KeyColumn[] {
+    return this.#all.filter(({ name }) => !this.#partitionValues?.has(name))
+  }
+
+  get #all(): readonly KeyColumn[] {
+    return [...(this.#time?.columns ?? []), ...this.#groups, ...this.#extra]
+  }
+
+  keys(rows: number): RowKeys {
+    for (const column of this.#all) {
+      const cell = this.#partitionValues?.get(column.name)
+      if (cell !== undefined) column.values(rows).fill(column.read(cell) ?? 0)
+    }
+    return {
+      ...this.#time?.keys(rows),
+      ...(this.#groups.length > 0 && { groups: combineGroups(this.#groups, rows, this.#numbers) }),
+    }
+  }
+}
+
+function createGroupColumn(name: string, numbers: GroupNumbers): KeyColumn {
+  const parse = (text: string): number | undefined =>
+    text === '' ? undefined : numbers.getOrAssign(name, text)
+  return new KeyColumn(name, parse, () => ({
+    what: 'is empty, so the row has no group',
+    remedies: [],
+  }))
+}
+
+/** Assigns one group number to each distinct combination of the columns' values. */
+function combineGroups(columns: readonly KeyColumn[], rows: number, numbers: GroupNumbers): Uint32Array {
+  const [first, ...others] = columns
+  let groups = Uint32Array.from(first?.values(rows) ?? [])
+  for (const column of others) {
+    const values = column.values(rows)
+    groups = groups.map((group, row) => numbers.getOrAssign(`\0${column.name}`, `${group} ${values[row]}`))
+  }
+  return groups
+}

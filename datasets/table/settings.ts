@@ -1,0 +1,43 @@
+// Reader settings from the manifests: the model's columns, and file properties that cannot be auto-detected.
+import type { Delimiter } from './parse-cell.ts'
+import type { ModelColumns } from './columns.ts'
+import type { DecimalMark } from './decimal-marks.ts'
+
+/** Absent settings are auto-detected. */
+export interface CsvSettings {
+  readonly delimiter?: Delimiter | undefined
+  readonly decimal?: DecimalMark | undefined
+  /** A TextDecoder encoding label. */
+  readonly encoding?: string | undefined
+  /** One-based numbers of lines to skip. */
+  readonly skipLines?: readonly number[] | undefined
+  /** Prefix of comment lines. */
+  readonly comment?: string | undefined
+  /** Column names for a file without a header. */
+  readonly header?: readonly string[] | undefined
+}
+
+export interface TableSettings extends ModelColumns {
+  readonly csv?: CsvSettings | undefined
+  /** The table to read if the database has several. */
+  readonly sqlite?: { readonly table: string } | undefined
+  /** Additional strings and numbers that mark a missing value. */
+  readonly missing?: readonly (string | number)[] | undefined
+  /** Whether the rows are sensor readings stored by a collector. */
+  readonly collected?: boolean | undefined
+  /** Whether the files may still be written to (`reread: EachRound`). */
+  readonly grows?: boolean | undefined
+  /** Ignore rows after this one. Pass the `lastRow` of an earlier read to reproduce it. */
+  readonly lastRow?: number | undefined
+  /** Called with the names of a typed file's columns. They must stay on the node. */
+  readonly onColumns?: ((names: readonly string[]) => void) | undefined
+  /** Maps column names in the file to names in the manifests. */
+  readonly rename?: Readonly<Record<string, string>> | undefined
+}
+
+export interface Limits {
+  /** Limits each file's decompressed size and the size of the combined table. */
+  readonly maximumBytes: number
+  /** Across all files. */
+  readonly maximumRows: number
+}

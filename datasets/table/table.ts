@@ -1,0 +1,23 @@
+import type { Skipped } from '#federation/wire/reports/skipped.ts'
+
+import type { RowKeys } from './row-keys.ts'
+import type { DetectedFormat } from './detected-format.ts'
+import type { Parts } from './matrix.ts'
+import type { Limits, TableSettings } from './settings.ts'
+
+/** The result of every format's reader: float32 matrices, row keys and a report of what was skipped. */
+export interface Rows extends Parts, RowKeys {
+  readonly rows: number
+  readonly featureColumns: readonly string[]
+  readonly skipped?: Skipped
+  /** Locations and reasons of the first skipped rows. Contains file names, so it must stay on the node. */
+  readonly skippedAt?: readonly string[]
+  /** See notes.ts. */
+  readonly notes?: readonly string[]
+  /** One entry per file. */
+  readonly detected?: readonly DetectedFormat[]
+  /** Pass this as the `lastRow` setting to read the same rows again, ignoring any appended since. */
+  readonly lastRow?: number
+}
+
+export type ReadFile = (path: string, settings: TableSettings, limits: Limits) => Promise<Rows>

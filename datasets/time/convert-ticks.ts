@@ -1,0 +1,47 @@
+// Converts Parquet and Arrow time ticks to cell values that do not depend on the unit the writer chose.
+import { formatTime } from './format-time.ts'
+
+export interface TimeType {
+  /** `local` is wall-clock time without a zone. `elapsed` is a duration or a time of day. */
+  readonly kind: 'instant' | 'local' | 'elapsed'
+  /** Length of one tick. */
+  readonly nanoseconds: bigint
+}
+
+export const NANOSECONDS = {
+  Nanoseconds: 1n,
+  Microseconds: 1000n,
+  Milliseconds: 1_000_000n,
+  Seconds: 1_000_000_000n,
+  Minutes: 60_000_000_000n,
+  Days: 86_400_000_000_000n,
+} as const
+
+/** fastparquet stores pandas' NaT as a value. */
+const NOT_A_TIME = -(2n ** 63n)
+
+/**
+ * Converts timestamps to ISO 8601 strings and durations to seconds.
+ * @param form another unit for durations, or `Clock` for a string such as 13:00:00
+ */
+export function convertTime(
+  count: unknown,
+  { kind, nanoseconds: unit }: TimeType,
+  form = 'Seconds',
+): unknown {
+  if (typeof count !== 'bigint' && !Number.isInteger(count)) return count
+  if (count === NOT_A_TIME) return null
+  const nanoseconds = BigInt(count as bigint | number) * unit
+  if (kind === 'elapsed') return convertElapsed(nanoseconds, form)
+  const text = formatTime(nanoseconds)
+  return text === undefined ? null : `${text}${kind === 'instant' ? 'Z' : ''}`
+}
+
+function convertElapsed(nanoseconds: bigint, form: string): number | string | undefined {
+  if (form === 'Clock')
+    return nanoseconds >= 0n && nanoseconds < NANOSECONDS.Days
+      ? formatTime(nanoseconds)?.slice(11)
+      : undefined
+  const unit = (NANOSECONDS as Partial<Record<string, bigint>>)[form] ?? NANOSECONDS.Seconds
+  return Number(nanoseconds) / Number(unit)
+}

@@ -1,0 +1,74 @@
+// Matches delayed labels to samples: a sample takes its device's first label within the deadline after the sample ends.
+// Expiry is measured against the newest row, not the wall clock, so labels missed while a node was off can still arrive
+// and a restarted pod computes the same result.
+import type { Rows } from '../table/table.ts'
+import { sortRows } from './row-order.ts'
+
+export interface DelayedLabelSettings {
+  readonly withinMs: number
+  /** The label to use if none arrives before the deadline. */
+  readonly otherwise?: number | undefined
+}
+
+/** Sorted by time. */
+interface Labels {
+  readonly times: Float64Array
+  readonly values: Float32Array
+}
+
+const NO_LABELS: Labels = { times: new Float64Array(), values: new Float32Array() }
+
+export class DelayedLabels {
+  readonly #settings: DelayedLabelSettings
+  readonly #groups: readonly Labels[]
+  readonly #newest: number
+
+  /** @param rows one label each, NaN if missing, with the same group numbers as the samples */
+  constructor(rows: Pick<Rows, 'rows' | 'labels' | 'times' | 'groups'>, settings: DelayedLabelSettings) {
+    const { rows: numbers, times, ends } = sortRows(rows.rows, rows)
+    this.#settings = settings
+    this.#newest = findLatest(times)
+    const labelAt = (index: number): number => rows.labels[numbers[index] as number] as number
+    this.#groups = Array.from(ends, (end, group) => {
+      const indices = range(ends[group - 1] ?? 0, end).filter((index) => !Number.isNaN(labelAt(index)))
+      return {
+        times: Float64Array.from(indices, (index) => times[index] as number),
+        values: Float32Array.from(indices, labelAt),
+      }
+    })
+  }
+
+  /**
+   * Returns each sample's label, or NaN if it has none yet.
+   * @param groups per sample  @param ends end time per sample  @param newest timestamp of the newest row
+   */
+  match(groups: Uint32Array, ends: Float64Array, newest: number): Float32Array {
+    const { withinMs, otherwise = NaN } = this.#settings
+    const now = Math.max(newest, this.#newest)
+    return Float32Array.from(ends, (end, sample) => {
+      const { times, values } = this.#groups[groups[sample] ?? 0] ?? NO_LABELS
+      const first = lowerBound(end, times)
+      if ((times[first] ?? Infinity) <= end + withinMs) return values[first] as number
+      return now > end + withinMs ? otherwise : NaN
+    })
+  }
+}
+
+export function findLatest(times: Float64Array): number {
+  return times.reduce((newest, time) => Math.max(newest, time), -Infinity)
+}
+
+function range(start: number, end: number): Uint32Array {
+  return new Uint32Array(end - start).map((_, index) => start + index)
+}
+
+/** Binary search for the first index whose time is at or after `time`. */
+function lowerBound(time: number, times: Float64Array): number {
+  let [low, high] = [0, times.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((times[middle] as number) < time) low = middle + 1
+    else high = middle
+  }
+  return low
+}

@@ -1,0 +1,50 @@
+// Drops samples that lack a required value or a label, since missing sensor readings cannot be recovered. Agents
+// likewise make no prediction for a sample with a missing value.
+import type { Rows } from '../table/table.ts'
+import { MismatchError } from '../table/errors.ts'
+import { quote } from '../table/diagnosis.ts'
+import type { WindowSet } from './windows.ts'
+
+const REMEDY =
+  "let the EdgeModel's inputs fill in missing values, give the sensor's properties a default, or name fewer columns in inputs"
+
+/** @param optional columns whose values may be missing */
+export function dropIncomplete(cut: WindowSet, table: Rows, optional: readonly string[] = []): WindowSet {
+  const { features, featureColumns } = table
+  if (!features.includes(NaN)) return cut
+  const { order, begins, form } = cut
+  const width = featureColumns.length
+  const needed = [...featureColumns.keys()].filter(
+    (column) => !optional.includes(featureColumns[column] ?? ''),
+  )
+  const lacks = (row: number, column: number): boolean => Number.isNaN(features[row * width + column])
+  /** Prefix sums of the number of incomplete rows. */
+  const before = new Uint32Array(order.rows.length + 1)
+  for (const [index, row] of order.rows.entries())
+    before[index + 1] = (before[index] as number) + (needed.some((column) => lacks(row, column)) ? 1 : 0)
+  const whole = begins.filter((begin) => before[begin] === before[begin + form.rows])
+  if (whole.length > 0) return { ...cut, begins: whole }
+  const counts = needed.flatMap((column) => {
+    const rows = order.rows.filter((row) => lacks(row, column)).length
+    return rows > 0 ? [`${rows} rows lack column ${quote(featureColumns[column] ?? '')}`] : []
+  })
+  throw new MismatchError(
+    `none of its ${begins.length} samples has all values: ${counts.join(', ')}; ${REMEDY}`,
+  )
+}
+
+/** @param labels per sample, NaN if missing */
+export function dropUnlabeled(
+  cut: WindowSet,
+  labels: Float32Array,
+): { cut: WindowSet; labels: Float32Array } {
+  if (!labels.includes(NaN)) return { cut, labels }
+  const count = cut.begins.length
+  const width = labels.length / count
+  const getLabels = (sample: number): Float32Array => labels.subarray(sample * width, (sample + 1) * width)
+  const kept = cut.begins.map((_, sample) => sample).filter((sample) => !getLabels(sample).includes(NaN))
+  if (kept.length === 0) throw new MismatchError(`none of its ${count} samples has a label yet`)
+  const found = new Float32Array(kept.length * width)
+  for (const [index, sample] of kept.entries()) found.set(getLabels(sample), index * width)
+  return { cut: { ...cut, begins: kept.map((sample) => cut.begins[sample] as number) }, labels: found }
+}

@@ -1,0 +1,53 @@
+// Merges groups whose ids differ only in case, Unicode form or a trailing .0, which pandas adds once a column has a
+// missing value. Ids are compared as strings, so 007, 1.10 and long integers keep their digits.
+import type { Rows } from '../table/table.ts'
+import { withReport } from '../table/report.ts'
+import { forEachAdjacentPair, sortRows } from './row-order.ts'
+
+/** @param cells the groupBy cells of each group, indexed by group number */
+export function mergeSpellings(table: Rows, cells: readonly (readonly string[])[]): Rows {
+  const { groups } = table
+  const targets = mapToFirstSpelling(cells)
+  if (!groups || targets.every((target, group) => target === group)) return table
+  const mergeAll = (): Uint32Array => groups.map((group) => targets[group] as number)
+  const simultaneous = findSimultaneous(table, mergeAll())
+  for (const [group, target] of targets.entries()) if (simultaneous.has(target)) targets[group] = group
+  const merged = targets.filter((target, group) => target !== group).length
+  const differ = 'differ only in case, Unicode form or a trailing .0'
+  const notes = [
+    ...(merged > 0 ? [`groupBy: ${merged} ids were merged with others from which they ${differ}`] : []),
+    ...(simultaneous.size > 0
+      ? [`groupBy: ids that ${differ} were kept apart because they have rows at the same time`]
+      : []),
+  ]
+  return withReport({ ...table, groups: mergeAll() }, { notes })
+}
+
+function mapToFirstSpelling(cells: readonly (readonly string[])[]): Uint32Array {
+  const first = new Map<string, number>()
+  return Uint32Array.from(cells, (texts, group) => {
+    const id = JSON.stringify(texts.map(normalize))
+    if (!first.has(id)) first.set(id, group)
+    return first.get(id) ?? group
+  })
+}
+
+function normalize(text: string): string {
+  return text
+    .normalize('NFKC')
+    .toLowerCase()
+    .replace(/^(-?\d+)\.0+$/, '$1')
+}
+
+/** Finds merged groups in which two spellings share a timestamp, which indicates two devices. */
+function findSimultaneous(
+  { rows, times, groups = new Uint32Array() }: Rows,
+  merged: Uint32Array,
+): Set<number> {
+  const found = new Set<number>()
+  if (!times) return found
+  forEachAdjacentPair(sortRows(rows, { times, groups: merged }), (before, row) => {
+    if (times[before] === times[row] && groups[before] !== groups[row]) found.add(merged[row] as number)
+  })
+  return found
+}

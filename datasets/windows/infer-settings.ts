@@ -1,0 +1,199 @@
+// Infers settings that only a whole column reveals: yyyymmddhh times, a separate time-of-day column, and long form.
+// Each guess reads the data again with the setting that the user could have written, and adds a note naming it.
+import { toLooseName } from '../table/match-columns.ts'
+import type { Rows } from '../table/table.ts'
+import { MismatchError, UnreadableError } from '../table/errors.ts'
+import { quote } from '../table/diagnosis.ts'
+import { LONG_WIDTH, TAG, UNUSED } from './long-form.ts'
+import { withReport } from '../table/report.ts'
+import { listKeyColumns } from '../table/row-keys.ts'
+import { forEachAdjacentPair, sortRows } from './row-order.ts'
+import type { RawTable, DataSource, SourceSettings } from './data-source.ts'
+import { CLOCK_NUMBERS } from '../table/time-columns.ts'
+import { TimeParser, UNIX_SECONDS } from '../time/parse-time.ts'
+
+/** Matched like manifest names: ignoring case, spaces, - and _. */
+const TIME_OF_DAY_COLUMNS = ['time', 'time of day']
+const TAG_COLUMNS = [
+  'tag',
+  'tag name',
+  'variable',
+  'metric',
+  'field',
+  'parameter',
+  'signal',
+  'channel',
+  'sensor',
+  'name',
+  'key',
+  'entity id',
+]
+const VALUE_COLUMNS = ['value', 'val', 'reading', 'state']
+
+const HOUR_MS = 3_600_000
+/** Fewer than 1 % of Unix times look like yyyymmddhh, and none before 2030. */
+const COMPACT_SHARE = 0.9
+const YEAR_1900_AS_UNIX_MS = 1_900_000_000_000
+/** 30,000 years. */
+const IMPLAUSIBLE_MS = 1e15
+
+/** @param needsOrder whether samples consist of several rows */
+export async function readWithGuesses(
+  source: DataSource,
+  settings: SourceSettings,
+  needsOrder: boolean,
+): Promise<RawTable> {
+  try {
+    return await readWithTimes(source, settings, needsOrder || settings.longForm !== undefined)
+  } catch (error) {
+    const mayBeLong = error instanceof MismatchError && settings.featureColumns && !settings.longForm
+    const long = mayBeLong && (await readAsLong(source, settings, error))
+    if (!long) throw error
+    return long
+  }
+}
+
+async function readWithTimes(
+  source: DataSource,
+  settings: SourceSettings,
+  needsOrder: boolean,
+): Promise<RawTable> {
+  const { time } = settings
+  if (!time) return await source.read(settings)
+  let raw: RawTable
+  try {
+    raw = await source.read(settings)
+  } catch (error) {
+    // If the model names no inputs, a time-of-day column may have been parsed as a feature.
+    const mayBeSplit = error instanceof UnreadableError && !settings.featureColumns
+    const joined = mayBeSplit && (await readWithTimeOfDay(source, settings))
+    if (!joined) throw error
+    return joined
+  }
+  const joined = needsOrder && repeatsDates(raw.table) ? await readWithTimeOfDay(source, settings) : undefined
+  return joined ?? (await checkNumericTimes(source, raw, settings))
+}
+
+async function checkNumericTimes(
+  source: DataSource,
+  raw: RawTable,
+  settings: SourceSettings,
+): Promise<RawTable> {
+  const { time } = settings
+  if (time?.format === 'Auto' && looksCompact(raw)) {
+    const compact = await source.read({ ...settings, time: { ...time, format: 'Compact' } })
+    return addNote(
+      compact,
+      `column ${quote(time.column)} is read as yyyymmddhh, not as Unix time; set time.format to Compact or Seconds to make this explicit`,
+    )
+  }
+  if (time && raw.table.times?.some((value) => value > IMPLAUSIBLE_MS))
+    return addNote(
+      raw,
+      `column ${quote(time.column)} has times more than 30,000 years in the future; check time.format, which may be Microseconds or Nanoseconds`,
+    )
+  return raw
+}
+
+function looksCompact({ table: { times }, files }: RawTable): boolean {
+  const reader = new TimeParser({ column: '', format: 'Compact', timeZone: 'UTC' })
+  let [all, compact] = [0, 0]
+  for (const { start, end, timeFormat } of files) {
+    if (!timeFormat?.includes(UNIX_SECONDS)) continue
+    for (const time of times?.subarray(start, end) ?? []) {
+      all += 1
+      if (time >= YEAR_1900_AS_UNIX_MS && reader.read(String(time / 1000)) !== undefined) compact += 1
+    }
+  }
+  return compact > 0 && compact >= all * COMPACT_SHARE
+}
+
+/** Whether some rows of a group share a timestamp and the rest are whole days apart. A local day may have 23 hours. */
+function repeatsDates(table: Rows): boolean {
+  const { times } = table
+  if (!times?.every((time) => time % (HOUR_MS / 4) === 0)) return false
+  let [same, near] = [0, 0]
+  forEachAdjacentPair(sortRows(table.rows, table), (before, row) => {
+    const step = (times[row] as number) - (times[before] as number)
+    if (step === 0) same += 1
+    else if (step < 23 * HOUR_MS) near += 1
+  })
+  return same > 0 && near === 0
+}
+
+async function readWithTimeOfDay(
+  source: DataSource,
+  settings: SourceSettings,
+): Promise<RawTable | undefined> {
+  const { time, labelColumns, featureColumns = [] } = settings
+  if (!time || time.timeOfDayColumn !== undefined) return undefined
+  const [column] = await findColumns(source, TIME_OF_DAY_COLUMNS, [
+    ...listKeyColumns(settings),
+    ...labelColumns,
+    ...featureColumns,
+  ])
+  if (column === undefined) return undefined
+  // If this read fails, the guess was wrong and the first result is kept.
+  const raw = await source
+    .read({ ...settings, time: { ...time, timeOfDayColumn: column } })
+    .catch(ignoreRejection)
+  if (!raw || raw.table.timeFormat?.includes(CLOCK_NUMBERS)) return undefined
+  return addNote(
+    raw,
+    `column ${quote(time.column)} has only dates, so the times of day are taken from column ${quote(column)}; set time.timeOfDayColumn to make this explicit`,
+    [column],
+  )
+}
+
+/** @param mismatch the error from reading the data in wide form */
+async function readAsLong(
+  source: DataSource,
+  settings: SourceSettings,
+  mismatch: MismatchError,
+): Promise<RawTable | undefined> {
+  const { featureColumns = [], labelColumns, time } = settings
+  const taken = [...listKeyColumns(settings), ...labelColumns, ...featureColumns]
+  const [valueColumn] = await findColumns(source, VALUE_COLUMNS, taken)
+  if (valueColumn === undefined || (await source.hasColumns(featureColumns.slice(0, 1)))) return undefined
+  for (const tagColumn of await findColumns(source, TAG_COLUMNS, taken)) {
+    if (!time)
+      throw new MismatchError(
+        `${mismatch.message}; if it is in long form (time, tag, value), set the data set's time and longForm`,
+      )
+    const raw = await readWithTimes(source, { ...settings, longForm: { tagColumn, valueColumn } }, true)
+    if (raw.table.features.some((tag, at) => at % LONG_WIDTH === TAG && tag !== UNUSED))
+      return addNote(
+        raw,
+        `it is read in long form, with tags in column ${quote(tagColumn)} and values in column ${quote(valueColumn)}; set longForm to make this explicit`,
+        [tagColumn, valueColumn],
+      )
+  }
+  return undefined
+}
+
+/** Returns the candidates that exist in the file and are not already used by the manifests. */
+async function findColumns(
+  source: DataSource,
+  candidates: readonly string[],
+  taken: readonly string[],
+): Promise<string[]> {
+  const used = new Set(taken.map(toLooseName))
+  const unused = candidates.filter((name) => !used.has(toLooseName(name)))
+  if (unused.length === 0 || !(await source.hasAnyColumn(unused))) return []
+  const found: string[] = []
+  for (const name of unused) if (await source.hasColumns([name])) found.push(name)
+  return found
+}
+
+function ignoreRejection(error: unknown): undefined {
+  if (error instanceof UnreadableError || error instanceof MismatchError) return undefined
+  throw error
+}
+
+/** @param guessed inferred column names; notes about their inexact matches are removed */
+function addNote(raw: RawTable, note: string, guessed: readonly string[] = []): RawTable {
+  const notes = (raw.table.notes ?? []).filter(
+    (other) => !guessed.some((name) => other.includes(`is read as ${quote(name)}, although its name`)),
+  )
+  return { ...raw, table: withReport({ ...raw.table, notes }, { notes: [note] }) }
+}

@@ -1,0 +1,206 @@
+// Reads one file in long form, where each row holds one value of one tag. A value may be read before its tag, and
+// unused tags may hold any text, so tags and values are stored as key columns and interpreted after the file is read.
+// Messages quote only tags that the manifests name.
+import { parseNumber } from '../table/parse-cell.ts'
+import { Classes } from '../table/classes.ts'
+import { type CellFormat, type ColumnRole, readCell } from '../table/columns.ts'
+import { DecimalMarks } from '../table/decimal-marks.ts'
+import { DeclaredMissing, isMissing } from '../table/missing.ts'
+import { matchColumns, renameColumns, toLooseName } from '../table/match-columns.ts'
+import { LOST_IN_FLOAT32, PrecisionCheck } from '../table/precision.ts'
+import type { Rows } from '../table/table.ts'
+import type { TableSettings } from '../table/settings.ts'
+import { UnreadableError } from '../table/errors.ts'
+import { diagnoseUnknownClass, quote, diagnoseCell } from '../table/diagnosis.ts'
+import { KeyColumn } from '../table/key-column.ts'
+import { withReport } from '../table/report.ts'
+
+export interface LongForm {
+  readonly tagColumn: string
+  readonly valueColumn: string
+  /** Values within one step form a row. Default: only values with identical timestamps do. */
+  readonly stepSeconds?: number | undefined
+}
+
+/** Layout of a long-form row: the tag's index in `listTags` or UNUSED, then its value as an input and as a label. */
+export const [TAG, INPUT, LABEL, LONG_WIDTH] = [0, 1, 2, 3]
+export const UNUSED = -1
+
+const MAX_TAGS = 1_000_000
+/** Beyond float32 range. Strings are encoded as multiples of this value. */
+const TEXT = 2 ** 200
+const NOT_A_NUMBER = Infinity
+
+export function listTags({ featureColumns = [], labelColumns }: TableSettings): string[] {
+  return [...new Set([...featureColumns, ...labelColumns])]
+}
+
+export function getTag({ features }: Rows, row: number): number {
+  return features[row * LONG_WIDTH + TAG] as number
+}
+
+export class LongCells {
+  readonly #settings: TableSettings
+  readonly #form: CellFormat
+  readonly #tag: KeyColumn
+  readonly #value: KeyColumn
+  readonly #tags = new Map<string, number>()
+  /** Values that match a class or category of some tag. */
+  readonly #texts = new Map<string, number>()
+  readonly #marks = new DecimalMarks()
+  /** Indexed by tag. */
+  readonly #roles: readonly {
+    readonly input: ColumnRole | undefined
+    readonly label: ColumnRole | undefined
+  }[]
+  readonly #classes: readonly ReadonlyMap<string, number>[]
+
+  constructor(settings: TableSettings, { tagColumn, valueColumn }: LongForm) {
+    this.#settings = settings
+    this.#form = { decimal: settings.csv?.decimal, missing: new DeclaredMissing(settings.missing) }
+    this.#tag = new KeyColumn(tagColumn, (text) => this.#numberTag(text), diagnoseCell)
+    this.#value = new KeyColumn(valueColumn, (text) => this.#encode(text), diagnoseCell)
+    this.#roles = assignTagRoles(settings)
+    this.#classes = [
+      ...new Set(this.#roles.flatMap(({ input, label }) => [input?.classes, label?.classes])),
+    ].filter((classes) => classes !== undefined)
+  }
+
+  get columns(): readonly KeyColumn[] {
+    return [this.#tag, this.#value]
+  }
+
+  /** @param file the rows read with `columns` as extra keys */
+  interpret(file: Rows): Rows {
+    const { indices, notes } = this.#matchTags()
+    const [tags, codes] = [this.#tag.values(file.rows), this.#value.values(file.rows)]
+    const texts = [...this.#texts.keys()]
+    const features = new Float32Array(file.rows * LONG_WIDTH)
+    for (let row = 0; row < file.rows; row++) {
+      const index = indices[tags[row] as number] ?? UNUSED
+      const { input, label } = this.#roles[index] ?? {}
+      const code = codes[row] as number
+      const cell = code >= TEXT ? (texts[code / TEXT - 1] ?? code) : code
+      features[row * LONG_WIDTH + TAG] = index
+      if (input) features[row * LONG_WIDTH + INPUT] = this.#decode(cell, input, row)
+      if (label) features[row * LONG_WIDTH + LABEL] = this.#decode(cell, label, row)
+    }
+    const table = { ...file, features, featureColumns: ['tag', 'input', 'label'] }
+    return withReport(table, {
+      notes: [...notes, ...this.#checkPrecision(table, codes), ...this.#checkDecimals(file)],
+    })
+  }
+
+  #numberTag(text: string): number {
+    const number = this.#tags.get(text) ?? this.#tags.size
+    if (number >= MAX_TAGS)
+      throw new UnreadableError(
+        `column ${quote(this.#tag.name)} has more than ${MAX_TAGS} tags; check longForm.tagColumn`,
+      )
+    this.#tags.set(text, number)
+    return number
+  }
+
+  /** Returns NaN if the value is missing. */
+  #encode(text: string): number {
+    if (this.#texts.has(text) || this.#classes.some((classes) => classes.get(text) !== undefined)) {
+      if (!this.#texts.has(text)) this.#texts.set(text, this.#texts.size + 1)
+      return (this.#texts.get(text) as number) * TEXT
+    }
+    if (this.#form.missing.has(text)) return NaN
+    const reading = parseNumber(text, this.#form.decimal)
+    if (!reading) return isMissing(text) ? NaN : NOT_A_NUMBER
+    if (reading.mark) this.#marks.note(reading.mark, reading.use, 0, 0)
+    else this.#marks.noteInteger(reading.value, 0)
+    // Keep full precision for the float32 precision check.
+    const exact = Number(text)
+    return Math.fround(exact) === reading.value ? exact : reading.value
+  }
+
+  #decode(cell: string | number, role: ColumnRole, row: number): number {
+    const value = typeof cell === 'string' ? readCell(cell, role, this.#form)?.value : checkNumber(cell, role)
+    if (value !== undefined) return value
+    const { what, remedies } =
+      role.classes && !Number.isNaN(cell)
+        ? diagnoseUnknownClass(role.classes)
+        : diagnoseCell(Number.isNaN(cell) ? 'NaN' : 'text')
+    throw new UnreadableError([`row ${row + 1}, ${role.title} ${what}`, ...remedies.slice(0, 2)].join('; '))
+  }
+
+  /** Tags are matched like column names. */
+  #matchTags(): { indices: Int32Array; notes: string[] } {
+    const names = listTags(this.#settings)
+    const written = renameColumns([...this.#tags.keys()], this.#settings.rename)
+    const { positions: places } = matchColumns(names, written)
+    const byText = new Map<string | undefined, number>()
+    const notes: string[] = []
+    for (const [index, name] of names.entries()) {
+      const text = written[places.get(name) ?? -1]
+      if (text === undefined || (text !== name && byText.has(text))) continue
+      byText.set(text, index)
+      if (text !== name)
+        notes.push(`a tag is read as ${quote(name)}, although it differs in case, spaces, - or _`)
+    }
+    const unused = new Set(written.filter((text) => !byText.has(text)).map(toLooseName))
+    for (const name of names.filter((one) => unused.has(toLooseName(one))))
+      notes.push(
+        `a tag that differs from ${quote(name)} only in case, spaces, - or _ is not used; if it is the same, add it to the data set's rename`,
+      )
+    return { indices: Int32Array.from(written, (text) => byText.get(text) ?? UNUSED), notes }
+  }
+
+  #checkPrecision(table: Rows, codes: Float64Array): string[] {
+    const precision = new PrecisionCheck()
+    const counts = new Uint32Array(this.#roles.length)
+    for (let row = 0; row < table.rows; row++) {
+      const [index, code] = [getTag(table, row), codes[row] as number]
+      const role = this.#roles[index]?.input ?? this.#roles[index]?.label
+      if (!role || code >= TEXT) continue
+      counts[index] = (counts[index] as number) + 1
+      precision.note(role, counts[index], code)
+    }
+    const { what, remedies } = LOST_IN_FLOAT32
+    return precision.losses().map(({ role }) => [`${role.title} ${what}`, ...remedies].join('; '))
+  }
+
+  #checkDecimals({ detected }: Rows): string[] {
+    // Semicolons suggest decimal commas.
+    const hasSemicolons = detected?.[0]?.delimiter === ';'
+    const ambiguous = this.#form.decimal ? undefined : this.#marks.findAmbiguity(!hasSemicolons)
+    if (!ambiguous) return []
+    const what = `column ${quote(this.#value.name)} ${ambiguous.what}`
+    const remedy = "name the decimal mark in the data set's csv.decimal"
+    if (this.#marks.hasCommas || hasSemicolons) throw new UnreadableError(`${what}; ${remedy}`)
+    return detected?.[0]?.format === 'CSV' ? [`${what}, and is read with a decimal point; ${remedy}`] : []
+  }
+}
+
+function checkNumber(value: number, { classes, isOptional }: ColumnRole): number | undefined {
+  if (Number.isNaN(value)) return isOptional ? NaN : undefined
+  return classes || value === NOT_A_NUMBER ? undefined : value
+}
+
+function assignTagRoles(
+  settings: TableSettings,
+): { input: ColumnRole | undefined; label: ColumnRole | undefined }[] {
+  const { featureColumns, labelColumns, optionalColumns, featureCategories = {}, labelClasses } = settings
+  const [inputs, labels, optional] = [
+    new Set(featureColumns),
+    new Set(labelColumns),
+    new Set(optionalColumns),
+  ]
+  const classes = labelClasses && new Classes(labelClasses)
+  const categories = new Map(
+    Object.entries(featureCategories).map(([name, texts]) => [name, new Classes(texts)]),
+  )
+  return listTags(settings).map((name, column) => {
+    const tag = { column, title: `tag ${quote(name)}` }
+    return {
+      input: inputs.has(name)
+        ? { ...tag, classes: categories.get(name), isOptional: optional.has(name) }
+        : undefined,
+      // Unlabeled samples are counted later.
+      label: labels.has(name) ? { ...tag, classes, isOptional: true } : undefined,
+    }
+  })
+}

@@ -1,0 +1,220 @@
+// Builds labeled samples from a table's rows, oldest first: windows of several rows, or single rows. Copies only the
+// values that the samples contain.
+import { type WindowShape, formatValueName, listWindowValues } from '#training/data/windows.ts'
+
+import type { Rows } from '../table/table.ts'
+import { MismatchError } from '../table/errors.ts'
+import { type Breaks, type WindowSet, type WindowSpec, cutWindows, createBreaks } from './windows.ts'
+import { TIME_REMEDIES } from './duplicates.ts'
+import { type DelayedLabels, findLatest } from './delayed-labels.ts'
+import { withReport } from '../table/report.ts'
+import { type RowOrder, sortRows } from './row-order.ts'
+import { checkSize } from './size-limit.ts'
+import { dropIncomplete, dropUnlabeled } from './drop-incomplete.ts'
+
+interface Window extends WindowShape {
+  /** Time between window starts. */
+  readonly everySeconds?: number | undefined
+  readonly maximumGapSeconds?: number | undefined
+}
+
+export interface SampleSettings {
+  /** Default: each row is one sample. */
+  readonly window?: Window | undefined
+  /** Forecast horizon: the label is taken this many rows after the last input row. */
+  readonly ahead?: number | undefined
+  /** Thresholds that bin numeric labels: class 0 at or above the first, class 1 below it, and so on. */
+  readonly labelLimits?: readonly number[] | undefined
+  /** True for sensor readings and pivoted rows, which may have NaN in required columns. */
+  readonly mayLackValues?: boolean | undefined
+  /** See size-limit.ts. */
+  readonly maximumBytes?: number
+  /** The interval that each row covers, starting at its timestamp. */
+  readonly stepSeconds?: number | undefined
+  readonly optionalColumns?: readonly string[] | undefined
+}
+
+/** A table in which each row is one sample. */
+export interface SampleRows extends Omit<Rows, 'times' | 'groups' | 'lastRow' | 'clockChanges'> {
+  /** Start and end time of each sample in milliseconds. Absent if samples are plain rows in file order. */
+  readonly spans?: Float64Array
+  /** Absent if samples are single rows. */
+  readonly window?: WindowShape
+}
+
+const SECOND_MS = 1000
+
+/** @param later delayed labels from a separate file */
+export function buildSamples(table: Rows, settings: SampleSettings, later?: DelayedLabels): SampleRows {
+  const { times, groups, lastRow: _lastRow, ...content } = table
+  const { window, ahead = 0, labelLimits } = settings
+  const isOrdered = times ?? groups ?? window ?? ahead > 0
+  if (!isOrdered || table.rows === 0) return { ...content, labels: binLabels(table.labels, labelLimits) }
+  const breaks = createBreaks()
+  const all = cutTable(sortRows(table.rows, table), toWindowSpec(settings), breaks)
+  const whole = settings.mayLackValues ? dropIncomplete(all, table, settings.optionalColumns) : all
+  const { cut, labels } = dropUnlabeled(whole, gatherLabels(whole, table, later, settings))
+  const skipped = {
+    gap: breaks.lostWindows,
+    missingValue: all.begins.length - whole.begins.length,
+    noLabel: whole.begins.length - cut.begins.length,
+  }
+  if (window) checkWindows(table, cut, settings)
+  return {
+    ...withReport(content, { skipped, notes: noteShortGroups(all) }),
+    ...(window ? gatherWindows(table, cut, window) : gatherRows(table, cut)),
+    rows: cut.begins.length,
+    labels: binLabels(labels, labelLimits),
+    spans: computeSpans(cut),
+  }
+}
+
+function noteShortGroups({ order: { ends }, form: { rows, ahead } }: WindowSet): string[] {
+  const sizes = ends.map((end, group) => end - (ends[group - 1] ?? 0))
+  const short = sizes.filter((size) => size > 0 && size < rows + ahead)
+  if (short.length === 0) return []
+  const unused = short.reduce((sum, size) => sum + size)
+  return [
+    `${unused} rows are not used: ${short.length} groups have fewer than the ${rows + ahead} rows that a sample needs`,
+  ]
+}
+
+function checkWindows(
+  { featureColumns }: Rows,
+  { begins, form }: WindowSet,
+  { maximumBytes = Infinity }: SampleSettings,
+): void {
+  const windows = `its ${begins.length} windows of ${form.rows} rows and ${featureColumns.length} columns`
+  const remedy = "set or raise window.everySeconds in the EdgeModel's inputs, so that windows overlap less"
+  checkSize(
+    begins.length * form.rows * featureColumns.length,
+    maximumBytes,
+    (size) => `${windows} need ${size}; ${remedy}`,
+  )
+}
+
+function toWindowSpec({ window, ahead = 0, stepSeconds }: SampleSettings): WindowSpec {
+  // A step without a row is a gap, and no sample spans a gap.
+  const { rows = 1, everySeconds, maximumGapSeconds = stepSeconds } = window ?? {}
+  return {
+    rows,
+    ahead,
+    every: everySeconds && everySeconds * SECOND_MS,
+    maximumGap: maximumGapSeconds && maximumGapSeconds * SECOND_MS,
+  }
+}
+
+function binLabels(labels: Float32Array, limits?: readonly number[]): Float32Array {
+  if (!limits) return labels
+  return labels.map((label) => limits.filter((limit) => label < Math.fround(limit)).length)
+}
+
+function cutTable(order: RowOrder, form: WindowSpec, breaks: Breaks): WindowSet {
+  const { times, ends } = order
+  const begins = new Uint32Array(times.length)
+  let [count, start] = [0, 0]
+  for (const end of ends) {
+    for (const row of cutWindows(times.subarray(start, end), form, breaks)) begins[count++] = start + row
+    start = end
+  }
+  if (count === 0) throw new MismatchError(explainNoSamples(order, form, breaks))
+  const found = begins.subarray(0, count)
+  const at = (index: number): number => times[index] as number
+  if (ends.length > 1) found.sort((one, other) => at(one) - at(other) || one - other)
+  return { order, begins: found, form }
+}
+
+function explainNoSamples({ ends }: RowOrder, { rows, ahead }: WindowSpec, breaks: Breaks): string {
+  const { gaps, sameTimes } = breaks
+  const longest = ends.reduce((most, end, group) => Math.max(most, end - (ends[group - 1] ?? 0)), 0)
+  // A group that was merged into another has no rows.
+  const count = new Set([0, ...ends]).size - 1
+  const groups = count === 1 ? '' : ` in the longest of ${count} groups`
+  return [
+    `a sample needs ${rows + ahead} consecutive rows (${rows} in the window, ${ahead} ahead), but none were found`,
+    `there are ${longest} rows${groups}`,
+    ...(gaps > 0 ? [`${gaps} gaps are longer than window.maximumGapSeconds`] : []),
+    ...(sameTimes > 0
+      ? [
+          `${sameTimes} rows have the same time as another row: name the columns that distinguish them in groupBy`,
+          TIME_REMEDIES,
+        ]
+      : []),
+  ].join('; ')
+}
+
+type Features = Pick<SampleRows, 'featureColumns' | 'features' | 'window'>
+
+function gatherRows({ featureColumns, features, rows }: Rows, { order, begins }: WindowSet): Features {
+  const own = begins.map((begin) => order.rows[begin] as number)
+  return { featureColumns, features: selectRows(features, rows, own) }
+}
+
+function gatherWindows(
+  { featureColumns, features }: Rows,
+  { order, begins }: WindowSet,
+  window: WindowShape,
+): Features {
+  const columns = featureColumns.length
+  const { rows } = window
+  const [rowStep, columnStep] = window.order === 'RowsFirst' ? [columns, 1] : [1, rows]
+  const values = new Float32Array(begins.length * rows * columns)
+  let start = 0
+  for (const begin of begins) {
+    for (let row = 0; row < rows; row++) {
+      const from = (order.rows[begin + row] as number) * columns
+      const to = start + row * rowStep
+      for (let column = 0; column < columns; column++)
+        values[to + column * columnStep] = features[from + column] as number
+    }
+    start += rows * columns
+  }
+  return {
+    featureColumns: listWindowValues(featureColumns, window).map(({ column, before }) =>
+      formatValueName(column, before),
+    ),
+    features: values,
+    window,
+  }
+}
+
+/** Returns each sample's labels, NaN if missing. */
+function gatherLabels(
+  cut: WindowSet,
+  table: Rows,
+  later: DelayedLabels | undefined,
+  { stepSeconds = 0 }: SampleSettings,
+): Float32Array {
+  if (!later) return selectRows(table.labels, table.rows, labelRows(cut))
+  const { order, begins, form } = cut
+  const groups = begins.map((begin) => table.groups?.[order.rows[begin] as number] ?? 0)
+  const ends = Float64Array.from(
+    begins,
+    (begin) => (order.times[begin + form.rows - 1] as number) + stepSeconds * SECOND_MS,
+  )
+  return later.match(groups, ends, findLatest(order.times))
+}
+
+function labelRows({ order, begins, form: { rows, ahead } }: WindowSet): Uint32Array {
+  return begins.map((begin) => order.rows[begin + rows + ahead - 1] as number)
+}
+
+/** Returns each sample's time range, from its first input row to its label row. */
+function computeSpans({ order: { times }, begins, form: { rows, ahead } }: WindowSet): Float64Array {
+  const spans = new Float64Array(begins.length * 2)
+  for (const [sample, begin] of begins.entries()) {
+    spans[2 * sample] = times[begin] as number
+    spans[2 * sample + 1] = times[begin + rows + ahead - 1] as number
+  }
+  return spans
+}
+
+/** Returns `values` without copying if all rows are selected in order. */
+function selectRows(values: Float32Array, count: number, rows: Uint32Array): Float32Array {
+  if (rows.length === count && rows.every((row, index) => row === index)) return values
+  const width = values.length / count
+  const picked = new Float32Array(rows.length * width)
+  for (const [index, row] of rows.entries())
+    picked.set(values.subarray(row * width, (row + 1) * width), index * width)
+  return picked
+}

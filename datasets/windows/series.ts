@@ -1,0 +1,55 @@
+// Reads and cleans the time series that samples are built from. If each row is its own sample, order hardly matters, so
+// no row is dropped and no group is merged.
+import type { Rows } from '../table/table.ts'
+import { MismatchError } from '../table/errors.ts'
+import { resolveClockChanges } from './clock-changes.ts'
+import { dropRows } from './drop-rows.ts'
+import { dropDuplicates } from './duplicates.ts'
+import { mergeSpellings } from './group-spelling.ts'
+import { readWithGuesses } from './infer-settings.ts'
+import { UNUSED, getTag, listTags } from './long-form.ts'
+import { pivot } from './pivot.ts'
+import type { SampleSettings } from './samples.ts'
+import type { DataSource, SourceSettings } from './data-source.ts'
+
+type SeriesSettings = SourceSettings & SampleSettings & { readonly maximumBytes: number }
+
+export interface Series {
+  readonly rows: Rows
+  readonly isPivoted: boolean
+}
+
+export async function readSeries(source: DataSource, settings: SeriesSettings): Promise<Series> {
+  // A collector writes one row per device and time, in UTC, so no cleaning is needed.
+  if (settings.collected) return { rows: (await source.read(settings)).table, isPivoted: false }
+  checkLongForm(settings)
+  const hasWindows = (settings.window?.rows ?? 1) + (settings.ahead ?? 0) > 1
+  const raw = await readWithGuesses(source, settings, hasWindows)
+  const { longForm, groupNumbers, groupBy = [] } = raw.settings
+  const needsOrder = hasWindows || longForm !== undefined
+  // Delayed labels share the group numbers, so groups must not be merged then.
+  const mayMerge = needsOrder && !settings.groupNumbers
+  const grouped = mayMerge ? mergeSpellings(raw.table, groupNumbers.listGroupCells(groupBy)) : raw.table
+  const getSeries = longForm ? getTagSeries(grouped, settings) : (row: number) => grouped.groups?.[row] ?? 0
+  const changes = longForm
+    ? raw.clockChanges.filter(({ row }) => getTag(grouped, row) !== UNUSED)
+    : raw.clockChanges
+  const timed = resolveClockChanges(grouped, changes, { getSeries, needsOrder })
+  if (!longForm) return { rows: hasWindows ? dropDuplicates(timed) : timed, isPivoted: false }
+  const unused = new Uint8Array(timed.rows).map((_, row) => Number(getTag(timed, row) === UNUSED))
+  return { rows: pivot(dropRows(timed, unused, 'unusedTag'), { ...settings, longForm }), isPivoted: true }
+}
+
+function checkLongForm({ longForm, featureColumns, time }: SeriesSettings): void {
+  if (longForm && !featureColumns)
+    throw new MismatchError(
+      "it is in long form; name the tags that the model takes in the EdgeModel's inputs",
+    )
+  if (longForm && !time)
+    throw new MismatchError("it is in long form; name the timestamp column in the data set's time")
+}
+
+function getTagSeries(long: Rows, settings: SeriesSettings): (row: number) => number {
+  const tags = listTags(settings).length + 1
+  return (row) => (long.groups?.[row] ?? 0) * tags + getTag(long, row) - UNUSED
+}

@@ -1,0 +1,24 @@
+// Windows and pivots can be 1000 times larger than their file. Reject them before the pod is OOM-killed.
+import { totalmem } from 'node:os'
+
+import { memoryLimit } from '#lib/process/memory.ts'
+
+import { UnreadableError } from '../table/errors.ts'
+
+/**
+ * The container's memory limit applies, so that a user can raise it. Without a limit, `maximumBytes` applies.
+ * @param values number of float32 values to allocate  @param describe builds the message from "7.4 GB, more than …"
+ */
+export function checkSize(values: number, maximumBytes: number, describe: (size: string) => string): void {
+  const bytes = values * Float32Array.BYTES_PER_ELEMENT
+  const memory = memoryLimit()
+  const isMemory = memory < totalmem() || memory < maximumBytes
+  const limit = isMemory ? memory : maximumBytes
+  if (bytes <= limit) return
+  const what = isMemory ? 'memory limit of the pod' : 'allowed for a data set without a memory limit'
+  throw new UnreadableError(describe(`${formatBytes(bytes)}, more than the ${formatBytes(limit)} ${what}`))
+}
+
+function formatBytes(bytes: number): string {
+  return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(1)} GB`
+}

@@ -1,0 +1,72 @@
+// Provides a Python interpreter with pinned packages for benchmarks and tests: one cached virtual environment per set
+// of requirements, under .tributary/bench-venv. Benchmarks use TRIBUTARY_BENCH_PYTHON instead if it is set; its
+// packages are not checked.
+import { execFile } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { access, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+
+const run = promisify(execFile)
+const VENVS = new URL('../../.tributary/bench-venv/', import.meta.url).pathname
+const INSTALL_MS = 30 * 60_000
+
+/** Disables telemetry in the compared frameworks and their libraries. */
+export const NO_TELEMETRY = {
+  ORT_DISABLE_TELEMETRY: '1',
+  HF_HUB_DISABLE_TELEMETRY: '1',
+  FLWR_TELEMETRY_ENABLED: '0',
+  FLWR_DISABLE_UPDATE_CHECK: '1',
+}
+
+/**
+ * Returns the path of a Python interpreter that has `requirements` (pip lines such as "torch==2.15.0"). The first
+ * install takes minutes. Also disables telemetry for all child processes started afterwards.
+ */
+export async function getBenchmarkPython(requirements: readonly string[]): Promise<string> {
+  Object.assign(process.env, NO_TELEMETRY)
+  return process.env['TRIBUTARY_BENCH_PYTHON'] ?? (await ensureVenv(requirements))
+}
+
+/** @param requirements as for getBenchmarkPython; may include `pip install` options */
+export async function ensureVenv(requirements: readonly string[]): Promise<string> {
+  Object.assign(process.env, NO_TELEMETRY)
+  const venv = join(VENVS, hashRequirements(requirements))
+  const python = join(venv, 'bin', 'python')
+  if (await exists(join(venv, 'complete'))) return python
+  await rm(venv, { recursive: true, force: true })
+  await install(venv, requirements)
+  return python
+}
+
+/** Reads a pip requirements file, skipping comments and empty lines. */
+export async function readRequirements(file: string | URL): Promise<string[]> {
+  const lines = (await readFile(file, 'utf8')).split('\n')
+  return lines.map((line) => line.replace(/#.*/, '').trim()).filter((line) => line !== '')
+}
+
+function hashRequirements(requirements: readonly string[]): string {
+  return createHash('sha256')
+    .update([...requirements].sort().join('\n'))
+    .digest('hex')
+    .slice(0, 16)
+}
+
+/** Writes the `complete` marker last, so that an interrupted install is redone. */
+async function install(venv: string, requirements: readonly string[]): Promise<void> {
+  await mkdir(VENVS, { recursive: true })
+  console.error(`Installing ${requirements.join(', ')} into ${venv}`)
+  await run('python3', ['-m', 'venv', venv], { timeout: INSTALL_MS })
+  const arguments_ = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...requirements]
+  await run(join(venv, 'bin', 'python'), arguments_, { timeout: INSTALL_MS, maxBuffer: 2 ** 24 })
+  const mark = join(venv, 'complete')
+  await writeFile(`${mark}.new`, `${requirements.join('\n')}\n`)
+  await rename(`${mark}.new`, mark)
+}
+
+async function exists(path: string): Promise<boolean> {
+  return access(path).then(
+    () => true,
+    () => false,
+  )
+}

@@ -1,0 +1,137 @@
+/*
+ * Applies models one at a time, each with its own campaign, to a hub with the real compiler while a background campaign
+ * runs. The hub runs in this process, so a model that crashes it fails the test.
+ */
+import { createReadStream } from 'node:fs'
+import { join } from 'node:path'
+import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
+import {
+  type CampaignPlan,
+  type CampaignReference,
+  type CampaignState,
+  type ModelPlan,
+  type ModelReference,
+  type ModelState,
+  ModelState_Phase,
+  RoundState_Phase,
+} from '#federation/wire/generated/tributary.ts'
+import { type ModelCompilerOptions, startModelCompiler } from '#hub/compiler/compiler.ts'
+import { call, patch, type TestParticipant } from '#hub/testing/clients.ts'
+import { operatorToken, podToken } from '#hub/testing/fakes.ts'
+import { modelPlan, Scenario, until } from '#hub/testing/scenario.ts'
+
+export interface Verdict {
+  readonly name: string
+  readonly outcome: 'refused' | 'trains'
+  /** The rejection message. */
+  readonly message: string
+  /** Rounds that the background campaign completed meanwhile. */
+  readonly rounds: number
+}
+
+/** @param folder contains `<name>.onnx` for each name, and `model.onnx` for the background campaign */
+export async function tryModels(
+  folder: string,
+  names: readonly string[],
+  limits: ModelCompilerOptions,
+): Promise<Verdict[]> {
+  const fixture = await Scenario.start({
+    compiler: startModelCompiler(limits),
+    modelSource: {
+      load: ({ storageUri }) => createReadStream(join(folder, storageUri.replace('configmap://model/', ''))),
+    },
+  })
+  try {
+    await fixture.modelReady()
+    const background = new BackgroundCampaign(fixture)
+    await background.round()
+    const verdicts: Verdict[] = []
+    for (const [index, name] of names.entries()) {
+      const before = background.rounds
+      const trial = tryModel(fixture, name, index)
+      const outcome = await background.until(trial)
+      verdicts.push({ name, ...outcome, rounds: background.rounds - before })
+    }
+    return verdicts
+  } finally {
+    await fixture.stop()
+  }
+}
+
+type Outcome = Pick<Verdict, 'outcome' | 'message'>
+
+async function tryModel({ clients }: Scenario, name: string, index: number): Promise<Outcome> {
+  const { control } = clients
+  const uid = `e1000000-0000-4000-8000-${String(index).padStart(12, '0')}`
+  const callHub = async <Request, Answer>(
+    method: Parameters<typeof call<Request, Answer>>[0],
+    request: Request,
+  ): Promise<Answer> => call<Request, Answer>(method, request, operatorToken)
+  const storageUri = `configmap://model/${name}.onnx`
+  await callHub<ModelPlan, ModelState>(
+    control.applyModel.bind(control),
+    modelPlan({ uid, name, storageUri, servingNodes: [] }),
+  )
+  const model = async (): Promise<ModelState> =>
+    callHub<ModelReference, ModelState>(control.getModel.bind(control), { uid })
+  const isDecided = ({ phase }: ModelState): boolean =>
+    phase === ModelState_Phase.READY || phase === ModelState_Phase.REFUSED
+  await until(async () => isDecided(await model()))
+  const { phase, message } = await model()
+  if (phase === ModelState_Phase.REFUSED) return { outcome: 'refused', message }
+  const plan = campaignPlan({ uid, name, modelUid: uid, round: undefined })
+  await callHub<CampaignPlan, CampaignState>(control.applyCampaign.bind(control), plan)
+  const campaign = async (): Promise<CampaignState> =>
+    callHub<CampaignReference, CampaignState>(control.getCampaign.bind(control), { uid })
+  await until(async () => {
+    const { baseVersion, failureReason } = await campaign()
+    return baseVersion > 0 || failureReason !== ''
+  })
+  const { failureReason, failureMessage } = await campaign()
+  await callHub(control.deleteCampaign.bind(control), { uid })
+  await callHub(control.deleteModel.bind(control), { uid })
+  return { outcome: failureReason === '' ? 'trains' : 'refused', message: failureMessage }
+}
+
+const NODES = ['a', 'b']
+
+class BackgroundCampaign {
+  readonly #fixture: Scenario
+  /** Pods connect in the first round, because the hub disconnects pods of an unknown campaign. */
+  readonly #pods = new Map<string, TestParticipant>()
+  rounds = 0
+
+  constructor(fixture: Scenario) {
+    this.#fixture = fixture
+  }
+
+  /** Runs rounds, at least one, until `end` settles. */
+  async until<T>(end: Promise<T>): Promise<T> {
+    const ended = new AbortController()
+    const outcome = end.finally(() => ended.abort())
+    // Avoid an unhandled rejection; the promise is returned after the current round.
+    outcome.catch(() => undefined)
+    do await this.round()
+    while (!ended.signal.aborted)
+    return outcome
+  }
+
+  async round(): Promise<void> {
+    const number = this.rounds + 1
+    const { round } = campaignPlan()
+    if (!round) throw new Error('unreachable: the plan has a round')
+    await this.#fixture.applyCampaign({ round: { ...round, round: number, rounds: 1_000_000 } })
+    for (const node of NODES) {
+      const pod = this.#pods.get(node) ?? this.#fixture.participant(node)
+      this.#pods.set(node, pod)
+      const { parameters } = await pod.waitFor('train', number)
+      const bytes = Buffer.alloc(parameters?.size ?? 0)
+      const update = await this.#fixture.buildUpdate(pod, node, bytes)
+      const { status, body } = await patch(this.#fixture.endpoint, update, { token: podToken(node) })
+      if (status !== 201) throw new Error(`${CAMPAIGN}: hub returned ${status}: ${body.toString()}`)
+    }
+    for (const pod of this.#pods.values()) await this.#fixture.evaluate(pod, 10, { loss: 1 })
+    await this.#fixture.waitForPhase(RoundState_Phase.DONE)
+    this.rounds = number
+  }
+}

@@ -1,0 +1,236 @@
+// End-to-end tests on a real cluster. They check only what a user can see: kubectl output and agent responses.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { Cluster } from '#e2e/cluster/cluster.ts'
+import { silentProgress } from '#build/common/progress.ts'
+import { attachCluster } from '#e2e/cluster/providers.ts'
+import { waitFor } from '#e2e/cluster/wait.ts'
+import { LACKS_GPU_PROVIDER } from '#training/testing/gpu.ts'
+import { deleteNamespace, EXAMPLE, startCampaign } from './campaign-namespace.ts'
+import { waitForCompletion, waitForRollout, waitForRound } from './campaign-status.ts'
+import { copyDataToNodes } from './example.ts'
+import type { LabelledSample } from './example.ts'
+import { predictClasses } from './inference.ts'
+import { trainOnSensorData } from './device-scenario.ts'
+import { trainOnCpuAndGpu } from './gpu-scenario.ts'
+import { edgeNodes, listObjects } from './install.ts'
+import { runWithKills, deterministicSpec, runBaseline } from './kill-scenario.ts'
+import { listOperatorWrites, restartEverything } from './idle.ts'
+import { CLUSTER, clusterDown, clusterUp, productUp } from './up.ts'
+import { loseVolumeThenObjects } from './restore-scenario.ts'
+import { runLocally } from './local-run.ts'
+import { reconnectZone } from './zone-partition.ts'
+import { loseControllerNode, partitionZone } from './zone-scenarios.ts'
+
+const MINUTE = 60_000
+
+let cluster: Cluster
+let test: LabelledSample[]
+let wasUp: boolean
+/** The digest published by the first test's campaign, which runs without faults. */
+let baselineDigest: string | undefined
+
+beforeAll(async () => {
+  const existing = await attachCluster(CLUSTER)
+  wasUp = existing !== undefined
+  // A killed test run may have left a zone partitioned, which would block cluster startup.
+  if (existing) await reconnectZone(existing, 'zone-b').catch(() => undefined)
+  cluster = await clusterUp(silentProgress)
+  await productUp(cluster, silentProgress)
+  test = await copyDataToNodes(cluster, EXAMPLE, 1)
+}, 60 * MINUTE)
+
+/** Runs a test in a fresh namespace, first deleting any leftovers from an interrupted run. */
+async function withNamespace(
+  namespace: string,
+  run: (ref: { namespace: string; name: string }) => Promise<void>,
+): Promise<void> {
+  await deleteNamespace(cluster, namespace)
+  await run({ namespace, name: EXAMPLE }).catch(async (error: unknown) => {
+    // Clean up on failure too, or the running campaign would take CPU from the next test.
+    await deleteNamespace(cluster, namespace).catch(() => undefined)
+    throw error
+  })
+  await deleteNamespace(cluster, namespace)
+}
+
+describe('a campaign', () => {
+  it('trains from manifests, serves predictions on every edge node and deletes cleanly', () =>
+    withNamespace('e2e-main', async (ref) => {
+      await startCampaign(cluster, ref.namespace, deterministicSpec(cluster))
+      const round = await waitForCompletion(cluster, ref, 10 * MINUTE)
+      expect(round.status).toMatchObject({ roundProgress: '4/4', modelVersion: 'v2', baseVersion: 1 })
+      expect(round.status?.history?.map((entry) => entry.round)).toEqual([4, 3, 2, 1])
+      const accuracies = round.status?.history?.map((entry) => entry.metrics['accuracy'] ?? 0) ?? []
+      expect(accuracies[0]).toBeGreaterThan(0.85)
+      const model = await waitForRollout(cluster, ref, 3 * MINUTE, 'v2')
+      expect(model.status?.updated).toBe('4/4')
+      baselineDigest = model.status?.versions?.[0]?.digest
+      const samples = test.slice(0, 200)
+      for (const node of edgeNodes(cluster)) {
+        const prediction = await predictClasses(
+          cluster,
+          node,
+          `${ref.namespace}.${ref.name}`,
+          samples.map((sample) => sample.features),
+        )
+        expect(prediction.modelVersion).toBe('2')
+        const correct = prediction.classes.filter((label, index) => label === samples[index]?.label).length
+        expect(correct / samples.length).toBeGreaterThan(0.85)
+      }
+      const description = await cluster.kubectl([
+        'describe',
+        'federatedround',
+        ref.name,
+        `--namespace=${ref.namespace}`,
+      ])
+      for (const event of ['RoundStarted', 'RoundDone', 'VersionPublished', 'RoundsDone'])
+        expect(description).toContain(event)
+      await waitFor({ what: 'the training pods to be deleted', timeoutMs: MINUTE }, async () =>
+        (await listObjects(cluster, 'pods', `--namespace=${ref.namespace}`)).length === 0 ? true : undefined,
+      )
+      await cluster.kubectl([
+        'delete',
+        'federatedround,edgemodel,deviceprofile',
+        '--all',
+        `--namespace=${ref.namespace}`,
+        '--timeout=60s',
+      ])
+    }))
+
+  it('resumes after being suspended and stops when it reaches its target', () =>
+    withNamespace('e2e-until', async (ref) => {
+      await startCampaign(cluster, ref.namespace, {
+        rounds: 30,
+        suspend: true,
+        until: { metric: 'accuracy', atLeast: 0.8 },
+        // Nodes rebuild the parameters from quantized deltas. Training must still reach the target.
+        transfer: { download: { type: 'Int4' } },
+      })
+      await waitForRound(cluster, ref, {
+        what: 'Suspended',
+        timeoutMs: 2 * MINUTE,
+        when: (status) => status.phase === 'Suspended',
+      })
+      expect(await listObjects(cluster, 'pods', `--namespace=${ref.namespace}`)).toEqual([])
+      await cluster.kubectl([
+        'patch',
+        'federatedround',
+        ref.name,
+        `--namespace=${ref.namespace}`,
+        '--type=merge',
+        '--patch={"spec":{"suspend":false}}',
+      ])
+      const { status } = await waitForCompletion(cluster, ref, 10 * MINUTE)
+      expect(status?.round).toBeLessThan(30)
+      expect(status?.conditions?.find((condition) => condition.type === 'Complete')?.reason).toBe(
+        'TargetReached',
+      )
+    }))
+})
+
+describe.skipIf(LACKS_GPU_PROVIDER)('nodes with a GPU', () => {
+  it('produce the same metrics as on the CPU and report the GPU in the status', ({ skip }) =>
+    withNamespace('e2e-gpu', async (ref) => {
+      skip(cluster.provider !== 'netns', 'kind nodes have no container runtime that provides the GPU driver')
+      const { cpu, gpu } = await trainOnCpuAndGpu(cluster, ref)
+      expect(cpu.trainedOn).toBeUndefined()
+      expect(gpu.trainedOn).toMatchObject([
+        { device: 'GPU', reason: 'Requested', count: 4, nodes: edgeNodes(cluster).toSorted() },
+      ])
+      const [expected = {}, found = {}] = [cpu, gpu].map(({ history }) => history?.[0]?.metrics)
+      expect(found['loss']).toBeCloseTo(expected['loss'] ?? NaN, 4)
+      expect(found['accuracy']).toBe(expected['accuracy'])
+    }))
+})
+
+describe('nodes with sensors and actuators', () => {
+  it('train on sensor readings and drive actuators from predictions', () =>
+    withNamespace('e2e-devices', async ({ namespace }) => {
+      const result = await trainOnSensorData(cluster, { namespace, name: 'traffic' })
+      expect(result.profile).toMatchObject({ devices: 80 })
+      expect(result.round.status).toMatchObject({ roundProgress: '10/10', updatesProgress: '4/4' })
+      // Training on the same data from files reaches 0.747.
+      expect(Number(result.round.status?.metric)).toBeGreaterThan(0.72)
+      expect(result.signals).toEqual(['relief', 'normal'])
+    }))
+})
+
+describe('a campaign in zones', () => {
+  it("replaces a controller whose node is lost, keeps that node's agent serving and counts no update twice", () =>
+    withNamespace('e2e-controller', async (ref) => {
+      const result = await loseControllerNode(cluster, ref, 'zone-a')
+      expect(result.without).toMatchObject({ updates: 3 })
+      expect(result.serving).toBe(true)
+      expect(result.after.epoch).toBeGreaterThan(result.before.epoch)
+      expect(result.after.node).not.toBe(result.before.node)
+      expect(result.again).toMatchObject({ updates: 4, wanted: 4 })
+      expect(result.surplus).toBe(0)
+      expect(result.described).toContain('ControllerReplaced')
+    }))
+
+  it('continues without a partitioned zone, keeps its agents serving and counts its updates later', () =>
+    withNamespace('e2e-zone', async (ref) => {
+      const result = await partitionZone(cluster, ref, 'zone-b')
+      // Do not check `wanted`: if the other zone misses the deadline, the second attempt uses only Ready nodes.
+      expect(result.missed.updates).toBe(2)
+      expect(result.late).toEqual({ counted: 2, dropped: 0 })
+      expect(result.served.failures).toEqual([])
+      expect(result.served.asked).toBeGreaterThan(0)
+    }))
+})
+
+describe('a campaign with random kills', () => {
+  it('publishes the same model when the operator, hub, agents or training pods are killed', async () => {
+    const want = baselineDigest ?? (await runBaseline(cluster, 'e2e-calm')).digest
+    const got = await runWithKills(cluster, 'e2e-storm', { seed: 7, kills: 5 })
+    expect(got.killed.length).toBeGreaterThan(0)
+    expect(got.digest).toBe(want)
+  })
+})
+
+describe('the commands of docs/backup.md', () => {
+  it('restore the volume and objects while every request is served by the trained version', () =>
+    withNamespace('e2e-restore', async (ref) => {
+      const result = await loseVolumeThenObjects(cluster, ref)
+      expect(result.requests).toMatchObject({ older: 0, different: 0, failed: 0, examples: [] })
+      expect(result.requests.answered).toBeGreaterThan(0)
+      const digests = [result.trained, result.recovered, result.restored].map(
+        ({ status }) => status?.versions?.[0]?.digest,
+      )
+      expect(digests[0]).toMatch(/^sha256:/)
+      expect(new Set(digests).size).toBe(1)
+      expect(result.restored.metadata.uid).not.toBe(result.trained.metadata.uid)
+      expect(result.restored.status?.history?.uid).toBe(result.trained.metadata.uid)
+      expect(result.campaignReason).toBe('Restored')
+    }))
+})
+
+// These tests can run concurrently: the first does not use the cluster, and the second needs it idle.
+describe.concurrent('after the campaigns', () => {
+  beforeAll(async () => {
+    baselineDigest ??= (await runBaseline(cluster, 'e2e-calm')).digest
+  })
+
+  it('`tributary run` publishes a bit-identical model from the same data without a cluster', async () => {
+    expect(await runLocally(cluster, deterministicSpec(cluster))).toBe(baselineDigest)
+  })
+
+  it('the operator makes no writes on an idle cluster after all pods restart', async () => {
+    await restartEverything(cluster)
+    await sleep(20_000)
+    const before = await listOperatorWrites(cluster)
+    // Sanity check: the audit log must contain the writes of the earlier campaigns.
+    expect(before.length).toBeGreaterThan(0)
+    await sleep(60_000)
+    expect((await listOperatorWrites(cluster)).slice(before.length)).toEqual([])
+  })
+})
+
+afterAll(async () => {
+  // Reconnect all nodes, so that a failed run does not break the next one.
+  for (const node of edgeNodes(cluster)) await cluster.reconnectNode(node)
+  await reconnectZone(cluster, 'zone-b')
+  // Delete the cluster only if the tests created it.
+  if (!wasUp) await clusterDown(silentProgress)
+}, 10 * MINUTE)

@@ -1,0 +1,76 @@
+// Groups a round's updates into batches, each sent to the hub as one sum. The first holds the updates present when the
+// round closes here; later ones hold late updates and those of further attempts. A batch is persisted before it is
+// offered, and is split only if the hub counts its updates in different rounds.
+//   batches/<n>/commit.json      the batch's updates
+//   batches/<n>/outgoing         the delivery state of their sum
+import { join } from 'node:path'
+
+import { isOver } from '#federation/coordinator/placement.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { buildCommit } from '#federation/coordinator/campaign/commit.ts'
+import type { CommittedRound } from '#federation/coordinator/merging/merging.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
+import { CommitRecord } from '#federation/coordinator/store/records.ts'
+import type { Member } from '#federation/wire/generated/tributary.ts'
+
+import { OutgoingSum } from './outgoing-sum.ts'
+
+export interface Batch extends CommittedRound {
+  readonly directory: string
+  readonly commit: CommitRecord
+  readonly outgoing: OutgoingSum
+}
+
+/** Returns the round's batches, oldest first. Once the round has closed, unbatched updates form a new batch. */
+export async function loadOrCreateBatches(campaign: Campaign, round: Round, nowMs: number): Promise<Batch[]> {
+  const commits = await readCommits(round)
+  const batched = new Set(commits.flatMap(({ updates }) => updates).map(({ participant }) => participant))
+  const unbatched = [...round.updates.values()].filter(({ participant }) => !batched.has(participant))
+  if (isOver(campaign, round) && unbatched.length > 0) {
+    const commit = buildCommit(unbatched, nowMs)
+    await writeRecord(join(getBatchDir(round, commits.length + 1), 'commit.json'), commit)
+    commits.push(commit)
+  }
+  const { number, attempt } = round
+  return commits.map((commit, index) => {
+    const directory = getBatchDir(round, index + 1)
+    return { number, attempt, directory, commit, outgoing: new OutgoingSum(join(directory, 'outgoing')) }
+  })
+}
+
+/** Moves these nodes' updates to the next batch. Returns false, changing nothing, if this batch would be empty. */
+export async function deferToNextBatch(
+  { directory, commit }: Batch,
+  nodes: readonly string[],
+): Promise<boolean> {
+  const apart = new Set(nodes)
+  const updates = commit.updates.filter(({ participant }) => !apart.has(participant))
+  if (updates.length === 0) return false
+  await writeRecord(join(directory, 'commit.json'), { ...commit, updates })
+  return true
+}
+
+/** The members to offer, minus those already counted. Keeps the record's order, so the offer's digest is stable. */
+export function toMembers(
+  { updates }: Pick<CommitRecord, 'updates'>,
+  counted: ReadonlySet<string>,
+): Member[] {
+  return updates
+    .filter(({ participant }) => !counted.has(participant))
+    .map(({ participant: node, digest, samples, steps, loss }) => ({ node, digest, samples, steps, loss }))
+}
+
+async function readCommits(round: Round): Promise<CommitRecord[]> {
+  const commits: CommitRecord[] = []
+  const { length } = await listDirectory(join(round.directory, 'batches'))
+  for (let batch = 1; batch <= length; batch++) {
+    const commit = await readRecord(join(getBatchDir(round, batch), 'commit.json'), CommitRecord)
+    if (commit) commits.push(commit)
+  }
+  return commits
+}
+
+function getBatchDir({ directory }: Round, batch: number): string {
+  return join(directory, 'batches', String(batch))
+}

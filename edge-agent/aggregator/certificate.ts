@@ -1,0 +1,25 @@
+// The edge controller's self-signed TLS certificate and key. They are created once per state directory, so the
+// certificate that the nodes were given stays valid after a restart and in a later epoch on the same node.
+import { chmod, mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { z } from 'zod'
+
+import { readRecord, writeRecord } from '#lib/files/records.ts'
+import { CONTROLLER_SERVER_NAME } from '#federation/wire/protocol.ts'
+import { type SelfSigned, createSelfSigned } from '#federation/wire/self-signed.ts'
+
+const CertificateRecord = z.object({ certificate: z.string(), key: z.string() })
+
+export async function loadOrCreateCertificate(stateDir: string, now: number): Promise<SelfSigned> {
+  const dir = join(stateDir, 'certificate')
+  await mkdir(dir, { recursive: true })
+  // Restrict the directory before writing the key, so that no other user on the node can read it.
+  await chmod(dir, 0o700)
+  const path = join(dir, 'certificate.json')
+  const existing = await readRecord(path, CertificateRecord)
+  if (existing) return existing
+  const created = await createSelfSigned(CONTROLLER_SERVER_NAME, now)
+  await writeRecord(path, created)
+  return created
+}

@@ -1,0 +1,39 @@
+// Guards work that may get the edge controller OOM-killed. Work that has crashed the process twice is not retried with
+// the same memory limit: the zone's updates stay on disk, and the remedy is reported to the hub.
+import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
+import { memoryLimit } from '#lib/process/memory.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+
+export const CONTROLLER_KILLED = 'ControllerKilled'
+
+const MIB = 1024 * 1024
+
+/** Throws a RequestError if the work is quarantined. @param name identifies the work, including its size */
+export type CrashGuard = <Result>(name: string, work: () => Promise<Result>) => Promise<Result>
+
+interface Fingerprint {
+  readonly softwareVersion: string
+  readonly pod?: string | undefined
+  readonly memoryBytes?: number
+}
+
+export function createCrashGuard(
+  journal: Pick<CrashJournal, 'run'>,
+  /** If any of these changes, quarantined work is retried. */
+  { softwareVersion, pod, memoryBytes = memoryLimit() }: Fingerprint,
+): CrashGuard {
+  return async (name, work) => {
+    try {
+      return await journal.run(JSON.stringify([name, memoryBytes, softwareVersion, pod]), work)
+    } catch (error) {
+      if (!(error instanceof QuarantinedError)) throw error
+      throw new RequestError(
+        'unavailable',
+        CONTROLLER_KILLED,
+        `${name} crashed the edge controller ${error.deaths} times and will not be retried. It probably needs more than ` +
+          `the container's limit of ${Math.floor(memoryBytes / MIB)} MiB: raise ` +
+          'spec.hierarchy.zones.controller.resources.limits.memory, then delete the pod',
+      )
+    }
+  }
+}

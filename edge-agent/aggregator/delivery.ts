@@ -1,0 +1,293 @@
+// Delivers a round's updates to the hub: offer the members, drop those already counted, sum the rest, and upload the
+// sum until the hub responds. Each step is persisted before the next, so the same bytes are resent after a crash. An
+// unreachable hub is retried indefinitely while rounds continue. Only the hub decides what is late.
+import type { Logger } from 'pino'
+
+import type { Kernels } from '#kernels/kernels.ts'
+import { SumOverflowError, sumUpdates } from '#federation/aggregation/partial-sum.ts'
+import type { Clock } from '#lib/clock.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { updatesToMerge } from '#federation/coordinator/merging/merging.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { dropCommittedBytes } from '#federation/coordinator/merging/cleanup.ts'
+import { toRequestError } from '#federation/coordinator/errors.ts'
+import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
+import { Backoff, type BackoffOptions } from '#lib/backoff.ts'
+import { getErrorReason } from '#federation/wire/channel.ts'
+import type { IntermediateOffer, OfferAnswer } from '#federation/wire/generated/tributary.ts'
+import type { Sender } from '#federation/wire/transfer/http.ts'
+import { EPOCH_FENCED } from '#federation/wire/protocol.ts'
+import { type UploadOutcome, uploadUpdate } from '#federation/wire/transfer/upload.ts'
+
+import { type Batch, loadOrCreateBatches, toMembers, deferToNextBatch } from './batches.ts'
+import { CONTROLLER_KILLED, type CrashGuard } from './crash-guard.ts'
+import { type Delivered, isFinal, type Offer, type Sum } from './outgoing-sum.ts'
+import type { Problem } from './zone-report.ts'
+
+/** The part of the hub client that delivery needs. */
+export interface Hub extends Sender {
+  offer(offer: IntermediateOffer, signal: AbortSignal): Promise<OfferAnswer>
+}
+
+export interface DeliveryContext {
+  readonly zone: string
+  readonly hub: Hub
+  readonly blobs: BlobStore
+  readonly spares: SpareFiles
+  readonly kernels: Kernels
+  readonly crashGuard: CrashGuard
+  readonly clock: Clock
+  readonly logger: Logger
+  /** The last round that the hub has settled. No sum is needed for it or for earlier rounds. */
+  readonly settledRound: () => number
+  /** Uniform in [0, 1). */
+  readonly random: () => number
+  readonly backoff?: BackoffOptions | undefined
+  /** Called when the hub reports that another controller has replaced this one. */
+  readonly onFenced: (detail: string) => void
+}
+
+type DeliveryResult = Pick<Delivered, 'outcome' | 'detail'>
+
+interface PendingUpload {
+  readonly offer: Offer
+  readonly sum: Sum
+  readonly path: string
+}
+
+/** Rejection reasons after which delivery restarts with a new offer. */
+const REOFFER_REASONS = new Set(['MembersCounted', 'OfferUnknown'])
+
+export class Delivery {
+  readonly #campaign: Campaign
+  readonly #context: DeliveryContext
+  #running: Promise<void> | undefined
+  #isDirty = false
+  /** The problem that currently blocks delivery, if any. */
+  problem: Problem | undefined
+
+  constructor(campaign: Campaign, context: DeliveryContext) {
+    this.#campaign = campaign
+    this.#context = context
+  }
+
+  /** Triggers a delivery pass. Calls made during a pass are coalesced into one more pass. */
+  trigger(): void {
+    this.#isDirty = true
+    this.#running ??= this.#run().finally(() => {
+      this.#running = undefined
+    })
+  }
+
+  async idle(): Promise<void> {
+    await this.#running
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#campaign
+    const backoff = new Backoff(this.#context.random, this.#context.backoff)
+    await Promise.resolve()
+    while (this.#isDirty && !signal.aborted) {
+      this.#isDirty = false
+      const { failure, newest } = await this.#deliverAll()
+      this.#setProblem(failure ?? toProblem(newest))
+      if (!failure) continue
+      this.#isDirty = true
+      await backoff.wait(signal).catch(() => undefined)
+    }
+  }
+
+  #setProblem(problem: Problem | undefined): void {
+    if (this.problem?.reason === problem?.reason || this.#campaign.signal.aborted) return
+    this.problem = problem
+    this.#campaign.changed()
+  }
+
+  /** Delivers each round independently, so a failure in one does not block the others. */
+  async #deliverAll(): Promise<{ failure: Problem | undefined; newest: Delivered | undefined }> {
+    const rounds = [...this.#campaign.rounds.values()].sort((a, b) => a.number - b.number)
+    let failure: Problem | undefined
+    let newest: Delivered | undefined
+    for (const round of rounds) {
+      try {
+        newest = (await this.#deliverRound(round)) ?? newest
+      } catch (error) {
+        if (this.#campaign.signal.aborted) break
+        failure ??= this.#describeFailure(round, error)
+      }
+    }
+    return { failure, newest }
+  }
+
+  #describeFailure({ number: round }: Round, error: unknown): Problem {
+    const message = error instanceof Error ? error.message : String(error)
+    this.#context.logger.warn({ round, error: message }, 'failed to deliver round sum; retrying')
+    const own = toRequestError(error, `the edge controller of ${this.#context.zone}`)
+    if (own.kind === 'diskFull' || own.reason === CONTROLLER_KILLED)
+      return { reason: own.reason, message: own.message }
+    return { reason: 'ParentUnreachable', message }
+  }
+
+  /** Returns the outcome of the round's newest batch. */
+  async #deliverRound(round: Round): Promise<Delivered | undefined> {
+    const batches = await loadOrCreateBatches(this.#campaign, round, this.#context.clock.now())
+    const isSettled = round.number <= this.#context.settledRound()
+    for (const batch of batches) await (isSettled ? this.#settle(round, batch) : this.#deliver(batch))
+    if (isSettled && batches.length > 0) await round.dropUpdateBytes(this.#context.spares)
+    return await batches.at(-1)?.outgoing.readDelivered()
+  }
+
+  async #settle(round: Round, batch: Batch): Promise<void> {
+    const { outgoing } = batch
+    if (!(await outgoing.readDelivered())) {
+      await this.#recordDropped(round, batch)
+      await this.#saveDelivered(batch, { outcome: 'settled', detail: '' })
+    }
+    await outgoing.dropBytes()
+  }
+
+  /** Records updates that were accepted here but never reached the hub, so that the hub reports them as dropped. */
+  async #recordDropped(round: Round, { commit }: Batch): Promise<void> {
+    await this.#campaign.locked(async () => {
+      for (const { participant } of commit.updates) await round.addDropped({ participant })
+    })
+  }
+
+  async #deliver(batch: Batch): Promise<void> {
+    const before = await batch.outgoing.readDelivered()
+    if (before && !shouldReoffer(before, batch)) return
+    const result = await this.#send(batch)
+    if (result) await this.#saveDelivered(batch, result)
+    else this.#isDirty = true
+  }
+
+  async #saveDelivered(batch: Batch, result: DeliveryResult): Promise<void> {
+    const { number, attempt, outgoing } = batch
+    const { spares, logger } = this.#context
+    const delivered = { ...result, attempt: attempt.attempt }
+    await outgoing.saveDelivered(delivered)
+    // Bytes left behind by a crash here are removed when the round is settled.
+    if (isFinal(delivered)) {
+      await dropCommittedBytes(this.#campaign, batch, spares)
+      await outgoing.dropBytes()
+    }
+    logger.info({ round: number, ...result }, 'round sum delivery finished')
+    this.#campaign.changed()
+  }
+
+  /** Returns undefined if delivery must restart with a new offer. */
+  async #send(batch: Batch): Promise<DeliveryResult | undefined> {
+    const { outgoing } = batch
+    const offer = (await outgoing.readOffer()) ?? (await this.#offer(batch))
+    if (!offer || 'outcome' in offer) return offer
+    const sum = (await outgoing.readSum()) ?? (await this.#sum(batch, offer).catch(handleDivergence))
+    if ('outcome' in sum) return sum
+    const outcome = await this.#upload(batch, {
+      offer,
+      sum,
+      path: (await outgoing.openStore()).path(sum.digest),
+    })
+    if (outcome.kind !== 'refused')
+      return { outcome: outcome.kind, detail: 'detail' in outcome ? outcome.detail : '' }
+    if (outcome.reason === EPOCH_FENCED) this.#context.onFenced(outcome.detail)
+    if (!REOFFER_REASONS.has(outcome.reason))
+      return { outcome: 'refused', detail: `${outcome.reason}: ${outcome.detail}` }
+    await outgoing.withdraw()
+    return undefined
+  }
+
+  /** Offers until no member is already counted. Returns undefined if some members were deferred to the next batch. */
+  async #offer(batch: Batch): Promise<Offer | DeliveryResult | undefined> {
+    const { number: round, commit, outgoing } = batch
+    const { zone: tier, hub } = this.#context
+    const { uid, signal } = this.#campaign
+    const counted = new Set<string>()
+    for (;;) {
+      const members = toMembers(commit, counted)
+      if (members.length === 0) return { outcome: 'nothing', detail: 'all members are already counted' }
+      const answer = await hub.offer({ campaign: uid, tier, round, members }, signal).catch(handleRoundClosed)
+      if (!('offerDigest' in answer)) return answer
+      if (answer.counted.length === 0) {
+        const offer = { members, digest: answer.offerDigest }
+        await outgoing.saveOffer(offer)
+        return offer
+      }
+      if (answer.apart.length > 0 && (await deferToNextBatch(batch, answer.apart))) return undefined
+      const size = counted.size
+      for (const node of answer.counted) counted.add(node)
+      if (counted.size === size) throw new Error('the hub reported members as counted that were not offered')
+    }
+  }
+
+  async #sum(batch: Batch, { members }: Offer): Promise<Sum> {
+    const { blobs, kernels, crashGuard } = this.#context
+    const { codec, signal } = this.#campaign
+    const own = await batch.outgoing.openStore()
+    const wanted = new Set(members.map(({ node }) => node))
+    const all = updatesToMerge(this.#campaign, batch, { blobs, kernels })
+    const updates = all.filter(({ participant }) => wanted.has(participant))
+    const length = codec.sumBytes / Float32Array.BYTES_PER_ELEMENT
+    const sum = await crashGuard(`adding up updates of ${codec.sumBytes} bytes`, async () => {
+      return await own.write(async (write) => {
+        await sumUpdates({ updates, length, write, kernels, signal })
+      })
+    })
+    await batch.outgoing.saveSum(sum)
+    return sum
+  }
+
+  async #upload(
+    { number, attempt }: Batch,
+    { offer, sum: { digest, size }, path }: PendingUpload,
+  ): Promise<UploadOutcome> {
+    const { zone: participant, hub, random, backoff, logger } = this.#context
+    const { uid: campaign, signal } = this.#campaign
+    return await uploadUpdate(
+      {
+        campaign,
+        round: number,
+        participant,
+        digest,
+        size,
+        members: offer.digest,
+        path,
+        parameters: attempt.base.digest,
+      },
+      {
+        http: hub,
+        signal,
+        random,
+        backoff,
+        onRetry: (error, waitMs) => {
+          logger.warn({ error: error.message, waitMs }, 'failed to upload round sum; retrying')
+          this.#setProblem({ reason: 'ParentUnreachable', message: error.message })
+        },
+      },
+    )
+  }
+}
+
+/** A diverged sum is reported until a later sum succeeds. */
+function toProblem(newest: Delivered | undefined): Problem | undefined {
+  return newest?.outcome === 'diverged' ? { reason: 'SumDiverged', message: newest.detail } : undefined
+}
+
+/** Divergence is final: summing the same updates again would give the same values. */
+function handleDivergence(error: unknown): DeliveryResult {
+  if (error instanceof SumOverflowError) return { outcome: 'diverged', detail: error.message }
+  throw error
+}
+
+/** A sum that was rejected as late is offered again if the round has a new attempt. */
+function shouldReoffer(before: Delivered, { attempt }: Batch): boolean {
+  return before.outcome === 'late' && before.attempt < attempt.attempt
+}
+
+/** Maps RoundClosed to the outcome `late`. Other errors are rethrown and retried. */
+function handleRoundClosed(error: unknown): DeliveryResult {
+  if (getErrorReason(error) === 'RoundClosed') {
+    return { outcome: 'late', detail: error instanceof Error ? error.message : String(error) }
+  }
+  throw error
+}

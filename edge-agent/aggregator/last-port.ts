@@ -1,0 +1,16 @@
+// Persists the listening port. The zone's nodes already know it, so a restarted controller reuses it if it is free.
+import { join } from 'node:path'
+
+import { z } from 'zod'
+
+import { readRecord, writeRecord } from '#lib/files/records.ts'
+
+const PortRecord = z.object({ port: z.int().min(1).max(65_535) })
+
+export async function readLastPort(dir: string): Promise<number | undefined> {
+  return (await readRecord(join(dir, 'port.json'), PortRecord))?.port
+}
+
+export async function saveLastPort(dir: string, port: number): Promise<void> {
+  if ((await readLastPort(dir)) !== port) await writeRecord(join(dir, 'port.json'), { port })
+}

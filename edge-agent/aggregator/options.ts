@@ -1,0 +1,37 @@
+// The edge controller's options. Environment, clock and randomness are injected here, never read directly.
+import type { Logger } from 'pino'
+
+import type { Kernels } from '#kernels/kernels.ts'
+import type { Clock } from '#lib/clock.ts'
+import type { BackoffOptions } from '#lib/backoff.ts'
+import type { HubEndpoint } from '#federation/wire/endpoint.ts'
+
+export interface AggregateOptions {
+  readonly hub: HubEndpoint
+  /** UID of the FederatedRound. */
+  readonly campaign: string
+  /** UID of this pod. */
+  readonly pod?: string | undefined
+  readonly zone: string
+  /** The address at which the zone's nodes reach this controller. */
+  readonly nodeAddress: string
+  /** 0 reuses the previous port if it is free, and otherwise picks any free port. */
+  readonly port: number
+  /** Address to listen on. Defaults to all interfaces. */
+  readonly host?: string | undefined
+  /** Port for health checks and metrics on 127.0.0.1. Disabled if undefined. */
+  readonly healthPort?: number | undefined
+  /** Rate limit for all uploads to the hub together, and for each download. Unlimited if undefined. */
+  readonly bytesPerSecond?: number | undefined
+  /** Root directory of all persistent state. */
+  readonly stateFolder: string
+  readonly softwareVersion: string
+  readonly kernels: Kernels
+  readonly log: Logger
+  readonly clock: Clock
+  /** Uniform in [0, 1). */
+  readonly random: () => number
+  /** Overrides the default backoff between attempts to reach the hub. */
+  readonly backoff?: BackoffOptions | undefined
+  readonly signal: AbortSignal
+}

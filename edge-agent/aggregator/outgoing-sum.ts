@@ -1,0 +1,89 @@
+// The persisted delivery state of one sum, in its own directory:
+//   outgoing/offer.json         the members that the hub agreed to; the sum is fixed from then on
+//   outgoing/sum.json, blobs/   the sum, until its outcome is final
+//   outgoing/delivered.json     the outcome
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { z } from 'zod'
+
+import { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
+
+const Member = z.object({
+  node: z.string(),
+  digest: z.string(),
+  samples: z.number(),
+  steps: z.number(),
+  loss: z.number(),
+})
+const Offer = z.object({ members: z.array(Member), digest: z.string() })
+export type Offer = z.infer<typeof Offer>
+const Sum = z.object({ digest: z.string(), size: z.number() })
+export type Sum = z.infer<typeof Sum>
+const Delivered = z.object({
+  /** `diverged` is determined by the controller, not the hub: no sum could be computed. */
+  outcome: z.enum(['accepted', 'nothing', 'late', 'refused', 'settled', 'diverged']),
+  detail: z.string(),
+  /** The round's attempt number at the time of the outcome. */
+  attempt: z.number(),
+})
+export type Delivered = z.infer<typeof Delivered>
+
+/** Whether the sum and its updates can be deleted. A late or rejected sum may be needed if the round is reopened. */
+export function isFinal({ outcome }: Pick<Delivered, 'outcome'>): boolean {
+  return outcome !== 'late' && outcome !== 'refused'
+}
+
+export class OutgoingSum {
+  readonly #dir: string
+
+  /** @param dir used only by this sum */
+  constructor(dir: string) {
+    this.#dir = dir
+  }
+
+  async readOffer(): Promise<Offer | undefined> {
+    return await readRecord(join(this.#dir, 'offer.json'), Offer)
+  }
+
+  async saveOffer(offer: Offer): Promise<void> {
+    await writeRecord(join(this.#dir, 'offer.json'), offer)
+  }
+
+  async readSum(): Promise<Sum | undefined> {
+    return await readRecord(join(this.#dir, 'sum.json'), Sum)
+  }
+
+  async saveSum(sum: Sum): Promise<void> {
+    await writeRecord(join(this.#dir, 'sum.json'), sum)
+  }
+
+  async readDelivered(): Promise<Delivered | undefined> {
+    return await readRecord(join(this.#dir, 'delivered.json'), Delivered)
+  }
+
+  async saveDelivered(delivered: Delivered): Promise<void> {
+    // Version 0.1.0 requires the `to` field, so it is written to keep a downgrade possible.
+    await writeRecord(join(this.#dir, 'delivered.json'), { ...delivered, to: 'hub' })
+  }
+
+  /** Opens the blob store that holds the sum. */
+  async openStore(): Promise<BlobStore> {
+    const store = new BlobStore(this.#dir)
+    await store.open()
+    return store
+  }
+
+  /** Deletes all state after the hub rejects the offer, so that delivery restarts with a new one. */
+  async withdraw(): Promise<void> {
+    await removeTree(this.#dir)
+  }
+
+  /** Deletes everything except delivered.json. */
+  async dropBytes(): Promise<void> {
+    for (const name of await listDirectory(this.#dir)) {
+      if (name !== 'delivered.json') await rm(join(this.#dir, name), { recursive: true, force: true })
+    }
+  }
+}

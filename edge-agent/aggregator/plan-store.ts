@@ -1,0 +1,62 @@
+// Persists the hub's newest plan before it is applied. A controller that restarts while the hub is unreachable uses it
+// to resume the campaign, verify tokens and serve cached blobs.
+import { readFile, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { isMissing } from '#lib/files/disk-errors.ts'
+import { SerialQueue } from '#lib/serial-queue.ts'
+import { writeFileDurably } from '#lib/files/records.ts'
+import { TierPlan } from '#federation/wire/generated/tributary.ts'
+import { MAXIMUM_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
+
+const FILE = 'tier-plan.bin'
+
+export class PlanStore {
+  readonly #path: string
+  #plan: TierPlan | undefined
+  readonly #writes = new SerialQueue()
+
+  private constructor(path: string, plan: TierPlan | undefined) {
+    this.#path = path
+    this.#plan = plan
+  }
+
+  static async open(dir: string): Promise<PlanStore> {
+    const path = join(dir, FILE)
+    const bytes = await readBounded(path)
+    return new PlanStore(path, bytes && decode(bytes, path))
+  }
+
+  get plan(): TierPlan | undefined {
+    return this.#plan
+  }
+
+  /** Persists the plan, unless it is stale: a plan of an earlier epoch than the stored one is ignored. */
+  async save(plan: TierPlan): Promise<void> {
+    await this.#writes.run(async () => {
+      if (plan.epoch < (this.#plan?.epoch ?? 0)) return
+      await writeFileDurably(this.#path, TierPlan.encode(plan).finish())
+      this.#plan = plan
+    })
+  }
+}
+
+function decode(bytes: Uint8Array, path: string): TierPlan {
+  try {
+    return TierPlan.decode(bytes)
+  } catch (error) {
+    throw new Error(`${path} is corrupt: remove it, and the hub will resend the plan`, { cause: error })
+  }
+}
+
+async function readBounded(path: string): Promise<Buffer | undefined> {
+  try {
+    const { size } = await stat(path)
+    if (size > MAXIMUM_MESSAGE_BYTES)
+      throw new Error(`${path} has ${size} bytes, which is too large for a plan`)
+    return await readFile(path)
+  } catch (error) {
+    if (isMissing(error)) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,113 @@
+// Runs a DeviceProfile's actuators: each passes its sensor's rows to the node's agent and sends the resulting commands.
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+
+import type { Logger } from 'pino'
+
+import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
+
+import type { CollectionConfiguration, Sensor } from '../configuration.ts'
+import type { Actuator } from './settings.ts'
+import { getFixedDevice } from '../payloads/read.ts'
+import type { Row } from '../row.ts'
+import { ActuatorLoop } from './control-loop.ts'
+import { AgentClient } from './agent-client.ts'
+import { newestRows } from './recent-rows.ts'
+import { DeviceList } from './device-list.ts'
+import type { Target } from './target.ts'
+
+export interface ActuatorsOptions {
+  readonly configuration: CollectionConfiguration
+  /** Kubernetes node name. */
+  readonly node: string
+  /** Address of the node's agent, such as http://192.0.2.7:8000 */
+  readonly agent: string
+  /** Contains one directory per mounted Secret. */
+  readonly secretsFolder: string
+  readonly createTarget: (actuator: Actuator) => Target
+  /** The DeviceProfile's directory on the node. */
+  readonly readingsFolder: string
+  /** Returns the path of a sensor's database. */
+  readonly getDatabasePath: (sensor: Sensor) => string
+  readonly log: Logger
+  /** Unix milliseconds. */
+  readonly now: () => number
+  readonly signal: AbortSignal
+}
+
+/** Rows scanned at startup, enough to rebuild complete samples immediately. */
+const RECENT_ROWS = 100_000
+
+interface RunningActuator {
+  readonly sensor: string
+  readonly loop: ActuatorLoop
+  /** Set only if the actuator has a fail-safe. */
+  readonly roster: DeviceList | undefined
+}
+
+export class Actuators {
+  readonly #loops: readonly RunningActuator[]
+  readonly #now: () => number
+
+  /** Restores recent rows from the sensor databases, which may block for a second. */
+  constructor(options: ActuatorsOptions) {
+    const { configuration, createTarget: targetOf, signal } = options
+    const protection = configuration.agent && {
+      folder: join(options.secretsFolder, configuration.agent.secret),
+      tls: configuration.agent.tls,
+    }
+    const agent = new AgentClient(options.agent, signal, protection)
+    this.#now = options.now
+    this.#loops = configuration.actuators.flatMap((actuator) => {
+      const sensor = configuration.sensors.find(({ name }) => name === actuator.sensor)
+      if (!sensor) return []
+      const clock = () => performance.now()
+      const roster = actuator.failSafe && new DeviceList(options.readingsFolder, actuator.name, options.log)
+      const known = roster?.restored ?? []
+      const isRestart = known.length > 0 || existsSync(options.getDatabasePath(sensor))
+      const loop = new ActuatorLoop({ actuator, sensor, agent, target: targetOf(actuator), clock, isRestart })
+      const device = getFixedDevice(sensor, options.node)
+      if (device !== undefined) loop.register(device)
+      for (const name of known) loop.register(name)
+      restoreRecentRows(loop, actuator, sensor, options)
+      return [{ sensor: sensor.name, loop, roster }]
+    })
+  }
+
+  take(row: Row): void {
+    for (const { sensor, loop } of this.#loops) if (sensor === row.sensor) loop.take(row, this.#now())
+  }
+
+  /** The sensor's source confirmed that the device's newest row is still valid. */
+  confirm(name: string, device: string): void {
+    for (const { sensor, loop } of this.#loops) if (sensor === name) loop.confirm(device)
+  }
+
+  report(): ActuatorReport[] {
+    return this.#loops.map(({ loop }) => loop.report())
+  }
+
+  /** Sends due fail-safes and retries unsent commands. Call several times a second. */
+  tick(): void {
+    for (const { loop, roster } of this.#loops) {
+      loop.tick()
+      roster?.update(() => loop.activeDevices)
+    }
+  }
+}
+
+function restoreRecentRows(
+  loop: ActuatorLoop,
+  { input, failSafe }: Actuator,
+  sensor: Sensor,
+  { getDatabasePath: fileOf, now }: ActuatorsOptions,
+): void {
+  const beforeMs = (failSafe?.afterSeconds ?? 0) * 1000
+  const limits = { rows: input?.rows ?? 1, among: RECENT_ROWS, beforeMs }
+  // A step's timestamp is its start, so its age is counted from one step later.
+  const stepMs = (sensor.stepSeconds ?? 0) * 1000
+  // An OPC UA sensor without steps stores only changes, so an old row may have been valid until the restart.
+  const isOnChange = sensor.opcua !== undefined && sensor.stepSeconds === undefined
+  for (const row of newestRows(fileOf(sensor), sensor, limits))
+    loop.restoreRow(row, isOnChange ? 0 : now() - row.timeMs - stepMs)
+}

@@ -1,0 +1,102 @@
+// Tests the inference client against the agent's real endpoints and real models.
+import { once } from 'node:events'
+import type { AddressInfo } from 'node:net'
+
+import { type ServerType, createAdaptorServer } from '@hono/node-server'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+
+import { applyDataSettings } from '#training/data/data.ts'
+import { floatTensor } from '#training/graph/graph.ts'
+import { modelBytes, node } from '#training/testdata/models.ts'
+
+import { scalingModel } from '../../testing/published-models.ts'
+import { ServedModels } from '../../testing/served-models.ts'
+import { AgentClient } from './agent-client.ts'
+
+const columns = ['a', 'b', 'c']
+const served = new ServedModels()
+const controller = new AbortController()
+let server: ServerType
+let address: string
+let agent: AgentClient
+
+beforeAll(async () => {
+  const described = (model: Uint8Array, data: object = {}) =>
+    applyDataSettings(model, JSON.stringify({ columns: columns.map((name) => ({ name })), ...data }))
+  /** Builds a model that applies `op` to the last column. */
+  const endingIn = (op: string) =>
+    modelBytes({
+      nodes: [node('MatMul', ['x', 'w'], 'last'), node(op, ['last'], 'y')],
+      initializers: { w: floatTensor([0, 0, 1], [3, 1]) },
+    })
+  await served.add('plain', described(scalingModel(2)))
+  await served.add('named', described(scalingModel(2), { classes: ['free', 'slow', 'jammed'] }))
+  await served.add('value', described(endingIn('Identity')))
+  await served.add('logarithm', described(endingIn('Log')))
+  await served.add('probability', described(endingIn('Sigmoid'), { classes: ['quiet', 'loud'] }))
+  server = createAdaptorServer({ fetch: served.app.fetch })
+  server.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  agent = new AgentClient(address, controller.signal)
+})
+afterAll(async () => {
+  controller.abort()
+  server.close()
+  await served.close()
+})
+
+const makeRequest = (model: string, values: (number | null)[] = [0.25, -3, 5]) => {
+  return { model: `city.${model}`, columns, sample: [{ timeMs: 0, values }], patienceMs: 60_000 }
+}
+
+it.each([
+  { model: 'plain', what: 'the index of the highest output', want: { level: 2 } },
+  { model: 'named', what: 'a named class', want: { level: 2, name: 'jammed' } },
+  { model: 'value', what: 'a regression value', want: { level: 5 } },
+  { model: 'probability', what: 'the more likely of two classes', want: { level: 1, name: 'loud' } },
+])('returns $what', async ({ model, want }) => {
+  expect(await agent.predict(makeRequest(model))).toEqual(want)
+  expect(await agent.predict(makeRequest(model))).toEqual(want)
+})
+
+it.each([
+  {
+    what: 'a required value is missing',
+    asked: makeRequest('plain', [1, null, 3]),
+    want: {
+      reason: 'ModelMismatch',
+      message: expect.stringMatching(/^city\.plain requires b, which is missing from a row: /) as string,
+    },
+  },
+  {
+    what: 'the model has different columns',
+    asked: { ...makeRequest('plain'), columns: ['a', 'b', 'd'] },
+    want: {
+      reason: 'ModelMismatch',
+      message: expect.stringMatching(/^city\.plain does not accept the sensor's data: /) as string,
+    },
+  },
+  {
+    what: 'the model is not loaded before the timeout',
+    asked: { ...makeRequest('other'), patienceMs: 1 },
+    want: { reason: 'AgentUnreachable', message: expect.stringMatching(/^the agent at /) as string },
+  },
+])('returns a problem when $what', async ({ asked, want }) => {
+  expect(await agent.predict(asked)).toEqual(want)
+})
+
+it.each([-1, 0])('returns no prediction for the logarithm of %d, which is not finite', async (value) => {
+  const answer = await agent.predict({ ...makeRequest('logarithm', [0, 0, value]), patienceMs: 500 })
+  expect(answer).not.toHaveProperty('level')
+})
+
+it('retries until a restarting agent is back', async () => {
+  const { port } = server.address() as AddressInfo
+  server.close()
+  if ('closeAllConnections' in server) server.closeAllConnections()
+  await once(server, 'close')
+  const asked = agent.predict(makeRequest('value'))
+  server.listen(port, '127.0.0.1')
+  expect(await asked).toEqual({ level: 5 })
+})

@@ -1,0 +1,160 @@
+// Inference client for the node's agent. Returns a class, a value or a problem. The agent's error text is never passed
+// on, because it may quote the sample.
+import { setTimeout as delay } from 'node:timers/promises'
+
+import { z } from 'zod'
+
+import { readBounded } from '#federation/wire/transfer/http.ts'
+
+import type { RequestTensor } from '../../server/http/inference-request.ts'
+import type { ProblemReason, Problem } from '../problems.ts'
+import { AgentAccessError, AgentConnection, type AgentProtection } from './agent-connection.ts'
+import type { Prediction } from './decide.ts'
+import type { SampleRow } from './sample-buffer.ts'
+
+export interface PredictionRequest {
+  /** <namespace>.<name> */
+  readonly model: string
+  readonly columns: readonly string[]
+  /** Oldest row first. */
+  readonly sample: readonly SampleRow[]
+  /** Total time allowed for the request, including retries. */
+  readonly patienceMs: number
+}
+
+class PredictionError extends Error {
+  override readonly name = 'PredictionError'
+  readonly reason: ProblemReason
+
+  constructor(reason: ProblemReason, message: string) {
+    super(message)
+    this.reason = reason
+  }
+}
+
+const ModelMetadata = z.object({
+  versions: z.tuple([z.string()]),
+  parameters: z.object({ classes: z.array(z.string()).optional() }).optional(),
+})
+const InferenceResponse = z.object({
+  model_version: z.string(),
+  outputs: z.array(z.object({ data: z.array(z.unknown()) })).min(1),
+})
+
+/** Name of the output that contains the predicted class name. */
+const PREDICT = 'predict'
+const MAX_RESPONSE_BYTES = 1024 * 1024
+/** Short, because a restarting agent is back within seconds. */
+const RETRY_MS = 250
+
+interface Classes {
+  readonly version: string
+  /** Undefined if the model's classes have no names. */
+  readonly names: readonly string[] | undefined
+}
+
+export class AgentClient {
+  readonly #connection: AgentConnection
+  readonly #signal: AbortSignal
+  /** Class names by model, cached until the model version changes. */
+  readonly #classes = new Map<string, Classes>()
+
+  /** @param address such as http://192.0.2.7:8000 @param signal aborts all requests */
+  constructor(address: string, signal: AbortSignal, protection?: AgentProtection) {
+    this.#connection = new AgentConnection(address, protection)
+    this.#signal = signal
+  }
+
+  /** Retries while the agent is unreachable. Returns a problem on timeout or if the sample is rejected. */
+  async predict(request: PredictionRequest): Promise<Prediction | Problem> {
+    const deadline = AbortSignal.any([this.#signal, AbortSignal.timeout(request.patienceMs)])
+    let failure: PredictionError | undefined
+    for (;;) {
+      try {
+        return await this.#predictOnce(request, deadline)
+      } catch (error) {
+        // Drop the cached classes: the model may have been replaced.
+        this.#classes.delete(request.model)
+        // An attempt aborted by the timeout must not hide why the earlier attempts failed.
+        failure = deadline.aborted && failure ? failure : this.#toPredictionError(error)
+        const { reason, message } = failure
+        if (reason !== 'AgentUnreachable') return { reason, message }
+        await delay(RETRY_MS, undefined, { signal: deadline }).catch(() => {})
+        if (deadline.aborted) return { reason, message }
+      }
+    }
+  }
+
+  async #predictOnce(request: PredictionRequest, signal: AbortSignal): Promise<Prediction> {
+    const { model, columns, sample } = request
+    const path = `/v2/models/${encodeURIComponent(model)}`
+    const classes = this.#classes.get(model) ?? (await this.#fetchClasses(request, path, signal))
+    const inputs = toInputTensors(columns, sample)
+    const body = JSON.stringify({ inputs, ...(classes.names && { outputs: [{ name: PREDICT }] }) })
+    const result = InferenceResponse.parse(await this.#send(`${path}/infer`, request, { body, signal }))
+    if (result.model_version !== classes.version) this.#classes.delete(model)
+    return parsePrediction(result.outputs[0]?.data ?? [], classes.names)
+  }
+
+  async #fetchClasses(request: PredictionRequest, path: string, signal: AbortSignal): Promise<Classes> {
+    const { versions, parameters } = ModelMetadata.parse(await this.#send(path, request, { signal }))
+    const classes = { version: versions[0], names: parameters?.classes }
+    this.#classes.set(request.model, classes)
+    return classes
+  }
+
+  async #send(
+    path: string,
+    request: PredictionRequest,
+    { body, signal }: { body?: string; signal: AbortSignal },
+  ) {
+    const response = await this.#connection.send(path, body, signal)
+    const text = await readBounded(response, MAX_RESPONSE_BYTES)
+    if (response.statusCode === 200) return JSON.parse(text.toString()) as unknown
+    if (response.statusCode === 404) throw this.#unreachable(`has not loaded ${request.model}`)
+    if (response.statusCode !== 400 && response.statusCode !== 413)
+      throw this.#unreachable(`responded with status ${response.statusCode}`)
+    throw new PredictionError('ModelMismatch', describeRejection(request))
+  }
+
+  #toPredictionError(error: unknown): PredictionError {
+    if (error instanceof PredictionError) return error
+    return this.#unreachable(error instanceof AgentAccessError ? error.message : 'does not respond')
+  }
+
+  #unreachable(what: string): PredictionError {
+    return new PredictionError('AgentUnreachable', `the agent at ${this.#connection.address} ${what}`)
+  }
+}
+
+/** Builds one tensor per column from the stored values. The agent applies the model's preprocessing. */
+export function toInputTensors(columns: readonly string[], sample: readonly SampleRow[]): RequestTensor[] {
+  return columns.map((name, column) => {
+    const data = sample.map(({ values }) => values[column])
+    return { name, shape: [data.length], datatype: 'FP64', data }
+  })
+}
+
+/** Explains a rejected sample without the agent's error text, which may quote the sample. */
+function describeRejection({ model, columns, sample }: PredictionRequest): string {
+  const missing = columns.find((_, column) => sample.some(({ values }) => values[column] === null))
+  if (missing === undefined)
+    return `${model} does not accept the sensor's data: compare the sensor's properties with the inputs of the EdgeModel`
+  const remedies = 'give the property a default, or configure missing values in the EdgeModel'
+  return `${model} requires ${missing}, which is missing from a row: ${remedies}`
+}
+
+/** @param data the model's output for a single sample */
+function parsePrediction(data: readonly unknown[], names: readonly string[] | undefined): Prediction {
+  const [first] = data
+  const isNamed = names !== undefined && typeof first === 'string'
+  const numbers = data.map(Number)
+  const level = isNamed ? names.indexOf(first) : data.length === 1 ? Number(first) : argmax(numbers)
+  if (level === -1 && isNamed) throw new Error("the model's classes have changed")
+  if (Number.isFinite(level)) return { level, name: names?.[level] }
+  throw new PredictionError('ModelMismatch', 'the model returns strings, but an actuator needs numbers')
+}
+
+function argmax(numbers: readonly number[]): number {
+  return numbers.some(Number.isNaN) ? NaN : numbers.indexOf(Math.max(...numbers))
+}

@@ -1,0 +1,46 @@
+// Reads a sensor's most recent stored rows, to restore actuator state after a restart.
+import { existsSync } from 'node:fs'
+import { DatabaseSync } from 'node:sqlite'
+
+import { NewerReadingsError, checkReadingsFormat } from '#datasets/formats/sqlite/readings-version.ts'
+import type { Sensor } from '../configuration.ts'
+import type { Row } from '../row.ts'
+
+export interface ScanLimits {
+  /** Maximum rows per device. */
+  readonly rows: number
+  /** Number of newest rows to scan in full. Older rows only supply one row for each device not yet seen. */
+  readonly among: number
+  /** Every device seen within this time before the newest row is found. */
+  readonly beforeMs: number
+}
+
+const MAX_ROWS = 1_000_000
+
+/** Returns rows oldest first, or none if the database is missing, corrupt or too new (the writer reports errors). */
+export function newestRows(file: string, { name, properties }: Sensor, limits: ScanLimits): Row[] {
+  if (!existsSync(file)) return []
+  const found: Row[] = []
+  const counts = new Map<string, number>()
+  try {
+    using database = new DatabaseSync(file)
+    checkReadingsFormat(database)
+    const newest = database.prepare('SELECT * FROM readings ORDER BY rowid DESC LIMIT ?').iterate(MAX_ROWS)
+    let [scanned, newestMs] = [0, -Infinity]
+    for (const row of newest) {
+      const [timeMs, device] = [Number(row['time']), String(row['device'])]
+      newestMs = Math.max(newestMs, timeMs)
+      scanned += 1
+      if (scanned > limits.among && timeMs < newestMs - limits.beforeMs) break
+      const count = counts.get(device) ?? 0
+      if (count >= (scanned > limits.among ? 1 : limits.rows)) continue
+      counts.set(device, count + 1)
+      const values = properties.map((property) => (row[property.name] ?? null) as number | null)
+      found.push({ sensor: name, device, timeMs, values })
+    }
+  } catch (error) {
+    const isFromSqlite = (error as { errcode?: number }).errcode !== undefined
+    if (!isFromSqlite && !(error instanceof NewerReadingsError)) throw error
+  }
+  return found.reverse()
+}

@@ -1,0 +1,82 @@
+// Buffers each device's newest rows and builds from them the same sample that training would cut from the stored rows.
+import { cutWindows } from '#datasets/windows/windows.ts'
+import { MAX_CLOCK_SKEW_MS, MAXIMUM_DEVICES } from '../intake/row-builder.ts'
+import type { Row } from '../row.ts'
+import { touchLruEntry } from './lru.ts'
+
+export interface SampleShape {
+  /** Rows per sample. */
+  readonly rows: number
+  readonly maximumGapSeconds?: number | undefined
+  /** Indexes of the model's columns in a row's values. */
+  readonly places: readonly number[]
+  /** If set, only the first row for each timestamp is kept. */
+  readonly isStepped: boolean
+}
+
+export interface SampleRow {
+  readonly timeMs: number
+  /** In the order of the model's columns. */
+  readonly values: readonly (number | null)[]
+}
+
+/** Memory budget for all devices, counted in numbers. */
+const MAX_VALUES = 8_000_000
+/** Object overhead per row, counted in numbers. */
+const ROW_OVERHEAD = 10
+/** A device that is silent for this long can be evicted. */
+const SILENT_MS = 3_600_000
+
+export class SampleBuffer {
+  readonly #shape: SampleShape
+  readonly #maximumDevices: number
+  /** Each device's rows in time order. Devices are ordered from least to most recently seen. */
+  readonly #devices = new Map<string, SampleRow[]>()
+  #newestMs = -Infinity
+  #rejectedMs = -Infinity
+
+  constructor(form: SampleShape) {
+    this.#shape = form
+    const values = form.rows * (form.places.length + ROW_OVERHEAD)
+    this.#maximumDevices = Math.max(1, Math.min(MAXIMUM_DEVICES, Math.floor(MAX_VALUES / values)))
+  }
+
+  /** The device limit, if a device was recently rejected because of it. */
+  get exceededLimit(): number | undefined {
+    return this.#newestMs - this.#rejectedMs < SILENT_MS ? this.#maximumDevices : undefined
+  }
+
+  getNewestTime(device: string): number | undefined {
+    return this.#devices.get(device)?.at(-1)?.timeMs
+  }
+
+  /**
+   * Adds a row and returns the sample, oldest row first. Returns undefined if the sample is incomplete or unchanged.
+   * @param nowMs the node's wall clock
+   */
+  add({ device, timeMs, values }: Row, nowMs = Infinity): readonly SampleRow[] | undefined {
+    const { rows: length, places, isStepped, maximumGapSeconds = Infinity } = this.#shape
+    if (!this.#admit(device, timeMs)) return undefined
+    const rows = touchLruEntry(this.#devices, device, { capacity: this.#maximumDevices, create: () => [] })
+    // Drop rows dated before a backward clock correction; otherwise every new row would look older than them.
+    while ((rows.at(-1)?.timeMs ?? -Infinity) > nowMs + MAX_CLOCK_SKEW_MS) rows.pop()
+    const index = rows.findLastIndex((row) => row.timeMs <= timeMs) + 1
+    const isOlderThanAll = index === 0 && rows.length === length
+    if (isOlderThanAll || (isStepped && rows[index - 1]?.timeMs === timeMs)) return undefined
+    rows.splice(index, 0, { timeMs, values: places.map((column) => values[column] ?? null) })
+    if (rows.length > length) rows.shift()
+    const times = Float64Array.from(rows, (row) => row.timeMs)
+    const form = { rows: length, ahead: 0, maximumGap: maximumGapSeconds * 1000 }
+    return cutWindows(times, form).length > 0 ? [...rows] : undefined
+  }
+
+  /** Rejects new devices when full. With plain LRU, devices would evict each other before any window is complete. */
+  #admit(device: string, timeMs: number): boolean {
+    this.#newestMs = timeMs
+    if (this.#devices.has(device) || this.#devices.size < this.#maximumDevices) return true
+    const [leastRecent] = this.#devices.values()
+    if (timeMs - (leastRecent?.at(-1)?.timeMs ?? -Infinity) >= SILENT_MS) return true
+    this.#rejectedMs = timeMs
+    return false
+  }
+}

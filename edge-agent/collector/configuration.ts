@@ -1,0 +1,70 @@
+// Schema of TRIBUTARY_COLLECTION, the collector's configuration: the DeviceProfile's sensors and actuators, plus the
+// input columns of the EdgeModels that the actuators use.
+import { z } from 'zod'
+
+import { SettingsError } from '../environment.ts'
+import { Actuator } from './actuators/settings.ts'
+import { MqttSettings } from './sources/mqtt/settings.ts'
+import { OpcUaSettings } from './sources/opcua/settings.ts'
+
+const Property = z.strictObject({
+  name: z.string().min(1).max(63),
+  field: z.string().min(1).max(256).optional(),
+  index: z.int().min(0).optional(),
+  values: z
+    .array(z.strictObject({ text: z.string(), value: z.number() }))
+    .max(64)
+    .optional(),
+  scale: z.number().default(1),
+  offset: z.number().default(0),
+  minimum: z.number().optional(),
+  maximum: z.number().optional(),
+  default: z.number().optional(),
+  carryForwardSeconds: z.int().min(1).optional(),
+  median: z.int().min(3).max(15).optional(),
+  aggregate: z.enum(['Mean', 'Minimum', 'Maximum', 'Sum', 'Last']).default('Mean'),
+})
+export type Property = z.infer<typeof Property>
+
+function hasUniqueNames(properties: readonly Property[]): boolean {
+  return new Set(properties.map(({ name }) => name.toLowerCase())).size === properties.length
+}
+
+const Sensor = z.strictObject({
+  name: z.string().min(1).max(63),
+  mqtt: MqttSettings.optional(),
+  opcua: OpcUaSettings.optional(),
+  device: z.string().min(1).max(256).optional(),
+  timestamp: z.string().min(1).max(256).optional(),
+  timeZone: z.string().min(1).max(64).optional(),
+  format: z.enum(['JSON', 'SenML', 'Influx', 'SparkplugB']).optional(),
+  batch: z.string().min(1).max(256).optional(),
+  requestRebirth: z.boolean().optional(),
+  stepSeconds: z.int().min(1).optional(),
+  properties: z
+    .array(Property)
+    .min(1)
+    .max(256)
+    .refine(hasUniqueNames, 'two names differ only in case, which SQLite column names cannot'),
+  retentionSeconds: z.int().min(1),
+  maximumBytes: z.int().min(1),
+})
+export type Sensor = z.infer<typeof Sensor>
+
+export const CollectionConfiguration = z.strictObject({
+  sensors: z.array(Sensor).min(1).max(16),
+  actuators: z.array(Actuator).max(16).default([]),
+  /** Set if the agent requires TLS or tokens. `secret` names the directory with the certificates and tokens. */
+  agent: z.strictObject({ secret: z.string().min(1).max(253), tls: z.boolean() }).optional(),
+})
+export type CollectionConfiguration = z.infer<typeof CollectionConfiguration>
+
+/** Throws a SettingsError. */
+export function parseCollectorConfig(text: string): CollectionConfiguration {
+  try {
+    return CollectionConfiguration.parse(JSON.parse(text))
+  } catch (error) {
+    const problem = error instanceof z.ZodError ? z.prettifyError(error) : String(error)
+    throw new SettingsError(`environment: TRIBUTARY_COLLECTION: ${problem}`)
+  }
+}

@@ -1,0 +1,64 @@
+// Aggregation of a step's values, and the running median of a device's latest values.
+import type { Property } from '../configuration.ts'
+
+/** Running statistics of the values added so far. */
+export interface Totals {
+  count: number
+  total: number
+  smallest: number
+  largest: number
+  last: number
+  /** Timestamps of the oldest and newest value. Missing in steps saved by a 0.2.0 collector. */
+  firstMs?: number
+  lastMs?: number
+}
+
+export class Aggregate {
+  readonly totals: Totals
+
+  /** @param totals restored statistics to continue from */
+  constructor(totals: Totals = { count: 0, total: 0, smallest: Infinity, largest: -Infinity, last: 0 }) {
+    this.totals = totals
+  }
+
+  get range(): readonly [firstMs: number, lastMs: number] | undefined {
+    const { firstMs, lastMs } = this.totals
+    return firstMs === undefined || lastMs === undefined ? undefined : [firstMs, lastMs]
+  }
+
+  add(value: number, timeMs: number): void {
+    const { totals } = this
+    totals.count += 1
+    totals.total += value
+    totals.smallest = Math.min(totals.smallest, value)
+    totals.largest = Math.max(totals.largest, value)
+    totals.firstMs = Math.min(totals.firstMs ?? timeMs, timeMs)
+    totals.lastMs = Math.max(totals.lastMs ?? timeMs, timeMs)
+    if (totals.lastMs === timeMs) totals.last = value
+  }
+
+  /** Returns undefined if no value was added. */
+  compute(kind: Property['aggregate']): number | undefined {
+    const { count, total, smallest, largest, last } = this.totals
+    if (count === 0) return undefined
+    return { Mean: total / count, Minimum: smallest, Maximum: largest, Sum: total, Last: last }[kind]
+  }
+}
+
+/** Median of the last `length` values, or of all values until there are that many. */
+export class RunningMedian {
+  readonly #length: number
+  readonly #values: number[] = []
+
+  constructor(length: number) {
+    this.#length = length
+  }
+
+  add(value: number): number {
+    this.#values.push(value)
+    if (this.#values.length > this.#length) this.#values.shift()
+    const sorted = this.#values.toSorted((one, other) => one - other)
+    const middle = (sorted.length - 1) / 2
+    return ((sorted[Math.floor(middle)] ?? value) + (sorted[Math.ceil(middle)] ?? value)) / 2
+  }
+}

@@ -1,0 +1,69 @@
+// Tracks one device's latest values for properties with carryForwardSeconds.
+import type { Property } from '../configuration.ts'
+import type { Reading, Withdrawal } from '../payloads/read.ts'
+
+interface LastValue {
+  readonly value: number
+  readonly timeMs: number
+  /** When the device marked the value as no longer valid. */
+  readonly untilMs?: number
+  /** The preceding value, which an earlier step that is still open may need. */
+  readonly previous?: LastValue | undefined
+}
+
+/** Persisted form, keyed by property name. */
+export type SavedValues = readonly (readonly [name: string, last: LastValue])[]
+
+export class CarriedValues {
+  readonly #properties: readonly Property[]
+  readonly #last: Map<string, LastValue>
+
+  constructor(properties: readonly Property[], saved: SavedValues = []) {
+    this.#properties = properties
+    this.#last = new Map(saved)
+  }
+
+  /**
+   * @param isUndated the reading is a retained message without a timestamp. The broker resends it on every connect,
+   * which must not reset the age of a known value.
+   * @returns whether anything changed
+   */
+  record({ timeMs, values }: Omit<Reading, 'device'>, nowMs: number, isUndated = false): boolean {
+    let isChanged = false
+    for (const [index, { name, carryForwardSeconds }] of this.#properties.entries()) {
+      const value = values[index]
+      if (value === undefined || carryForwardSeconds === undefined) continue
+      const last = this.#last.get(name)
+      // A stored value dated in the future predates a clock correction, so it is replaced.
+      const isOutdated = last !== undefined && timeMs < last.timeMs && last.timeMs <= nowMs
+      if (isOutdated || (isUndated && last?.value === value)) continue
+      this.#last.set(name, { value, timeMs, previous: last && { ...last, previous: undefined } })
+      isChanged = true
+    }
+    return isChanged
+  }
+
+  /** @returns whether anything changed */
+  withdraw({ place: index, timeMs }: Withdrawal, nowMs: number): boolean {
+    const name = this.#properties[index]?.name ?? ''
+    const last = this.#last.get(name)
+    if (!last || last.untilMs !== undefined || timeMs < last.timeMs) return false
+    this.#last.set(name, { ...last, untilMs: Math.min(timeMs, nowMs) })
+    return true
+  }
+
+  /** Returns the value to carry into a row spanning these times, unless expired, withdrawn or newer than the row. */
+  valueFor(index: number, firstMs: number, lastMs: number): number | undefined {
+    const { name = '', carryForwardSeconds } = this.#properties[index] ?? {}
+    const newest = this.#last.get(name)
+    const last = newest && newest.timeMs > lastMs ? newest.previous : newest
+    if (!last || carryForwardSeconds === undefined || (last.untilMs ?? Infinity) <= lastMs) return undefined
+    return last.timeMs <= lastMs && firstMs - last.timeMs <= carryForwardSeconds * 1000
+      ? last.value
+      : undefined
+  }
+
+  save(): SavedValues {
+    return [...this.#last]
+  }
+}

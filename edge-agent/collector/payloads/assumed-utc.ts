@@ -1,0 +1,26 @@
+// Counts timestamps without an offset that are read as UTC, and detects when arrival times suggest another time zone.
+import { LruMap } from './lru-map.ts'
+
+const MINUTE_MS = 60_000
+/** Time zones differ from UTC by 1 to 14 hours, in multiples of 15 minutes. */
+const [QUARTER_MS, MIN_OFFSET_MS, MAX_OFFSET_MS] = [15 * MINUTE_MS, 60 * MINUTE_MS, 14 * 60 * MINUTE_MS]
+const TOLERANCE_MS = 3 * MINUTE_MS
+
+export class AssumedUtcTracker {
+  count = 0
+  /** Devices whose clock has matched UTC before. Old timestamps from them indicate a backlog, not a time zone. */
+  readonly #confirmed = new LruMap<true>()
+
+  /** @returns whether the timestamp appears to be in another time zone */
+  add(device: string, timeMs: number, arrivedMs: number): boolean {
+    this.count += 1
+    const distanceMs = Math.abs(timeMs - arrivedMs)
+    if (distanceMs <= TOLERANCE_MS) this.#confirmed.set(device, true)
+    const offsetMs = Math.round(distanceMs / QUARTER_MS) * QUARTER_MS
+    const isOffset =
+      offsetMs >= MIN_OFFSET_MS &&
+      offsetMs <= MAX_OFFSET_MS &&
+      Math.abs(distanceMs - offsetMs) <= TOLERANCE_MS
+    return isOffset && (timeMs > arrivedMs || this.#confirmed.get(device) === undefined)
+  }
+}

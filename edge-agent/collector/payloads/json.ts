@@ -1,0 +1,56 @@
+// Decodes JSON payloads: one reading, a list of readings, or a single value.
+import type { Sensor } from '../configuration.ts'
+import { PayloadError, getField, findFields, hasFields, hasPath } from './fields.ts'
+import type { Entry } from './decoder.ts'
+
+/** Matches strings too, to leave words inside them alone. The closing quote is optional to keep the scan linear. */
+const STRING_OR_NON_FINITE = /"[^"\\]*(?:\\.[^"\\]*)*"?|[+-]?\b(?:nan|inf(?:inity)?)\b/gis
+/** The field in which Telegraf sends a batch. */
+const DEFAULT_BATCH = 'metrics'
+
+/** Returns undefined for invalid JSON. Accepts the unquoted nan and inf that printf and Python write. */
+export function parseJson(text: string): unknown {
+  const content = parseStrictly(text)
+  if (content !== undefined || !/^\s*[[{]/.test(text)) return content
+  const quoted = text.replace(STRING_OR_NON_FINITE, (token) => (token.startsWith('"') ? token : '"nan"'))
+  return quoted === text ? undefined : parseStrictly(quoted)
+}
+
+function parseStrictly(text: string): unknown {
+  try {
+    return JSON.parse(text) as unknown
+  } catch {
+    return undefined
+  }
+}
+
+/** Whether the message is a single reading because the properties address it as a whole, such as a list by index. */
+export function isOneReading(content: unknown, sensor: Sensor): boolean {
+  // Every array has a `length`. The field refers to that only if the entries have no value named "length".
+  const isEntryField = (field: string) =>
+    field === 'length' && Array.isArray(content) && content.some(hasLength)
+  const fields = sensor.properties
+    .map(({ name, field = name }) => field)
+    .filter((field) => !isEntryField(field))
+  if (sensor.batch !== undefined || !fields.some((field) => hasPath(content, field))) return false
+  if (!Array.isArray(content) || !fields.every((field) => field.startsWith('['))) return true
+  // Selectors match both a list and its entries. It is a batch if names repeat or the entries contain device or time.
+  const hasShared = [sensor.device, sensor.timestamp].every(
+    (path) => path === undefined || hasPath(content, path),
+  )
+  return hasShared && fields.every((field) => findFields(content, field).length <= 1)
+}
+
+function hasLength(entry: unknown): boolean {
+  return !Array.isArray(entry) && (hasPath(entry, 'length') || getField(entry, 'n') === 'length')
+}
+
+export function splitJson(content: unknown, sensor: Sensor): Entry[] {
+  if (isOneReading(content, sensor)) return [{ content }]
+  const { batch } = sensor
+  const list = Array.isArray(content) ? content : getField(content, batch ?? DEFAULT_BATCH)
+  if (Array.isArray(list) && (batch !== undefined || list.some(hasFields)))
+    return list.map((entry: unknown) => ({ content: entry, envelope: content }))
+  if (batch !== undefined && list !== undefined) throw new PayloadError(`field ${batch} is not a list`)
+  return [{ content }]
+}

@@ -1,0 +1,11 @@
+import { expect, it } from 'vitest'
+
+import { LruMap } from './lru-map.ts'
+
+it('evicts the least recently used key', () => {
+  const map = new LruMap<number>()
+  for (let key = 0; key < 10_000; key++) map.set(String(key), key)
+  map.get('0')
+  map.set('new', -1)
+  expect(['0', '1', '2', 'new'].map((key) => map.get(key))).toEqual([0, undefined, 2, -1])
+})

@@ -1,0 +1,213 @@
+// Decodes Sparkplug B. Birth messages declare the aliases and datatypes that later data messages rely on. Data whose
+// birth is missing is counted as skipped and triggers a rebirth request.
+import { PayloadError } from './fields.ts'
+import type { DecoderContext, Entry, Message } from './decoder.ts'
+import { type NamedValue, groupByTime, getSelectedNames } from './named-values.ts'
+import { LruMap } from './lru-map.ts'
+import { type Metric, type Payload, decodePayload, encodeRebirthRequest } from './sparkplug-protobuf.ts'
+
+const NAMESPACE = 'spBv1.0'
+const TOPIC =
+  /^spBv1\.0\/([^/]{1,256})\/(?:N(BIRTH|DATA|DEATH)\/([^/]{1,256})|D(BIRTH|DATA|DEATH)\/([^/]{1,256})\/([^/]{1,256}))$/
+const OTHER_TOPIC = /^spBv1\.0\/(?:STATE\/|[^/]+\/[ND]CMD\/)/
+/** Matches subscriptions that receive every message of an edge node. Narrower ones always see sequence gaps. */
+const WHOLE_NODE = /^spBv1\.0\/(?:[^/]+\/(?:\+\/(?:[^/]+\/)?)?)?#$/
+/** `device: sparkplugId` names the device GROUP:NODE or GROUP:NODE:DEVICE. */
+const ID_FIELD = 'sparkplugId'
+const REBIRTH_INTERVAL_MS = 30_000
+/** Bit width by datatype code, Int8 to Int64. */
+const SIGNED_BITS: Record<number, number> = { 1: 8, 2: 16, 3: 32, 4: 64 }
+const CONFLICT = `several Sparkplug edge nodes or devices: set device to ${ID_FIELD}`
+
+interface Address {
+  readonly kind: string
+  readonly group: string
+  readonly node: string
+  readonly device: string | undefined
+  readonly nodeKey: string
+  readonly key: string
+}
+
+/** State of an edge node between its NBIRTH and NDEATH. */
+interface Session {
+  readonly bdSeq: Metric['value']
+  seq: number | undefined
+  /** Selected metrics declared by the births of the edge node and its devices. */
+  readonly declared: Set<string>
+}
+
+/** Stores only the metrics that the sensor selects, so a device cannot inflate its size. */
+interface Birth {
+  readonly session: Session
+  readonly names: ReadonlyMap<bigint | undefined, string>
+  readonly datatypes: ReadonlyMap<string, number | undefined>
+}
+
+type NamedMetric = Metric & { name: string }
+
+export function isSparkplugTopic(topic: string): boolean {
+  return topic.startsWith(`${NAMESPACE}/`)
+}
+
+export class SparkplugDecoder {
+  readonly #context: DecoderContext
+  readonly #selected: ReadonlySet<string>
+  /** The selected names, and the templates that may contain them. */
+  readonly #prefixes: ReadonlySet<string>
+  readonly #sessions = new LruMap<Session>()
+  readonly #births = new LruMap<Birth>()
+  readonly #requestedMs = new LruMap<number>()
+
+  constructor(context: DecoderContext) {
+    this.#context = context
+    this.#selected = getSelectedNames(context.sensor)
+    const listPrefixes = (name: string) =>
+      name.split('/').map((_, last, parts) => parts.slice(0, last + 1).join('/'))
+    this.#prefixes = new Set([...this.#selected].flatMap(listPrefixes))
+  }
+
+  decode(message: Message): Entry[] {
+    const address = parseTopic(message.topic)
+    const payload = decodePayload(message.payload)
+    if (address.kind === 'DEATH' && address.device === undefined) return this.#endSession(address, payload)
+    const session = this.#advanceSession(address, payload, message)
+    if (address.kind === 'DEATH') {
+      const names = this.#births.get(address.key)?.datatypes.keys()
+      this.#births.delete(address.key)
+      return toDeathEntries(address, names)
+    }
+    if (address.kind === 'BIRTH') this.#births.set(address.key, this.#readBirth(payload, session))
+    const birth = this.#births.get(address.key)
+    const values = this.#readValues(payload, address, birth?.session === session ? birth : undefined)
+    if (!values) {
+      this.#requestRebirth(address, message)
+      throw new PayloadError(
+        'Sparkplug data arrived without its birth message: the topic must match births too, and the edge node must resend them',
+        'unknownAlias',
+      )
+    }
+    return groupByTime(values, ID_FIELD)
+  }
+
+  #endSession(address: Address, payload: Payload): Entry[] {
+    const session = this.#sessions.get(address.nodeKey)
+    // The broker may deliver an old connection's will message after the new connection's birth.
+    if (session?.bdSeq !== undefined && session.bdSeq !== getBdSeq(payload)) return []
+    this.#sessions.delete(address.nodeKey)
+    return toDeathEntries(address, session?.declared)
+  }
+
+  #advanceSession(address: Address, payload: Payload, message: Message): Session {
+    const isNodeBirth = address.kind === 'BIRTH' && address.device === undefined
+    const known = isNodeBirth ? undefined : this.#sessions.get(address.nodeKey)
+    const bdSeq = isNodeBirth ? getBdSeq(payload) : undefined
+    const session = known ?? { bdSeq, seq: undefined, declared: new Set<string>() }
+    if (this.#isGap(session.seq, payload.seq)) {
+      this.#context.skip(
+        'sequenceGap',
+        'Sparkplug messages were lost or reordered before they reached the collector',
+      )
+      // Values are sent on change only, and a birth may be among the lost messages.
+      this.#requestRebirth(address, message)
+    }
+    session.seq = payload.seq
+    this.#sessions.set(address.nodeKey, session)
+    return session
+  }
+
+  #isGap(previous: number | undefined, seq: number | undefined): boolean {
+    if (previous === undefined || seq === undefined) return false
+    return seq !== (previous + 1) % 256 && WHOLE_NODE.test(this.#context.sensor.mqtt?.topic ?? '')
+  }
+
+  #readBirth({ metrics }: Payload, session: Session): Birth {
+    const aliases = new Map<string, bigint>()
+    for (const { name = '', alias } of metrics) {
+      if (alias !== undefined && this.#prefixes.has(name)) aliases.set(name, alias)
+    }
+    const leaves = metrics.flatMap((metric) => this.#select(metric, metric.name))
+    for (const { name } of leaves) session.declared.add(name)
+    return {
+      session,
+      names: new Map([...aliases].map(([name, alias]) => [alias, name])),
+      datatypes: new Map(leaves.map(({ name, datatype }) => [name, datatype])),
+    }
+  }
+
+  /** Returns the metric if it is selected or, for a template, its selected members named TEMPLATE/MEMBER. */
+  #select(metric: Metric, name: string | undefined): NamedMetric[] {
+    if (name === undefined || !this.#prefixes.has(name)) return []
+    const { members, value: _value, datatype: _datatype, ...inherited } = metric
+    if (!members) return this.#selected.has(name) ? [{ ...metric, name }] : []
+    return members.flatMap((member) =>
+      this.#select({ ...inherited, ...member }, `${name}/${member.name ?? ''}`),
+    )
+  }
+
+  /** Returns undefined if the values cannot be interpreted without a birth message. */
+  #readValues(payload: Payload, address: Address, birth: Birth | undefined): NamedValue[] | undefined {
+    // Some encoders send an empty name along with an alias.
+    const resolveName = ({ name = '', alias }: Metric) => (name === '' ? birth?.names.get(alias) : name)
+    const metrics = payload.metrics.flatMap((metric) => this.#select(metric, resolveName(metric)))
+    const lacksType = ({ name, value, datatype }: NamedMetric) =>
+      typeof value === 'bigint' && datatype === undefined && !birth?.datatypes.has(name)
+    if (metrics.some(lacksType) || (!birth && payload.metrics.some(({ name }) => !name))) return undefined
+    return metrics.map((metric) => ({
+      name: metric.name,
+      value: getMetricValue(metric, birth?.datatypes.get(metric.name) ?? metric.datatype),
+      timeMs: getMetricTime(metric, payload, address),
+      origin: { id: address.key, conflict: CONFLICT },
+      group: toSparkplugId(address),
+    }))
+  }
+
+  #requestRebirth({ group, node, nodeKey }: Address, { reply, arrivedMs }: Message): void {
+    const sinceMs = Math.abs(arrivedMs - (this.#requestedMs.get(nodeKey) ?? -Infinity))
+    if (this.#context.sensor.requestRebirth === false || sinceMs < REBIRTH_INTERVAL_MS) return
+    this.#requestedMs.set(nodeKey, arrivedMs)
+    reply?.(`${NAMESPACE}/${group}/NCMD/${node}`, encodeRebirthRequest(arrivedMs))
+  }
+}
+
+function parseTopic(topic: string): Address {
+  const match = TOPIC.exec(topic)
+  if (!match) {
+    if (OTHER_TOPIC.test(topic))
+      throw new PayloadError('message is a Sparkplug command or host state', 'unrelatedMessage')
+    throw new PayloadError(`topic is not ${NAMESPACE}/GROUP/TYPE/NODE or ${NAMESPACE}/GROUP/TYPE/NODE/DEVICE`)
+  }
+  const [, group = '', nodeKind, ownNode, kind = nodeKind ?? '', node = ownNode ?? '', device] = match
+  const nodeKey = `${group}/${node}`
+  return { kind, group, node, device, nodeKey, key: device === undefined ? nodeKey : `${nodeKey}/${device}` }
+}
+
+function toSparkplugId({ key }: Address): string {
+  return key.replaceAll('/', ':')
+}
+
+/** On a death message, the specification requires a host to mark the birth's metrics as stale. */
+function toDeathEntries(address: Address, names: Iterable<string> = []): Entry[] {
+  const fields = Object.fromEntries([...names].map((name) => [name, null]))
+  return [{ content: { ...fields, [ID_FIELD]: toSparkplugId(address) }, isDeath: true }]
+}
+
+function getBdSeq({ metrics }: Payload): Metric['value'] {
+  return metrics.find(({ name }) => name === 'bdSeq')?.value
+}
+
+function getMetricValue(
+  { value, isNull, hasBadQuality, isHistorical, timeMs }: Metric,
+  datatype = 0,
+): unknown {
+  if (isNull) return null
+  // A historical value without a timestamp would be mistaken for a current one.
+  if (hasBadQuality || (isHistorical && !timeMs)) return NaN
+  const bits = SIGNED_BITS[datatype]
+  return typeof value === 'bigint' && bits !== undefined ? BigInt.asIntN(bits, value) : (value ?? NaN)
+}
+
+/** A birth reports current values, but their own timestamps may be old. Encoders write 0 for "no timestamp". */
+function getMetricTime(metric: Metric, payload: Payload, { kind }: Address): number | undefined {
+  const times = kind === 'BIRTH' && !metric.isHistorical ? [payload.timeMs] : [metric.timeMs, payload.timeMs]
+  return times.find((timeMs) => timeMs !== undefined && timeMs > 0)
+}

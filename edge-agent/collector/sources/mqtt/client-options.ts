@@ -1,0 +1,31 @@
+// Builds MQTT.js client options from a broker's address and Secret.
+import type { IClientOptions } from 'mqtt'
+
+import type { Secret } from '../secret.ts'
+
+const PORTS = { mqtt: 1883, mqtts: 8883, ws: 80, wss: 443 }
+/** Size limit of a WebSocket message, which may contain several MQTT packets. */
+const MAXIMUM_FRAME_BYTES = 16 * 1024 * 1024
+
+export function toClientOptions(address: string, secret: Secret): IClientOptions {
+  const { protocol: scheme, hostname, port, pathname } = new URL(address)
+  const protocol = scheme.slice(0, -1) as keyof typeof PORTS
+  const { username, password, authority, certificate, key } = secret
+  const forTls = {
+    ...(authority !== undefined && { ca: authority }),
+    ...(certificate !== undefined && { cert: certificate }),
+    ...(key !== undefined && { key }),
+  }
+  return {
+    protocol,
+    port: port === '' ? PORTS[protocol] : Number(port),
+    // MQTT.js builds a URL for WebSockets, in which an IPv6 address keeps its brackets.
+    ...(protocol.startsWith('ws')
+      ? { hostname, path: pathname, wsOptions: { maxPayload: MAXIMUM_FRAME_BYTES } }
+      : { host: hostname.replace(/^\[(.+)\]$/, '$1') }),
+    ...(username !== undefined && { username }),
+    ...(password !== undefined && { password }),
+    // Only for TLS schemes: given a certificate, MQTT.js would use TLS regardless of the scheme.
+    ...((protocol === 'mqtts' || protocol === 'wss') && forTls),
+  }
+}

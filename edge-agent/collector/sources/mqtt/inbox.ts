@@ -1,0 +1,178 @@
+// Receives one MQTT connection's messages. Each is forwarded immediately but acknowledged only once persisted.
+import { ErrorWithReasonCode, type IPublishPacket, type MqttClient } from 'mqtt'
+
+import type { Receipts } from './receipts.ts'
+import type { MqttSession } from './session.ts'
+import type { SensorSink } from '../source.ts'
+
+export interface Subscription {
+  readonly filter: string
+  readonly wantsRetained: boolean
+  /** 0 selects a clean session and QoS 0. */
+  readonly expirySeconds: number
+  /** Whether to fall back to a clean session if the broker rejects a persistent one. */
+  readonly mayFallBack?: boolean
+  readonly session: MqttSession
+  readonly receipts: Receipts
+  readonly sink: Pick<SensorSink, 'take' | 'skip'>
+  /** Resolves when everything passed to the sink so far is persisted, or cannot currently be written. */
+  readonly persist: () => Promise<void>
+  /** Unix milliseconds. */
+  readonly now: () => number
+}
+
+/** Maximum time a message waits to share a commit with later messages. */
+const BATCH_MS = 100
+/** Half of the 20 unacknowledged messages that Mosquitto allows an MQTT 3.1.1 client. */
+const MIN_BATCH = 10
+/** The queue counts as drained after this many empty checks in a row, in case the broker is slow to start. */
+const [EMPTY_CHECKS, CHECK_MS] = [2, 150]
+/** A message that arrives this soon after an acknowledgment was probably blocked by flow control. */
+const WAITED_MS = 50
+/** Values of the Retain Handling subscription option. */
+const [SEND_RETAINED, NO_RETAINED] = [0, 2]
+/** Makes MQTT.js move on without acknowledging the packet. Delaying the callback would block the connection. */
+const DEFER_ACK = new Error('acknowledged later')
+
+export class MqttInbox {
+  readonly #client: MqttClient
+  readonly #subscription: Subscription
+  /** Packet identifiers for which no commit has been requested yet. */
+  #batch: number[] = []
+  #timer: NodeJS.Timeout | undefined
+  /** Acknowledgments must be sent in message order (MQTT 5, section 4.6). */
+  #acknowledging = Promise.resolve()
+  #received = 0
+  #acknowledged = 0
+  /** Time of the last acknowledgment, on the monotonic clock. */
+  #acknowledgedMs = -Infinity
+  /** Peak number of unacknowledged messages: a lower bound on the broker's in-flight window. */
+  #window = 0
+  /** Undefined once the broker has delivered all messages queued before this connection. */
+  #queuedSinceMs: number | undefined
+  #hasOldFilters = false
+
+  /** Construct before the client connects: queued messages follow the CONNACK immediately. */
+  constructor(client: MqttClient, subscription: Subscription) {
+    this.#client = client
+    this.#subscription = subscription
+    client.handleMessage = (packet, done) => {
+      this.#handlePublish(packet)
+      done(packet.qos === 1 ? DEFER_ACK : undefined)
+    }
+    client.on('packetreceive', (packet) => {
+      if (packet.cmd === 'connack' && packet.sessionPresent)
+        this.#queuedSinceMs = subscription.session.onlineMs
+      else if (packet.cmd === 'suback' || packet.cmd === 'pingresp') this.markOnline()
+    })
+  }
+
+  async subscribe(): Promise<void> {
+    const { filter, wantsRetained, expirySeconds, session } = this.#subscription
+    const rh = wantsRetained ? SEND_RETAINED : NO_RETAINED
+    // Subscribing first leaves no gap for topics that match both filters.
+    await this.#client.subscribeAsync(filter, { qos: expirySeconds > 0 ? 1 : 0, rh })
+    if (expirySeconds > 0) session.markPersistent()
+    if (session.oldFilters.length === 0) return
+    // An ACL may reject the unsubscribe. Messages on the old topics are then skipped, and the next connection retries.
+    await this.#client.unsubscribeAsync([...session.oldFilters]).catch((error: unknown) => {
+      if (!(error instanceof ErrorWithReasonCode)) throw error
+      this.#hasOldFilters = true
+    })
+  }
+
+  /** Waits until the broker has delivered its queue. May never settle if the connection ends first. */
+  async drain(): Promise<void> {
+    for (let empty = 0; this.#queuedSinceMs !== undefined && empty < EMPTY_CHECKS;) {
+      if (!this.#client.connected) return
+      empty = (await this.#isQueueEmpty()) ? empty + 1 : 0
+      if (empty < EMPTY_CHECKS) await new Promise((resolve) => setTimeout(resolve, CHECK_MS))
+    }
+    this.#queuedSinceMs = undefined
+    this.markOnline()
+    if (!this.#hasOldFilters) this.#subscription.session.clearOldFilters()
+  }
+
+  /** Records the current time as online, unless queued messages are still arriving. */
+  markOnline(): void {
+    const { session, now } = this.#subscription
+    if (this.#queuedSinceMs === undefined) session.onlineMs = now()
+  }
+
+  /** MQTT does not mark queued messages, but a ping response with the in-flight window not full means none remain. */
+  async #isQueueEmpty(): Promise<boolean> {
+    const client = this.#client
+    // Commit first; otherwise steady live traffic would always leave a message unacknowledged.
+    if (this.#batch.length > 0) this.#commit()
+    await this.#acknowledging
+    if (!client.connected) return false
+    const acknowledged = this.#acknowledged
+    const inFlight = await new Promise<number>((resolve) => {
+      const onPacket = ({ cmd }: { cmd: string }) => {
+        if (cmd !== 'pingresp') return
+        client.off('packetreceive', onPacket)
+        resolve(this.#received - acknowledged)
+      }
+      client.on('packetreceive', onPacket)
+      client.sendPing()
+    })
+    return inFlight === 0 || inFlight < this.#window
+  }
+
+  #handlePublish(packet: IPublishPacket): void {
+    const { session, receipts, sink, now } = this.#subscription
+    const { topic, payload, retain, qos, messageId = 0 } = packet
+    if (qos === 1 && !receipts.record(packet, this.#window))
+      sink.skip('duplicate', 'the broker redelivered the message')
+    else if (session.matchesOnlyOldFilter(topic))
+      sink.skip('oldSubscription', "message matches only the sensor's previous topic")
+    else if (!retain || this.#subscription.wantsRetained) {
+      sink.take({
+        ...{ topic, arrivedMs: now(), isRetained: retain, queuedSinceMs: this.#queuedSinceMs },
+        reply: this.#reply,
+        payload: typeof payload === 'string' ? Buffer.from(payload) : payload,
+      })
+    }
+    this.markOnline()
+    if (qos === 1) this.#acknowledgeLater(messageId)
+  }
+
+  readonly #reply = (topic: string, payload: Uint8Array): void => {
+    // QoS 0 is enough: the caller repeats its request if it has no effect.
+    this.#client.publish(topic, Buffer.from(payload), { qos: 0 }, () => {})
+  }
+
+  #acknowledgeLater(messageId: number): void {
+    this.#received += 1
+    this.#window = Math.max(this.#window, this.#received - this.#acknowledged)
+    this.#batch.push(messageId)
+    // The broker can send the other half of its window during the commit.
+    const isFull = this.#batch.length >= Math.max(MIN_BATCH, this.#window / 2)
+    // A broker with a smaller window sends nothing more until these are acknowledged.
+    const isBlocked =
+      this.#batch.length >= this.#window && performance.now() - this.#acknowledgedMs < WAITED_MS
+    if (isFull || isBlocked) this.#commit()
+    else
+      this.#timer ??= setTimeout(() => {
+        this.#commit()
+      }, BATCH_MS)
+  }
+
+  #commit(): void {
+    const batch = this.#batch
+    this.#batch = []
+    clearTimeout(this.#timer)
+    this.#timer = undefined
+    this.#acknowledging = Promise.all([this.#acknowledging, this.#subscription.persist()]).then(() => {
+      if (!this.#client.connected || !this.#client.stream.writable) return
+      this.#client.stream.write(Buffer.from(batch.flatMap((id) => encodePuback(id))))
+      this.#acknowledged += batch.length
+      this.#acknowledgedMs = performance.now()
+    })
+  }
+}
+
+/** The same four bytes in MQTT 3.1.1 and 5 (section 3.4). MQTT.js has no public method that sends one. */
+function encodePuback(messageId: number): number[] {
+  return [0x40, 2, messageId >> 8, messageId & 0xff]
+}

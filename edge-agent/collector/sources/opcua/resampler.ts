@@ -1,0 +1,84 @@
+// Resamples a stepped sensor's value changes into one reading per wall-clock second. Minimum, Maximum and Last see
+// every change, and Mean and Sum weight each value by its duration, regardless of how often the server reports.
+import type { Property } from '../../configuration.ts'
+
+type Values = readonly (number | undefined)[]
+
+/** Statistics of one property over the current second. */
+interface Summary {
+  smallest: number
+  largest: number
+  last: number
+  mean: number
+  heldMs: number
+}
+
+const SECOND_MS = 1_000
+
+export class SecondResampler {
+  readonly #aggregates: readonly Property['aggregate'][]
+  readonly #onSecond: (beginMs: number, values: Values) => void
+  readonly #current: (number | undefined)[] = []
+  #summaries: (Summary | undefined)[] = []
+  #atMs = 0
+
+  constructor(
+    aggregates: readonly Property['aggregate'][],
+    onSecond: (beginMs: number, values: Values) => void,
+  ) {
+    this.#aggregates = aggregates
+    this.#onSecond = onSecond
+  }
+
+  /** Whether the unfinished second has any values. */
+  get hasValues(): boolean {
+    return this.#summaries.some((summary) => summary !== undefined)
+  }
+
+  /** Discards the unfinished second and restarts at `timeMs`. */
+  restart(timeMs: number): void {
+    this.#summaries = []
+    this.#atMs = timeMs
+  }
+
+  /** Sets the property's value from the current time on. */
+  set(index: number, value: number | undefined): void {
+    this.#current[index] = value
+    this.#hold(index, 0)
+  }
+
+  /** Extends the current values up to `timeMs`. Earlier times are ignored. */
+  advance(timeMs: number): void {
+    while (this.#atMs < timeMs) {
+      const endMs = (Math.floor(this.#atMs / SECOND_MS) + 1) * SECOND_MS
+      const untilMs = Math.min(endMs, timeMs)
+      for (const index of this.#aggregates.keys()) this.#hold(index, untilMs - this.#atMs)
+      this.#atMs = untilMs
+      if (untilMs === endMs) this.#finish(endMs - SECOND_MS)
+    }
+  }
+
+  #hold(index: number, durationMs: number): void {
+    const value = this.#current[index]
+    if (value === undefined) return
+    const summary = this.#summaries[index] ?? { smallest: value, largest: value, last: 0, mean: 0, heldMs: 0 }
+    this.#summaries[index] = summary
+    summary.smallest = Math.min(summary.smallest, value)
+    summary.largest = Math.max(summary.largest, value)
+    summary.last = value
+    // This incremental form keeps the mean of a constant exact.
+    const share = durationMs / (summary.heldMs + durationMs)
+    summary.mean = summary.heldMs === 0 ? value : summary.mean + (value - summary.mean) * share
+    summary.heldMs += durationMs
+  }
+
+  #finish(beginMs: number): void {
+    if (!this.hasValues) return
+    const values = this.#aggregates.map((aggregate, index) => {
+      const { mean, smallest, largest, last } = this.#summaries[index] ?? {}
+      return { Mean: mean, Sum: mean, Minimum: smallest, Maximum: largest, Last: last }[aggregate]
+    })
+    this.#summaries = []
+    this.#onSecond(beginMs, values)
+  }
+}

@@ -1,0 +1,71 @@
+// Base class for clients that reconnect with backoff until aborted, and report why they are disconnected.
+import type { Logger } from 'pino'
+
+import { Backoff, sleep } from '#lib/backoff.ts'
+import { STABLE_STREAM_MS } from '#federation/wire/stream.ts'
+
+import { describeDataFreeError } from '#lib/redact-errors.ts'
+import type { Problem } from '../problems.ts'
+import { type Secret, readSecret } from './secret.ts'
+
+export interface ReconnectOptions {
+  readonly address: string
+  /** The Secret's mount point. Omit it to connect without credentials. */
+  readonly secretFolder?: string | undefined
+  readonly log: Logger
+  /** Uniform in [0, 1). */
+  readonly random: () => number
+}
+
+export abstract class ReconnectingClient<Options extends ReconnectOptions = ReconnectOptions> {
+  protected readonly options: Options
+  #problem: Problem | undefined
+
+  constructor(options: Options) {
+    this.options = options
+  }
+
+  /** Why the client is disconnected. */
+  get problem(): Problem | undefined {
+    return this.#problem
+  }
+
+  /** Runs until the signal aborts, then rejects with its reason. */
+  async run(signal: AbortSignal): Promise<never> {
+    const { address, log, random } = this.options
+    const backoff = new Backoff(random)
+    for (;;) {
+      signal.throwIfAborted()
+      const startMs = performance.now()
+      this.#problem = await this.#runAttempt(signal)
+      signal.throwIfAborted()
+      if (performance.now() - startMs > STABLE_STREAM_MS) backoff.reset()
+      const waitMs = backoff.next()
+      log.warn({ address, problem: this.#problem.message, waitMs }, 'source connection failed; retrying')
+      await sleep(waitMs, signal)
+    }
+  }
+
+  /** Resolves with the cause when the connection ends. @param secret the Secret's current contents */
+  protected abstract connectOnce(secret: Secret, signal: AbortSignal): Promise<string>
+
+  /** Call once the connection is fully working. */
+  protected markConnected(): void {
+    this.#problem = undefined
+    this.options.log.info({ address: this.options.address }, 'connected')
+  }
+
+  async #runAttempt(signal: AbortSignal): Promise<Problem> {
+    const { address, secretFolder } = this.options
+    const secret = secretFolder === undefined ? {} : await readSecret(secretFolder)
+    if (secret) {
+      // Libraries throw on an invalid certificate or key and may quote it. Redact the error, then retry.
+      const cause = await this.connectOnce(secret, signal).catch(describeDataFreeError)
+      return { reason: 'SourceUnreachable', message: `${address}: ${cause}` }
+    }
+    return {
+      reason: 'SecretNotFound',
+      message: `${address}: its Secret is missing or has none of the expected keys`,
+    }
+  }
+}

@@ -1,0 +1,33 @@
+// Interfaces between a sensor's protocol and the rest of the collector.
+import type { Problem } from '../problems.ts'
+import type { Message, Reading } from '../payloads/read.ts'
+
+export interface ReceivedMessage extends Message {
+  /** The broker retained the message from before the subscription. */
+  readonly isRetained?: boolean
+  /** Set if the broker may have queued the message: it was sent between this time and its arrival. */
+  readonly queuedSinceMs?: number | undefined
+}
+
+/** Receives what one sensor's source delivers. */
+export interface SensorSink {
+  /** Accepts a raw payload to decode. */
+  readonly take: (message: ReceivedMessage) => void
+  /** Accepts values that are already decoded and scaled. */
+  readonly takeReading: (reading: Reading, arrivedMs: number) => void
+  /**
+   * Counts dropped data.
+   * @param reason camelCase; becomes a metric label
+   * @param detail shown in the condition; may name fields, never values
+   */
+  readonly skip: (reason: string, detail: string) => void
+  /** The source confirmed that the device's newest row is still valid. */
+  readonly confirm: (device: string) => void
+}
+
+export interface Source {
+  /** Undefined while the source is healthy. */
+  readonly problem: Problem | undefined
+  /** Counts of events that make the stored rows less reliable, by kind. */
+  readonly guessed?: Readonly<Record<string, number>>
+}

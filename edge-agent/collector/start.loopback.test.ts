@@ -1,0 +1,74 @@
+// Tests the collector as a separate process, as it runs in a pod.
+import { afterEach, beforeEach, expect, it } from 'vitest'
+
+import { findStablePort } from '#federation/wire/testing/stable-port.ts'
+
+import { PROFILE } from '../testing/collector-process.ts'
+import { COUNTER, CollectorFixture } from '../testing/collector-fixture.ts'
+import { restartUnderTraffic } from '../testing/collector-restarts.ts'
+
+let stage: CollectorFixture
+beforeEach(async () => {
+  stage = await CollectorFixture.create()
+})
+afterEach(async () => {
+  await stage.dispose()
+})
+
+/** Publishes increasing numbers until the collector has stored one. @returns the next number */
+async function publishUntilStored(next: number): Promise<number> {
+  const first = next
+  await expect
+    .poll(async () => {
+      await stage.send(`{"count":${next++}}`)
+      return (stage.counts().at(-1) ?? -1) >= first
+    })
+    .toBe(true)
+  return next
+}
+
+it('stores each reading once across repeated kills, and reports its sensors to the hub', async () => {
+  let next = 0
+  for (const signal of ['SIGKILL', 'SIGTERM', 'SIGKILL'] as const) {
+    const collector = await stage.startCollector()
+    next = await publishUntilStored(next)
+    const before = stage.counts()
+    await collector.kill(signal)
+    expect(stage.counts().slice(0, before.length)).toEqual(before)
+  }
+  const stored = stage.counts()
+  expect(stored).toEqual([...new Set(stored)].toSorted((one, other) => one - other))
+  expect(stage.report).toMatchObject({
+    profile: PROFILE,
+    sensors: [{ name: 'counter', refused: 0, dropped: 0, problemReason: '' }],
+  })
+})
+
+it('neither loses nor duplicates QoS 1 readings across restarts, with and without steps', async () => {
+  const { sent, ...errors } = await restartUnderTraffic(stage, [
+    { signal: 'SIGKILL', afterMs: 150 },
+    { signal: 'SIGTERM', afterMs: 50 },
+    { signal: 'SIGKILL', afterMs: 0 },
+  ])
+  expect(sent).toBeGreaterThan(0)
+  expect(errors).toEqual({ rows: { lost: 0, twice: 0 }, sums: { lost: 0, twice: 0 } })
+})
+
+it('reports unreachable sources and invalid messages to the hub', async () => {
+  const problems = () => stage.report?.sensors.map(({ problemReason }) => problemReason)
+  const opcua = { address: `opc.tcp://127.0.0.1:${await findStablePort()}`, security: 'None' }
+  await stage.broker.kill()
+  const collector = await stage.startCollector({ ...COUNTER, name: 'plc', opcua })
+  await expect.poll(problems).toEqual(['SourceUnreachable', 'SourceUnreachable'])
+  expect(stage.report?.sensors[1]?.problemMessage).toContain('cannot be established')
+  await stage.broker.launch()
+  await expect
+    .poll(async () => {
+      await stage.send('secret')
+      return problems()
+    })
+    .toEqual(['MessagesRefused', 'SourceUnreachable'])
+  expect(collector.log()).toContain('connected')
+  expect(collector.log()).not.toContain('secret')
+  expect(JSON.stringify(stage.report)).not.toContain('secret')
+})

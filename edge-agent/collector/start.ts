@@ -1,0 +1,143 @@
+// Runs the collector of one DeviceProfile on one node: stores sensor readings, drives actuators from model predictions
+// and reports to the hub. It keeps running when sources or the hub are unreachable.
+import type { Logger } from 'pino'
+
+import type { HubEndpoint } from '#federation/wire/endpoint.ts'
+
+import { Actuators } from './actuators/actuators.ts'
+import { EchoFilter } from './actuators/echo-filter.ts'
+import type { Actuator } from './actuators/settings.ts'
+import type { Target } from './actuators/target.ts'
+import { Collector, getDatabasePath } from './collector.ts'
+import { CommitScheduler } from './commit-scheduler.ts'
+import type { CollectionConfiguration, Sensor } from './configuration.ts'
+import { runReporter } from './reporter.ts'
+import type { Row } from './row.ts'
+import { MqttConnections, type Subscriber } from './sources/mqtt/mqtt.ts'
+import { createMqttTarget } from './sources/mqtt/target.ts'
+import { OpcUaConnections } from './sources/opcua/opcua.ts'
+import { watchSensor } from './sources/opcua/sensor.ts'
+import { createOpcUaTarget } from './sources/opcua/target.ts'
+import type { SensorSink, Source } from './sources/source.ts'
+
+export interface CollectOptions {
+  readonly configuration: CollectionConfiguration
+  /** UID of the DeviceProfile. */
+  readonly profile: string
+  /** Kubernetes node name. */
+  readonly node: string
+  /** Directory of the sensor databases. */
+  readonly readingsFolder: string
+  /** Contains one directory per mounted Secret. */
+  readonly secretsFolder: string
+  /** Stores the OPC UA client key; created on demand. */
+  readonly certificatesFolder: string
+  readonly hub: HubEndpoint
+  /** Address of the node's agent, such as http://192.0.2.7:8000 */
+  readonly agent: string
+  /** Worker entry module that dispatches to EDGE_ROLES. */
+  readonly threadEntry: URL
+  readonly softwareVersion: string
+  readonly log: Logger
+  /** Unix milliseconds. */
+  readonly now: () => number
+  /** Uniform in [0, 1). */
+  readonly random: () => number
+  readonly signal: AbortSignal
+}
+
+/** Actuator tick interval. Short enough that a fail-safe is sent within a second of its deadline. */
+const TICK_MS = 250
+
+/** Runs until the signal aborts, then persists all rows and rejects with the signal's reason. */
+export async function runCollector(options: CollectOptions): Promise<never> {
+  const { configuration, readingsFolder: dir, now, signal, softwareVersion, profile } = options
+  const { sensors } = configuration
+  const onRow = (row: Row) => {
+    actuators.take(row)
+  }
+  const collector = new Collector({ ...options, sensors, folder: dir, onRow })
+  collector.resume(now())
+  const commits = new CommitScheduler({
+    write: async () => {
+      await collector.write(now())
+    },
+    flush: async () => {
+      await collector.flush(now())
+    },
+  })
+  const connections = {
+    brokers: new MqttConnections(options),
+    servers: new OpcUaConnections(options),
+    echoes: new EchoFilter(() => performance.now()),
+  }
+  const sources = sensors.map((sensor, index) => {
+    const confirm = (device: string) => {
+      actuators.confirm(sensor.name, device)
+    }
+    // Withholding acknowledgements while the disk is full would stop the messages that actuators need.
+    const persist = async () => {
+      if (!collector.isFailing(index)) await commits.request()
+    }
+    const sink = { ...collector.createSink(index), confirm }
+    return openSource(sensor, { ...options, ...connections, sink, persist, state: collector.getState(index) })
+  })
+  const actuators = new Actuators({
+    ...options,
+    createTarget: (actuator) => createTarget(actuator, options.node, connections),
+    getDatabasePath: (sensor) => getDatabasePath(sensor, dir),
+  })
+  const ticker = setInterval(() => {
+    actuators.tick()
+  }, TICK_MS)
+  const report = () => {
+    return {
+      profile,
+      softwareVersion,
+      sensors: collector.report(now(), sources),
+      actuators: actuators.report(),
+    }
+  }
+  // Rejects only when the signal aborts.
+  runReporter({ ...options, report }).catch(() => {})
+  try {
+    await commits.run(signal)
+    throw signal.reason
+  } finally {
+    clearInterval(ticker)
+    await collector.close()
+  }
+}
+
+interface Connections {
+  readonly brokers: MqttConnections
+  readonly servers: OpcUaConnections
+  readonly echoes: EchoFilter
+}
+
+interface SensorContext extends Connections, CollectOptions, Pick<Subscriber, 'persist' | 'state'> {
+  readonly sink: SensorSink
+}
+
+function openSource(sensor: Sensor, context: SensorContext): Source {
+  const { name, mqtt, opcua, maximumBytes } = sensor
+  if (opcua) return watchSensor(sensor, opcua, context)
+  if (!mqtt) throw new Error('sensor has no source')
+  const { brokers, echoes, persist, state, now } = context
+  const { take, skip } = context.sink
+  const takeUnlessOwn: typeof take = (message) => {
+    if (echoes.has(mqtt.address, message.topic, message.payload))
+      skip('ownCommand', "message is an actuator's own command")
+    else take(message)
+  }
+  const sink = { take: takeUnlessOwn, skip }
+  const wantsRetained = sensor.properties.some(({ carryForwardSeconds }) => carryForwardSeconds !== undefined)
+  return brokers.subscribe(mqtt, { name, maximumBytes, wantsRetained, sink, persist, state, now })
+}
+
+function createTarget(actuator: Actuator, node: string, { brokers, servers, echoes }: Connections): Target {
+  const { mqtt, opcua } = actuator
+  if (opcua) return createOpcUaTarget({ ...actuator, opcua }, servers)
+  if (!mqtt) throw new Error('actuator has no target')
+  return createMqttTarget({ ...actuator, mqtt }, node, { brokers, echoes })
+}

@@ -1,0 +1,130 @@
+// Passes rows and state to the writer thread. Unwritten rows wait in a bounded buffer, which drops and counts the
+// oldest rows when full.
+import { Worker } from 'node:worker_threads'
+
+import { redactError } from '#lib/redact-errors.ts'
+import type { DatabaseSettings, StoredRow } from './database.ts'
+import type { Batch, StoreThreadSettings, WriteResult } from './messages.ts'
+import { SensorState, readState } from './state.ts'
+
+/** Buffer budget for all sensors, counted in numbers: about ten seconds at 10,000 small rows per second. */
+const MAX_BUFFERED_VALUES = 2_000_000
+/** Object overhead per row, counted in numbers. */
+const ROW_OVERHEAD = 10
+/** Share of a full buffer dropped at a time, to avoid shifting the array for every row. */
+const DROPPED_SHARE = 0.1
+
+export interface StoreCounts {
+  stored: number
+  dropped: number
+}
+
+/** Buffers one sensor's unwritten rows. */
+export class RowBuffer {
+  readonly counts: StoreCounts = { stored: 0, dropped: 0 }
+  readonly #capacity: number
+  #rows: StoredRow[] = []
+
+  constructor(capacity: number) {
+    this.#capacity = Math.max(1, Math.floor(capacity))
+  }
+
+  add(row: StoredRow): void {
+    this.#rows.push(row)
+    this.#trim()
+  }
+
+  takeAll(): readonly StoredRow[] {
+    const rows = this.#rows
+    this.#rows = []
+    return rows
+  }
+
+  /** Requeues rows that failed to write, ahead of the rows added since. */
+  requeue(rows: readonly StoredRow[]): void {
+    this.#rows = [...rows, ...this.#rows]
+    this.#trim()
+  }
+
+  #trim(): void {
+    const excess = this.#rows.length - this.#capacity
+    if (excess <= 0) return
+    const dropped = Math.max(excess, Math.floor(this.#capacity * DROPPED_SHARE))
+    this.#rows.splice(0, dropped)
+    this.counts.dropped += dropped
+  }
+}
+
+/** One result per sensor; undefined for a sensor excluded from the commit. */
+type Outcomes = readonly (WriteResult | undefined)[]
+
+export class Store {
+  readonly #worker: Worker
+  readonly #buffers: readonly RowBuffer[]
+  readonly #states: readonly SensorState[]
+  #pending: PromiseWithResolvers<Outcomes> | undefined
+  #workerError: Error | undefined
+
+  /** @param entry worker entry module that imports thread.ts for the `readings` role */
+  constructor(entry: URL, databases: readonly DatabaseSettings[]) {
+    this.#states = databases.map(({ file }) => readState(file))
+    const workerData: StoreThreadSettings = { role: 'readings', databases }
+    this.#worker = new Worker(entry, { workerData })
+    this.#worker.on('message', (written: Outcomes) => this.#pending?.resolve(written))
+    this.#worker.on('error', (error) => {
+      this.#fail(redactError(error))
+    })
+    this.#worker.on('exit', () => {
+      this.#fail('exited')
+    })
+    this.#buffers = databases.map(
+      ({ columns }) =>
+        new RowBuffer(MAX_BUFFERED_VALUES / databases.length / (columns.length + ROW_OVERHEAD)),
+    )
+  }
+
+  /** @param sensor index into `databases` */
+  add(sensor: number, row: StoredRow): void {
+    this.#buffers[sensor]?.add(row)
+  }
+
+  getState(sensor: number): SensorState {
+    return this.#states[sensor] ?? new SensorState()
+  }
+
+  counts(sensor: number): Readonly<StoreCounts> {
+    return this.#buffers[sensor]?.counts ?? { stored: 0, dropped: 0 }
+  }
+
+  /**
+   * Writes all buffered rows and deletes expired ones. Calls must not overlap. Rejects if the writer thread has died.
+   * @param includes selects the sensors to write
+   */
+  async commit(nowMs: number, includes: (sensor: number) => boolean = () => true): Promise<Outcomes> {
+    if (this.#workerError) throw this.#workerError
+    const changes = this.#buffers.map((buffer, sensor) =>
+      includes(sensor) ? { rows: buffer.takeAll(), state: this.getState(sensor).takeChanges() } : undefined,
+    )
+    this.#pending = Promise.withResolvers()
+    this.#worker.postMessage({ nowMs, changes } satisfies Batch)
+    const written = await this.#pending.promise
+    for (const [sensor, buffer] of this.#buffers.entries()) {
+      const [outcome, sent] = [written[sensor], changes[sensor]]
+      if (!outcome || !sent) continue
+      buffer.counts.stored += outcome.stored
+      if (!outcome.failure) continue
+      buffer.requeue(sent.rows.slice(outcome.taken))
+      this.getState(sensor).requeue(sent.state)
+    }
+    return written
+  }
+
+  async close(): Promise<void> {
+    await this.#worker.terminate()
+  }
+
+  #fail(cause: string): void {
+    this.#workerError ??= new Error(`readings writer thread failed: ${cause}`)
+    this.#pending?.reject(this.#workerError)
+  }
+}

@@ -1,0 +1,180 @@
+// Downloads the blobs of published models. Tries the mirror (an edge controller named by the hub) first, so that a
+// model crosses a zone's uplink only once, and falls back to the hub after a timeout. Size and digest are verified for
+// both sources, and partial downloads resume.
+import type { Logger } from 'pino'
+
+import { type BlobReference, DownloadError, downloadBlob } from '#federation/wire/transfer/download.ts'
+import { type HubEndpoint, controllerEndpoint } from '#federation/wire/endpoint.ts'
+import type { Parent } from '#federation/wire/generated/tributary.ts'
+import { HubHttp } from '#federation/wire/transfer/http.ts'
+import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
+
+/** Few retries per download, because the whole sync is retried later. */
+const HUB_ATTEMPTS = 3
+/**
+ * Generous, because a mirror may first have to download the blob itself over a rate-limited link. A shorter timeout
+ * would send the blob over the zone's uplink a second time.
+ */
+export const MIRROR_TIMEOUTS: MirrorTimeouts = {
+  baseMs: 60_000,
+  bytesPerSecond: 16 * 1024,
+  pauseMs: 120_000,
+}
+/**
+ * Without a deadline, a server that trickles bytes could stall a transfer forever. The next sync resumes the partial
+ * download.
+ */
+const HUB_TIMEOUTS = { baseMs: 600_000, bytesPerSecond: MIN_BYTES_PER_SECOND }
+/** Maximum cached mirror connections. Edge controllers of several campaigns may have models for this node. */
+const MAXIMUM_MIRRORS = 8
+/** Consecutive attempts without progress. Their backoff delays add up to less than `baseMs`. */
+const MIRROR_ATTEMPTS = 6
+
+export interface MirrorTimeouts {
+  readonly baseMs: number
+  /** Minimum transfer rate: the timeout is `baseMs` plus the blob's transfer time at this rate. */
+  readonly bytesPerSecond: number
+  /** How long a mirror is skipped after a failure. */
+  readonly pauseMs: number
+}
+
+export interface BlobSourceOptions {
+  readonly hub: HubEndpoint
+  readonly connect: (endpoint: HubEndpoint) => HubHttp
+  readonly folder: string
+  readonly log: Logger
+  /** Uniform in [0, 1). */
+  readonly random: () => number
+  /** Monotonic clock, in milliseconds. */
+  readonly now: () => number
+  readonly mirrorTimeouts?: MirrorTimeouts
+  readonly hubTimeouts?: Omit<MirrorTimeouts, 'pauseMs'>
+}
+
+/** Creates a source with real HTTP clients. The caller must destroy it. */
+export function createBlobSource(
+  agent: Pick<BlobSourceOptions, 'hub' | 'log' | 'random'>,
+  folder: string,
+): BlobSource {
+  const { hub, log, random } = agent
+  const connect = (endpoint: HubEndpoint) => new HubHttp(endpoint)
+  return new BlobSource({ hub, connect, folder, log, random, now: () => performance.now() })
+}
+
+interface Mirror {
+  readonly http: HubHttp
+  notBeforeMs: number
+}
+
+/** The caller must call destroy(). */
+export class BlobSource {
+  readonly #options: BlobSourceOptions
+  readonly #hub: HubHttp
+  /** Least recently used first. */
+  readonly #mirrors = new Map<string, Mirror>()
+
+  constructor(options: BlobSourceOptions) {
+    this.#options = options
+    this.#hub = options.connect(options.hub)
+  }
+
+  /** Must not be called concurrently for the same blob. @returns the path of the verified file */
+  async fetch(blob: BlobReference, mirror: Parent | undefined, signal: AbortSignal): Promise<string> {
+    const connection = mirror && this.#connectTo(mirror)
+    if (connection && connection.notBeforeMs <= this.#options.now()) {
+      const path = await this.#fetchFromMirror(blob, connection, signal)
+      if (path !== undefined) return path
+    }
+    return await this.#fetchFromHub(blob, signal)
+  }
+
+  destroy(): void {
+    this.#hub.destroy()
+    for (const { http } of this.#mirrors.values()) http.destroy()
+  }
+
+  async #fetchFromHub(blob: BlobReference, signal: AbortSignal): Promise<string> {
+    const { folder, random, log, hubTimeouts = HUB_TIMEOUTS } = this.#options
+    const deadline = createDeadline(blob, hubTimeouts)
+    try {
+      return await downloadBlob(blob, folder, {
+        http: this.#hub,
+        signal: AbortSignal.any([signal, deadline]),
+        random,
+        maxStalledAttempts: HUB_ATTEMPTS,
+        onRetry: (error, waitMs) =>
+          log.warn({ error: error.message, waitMs }, 'blob download failed; retrying'),
+      })
+    } catch (error) {
+      signal.throwIfAborted()
+      if (!deadline.aborted) throw error
+      const slow = `slower than ${hubTimeouts.bytesPerSecond} bytes per second`
+      throw new Error(`download of blob ${blob.digest} is ${slow}; the next attempt resumes it`, {
+        cause: error,
+      })
+    }
+  }
+
+  /** Returns undefined if the caller should fall back to the hub. */
+  async #fetchFromMirror(
+    blob: BlobReference,
+    connection: Mirror,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const { folder, random, log, now, mirrorTimeouts = MIRROR_TIMEOUTS } = this.#options
+    const deadline = createDeadline(blob, mirrorTimeouts)
+    try {
+      return await downloadBlob(blob, folder, {
+        http: connection.http,
+        signal: AbortSignal.any([signal, deadline]),
+        random,
+        maxStalledAttempts: MIRROR_ATTEMPTS,
+      })
+    } catch (error) {
+      signal.throwIfAborted()
+      if (error instanceof DownloadError && error.reason === 'DiskUnusable') throw error
+      connection.notBeforeMs = now() + mirrorTimeouts.pauseMs
+      const message = error instanceof Error ? error.message : String(error)
+      log.warn(
+        { digest: blob.digest, error: message },
+        'download from edge controller failed; falling back to the hub',
+      )
+      return undefined
+    }
+  }
+
+  /** Returns undefined if the edge controller's address or certificate is invalid. */
+  #connectTo(parent: Parent): Mirror | undefined {
+    const { hub, connect, log } = this.#options
+    const name = JSON.stringify([parent.address, parent.certificate])
+    const known = this.#mirrors.get(name)
+    this.#mirrors.delete(name)
+    try {
+      const mirror = known ?? {
+        http: connect(controllerEndpoint(parent, hub.readToken)),
+        notBeforeMs: 0,
+      }
+      this.#mirrors.set(name, mirror)
+      this.#evictOldest()
+      return mirror
+    } catch (error) {
+      log.error({ tier: parent.tier, error: String(error) }, 'ignoring invalid edge controller endpoint')
+      return undefined
+    }
+  }
+
+  #evictOldest(): void {
+    const [oldest] = this.#mirrors
+    if (this.#mirrors.size <= MAXIMUM_MIRRORS || !oldest) return
+    const [name, { http }] = oldest
+    http.destroy()
+    this.#mirrors.delete(name)
+  }
+}
+
+function createDeadline(
+  { size }: BlobReference,
+  { baseMs, bytesPerSecond }: Omit<MirrorTimeouts, 'pauseMs'>,
+): AbortSignal {
+  return AbortSignal.timeout(Math.ceil(baseMs + (size / bytesPerSecond) * 1000))
+}

@@ -1,0 +1,39 @@
+// Throttles inference counts, which change with every request, so that they do not trigger a report each time. Counts
+// are refreshed once a minute, when the loaded version changes, and on every report during a rollout step.
+import type { ServedModel } from '#federation/wire/generated/tributary.ts'
+
+import { modelKey } from '../server/store/verify.ts'
+
+const INTERVAL_MS = 60_000
+
+export class CountThrottle {
+  readonly #random: () => number
+  readonly #now: () => number
+  #due = 0
+  #loaded = ''
+  #lastReported: readonly ServedModel[] = []
+
+  /**
+   * @param random uniform in [0, 1)
+   * @param now monotonic clock, in milliseconds
+   */
+  constructor(random: () => number, now: () => number = () => performance.now()) {
+    this.#random = random
+    this.#now = now
+  }
+
+  /** Returns the models with the counts to report now. */
+  apply(models: readonly ServedModel[], isMeasuring = false): ServedModel[] {
+    const loaded = JSON.stringify(models.map((model) => [modelKey(model), model.version, model.digest]))
+    if (isMeasuring || loaded !== this.#loaded || this.#now() >= this.#due) {
+      this.#loaded = loaded
+      this.#lastReported = models
+      // Jitter, so that agents that received a version together do not report in lockstep.
+      this.#due = this.#now() + INTERVAL_MS * (0.75 + this.#random() / 2)
+    }
+    return models.map(({ details, ...model }, index) => {
+      const counts = this.#lastReported[index]?.details?.counts ?? []
+      return details ? { ...model, details: { ...details, counts } } : model
+    })
+  }
+}

@@ -1,0 +1,80 @@
+// Downloads missing blobs concurrently and installs each model as soon as its own blobs are complete, so that a slow
+// transfer does not block other models.
+import { sleep } from '#lib/backoff.ts'
+import { DownloadError } from '#federation/wire/transfer/download.ts'
+
+import type { InstallerContext } from '../server/install/install-version.ts'
+import type { SyncResult, DesiredState } from '../server/sync-protocol.ts'
+
+/** More transfers would only compete for bandwidth. */
+const MAXIMUM_TRANSFERS = 3
+const POLL_INTERVAL_MS = 30_000
+
+type Missing = SyncResult['missing'][number]
+type Failures = DesiredState['failures']
+
+/**
+ * Resolves to true if every desired version is active or staged. Rejects with the signal's reason.
+ * @param pass installs from the downloaded blobs and returns the missing ones
+ */
+export async function installWhileFetching(
+  pass: (failures: Failures) => Promise<SyncResult>,
+  download: InstallerContext['download'],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const failures: Failures = []
+  const fetched = new Set<string>()
+  const transfers = new Map<string, Promise<void>>()
+  const cancel = new AbortController()
+  const fetch = async ({ mirror, ...blob }: Missing): Promise<void> => {
+    const failure = await catchFailure(download(blob, mirror, AbortSignal.any([signal, cancel.signal])))
+    if (failure) failures.push({ digest: blob.digest, ...failure })
+    fetched.add(blob.digest)
+    transfers.delete(blob.digest)
+  }
+  try {
+    for (;;) {
+      const before = new Set(fetched)
+      const { complete, missing } = await pass(failures)
+      if (missing.length === 0) return complete
+      const stillMissing = missing.filter(({ digest }) => before.has(digest))
+      failures.push(...stillMissing.map(({ digest }) => ({ digest, ...blobNotFoundFailure() })))
+      const pending = missing.filter(({ digest }) => !fetched.has(digest) && !transfers.has(digest))
+      for (const blob of pending.slice(0, MAXIMUM_TRANSFERS - transfers.size))
+        transfers.set(blob.digest, fetch(blob))
+      if (transfers.size > 0) await waitForAnyTransfer([...transfers.values()], signal)
+    }
+  } finally {
+    // Wait for the transfers to stop: the next install may need the same blob, and downloads must not overlap.
+    cancel.abort()
+    await Promise.all(transfers.values())
+  }
+}
+
+/** Waits for any transfer or the poll interval, because a staged version's activation window may open meanwhile. */
+async function waitForAnyTransfer(transfers: readonly Promise<void>[], signal: AbortSignal): Promise<void> {
+  const cancelSleep = new AbortController()
+  const pause = sleep(POLL_INTERVAL_MS, AbortSignal.any([signal, cancelSleep.signal])).catch(() => undefined)
+  await Promise.race([...transfers, pause])
+  cancelSleep.abort()
+  signal.throwIfAborted()
+}
+
+async function catchFailure(
+  transfer: Promise<string>,
+): Promise<Omit<Failures[number], 'digest'> | undefined> {
+  try {
+    await transfer
+    return undefined
+  } catch (error) {
+    const reason = error instanceof DownloadError ? error.reason : 'DownloadFailed'
+    return { reason, message: error instanceof Error ? error.message : String(error) }
+  }
+}
+
+/** The failure for a blob that is still missing after its download. Retrying would loop forever. */
+function blobNotFoundFailure(): Omit<Failures[number], 'digest'> {
+  const message =
+    'the blob was downloaded but the server cannot find it; check that both use the same state directory'
+  return { reason: 'DownloadFailed', message }
+}

@@ -1,0 +1,130 @@
+import { once } from 'node:events'
+
+import { pino } from 'pino'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+
+import type { HubEndpoint } from '#federation/wire/endpoint.ts'
+import type { AgentReport, DesiredModels, ServedModel } from '#federation/wire/generated/tributary.ts'
+import type { keepStreamOpen, StreamOptions } from '#federation/wire/stream.ts'
+
+import { HubFollower, type ModelServer } from './hub-follower.ts'
+
+type Stream = StreamOptions<AgentReport, DesiredModels>
+
+const MODEL = { namespace: 'city', name: 'traffic', version: 1 }
+const told = new Error('stopped by test')
+
+let sent: AgentReport[]
+let deliver: Stream['onMessage']
+let disconnect: Stream['onRetry']
+let stop: AbortController
+
+/** A fake stream that stays open until aborted. */
+async function keepOpen({ onOpen, onMessage, onRetry, signal }: Stream): Promise<never> {
+  deliver = onMessage
+  disconnect = onRetry
+  onOpen((report) => sent.push(report))
+  await once(signal, 'abort')
+  throw signal.reason
+}
+
+beforeEach(() => {
+  sent = []
+  stop = new AbortController()
+  vi.useFakeTimers()
+})
+afterEach(() => {
+  vi.useRealTimers()
+})
+
+async function follow(node: Partial<ModelServer>): Promise<never> {
+  const follower = new HubFollower({
+    hub: {} as HubEndpoint,
+    node: { report: async () => Promise.resolve([]), install: async () => Promise.resolve(true), ...node },
+    softwareVersion: 'test',
+    log: pino({ level: 'silent' }),
+    random: Math.random,
+    signal: stop.signal,
+    keepOpen: keepOpen as typeof keepStreamOpen,
+  })
+  return await follower.run()
+}
+
+it('still reports when each poll takes longer than the poll interval', async () => {
+  const report = async () =>
+    new Promise<ServedModel[]>((resolve) => {
+      setTimeout(() => resolve([MODEL as ServedModel]), 7_000)
+    })
+  const running = follow({ report })
+  await vi.advanceTimersByTimeAsync(15_000)
+  expect(sent).toEqual([{ softwareVersion: 'test', models: [MODEL] }])
+  stop.abort(told)
+  await expect(running).rejects.toBe(told)
+})
+
+it('continues an install when the hub repeats the desired state, and aborts it when the state changes', async () => {
+  const started: AbortSignal[] = []
+  const install: ModelServer['install'] = async (_wanted, signal) => {
+    started.push(signal)
+    await once(signal, 'abort')
+    throw signal.reason
+  }
+  const running = follow({ install })
+  const want = async (version: number) => {
+    deliver({
+      models: [{ ...MODEL, version, manifest: { digest: `sha256:${version}`, size: 1 }, deltas: [] }],
+    })
+    await vi.advanceTimersByTimeAsync(1)
+    return started.map(({ aborted }) => aborted)
+  }
+  expect(await want(1)).toEqual([false])
+  expect(await want(1)).toEqual([false])
+  expect(await want(2)).toEqual([true, false])
+  stop.abort(told)
+  await expect(running).rejects.toBe(told)
+})
+
+it('counts down the activation window and does not abort an install when only the window changes', async () => {
+  const started: { window: unknown; signal: AbortSignal }[] = []
+  let finish = (): void => undefined
+  const install: ModelServer['install'] = async (wanted, signal) => {
+    started.push({ window: wanted()[0]?.rules?.window, signal })
+    await new Promise<void>((resolve) => (finish = resolve))
+    return true
+  }
+  const running = follow({ install })
+  const want = async (version: number, opensInSeconds: number, waitMs: number) => {
+    const counting = { slowerThanSeconds: 0, comparedPercent: 0, shadowPercent: 0 }
+    const rules = { ...counting, window: { opensInSeconds, lastsSeconds: 60 }, confirm: false }
+    deliver({ models: [{ ...MODEL, version, manifest: { digest: 'sha256:1', size: 1 }, rules, deltas: [] }] })
+    await vi.advanceTimersByTimeAsync(waitMs)
+  }
+  await want(1, 100, 1_000)
+  await want(1, 99, 1_000)
+  expect(started).toMatchObject([{ window: { opensInSeconds: 100 }, signal: { aborted: false } }])
+  await want(2, 40, 31_000)
+  finish()
+  await vi.advanceTimersByTimeAsync(1)
+  expect(started[1]?.window).toEqual({ opensInSeconds: expect.closeTo(9, 0) as number, lastsSeconds: 60 })
+  stop.abort(told)
+  finish()
+  await expect(running).rejects.toBe(told)
+})
+
+it('passes the time since the last hub contact to the server after the first contact', async () => {
+  const told: (number | undefined)[] = []
+  const report: ModelServer['report'] = async (hubSeenSecondsAgo) => {
+    told.push(hubSeenSecondsAgo)
+    return Promise.resolve([])
+  }
+  const running = follow({ report })
+  await vi.advanceTimersByTimeAsync(5_000)
+  deliver({ models: [] })
+  await vi.advanceTimersByTimeAsync(5_000)
+  disconnect(new Error('connection lost'), 1)
+  await vi.advanceTimersByTimeAsync(10_000)
+  expect(told.slice(0, 2)).toEqual([undefined, undefined])
+  expect(told.slice(-3)).toEqual([0, 5, 10])
+  stop.abort(new Error('over'))
+  await expect(running).rejects.toThrow('over')
+})

@@ -1,0 +1,229 @@
+// Follows the hub's desired state over one long-lived stream. The latest state wins, and an incomplete install is
+// retried with backoff. Loaded versions are reported when a change is detected, and at least every 2 minutes.
+import type { Logger } from 'pino'
+
+import { SerialQueue } from '#lib/serial-queue.ts'
+import { Backoff, sleep } from '#lib/backoff.ts'
+import { createHubClient } from '#federation/wire/channel.ts'
+import type { HubEndpoint } from '#federation/wire/endpoint.ts'
+import {
+  type AgentReport,
+  type DesiredModel,
+  type DesiredModels,
+  DistributionClient,
+  type ServedModel,
+} from '#federation/wire/generated/tributary.ts'
+import { keepStreamOpen } from '#federation/wire/stream.ts'
+
+import type { InstallTarget } from '../server/install/install-version.ts'
+import { isObjectName } from '../server/store/store.ts'
+import { CountThrottle } from './count-throttle.ts'
+import { advanceWindow } from '../server/install/activation-rules.ts'
+import { modelKey } from '../server/store/verify.ts'
+import type { VersionUploads } from './version-uploads.ts'
+
+/** Can be long, because the hub keeps the last report for as long as the stream is open. */
+const REPORT_INTERVAL_MS = 120_000
+const POLL_INTERVAL_MS = 5_000
+/** Resync interval after a complete install: a restarted server may have fallen back to an older version. */
+const RESYNC_INTERVAL_MS = 30_000
+const RETRY_BACKOFF = { initialMs: 2_000, maximumMs: 300_000 }
+
+/** The fetcher's interface to the server, in the same process or another. */
+export interface ModelServer {
+  /**
+   * Resolves to true if every desired version is active or staged. Rejects with the signal's reason.
+   * @param desired returns the desired models as of the time of the call
+   */
+  readonly install: (desired: () => readonly InstallTarget[], signal: AbortSignal) => Promise<boolean>
+  /** Returns the loaded models. @param hubSeenSecondsAgo time since the last hub contact; undefined before the first */
+  readonly report: (hubSeenSecondsAgo: number | undefined) => Promise<readonly ServedModel[]>
+}
+
+export interface HubFollowerOptions {
+  readonly hub: HubEndpoint
+  readonly node: ModelServer
+  /** If absent, this node cannot upload versions for hub recovery. */
+  readonly uploads?: Pick<VersionUploads, 'listEnvelopes' | 'onStreamOpened' | 'handle'>
+  readonly softwareVersion: string
+  readonly log: Logger
+  /** Uniform in [0, 1). */
+  readonly random: () => number
+  readonly signal: AbortSignal
+  /** Overridden in tests; defaults to a real stream to the hub. */
+  readonly keepOpen?: typeof keepStreamOpen
+}
+
+interface SyncTarget {
+  /** The serialized desired state without activation windows, whose relative times differ in every message. */
+  readonly text: string
+  desired: readonly InstallTarget[]
+  /** Monotonic time at which the state was received. */
+  receivedMs: number
+  readonly cancel: AbortController
+  readonly backoff: Backoff
+  isBeingInstalled: boolean
+}
+
+export class HubFollower {
+  readonly #options: HubFollowerOptions
+  #send: (report: AgentReport) => void = () => {}
+  /** The last report sent on this stream. Cleared periodically to force a resend. */
+  #reported = ''
+  /** The versions that were loaded when the list of stored versions was last sent on this stream. */
+  #listedFor: string | undefined
+  #pollsStarted = 0
+  /** Sequence number of the newest completed poll. */
+  #lastCompletedPoll = 0
+  #current: SyncTarget | undefined
+  readonly #passes = new SerialQueue()
+  readonly #counts: CountThrottle
+  /** True once the hub has sent a message on the open stream. */
+  #isConnected = false
+  #lastContactMs: number | undefined
+
+  constructor(options: HubFollowerOptions) {
+    this.#options = options
+    this.#counts = new CountThrottle(options.random)
+  }
+
+  /** Rejects with the signal's reason, and never otherwise. */
+  async run(): Promise<never> {
+    const { hub, log, random, signal, keepOpen = keepStreamOpen } = this.#options
+    const pollTimer = setInterval(() => this.#report(), POLL_INTERVAL_MS)
+    const resendTimer = setInterval(() => (this.#reported = ''), REPORT_INTERVAL_MS)
+    try {
+      return await keepOpen<AgentReport, DesiredModels>({
+        open: () => {
+          const client = createHubClient(DistributionClient, hub)
+          return { call: client.follow(), close: () => client.close() }
+        },
+        onOpen: (send) => {
+          this.#send = send
+          this.#reported = ''
+          this.#listedFor = undefined
+          this.#options.uploads?.onStreamOpened()
+          this.#report()
+        },
+        onMessage: ({ models, upload }) => {
+          this.#isConnected = true
+          this.#options.uploads?.handle(upload)
+          this.#setDesiredState(models)
+        },
+        onRetry: (error, waitMs) => {
+          this.#isConnected = false
+          log.warn({ error: error.message, waitMs }, 'hub stream failed; retrying')
+        },
+        random,
+        signal,
+      })
+    } finally {
+      clearInterval(pollTimer)
+      clearInterval(resendTimer)
+      this.#current?.cancel.abort(signal.reason)
+      await this.#passes.idle()
+    }
+  }
+
+  #report(): void {
+    this.#poll().catch((error: unknown) => {
+      this.#options.log.error({ error: String(error) }, 'failed to poll loaded models')
+    })
+  }
+
+  /** Polls may complete out of order; stale results are dropped. */
+  async #poll(): Promise<void> {
+    const { softwareVersion, node } = this.#options
+    const poll = ++this.#pollsStarted
+    // An open stream counts as contact with the hub.
+    if (this.#isConnected) this.#lastContactMs = performance.now()
+    const served = await node.report(
+      this.#lastContactMs === undefined ? undefined : (performance.now() - this.#lastContactMs) / 1000,
+    )
+    const loaded = served.map((model) => `${modelKey(model)} ${model.version} ${model.digest}`).join()
+    const envelopes = loaded === this.#listedFor ? undefined : await this.#listEnvelopes()
+    if (poll < this.#lastCompletedPoll) return
+    this.#lastCompletedPoll = poll
+    const isMeasuring = this.#current?.desired.some(({ rules }) => rules?.candidate) ?? false
+    const models = this.#counts.apply(served, isMeasuring)
+    const report = JSON.stringify(models)
+    // A stream that opened during this poll needs the stored versions in its first report; its own poll sends them.
+    if (!envelopes && this.#options.uploads && loaded !== this.#listedFor) return
+    if (report === this.#reported && !envelopes) return
+    this.#reported = report
+    this.#listedFor = loaded
+    this.#send({ softwareVersion, models, ...(envelopes && { stored: { envelopes } }) })
+  }
+
+  async #listEnvelopes(): Promise<Buffer[] | undefined> {
+    const { uploads, log } = this.#options
+    return await uploads?.listEnvelopes().catch((error: unknown) => {
+      log.warn({ error: String(error) }, 'failed to list the stored versions')
+      return []
+    })
+  }
+
+  /**
+   * A new desired state aborts the running install. The hub repeats the same state on each reconnect, and that must not
+   * abort it: on a link that drops more often than a model takes to load, the install would never finish.
+   */
+  #setDesiredState(models: readonly DesiredModel[]): void {
+    const { log, random, signal } = this.#options
+    const text = JSON.stringify(models, (key, value: unknown) => (key === 'window' ? undefined : value))
+    const desired = models.flatMap((model) => toInstallTargets(model, log))
+    const receivedMs = performance.now()
+    if (this.#current?.isBeingInstalled && this.#current.text === text) {
+      this.#current.backoff.reset()
+      Object.assign(this.#current, { desired, receivedMs })
+      return
+    }
+    this.#current?.cancel.abort(new Error('the desired state changed'))
+    const backoff = new Backoff(random, RETRY_BACKOFF)
+    const cancel = new AbortController()
+    const target: SyncTarget = { text, desired, receivedMs, cancel, backoff, isBeingInstalled: false }
+    this.#current = target
+    log.info(
+      { models: desired.map(({ namespace, name, version }) => `${namespace}/${name} ${version}`) },
+      'received desired state',
+    )
+    this.#passes.add(
+      async () => await this.#syncLoop(target, AbortSignal.any([target.cancel.signal, signal])),
+    )
+  }
+
+  /** Resolves when the signal is aborted. */
+  async #syncLoop(target: SyncTarget, signal: AbortSignal): Promise<void> {
+    const { node, log } = this.#options
+    const { backoff } = target
+    while (!signal.aborted) {
+      target.isBeingInstalled = true
+      const complete = await node
+        .install(() => withCurrentWindows(target), signal)
+        .catch((error: unknown) => {
+          if (!signal.aborted) log.error({ error: String(error) }, 'failed to install models')
+          return false
+        })
+      target.isBeingInstalled = false
+      this.#report()
+      if (complete) backoff.reset()
+      await sleep(complete ? RESYNC_INTERVAL_MS : backoff.next(), signal).catch(() => {})
+    }
+  }
+}
+
+function withCurrentWindows({ desired, receivedMs }: SyncTarget): InstallTarget[] {
+  const seconds = (performance.now() - receivedMs) / 1000
+  return desired.map((model) => {
+    const { rules } = model
+    if (!rules?.window) return model
+    return { ...model, rules: { ...rules, window: advanceWindow(rules.window, seconds) } }
+  })
+}
+
+/** Skips a model whose name is unsafe as a directory name. A model without a manifest is rejected at download. */
+function toInstallTargets(model: DesiredModel, log: Logger): InstallTarget[] {
+  const { namespace, name, manifest = { digest: '', size: 0 } } = model
+  if (isObjectName(namespace) && isObjectName(name)) return [{ ...model, manifest }]
+  log.error({ namespace, name }, 'ignoring desired model: its name is not a valid Kubernetes object name')
+  return []
+}

@@ -1,0 +1,131 @@
+// The fetcher's client for the server process. Relays the server's reports; if the server does not respond, no model is
+// reported as loaded.
+import { once } from 'node:events'
+import { type IncomingMessage, request } from 'node:http'
+
+import type { Logger } from 'pino'
+import type { z } from 'zod'
+
+import { sleep } from '#lib/backoff.ts'
+import type { ServedModel } from '#federation/wire/generated/tributary.ts'
+
+import { installWhileFetching } from './download-loop.ts'
+import type { ModelServer } from './hub-follower.ts'
+import type { InstallerContext, InstallTarget } from '../server/install/install-version.ts'
+import {
+  HUB_SEEN_PARAM,
+  MAXIMUM_MESSAGE_BYTES,
+  PATHS,
+  SyncResult,
+  Report,
+  type DesiredState,
+  getSocketPath,
+} from '../server/sync-protocol.ts'
+import type { RejectionReason } from '../server/store/rejections.ts'
+import { modelKey } from '../server/store/verify.ts'
+
+const REPORT_TIMEOUT_MS = 5_000
+const POLL_INTERVAL_MS = 1_000
+
+export interface ServerClientOptions {
+  /** The state directory shared with the server. */
+  readonly stateFolder: string
+  readonly download: InstallerContext['download']
+  readonly log: Logger
+}
+
+export class ServerClient implements ModelServer {
+  readonly #options: ServerClientOptions
+  #known: readonly ServedModel[] = []
+  #desired: readonly InstallTarget[] = []
+
+  constructor(options: ServerClientOptions) {
+    this.#options = options
+  }
+
+  /** Resolves once the server responds. */
+  async ready(signal: AbortSignal): Promise<void> {
+    for (let attempts = 0; ; attempts++) {
+      try {
+        await this.#request(PATHS.report, Report)
+        return
+      } catch (error) {
+        if (attempts === 0) this.#options.log.info({ error: String(error) }, 'waiting for the server process')
+        await sleep(POLL_INTERVAL_MS, signal)
+      }
+    }
+  }
+
+  async report(hubSeenSecondsAgo?: number): Promise<readonly ServedModel[]> {
+    try {
+      const query = hubSeenSecondsAgo === undefined ? '' : `?${HUB_SEEN_PARAM}=${hubSeenSecondsAgo}`
+      this.#known = (await this.#request(PATHS.report + query, Report)).models
+      return this.#known
+    } catch (error) {
+      return this.#reportUnresponsive(String(error))
+    }
+  }
+
+  async install(getDesired: () => readonly InstallTarget[], signal: AbortSignal): Promise<boolean> {
+    this.#desired = getDesired()
+    await this.ready(signal)
+    const pass = async (failures: DesiredState['failures']) => {
+      const desired: DesiredState = { models: [...getDesired()], failures }
+      return await this.#request(PATHS.wish, SyncResult, { desired, signal })
+    }
+    return await installWhileFetching(pass, this.#options.download, signal)
+  }
+
+  /** Reports every known model as failed, so that the hub does not assume the node has no models. */
+  #reportUnresponsive(message: string): ServedModel[] {
+    const failureReason: RejectionReason = 'AgentSilent'
+    const failureMessage = `the server process on this node is not responding: ${message}`
+    const versions = new Map([...this.#known, ...this.#desired].map((model) => [modelKey(model), model]))
+    return [...versions.values()].map(({ namespace, name, version }) => {
+      return {
+        namespace,
+        name,
+        version: 0,
+        digest: '',
+        failureReason,
+        failureMessage,
+        failedVersion: version,
+      }
+    })
+  }
+
+  /** Report requests have a timeout. Sync requests do not, because they may load large models. */
+  async #request<Schema extends z.ZodType>(
+    path: string,
+    schema: Schema,
+    pass?: { desired: DesiredState; signal: AbortSignal },
+  ): Promise<z.output<Schema>> {
+    const outgoing = request({
+      socketPath: getSocketPath(this.#options.stateFolder),
+      path,
+      method: pass ? 'POST' : 'GET',
+      // No keep-alive: a pooled connection may close just as it is reused.
+      agent: false,
+      signal: pass?.signal ?? AbortSignal.timeout(REPORT_TIMEOUT_MS),
+    })
+    // Errors after the response has started surface when its body is read.
+    outgoing.on('error', () => {})
+    outgoing.end(pass && JSON.stringify(pass.desired))
+    const [response] = (await once(outgoing, 'response')) as [IncomingMessage]
+    const text = await readText(response)
+    if (response.statusCode !== 200) throw new Error(`${path}: ${response.statusCode} ${text}`)
+    return schema.parse(JSON.parse(text))
+  }
+}
+
+async function readText(response: IncomingMessage): Promise<string> {
+  const parts: Buffer[] = []
+  let size = 0
+  for await (const part of response as AsyncIterable<Buffer>) {
+    size += part.byteLength
+    if (size > MAXIMUM_MESSAGE_BYTES)
+      throw new Error(`the response is larger than ${MAXIMUM_MESSAGE_BYTES} bytes`)
+    parts.push(part)
+  }
+  return Buffer.concat(parts).toString('utf8')
+}

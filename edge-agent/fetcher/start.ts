@@ -1,0 +1,40 @@
+// The fetcher process: follows the hub using the pod's token, downloads the blobs that the server needs, and reports
+// the server's loaded versions. Restarting it does not affect inference.
+import type { Logger } from 'pino'
+
+import type { HubEndpoint } from '#federation/wire/endpoint.ts'
+
+import { createBlobSource } from './blob-source.ts'
+import { HubFollower } from './hub-follower.ts'
+import { getDownloadDir } from '../server/sync-protocol.ts'
+import { ServerClient } from './server-client.ts'
+import { VersionUploads } from './version-uploads.ts'
+
+export interface FetcherOptions {
+  readonly hub: HubEndpoint
+  /** The server's state directory. */
+  readonly stateFolder: string
+  readonly softwareVersion: string
+  readonly log: Logger
+  /** Uniform in [0, 1). */
+  readonly random: () => number
+  readonly signal: AbortSignal
+}
+
+/** Rejects with the signal's reason. */
+export async function runFetcher(options: FetcherOptions): Promise<never> {
+  const { stateFolder, log, signal } = options
+  const source = createBlobSource(options, getDownloadDir(stateFolder))
+  const node = new ServerClient({
+    stateFolder,
+    download: async (...blob) => await source.fetch(...blob),
+    log,
+  })
+  try {
+    // Connect only once the server is up: until then, an agent of another release may be reporting for this node.
+    await node.ready(signal)
+    return await new HubFollower({ ...options, node, uploads: new VersionUploads(options) }).run()
+  } finally {
+    source.destroy()
+  }
+}

@@ -1,0 +1,100 @@
+// Helps a hub that lost its data recover versions from this node: lists the stored signed manifests and uploads the
+// model file that the hub requests. The hub verifies both. Only published models leave the node.
+import { createReadStream } from 'node:fs'
+import { join } from 'node:path'
+import type { Writable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+
+import type { Logger } from 'pino'
+
+import { createHubClient } from '#federation/wire/channel.ts'
+import { computeDigest } from '#lib/digest.ts'
+import type { HubEndpoint } from '#federation/wire/endpoint.ts'
+import {
+  RecoveryClient,
+  type UploadRequest,
+  type VersionPiece,
+} from '#federation/wire/generated/tributary.ts'
+
+import { ModelStore } from '../server/store/store.ts'
+
+const PIECE_BYTES = 64 * 1024
+
+export interface VersionUploadsOptions {
+  readonly hub: HubEndpoint
+  readonly stateFolder: string
+  readonly log: Logger
+  readonly signal: AbortSignal
+}
+
+export class VersionUploads {
+  readonly #options: VersionUploadsOptions
+  readonly #store: ModelStore
+  /** Serial of the last request on this stream. The hub repeats a request in every message until the upload ends. */
+  #serial: number | undefined
+
+  constructor(options: VersionUploadsOptions) {
+    this.#options = options
+    this.#store = new ModelStore(join(options.stateFolder, 'models'))
+  }
+
+  /** Lists each model's current version before its other versions. */
+  async listEnvelopes(): Promise<Buffer[]> {
+    return (await this.#list()).map(({ envelope }) => Buffer.from(envelope))
+  }
+
+  /** A restarted hub numbers its requests from 1 again. */
+  onStreamOpened(): void {
+    this.#serial = undefined
+  }
+
+  /** Uploads in the background. After a failure, the hub retries with this or another node. */
+  handle(request: UploadRequest | undefined): void {
+    if (!request || request.serial === this.#serial) return
+    this.#serial = request.serial
+    const { log } = this.#options
+    const { manifestDigest } = request
+    this.#upload(manifestDigest).then(
+      () => log.info({ manifestDigest }, 'uploaded model version for hub recovery'),
+      (error: unknown) =>
+        log.warn({ manifestDigest, error: String(error) }, 'failed to upload a version to the hub'),
+    )
+  }
+
+  async #list(): Promise<{ envelope: Uint8Array; file: string }[]> {
+    const store = this.#store
+    const found = []
+    for (const model of await store.models()) {
+      for (const candidate of await store.candidates(model)) {
+        // Ignore errors: the server may be deleting the version, and it logs corrupt manifests itself.
+        const envelope = await store.readManifest(candidate).catch(() => undefined)
+        if (envelope) found.push({ envelope, file: store.modelFile(candidate) })
+      }
+    }
+    return found
+  }
+
+  async #upload(manifestDigest: string): Promise<void> {
+    const { hub, signal } = this.#options
+    const stored = (await this.#list()).find(({ envelope }) => computeDigest(envelope) === manifestDigest)
+    if (!stored) throw new Error('the version is no longer on this node')
+    const client = createHubClient(RecoveryClient, hub)
+    const outcome = Promise.withResolvers<unknown>()
+    const call = client.uploadVersion((error) => (error ? outcome.reject(error) : outcome.resolve(undefined)))
+    try {
+      await Promise.all([
+        outcome.promise,
+        pipeline(readPieces(stored.file, manifestDigest), call as Writable, { signal }),
+      ])
+    } finally {
+      call.cancel()
+      call.destroy()
+      client.close()
+    }
+  }
+}
+
+async function* readPieces(file: string, manifestDigest: string): AsyncIterable<VersionPiece> {
+  for await (const bytes of createReadStream(file, { highWaterMark: PIECE_BYTES }) as AsyncIterable<Buffer>)
+    yield { manifestDigest, bytes }
+}

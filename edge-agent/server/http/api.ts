@@ -1,0 +1,190 @@
+// Implements the Open Inference Protocol v2 over REST, with the "binary_tensor_data" extension: health, metadata and
+// inference for this node's models. All errors use the protocol's format, {"error": "<message>"}. No route depends on
+// the hub.
+import { type Context, type Handler, Hono } from 'hono'
+
+import { memoryLimit } from '#lib/process/memory.ts'
+
+import type { BearerTokens } from './bearer-tokens.ts'
+import type { Catalog, ActiveModel } from '../install/catalog.ts'
+import { Feedback, scoreFeedback } from './feedback.ts'
+import { HttpError } from './errors.ts'
+import { infer } from './inference.ts'
+import type { AgentMetrics } from '../monitoring/metrics.ts'
+import type { TensorDescription } from '../runtime/messages.ts'
+import { InferenceError } from '../runtime/model-thread.ts'
+import { PredictionCache } from './prediction-cache.ts'
+import { parseJson, readBody, reserveForJson } from './request-body.ts'
+import { RequestBudget, type Reservation } from './request-budget.ts'
+import { discardBody, withReservation } from './reservation.ts'
+import type { CompletedInference } from '../monitoring/shadow-runner.ts'
+import { InvalidTensorError, DATATYPES } from './json-tensors.ts'
+
+/** Error messages quote names from the request, which can be arbitrarily long. */
+const MAXIMUM_ERROR_LENGTH = 4096
+const FEEDBACK_PATH = /^\/v2\/models\/[^/]+\/feedback$/
+
+export interface OpenInferenceOptions {
+  readonly catalog: Catalog
+  readonly metrics: AgentMetrics
+  readonly softwareVersion: string
+  /** True once every model on disk has been loaded or rejected. */
+  readonly started: () => boolean
+  readonly maximumBodyBytes: number
+  /** Defaults to a budget based on this process's memory limit. */
+  readonly budget?: RequestBudget
+  /** If unset, authentication is disabled. */
+  readonly tokens?: BearerTokens | undefined
+  /** Called for each successful inference, before the response is sent. */
+  readonly onInference?: (completed: CompletedInference) => void
+}
+
+interface ApiContext extends OpenInferenceOptions {
+  readonly budget: RequestBudget
+  readonly cache: PredictionCache
+}
+
+export function createInferenceApi(options: OpenInferenceOptions): Hono {
+  const { catalog, softwareVersion, started, budget = new RequestBudget(memoryLimit()) } = options
+  const context = { ...options, budget, cache: new PredictionCache() }
+  const app = new Hono()
+  const ready = () => started() && catalog.isReady
+  const get = (path: string, handler: Handler) =>
+    app.get(path, handler).all(path, methodNotAllowed('GET, HEAD'))
+  const extensions = ['binary_tensor_data']
+  get('/v2/health/live', (c) => c.json({ live: true }))
+  get('/v2/health/ready', (c) => c.json({ ready: ready() }, ready() ? 200 : 503))
+  // All routes below require a token.
+  app.use(async (c, next) => {
+    authenticate(c, options)
+    await next()
+  })
+  get('/v2', (c) => c.json({ name: 'tributary', version: softwareVersion, extensions }))
+  for (const path of ['/v2/models/:name', '/v2/models/:name/versions/:version']) {
+    get(path, (c) => c.json(metadata(resolveModel(c, options))))
+    get(`${path}/ready`, (c) => {
+      const { manifest, thread } = resolveModel(c, options)
+      return c.json({ name: manifest.name, ready: thread.alive }, thread.alive ? 200 : 503)
+    })
+    app.post(`${path}/infer`, async (c) => await handleInference(c, context))
+    app.all(`${path}/infer`, methodNotAllowed('POST'))
+  }
+  // No version in the path: feedback applies to whichever version served the request.
+  const feedback = '/v2/models/:name/feedback'
+  app.post(
+    feedback,
+    async (c) => await withReservation(c, budget, async (memory) => await handleFeedback(c, context, memory)),
+  )
+  app.all(feedback, methodNotAllowed('POST'))
+  // A catch-all route, because the parent application would otherwise handle unknown paths.
+  app.all('*', (c) => {
+    throw new HttpError(404, `${c.req.method} ${c.req.path} is not part of this API`)
+  })
+  app.onError(async (error, c) => {
+    await discardBody(c, budget)
+    const status = toHttpStatus(error)
+    const headers = {
+      ...(error instanceof HttpError && error.headers),
+      ...(status === 503 && { 'Retry-After': '1' }),
+    }
+    return c.json({ error: error.message.slice(0, MAXIMUM_ERROR_LENGTH) }, status, headers)
+  })
+  return app
+}
+
+function methodNotAllowed(allowed: string): Handler {
+  return (c) => {
+    throw new HttpError(405, `${c.req.path} does not support ${c.req.method}; use ${allowed}`, {
+      Allow: allowed,
+    })
+  }
+}
+
+function authenticate(c: Context, { tokens, metrics }: OpenInferenceOptions): void {
+  const scope = FEEDBACK_PATH.test(c.req.path) ? 'feedback' : 'inference'
+  if (!tokens || tokens.allows(scope, c.req.header('Authorization'))) return
+  metrics.countRejection('Unauthorized')
+  const message = `a valid token for ${scope} is required; send it as "Authorization: Bearer <token>"`
+  // RFC 6750, section 3: include the error code only if the request had a token.
+  const error = c.req.header('Authorization') === undefined ? '' : ', error="invalid_token"'
+  throw new HttpError(401, message, { 'WWW-Authenticate': `Bearer realm="${scope}"${error}` })
+}
+
+function resolveModel(c: Context, { catalog, started }: OpenInferenceOptions): ActiveModel {
+  const lookup = catalog.find(c.req.param('name') ?? '')
+  if (lookup.kind === 'missing' && !started())
+    throw new HttpError(503, 'the agent is still loading its models')
+  if (lookup.kind !== 'found') throw new HttpError(lookup.kind === 'loading' ? 503 : 404, lookup.message)
+  const version = c.req.param('version')
+  const loaded = String(lookup.serving.manifest.version)
+  if (version !== undefined && version !== loaded) {
+    const { name } = lookup.serving.manifest
+    throw new HttpError(
+      404,
+      `model ${name}: version ${version} was requested, but version ${loaded} is loaded`,
+    )
+  }
+  return lookup.serving
+}
+
+function metadata({ manifest, thread }: ActiveModel) {
+  const { inputs, outputs, data } = thread.description
+  return {
+    name: manifest.name,
+    versions: [String(manifest.version)],
+    platform: 'onnxruntime_onnx',
+    inputs: inputs.map(tensorMetadata),
+    outputs: outputs.map(tensorMetadata),
+    ...(data?.classes && { parameters: { classes: data.classes } }),
+  }
+}
+
+/** Non-standard fields go under `parameters`, as the protocol requires. */
+function tensorMetadata({ name, type, shape, columns, window }: TensorDescription) {
+  return { name, datatype: DATATYPES[type], shape, ...(columns && { parameters: { columns, window } }) }
+}
+
+async function handleInference(c: Context, context: ApiContext): Promise<Response> {
+  const { catalog, metrics, budget, cache, onInference, maximumBodyBytes: maximumBytes } = context
+  const serving = resolveModel(c, context)
+  const finish = metrics.startInference(serving.manifest)
+  const handle = async (memory: Reservation) =>
+    await infer(c, { serving, counts: catalog.counts, cache, onInference, maximumBytes, memory })
+  try {
+    const response = await serving.thread.inUse(async () => await withReservation(c, budget, handle))
+    finish(200)
+    return response
+  } catch (error) {
+    finish(toHttpStatus(error))
+    throw error
+  }
+}
+
+async function handleFeedback(c: Context, context: ApiContext, memory: Reservation): Promise<Response> {
+  const { catalog, cache, maximumBodyBytes: maximumBytes } = context
+  const model = resolveModel(c, context).manifest
+  const body = await readBody(c, { maximumBytes, memory })
+  // Scoring copies the labels.
+  reserveForJson(body, memory, 3)
+  const feedback = parseJson(c, body, Feedback)
+  const cached = cache.find(model, feedback.id)
+  if (!cached) {
+    const kept = 'predictions are cached for a day, or until their feedback arrives or the agent restarts'
+    throw new HttpError(
+      404,
+      `id: no prediction is cached for request ${JSON.stringify(feedback.id)}; ${kept}`,
+    )
+  }
+  const share = scoreFeedback(cached, feedback)
+  cache.forget(model, feedback.id)
+  catalog.counts.add(cached.manifest, 'accuracy', share)
+  const { name, version } = cached.manifest
+  return c.json({ model_name: name, model_version: String(version), id: feedback.id, ...share })
+}
+
+function toHttpStatus(error: unknown): HttpError['status'] | 500 | 503 | 504 {
+  if (error instanceof HttpError) return error.status
+  if (error instanceof InvalidTensorError) return 400
+  if (!(error instanceof InferenceError)) return 500
+  return ({ failed: 500, timeout: 504, aborted: 400, busy: 503, gone: 503 } as const)[error.kind]
+}

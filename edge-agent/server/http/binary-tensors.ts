@@ -1,0 +1,68 @@
+// Encodes and decodes tensors for the protocol's "binary_tensor_data" extension: little-endian, row-major, unpadded. A
+// boolean is one byte, and a string has a 4-byte length prefix. Unlike JSON, the format can represent NaN.
+import { isUtf8 } from 'node:buffer'
+
+import {
+  ELEMENT_ARRAYS,
+  type TensorData,
+  type TensorDescription,
+  type TensorValue,
+} from '../runtime/messages.ts'
+import { assertTypeAndShape, InvalidTensorError, DATATYPES, type JsonTensor } from './json-tensors.ts'
+
+export interface BinaryTensor extends Omit<JsonTensor, 'data'> {
+  readonly data: Uint8Array
+}
+
+/** Validates a request tensor against the model's input and converts it for the session. */
+export function fromBinary(given: BinaryTensor, expected: TensorDescription): TensorValue {
+  assertTypeAndShape(given, expected)
+  const { name, type } = expected
+  const { shape, data: bytes } = given
+  const count = shape.reduce((product, size) => product * size, 1)
+  if (type === 'string') return { name, type, shape, data: readStrings(bytes, count, name) }
+  const Elements = ELEMENT_ARRAYS[type]
+  const size = count * Elements.BYTES_PER_ELEMENT
+  if (bytes.byteLength !== size) {
+    const wanted = `${size} expected for ${DATATYPES[type]} of shape [${shape.join(', ')}]`
+    throw new InvalidTensorError(`input ${name}: ${bytes.byteLength} bytes given, ${wanted}`)
+  }
+  if (type === 'bool' && bytes.some((byte) => byte > 1))
+    throw new InvalidTensorError(`input ${name}: a byte is neither 0 nor 1; expected booleans`)
+  // Copy, so that the buffer is aligned for any element size.
+  return { name, type, shape, data: new Elements(new Uint8Array(bytes).buffer) }
+}
+
+export function toBinary({ data }: Pick<TensorValue, 'data'>): Uint8Array {
+  if (isStrings(data)) return Buffer.concat(data.flatMap(writeString))
+  return new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
+}
+
+function isStrings(data: TensorData): data is readonly string[] {
+  return Array.isArray(data)
+}
+
+function writeString(text: string): Buffer[] {
+  const length = Buffer.alloc(4)
+  length.writeUInt32LE(Buffer.byteLength(text))
+  return [length, Buffer.from(text)]
+}
+
+function readStrings(bytes: Uint8Array, count: number, name: string): string[] {
+  const strings: string[] = []
+  const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  let offset = 0
+  while (offset < view.byteLength) {
+    const start = offset + 4
+    const end = start <= view.byteLength ? start + view.readUInt32LE(offset) : Infinity
+    const text = view.subarray(start, end)
+    if (end > view.byteLength || !isUtf8(text))
+      throw new InvalidTensorError(
+        `input ${name}: element ${strings.length} is not a 4-byte length followed by that many bytes of UTF-8`,
+      )
+    strings.push(text.toString('utf8'))
+    offset = end
+  }
+  if (strings.length === count) return strings
+  throw new InvalidTensorError(`input ${name}: ${strings.length} strings given, ${count} expected`)
+}

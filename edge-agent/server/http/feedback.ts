@@ -1,0 +1,106 @@
+// Scores a cached prediction against ground-truth labels that arrive later. A label is either the true class name, if
+// the EdgeModel declares classes, or the expected output. Errors name the invalid field and the remedy.
+import { z } from 'zod'
+
+import { PREDICT } from './class-names.ts'
+import { HttpError } from './errors.ts'
+import { type Prediction, type BadRatio, countDifferences, toPrediction } from '../monitoring/predictions.ts'
+import type { CachedPrediction } from './prediction-cache.ts'
+import { AnyArray, boundedArray } from './request-body.ts'
+import { formatNames } from './table-request.ts'
+import { DATATYPES } from './json-tensors.ts'
+
+const Label = z.object({
+  name: z.string(),
+  shape: boundedArray(z.int().min(0), 16),
+  datatype: z.enum(Object.values(DATATYPES)),
+  data: AnyArray,
+})
+type Label = z.infer<typeof Label>
+
+export const Feedback = z.object({
+  id: z.string().max(1024),
+  outputs: boundedArray(Label, 64).refine(({ length }) => length > 0, 'expected at least one output'),
+})
+export type Feedback = z.infer<typeof Feedback>
+
+/** Counts the wrongly predicted samples. @throws HttpError */
+export function scoreFeedback(cached: CachedPrediction, { outputs }: Feedback): BadRatio {
+  const labels = outputs.map((label, index) => {
+    const field = `outputs.${index}`
+    const data = flattenLabel(label, field)
+    if (label.name === PREDICT && cached.classes) return classNamesToTruth(data, cached, field)
+    const prediction = cached.predictions.find(({ name }) => name === label.name)
+    if (prediction) return valuesToTruth(data, prediction, field)
+    const known = [...cached.predictions.map(({ name }) => name), ...(cached.classes ? [PREDICT] : [])]
+    throw new HttpError(
+      400,
+      `${field}.name is ${label.name}; the response had the outputs ${known.join(', ')}`,
+    )
+  })
+  const named = labels.map(({ name }) => name)
+  return countDifferences(
+    labels,
+    cached.predictions.filter(({ name }) => named.includes(name)),
+  )
+}
+
+type Element = string | number
+
+/** Flattens and validates the label's elements. */
+function flattenLabel({ shape, datatype, data }: Label, field: string): Element[] {
+  const elements: unknown[] = data.flat(16)
+  const count = shape.reduce((product, size) => product * size, 1)
+  if (elements.length !== count)
+    throw new HttpError(
+      400,
+      `${field}.data has ${elements.length} elements, ${count} expected for shape [${shape.join(', ')}]`,
+    )
+  const expectedType =
+    datatype === DATATYPES.string ? 'string' : datatype === DATATYPES.bool ? 'boolean' : 'number'
+  const wrong = elements.findIndex((element) => typeof element !== expectedType)
+  if (wrong >= 0)
+    throw new HttpError(
+      400,
+      `${field}.data: element ${wrong} is not a ${expectedType}, which ${datatype} requires`,
+    )
+  return elements.map((element) => (typeof element === 'string' ? element : Number(element)))
+}
+
+/** Converts true class names to the expected prediction. */
+function classNamesToTruth(names: readonly Element[], cached: CachedPrediction, field: string): Prediction {
+  const { classes = [], classOutput, predictions } = cached
+  const prediction = predictions.find(({ name }) => name === classOutput)
+  if (!prediction)
+    throw new HttpError(400, `${field}.name is ${PREDICT}, but the response had no class scores`)
+  const indices = names.map((name) => classes.indexOf(String(name)))
+  const unknown = indices.indexOf(-1)
+  if (unknown < 0) return valuesToTruth(indices, prediction, field)
+  throw new HttpError(
+    400,
+    `${field}.data: element ${unknown} is not a known class; expected one of ${formatNames(classes)}`,
+  )
+}
+
+/** Converts labels to the expected prediction. Accepts one value per sample, or the output's full shape. */
+function valuesToTruth(data: readonly Element[], prediction: Prediction, field: string): Prediction {
+  const { name, kind, width, values } = prediction
+  const samples = values.length
+  const isText = kind === 'text'
+  if (data.some((element) => (typeof element === 'string') !== isText))
+    throw new HttpError(400, `${field}.datatype: output ${name} has ${isText ? 'strings' : 'numbers'}`)
+  const elements = isText ? data.map(String) : Float64Array.from(data, Number)
+  if (data.length === samples) return { ...prediction, values: elements }
+  if (data.length === samples * width) {
+    const type = isText ? 'string' : 'float64'
+    return {
+      ...prediction,
+      values: toPrediction({ name, type, shape: [samples, width], data: elements }).values,
+    }
+  }
+  const expected = width === 1 ? samples : `${samples} (one per sample) or ${samples * width}`
+  throw new HttpError(
+    400,
+    `${field}.data has ${data.length} elements; expected for output ${name}: ${expected}`,
+  )
+}

@@ -1,0 +1,171 @@
+// Parses an inference request: JSON with inline tensors, or JSON followed by binary tensors (the protocol's
+// "binary_tensor_data" extension). Errors name the invalid field and the remedy.
+import { randomUUID } from 'node:crypto'
+
+import type { Context } from 'hono'
+import { z } from 'zod'
+
+import { HttpError, warn } from './errors.ts'
+import { hasLongInteger, quoteLongIntegers } from './long-integers.ts'
+import { ELEMENT_ARRAYS, type TensorDescription } from '../runtime/messages.ts'
+import { AnyArray, boundedArray, findPlainJsonEnd, parseJson, reserveForJson } from './request-body.ts'
+import type { Reservation } from './request-budget.ts'
+import { DATATYPES } from './json-tensors.ts'
+
+/** Header with the JSON's length in bytes, when binary tensors follow it. */
+export const JSON_LENGTH = 'Inference-Header-Content-Length'
+
+/** Worst case: an empty string takes 4 bytes on the wire but a slot in a growing array in memory. */
+const MEMORY_PER_STRING_BYTE = 8
+
+const parameters = z.record(z.string(), z.unknown()).nullish()
+type Parameters = z.infer<typeof parameters>
+
+const Input = z.object({
+  name: z.string(),
+  shape: boundedArray(z.int().min(0), 16),
+  datatype: z.string(),
+  parameters,
+  data: AnyArray.nullish(),
+})
+type Input = z.infer<typeof Input>
+
+const InferRequest = z.object({
+  id: z.string().max(1024).nullish(),
+  parameters,
+  /** A table request has one input per column. */
+  inputs: boundedArray(Input, 4096),
+  outputs: boundedArray(z.object({ name: z.string(), parameters }), 64).nullish(),
+})
+
+export interface RequestTensor {
+  readonly name: string
+  readonly shape: readonly number[]
+  readonly datatype: string
+  /** Flat or nested elements, or their raw bytes. */
+  readonly data: readonly unknown[] | Uint8Array
+}
+
+export interface InferenceRequest {
+  /** The client's request ID, or a generated one. */
+  readonly id: string
+  readonly inputs: readonly RequestTensor[]
+  /** Maps each requested output to whether it should be binary; empty means all outputs. */
+  readonly outputs: ReadonlyMap<string, boolean>
+  /** Default encoding for outputs that are not listed: true for binary. */
+  readonly binary: boolean
+}
+
+/**
+ * Also reserves the memory for converting the inputs to tensors.
+ * @param model the model's inputs
+ */
+export function parseInferenceRequest(
+  c: Context,
+  body: Buffer,
+  model: readonly TensorDescription[],
+  memory: Reservation,
+): InferenceRequest {
+  const length = readJsonLength(c, body)
+  memory.add(body.byteLength - length)
+  if (length === 0 && body.byteLength > 0) return parseRawRequest(body, model)
+  const json = body.subarray(0, length)
+  reserveForJson(json, memory)
+  const request = parseJson(c, json, InferRequest)
+  const binary = readFlag(c, request.parameters, 'binary_data_output') ?? false
+  const outputs = (request.outputs ?? []).map(({ name, parameters }) => {
+    for (const unsupported of ['classification', 'shared_memory_region'])
+      if (parameters?.[unsupported]) warn(c, `parameter ${unsupported} is not supported and was ignored`)
+    return [name, readFlag(c, parameters, 'binary_data') ?? binary] as const
+  })
+  const inputs = withBinaryData(c, withLongIntegers(request.inputs, json, memory), body.subarray(length))
+  for (const { datatype, data } of inputs)
+    if (datatype === DATATYPES.string && data instanceof Uint8Array)
+      memory.add(data.length * MEMORY_PER_STRING_BYTE, data.length * MEMORY_PER_STRING_BYTE)
+  return { id: request.id ?? randomUUID(), inputs, outputs: new Map(outputs), binary }
+}
+
+/** Parses a body that holds only the raw bytes of the model's single input. The shape is inferred from the length. */
+function parseRawRequest(
+  data: Uint8Array,
+  [input, ...others]: readonly TensorDescription[],
+): InferenceRequest {
+  const varying = input?.shape.filter((size) => size === -1).length ?? 0
+  if (!input || others.length > 0 || input.type === 'string' || varying > 1) {
+    const allowed = 'a single numeric input and at most one dynamic dimension'
+    throw new HttpError(400, `${JSON_LENGTH} is 0: a body without JSON requires a model with ${allowed}`)
+  }
+  const { name, type, shape } = input
+  const bytes = shape.reduce(
+    (product, size) => Math.abs(product * size),
+    ELEMENT_ARRAYS[type].BYTES_PER_ELEMENT,
+  )
+  const sizes = shape.map((size) => (size === -1 ? Math.floor(data.byteLength / bytes) : size))
+  const inputs = [{ name, shape: sizes, datatype: DATATYPES[type], data }]
+  return { id: randomUUID(), inputs, outputs: new Map(), binary: true }
+}
+
+function readJsonLength(c: Context, body: Buffer): number {
+  const bodyBytes = body.byteLength
+  const given = c.req.header(JSON_LENGTH)
+  if (given === undefined) return bodyBytes
+  const length = /^\d{1,15}$/.test(given) ? Number(given) : Infinity
+  const end = length === bodyBytes ? undefined : findPlainJsonEnd(body)
+  if (end !== undefined && (length < end || length > bodyBytes)) {
+    warn(c, `${JSON_LENGTH} was ignored: the body is plain JSON`)
+    return bodyBytes
+  }
+  if (length <= bodyBytes) return length
+  throw new HttpError(
+    400,
+    `${JSON_LENGTH} is ${given}; expected the JSON's length within the ${bodyBytes} bytes`,
+  )
+}
+
+/** Reparses 64-bit integers as digit strings if a JavaScript number would lose precision. */
+function withLongIntegers(inputs: Input[], json: Uint8Array, memory: Reservation): Input[] {
+  const losesDigits = ({ datatype, data, shape }: Input) =>
+    (datatype === 'INT64' || datatype === 'UINT64') && hasLongInteger(data ?? [], shape.length)
+  if (!inputs.some(losesDigits)) return inputs
+  reserveForJson(json, memory, 2)
+  const text = new TextDecoder().decode(json)
+  const exact = InferRequest.parse(JSON.parse(quoteLongIntegers(text))).inputs
+  return inputs.map((input, index) => (losesDigits(input) ? { ...input, data: exact[index]?.data } : input))
+}
+
+/** Binary tensors are concatenated in input order. */
+function withBinaryData(c: Context, inputs: readonly Input[], bytes: Uint8Array): RequestTensor[] {
+  let offset = 0
+  const given = inputs.map(({ name, shape, datatype, parameters, data }, index) => {
+    const size = parameters?.['binary_data_size'] ?? undefined
+    const field = `inputs.${index}.parameters.binary_data_size`
+    if (size === undefined && data) return { name, shape, datatype, data }
+    if (size === undefined) throw new HttpError(400, `inputs.${index}.data: expected a list, or ${field}`)
+    if (data && bytes.byteLength === 0) {
+      warn(c, 'parameter binary_data_size was ignored: the input has data')
+      return { name, shape, datatype, data }
+    }
+    if (data) throw new HttpError(400, `inputs.${index} has both data and binary data; expected one of them`)
+    if (!Number.isSafeInteger(size) || Number(size) < 0)
+      throw new HttpError(400, `${field} is ${JSON.stringify(size)}; expected a number of bytes`)
+    const end = offset + Number(size)
+    if (end > bytes.byteLength)
+      throw new HttpError(
+        400,
+        `${field} is ${end - offset}, but ${bytes.byteLength - offset} bytes follow the JSON; ${JSON_LENGTH} must give the JSON's length`,
+      )
+    const tensor = { name, shape, datatype, data: bytes.subarray(offset, end) }
+    offset = end
+    return tensor
+  })
+  if (offset === bytes.byteLength) return given
+  throw new HttpError(400, `${bytes.byteLength - offset} bytes after the JSON belong to no input`)
+}
+
+function readFlag(c: Context, parameters: Parameters, name: string): boolean | undefined {
+  const value = parameters?.[name] ?? undefined
+  if (value === undefined || typeof value === 'boolean') return value
+  if (typeof value === 'object') throw new HttpError(400, `parameter ${name}: expected true or false`)
+  warn(c, `parameter ${name} was ignored: expected true or false`)
+  return undefined
+}

@@ -1,0 +1,71 @@
+// Writes an inference response: JSON, followed by any binary outputs. Large outputs are serialized in slices, with
+// memory reserved for each, because a single array and string would take ten times the output's size.
+import type { Context } from 'hono'
+
+import { toBinary } from './binary-tensors.ts'
+import type { ActiveModel } from '../install/catalog.ts'
+import { type InferenceRequest, JSON_LENGTH } from './inference-request.ts'
+import type { TensorValue } from '../runtime/messages.ts'
+import type { Reservation } from './request-budget.ts'
+import { DATATYPES, toJsonElements } from './json-tensors.ts'
+
+const SLICE_ELEMENTS = 16_384
+/** Overhead of the two small buffers per string. */
+const BYTES_PER_BINARY_STRING = 256
+
+interface Result extends Pick<ActiveModel, 'manifest'> {
+  readonly outputs: readonly TensorValue[]
+  readonly memory: Reservation
+}
+
+export function respond(
+  c: Context,
+  request: Omit<InferenceRequest, 'inputs'>,
+  { manifest, outputs, memory }: Result,
+): Response {
+  const before = memory.bytes
+  const json: Uint8Array[] = []
+  const binary: Uint8Array[] = []
+  const write = (text: string) => {
+    memory.add(text.length)
+    json.push(Buffer.from(text))
+  }
+  const head = { model_name: manifest.name, model_version: String(manifest.version), id: request.id }
+  write(`${toOpenJsonObject(head)},"outputs":[`)
+  for (const [index, output] of outputs.entries()) {
+    const { name, type, shape, data } = output
+    write(`${index > 0 ? ',' : ''}${toOpenJsonObject({ name, datatype: DATATYPES[type], shape })}`)
+    if (request.outputs.get(name) ?? request.binary) {
+      if (type === 'string')
+        memory.add(data.length * BYTES_PER_BINARY_STRING, data.length * BYTES_PER_BINARY_STRING)
+      const bytes = toBinary(output)
+      binary.push(bytes)
+      write(`,"parameters":{"binary_data_size":${bytes.byteLength}}}`)
+    } else writeData(output, write)
+  }
+  write(']}')
+  const jsonBytes = sumLengths(json)
+  const bodyBytes = jsonBytes + sumLengths(binary)
+  memory.add(bodyBytes)
+  const body = Buffer.concat([...json, ...binary])
+  memory.shrinkTo(before + bodyBytes)
+  if (binary.length === 0) return c.body(body, 200, { 'Content-Type': 'application/json' })
+  return c.body(body, 200, { 'Content-Type': 'application/octet-stream', [JSON_LENGTH]: String(jsonBytes) })
+}
+
+function writeData(output: TensorValue, write: (text: string) => void): void {
+  write(',"data":[')
+  for (let start = 0; start < output.data.length; start += SLICE_ELEMENTS) {
+    const slice = JSON.stringify(toJsonElements(output, start, start + SLICE_ELEMENTS))
+    write(`${start > 0 ? ',' : ''}${slice.slice(1, -1)}`)
+  }
+  write(']}')
+}
+
+function toOpenJsonObject(fields: object): string {
+  return JSON.stringify(fields).slice(0, -1)
+}
+
+function sumLengths(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, part) => sum + part.byteLength, 0)
+}

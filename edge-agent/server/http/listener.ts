@@ -1,0 +1,101 @@
+// Opens the server's HTTP or HTTPS port, with timeouts for slow clients and a connection limit.
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer, type Server } from 'node:http'
+import { createServer as createTlsServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { createSecureContext } from 'node:tls'
+
+import { getRequestListener } from '@hono/node-server'
+import type { Hono } from 'hono'
+import type { Logger } from 'pino'
+
+import { SettingsError } from '../../environment.ts'
+import { limitConnections } from './connection-limit.ts'
+import { readBounded } from '../store/store.ts'
+
+const TIMEOUTS = {
+  headersTimeout: 10_000,
+  requestTimeout: 30_000,
+  keepAliveTimeout: 60_000,
+  // By default, Node.js checks the first two timeouts only every 30 s.
+  connectionsCheckingInterval: 1_000,
+}
+/** Timeout for a client that stops reading its response. */
+const INACTIVITY_MS = 60_000
+const MAXIMUM_PEM_BYTES = 1024 * 1024
+
+export interface PortOptions {
+  /** Address to listen on; defaults to all interfaces. */
+  readonly host?: string | undefined
+  readonly port: number
+  /** Directory with `tls.crt` and `tls.key`. If unset, the port serves plain HTTP. */
+  readonly tlsFolder?: string | undefined
+  readonly maximumConnections: number
+  readonly onEvicted: () => void
+  readonly log: Logger
+}
+
+export interface Port {
+  readonly number: number
+  /** Rereads the certificate for new connections. An invalid one is logged, and the previous one is kept. */
+  readonly reloadCertificate: () => Promise<void>
+  readonly close: () => void
+}
+
+export async function openPort(app: Hono, options: PortOptions): Promise<Port> {
+  const { host, port, tlsFolder, maximumConnections, onEvicted, log } = options
+  const { server, reloadCertificate } =
+    tlsFolder === undefined
+      ? { server: createServer(TIMEOUTS), reloadCertificate: async () => await Promise.resolve() }
+      : await createHttpsServer(tlsFolder, log)
+  server.setTimeout(INACTIVITY_MS)
+  limitConnections(server, maximumConnections, onEvicted)
+  // Hono's cleanup would reset a rejected upload's connection after 500 ms, before the client reads the error.
+  const listener = getRequestListener(app.fetch, { autoCleanupIncoming: false })
+  server.on('request', (request, response) => {
+    listener(request, response).catch(() => response.destroy())
+  })
+  await once(server.listen({ port, ...(host !== undefined && { host }) }), 'listening')
+  server.on('error', (error) => log.error({ error: String(error) }, 'failed to accept a connection'))
+  return { number: (server.address() as AddressInfo).port, reloadCertificate, close: () => server.close() }
+}
+
+async function createHttpsServer(
+  folder: string,
+  log: Logger,
+): Promise<{ server: Server } & Pick<Port, 'reloadCertificate'>> {
+  let current = await readKeyPair(folder).catch((error: unknown) => {
+    const expected = 'expected a certificate in tls.crt and its key in tls.key, as PEM'
+    throw new SettingsError(`--tls-folder ${folder}: ${expected}: ${String(error)}`)
+  })
+  const server = createTlsServer({ ...TIMEOUTS, ...current, handshakeTimeout: TIMEOUTS.headersTimeout })
+  let lastError = ''
+  const reloadCertificate = async () => {
+    try {
+      const next = await readKeyPair(folder)
+      lastError = ''
+      if (next.cert === current.cert) return
+      server.setSecureContext(next)
+      current = next
+      log.info('reloaded the TLS certificate')
+    } catch (error) {
+      if (String(error) === lastError) return
+      lastError = String(error)
+      log.error({ error: lastError }, 'failed to reload the TLS certificate; keeping the previous one')
+    }
+  }
+  return { server, reloadCertificate }
+}
+
+async function readKeyPair(folder: string): Promise<{ cert: string; key: string }> {
+  const read = async (name: string) =>
+    Buffer.from(await readBounded(join(folder, name), MAXIMUM_PEM_BYTES)).toString()
+  const pair = { cert: await read('tls.crt'), key: await read('tls.key') }
+  // createSecureContext() alone accepts empty files and a key of the wrong type.
+  if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))
+    throw new Error('the key does not match the certificate')
+  createSecureContext(pair)
+  return pair
+}

@@ -1,0 +1,91 @@
+// Caches recent predictions by request ID until their feedback arrives, for at most a day and only in bounded memory.
+// Stores one predicted value per sample and output, and no request data.
+import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+
+import { findClassOutput } from './class-names.ts'
+import type { ModelDescription, TensorValue } from '../runtime/messages.ts'
+import { type Prediction, toPredictions } from '../monitoring/predictions.ts'
+import { type ModelName, modelKey } from '../store/verify.ts'
+
+export interface CachedPrediction {
+  readonly manifest: ModelVersionManifest
+  /** Class names of the model that served the request. */
+  readonly classes: readonly string[] | undefined
+  /** The output from which `predict` is derived. */
+  readonly classOutput: string | undefined
+  readonly predictions: readonly Prediction[]
+}
+
+/** @param outputs all outputs that the model computed */
+export function toCachedPrediction(
+  manifest: ModelVersionManifest,
+  outputs: readonly TensorValue[],
+  { data = {} }: ModelDescription,
+): CachedPrediction {
+  const { classes } = data
+  const classOutput = classes && findClassOutput(outputs, data)?.name
+  return { manifest, classes, classOutput, predictions: toPredictions(outputs, data) }
+}
+
+interface Entry extends CachedPrediction {
+  readonly size: number
+  readonly since: number
+}
+
+const MAX_ENTRIES = 10_000
+const TTL_MS = 86_400_000
+/** Each value takes about 8 bytes. */
+const MAXIMUM_VALUES = 1_000_000
+
+export class PredictionCache {
+  /** Oldest first. */
+  readonly #entries = new Map<string, Entry>()
+  readonly #now: () => number
+  #size = 0
+
+  /** @param now monotonic clock, in milliseconds */
+  constructor(now: () => number = () => performance.now()) {
+    this.#now = now
+  }
+
+  /** A reused request ID replaces the earlier entry. */
+  add(id: string, cached: CachedPrediction): void {
+    const key = `${modelKey(cached.manifest)} ${id}`
+    this.#drop(key)
+    const size = cached.predictions.reduce(
+      (sum, prediction) => sum + estimateSize(prediction),
+      key.length / 8,
+    )
+    this.#entries.set(key, { ...cached, size, since: this.#now() })
+    this.#size += size
+    for (const [oldest, entry] of this.#entries) {
+      const fits = this.#entries.size <= MAX_ENTRIES && this.#size <= MAXIMUM_VALUES
+      if (fits && this.#isFresh(entry)) break
+      this.#drop(oldest)
+    }
+  }
+
+  find(model: ModelName, id: string): CachedPrediction | undefined {
+    const cached = this.#entries.get(`${modelKey(model)} ${id}`)
+    return cached && this.#isFresh(cached) ? cached : undefined
+  }
+
+  /** Call once the feedback has been scored. */
+  forget(model: ModelName, id: string): void {
+    this.#drop(`${modelKey(model)} ${id}`)
+  }
+
+  #isFresh({ since }: Entry): boolean {
+    return this.#now() - since < TTL_MS
+  }
+
+  #drop(key: string): void {
+    this.#size -= this.#entries.get(key)?.size ?? 0
+    this.#entries.delete(key)
+  }
+}
+
+function estimateSize({ kind, values }: Prediction): number {
+  if (kind !== 'text') return values.length
+  return (values as readonly string[]).reduce((sum, text) => sum + 1 + text.length / 4, 0)
+}

@@ -1,0 +1,146 @@
+// Receives, decompresses and parses request bodies. Each step reserves its memory first; every failure is an HttpError.
+import type { IncomingMessage } from 'node:http'
+import { createGunzip, createInflate } from 'node:zlib'
+
+import type { HttpBindings } from '@hono/node-server'
+import type { Context } from 'hono'
+import { z } from 'zod'
+
+import { HttpError, warn } from './errors.ts'
+import { measureJson } from './json-size.ts'
+import type { Reservation } from './request-budget.ts'
+
+/** Tensors have at most 16 dimensions. */
+const MAXIMUM_DEPTH = 1024
+const DECOMPRESSORS = { gzip: createGunzip, deflate: createInflate }
+/** Content types that clients send with JSON bodies, including curl's default. */
+const MAY_BE_JSON = /json|octet-stream|x-www-form-urlencoded|text\/plain/
+
+export interface BodyLimits {
+  /** Applies both before and after decompression. */
+  readonly maximumBytes: number
+  readonly memory: Reservation
+}
+
+/** Returns the Node.js request and response, or undefined if the app is called without a socket. */
+export function getBindings(c: Context): HttpBindings | undefined {
+  return c.env as HttpBindings | undefined
+}
+
+export async function readBody(c: Context, limits: BodyLimits): Promise<Buffer> {
+  const body = await receive(c, limits)
+  const encoding = c.req.header('Content-Encoding')?.trim().toLowerCase() ?? ''
+  if (encoding === 'identity' || encoding === '') return body
+  if (findPlainJsonEnd(body) !== undefined) {
+    warn(c, 'Content-Encoding was ignored: the body is plain JSON')
+    return body
+  }
+  if (encoding !== 'gzip' && encoding !== 'deflate') {
+    const message = `Content-Encoding ${encoding} is not supported; send gzip, deflate or none`
+    throw new HttpError(415, message, { 'Accept-Encoding': 'gzip, deflate' })
+  }
+  try {
+    return await readChunks(DECOMPRESSORS[encoding]().end(body), limits, 'decompressed request body')
+  } catch (error) {
+    if (error instanceof HttpError) throw error
+    throw new HttpError(400, `the request body is not ${encoding}, although its Content-Encoding declares it`)
+  }
+}
+
+async function receive(c: Context, { maximumBytes, memory }: BodyLimits): Promise<Buffer> {
+  const declaredLength = Number(c.req.header('Content-Length') ?? NaN)
+  if (declaredLength > maximumBytes) throw tooLarge('request body', maximumBytes)
+  const incoming: IncomingMessage | undefined = getBindings(c)?.incoming
+  // Destroying the stream would close the connection before the client receives the error.
+  const chunks = incoming?.iterator({ destroyOnReturn: false }) ?? c.req.raw.body
+  if (!chunks) return Buffer.alloc(0)
+  try {
+    return await readChunks(chunks, { maximumBytes: declaredLength || maximumBytes, memory }, 'request body')
+  } catch (error) {
+    if (error instanceof HttpError) throw error
+    throw new HttpError(400, 'the upload was aborted before the request body was complete')
+  }
+}
+
+/** Reserves memory as bytes arrive, not by declared size. Copying into one buffer bounds the cost of tiny chunks. */
+async function readChunks(
+  chunks: AsyncIterable<Uint8Array>,
+  { maximumBytes, memory }: BodyLimits,
+  what: string,
+): Promise<Buffer> {
+  const before = memory.bytes
+  let buffer = Buffer.alloc(0)
+  let length = 0
+  for await (const chunk of chunks) {
+    const needed = length + chunk.byteLength
+    if (needed > maximumBytes) throw tooLarge(what, maximumBytes)
+    if (needed > buffer.byteLength) {
+      const size = Math.min(maximumBytes, Math.max(needed, 2 * buffer.byteLength))
+      memory.add(size)
+      const larger = Buffer.allocUnsafe(size)
+      buffer.copy(larger, 0, 0, length)
+      buffer = larger
+      memory.shrinkTo(before + size)
+    }
+    buffer.set(chunk, length)
+    length = needed
+  }
+  return buffer.subarray(0, length)
+}
+
+function tooLarge(what: string, maximumBytes: number): HttpError {
+  return new HttpError(413, `the ${what} is larger than ${maximumBytes} bytes`)
+}
+
+/** Returns the end offset of the JSON if the body is only a plain JSON inference request. */
+export function findPlainJsonEnd(body: Buffer): number | undefined {
+  if (!/^\s*(\{|$)/.test(body.toString('utf8', 0, 64))) return undefined
+  const { end, isClosed } = measureJson(body)
+  const isPlain = isClosed && body.subarray(end).every((byte) => byte <= 0x20) && body.includes('"inputs"')
+  return isPlain ? end : undefined
+}
+
+/** @param copies how many copies of the parsed value the caller needs memory for */
+export function reserveForJson(json: Uint8Array, memory: Reservation, copies = 1): void {
+  const { depth, memoryBytes, heapBytes } = measureJson(json)
+  if (depth > MAXIMUM_DEPTH)
+    throw new HttpError(
+      400,
+      `the request body is nested ${depth} levels deep; expected at most ${MAXIMUM_DEPTH}`,
+    )
+  memory.add(copies * memoryBytes, copies * heapBytes)
+}
+
+/** The caller must have reserved the memory. */
+export function parseJson<Schema extends z.ZodType>(
+  c: Context,
+  json: Uint8Array,
+  schema: Schema,
+): z.output<Schema> {
+  const result = schema.safeParse(decodeJson(c, json))
+  if (result.success) return result.data
+  const issue = result.error.issues[0]
+  throw new HttpError(400, `${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'malformed'}`)
+}
+
+function decodeJson(c: Context, json: Uint8Array): unknown {
+  try {
+    return JSON.parse(new TextDecoder().decode(json))
+  } catch {
+    const type = c.req.header('Content-Type')?.toLowerCase()
+    if (type === undefined || MAY_BE_JSON.test(type)) throw new HttpError(400, 'the request body is not JSON')
+    throw new HttpError(415, `Content-Type ${type} is not supported; send application/json`)
+  }
+}
+
+/** Accepts any array without copying it, unlike z.array(). */
+export const AnyArray = z.custom<unknown[]>(Array.isArray, 'expected an array')
+
+/** Checks the length first, because z.array().max() would create an issue for each of a million invalid elements. */
+export function boundedArray<Item extends z.ZodType>(
+  item: Item,
+  maximum: number,
+): z.ZodType<z.output<Item>[]> {
+  const short = AnyArray.refine(({ length }) => length <= maximum, `expected at most ${maximum} elements`)
+  return short.pipe(z.array(item) as z.ZodType<z.output<Item>[], unknown[]>)
+}

@@ -1,0 +1,163 @@
+// Converts a table request (one tensor per column, as KServe and MLServer clients send it) into the model's inputs.
+// Columns may come in any order and with any numeric type, and categories may be strings.
+import type { DescribedColumn } from '#training/data/data-description.ts'
+import { listWindowValues } from '#training/data/windows.ts'
+
+import { Classes } from '#datasets/table/classes.ts'
+import { isMissing } from '#datasets/table/missing.ts'
+import { fromBinary } from './binary-tensors.ts'
+import type { RequestTensor } from './inference-request.ts'
+import {
+  findColumn,
+  type ElementType,
+  type TensorDescription,
+  type TensorValue,
+} from '../runtime/messages.ts'
+import { InvalidTensorError, DATATYPES, flatten, fromJson } from './json-tensors.ts'
+
+type Cell = number | bigint | string | boolean
+
+/** A model input with column metadata. */
+export interface TableInput extends TensorDescription {
+  readonly columns: readonly DescribedColumn[]
+}
+
+/** Returns undefined if the request uses the model's own inputs instead of columns. */
+export function detectTableInputs(
+  given: readonly RequestTensor[],
+  inputs: readonly TensorDescription[],
+): readonly TableInput[] | undefined {
+  const known = inputs.flatMap(({ columns, ...input }) => (columns ? [{ ...input, columns }] : []))
+  if (known.length < inputs.length) return undefined
+  const names = new Set(known.flatMap(({ columns }) => columns.map(({ name }) => name)))
+  // A column may have the same name as a model input.
+  const isColumn = ({ name, datatype }: RequestTensor): boolean => {
+    const own = inputs.find((input) => input.name === name)
+    return !own || (datatype !== DATATYPES[own.type] && names.has(name))
+  }
+  return given.some(isColumn) ? known : undefined
+}
+
+export function fromTable(given: readonly RequestTensor[], inputs: readonly TableInput[]): TensorValue[] {
+  const tensors = indexByColumn(given, inputs)
+  const columns = inputs.flatMap((input) => input.columns)
+  const values = new Map(
+    columns.map((column) => [column, encodeColumn(tensors.get(column.name) as RequestTensor, column)]),
+  )
+  const [[first, { length: rows }] = [undefined, []], ...others] = values
+  const wrong = others.find(([, { length }]) => length !== rows)
+  if (wrong)
+    throw new InvalidTensorError(
+      `column ${quoteName(wrong[0])} has ${wrong[1].length} values, ${quoteName(first)} has ${rows}`,
+    )
+  return inputs.map((input) => buildInput(input, { values, rows }))
+}
+
+interface Table {
+  readonly values: ReadonlyMap<DescribedColumn, readonly number[]>
+  readonly rows: number
+}
+
+/** Builds one model input. A windowed sample spans several consecutive rows. */
+function buildInput(input: TableInput, { values, rows }: Table): TensorValue {
+  const { columns, window = { rows: 1, order: 'RowsFirst' } } = input
+  if (rows % window.rows !== 0)
+    throw new InvalidTensorError(
+      `the columns have ${rows} rows; a sample has ${window.rows}, so send a multiple`,
+    )
+  const samples = rows / window.rows
+  const places = listWindowValues(columns, window)
+  const data = Array.from({ length: samples }, (_, sample) =>
+    places.map(({ column, before }) => values.get(column)?.[(sample + 1) * window.rows - 1 - before]),
+  ).flat()
+  const shape = [samples, ...input.shape.slice(1)]
+  return fromJson({ ...input, datatype: DATATYPES[input.type], shape, data }, input)
+}
+
+/** Indexes the tensors by column name. Rejects unknown, duplicate and missing columns. */
+function indexByColumn(
+  given: readonly RequestTensor[],
+  inputs: readonly TableInput[],
+): ReadonlyMap<string, RequestTensor> {
+  const known = new Set(inputs.flatMap(({ columns }) => columns.map(({ name }) => name)))
+  const unknown = given.find(({ name }) => !known.has(name))
+  if (unknown) {
+    const expected = `expected ${formatNames(inputs.map(({ name }) => name))}, or the columns ${formatNames([...known])}`
+    throw new InvalidTensorError(`input ${unknown.name} is neither a model input nor a column; ${expected}`)
+  }
+  const tensors = new Map(given.map((tensor) => [tensor.name, tensor]))
+  const duplicate = given.find((tensor) => tensors.get(tensor.name) !== tensor)
+  if (duplicate) throw new InvalidTensorError(`input ${duplicate.name} is given twice`)
+  const missing = [...known].filter((name) => !tensors.has(name))
+  if (missing.length > 0) throw new InvalidTensorError(`columns are missing: ${formatNames(missing)}`)
+  return tensors
+}
+
+/** Maximum number of names listed in an error message. */
+const MAX_LISTED_NAMES = 20
+
+export function formatNames(names: readonly string[]): string {
+  const more = names.length > MAX_LISTED_NAMES ? ` and ${names.length - MAX_LISTED_NAMES} more` : ''
+  return `${names.slice(0, MAX_LISTED_NAMES).join(', ')}${more}`
+}
+
+const quoteName = (column: DescribedColumn | undefined): string => JSON.stringify(column?.name)
+
+/** Strings are interpreted as they were in the training data. */
+function encodeColumn(given: RequestTensor, column: DescribedColumn): number[] {
+  const { categories, optional } = column
+  const classes = categories && new Classes(categories)
+  return readCells(given).map((cell, index) => {
+    const number = classes ? classes.get(String(cell ?? '')) : toNumber(cell)
+    if (number !== undefined) return number
+    const isEmpty = isMissing(String(cell ?? ''))
+    if (isEmpty && optional) return NaN
+    const where = `column ${quoteName(column)}: element ${index} is`
+    if (isEmpty) throw new InvalidTensorError(`${where} missing, but the column is not optional`)
+    const expected = categories ? `one of ${formatNames(categories)}` : 'a number'
+    throw new InvalidTensorError(
+      `${where} ${JSON.stringify(String(cell)).slice(0, 40)}, expected ${expected}`,
+    )
+  })
+}
+
+function toNumber(cell: Cell | null): number | undefined {
+  return cell === null || typeof cell === 'string' || Number.isNaN(cell) ? undefined : Number(cell)
+}
+
+const TYPES = new Map(Object.entries(DATATYPES).map(([type, datatype]) => [datatype, type as ElementType]))
+
+/** Missing values are null. */
+function readCells(given: RequestTensor): (Cell | null)[] {
+  const { name, shape, datatype, data } = given
+  const type = TYPES.get(datatype)
+  if (!type)
+    throw new InvalidTensorError(
+      `input ${name}: datatype ${datatype} given, ${[...TYPES.keys()].join(', ')} expected`,
+    )
+  const described = { name, type, shape }
+  if (data instanceof Uint8Array) return toCells(fromBinary({ ...given, data }, described))
+  const cells = flatten({ ...given, data }, name)
+  const placeholder = { string: '', bool: false }[type as string] ?? 0
+  const whole = fromJson({ ...given, data: cells.map((cell) => cell ?? placeholder) }, described)
+  return toCells(whole).map((element, index) => (cells[index] === null ? null : element))
+}
+
+function toCells({ type, data }: TensorValue): Cell[] {
+  const elements = Array.from<Cell>(data)
+  return type === 'bool' ? elements.map(Boolean) : elements
+}
+
+/** A raw model input encodes categories as indices. An out-of-range index would silently match no category. */
+export function checkCategories({ data }: TensorValue, input: TensorDescription): void {
+  if (!input.columns?.some(({ categories }) => categories)) return
+  for (const [index, element] of data.entries()) {
+    const { name, categories, optional } = findColumn(index, input) ?? {}
+    const value = Number(element)
+    if (!categories || categories[value] !== undefined || (optional && Number.isNaN(value))) continue
+    const expected = `the index of one of its categories, from 0 to ${categories.length - 1}`
+    throw new InvalidTensorError(
+      `input ${input.name}: element ${index}, of column ${JSON.stringify(name)}, is ${value}; expected ${expected}`,
+    )
+  }
+}

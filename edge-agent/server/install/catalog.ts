@@ -1,0 +1,190 @@
+// Tracks the models that this node serves, and why a desired version is not loaded. Switching versions is atomic for
+// lookups, and the replaced version finishes its in-flight requests.
+import { qualifiedName } from '#federation/model-name.ts'
+import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
+
+import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+
+import { InferenceStats } from '../monitoring/inference-stats.ts'
+import type { PredictionDrift } from '../monitoring/prediction-drift.ts'
+import type { ModelThread } from '../runtime/model-thread.ts'
+import type { ModelRejectedError, RejectionReason } from '../store/rejections.ts'
+import { type ModelIdentity, type ModelName, modelKey } from '../store/verify.ts'
+
+export interface ActiveModel {
+  readonly manifest: ModelVersionManifest
+  /** Digest of the signed envelope. */
+  readonly manifestDigest: string
+  readonly thread: ModelThread
+}
+
+const MAXIMUM_MESSAGE_LENGTH = 1024
+/** The agent retries these soon. */
+const TRANSIENT: readonly RejectionReason[] = ['DownloadFailed', 'LoadInterrupted']
+
+interface Entry {
+  readonly model: ModelName
+  serving?: ActiveModel
+  failure?: { readonly version: number; readonly rejection: ModelRejectedError }
+}
+
+export type Lookup =
+  | { readonly kind: 'found'; readonly serving: ActiveModel }
+  | { readonly kind: 'missing' | 'loading'; readonly message: string }
+
+type ReportDetails = Pick<ServedDetails, 'heldSinceUnixMs' | 'preparedVersion' | 'floorUnixMs'>
+const NO_DETAILS: ReportDetails = { heldSinceUnixMs: 0, preparedVersion: 0, floorUnixMs: 0 }
+
+export class Catalog {
+  readonly counts = new InferenceStats()
+  readonly #drift: Pick<PredictionDrift, 'getIndex'> | undefined
+  readonly #entries = new Map<string, Entry>()
+  readonly #details = new Map<string, ReportDetails>()
+  #expected: readonly ModelName[] = []
+
+  constructor(drift?: Pick<PredictionDrift, 'getIndex'>) {
+    this.#drift = drift
+  }
+
+  names(): ModelName[] {
+    return this.#sorted().map(({ model }) => model)
+  }
+
+  serving(model: ModelName): ActiveModel | undefined {
+    return this.#entries.get(modelKey(model))?.serving
+  }
+
+  all(): ActiveModel[] {
+    return this.#sorted().flatMap(({ serving }) => serving ?? [])
+  }
+
+  /** True if every known model has a live version. */
+  get isReady(): boolean {
+    return this.#sorted().every(({ serving }) => serving?.thread.alive === true)
+  }
+
+  /** Registers installed or desired models before they load, so that their names resolve and clients can wait. */
+  expect(models: readonly ModelName[]): void {
+    this.#expected = models
+  }
+
+  /** Makes this version active. Returns the previous one, which the caller must retire. */
+  activate(serving: ActiveModel): ActiveModel | undefined {
+    const entry = this.#entry(serving.manifest)
+    const before = entry.serving
+    entry.serving = serving
+    delete entry.failure
+    this.counts.begin(serving.manifest)
+    this.updateDetails(serving.manifest, {
+      preparedVersion: 0,
+      floorUnixMs: Date.parse(serving.manifest.created),
+    })
+    return before
+  }
+
+  /** Records that the desired version was rejected. The loaded version keeps serving. */
+  recordRejection({ version, ...model }: ModelIdentity, rejection: ModelRejectedError): void {
+    this.#entry(model).failure = { version, rejection }
+  }
+
+  /** Clears the model's failure. @param preparedVersion a version that is staged and awaiting activation */
+  clearFailure(model: ModelName, preparedVersion = 0): void {
+    delete this.#entry(model).failure
+    this.updateDetails(model, { preparedVersion })
+  }
+
+  /** Updates the details that are reported to the hub with the model. */
+  updateDetails(model: ModelName, changes: Partial<ReportDetails>): void {
+    const key = modelKey(model)
+    this.#details.set(key, { ...(this.#details.get(key) ?? NO_DETAILS), ...changes })
+  }
+
+  remove(model: ModelName): ActiveModel | undefined {
+    const entry = this.#entries.get(modelKey(model))
+    this.#entries.delete(modelKey(model))
+    this.counts.forget(model)
+    this.#details.delete(modelKey(model))
+    return entry?.serving
+  }
+
+  /** @param path `<namespace>.<name>`, or `<name>` if it is unique across namespaces */
+  find(path: string): Lookup {
+    const matches = this.#matching(path)
+    const [model] = matches
+    if (!model) return { kind: 'missing', message: `no model ${path} on this node${formatNameHint(path)}` }
+    if (matches.length > 1) {
+      const choices = matches.map(qualifiedName).sort().join(', ')
+      return {
+        kind: 'missing',
+        message: `several namespaces have a model ${path}; use one of ${choices}`,
+      }
+    }
+    const { serving, failure } = this.#entries.get(modelKey(model)) ?? {}
+    if (serving) return { kind: 'found', serving }
+    if (!failure) return { kind: 'loading', message: `model ${path} is still loading` }
+    const { reason, message } = failure.rejection
+    const kind = TRANSIENT.includes(reason) ? 'loading' : 'missing'
+    return { kind, message: `model ${path} has no version loaded: ${reason}: ${message}` }
+  }
+
+  /** Namespaces contain no dots, so a path with a dot starts with a namespace and only matches within it. */
+  #matching(path: string): ModelName[] {
+    const unloaded = this.#expected.filter((model) => !this.#entries.has(modelKey(model)))
+    const known = [...this.names(), ...unloaded]
+    const exact = known.filter((model) => qualifiedName(model) === path)
+    if (exact.length > 0) return exact
+    const named = known.filter(({ name }) => name === path)
+    return path.includes('.') ? named.filter(({ namespace }) => path.startsWith(`${namespace}.`)) : named
+  }
+
+  /** Builds the report for the hub. */
+  report(): ServedModel[] {
+    return this.#sorted().map((entry) => {
+      const notes = this.#details.get(modelKey(entry.model)) ?? NO_DETAILS
+      const drift = entry.serving && this.#drift?.getIndex(entry.serving.manifest)
+      const details = {
+        counts: this.counts.report(entry.model),
+        ...notes,
+        ...(drift !== undefined && { drift }),
+      }
+      return { ...toServedModel(entry), details }
+    })
+  }
+
+  #entry({ namespace, name }: ModelName): Entry {
+    const key = modelKey({ namespace, name })
+    const entry = this.#entries.get(key) ?? { model: { namespace, name } }
+    this.#entries.set(key, entry)
+    return entry
+  }
+
+  #sorted(): Entry[] {
+    return [...this.#entries.entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, entry]) => entry)
+  }
+}
+
+function formatNameHint(path: string): string {
+  return path.includes('.') ? '; a name with a dot is read as <namespace>.<name>' : ''
+}
+
+function toServedModel({ model, serving, failure }: Entry): ServedModel {
+  const loaded = serving?.thread.alive ? serving.manifest : undefined
+  return {
+    ...model,
+    version: loaded?.version ?? 0,
+    digest: loaded?.model.digest ?? '',
+    ...toFailureFields(failure),
+  }
+}
+
+function toFailureFields(
+  failure: Entry['failure'],
+): Pick<ServedModel, 'failureReason' | 'failureMessage' | 'failedVersion'> {
+  if (!failure) return { failureReason: '', failureMessage: '', failedVersion: 0 }
+  const { version, rejection } = failure
+  return {
+    failureReason: rejection.reason,
+    failureMessage: rejection.message.slice(0, MAXIMUM_MESSAGE_LENGTH),
+    failedVersion: version,
+  }
+}

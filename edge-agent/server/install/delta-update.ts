@@ -1,0 +1,59 @@
+// Builds a new version's file from the active version and a delta, if the delta is smaller than the rest of the full
+// download. The result is written to the download path and verified against the manifest's digest.
+import { rm } from 'node:fs/promises'
+
+import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import { getFileSize } from '#lib/files/records.ts'
+import { type BlobReference, blobFile, partialFile } from '#federation/wire/transfer/download.ts'
+
+import { type LoadingContext, mapLoadErrors } from './load.ts'
+import { ModelRejectedError } from '../store/rejections.ts'
+
+/** Mirrors the proto message ModelDelta. */
+export interface OfferedDelta {
+  readonly baseDigest: string
+  readonly blob?: BlobReference | undefined
+}
+
+export interface DeltaOptions {
+  readonly deltas: readonly OfferedDelta[]
+  /** Rejects with ModelRejectedError if the blob cannot be downloaded. */
+  readonly fetch: (blob: BlobReference) => Promise<string>
+  readonly signal: AbortSignal
+}
+
+/** @returns the file's path, or undefined if the caller must download the full model */
+export async function buildFromDelta(
+  { catalog, store, downloadFolder, loader, log }: LoadingContext,
+  manifest: ModelVersionManifest,
+  { deltas, fetch, signal }: DeltaOptions,
+): Promise<string | undefined> {
+  const base = catalog.serving(manifest)?.manifest
+  const delta = deltas.find(({ baseDigest }) => baseDigest === base?.model.digest)?.blob
+  const found = base && (await store.find(base))
+  if (!delta || !found) return undefined
+  const path = blobFile(downloadFolder, manifest.model)
+  const downloadedBytes = (await getFileSize(path)) ?? (await getFileSize(partialFile(path))) ?? 0
+  if (downloadedBytes + delta.size >= manifest.model.size) return undefined
+  const { namespace, name, version } = manifest
+  try {
+    const work = {
+      base: store.modelFile(found),
+      delta: await fetch(delta),
+      next: { path, ...manifest.model },
+    }
+    await loader.runGuarded(delta.digest, async () => await mapLoadErrors(loader.rebuild(work, signal)))
+    log.info({ namespace, name, version, bytes: delta.size }, 'built model version from delta')
+    return path
+  } catch (error) {
+    signal.throwIfAborted()
+    if (!(error instanceof ModelRejectedError)) throw error
+    // Otherwise the next pass would retry the same delta.
+    await rm(blobFile(downloadFolder, delta), { force: true })
+    log.warn(
+      { namespace, name, version, detail: error.message },
+      'failed to apply delta; downloading the full model',
+    )
+    return undefined
+  }
+}

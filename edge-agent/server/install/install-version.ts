@@ -1,0 +1,227 @@
+// Installs one version: fetch, verify, smoke-test, load, persist, activate. The order matters: nothing is loaded before
+// it is verified, and nothing serves before it is on disk, where a restart can find it. A stored version is not fetched
+// or smoke-tested again, and a loaded version is not reloaded.
+import { MAXIMUM_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
+import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import { computeDigest } from '#lib/digest.ts'
+import { type BlobReference, DownloadError } from '#federation/wire/transfer/download.ts'
+import type { Parent, SwitchRules } from '#federation/wire/generated/tributary.ts'
+import { MAXIMUM_BLOB_BYTES } from '#federation/wire/protocol.ts'
+
+import { applyRolloutRules } from './rollout-rules.ts'
+import type { ActiveModel } from './catalog.ts'
+import { type LoadingContext, loadModel, smokeTestIfInterrupted, mapLoadErrors } from './load.ts'
+import { type ModelStore, readBounded, versionName } from '../store/store.ts'
+import type { LocalOverride } from '../store/local-override.ts'
+import { type OfferedDelta, buildFromDelta } from './delta-update.ts'
+import { ModelRejectedError } from '../store/rejections.ts'
+import { isEarlierVersion, isSignedLater, assertNoDowngrade } from '../store/downgrade-check.ts'
+import { canActivate } from './activation-rules.ts'
+import {
+  type ModelIdentity,
+  type ModelName,
+  type VerifiedModel,
+  checkManifest,
+  checkModel,
+} from '../store/verify.ts'
+
+export interface InstallTarget extends ModelIdentity {
+  readonly manifest: BlobReference
+  /** An edge controller that also has the blobs. */
+  readonly mirror?: Parent | undefined
+  /** Activation rules; without them the version is activated immediately. */
+  readonly rules?: SwitchRules | undefined
+  /** Deltas that build the model file from a version the node may already have. */
+  readonly deltas?: OfferedDelta[] | undefined
+  /** Blobs to prefetch for a version that has not been rolled out to this node yet. */
+  readonly upcoming?: { blobs: BlobReference[] } | undefined
+}
+
+/** The blob has not been downloaded yet. The fetcher downloads it and then requests another pass. */
+export class BlobPendingError extends Error {
+  override readonly name = 'BlobPendingError'
+}
+
+export interface InstallerContext extends LoadingContext {
+  /** Downloads a blob, preferring the mirror, and returns the path of the verified file. */
+  readonly download: (blob: BlobReference, mirror: Parent | undefined, signal: AbortSignal) => Promise<string>
+}
+
+/** A version with a verified manifest. */
+interface Candidate {
+  readonly manifest: ModelVersionManifest
+  readonly envelope: Uint8Array
+  /** Path of the downloaded model file; undefined if the version was already stored. */
+  readonly downloadedPath?: string | undefined
+}
+
+/** Resolves once the version is active, or staged and awaiting activation. */
+export async function installVersion(
+  context: InstallerContext,
+  { model, localOverride }: { model: InstallTarget; localOverride: LocalOverride },
+  signal: AbortSignal,
+): Promise<void> {
+  const { catalog, store, crashGuard, trials } = context
+  const { manifest, envelope } = await fetchVerifiedManifest(context, model, signal)
+  const last = (await findInstalledManifest(context, model)) ?? (await store.removed.findLast(model))
+  catalog.updateDetails(model, { floorUnixMs: last ? Date.parse(last.created) : 0 })
+  assertNoDowngrade(last, manifest)
+  await applyRolloutRules(context, manifest, model.rules)
+  const serving = catalog.serving(model)
+  if (await refreshManifestIfLoaded(context, serving, { manifest, envelope })) return
+  await crashGuard.assertAllowed(model, manifest.model.digest)
+  const downloadedPath = await fetchAndSmokeTest(context, manifest, { ...model, signal })
+  const isRollback = serving !== undefined && isEarlierVersion(serving.manifest, manifest)
+  const name = versionName(manifest)
+  const isTried = isRollback || (model.rules?.shadowPercent ?? 0) === 0 || trials.isOver(manifest)
+  if (
+    serving &&
+    !canActivate({ name, isGoingBack: isRollback, isTried, rules: model.rules, localOverride })
+  ) {
+    if (downloadedPath !== undefined) await store.stage(manifest, envelope, downloadedPath)
+    else if (!isRollback) await store.restage(manifest, envelope)
+    catalog.clearFailure(model, manifest.version)
+    return
+  }
+  await activate(context, { manifest, envelope, downloadedPath }, signal)
+}
+
+/** Returns the active version's manifest, or else the first stored manifest that verifies. */
+export async function findInstalledManifest(
+  { catalog, store, keys }: LoadingContext,
+  model: ModelName,
+): Promise<ModelVersionManifest | undefined> {
+  const serving = catalog.serving(model)
+  if (serving) return serving.manifest
+  const { namespace, name } = model
+  for (const candidate of await store.candidates(model)) {
+    try {
+      const { version } = candidate
+      return checkManifest(await store.readManifest(candidate), { namespace, name, version }, keys)
+    } catch {
+      continue
+    }
+  }
+  return undefined
+}
+
+async function fetchVerifiedManifest(
+  context: InstallerContext,
+  model: InstallTarget,
+  signal: AbortSignal,
+): Promise<Candidate> {
+  const { store, keys } = context
+  let envelope = await store.findManifest(model, model.manifest.digest)
+  if (!envelope) {
+    const { mirror } = model
+    const file = await fetchBlob(context, model.manifest, {
+      maximumBytes: MAXIMUM_ENVELOPE_BYTES,
+      mirror,
+      signal,
+    })
+    envelope = await readBounded(file, MAXIMUM_ENVELOPE_BYTES)
+  }
+  return { manifest: checkManifest(envelope, model, keys), envelope }
+}
+
+/** Returns true if the manifest describes the active version. The more recently signed manifest is then kept. */
+async function refreshManifestIfLoaded(
+  { store, catalog }: LoadingContext,
+  serving: ActiveModel | undefined,
+  { manifest, envelope }: Candidate,
+): Promise<boolean> {
+  const { version, model } = manifest
+  if (!serving?.thread.alive || serving.manifest.version !== version) return false
+  if (serving.manifest.model.digest !== model.digest || !(await store.find(manifest))) return false
+  const manifestDigest = computeDigest(envelope)
+  if (isSignedLater(serving.manifest, manifest)) catalog.activate({ ...serving, manifestDigest })
+  else {
+    await store.activate(manifest, envelope)
+    catalog.activate({ ...serving, manifest, manifestDigest })
+  }
+  return true
+}
+
+/** Downloads the model or builds it from a delta, and smoke-tests it. Returns undefined if it is already stored. */
+async function fetchAndSmokeTest(
+  context: InstallerContext,
+  manifest: ModelVersionManifest,
+  { mirror, deltas = [], signal }: Pick<InstallTarget, 'mirror' | 'deltas'> & { signal: AbortSignal },
+): Promise<string | undefined> {
+  const { store, loader } = context
+  const { model } = manifest
+  const stored = await store.find(manifest)
+  if (stored) {
+    await smokeTestIfInterrupted(context, store.modelFile(stored), model, signal)
+    return undefined
+  }
+  const fetchModel = async (blob: BlobReference): Promise<string> =>
+    await fetchBlob(context, blob, { maximumBytes: MAXIMUM_BLOB_BYTES, mirror, signal })
+  const rebuilt = await buildFromDelta(context, manifest, { deltas, fetch: fetchModel, signal })
+  const file = rebuilt ?? (await fetchModel(model))
+  await loader.runGuarded(
+    model.digest,
+    async () => await mapLoadErrors(loader.smokeTest(file, model, signal)),
+  )
+  return file
+}
+
+async function activate(context: InstallerContext, candidate: Candidate, signal: AbortSignal): Promise<void> {
+  const { catalog, store, loader, crashGuard, log } = context
+  const { manifest, envelope, downloadedPath } = candidate
+  const serving = await loader.runGuarded(manifest.model.digest, async () => {
+    return await loadModel(context, await readVerifiedModel(store, candidate), envelope)
+  })
+  const before = catalog.serving(manifest)
+  try {
+    signal.throwIfAborted()
+    if (downloadedPath !== undefined) await store.stage(manifest, envelope, downloadedPath)
+    await store.activate(manifest, envelope)
+    const isNew = before !== undefined && !isEarlierVersion(before.manifest, manifest)
+    serving.thread.observe(await crashGuard.begin(manifest, manifest.model.digest, { isNew }))
+  } catch (error) {
+    await serving.thread.terminate()
+    throw error
+  }
+  catalog.activate(serving)
+  const { namespace, name, version } = manifest
+  log.info({ namespace, name, version, before: before?.manifest.version }, 'model version activated')
+  await before?.thread.retire()
+}
+
+async function readVerifiedModel(
+  store: ModelStore,
+  { manifest, downloadedPath }: Candidate,
+): Promise<VerifiedModel> {
+  if (downloadedPath !== undefined)
+    return checkModel(manifest, await readBounded(downloadedPath, manifest.model.size))
+  const found = await store.find(manifest)
+  if (!found) throw new Error(`the model file of version ${manifest.version} is missing from disk`)
+  try {
+    return checkModel(manifest, await store.readModel(found, manifest))
+  } catch (error) {
+    // The next pass downloads it again.
+    await store.discard(found)
+    throw error
+  }
+}
+
+async function fetchBlob(
+  context: InstallerContext,
+  blob: BlobReference,
+  { maximumBytes, mirror, signal }: { maximumBytes: number; mirror: Parent | undefined; signal: AbortSignal },
+): Promise<string> {
+  if (blob.size > maximumBytes) {
+    const sizes = `blob ${blob.digest} has a declared size of ${blob.size} bytes, expected at most ${maximumBytes}`
+    throw new ModelRejectedError('DownloadFailed', sizes)
+  }
+  try {
+    return await context.download(blob, mirror, signal)
+  } catch (error) {
+    signal.throwIfAborted()
+    if (error instanceof BlobPendingError) throw error
+    const message = error instanceof Error ? error.message : String(error)
+    const disk = error instanceof DownloadError && error.reason === 'DiskUnusable'
+    throw new ModelRejectedError(disk ? 'DiskUnusable' : 'DownloadFailed', message)
+  }
+}

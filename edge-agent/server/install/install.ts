@@ -1,0 +1,79 @@
+// Reconciles the models on this node with the desired state. On any failure, the loaded version keeps serving.
+import { applyRolloutRules } from './rollout-rules.ts'
+import {
+  type InstallerContext,
+  BlobPendingError,
+  type InstallTarget,
+  installVersion,
+  findInstalledManifest,
+} from './install-version.ts'
+import { readOverride } from '../store/local-override.ts'
+import { toRejection } from '../store/rejections.ts'
+import { prefetchUpcoming } from './prefetch.ts'
+import type { ActiveModel } from './catalog.ts'
+import type { ModelName } from '../store/verify.ts'
+
+/**
+ * Runs one pass over the desired models and removes all others.
+ * @returns whether every desired version is active, or staged and awaiting activation
+ */
+export async function installModels(
+  context: InstallerContext,
+  desired: readonly InstallTarget[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { catalog, store } = context
+  catalog.expect(desired)
+  for (const model of [...catalog.names(), ...(await store.models())]) {
+    if (desired.some(({ namespace, name }) => namespace === model.namespace && name === model.name)) continue
+    await remove(context, model)
+  }
+  for (const model of desired) catalog.counts.setRules(model, model.rules)
+  let complete = true
+  for (const model of desired) complete = (await ensureInstalled(context, model, signal)) && complete
+  return complete && (await prefetchUpcoming(context, desired, signal))
+}
+
+async function remove(context: InstallerContext, model: ModelName): Promise<void> {
+  const { catalog, store, log } = context
+  const last = await findInstalledManifest(context, model)
+  if (last) await store.removed.add(last)
+  await catalog.remove(model)?.thread.retire()
+  await store.remove(model)
+  log.info(model, 'removed model that is no longer desired')
+}
+
+async function ensureInstalled(
+  context: InstallerContext,
+  model: InstallTarget,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { catalog, store, log } = context
+  const { namespace, name, version } = model
+  try {
+    signal.throwIfAborted()
+    const localOverride = await readOverride(store, model)
+    catalog.updateDetails(model, { heldSinceUnixMs: localOverride.heldSinceUnixMs ?? 0 })
+    const serving = catalog.serving(model)
+    if (serving?.thread.alive && isSame(serving, model)) {
+      await applyRolloutRules(context, serving.manifest, model.rules)
+      await store.discardStaged(model)
+      catalog.clearFailure(model)
+    } else await installVersion(context, { model, localOverride }, signal)
+    return true
+  } catch (error) {
+    signal.throwIfAborted()
+    if (error instanceof BlobPendingError) return false
+    const rejection = toRejection(error)
+    catalog.recordRejection({ namespace, name, version }, rejection)
+    log.error(
+      { namespace, name, version, reason: rejection.reason, detail: rejection.message },
+      'model version rejected',
+    )
+    return false
+  }
+}
+
+function isSame(serving: ActiveModel, model: InstallTarget): boolean {
+  return serving.manifest.version === model.version && serving.manifestDigest === model.manifest.digest
+}

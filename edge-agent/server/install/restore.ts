@@ -1,0 +1,102 @@
+// Loads installed models from disk without the hub. Stored files are verified just like new downloads.
+import { mkdir } from 'node:fs/promises'
+
+import { type LoadingContext, loadModel, smokeTestIfInterrupted } from './load.ts'
+import type { StoredVersion } from '../store/store.ts'
+import { ModelRejectedError, type RejectionReason, toRejection } from '../store/rejections.ts'
+import { readRolloutState } from '../store/rollout-record.ts'
+import { type ModelName, checkManifest, checkModel } from '../store/verify.ts'
+
+/** Loads the installed models that are not serving yet. */
+export async function restoreModels(context: LoadingContext): Promise<void> {
+  await mkdir(context.downloadFolder, { recursive: true })
+  for (const model of await context.store.models()) {
+    if (context.catalog.serving(model)) continue
+    if (!(await restoreModel(context, model))) context.log.error(model, 'no installed version can be served')
+  }
+}
+
+/** Reloads models whose thread has died. */
+export async function reloadDeadModels(context: LoadingContext): Promise<void> {
+  for (const { manifest, thread } of context.catalog.all()) {
+    if (!thread.alive) await restoreModel(context, manifest)
+  }
+}
+
+async function restoreModel(context: LoadingContext, { namespace, name }: ModelName): Promise<boolean> {
+  const model = { namespace, name }
+  const { store, catalog } = context
+  const candidates = await store.candidates(model)
+  const rolledBack = await findRolledBack(context, model, candidates)
+  // Try a rolled-back version last: it is better than serving nothing.
+  const ordered = candidates.toSorted(
+    (a, b) => Number(a === rolledBack?.stored) - Number(b === rolledBack?.stored),
+  )
+  let skippedCurrent = ordered[0] !== candidates[0]
+  for (const candidate of ordered) {
+    const rejection = await restoreVersion(context, model, candidate)
+    if (rejection === undefined) {
+      // The next install keeps only the `current` version as its fallback, so that must be one that works.
+      if (skippedCurrent) await store.setCurrent(model, candidate)
+      if (rolledBack)
+        catalog.recordRejection({ ...model, version: rolledBack.stored.version }, rolledBack.rejection)
+      return true
+    }
+    skippedCurrent ||= rejection === 'ModelSetAside'
+  }
+  return false
+}
+
+async function findRolledBack(
+  { store, keys }: LoadingContext,
+  model: ModelName,
+  candidates: readonly StoredVersion[],
+): Promise<{ stored: StoredVersion; rejection: ModelRejectedError } | undefined> {
+  for (const stored of candidates) {
+    try {
+      const manifest = checkManifest(
+        await store.readManifest(stored),
+        { ...model, version: stored.version },
+        keys,
+      )
+      const { failure } = await readRolloutState(store, manifest)
+      if (failure !== undefined) return { stored, rejection: new ModelRejectedError('ModelFailing', failure) }
+    } catch {
+      // The error is logged when the version is loaded.
+    }
+  }
+  return undefined
+}
+
+/** Returns the rejection reason, or undefined if the version is now serving. */
+export async function restoreVersion(
+  context: LoadingContext,
+  model: ModelName,
+  candidate: StoredVersion,
+): Promise<RejectionReason | undefined> {
+  const { store, keys, catalog, loader, crashGuard, log } = context
+  const identity = { ...model, version: candidate.version }
+  try {
+    const envelope = await store.readManifest(candidate)
+    const manifest = checkManifest(envelope, identity, keys)
+    const { digest } = manifest.model
+    await crashGuard.assertAllowed(model, digest)
+    await smokeTestIfInterrupted(context, store.modelFile(candidate), manifest.model)
+    const serving = await loader.runGuarded(digest, async () => {
+      const verified = checkModel(manifest, await store.readModel(candidate, manifest))
+      return await loadModel(context, verified, envelope)
+    })
+    serving.thread.observe(await crashGuard.begin(model, digest, { isNew: false }))
+    // Not awaited: a stalled upload to the replaced version must not block the caller.
+    catalog
+      .activate(serving)
+      ?.thread.retire()
+      .catch(() => undefined)
+    log.info(identity, 'restored installed model')
+    return undefined
+  } catch (error) {
+    const { reason, message } = toRejection(error)
+    log.error({ ...identity, reason, detail: message }, 'failed to restore installed model')
+    return reason
+  }
+}

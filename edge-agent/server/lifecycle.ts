@@ -1,0 +1,245 @@
+// Starts and stops the model server: restores the installed models, opens the HTTP port and runs periodic maintenance.
+// Needs neither the hub nor its token.
+import type { KeyObject } from 'node:crypto'
+import { mkdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { Hono } from 'hono'
+import type { Logger } from 'pino'
+
+import { CrashJournal } from '#lib/process/crash-journal.ts'
+import { memoryKills, memoryLimit } from '#lib/process/memory.ts'
+import { SerialQueue } from '#lib/serial-queue.ts'
+
+import { PredictionDrift } from './monitoring/prediction-drift.ts'
+import { BearerTokens } from './http/bearer-tokens.ts'
+import { Catalog } from './install/catalog.ts'
+import { CrashLoopGuard } from './install/crash-loop-guard.ts'
+import { HubSilence } from './monitoring/hub-silence.ts'
+import { rollBackFailingCanaries } from './install/local-rollback.ts'
+import { getDownloadDir } from './sync-protocol.ts'
+import { IsolatedLoader } from './runtime/loader.ts'
+import { AgentMetrics } from './monitoring/metrics.ts'
+import { ModelStore } from './store/store.ts'
+import { createInferenceApi } from './http/api.ts'
+import { openPort, type Port } from './http/listener.ts'
+import { RequestBudget } from './http/request-budget.ts'
+import { restoreModels, reloadDeadModels } from './install/restore.ts'
+import { type CompletedInference, ShadowRunner } from './monitoring/shadow-runner.ts'
+import type { ServerContext } from './install/shadow-models.ts'
+import { ShadowTrials } from './install/shadow-trials.ts'
+
+export interface ServerOptions {
+  readonly keys: readonly KeyObject[]
+  /** UID of this pod. */
+  readonly pod?: string | undefined
+  /** Whether to use a GPU if a working one is available. */
+  readonly gpu?: boolean
+  /** Directory for models and downloads. */
+  readonly stateFolder: string
+  /** Address to listen on; defaults to all interfaces. */
+  readonly host?: string | undefined
+  readonly port: number
+  /** Directory with `tls.crt` and `tls.key`. If unset, the port serves plain HTTP. */
+  readonly tlsFolder?: string | undefined
+  /** Directory with the token files `inference`, `feedback` or both. If unset, authentication is disabled. */
+  readonly tokensFolder?: string | undefined
+  /** Called once the port is open. */
+  readonly onListening?: (port: number) => void
+  /** Module that imports worker.ts. */
+  readonly threadEntry: URL
+  readonly softwareVersion: string
+  readonly log: Logger
+  readonly signal: AbortSignal
+}
+
+const MAXIMUM_BODY_BYTES = 16 * 1024 * 1024
+const RELOAD_INTERVAL_MS = 10_000
+const CANARY_INTERVAL_MS = 2_000
+/** Polled, because the kubelet updates a mounted Secret by swapping symlinks. */
+const SECRETS_INTERVAL_MS = 2_000
+/** A failed restore may be transient, for example from low memory while all pods of a node start. */
+const RESTORE_INTERVAL_MS = 3_600_000
+/** A crash loses the drift counts since the last save. */
+const SAVE_DRIFT_INTERVAL_MS = 3_600_000
+
+interface ProcessContext extends ServerContext {
+  readonly drift: PredictionDrift
+  readonly budget: RequestBudget
+}
+
+/**
+ * Restores the installed models, then serves until `work` settles. Rejects if the port or the state directory is
+ * unusable.
+ */
+export async function withServer<Outcome>(
+  options: ServerOptions,
+  work: (context: ServerContext) => Promise<Outcome>,
+): Promise<Outcome> {
+  const { stateFolder, log, signal } = options
+  // Only an out-of-memory kill counts against the model being loaded; an ordinary restart does not.
+  const journal = await CrashJournal.open(join(stateFolder, 'journal'), Date.now, memoryKills)
+  const drift = new PredictionDrift({ file: join(stateFolder, 'answer-drift.json') })
+  await drift.load(log)
+  await resetProfileDir(options)
+  const context = createContext(options, journal, drift)
+  const { catalog, store, passes } = context
+  // A graceful shutdown must not count as a crash of the models that are loaded or loading.
+  const close = async () => {
+    context.crashGuard.close()
+    context.trials.close()
+    await journal.close()
+  }
+  const onAbort = () => {
+    close().catch((error: unknown) => log.error({ error: String(error) }, 'failed to close the journal'))
+  }
+  signal.addEventListener('abort', onAbort, { once: true })
+  // Keep the counts of installed models that failed to load, because they may load later.
+  const saveDrift = async () => await drift.save(await store.models())
+  const serialized = (task: typeof reloadDeadModels) => async () =>
+    await passes.run(async () => await task(context))
+  const tasks = [
+    createPeriodicTask(serialized(reloadDeadModels), RELOAD_INTERVAL_MS, options),
+    createPeriodicTask(serialized(restoreModels), RESTORE_INTERVAL_MS, options),
+    createPeriodicTask(async () => await rollBackFailingCanaries(context), CANARY_INTERVAL_MS, options),
+    createPeriodicTask(saveDrift, SAVE_DRIFT_INTERVAL_MS, options),
+  ]
+  let started = false
+  catalog.expect(await store.models())
+  const port = await listen(options, context, () => started)
+  try {
+    await restoreModels(context)
+    started = true
+    for (const task of tasks) task.start()
+    return await work(context)
+  } finally {
+    signal.removeEventListener('abort', onAbort)
+    await close()
+    for (const task of tasks) task.stop()
+    port.close()
+    await saveDrift().catch((error: unknown) =>
+      log.warn({ error: String(error) }, 'failed to persist drift counts'),
+    )
+    await context.shadow.close()
+    await Promise.all(catalog.all().map(async ({ thread }) => await thread.terminate()))
+  }
+}
+
+function getProfileDir({ stateFolder }: ServerOptions): string {
+  return join(stateFolder, 'profiles')
+}
+
+/** A crash during loading leaves a profile behind. */
+async function resetProfileDir(options: ServerOptions): Promise<void> {
+  try {
+    await rm(getProfileDir(options), { recursive: true, force: true })
+    await mkdir(getProfileDir(options), { recursive: true })
+  } catch (error) {
+    options.log.warn(
+      { error: String(error) },
+      'cannot measure the working memory of models; large batches may crash the agent',
+    )
+  }
+}
+
+function createContext(
+  options: ServerOptions,
+  journal: CrashJournal,
+  drift: PredictionDrift,
+): ProcessContext {
+  const { stateFolder, keys, threadEntry: entry, softwareVersion, pod, log } = options
+  const memoryBytes = memoryLimit()
+  const store = new ModelStore(join(stateFolder, 'models'), log)
+  const catalog = new Catalog(drift)
+  const circumstances = `${memoryBytes} ${softwareVersion} ${pod}`
+  const onLoaded = (reason: string | undefined): void =>
+    reason === undefined
+      ? log.info('model is running on the GPU')
+      : log.warn({ reason }, 'model is running on the CPU')
+  const gpu = options.gpu ? { onLoaded } : undefined
+  const budget = new RequestBudget(memoryBytes)
+  const profileFolder = getProfileDir(options)
+  return {
+    drift,
+    budget,
+    passes: new SerialQueue(),
+    store,
+    catalog,
+    silence: new HubSilence(),
+    shadow: new ShadowRunner({ counts: catalog.counts, budget, log }),
+    keys,
+    downloadFolder: getDownloadDir(stateFolder),
+    loader: new IsolatedLoader({
+      entry,
+      journal,
+      softwareVersion,
+      pod,
+      memoryBytes,
+      gpu,
+      budget,
+      profileFolder,
+    }),
+    crashGuard: new CrashLoopGuard({ store, circumstances }),
+    trials: new ShadowTrials({ store, circumstances, counts: catalog.counts }),
+    log,
+  }
+}
+
+async function listen(
+  options: ServerOptions,
+  context: ProcessContext,
+  started: () => boolean,
+): Promise<Pick<Port, 'close'>> {
+  const { softwareVersion, tokensFolder, log } = options
+  const { catalog, shadow, silence, drift, budget } = context
+  const tokens = tokensFolder === undefined ? undefined : await BearerTokens.open(tokensFolder, log)
+  const metrics = new AgentMetrics(catalog, silence)
+  const app = new Hono()
+  app.get('/healthz', (c) => c.text('ok'))
+  app.get('/metrics', async (c) => c.body(await metrics.text(), 200, { 'content-type': metrics.contentType }))
+  const onInference = (completed: CompletedInference) => {
+    shadow.mirror(completed)
+    drift.add(completed)
+  }
+  const inference = {
+    catalog: catalog,
+    metrics,
+    onInference: onInference,
+    softwareVersion,
+    started,
+    budget,
+    tokens,
+  }
+  app.route('/', createInferenceApi({ ...inference, maximumBodyBytes: MAXIMUM_BODY_BYTES }))
+  const onEvicted = () => metrics.countRejection('TooManyConnections')
+  const port = await openPort(app, { ...options, maximumConnections: budget.maximumConnections, onEvicted })
+  const reloadSecrets = async () => {
+    await port.reloadCertificate()
+    await tokens?.reload()
+  }
+  const reloading = createPeriodicTask(reloadSecrets, SECRETS_INTERVAL_MS, options)
+  reloading.start()
+  options.onListening?.(port.number)
+  const close = () => {
+    reloading.stop()
+    port.close()
+  }
+  return { close }
+}
+
+/** Runs a task at an interval, skipping a tick while the previous run is in progress. */
+function createPeriodicTask(task: () => Promise<void>, intervalMs: number, { log }: ServerOptions) {
+  let timer: NodeJS.Timeout | undefined
+  let isRunning = false
+  const tick = () => {
+    if (isRunning) return
+    isRunning = true
+    task()
+      .catch((error: unknown) => log.error({ error: String(error) }, 'periodic maintenance failed'))
+      .finally(() => (isRunning = false))
+  }
+  return {
+    start: () => (timer = setInterval(tick, intervalMs)),
+    stop: () => clearInterval(timer),
+  }
+}

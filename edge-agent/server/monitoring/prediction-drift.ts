@@ -1,0 +1,150 @@
+// Measures how far each loaded version's predictions drift from its first day, as one index per day. Predictions and
+// their counts never leave the node. A day is extended until it has at least 1,000 predictions.
+import { z } from 'zod'
+
+import { writeRecord } from '#lib/files/records.ts'
+import { formatVersion } from '#lib/files/format-version.ts'
+
+import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+
+import { type WarningLog, readOptionalRecord } from '../store/optional-record.ts'
+import type { Prediction } from './predictions.ts'
+import type { CachedPrediction } from '../http/prediction-cache.ts'
+import { type PredictedValue, countPerBin, findBin, computeBins, stabilityIndex } from './stability-index.ts'
+import { type ModelName, modelKey } from '../store/verify.ts'
+
+const DAY_MS = 86_400_000
+const MIN_PREDICTIONS = 1_000
+/** String predictions are truncated to this length. */
+const MAX_STRING_LENGTH = 64
+
+const PredictedValueSchema = z.union([z.number(), z.string()])
+
+const DriftState = z.object({
+  /** Digest of the model file. */
+  digest: z.string(),
+  /** Name of the monitored output. */
+  output: z.string(),
+  isOrdered: z.boolean(),
+  sinceMs: z.number(),
+  /** Number of predictions since `sinceMs`. */
+  total: z.int(),
+  /** Random sample of the first day's predictions; cleared when that day ends. */
+  sample: z.array(PredictedValueSchema).max(MIN_PREDICTIONS),
+  /** Histogram bins, fixed at the end of the first day. */
+  groups: z.array(PredictedValueSchema).optional(),
+  reference: z.array(z.number()),
+  counts: z.array(z.number()),
+  /** Stability index of the last complete day. */
+  index: z.number().optional(),
+})
+type DriftState = z.infer<typeof DriftState>
+
+/** Model keys contain a slash, so they cannot collide with `formatVersion`. */
+const DriftRecord = z
+  .looseObject({ formatVersion })
+  .transform((record) => Object.entries(record).filter(([key]) => key !== 'formatVersion'))
+  .pipe(z.array(z.tuple([z.string(), DriftState])))
+
+export interface PredictionDriftOptions {
+  /** File that persists the counts across restarts. */
+  readonly file: string
+  /** Milliseconds since the epoch. */
+  readonly now?: () => number
+  /** Uniform in [0, 1). */
+  readonly random?: () => number
+}
+
+export class PredictionDrift {
+  readonly #options: Required<PredictionDriftOptions>
+  #states = new Map<string, DriftState>()
+
+  constructor(options: PredictionDriftOptions) {
+    this.#options = { now: Date.now, random: Math.random, ...options }
+  }
+
+  /** A corrupt file must not prevent serving; the first day then starts over. */
+  async load(log?: WarningLog): Promise<void> {
+    this.#states = new Map(await readOptionalRecord(this.#options.file, DriftRecord, log))
+  }
+
+  /** @param models the models on this node; counts for all others are dropped */
+  async save(models: readonly ModelName[]): Promise<void> {
+    const kept = new Set(models.map(modelKey))
+    for (const key of this.#states.keys()) if (!kept.has(key)) this.#states.delete(key)
+    await writeRecord(this.#options.file, Object.fromEntries(this.#states))
+  }
+
+  add(
+    answer: Pick<CachedPrediction, 'predictions' | 'classOutput'> & { manifest: ModelVersionManifest },
+  ): void {
+    const state = this.#getOrCreateState(answer)
+    const prediction = answer.predictions.find(({ name }) => name === state?.output)
+    if (!state || !prediction) return
+    for (const value of prediction.values) this.#count(state, toPredictedValue(value, state.isOrdered))
+    const nowMs = this.#options.now()
+    // A clock correction can jump in either direction.
+    if (state.total >= MIN_PREDICTIONS && Math.abs(nowMs - state.sinceMs) >= DAY_MS) endDay(state, nowMs)
+  }
+
+  /** Returns the drift index, or undefined until the second day has ended. */
+  getIndex({
+    model,
+    ...name
+  }: Pick<ModelVersionManifest, 'namespace' | 'name' | 'model'>): number | undefined {
+    const state = this.#states.get(modelKey(name))
+    return state?.digest === model.digest ? state.index : undefined
+  }
+
+  #getOrCreateState({
+    manifest,
+    predictions,
+    classOutput,
+  }: Parameters<PredictionDrift['add']>[0]): DriftState | undefined {
+    const known = this.#states.get(modelKey(manifest))
+    const { digest } = manifest.model
+    if (known?.digest === digest) return known
+    const output: Prediction | undefined =
+      predictions.find(({ name }) => name === classOutput) ?? predictions[0]
+    if (!output) return undefined
+    const created: DriftState = {
+      ...{ digest, output: output.name, isOrdered: output.kind === 'number' },
+      ...{ sinceMs: this.#options.now(), total: 0, sample: [], reference: [], counts: [] },
+    }
+    this.#states.set(modelKey(manifest), created)
+    return created
+  }
+
+  /** Counts a prediction in its bin. On the first day, adds it to a uniform reservoir sample instead. */
+  #count(state: DriftState, answer: PredictedValue): void {
+    const { groups, isOrdered, sample, counts } = state
+    state.total += 1
+    if (groups) {
+      const group = findBin(answer, groups, isOrdered)
+      counts[group] = (counts[group] ?? 0) + 1
+    } else if (sample.length < MIN_PREDICTIONS) sample.push(answer)
+    else {
+      const slot = Math.floor(this.#options.random() * state.total)
+      if (slot < MIN_PREDICTIONS) sample[slot] = answer
+    }
+  }
+}
+
+function endDay(state: DriftState, nowMs: number): void {
+  const { isOrdered, sample, reference, counts } = state
+  if (state.groups) state.index = Number(stabilityIndex(reference, counts).toFixed(3))
+  else {
+    state.groups = computeBins(sample, isOrdered)
+    state.reference = countPerBin(state.groups, sample, isOrdered)
+    state.sample = []
+  }
+  state.counts = state.reference.map(() => 0)
+  state.total = 0
+  state.sinceMs = nowMs
+}
+
+/** Maps non-finite numbers to the largest finite one, because JSON cannot store them. */
+function toPredictedValue(value: number | string, isOrdered: boolean): PredictedValue {
+  if (!isOrdered) return String(value).slice(0, MAX_STRING_LENGTH)
+  return Number.isFinite(value) ? Number(value) : Number.MAX_VALUE
+}

@@ -1,0 +1,86 @@
+// Reduces model outputs to one comparable value per sample: the top class for multiple scores or a thresholded
+// probability, otherwise the number or string itself.
+import type { DataDescription } from '#training/data/data-description.ts'
+
+import type { TensorValue } from '../runtime/messages.ts'
+
+export interface Prediction {
+  /** The output's name. */
+  readonly name: string
+  readonly kind: 'class' | 'number' | 'text'
+  /** Number of output elements per sample. */
+  readonly width: number
+  /** One value per sample. */
+  readonly values: Float64Array | readonly string[]
+}
+
+export interface BadRatio {
+  readonly bad: number
+  readonly total: number
+}
+
+/** Two numbers match if they differ by at most this fraction of the larger one. */
+const TOLERANCE = 0.05
+
+export function toPrediction({ name, type, shape, data }: TensorValue, threshold?: number): Prediction {
+  const samples = shape[0] ?? 1
+  const width = samples === 0 ? 1 : data.length / samples
+  if (type === 'string') return { name, kind: 'text', width, values: joinRows(data as string[], width) }
+  const isFloat = type.startsWith('float')
+  const numbers = data as Float64Array
+  if (width > 1) {
+    const best = (_: unknown, sample: number) =>
+      argmax(numbers.subarray(sample * width, (sample + 1) * width))
+    return { name, kind: 'class', width, values: Float64Array.from({ length: samples }, best) }
+  }
+  // from() would first copy the elements into an array on the heap.
+  const values = new Float64Array(numbers.length).map((_, index) =>
+    Number((data as ArrayLike<unknown>)[index]),
+  )
+  if (!isFloat) return { name, kind: 'class', width, values }
+  if (threshold === undefined) return { name, kind: 'number', width, values }
+  const classes = values.map((value) => (Number.isNaN(value) ? NaN : Number(value > threshold)))
+  return { name, kind: 'class', width, values: classes }
+}
+
+/** Counts the samples for which any output differs. NaN never matches. */
+export function countDifferences(
+  predictions: readonly Prediction[],
+  others: readonly Prediction[],
+): BadRatio {
+  const pairs = predictions.map((prediction) => ({
+    ...prediction,
+    other: others.find(({ name }) => name === prediction.name)?.values ?? [],
+  }))
+  const total = Math.max(0, ...pairs.flatMap(({ values, other }) => [values.length, other.length]))
+  const isMatch = (sample: number) =>
+    pairs.every(({ kind, values, other }) => valuesMatch(kind, values[sample], other[sample]))
+  const bad = Array.from({ length: total }, (_, sample) => isMatch(sample)).filter((same) => !same).length
+  return { bad, total }
+}
+
+function valuesMatch(kind: Prediction['kind'], a?: number | string, b?: number | string): boolean {
+  if (kind !== 'number') return a !== undefined && a === b
+  const [one, other] = [Number(a), Number(b)]
+  return one === other || Math.abs(one - other) <= TOLERANCE * Math.max(Math.abs(one), Math.abs(other))
+}
+
+/** Returns NaN if any element is NaN. */
+function argmax(numbers: ArrayLike<number | bigint>): number {
+  let best = 0
+  for (let index = 0; index < numbers.length; index++) {
+    if (Number.isNaN(numbers[index])) return NaN
+    if ((numbers[index] ?? 0) > (numbers[best] ?? 0)) best = index
+  }
+  return best
+}
+
+function joinRows(texts: readonly string[], width: number): readonly string[] {
+  if (width === 1) return texts
+  const samples = Array.from({ length: texts.length / width }, (_, sample) => sample * width)
+  return samples.map((start) => JSON.stringify(texts.slice(start, start + width)))
+}
+
+export function toPredictions(outputs: readonly TensorValue[], data?: DataDescription): Prediction[] {
+  return outputs.map((output) => toPrediction(output, data?.threshold))
+}

@@ -1,0 +1,167 @@
+// Mirrors a sample of requests to a shadow model (the previous or the next version) to measure how often the two agree.
+// Clients never wait for it: the comparison runs after the response, and is skipped if either version is busy or memory
+// is low.
+import type { Logger } from 'pino'
+
+import { memoryLimit } from '#lib/process/memory.ts'
+
+import type { InferenceStats } from './inference-stats.ts'
+import type { ActiveModel } from '../install/catalog.ts'
+import { estimateWorkingBytes } from '../runtime/input-checks.ts'
+import type { TensorValue } from '../runtime/messages.ts'
+import { LOAD_MEMORY_FACTOR } from '../runtime/loader.ts'
+import { InferenceError } from '../runtime/model-thread.ts'
+import { countDifferences, toPredictions } from './predictions.ts'
+import type { CachedPrediction } from '../http/prediction-cache.ts'
+import type { RequestBudget } from '../http/request-budget.ts'
+import { type ModelName, modelKey } from '../store/verify.ts'
+
+/** A completed inference, with its inputs. */
+export interface CompletedInference extends CachedPrediction {
+  readonly thread: ActiveModel['thread']
+  readonly inputs: readonly TensorValue[]
+  /** Requested output names; empty means all. */
+  readonly names: readonly string[]
+}
+
+/** A stored version that should receive mirrored requests. */
+export interface ShadowModel {
+  readonly manifest: ActiveModel['manifest']
+  /** Percentage of requests to mirror. */
+  readonly percent: number
+  /** True for the next version, false for the previous one. */
+  readonly isNext: boolean
+  readonly load: () => Promise<ActiveModel['thread']>
+}
+
+interface LoadedShadow extends ShadowModel {
+  /** Undefined if loading failed; the load is not retried. */
+  readonly thread: ActiveModel['thread'] | undefined
+}
+
+interface RunningShadow extends ShadowModel {
+  readonly thread: ActiveModel['thread']
+}
+
+export interface ShadowOptions {
+  readonly counts: InferenceStats
+  readonly log: Logger
+  /** A comparison needs as much memory as the original request. */
+  readonly budget?: RequestBudget | undefined
+  /** Uniform in [0, 1). */
+  readonly random?: () => number
+  /** Returns the bytes still available to this process. */
+  readonly memoryLeft?: () => number
+}
+
+export class ShadowRunner {
+  readonly #options: ShadowOptions & Required<Pick<ShadowOptions, 'random' | 'memoryLeft'>>
+  readonly #loaded = new Map<string, LoadedShadow>()
+
+  constructor(options: ShadowOptions) {
+    const memoryLeft = () => memoryLimit() - process.memoryUsage.rss()
+    this.#options = { random: Math.random, memoryLeft, ...options }
+  }
+
+  /**
+   * Starts mirroring requests to this version. If it cannot be loaded, the reason is logged.
+   * @returns whether the shadow model is running
+   */
+  async start(shadowModel: ShadowModel): Promise<boolean> {
+    const key = modelKey(shadowModel.manifest)
+    const loaded = this.#loaded.get(key)
+    const isKept = loaded && isSame(loaded, shadowModel) && loaded.thread?.alive !== false
+    const thread = isKept ? loaded.thread : await this.#load(shadowModel)
+    this.#loaded.set(key, { ...shadowModel, thread })
+    return thread !== undefined
+  }
+
+  /** Unloads all shadow models except these. */
+  async retainOnly(models: readonly ShadowModel[]): Promise<void> {
+    for (const [key, loaded] of this.#loaded) {
+      if (models.some((shadowModel) => isSame(shadowModel, loaded))) continue
+      this.#loaded.delete(key)
+      await loaded.thread?.retire()
+    }
+  }
+
+  /** Unloads this model's shadow. */
+  async drop(model: ModelName): Promise<void> {
+    await this.retainOnly(
+      [...this.#loaded].flatMap(([key, loaded]) => (key === modelKey(model) ? [] : loaded)),
+    )
+  }
+
+  /** Call after every successful inference. */
+  mirror(completed: CompletedInference): void {
+    const { random, log } = this.#options
+    const loaded = this.#loaded.get(modelKey(completed.manifest))
+    const thread = loaded?.thread
+    if (!thread || random() * 100 >= loaded.percent) return
+    setImmediate(() => {
+      const isGone = this.#loaded.get(modelKey(completed.manifest))?.thread !== thread
+      if (isGone || completed.thread.isBusy || thread.isBusy) return
+      this.#compare({ ...loaded, thread }, completed).catch((error: unknown) => {
+        log.debug({ error: String(error) }, 'shadow comparison failed')
+      })
+    })
+  }
+
+  async close(): Promise<void> {
+    for (const { thread } of this.#loaded.values()) await thread?.terminate()
+  }
+
+  async #load({ manifest, load }: ShadowModel): Promise<ActiveModel['thread'] | undefined> {
+    const { log, memoryLeft } = this.#options
+    const { namespace, name, version } = manifest
+    const needed = manifest.model.size * LOAD_MEMORY_FACTOR
+    const left = memoryLeft()
+    try {
+      if (needed <= left) return await load()
+      const sizes = `the shadow model needs ${formatMiB(needed)} of memory, but only ${formatMiB(left)} are free`
+      throw new Error(`${sizes}; raise agent.resources.limits.memory`)
+    } catch (error) {
+      const detail = error instanceof Error ? error.message : String(error)
+      log.warn({ namespace, name, version, detail }, 'failed to load shadow model; agreement is not measured')
+      return undefined
+    }
+  }
+
+  async #compare({ manifest, isNext, thread }: RunningShadow, completed: CompletedInference): Promise<void> {
+    const { inputs, names, predictions } = completed
+    const memory = this.#options.budget?.open()
+    memory?.add(estimateWorkingBytes(inputs, thread.description))
+    const infer = async () => await thread.run(inputs, names)
+    const outputs = await (isNext ? this.#runAndCount(manifest, infer) : infer()).finally(() =>
+      memory?.shrinkTo(0),
+    )
+    const others = toPredictions(outputs, thread.description.data)
+    const evaluated = isNext ? manifest : completed.manifest
+    this.#options.counts.add(evaluated, 'agreement', countDifferences(predictions, others))
+  }
+
+  /** Shadow inferences of the next version count toward its error rate and latency like real ones. */
+  async #runAndCount<Outcome>(
+    next: ActiveModel['manifest'],
+    infer: () => Promise<Outcome>,
+  ): Promise<Outcome> {
+    const { counts } = this.#options
+    try {
+      const outcome = await counts.measureLatency(next, infer)
+      counts.add(next, 'errorRate', { bad: 0, total: 1 })
+      return outcome
+    } catch (error) {
+      if (error instanceof InferenceError && error.isModelFailure)
+        counts.add(next, 'errorRate', { bad: 1, total: 1 })
+      throw error
+    }
+  }
+}
+
+function isSame(one: ShadowModel, other: ShadowModel): boolean {
+  return one.isNext === other.isNext && one.manifest.model.digest === other.manifest.model.digest
+}
+
+function formatMiB(bytes: number): string {
+  return `${Math.ceil(bytes / 2 ** 20)} MiB`
+}

@@ -1,0 +1,22 @@
+// Child process that applies a model delta, which takes seconds of CPU time and several times the model's size in
+// memory. Importing this file has no effect unless the process was started in that role.
+import { applyModelDelta } from '#federation/artifact/model-delta.ts'
+import { writeDurably } from '#lib/files/durable.ts'
+import { ownRole } from '#lib/process/role.ts'
+import { serveParent } from '#lib/process/serve-parent.ts'
+import { computeDigest } from '#lib/digest.ts'
+import { MAXIMUM_BLOB_BYTES } from '#federation/wire/protocol.ts'
+
+import type { DeltaJob } from './messages.ts'
+import { readBounded } from '../store/store.ts'
+
+export async function applyDelta({ base, delta, next }: DeltaJob): Promise<void> {
+  const older = await readBounded(base, MAXIMUM_BLOB_BYTES)
+  const bytes = await applyModelDelta(older, await readBounded(delta, next.size), next.size)
+  const digest = computeDigest(bytes)
+  if (digest !== next.digest)
+    throw new Error(`applying the delta produced a file with the unexpected digest ${digest}`)
+  await writeDurably(next.path, bytes)
+}
+
+if (ownRole() === 'rebuilding') await serveParent(async (work) => await applyDelta(work as DeltaJob))

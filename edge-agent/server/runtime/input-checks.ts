@@ -1,0 +1,83 @@
+// Inspects a request's tensors to estimate its memory and to decide whether a failure can be blamed on the model.
+import { findColumn, type ModelDescription, type TensorDescription, type TensorValue } from './messages.ts'
+
+/** Up to these sizes, a timeout or crash is blamed on the model; above them, on the request. */
+const ORDINARY_SAMPLES = 64
+const ORDINARY_BYTES = 1024 * 1024
+/** Squaring a larger value overflows float32, so any model may fail. Unix time in nanoseconds is below the limit. */
+const MAX_ORDINARY_VALUE = 1e19
+/** Per-string overhead (slot and header) in JavaScript or ONNX Runtime. */
+const BYTES_PER_STRING = 32
+
+export function estimateTensorBytes(tensors: readonly TensorValue[]): number {
+  const tensorBytes = ({ data }: TensorValue) =>
+    ArrayBuffer.isView(data)
+      ? data.byteLength
+      : data.reduce((sum, text) => sum + BYTES_PER_STRING + text.length, 0)
+  return tensors.reduce((sum, tensor) => sum + tensorBytes(tensor), 0)
+}
+
+/** Returns each input's first dimension, if dynamic. In this file, `inputs` and `expected` share one order. */
+function batchSizes(inputs: readonly TensorValue[], expected: readonly TensorDescription[]): number[] {
+  return inputs.flatMap(({ shape }, index) => (expected[index]?.shape[0] === -1 ? shape.slice(0, 1) : []))
+}
+
+/** Estimates the thread's input copy plus working memory. The first sample is free: loading already ran one. */
+export function estimateWorkingBytes(
+  inputs: readonly TensorValue[],
+  { inputs: expected, bytesPerSample = 0 }: ModelDescription,
+): number {
+  const sizes = batchSizes(inputs, expected)
+  // Use the smallest, because not every first dimension is a batch dimension.
+  const samples = sizes.length > 0 ? Math.min(...sizes) : 1
+  return estimateTensorBytes(inputs) + bytesPerSample * (samples - 1)
+}
+
+export function isOrdinarySize(
+  inputs: readonly TensorValue[],
+  expected: readonly TensorDescription[],
+): boolean {
+  const isSmallestPossible = inputs.every(({ shape }, index) =>
+    shape.every((size, axis) => size === 1 || size === expected[index]?.shape[axis]),
+  )
+  if (isSmallestPossible) return true
+  return (
+    batchSizes(inputs, expected).every((size) => size <= ORDINARY_SAMPLES) &&
+    estimateTensorBytes(inputs) <= ORDINARY_BYTES
+  )
+}
+
+/** Describes the first non-finite or extreme input value. Such inputs still run, because some models handle them. */
+export function findInputFlaw(
+  inputs: readonly TensorValue[],
+  expected: readonly TensorDescription[],
+): string | undefined {
+  for (const [index, { name, data }] of inputs.entries()) {
+    const at = findExtremeValue(data, expected[index] ?? {})
+    if (at >= 0)
+      return `input ${name}: element ${at} is ${String(data[at])}, expected a finite number within ±1e19`
+  }
+  return undefined
+}
+
+/** Explains a failure after the fact. A mismatch is not invalid in itself: some models accept different lengths. */
+export function findBatchMismatch(
+  inputs: readonly TensorValue[],
+  expected: readonly TensorDescription[],
+): string | undefined {
+  const sizes = new Set(batchSizes(inputs, expected))
+  return sizes.size > 1 ? `the inputs have different batch sizes: ${[...sizes].join(', ')}` : undefined
+}
+
+function findExtremeValue(
+  data: TensorValue['data'],
+  input: Pick<TensorDescription, 'columns' | 'window'>,
+): number {
+  if (!(data instanceof Float32Array || data instanceof Float64Array)) return -1
+  for (let at = 0; at < data.length; at++) {
+    if (Math.abs(data[at] ?? 0) <= MAX_ORDINARY_VALUE) continue
+    // NaN marks a missing value in an optional column.
+    if (!Number.isNaN(data[at]) || !input.columns || !findColumn(at, input)?.optional) return at
+  }
+  return -1
+}

@@ -1,0 +1,109 @@
+// Tensor types, and the messages exchanged with model threads and child processes.
+import type { ServedType } from '#training/onnx/served-types.ts'
+import type { DataDescription, DescribedColumn } from '#training/data/data-description.ts'
+import { getColumnIndex, type WindowShape } from '#training/data/windows.ts'
+
+export type ElementType = ServedType
+
+export type TensorData =
+  | Float32Array
+  | Float64Array
+  | Int8Array
+  | Int16Array
+  | Int32Array
+  | BigInt64Array
+  | Uint8Array
+  | Uint16Array
+  | Uint32Array
+  | BigUint64Array
+  | readonly string[]
+
+/** The typed array for each element type. Booleans are stored as 0 or 1. */
+export const ELEMENT_ARRAYS = {
+  float32: Float32Array,
+  float64: Float64Array,
+  int8: Int8Array,
+  int16: Int16Array,
+  int32: Int32Array,
+  int64: BigInt64Array,
+  uint8: Uint8Array,
+  uint16: Uint16Array,
+  uint32: Uint32Array,
+  uint64: BigUint64Array,
+  bool: Uint8Array,
+} as const satisfies Record<Exclude<ElementType, 'string'>, unknown>
+
+export interface TensorValue {
+  readonly name: string
+  readonly type: ElementType
+  readonly shape: readonly number[]
+  readonly data: TensorData
+}
+
+/** A model input or output. Dynamic dimensions are -1. */
+export interface TensorDescription {
+  readonly name: string
+  readonly type: ElementType
+  readonly shape: readonly number[]
+  /** The input's columns, in order; absent if the model has no column metadata. */
+  readonly columns?: readonly DescribedColumn[] | undefined
+  /** Set if a sample spans several rows. */
+  readonly window?: WindowShape | undefined
+}
+
+/** Returns the column for a flat element index of a batch. */
+export function findColumn(
+  element: number,
+  { columns = [], window }: Pick<TensorDescription, 'columns' | 'window'>,
+): DescribedColumn | undefined {
+  const offset = element % (columns.length * (window?.rows ?? 1))
+  return columns[getColumnIndex(offset, columns.length, window)]
+}
+
+export interface ModelDescription {
+  readonly inputs: readonly TensorDescription[]
+  readonly outputs: readonly TensorDescription[]
+  /** Column and class metadata, if the model has any. */
+  readonly data?: DataDescription | undefined
+  /** Why the model runs on the CPU although a GPU was requested. */
+  readonly whyNoGpu?: string | undefined
+  /** Working memory per additional sample in a batch; absent if unknown. */
+  readonly bytesPerSample?: number | undefined
+}
+
+export type ModelRequest =
+  | { readonly id: number; readonly kind: 'load'; readonly bytes: Uint8Array<ArrayBuffer> }
+  | {
+      readonly id: number
+      readonly kind: 'run'
+      readonly inputs: readonly TensorValue[]
+      readonly outputs: readonly string[]
+    }
+
+export type ModelReply =
+  | { readonly id: number; readonly kind: 'loaded'; readonly description: ModelDescription }
+  | { readonly id: number; readonly kind: 'ran'; readonly outputs: readonly TensorValue[] }
+  | { readonly id: number; readonly kind: 'failed'; readonly message: string }
+
+/** Job for the smoke-test process: verify, load and run this file. */
+export interface SmokeTestJob {
+  readonly path: string
+  readonly digest: string
+  readonly size: number
+  readonly gpu?: boolean | undefined
+}
+
+/** Job for the delta process: apply `delta` to `base` to build the next version's file. */
+export interface DeltaJob {
+  readonly base: string
+  readonly delta: string
+  readonly next: SmokeTestJob
+}
+
+/** The thread's workerData. */
+export interface ModelThreadSettings {
+  readonly role: 'model'
+  /** Whether to use a GPU if a working one is available. */
+  readonly gpu: boolean
+  readonly profileFolder?: string | undefined
+}

@@ -1,0 +1,275 @@
+// Runs a model in its own worker thread, so that loading and long inferences do not block other models, health checks
+// or the hub stream. Requests wait in a bounded queue with a timeout. The queue is on the main thread and the worker
+// gets one job at a time, so a request that times out or is aborted while queued is never computed.
+import { Worker } from 'node:worker_threads'
+
+import '#training/onnx/no-telemetry.ts'
+import { withGpuLock } from './gpu-lock.ts'
+import { isOrdinarySize } from './input-checks.ts'
+import type {
+  ModelDescription,
+  ModelReply,
+  ModelRequest,
+  ModelThreadSettings,
+  TensorValue,
+} from './messages.ts'
+
+export interface ModelThreadLimits {
+  readonly loadMs: number
+  /** Timeout that applies separately to queueing and to computing. */
+  readonly inferenceMs: number
+  /** Maximum number of running and queued requests. */
+  readonly maximumPending: number
+  /** Writable directory for profiling the model's working memory. If unset, it is not measured. */
+  readonly profileFolder?: string | undefined
+}
+
+export const DEFAULT_LIMITS: ModelThreadLimits = { loadMs: 120_000, inferenceMs: 10_000, maximumPending: 64 }
+
+/** An inference that did not produce a result. */
+export class InferenceError extends Error {
+  override readonly name = 'InferenceError'
+  readonly kind: 'busy' | 'aborted' | 'timeout' | 'failed' | 'gone'
+  /** False if the cause is overload, the client or the size of the request. */
+  readonly isModelFailure: boolean
+
+  constructor(kind: InferenceError['kind'], message: string, isModelFailure = false) {
+    super(message)
+    this.kind = kind
+    this.isModelFailure = isModelFailure
+  }
+}
+
+export interface RunOptions {
+  /** Aborting drops the request if it is still queued. */
+  readonly signal?: AbortSignal
+  /** Called when the request leaves the queue. Throwing drops the request. */
+  readonly onStart?: () => void
+}
+
+/** Called when a normal-sized inference starts. The returned callback is called if it ends without a crash. */
+export type InferenceObserver = () => (() => void) | undefined
+
+type RequestBody = ModelRequest extends infer Request
+  ? Request extends unknown
+    ? Omit<Request, 'id'>
+    : never
+  : never
+
+interface Job extends RunOptions, PromiseWithResolvers<ModelReply> {
+  readonly body: RequestBody
+  readonly timeoutMs: number
+  readonly isOrdinary: boolean
+  timer?: NodeJS.Timeout
+}
+
+/** The running computation. It outlives its job's timeout, because ONNX Runtime cannot be interrupted. */
+interface Running {
+  readonly isOrdinary: boolean
+  readonly onSurvived: (() => void) | undefined
+  job: Job | undefined
+}
+
+const OUT_OF_MEMORY = /alloc|out of memory/i
+
+export class ModelThread {
+  readonly #worker: Worker
+  readonly #limits: ModelThreadLimits
+  readonly #gpu: boolean
+  readonly #waiting = new Set<Job>()
+  readonly #uses = new Set<Promise<unknown>>()
+  #running: Running | undefined
+  #observer: InferenceObserver | undefined
+  #description: ModelDescription = { inputs: [], outputs: [] }
+  #lastId = 0
+  #closedError: Error | undefined
+
+  private constructor(entry: URL, limits: ModelThreadLimits, gpu: boolean) {
+    this.#gpu = gpu
+    this.#limits = limits
+    const workerData: ModelThreadSettings = { role: 'model', gpu, profileFolder: limits.profileFolder }
+    this.#worker = new Worker(entry, { workerData })
+    this.#worker.on('message', (reply: ModelReply) => this.#receive(reply))
+    this.#worker.on('error', (error) =>
+      this.#onWorkerExit(error instanceof Error ? error.message : String(error)),
+    )
+    this.#worker.on('exit', () => this.#onWorkerExit('the model thread exited'))
+  }
+
+  /**
+   * Loads the model and runs it once on zeros. The bytes are transferred, so the caller can no longer use them.
+   * @param entry a module that imports worker.ts
+   */
+  static async load(
+    entry: URL,
+    bytes: Uint8Array,
+    limits: ModelThreadLimits = DEFAULT_LIMITS,
+    gpu = false,
+  ): Promise<ModelThread> {
+    const thread = new ModelThread(entry, limits, gpu)
+    try {
+      const body = { kind: 'load', bytes: toExclusiveBuffer(bytes) } as const
+      const reply = await thread.#enqueue({ body, timeoutMs: limits.loadMs, isOrdinary: true })
+      if (reply.kind !== 'loaded') throw new InferenceError('failed', describeFailure(reply), true)
+      thread.#description = reply.description
+      return thread
+    } catch (error) {
+      await thread.terminate()
+      throw error
+    }
+  }
+
+  get description(): ModelDescription {
+    return this.#description
+  }
+
+  get alive(): boolean {
+    return this.#closedError === undefined
+  }
+
+  /** Whether the worker is computing a request. */
+  get isBusy(): boolean {
+    return this.#running !== undefined
+  }
+
+  observe(observer: InferenceObserver): void {
+    this.#observer = observer
+  }
+
+  async run(
+    inputs: readonly TensorValue[],
+    outputs: readonly string[],
+    options: RunOptions = {},
+  ): Promise<readonly TensorValue[]> {
+    const pending = this.#waiting.size + Number(this.#running?.job !== undefined)
+    if (pending >= this.#limits.maximumPending)
+      throw new InferenceError('busy', `${pending} requests are already pending`)
+    const isOrdinary = isOrdinarySize(inputs, this.#description.inputs)
+    const body = { kind: 'run', inputs, outputs } as const
+    const reply = await this.#enqueue({ ...options, body, timeoutMs: this.#limits.inferenceMs, isOrdinary })
+    if (reply.kind === 'ran') return reply.outputs
+    const message = describeFailure(reply)
+    throw new InferenceError('failed', message, isOrdinary || !OUT_OF_MEMORY.test(message))
+  }
+
+  /** Delays retire() until `work` ends, because a request may still be uploading when the next version is activated. */
+  async inUse<Outcome>(work: () => Promise<Outcome>): Promise<Outcome> {
+    const use = work()
+    this.#uses.add(use)
+    try {
+      return await use
+    } finally {
+      this.#uses.delete(use)
+    }
+  }
+
+  /** Stops the thread after in-flight requests finish. Each of them has its own timeout. */
+  async retire(): Promise<void> {
+    await Promise.allSettled(this.#uses)
+    await Promise.allSettled([...this.#waiting].map(async ({ promise }) => await promise))
+    await this.terminate()
+  }
+
+  /** Terminating a thread inside ONNX Runtime aborts the process, so a timed-out job must return first. */
+  async terminate(): Promise<void> {
+    this.#close('the model version was unloaded')
+    await Promise.allSettled([this.#running?.job?.promise])
+    if (this.#running) this.#worker.unref()
+    else await this.#stopWorker()
+  }
+
+  async #stopWorker(): Promise<void> {
+    const stop = async (): Promise<number> => await this.#worker.terminate()
+    // Stopping frees GPU resources, so it takes the GPU lock, with a timeout in case another thread hangs.
+    await (this.#gpu ? withGpuLock(stop, AbortSignal.timeout(this.#limits.loadMs)).catch(stop) : stop())
+  }
+
+  async #enqueue(request: Omit<Job, keyof PromiseWithResolvers<ModelReply>>): Promise<ModelReply> {
+    if (this.#closedError) throw this.#closedError
+    const job: Job = { ...request, ...Promise.withResolvers<ModelReply>() }
+    const abort = () => this.#drop(job, new InferenceError('aborted', 'the client closed the connection'))
+    this.#waiting.add(job)
+    job.timer = setTimeout(() => this.#timeOut(job), job.timeoutMs)
+    job.signal?.addEventListener('abort', abort)
+    if (job.signal?.aborted) abort()
+    this.#startNext()
+    try {
+      return await job.promise
+    } finally {
+      clearTimeout(job.timer)
+      job.signal?.removeEventListener('abort', abort)
+    }
+  }
+
+  #drop(job: Job, error: unknown): void {
+    if (this.#waiting.delete(job)) job.reject(error)
+  }
+
+  #timeOut(job: Job): void {
+    const running = this.#running
+    const timeout = `timed out after ${job.timeoutMs} ms`
+    if (running?.job === job) {
+      running.job = undefined
+      job.reject(new InferenceError('timeout', timeout, job.isOrdinary))
+    } else if (running?.isOrdinary && !running.job) {
+      // The model is hung. Blame it for queued requests too, or a version that never returns would fail only once.
+      this.#drop(job, new InferenceError('timeout', timeout, true))
+    } else
+      this.#drop(
+        job,
+        new InferenceError('busy', `the request timed out after ${job.timeoutMs} ms in the queue`),
+      )
+  }
+
+  #startNext(): void {
+    for (const job of this.#waiting) {
+      if (this.#running) return
+      try {
+        job.onStart?.()
+        this.#start(job)
+      } catch (error) {
+        this.#drop(job, error)
+      }
+    }
+  }
+
+  #start(job: Job): void {
+    const { body, isOrdinary } = job
+    const onSurvived = isOrdinary ? this.#observer?.() : undefined
+    this.#worker.postMessage({ ...body, id: ++this.#lastId }, body.kind === 'load' ? [body.bytes.buffer] : [])
+    this.#waiting.delete(job)
+    this.#running = { job, isOrdinary, onSurvived }
+    job.timer?.refresh()
+  }
+
+  #receive(reply: ModelReply): void {
+    const { job, onSurvived } = this.#running ?? {}
+    this.#running = undefined
+    onSurvived?.()
+    job?.resolve(reply)
+    if (this.#closedError && !job) this.#stopWorker().catch(() => undefined)
+    this.#startNext()
+  }
+
+  #onWorkerExit(message: string): void {
+    this.#close(message)
+    this.#running?.job?.reject(new InferenceError('gone', message, this.#running.isOrdinary))
+    this.#running = undefined
+  }
+
+  #close(message: string): void {
+    this.#closedError ??= new InferenceError('gone', message)
+    for (const job of this.#waiting) this.#drop(job, this.#closedError)
+  }
+}
+
+/** Copies the bytes if their buffer is shared, as it is for small files that Node.js reads into its pool. */
+function toExclusiveBuffer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+  const { buffer } = bytes
+  if (buffer instanceof ArrayBuffer && buffer.byteLength === bytes.byteLength) return new Uint8Array(buffer)
+  return Uint8Array.from(bytes)
+}
+
+function describeFailure(reply: ModelReply): string {
+  return reply.kind === 'failed' ? reply.message : `unexpected reply "${reply.kind}" from the model thread`
+}

@@ -1,0 +1,169 @@
+// Wraps a model's ONNX Runtime session: creates it from bytes, describes its inputs and outputs, and runs it once on
+// zeros. ONNX Runtime blocks its thread, so use this only in a worker thread or child process.
+import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
+import * as ort from '#training/onnx/onnx-runtime.ts'
+
+import {
+  ELEMENT_ARRAYS,
+  type ElementType,
+  type ModelDescription,
+  type TensorDescription,
+  type TensorValue,
+} from './messages.ts'
+import { Profile } from './working-memory.ts'
+
+/** Limits the memory used to probe a fixed batch size. */
+const MAXIMUM_FIXED_BATCH = 4096
+
+export class Session {
+  description: ModelDescription
+  readonly #session: ort.InferenceSession
+
+  private constructor(session: ort.InferenceSession, data?: DataDescription, whyNoGpu?: string) {
+    this.#session = session
+    this.description = {
+      inputs: withColumns(session.inputMetadata.map(describe), data),
+      outputs: session.outputMetadata.map(describe),
+      data,
+      ...(whyNoGpu !== undefined && { whyNoGpu }),
+    }
+  }
+
+  /**
+   * Detaches the buffer of `bytes`.
+   * @param profileFolder if given, the model's working memory is measured
+   */
+  static async load(bytes: Uint8Array, gpu = false, profileFolder?: string): Promise<Session> {
+    const profile =
+      gpu || profileFolder === undefined ? undefined : await Profile.create(bytes, profileFolder)
+    try {
+      const session = await Session.#create(bytes, gpu, profile)
+      const run = async (batchSize: number) =>
+        await session.#runOnZeros(session.description.inputs, batchSize).catch(async (error: unknown) => {
+          if (batchSize > 1 || !(await session.#fixBatchSize())) throw error
+        })
+      if (!profile) await run(1)
+      const endProfiling = () => session.#session.endProfiling()
+      const bytesPerSample = await profile?.measureBytesPerSample({ run, endProfiling })
+      if (bytesPerSample !== undefined) session.description = { ...session.description, bytesPerSample }
+      return session
+    } finally {
+      await profile?.remove()
+    }
+  }
+
+  static async #create(bytes: Uint8Array, gpu: boolean, profile: Profile | undefined): Promise<Session> {
+    const onCpu = await ort.InferenceSession.create(bytes, {
+      intraOpNumThreads: 1,
+      interOpNumThreads: 1,
+      executionMode: 'sequential',
+      // The arena would never release the memory of the largest batch.
+      enableCpuMemArena: false,
+      ...profile?.sessionOptions,
+      // Errors are thrown anyway, and ONNX Runtime's log would quote request data.
+      logSeverityLevel: 4,
+    })
+    const probe = () => toFeeds(onCpu.inputMetadata.map(describe).map(createProbeInput))
+    // Imported lazily, so that agents without a GPU do not load it.
+    const chosen = gpu
+      ? await (await import('./gpu-session.ts')).preferGpu(bytes, onCpu, probe())
+      : { session: onCpu }
+    const session = new Session(chosen.session, descriptionIn(bytes), chosen.whyNoGpu)
+    release(bytes)
+    return session
+  }
+
+  async #runOnZeros(inputs: readonly TensorDescription[], batchSize = 1): Promise<void> {
+    const tensors = inputs.map((input) => zeros(input, batchSize))
+    await this.run(tensors, [])
+  }
+
+  /**
+   * Some exporters declare a dynamic batch but hard-code one size in the graph, which shows in the output shapes. The
+   * inputs are then described with that size, so that any other size is a client error and not a model failure.
+   * @returns whether the model runs with that size
+   */
+  async #fixBatchSize(): Promise<boolean> {
+    const { inputs: declared, outputs } = this.description
+    if (!declared.some(({ shape }) => shape[0] === -1)) return false
+    const size = outputs.map(({ shape }) => shape[0] ?? -1).find((first) => first > 1)
+    if (size === undefined || size > MAXIMUM_FIXED_BATCH) return false
+    const inputs = declared.map((input) =>
+      input.shape[0] === -1 ? { ...input, shape: input.shape.with(0, size) } : input,
+    )
+    try {
+      await this.#runOnZeros(inputs)
+    } catch {
+      return false
+    }
+    this.description = { ...this.description, inputs }
+    return true
+  }
+
+  /** @param outputs names of the requested outputs; empty means all */
+  async run(inputs: readonly TensorValue[], outputs: readonly string[]): Promise<TensorValue[]> {
+    const feeds = toFeeds(inputs)
+    const fetches = outputs.length > 0 ? outputs : this.#session.outputNames
+    const results = await this.#session.run(feeds, [...fetches])
+    return fetches.map((name) => fromTensor(name, results[name]))
+  }
+}
+
+/** Frees the buffer now instead of waiting for garbage collection. ONNX Runtime has its own copy of the weights. */
+function release({ buffer, byteLength }: Uint8Array): void {
+  if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
+}
+
+function describe(metadata: ort.InferenceSession.ValueMetadata): TensorDescription {
+  const { name } = metadata
+  if (!metadata.isTensor) throw new Error(`${name} is not a tensor; only tensors are served`)
+  const type = metadata.type
+  if (type !== 'string' && !(type in ELEMENT_ARRAYS)) {
+    throw new Error(
+      `${name} has elements of type ${type}; supported types are ${Object.keys(ELEMENT_ARRAYS).join(', ')} and string`,
+    )
+  }
+  const shape = metadata.shape.map((size) => (typeof size === 'number' ? size : -1))
+  return { name, type: type as ElementType, shape }
+}
+
+/** Attaches column metadata. With several inputs, each takes the next consecutive range of columns. */
+function withColumns(
+  inputs: readonly TensorDescription[],
+  { columns, window }: DataDescription = {},
+): readonly TensorDescription[] {
+  if (inputs.length === 1) return inputs.map((input) => ({ ...input, columns, window }))
+  const widths = inputs.map(({ shape }) => shape.slice(1).reduce((product, size) => product * size, 1))
+  const ends = widths.map((_, index) => widths.slice(0, index + 1).reduce((sum, width) => sum + width))
+  if (columns?.length !== ends.at(-1)) return inputs
+  return inputs.map((input, index) => ({
+    ...input,
+    columns: columns?.slice(ends[index - 1] ?? 0, ends[index]),
+  }))
+}
+
+function zeros({ name, type, shape }: TensorDescription, batchSize = 1): TensorValue {
+  const sizes = shape.map((size, axis) => (size >= 0 ? size : axis === 0 ? batchSize : 1))
+  const length = sizes.reduce((product, size) => product * size, 1)
+  const data = type === 'string' ? new Array<string>(length).fill('') : new ELEMENT_ARRAYS[type](length)
+  return { name, type, shape: sizes, data }
+}
+
+/** Builds a nonzero input, because zeros would hide a wrong product. Integers stay 0, as they may be indices. */
+function createProbeInput(input: TensorDescription): TensorValue {
+  const value = zeros(input)
+  const { data } = value
+  return data instanceof Float32Array ? { ...value, data: data.map((_, at) => Math.sin(at + 1) ** 2) } : value
+}
+
+function toFeeds(inputs: readonly TensorValue[]): Record<string, ort.Tensor> {
+  return Object.fromEntries(
+    inputs.map(({ name, type, data, shape }) => [name, new ort.Tensor(type, data, shape)]),
+  )
+}
+
+function fromTensor(name: string, tensor: ort.OnnxValue | undefined): TensorValue {
+  if (!tensor) throw new Error(`the session returned no output ${name}`)
+  const { type, dims, data } = tensor
+  return { name, type: type as ElementType, shape: dims, data }
+}

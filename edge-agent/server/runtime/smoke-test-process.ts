@@ -1,0 +1,17 @@
+// Child process that smoke-tests a model before the server loads it. Importing this file has no effect unless the
+// process was started in that role.
+import { ownRole } from '#lib/process/role.ts'
+import { serveParent } from '#lib/process/serve-parent.ts'
+
+import type { SmokeTestJob } from './messages.ts'
+import { readBounded } from '../store/store.ts'
+import { Session } from './session.ts'
+import { checkModel } from '../store/verify.ts'
+
+async function smokeTestModel(work: unknown): Promise<void> {
+  const { path, gpu, ...model } = work as SmokeTestJob
+  const { bytes } = checkModel({ model }, await readBounded(path, model.size))
+  await Session.load(bytes, gpu)
+}
+
+if (ownRole() === 'trial') await serveParent(smokeTestModel)

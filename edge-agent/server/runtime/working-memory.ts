@@ -1,0 +1,92 @@
+// Measures a model's working memory per additional sample in a batch: a convolution can turn 16 MiB of input into
+// gigabytes. ONNX Runtime's profiler reports each node's tensor sizes, and two runs show which ones grow with the
+// batch. The result is a lower bound, so a request that would fit is never rejected.
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { z } from 'zod'
+
+import { memoryLimit, privateMemory } from '#lib/process/memory.ts'
+
+/** Protobuf encodings of op_type (tag, length, value). Profiling a loop emits an unbounded number of events. */
+const LOOPS = ['\x22\x04Loop', '\x22\x04Scan']
+
+const NodeEvent = z.object({
+  name: z.string(),
+  args: z.object({ activation_size: z.coerce.number(), output_size: z.coerce.number() }),
+})
+
+export interface Profiled {
+  /** Runs the model on zeros. */
+  readonly run: (batchSize: number) => Promise<unknown>
+  readonly endProfiling: () => void
+}
+
+/** The temporary directory for one session's ONNX Runtime profile. */
+export class Profile {
+  readonly #dir: string
+
+  private constructor(folder: string) {
+    this.#dir = folder
+  }
+
+  /** Returns undefined if the model has loops or the disk is not writable; it is then served without an estimate. */
+  static async create(model: Uint8Array, parent: string): Promise<Profile | undefined> {
+    const bytes = Buffer.from(model.buffer, model.byteOffset, model.byteLength)
+    if (LOOPS.some((loop) => bytes.includes(loop))) return undefined
+    const folder = await mkdtemp(join(parent, 'profile-')).catch(() => undefined)
+    return folder === undefined ? undefined : new Profile(folder)
+  }
+
+  get sessionOptions(): { enableProfiling: boolean; profileFilePrefix: string } {
+    return { enableProfiling: true, profileFilePrefix: join(this.#dir, 'profile') }
+  }
+
+  /**
+   * Returns undefined if the model cannot run two samples or they would not fit in memory.
+   * @throws if the model fails on one sample
+   */
+  async measureBytesPerSample({ run, endProfiling }: Profiled): Promise<number | undefined> {
+    // Resets the process's peak RSS. If that fails, the peak below is overestimated, which is safe.
+    await writeFile('/proc/self/clear_refs', '5').catch(() => undefined)
+    await run(1)
+    const fitsTwo = privateMemory() + 3 * (await peakAboveCurrent()) < memoryLimit()
+    const ranTwo =
+      fitsTwo &&
+      (await run(2).then(
+        () => true,
+        () => false,
+      ))
+    endProfiling()
+    if (!ranTwo) return undefined
+    try {
+      const [file = ''] = await readdir(this.#dir)
+      const events = z.array(z.unknown()).parse(JSON.parse(await readFile(join(this.#dir, file), 'utf8')))
+      return largestGrowth(events.flatMap((event) => NodeEvent.safeParse(event).data ?? []))
+    } catch {
+      return undefined
+    }
+  }
+
+  async remove(): Promise<void> {
+    await rm(this.#dir, { recursive: true, force: true })
+  }
+}
+
+async function peakAboveCurrent(): Promise<number> {
+  const status = await readFile('/proc/self/status', 'utf8').catch(() => '')
+  const kibibytes = (field: string) => Number(new RegExp(`^${field}:\\s*(\\d+)`, 'm').exec(status)?.[1] ?? 0)
+  return 1024 * (kibibytes('VmHWM') - kibibytes('VmRSS'))
+}
+
+function largestGrowth(events: readonly z.infer<typeof NodeEvent>[]): number {
+  const first = new Map<string, number>()
+  let growth = 0
+  for (const { name, args } of events) {
+    // A node whose output is the same size as its input usually runs in place.
+    const bytes = args.output_size + (args.activation_size === args.output_size ? 0 : args.activation_size)
+    growth = Math.max(growth, bytes - (first.get(name) ?? bytes))
+    first.set(name, bytes)
+  }
+  return growth
+}

@@ -1,0 +1,20 @@
+// The server process: serves the node's models, with no hub connection and no hub token. The fetcher process supplies
+// new versions.
+import { once } from 'node:events'
+
+import { startSyncServer } from './sync-server.ts'
+import { type ServerOptions, withServer } from './lifecycle.ts'
+
+/** Rejects with the signal's reason, or if the port or the state directory is unusable. */
+export async function runServer(options: ServerOptions): Promise<never> {
+  const { signal } = options
+  return await withServer(options, async (context) => {
+    const stop = await startSyncServer(context, options)
+    try {
+      if (!signal.aborted) await once(signal, 'abort')
+      throw signal.reason
+    } finally {
+      stop()
+    }
+  })
+}

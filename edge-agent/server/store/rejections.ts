@@ -1,0 +1,39 @@
+// All reasons the agent can report for a desired version that is not loaded. docs/api.md shows the same list.
+import { isDiskUnusable } from '#lib/files/disk-errors.ts'
+
+export const REJECTION_REASONS = {
+  DownloadFailed: 'The manifest or the model could not be downloaded from the hub. The agent retries.',
+  ManifestUntrusted: 'The manifest is malformed or no trusted key signed it.',
+  ManifestMismatch: 'The manifest is signed, but for another namespace, name or version.',
+  VersionRollback: 'The version is lower than the loaded one and was not signed more recently.',
+  VersionConflict: 'The version is already loaded with different bytes; versions are immutable.',
+  DigestMismatch: "The model's digest does not match the signed manifest.",
+  ModelUnusable:
+    'ONNX Runtime cannot load the model, the model fails on all-zero input, or it exceeds the memory or time limit.',
+  ModelSetAside:
+    'The model repeatedly crashed the server while loading or during its first inferences. This pod does not retry it.',
+  ModelFailing: 'The canary failed most requests while the hub was unreachable, and the node rolled it back.',
+  LoadInterrupted: 'An external signal or a lack of resources interrupted loading. The agent retries.',
+  DiskUnusable:
+    "The agent's state directory is not writable: the disk is full or read-only, or permission is denied.",
+  AgentSilent: "The node's server process is not responding, so no model counts as loaded.",
+  InternalError: 'An unexpected error; see the message for details.',
+} as const
+
+export type RejectionReason = keyof typeof REJECTION_REASONS
+
+export class ModelRejectedError extends Error {
+  override readonly name = 'ModelRefused'
+  readonly reason: RejectionReason
+
+  constructor(reason: RejectionReason, message: string) {
+    super(message)
+    this.reason = reason
+  }
+}
+
+export function toRejection(error: unknown): ModelRejectedError {
+  if (error instanceof ModelRejectedError) return error
+  const message = error instanceof Error ? error.message : String(error)
+  return new ModelRejectedError(isDiskUnusable(error) ? 'DiskUnusable' : 'InternalError', message)
+}

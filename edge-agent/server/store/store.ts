@@ -1,0 +1,230 @@
+// Stores model versions on the node's disk, so that it can serve after a restart without the hub.
+//   <root>/<namespace>/<name>/<version>-<16 hex>/{manifest.json,model.onnx}
+//   <root>/<namespace>/<name>/current      names the active directory; replaced atomically
+//   <root>/<namespace>/<name>/next-<version>-<16 hex>/    staged: smoke-tested, not yet active
+// After a crash at any point, `current` names the old or the new directory, and that one is complete. Stored files
+// are untrusted: the caller verifies them like new downloads.
+import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+
+import { MAXIMUM_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
+import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import { getFileSize } from '#lib/files/records.ts'
+import { digestHex, computeDigest } from '#lib/digest.ts'
+import { isMissing } from '#lib/files/disk-errors.ts'
+import { fsyncPath, writeDurably } from '#lib/files/durable.ts'
+import { MAXIMUM_BLOB_BYTES } from '#federation/wire/protocol.ts'
+
+import type { WarningLog } from './optional-record.ts'
+import { RemovedModels } from './removed-models.ts'
+import type { ModelName } from './verify.ts'
+
+/** Valid Kubernetes namespace and object names. They cannot escape the store's directory. */
+const OBJECT_NAME = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/
+const VERSION_DIR = /^(\d{1,10})-[0-9a-f]{16}$/
+const MANIFEST = 'manifest.json'
+const MODEL = 'model.onnx'
+const CURRENT = 'current'
+const NEXT = 'next-'
+
+export function isObjectName(text: string): boolean {
+  return OBJECT_NAME.test(text)
+}
+
+export interface StoredDir {
+  readonly folder: string
+}
+
+export interface StoredVersion extends StoredDir {
+  readonly version: number
+  /** Version number and digest prefix; see versionName(). */
+  readonly name: string
+}
+
+export class ModelStore {
+  readonly #root: string
+  readonly removed: RemovedModels
+  /** Logs unreadable records in the store. */
+  readonly log: WarningLog | undefined
+
+  constructor(root: string, log?: WarningLog) {
+    this.#root = root
+    this.log = log
+    this.removed = new RemovedModels(join(root, '.removed.json'), log)
+  }
+
+  /** Lists every model that has a directory. */
+  async models(): Promise<ModelName[]> {
+    const models: ModelName[] = []
+    for (const namespace of await listSubdirs(this.#root)) {
+      for (const name of await listSubdirs(join(this.#root, namespace))) models.push({ namespace, name })
+    }
+    return models
+  }
+
+  /** Lists the versions to try at startup: the current one first, then the others from newest to oldest. */
+  async candidates(model: ModelName): Promise<StoredVersion[]> {
+    const folder = this.folder(model)
+    const current = await this.#current(model)
+    const versions = await listVersions(folder)
+    return versions.sort((a, b) => rank(b, current) - rank(a, current) || b.version - a.version)
+  }
+
+  async readManifest({ folder }: StoredDir): Promise<Uint8Array> {
+    return await readBounded(join(folder, MANIFEST), MAXIMUM_ENVELOPE_BYTES)
+  }
+
+  async readModel({ folder }: StoredDir, manifest: ModelVersionManifest): Promise<Uint8Array> {
+    return await readBounded(join(folder, MODEL), Math.min(manifest.model.size, MAXIMUM_BLOB_BYTES))
+  }
+
+  modelFile({ folder }: StoredDir): string {
+    return join(folder, MODEL)
+  }
+
+  /** Stages a smoke-tested version next to the installed ones. @param modelFile is moved into the store */
+  async stage(manifest: ModelVersionManifest, envelope: Uint8Array, modelFile: string): Promise<void> {
+    await this.discardStaged(manifest)
+    const folder = join(this.folder(manifest), NEXT + versionName(manifest))
+    await mkdir(folder, { recursive: true })
+    await writeDurably(join(folder, MANIFEST), envelope)
+    await rename(modelFile, join(folder, MODEL))
+    await fsyncPath(folder)
+  }
+
+  /** Stages an already stored version with this manifest, as shadow trials and confirmations require. */
+  async restage(manifest: ModelVersionManifest, envelope: Uint8Array): Promise<void> {
+    const found = await this.find(manifest)
+    if (!found || basename(found.folder) === (await this.#current(manifest))) return
+    const folder = join(this.folder(manifest), NEXT + versionName(manifest))
+    if (found.folder !== folder) {
+      await this.discardStaged(manifest)
+      await rename(found.folder, folder)
+    }
+    const stored = await this.readManifest({ folder }).catch(() => new Uint8Array())
+    if (computeDigest(stored) !== computeDigest(envelope))
+      await writeDurably(join(folder, MANIFEST), envelope)
+  }
+
+  /** Returns the stored signed manifest with this digest, if any. */
+  async findManifest(model: ModelName, digest: string): Promise<Uint8Array | undefined> {
+    const prepared = await this.findStaged(model)
+    for (const stored of [...(prepared ? [prepared] : []), ...(await listVersions(this.folder(model)))]) {
+      const envelope = await this.readManifest(stored).catch(() => undefined)
+      if (envelope && computeDigest(envelope) === digest) return envelope
+    }
+    return undefined
+  }
+
+  async findStaged(model: ModelName): Promise<StoredVersion | undefined> {
+    return (await listVersions(this.folder(model), NEXT))[0]
+  }
+
+  async discardStaged(model: ModelName): Promise<void> {
+    const stored = await this.findStaged(model)
+    if (stored) await this.discard(stored)
+  }
+
+  /** Deletes a stored version, for example a corrupt one that must be downloaded again. */
+  async discard({ folder }: StoredDir): Promise<void> {
+    await rm(folder, { recursive: true, force: true })
+  }
+
+  /** Returns the version's directory, or undefined if it must be downloaded. The caller verifies the contents. */
+  async find(manifest: ModelVersionManifest): Promise<StoredDir | undefined> {
+    const [folder, name] = [this.folder(manifest), versionName(manifest)]
+    for (const candidate of [join(folder, name), join(folder, NEXT + name)]) {
+      const size = await getFileSize(join(candidate, MODEL))
+      if (size === manifest.model.size) return { folder: candidate }
+    }
+    return undefined
+  }
+
+  /** Makes a stored or staged version current. Keeps the previous version and deletes older ones. */
+  async activate(manifest: ModelVersionManifest, envelope: Uint8Array): Promise<void> {
+    const [folder, name] = [this.folder(manifest), versionName(manifest)]
+    const versionFolder = join(folder, name)
+    const found = await this.find(manifest)
+    if (found && found.folder !== versionFolder) {
+      await rm(versionFolder, { recursive: true, force: true })
+      await rename(found.folder, versionFolder)
+    }
+    await writeDurably(join(versionFolder, MANIFEST), envelope)
+    for (const made of [folder, dirname(folder), this.#root]) await fsyncPath(made)
+    const before = await this.#current(manifest)
+    if (before === name) return
+    await writeDurably(join(folder, CURRENT), name)
+    await this.#prune(folder, [name, before])
+  }
+
+  /** Points `current` at this version, so that it is tried first at startup. */
+  async setCurrent(model: ModelName, { folder }: StoredDir): Promise<void> {
+    await writeDurably(join(this.folder(model), CURRENT), basename(folder))
+  }
+
+  async remove(model: ModelName): Promise<void> {
+    await rm(this.folder(model), { recursive: true, force: true })
+  }
+
+  /** Returns the model's directory. Its state files are stored there too, and are deleted with it. */
+  folder({ namespace, name }: ModelName): string {
+    for (const part of [namespace, name]) {
+      if (!isObjectName(part)) throw new Error(`${JSON.stringify(part)} is not a Kubernetes object name`)
+    }
+    return join(this.#root, namespace, name)
+  }
+
+  async #current(model: ModelName): Promise<string | undefined> {
+    try {
+      return Buffer.from(await readBounded(join(this.folder(model), CURRENT), 64)).toString('utf8')
+    } catch {
+      return undefined
+    }
+  }
+
+  async #prune(folder: string, kept: readonly (string | undefined)[]): Promise<void> {
+    for (const name of await readdir(folder)) {
+      if (VERSION_DIR.test(name) && !kept.includes(name))
+        await rm(join(folder, name), { recursive: true, force: true })
+    }
+  }
+}
+
+/** Returns the version's directory name: its number and a digest prefix. */
+export function versionName({ version, model }: ModelVersionManifest): string {
+  return `${version}-${digestHex(model.digest).slice(0, 16)}`
+}
+
+function rank({ folder }: StoredVersion, current: string | undefined): number {
+  return current !== undefined && folder.endsWith(`/${current}`) ? 1 : 0
+}
+
+async function listVersions(folder: string, prefix = ''): Promise<StoredVersion[]> {
+  return (await listSubdirs(folder)).flatMap((entry) => {
+    const name = entry.slice(prefix.length)
+    const version = VERSION_DIR.exec(name)?.[1]
+    if (version === undefined || !entry.startsWith(prefix)) return []
+    return [{ version: Number(version), name, folder: join(folder, entry) }]
+  })
+}
+
+/** Lists the subdirectories whose names are valid object names. */
+async function listSubdirs(folder: string): Promise<string[]> {
+  try {
+    const entries = await readdir(folder, { withFileTypes: true })
+    return entries.filter((entry) => entry.isDirectory() && isObjectName(entry.name)).map(({ name }) => name)
+  } catch (error) {
+    if (isMissing(error)) return []
+    throw error
+  }
+}
+
+/** Reads a file, and throws if it is larger than `maximum` bytes. */
+export async function readBounded(path: string, maximum: number): Promise<Uint8Array> {
+  await using file = await open(path)
+  const { size } = await file.stat()
+  if (size > maximum) throw new Error(`${path} has ${size} bytes, expected at most ${maximum}`)
+  const bytes = await file.readFile()
+  if (bytes.byteLength > maximum) throw new Error(`${path} grew beyond ${maximum} bytes`)
+  return bytes
+}

@@ -1,0 +1,90 @@
+// The server's API for the fetcher: HTTP on a Unix socket in the shared state directory. The fetcher posts the desired
+// state; the server verifies and loads models itself, and returns the blobs it is missing. Requests are stateless, so
+// either process can restart at any time.
+import { rm } from 'node:fs/promises'
+
+import { createAdaptorServer } from '@hono/node-server'
+import { Hono } from 'hono'
+import { bodyLimit } from 'hono/body-limit'
+
+import { sleep } from '#lib/backoff.ts'
+import { DownloadError, blobFile, isBlobComplete } from '#federation/wire/transfer/download.ts'
+
+import { type InstallerContext, BlobPendingError } from './install/install-version.ts'
+import {
+  HUB_SEEN_PARAM,
+  MAXIMUM_MESSAGE_BYTES,
+  PATHS,
+  type SyncResult,
+  DesiredState,
+  getSocketPath,
+} from './sync-protocol.ts'
+import { type ServerContext, installAndCompare } from './install/shadow-models.ts'
+
+const RETRY_MS = 10_000
+
+/**
+ * Listens until the returned function is called. If the socket cannot be created (full or read-only disk), retries
+ * while the installed models keep serving. Rejects with the signal's reason.
+ */
+export async function startSyncServer(
+  context: ServerContext,
+  { stateFolder, signal }: { stateFolder: string; signal: AbortSignal },
+): Promise<() => void> {
+  for (;;) {
+    try {
+      return await listen(context, getSocketPath(stateFolder))
+    } catch (error) {
+      context.log.error({ error: String(error) }, 'cannot create agent.sock; model updates are paused')
+      await sleep(RETRY_MS, signal)
+    }
+  }
+}
+
+async function listen(context: ServerContext, socket: string): Promise<() => void> {
+  const server = createAdaptorServer({ fetch: createSyncApp(context).fetch })
+  // A killed process leaves a stale socket file behind.
+  await rm(socket, { force: true })
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject)
+    server.listen(socket, resolve)
+  })
+  return () => server.close()
+}
+
+function createSyncApp(context: ServerContext): Hono {
+  const app = new Hono()
+  app.get(PATHS.report, (c) => {
+    const hubSeen = c.req.query(HUB_SEEN_PARAM)
+    if (hubSeen !== undefined) context.silence.recordContact(Number(hubSeen))
+    return c.json({ models: context.catalog.report() })
+  })
+  app.post(PATHS.wish, bodyLimit({ maxSize: MAXIMUM_MESSAGE_BYTES }), async (c) => {
+    const desired = DesiredState.parse(await c.req.json())
+    // The fetcher cancels a pass by disconnecting. The next pass waits until this one has stopped.
+    return c.json(await syncOnce(context, desired, c.req.raw.signal))
+  })
+  app.onError((error, c) => c.text(error.message, 500))
+  return app
+}
+
+/** Installs from the blobs in the download directory and returns the ones that are missing. */
+export async function syncOnce(
+  context: ServerContext,
+  desired: DesiredState,
+  signal: AbortSignal,
+): Promise<SyncResult> {
+  const missing: SyncResult['missing'] = []
+  const download: InstallerContext['download'] = async (blob, mirror) => {
+    const failure = desired.failures.find(({ digest }) => digest === blob.digest)
+    if (failure) throw new DownloadError(failure.reason, failure.message)
+    const path = blobFile(context.downloadFolder, blob)
+    if (await isBlobComplete(path, blob)) return path
+    missing.push({ digest: blob.digest, size: blob.size, mirror })
+    throw new BlobPendingError()
+  }
+  const complete = await context.passes.run(
+    async () => await installAndCompare({ ...context, download }, desired.models, signal),
+  )
+  return { complete, missing }
+}

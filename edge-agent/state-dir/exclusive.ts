@@ -1,0 +1,58 @@
+// Gives a pod exclusive use of its state directory. If another pod still holds the lock (after a node reconnects or a
+// forced deletion), this one waits until a timeout, then exits with an error and is restarted.
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import type { Logger } from 'pino'
+
+import { sleep } from '#lib/backoff.ts'
+
+import { DirectoryLock, LOCK_FILE } from './lock.ts'
+
+export interface ExclusiveDirOptions {
+  readonly log: Logger
+  readonly signal: AbortSignal
+  /** Unix milliseconds. */
+  readonly now: () => number
+  readonly waitMs?: number
+}
+
+const WAIT_MS = 60_000
+const POLL_MS = 500
+
+/** Runs `work` with the existing directory locked. Empties the directory on success and preserves it on failure. */
+export async function withExclusiveDir<Outcome>(
+  folder: string,
+  options: ExclusiveDirOptions,
+  work: () => Promise<Outcome>,
+): Promise<Outcome> {
+  const lock = await acquireLock(folder, options)
+  try {
+    const outcome = await work()
+    await emptyDir(folder)
+    return outcome
+  } finally {
+    lock.release()
+  }
+}
+
+async function acquireLock(
+  folder: string,
+  { log, signal, now, waitMs = WAIT_MS }: ExclusiveDirOptions,
+): Promise<DirectoryLock> {
+  for (let waited = 0; ; waited += POLL_MS) {
+    const lock = DirectoryLock.tryAcquire(folder, now)
+    if (lock) return lock
+    if (waited === 0) log.warn({ folder, waitMs }, 'directory is in use by another pod; waiting')
+    if (waited >= waitMs) {
+      throw new Error(`${folder} is in use by another pod on this node, for more than ${waitMs / 1000} s`)
+    }
+    await sleep(POLL_MS, signal)
+  }
+}
+
+async function emptyDir(folder: string): Promise<void> {
+  for (const name of await readdir(folder)) {
+    if (name !== LOCK_FILE) await rm(join(folder, name), { recursive: true, force: true })
+  }
+}

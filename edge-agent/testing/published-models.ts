@@ -1,0 +1,92 @@
+// Signed model versions for tests. Each is a real ONNX model that multiplies its input by a factor, so a prediction
+// identifies the version that produced it.
+import { type KeyObject, generateKeyPairSync } from 'node:crypto'
+
+import { type ModelVersionManifest, signManifest } from '#federation/artifact/manifest.ts'
+import { floatTensor } from '#training/graph/graph.ts'
+import { modelBytes, node, someNumbers, x } from '#training/testdata/models.ts'
+import { computeDigest } from '#lib/digest.ts'
+import type { DesiredModel } from '#federation/wire/generated/tributary.ts'
+
+import type { InstallTarget } from '../server/install/install-version.ts'
+
+export const KEYS = generateKeyPairSync('ed25519')
+
+/** Environment variables that make a process trust KEYS. */
+export const SIGNING = {
+  TRIBUTARY_SIGNING_PUBLIC_KEY: KEYS.publicKey.export({ type: 'spki', format: 'pem' }).toString(),
+}
+
+/** y = factor · x, for x of shape [batch, 3]. */
+export function scalingModel(factor: number): Uint8Array {
+  return modelBytes({
+    nodes: [node('Mul', ['x', 'f'], 'y')],
+    initializers: { f: floatTensor([factor], [1]) },
+    inputs: [x('batch', 3)],
+  })
+}
+
+/** Multiplies two square matrices of this size for each request. x has the shape [1, 1]. */
+export function slowModel(size: number): Uint8Array {
+  return modelBytes({
+    nodes: [node('Expand', ['x', 's'], 'a'), node('MatMul', ['a', 'a'], 'b'), node('ReduceMean', ['b'], 'y')],
+    initializers: { s: { type: 'int64', shape: [2], data: BigInt64Array.of(BigInt(size), BigInt(size)) } },
+    inputs: [x(1, 1)],
+  })
+}
+
+/** The first output is factor · the first input. Most of the file is weights that differ slightly between versions. */
+export function largeModel(factor: number): Uint8Array {
+  const shape = [3, 1000]
+  const changes = someNumbers(3000, factor + 1)
+  const weights = someNumbers(3000).map((value, index) => value + (changes[index] ?? 0) / 1000)
+  for (const row of [0, 1, 2]) weights[row * 1000] = row === 0 ? factor : 0
+  return modelBytes({
+    nodes: [node('MatMul', ['x', 'w'], 'y')],
+    initializers: { w: floatTensor(weights, shape) },
+    inputs: [x('batch', 3)],
+  })
+}
+
+export interface Published {
+  readonly wanted: Omit<InstallTarget, 'rules'> & Pick<DesiredModel, 'deltas'>
+  readonly manifest: ModelVersionManifest
+  readonly envelope: Uint8Array
+  readonly model: Uint8Array
+}
+
+export interface PublishOptions {
+  readonly namespace?: string
+  readonly name?: string
+  readonly version?: number
+  readonly model?: Uint8Array
+  readonly key?: KeyObject
+  /** Overrides for the signed manifest, to make it differ from the published version. */
+  readonly signed?: Partial<ModelVersionManifest>
+}
+
+/** Builds and signs a model version. By default, the model's factor is its version number. */
+export function publish(options: PublishOptions = {}): Published {
+  const { namespace = 'city', name = 'traffic', version = 1, key = KEYS.privateKey } = options
+  const model = options.model ?? scalingModel(version)
+  const manifest: ModelVersionManifest = {
+    namespace,
+    name,
+    version,
+    model: { digest: computeDigest(model), size: model.byteLength },
+    created: '2026-01-01T00:00:00.000Z',
+    metrics: {},
+    participants: 3,
+    samples: 100,
+    ...options.signed,
+  }
+  const envelope = signManifest(manifest, key)
+  const wanted = {
+    namespace,
+    name,
+    version,
+    manifest: { digest: computeDigest(envelope), size: envelope.byteLength },
+    deltas: [],
+  }
+  return { wanted, manifest, envelope, model }
+}

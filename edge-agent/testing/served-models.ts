@@ -1,0 +1,40 @@
+// Serves models through the agent's HTTP handlers in process, without a socket.
+import type { Hono } from 'hono'
+
+import { Catalog } from '../server/install/catalog.ts'
+import { AgentMetrics } from '../server/monitoring/metrics.ts'
+import { ModelThread } from '../server/runtime/model-thread.ts'
+import { createInferenceApi } from '../server/http/api.ts'
+import { publish } from './published-models.ts'
+
+export interface JsonResponse {
+  readonly status: number
+  readonly body: unknown
+}
+
+export class ServedModels {
+  readonly #catalogue = new Catalog()
+  readonly app: Hono = createInferenceApi({
+    catalog: this.#catalogue,
+    metrics: new AgentMetrics(this.#catalogue),
+    softwareVersion: '',
+    started: () => true,
+    maximumBodyBytes: 1e6,
+  })
+
+  async add(name: string, file: Uint8Array): Promise<void> {
+    const { manifest, model } = publish({ name, model: file })
+    const thread = await ModelThread.load(new URL('../server/runtime/worker.ts', import.meta.url), model)
+    this.#catalogue.activate({ manifest, manifestDigest: '', thread })
+  }
+
+  async post(name: string, request: object, path: 'infer' | 'feedback' = 'infer'): Promise<JsonResponse> {
+    const body = JSON.stringify(request)
+    const response = await this.app.request(`/v2/models/${name}/${path}`, { method: 'POST', body })
+    return { status: response.status, body: await response.json() }
+  }
+
+  async close(): Promise<void> {
+    for (const { thread } of this.#catalogue.all()) await thread.terminate()
+  }
+}

@@ -1,0 +1,193 @@
+// Tests the training and held-out split while rows and labels arrive late, old rows expire and the pod restarts.
+import { copyFile, mkdtemp, readFile, readdir, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+
+import fc from 'fast-check'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import type { Samples, TrainingManifest } from '#training/index.ts'
+
+import { Readings } from '#datasets/formats/testing/readings.ts'
+import { CampaignSamples, type DividedSamples } from './campaign-samples.ts'
+import { readDataset } from '#datasets/dataset.ts'
+import { DatasetConfiguration } from '#datasets/configuration.ts'
+import type { GraphJob } from '../jobs.ts'
+
+const WINDOW = 2
+const manifest = {
+  loss: { type: 'MeanSquaredError' },
+  input: { name: 'x', shape: [8, WINDOW], type: 'float32' },
+  label: { name: 'y', shape: [8, 1], type: 'float32' },
+} as unknown as TrainingManifest
+const evaluation: GraphJob = {
+  ...{ holdoutFraction: 0.3, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 1 },
+  ...{ graphs: { manifest: 'm', trainingStep: 't', evaluation: 'e' }, parameters: 'p', state: {} },
+}
+
+let folder: string
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'campaign-'))
+})
+afterEach(async () => {
+  await rm(folder, { recursive: true })
+})
+
+/** A node with a sensor whose rows carry a unique number, and a second sensor that provides their labels. */
+class Node {
+  readonly #work: string
+  readonly #configuration: DatasetConfiguration
+  readonly rows: Readings
+  readonly labels: Readings
+  #numbers = 0
+  samples: CampaignSamples
+
+  constructor(path: string, otherwise?: string) {
+    this.#work = `${path}.json`
+    this.rows = new Readings(`${path}.sqlite`, ['number'])
+    this.labels = new Readings(`${path}-labels.sqlite`, ['label'])
+    this.#configuration = DatasetConfiguration.parse({
+      ...{ path: `${path}.sqlite`, sqlite: { table: 'readings' }, collected: true, reread: 'EachRound' },
+      ...{ time: { column: 'time', format: 'Seconds' }, groupBy: ['device'] },
+      ...{
+        featureColumns: ['number'],
+        labelColumns: ['label'],
+        window: { rows: WINDOW, order: 'RowsFirst' },
+      },
+      labelsFrom: { file: `${basename(path)}-labels.sqlite`, withinSeconds: 10, otherwise },
+    })
+    this.samples = this.createSamples()
+  }
+
+  createSamples(): CampaignSamples {
+    return new CampaignSamples(
+      async (_device, again) => await readDataset(this.#configuration, again),
+      this.#work,
+    )
+  }
+
+  addRow(device: number, time: number): void {
+    this.rows.add({ time, device: `d${device}`, values: [(this.#numbers += 1)] })
+  }
+
+  label(device: number, time: number): void {
+    this.labels.add({ time, device: `d${device}`, values: [time] })
+  }
+
+  applyEvent({ kind, device, late }: { kind: string; device: number; late: number }, time: number): void {
+    if (kind === 'row') this.addRow(device, time - late)
+    if (kind === 'label') this.label(device, time - late)
+    if (kind === 'deletion') this.rows.deleteOldest(late)
+    if (kind === 'restart') this.samples = this.createSamples()
+  }
+
+  async train(round: number): Promise<DividedSamples> {
+    return await this.samples.load({ ...evaluation, round }, manifest)
+  }
+
+  async evaluate(): Promise<DividedSamples> {
+    return await this.samples.load(evaluation, manifest)
+  }
+
+  [Symbol.dispose](): void {
+    this.rows[Symbol.dispose]()
+    this.labels[Symbol.dispose]()
+  }
+}
+
+const getContent = ({ training, heldOut, border }: DividedSamples) => ({ training, heldOut, border })
+const numbersIn = ({ x }: Samples): ReadonlySet<number> => new Set(x)
+
+describe('CampaignSamples', () => {
+  it('returns the same samples for a round across restarts, and rereads them for the next round', async () => {
+    using node = new Node(join(folder, 'node'), '0')
+    for (let time = 0; time < 20; time++) node.addRow(0, time)
+    const first = getContent(await node.train(1))
+    expect([first.training.count, first.heldOut.count]).toEqual([5, 2])
+
+    node.addRow(0, 20)
+    node.label(0, 1)
+    expect(getContent(await node.train(1))).toEqual(first)
+    node.samples = node.createSamples()
+    expect(getContent(await node.train(1))).toEqual(first)
+    node.samples = node.createSamples()
+    expect(getContent(await node.evaluate())).toEqual(first)
+    expect((await node.train(2)).training.y).toContain(1)
+  })
+
+  it('persists the sample record before training, but only for data that can change', async () => {
+    using node = new Node(join(folder, 'node'), '0')
+    for (let time = 0; time < 20; time++) node.addRow(0, time)
+    await node.train(3)
+    expect(JSON.parse(await readFile(join(folder, 'node.json'), 'utf8'))).toMatchObject({
+      ...{ round: 3, border: 6000 },
+      extent: { ends: { rows: 20, labels: 0 } },
+    })
+    const table = {
+      featureColumns: ['a', 'b'],
+      labelColumns: ['y'],
+      classes: 0,
+      path: '/data/rows.csv',
+      rows: 4,
+      rowsRead: 4,
+    }
+    const data = { ...table, features: new Float32Array(8), labels: new Float32Array(4) }
+    const samples = new CampaignSamples(async () => await Promise.resolve(data), join(folder, 'file.json'))
+    await samples.load({ ...evaluation, round: 1 }, manifest)
+    expect(await readdir(folder)).not.toContain('file.json')
+  })
+
+  it('ignores a persisted split border that belongs to another data set', async () => {
+    using node = new Node(join(folder, 'node'), '0')
+    using other = new Node(join(folder, 'other'), '0')
+    for (let time = 0; time < 20; time++) {
+      node.addRow(0, 1000 + time)
+      other.addRow(0, time)
+    }
+    const { border } = await other.train(1)
+    await node.train(1)
+    await copyFile(join(folder, 'node.json'), join(folder, 'other.json'))
+    other.samples = other.createSamples()
+    expect((await other.train(2)).border).toBe(border)
+  })
+
+  const device = fc.nat(1)
+  const event = fc.oneof(
+    { weight: 6, arbitrary: fc.record({ kind: fc.constant('row'), device, late: fc.nat(3) }) },
+    // Late labels add older samples, which would move the start of a freshly computed tail split backward.
+    { weight: 6, arbitrary: fc.record({ kind: fc.constant('label'), device, late: fc.nat(80) }) },
+    fc.record({ kind: fc.constant('deletion'), device, late: fc.nat(12) }),
+    fc.record({ kind: fc.constant('restart'), device, late: fc.constant(0) }),
+  )
+
+  it('never holds out a sample that was trained on, despite late data, deletions and restarts', async () => {
+    const rounds = fc.array(fc.array(event, { minLength: 5, maxLength: 40 }), {
+      minLength: 3,
+      maxLength: 6,
+    })
+    let [run, evaluated] = [0, 0]
+    await fc.assert(
+      fc.asyncProperty(rounds, async (events) => {
+        using node = new Node(join(folder, `run-${run++}`), run % 3 === 0 ? '0' : undefined)
+        const trained = new Set<number>()
+        let time = 0
+        while (time < 40) node.addRow(time % 2, (time += 1))
+        for (const [index, all] of events.entries()) {
+          for (const one of all) node.applyEvent(one, (time += 1))
+          // A round with too few samples is rejected.
+          const divided = await node.train(index + 1).catch(() => undefined)
+          if (!divided) continue
+          for (const number of numbersIn(divided.training)) trained.add(number)
+          node.addRow(0, time)
+          if (index % 2 === 0) node.samples = node.createSamples()
+          const { heldOut } = await node.evaluate()
+          evaluated += heldOut.count
+          expect(trained.intersection(numbersIn(heldOut))).toEqual(new Set())
+        }
+      }),
+      { numRuns: 15, seed: 25 },
+    )
+    expect(evaluated).toBeGreaterThan(50)
+  })
+})

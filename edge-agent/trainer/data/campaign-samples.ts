@@ -1,0 +1,124 @@
+// Loads a node's samples and splits them into training and held-out sets. Static data is read once, growing data once
+// per round. A restarted round sees the same samples, and a sample that was trained on is never held out.
+import { type Summary, summarize } from '#federation/survey/summary.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
+import { computeDigest } from '#lib/digest.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import type { TrainingManifest } from '#training/index.ts'
+import { getColumnIndex } from '#training/data/windows.ts'
+
+import type { Table } from '#datasets/read.ts'
+import { type Dataset, fitToModel, toDataReport, toSamples } from '#datasets/dataset.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { DataJob, GraphJob, SurveyJob } from '../jobs.ts'
+import { type Extent, SampleRecords } from './sample-record.ts'
+import { type SplitSamples, splitSamples } from '#datasets/split.ts'
+
+export interface DividedSamples extends SplitSamples {
+  /** Digest of the names of the feature columns. */
+  readonly columns: string
+  readonly report: DataReport
+}
+
+interface CachedSamples {
+  readonly key: string
+  /** Whether the data set grows and is therefore reread every round. */
+  readonly grows: boolean
+  readonly samples: DividedSamples
+}
+
+/** @param device whose data to read, if the thread trains for several devices @param extentToRead see readDataset */
+export type ReadData = (device: string | undefined, extentToRead?: Extent) => Promise<Dataset>
+
+export class CampaignSamples {
+  readonly #readData: ReadData
+  readonly #onRead: ((report: DataReport) => void) | undefined
+  readonly #records: SampleRecords
+  #cached: CachedSamples | undefined
+  #surveyed: { readonly device: string | undefined; readonly data: Dataset } | undefined
+
+  /** @param file where the sample record is persisted; kept only in memory if absent */
+  constructor(readData: ReadData, file?: string, onRead?: (report: DataReport) => void) {
+    this.#onRead = onRead
+    this.#readData = readData
+    this.#records = new SampleRecords(file)
+  }
+
+  /**
+   * @param job a training job has a round; an evaluation has none and uses the last round's samples
+   * @param manifest the job's graph descriptor, which determines the label format
+   */
+  async load(
+    job: GraphJob & { readonly round?: number },
+    manifest: TrainingManifest,
+  ): Promise<DividedSamples> {
+    const { device, graphs } = job
+    const record = await this.#records.load(device)
+    const { round = record.round } = job
+    const isSameRound = round === record.round
+    const split = getSplitOptions(job)
+    const key = JSON.stringify([graphs.manifest, split, device])
+    if (this.#cached?.key === key && (isSameRound || !this.#cached.grows)) return this.#cached.samples
+    // Release the old samples before loading new ones, to limit peak memory.
+    this.#cached = undefined
+    const data = fitToModel(await this.#read(device, isSameRound ? record.extent : undefined), manifest)
+    const report = toDataReport(data)
+    this.#onRead?.(report)
+    const { grows = false, extent } = data
+    const border = record.extent?.source === extent?.source ? record.border : undefined
+    const samples = divideSamples(data, manifest, { ...split, border })
+    await this.#records.save(device, {
+      ...{ extent, border: samples.border ?? border },
+      round: grows ? round : undefined,
+    })
+    this.#cached = { key, grows, samples: { ...samples, columns: columnsDigest(data), report } }
+    return this.#cached.samples
+  }
+
+  async survey(job: SurveyJob): Promise<Summary> {
+    const { device, minimumSamples: minimum, columns } = job
+    const data = await this.#readData(device)
+    // Cache the table for the first training round.
+    this.#surveyed = { device, data }
+    const { features: x, labels: y, rows: count, classes, window, spans, path } = data
+    const whole = { x, y, count }
+    const samples =
+      count < minimum ? whole : splitSamples(whole, { ...getSplitOptions(job), spans }, path).training
+    const toColumn = (value: number): number => getColumnIndex(value, columns, window)
+    return summarize(samples, { minimum, columns, columnOf: toColumn, classes })
+  }
+
+  async #read(device: string | undefined, extentToRead: Extent | undefined): Promise<Dataset> {
+    const surveyed = this.#surveyed
+    this.#surveyed = undefined
+    if (surveyed && surveyed.device === device && !extentToRead?.ends) return surveyed.data
+    return await this.#readData(device, extentToRead)
+  }
+}
+
+/** Throws a TrainingFailure if the data does not fit the model or the split. */
+export function divideSamples(
+  data: Dataset,
+  manifest: TrainingManifest,
+  split: Omit<Parameters<typeof splitSamples>[1], 'spans'>,
+): SplitSamples {
+  if (data.grows && split.kind === HoldoutSplit.RANDOM) throw randomSplitError(data)
+  return splitSamples(toSamples(data, manifest), { ...split, spans: data.spans }, data.path)
+}
+
+function getSplitOptions({ holdoutFraction: fraction, holdoutSplit: kind, campaignSeed: seed }: DataJob) {
+  return { fraction, kind, seed }
+}
+
+/** Unnamed columns hold row numbers and are never features, so they are excluded. */
+export function columnsDigest({ featureColumns }: Table): string {
+  return computeDigest(Buffer.from(JSON.stringify(featureColumns.filter((name) => name !== ''))))
+}
+
+function randomSplitError({ path }: Table): TrainingFailure {
+  const problem =
+    'it is reread every round, so a random split would hold out rows that were already trained on'
+  const remedy =
+    "set evaluation.split of the FederatedRound to Tail, or, for files, remove the data set's reread setting"
+  return new TrainingFailure('DatasetMismatch', `data set ${path}: ${problem}; ${remedy}`)
+}

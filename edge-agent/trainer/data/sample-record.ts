@@ -1,0 +1,63 @@
+// Persists two facts before a round trains: how much data was read, so that a restarted pod trains on the same samples,
+// and where the held-out set begins, so that no sample is held out after it was trained on.
+import { z } from 'zod'
+
+import { writeDurably } from '#lib/files/durable.ts'
+import { describeNewerFormat } from '#lib/files/format-version.ts'
+
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { readRecord } from '#lib/read-record.ts'
+
+const Row = z.int().min(0)
+
+export const Extent = z.strictObject({
+  /** Identifies the data set. A record does not apply to any other source. */
+  source: z.string(),
+  /** The last row numbers read, for growing data sets. */
+  ends: z.strictObject({ rows: Row, labels: Row.optional() }).optional(),
+})
+export type Extent = z.infer<typeof Extent>
+
+const SampleRecord = z.strictObject({
+  extent: Extent.optional(),
+  /** The round for which a growing data set was read. */
+  round: z.int().min(0).optional(),
+  /** Where the held-out set begins, in Unix time or the data set's own time base. */
+  border: z.number().optional(),
+})
+export type SampleRecord = z.infer<typeof SampleRecord>
+
+const Versioned = z.looseObject({ formatVersion: z.int().min(1).optional() })
+
+/** A corrupt record is treated as absent. A newer format is an error: ignoring it could hold out trained samples. */
+async function readSampleRecord(file: string): Promise<SampleRecord> {
+  const { formatVersion = 1, ...record } = (await readRecord(file, Versioned)) ?? {}
+  if (formatVersion > 1)
+    throw new TrainingFailure('DiskUnusable', `${file}: ${describeNewerFormat(formatVersion)}`)
+  return SampleRecord.safeParse(record).data ?? {}
+}
+
+export class SampleRecords {
+  readonly #file: string | undefined
+  readonly #cache = new Map<string | undefined, SampleRecord>()
+
+  /** @param file if absent, records are kept only in memory, and may then cover several devices */
+  constructor(file?: string) {
+    this.#file = file
+  }
+
+  async load(device: string | undefined): Promise<SampleRecord> {
+    const cached = this.#cache.get(device)
+    if (cached || this.#file === undefined) return cached ?? {}
+    return await readSampleRecord(this.#file)
+  }
+
+  /** Stores the record. It is persisted before this resolves, unless it has neither a border nor row numbers. */
+  async save(device: string | undefined, record: SampleRecord): Promise<void> {
+    const hasChanged = JSON.stringify(record) !== JSON.stringify(await this.load(device))
+    const hasContent = record.border !== undefined || record.extent?.ends !== undefined
+    if (this.#file !== undefined && hasChanged && hasContent)
+      await writeDurably(this.#file, JSON.stringify(record))
+    this.#cache.set(device, record)
+  }
+}

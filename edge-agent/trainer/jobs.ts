@@ -1,0 +1,152 @@
+// The messages between the main thread and the training thread. Files are passed by path to keep messages small; their
+// digests were verified on download.
+import type { Summary } from '#federation/survey/summary.ts'
+import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
+import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
+
+import type { StateVector } from './outbox/client-state.ts'
+import type { EncodingSettings } from './onnx/encoding.ts'
+
+export interface StepFiles {
+  readonly manifest: string
+  readonly trainingStep: string
+  readonly gpuStep?: string | undefined
+}
+
+export interface GraphFiles extends StepFiles {
+  readonly evaluation: string
+  /** The frozen base weights, when adapters are used. */
+  readonly base?: string | undefined
+  /** The graphs of the node's personal model, with Ditto. */
+  readonly personal?: StepFiles | undefined
+}
+
+export interface DataJob {
+  /** The device whose samples to use, if one thread trains for several. */
+  readonly device?: string
+  readonly holdoutFraction: number
+  readonly holdoutSplit: HoldoutSplit
+  /** The campaign's seed. It selects the same held-out rows in every round. */
+  readonly campaignSeed: number
+}
+
+export interface GraphJob extends DataJob {
+  readonly graphs: GraphFiles
+  /** If set, the reason that the GPU must not be used again. */
+  readonly gpuFailure?: string | undefined
+  /** Path of a flat little-endian float32 vector. */
+  readonly parameters: string
+  /** Paths of the state vectors from earlier rounds, by name. */
+  readonly state: Readonly<Record<string, string>>
+}
+
+export interface TrainJob extends GraphJob {
+  readonly kind: 'train'
+  /** The campaign's round number. Growing data sets are reread for each round. */
+  readonly round: number
+  readonly epochs: number
+  readonly learningRate: number
+  /** Seeds sample order and Dropout for this round and node. */
+  readonly seed: number
+  /** Path of SCAFFOLD's server control variate, if the hub has one yet. */
+  readonly serverControl: string | undefined
+  readonly measureInitialLoss: boolean
+  readonly encoding: EncodingSettings
+  /** Directory for the state vectors, which are committed once the update is accepted. */
+  readonly stateFolder: string
+  /** Directory for the update file. */
+  readonly outputFolder: string
+  readonly outputName: string
+}
+
+export interface EvaluateJob extends GraphJob {
+  readonly kind: 'evaluate'
+  /** Used for the CPU/GPU trial steps if this is the pod's first job. */
+  readonly learningRate?: number
+}
+
+/** Computes summary statistics of the samples. */
+export interface SurveyJob extends DataJob {
+  readonly kind: 'survey'
+  /** No statistics are reported for fewer samples than this. */
+  readonly minimumSamples: number
+  /** Number of model input columns. If 0, only classes are counted. */
+  readonly columns: number
+}
+
+export type Job = TrainJob | EvaluateJob | SurveyJob
+
+export interface TrainJobResult {
+  readonly samples: number
+  /** Optimizer steps. */
+  readonly steps: number
+  /** Mean over the samples of the last epoch. */
+  readonly loss: number
+  /** Loss of the initial parameters on the training samples, if requested. */
+  readonly initialLoss?: number
+  /** The state vectors to commit once the update is accepted. */
+  readonly state: StateVector[]
+  /** Digest of the update file. */
+  readonly digest: string
+  readonly size: number
+}
+
+export interface EvaluateJobResult {
+  readonly samples: number
+  readonly metrics: Record<string, number>
+  /** Digest of the names of the feature columns, in their order. */
+  readonly columns?: string
+  /** Absent in CPU-only campaigns. */
+  readonly device?: AcceleratorUse | undefined
+  readonly data?: DataReport
+}
+
+export interface TrainerProgress {
+  readonly steps: number
+  readonly totalSteps: number
+  /** Mean over the samples seen so far. */
+  readonly loss: number
+}
+
+/** Runs one job at a time, off the main thread. Rejects with a TrainingFailure. */
+export interface Trainer {
+  train(
+    job: TrainJob,
+    onProgress: (progress: TrainerProgress) => void,
+    signal: AbortSignal,
+  ): Promise<TrainJobResult>
+  evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult>
+  survey(job: SurveyJob, signal: AbortSignal): Promise<Summary>
+  close(): Promise<void>
+}
+
+export type ThreadRequest =
+  | { readonly id: number; readonly kind: 'start'; readonly job: Job }
+  | { readonly id: number; readonly kind: 'cancel' }
+
+export type ThreadReply =
+  | { readonly kind: 'read'; readonly data: DataReport }
+  | { readonly id: number; readonly kind: 'progress'; readonly progress: TrainerProgress }
+  | { readonly id: number; readonly kind: 'trained'; readonly answer: TrainJobResult }
+  | { readonly id: number; readonly kind: 'evaluated'; readonly answer: EvaluateJobResult }
+  | { readonly id: number; readonly kind: 'surveyed'; readonly answer: Summary }
+  | { readonly id: number; readonly kind: 'cancelled' }
+  | {
+      readonly id: number
+      readonly kind: 'failed'
+      readonly reason: string
+      readonly message: string
+    }
+
+/** The training thread's `workerData`. */
+export interface ThreadSettings {
+  readonly role: 'trainer'
+  /** The value of TRIBUTARY_DATASET. */
+  readonly dataset: string
+  readonly dataFolder: string
+  /** Path of the persisted sample record. */
+  readonly samplesFile: string
+  /** Entry URL for the shard threads of data-parallel training. */
+  readonly shardEntry?: string | undefined
+}

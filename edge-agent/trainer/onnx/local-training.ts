@@ -1,0 +1,138 @@
+// Runs one round of local training for the campaign's strategy: builds the objective's constant vectors, trains, and
+// derives the update to upload and the state to keep. The same input gives bit-identical output.
+import { nextClientControl, nextDynamicGradient } from '#training/runtime/client-state.ts'
+import type { Constants, LocalTrainer, TrainRequest, TrainResult, TrainingManifest } from '#training/index.ts'
+import { clearRanges, localRanges } from '#training/compiler/personalization.ts'
+
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import {
+  type ClientVectors,
+  extractLocalParameters,
+  trainPersonalModel,
+  withLocalParameters,
+} from './personalization.ts'
+
+export interface Trainers {
+  /** Trains the shared model. */
+  readonly shared: LocalTrainer
+  /** Trains the node's personal model, with Ditto. */
+  readonly personal?: LocalTrainer | undefined
+}
+
+export interface LocalRound extends Omit<TrainRequest, 'constants'> {
+  /** SCAFFOLD's server control variate. Zeros if absent. */
+  readonly serverControl?: Float32Array | undefined
+  /** The node's state from earlier rounds. A missing vector is treated as zeros. */
+  readonly state: ClientVectors
+}
+
+export interface LocalResult extends Omit<TrainResult, 'parameters' | 'epochLosses'> {
+  /** The change in all parameters, followed by any sections that the strategy adds. */
+  readonly update: Float32Array<ArrayBuffer>
+  /** The state to commit once the update is accepted. */
+  readonly state: ClientVectors
+}
+
+export async function trainLocally(trainers: Trainers, round: LocalRound): Promise<LocalResult> {
+  const { manifest } = trainers.shared
+  const { serverControl: _server, state, ...request } = round
+  const parameters = withLocalParameters(manifest, round.parameters, state)
+  const shared = { ...request, parameters }
+  const constants = buildConstants(manifest, { ...round, parameters })
+  const result = await trainers.shared.trainEpochs({ ...shared, constants })
+  const { parameters: trained, epochLosses: _epochs, ...stats } = result
+  const outcome = computeStrategyOutput(manifest, { request: shared, result, constants })
+  const own = extractLocalParameters(manifest, trained)
+  const change = subtractInPlace(trained, parameters)
+  clearRanges(change, localRanges(manifest))
+  return {
+    ...stats,
+    update: concatenate([change, ...outcome.sections]),
+    state: {
+      ...state,
+      ...outcome.state,
+      ...own,
+      ...(trainers.personal && (await trainPersonalModel(trainers.personal, request, state))),
+    },
+  }
+}
+
+/** Builds the constant vectors that the graph's objective requires. */
+function buildConstants(
+  { constants, trainableCount }: TrainingManifest,
+  { parameters, serverControl, state }: LocalRound,
+): Constants {
+  const zeros = (): Float32Array => new Float32Array(trainableCount)
+  const vectors = {
+    reference: () => parameters.subarray(0, trainableCount),
+    serverControl: () => serverControl ?? zeros(),
+    clientControl: () => state['clientControl'] ?? zeros(),
+    dynamicGradient: () => state['dynamicGradient'] ?? zeros(),
+  }
+  const roles = [...new Set(constants.map(({ role }) => role))]
+  return Object.fromEntries(roles.map((role) => [role, vectors[role]()]))
+}
+
+interface Trained {
+  readonly request: TrainRequest
+  readonly result: TrainResult
+  readonly constants: Constants
+}
+
+/**
+ * Computes the objective's extra update sections and next state. Local parameters are zeroed in both: they need no
+ * correction, and a section would reveal how they changed.
+ */
+function computeStrategyOutput(
+  manifest: TrainingManifest,
+  { request, result, constants }: Trained,
+): { sections: Float32Array<ArrayBuffer>[]; state: ClientVectors } {
+  const { objective, optimizer, trainableCount } = manifest
+  const trained = {
+    reference: request.parameters.subarray(0, trainableCount),
+    parameters: result.parameters.subarray(0, trainableCount),
+  }
+  const { serverControl, clientControl, dynamicGradient } = constants
+  if (objective.type === 'Scaffold' && optimizer.type === 'SGD' && serverControl && clientControl) {
+    const steps = { steps: result.steps, learningRate: request.learningRate, optimizer }
+    const next = nextClientControl(trained, { serverControl, clientControl }, steps)
+    clearRanges(next, localRanges(manifest))
+    return { sections: [subtractInPlace(next.slice(), clientControl)], state: { clientControl: next } }
+  }
+  if (objective.type === 'FedDyn' && dynamicGradient) {
+    const next = nextDynamicGradient(trained, dynamicGradient, objective.alpha)
+    clearRanges(next, localRanges(manifest))
+    return { sections: [], state: { dynamicGradient: next } }
+  }
+  return { sections: [], state: {} }
+}
+
+/** Computes `after - before` in place in `after`. Throws if a result is not finite. */
+function subtractInPlace(after: Float32Array<ArrayBuffer>, before: Float32Array): Float32Array<ArrayBuffer> {
+  const values = after
+  // Stays 0 unless a value is NaN or infinite, which avoids a branch per element.
+  let nanCheck = 0
+  for (let i = 0; i < values.length; i++) {
+    const value = Math.fround((after[i] as number) - (before[i] as number))
+    values[i] = value
+    nanCheck += value * 0
+  }
+  if (nanCheck === 0) return values
+  const wrong = values.findIndex((value) => !Number.isFinite(value))
+  throw new TrainingFailure(
+    'TrainingDiverged',
+    `the change of value ${wrong} is ${values[wrong]}, which is outside the float32 range`,
+  )
+}
+
+function concatenate(parts: readonly Float32Array<ArrayBuffer>[]): Float32Array<ArrayBuffer> {
+  const [first] = parts
+  if (first && parts.length === 1) return first
+  const whole = new Float32Array(parts.reduce((sum, { length }) => sum + length, 0))
+  let filled = 0
+  for (const part of parts) {
+    whole.set(part, filled)
+    filled += part.length
+  }
+  return whole
+}

@@ -1,0 +1,207 @@
+// Trains and evaluates with ONNX Runtime inside the training thread. The compiled graphs are loaded once, and the same
+// job gives bit-identical results.
+import type { DataReport } from '#federation/wire/reports/data-report.ts'
+import { readFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+
+import type { Summary } from '#federation/survey/summary.ts'
+import { digestHex, computeDigest } from '#lib/digest.ts'
+import { type Progress, TrainingDiverged, BufferPool } from '#training/index.ts'
+import { writeDurably } from '#lib/files/durable.ts'
+
+import { CampaignSamples, type DividedSamples, type ReadData } from '../data/campaign-samples.ts'
+import { redactGraphError } from '#lib/redact-errors.ts'
+import type { StateVector } from '../outbox/client-state.ts'
+import { encodeForUpload } from './encoding.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import type {
+  EvaluateJobResult,
+  EvaluateJob,
+  SurveyJob,
+  TrainJobResult,
+  TrainJob,
+  TrainerProgress,
+} from '../jobs.ts'
+import { type LoadedTrainers, type LoadSettings, loadTrainers, readManifestFile } from './load-trainers.ts'
+import { trainLocally } from './local-training.ts'
+import { ParameterFile } from './parameter-file.ts'
+import { type ClientVectors, getPersonalParameters } from './personalization.ts'
+
+interface JobInputs {
+  readonly trainers: LoadedTrainers
+  readonly samples: DividedSamples
+}
+
+export interface OnnxTrainerSettings extends LoadSettings {
+  readonly readData: ReadData
+  /** Where the sample record is persisted. Kept only in memory if absent. */
+  readonly samplesFile?: string
+  /** Called whenever the samples have been read. */
+  readonly onRead?: (report: DataReport) => void
+}
+
+export class OnnxTrainer {
+  readonly #settings: OnnxTrainerSettings
+  readonly #parameters = new ParameterFile()
+  readonly #memory = new BufferPool()
+  readonly #samples: CampaignSamples
+  #trainers: { readonly graphs: string; readonly loaded: LoadedTrainers } | undefined
+
+  constructor(settings: OnnxTrainerSettings) {
+    this.#settings = settings
+    this.#samples = new CampaignSamples(settings.readData, settings.samplesFile, settings.onRead)
+  }
+
+  async train(
+    job: TrainJob,
+    onProgress: (progress: TrainerProgress) => void,
+    signal: AbortSignal,
+  ): Promise<TrainJobResult> {
+    const { trainers, samples } = await this.#load(job, signal)
+    const { manifest } = trainers.shared
+    const { epochs, learningRate, seed, measureInitialLoss } = job
+    const running = runningMean(samples.training.count, manifest.batchSize)
+    const round = {
+      parameters: await this.#parameters.read(job.parameters, manifest.parameterCount),
+      samples: samples.training,
+      memory: this.#memory,
+      epochs,
+      learningRate,
+      seed,
+      measureInitialLoss,
+      signal,
+      serverControl:
+        job.serverControl === undefined
+          ? undefined
+          : await readVector(job.serverControl, manifest.trainableCount),
+      state: await readState(job),
+      onProgress: (progress: Progress) => onProgress(running(progress)),
+    }
+    const result = await withGraphErrors(signal, async () => trainLocally(trainers, round))
+    const { update: _update, state: _state, ...stats } = result
+    const { bytes, state } = await encodeForUpload(result, manifest, job.encoding)
+    return { ...stats, ...(await writeUpdate(job, bytes)), state: await writeState(job, state) }
+  }
+
+  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult> {
+    const { trainers, samples } = await this.#load(job, signal)
+    const { columns, report: data } = samples
+    const { shared, device } = trainers
+    if (samples.heldOut.count === 0) return { samples: 0, metrics: {}, columns, device, data }
+    const { manifest } = shared
+    const global = await this.#parameters.read(job.parameters, manifest.parameterCount)
+    const state = await readState(job)
+    const result = await withGraphErrors(signal, async () => {
+      const parameters = getPersonalParameters(manifest, global, state)
+      return await shared.evaluate({ parameters, samples: samples.heldOut, signal })
+    })
+    return { samples: result.samples, metrics: requireFiniteMetrics(result.metrics), columns, device, data }
+  }
+
+  async survey(job: SurveyJob): Promise<Summary> {
+    return await this.#samples.survey(job)
+  }
+
+  async #load(job: TrainJob | EvaluateJob, signal: AbortSignal): Promise<JobInputs> {
+    const graphs = JSON.stringify([job.graphs, job.gpuFailure])
+    if (this.#trainers?.graphs !== graphs) await this.#dropTrainers()
+    const manifest = this.#trainers?.loaded.shared.manifest ?? (await readManifestFile(job.graphs.manifest))
+    const samples = await this.#samples.load(job, manifest)
+    if (!this.#trainers) {
+      const parameters = await this.#parameters.read(job.parameters, manifest.parameterCount)
+      const start = {
+        parameters,
+        samples: samples.training,
+        learningRate: job.learningRate ?? Number.EPSILON,
+        signal,
+      }
+      const loaded = await withGraphErrors(signal, async () => loadTrainers(job, start, this.#settings))
+      this.#trainers = { graphs, loaded }
+    }
+    return { trainers: this.#trainers.loaded, samples }
+  }
+
+  async #dropTrainers(): Promise<void> {
+    const trainers = this.#trainers?.loaded
+    this.#trainers = undefined
+    await trainers?.shared.close()
+    await trainers?.personal?.close()
+  }
+}
+
+async function readVector(path: string, length?: number): Promise<Float32Array> {
+  const bytes = await readFile(path)
+  const expected = (length ?? 0) * Float32Array.BYTES_PER_ELEMENT
+  if (length !== undefined && bytes.byteLength !== expected) {
+    const sizes = `${basename(path)} has ${bytes.byteLength} bytes, the graphs need ${expected}`
+    throw new TrainingFailure('GraphsUnusable', sizes)
+  }
+  return new Float32Array(bytes.buffer.slice(bytes.byteOffset, bytes.byteOffset + bytes.byteLength))
+}
+
+/** Lengths are validated where the vectors are used. */
+async function readState({ state }: TrainJob | EvaluateJob): Promise<ClientVectors> {
+  const vectors: Record<string, Float32Array> = {}
+  for (const [name, path] of Object.entries(state)) vectors[name] = await readVector(path)
+  return vectors
+}
+
+async function writeUpdate(
+  { outputFolder, outputName }: TrainJob,
+  bytes: Uint8Array,
+): Promise<{ digest: string; size: number }> {
+  const written = writeDurably(join(outputFolder, outputName), bytes)
+  // Compute the digest while the write is in progress.
+  const digest = computeDigest(bytes)
+  await written
+  return { digest, size: bytes.byteLength }
+}
+
+/** File names include the digest, so that an earlier update's vectors are never overwritten. */
+async function writeState({ stateFolder }: TrainJob, state: ClientVectors): Promise<StateVector[]> {
+  const written: StateVector[] = []
+  for (const [name, values] of Object.entries(state)) {
+    const bytes = toBytes(values)
+    const digest = computeDigest(bytes)
+    const file = `${name}.${digestHex(digest).slice(0, 16)}`
+    await writeDurably(join(stateFolder, file), bytes)
+    written.push({ name, file, digest })
+  }
+  return written
+}
+
+function toBytes({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, byteLength)
+}
+
+/** Converts errors from running the graphs into redacted TrainingFailures. */
+async function withGraphErrors<Result>(signal: AbortSignal, run: () => Promise<Result>): Promise<Result> {
+  try {
+    return await run()
+  } catch (error) {
+    signal.throwIfAborted()
+    if (error instanceof TrainingFailure) throw error
+    if (error instanceof TrainingDiverged) throw new TrainingFailure('TrainingDiverged', error.message)
+    throw new TrainingFailure('GraphsUnusable', redactGraphError(error))
+  }
+}
+
+/** Throws if any metric is not finite, because the hub accepts only finite values. */
+function requireFiniteMetrics(metrics: Readonly<Record<string, number>>): Record<string, number> {
+  const broken = Object.entries(metrics).find(([, value]) => !Number.isFinite(value))
+  if (!broken) return { ...metrics }
+  throw new TrainingFailure('TrainingDiverged', `metric ${broken[0]} on the held-out samples is ${broken[1]}`)
+}
+
+/** Converts per-batch losses into the mean over all samples seen so far. */
+function runningMean(samples: number, batchSize: number): (progress: Progress) => TrainerProgress {
+  const stepsPerEpoch = Math.ceil(samples / batchSize)
+  let [sum, seen] = [0, 0]
+  return ({ step, steps, loss }) => {
+    const first = ((step - 1) % stepsPerEpoch) * batchSize
+    const rows = Math.min(batchSize, samples - first)
+    sum += loss * rows
+    seen += rows
+    return { steps: step, totalSteps: steps, loss: sum / seen }
+  }
+}

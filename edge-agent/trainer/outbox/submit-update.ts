@@ -1,0 +1,84 @@
+// Uploads a finished update and commits its client state, exactly once, if the parent accepts it. A pod that crashed
+// between the two steps queries the parent before it trains again. The update's bytes are kept for other parents until
+// the hub has settled the round (unsettled.ts).
+import type { Logger } from 'pino'
+
+import type { Sender } from '#federation/wire/transfer/http.ts'
+import { isAccepted, uploadUpdate } from '#federation/wire/transfer/upload.ts'
+
+import type { ClientState } from './client-state.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { FinishedUpdate, Outbox } from './outbox.ts'
+import type { StoredUpdate } from './unsettled.ts'
+
+export interface SendContext {
+  readonly campaign: string
+  readonly node: string
+  readonly http: Sender
+  readonly outbox: Outbox
+  readonly state: ClientState
+  /** Called when the current parent has accepted this round's update. */
+  readonly onAccepted: (round: number) => void
+  readonly log: Logger
+  /** Uniform in [0, 1). */
+  readonly random: () => number
+}
+
+/** An update to upload. `neverSent` is true only if this process has just trained it. */
+export interface PendingUpdate extends StoredUpdate {
+  readonly neverSent: boolean
+}
+
+export async function submitUpdate(
+  context: SendContext,
+  { update, path, neverSent }: PendingUpdate,
+  signal: AbortSignal,
+): Promise<void> {
+  const { campaign, node, http, random, log } = context
+  const { round, parameters, digest, size, samples, steps, loss, initialLoss } = update
+  const outcome = await uploadUpdate(
+    {
+      campaign,
+      round,
+      participant: node,
+      digest,
+      size,
+      samples,
+      steps,
+      loss,
+      initialLoss,
+      path,
+      parameters,
+      neverSent,
+    },
+    { http, signal, random, onRetry: retryLogger(log, 'update upload') },
+  )
+  if (outcome.kind === 'refused') {
+    throw new TrainingFailure('UpdateRefused', `${outcome.reason}: ${outcome.detail}`)
+  }
+  log.info({ round, ...outcome }, 'update upload finished')
+  if (outcome.kind === 'accepted') await commitAccepted(context, update)
+}
+
+/** Commits the last update's state if it was accepted but the pod stopped before handling the response. */
+export async function recoverLastUpdate(context: SendContext, signal: AbortSignal): Promise<void> {
+  const { campaign, node, http, random, outbox, state, log } = context
+  const last = await outbox.newest()
+  if (!last || last.state.length === 0 || (await state.isCommitted(last.digest))) return
+  const { round, digest } = last
+  const options = { http, signal, random, onRetry: retryLogger(log, 'update status query') }
+  const accepted = await isAccepted({ campaign, round, participant: node, digest }, options)
+  log.info({ round, accepted }, 'resolved status of last update')
+  if (accepted) await commitAccepted(context, last)
+}
+
+async function commitAccepted({ state, onAccepted }: SendContext, update: FinishedUpdate): Promise<void> {
+  onAccepted(update.round)
+  if (update.state.length > 0) await state.commit(update.digest, update.round, update.state)
+}
+
+export function retryLogger(log: Logger, operation: string): (error: Error, waitMs: number) => void {
+  return (error, waitMs) => {
+    log.warn({ error: error.message, waitMs }, `${operation} failed; retrying`)
+  }
+}

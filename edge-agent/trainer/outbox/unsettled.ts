@@ -1,0 +1,115 @@
+// Stores updates of earlier rounds that the hub has not settled yet. If the edge controller that accepted one is lost,
+// another parent may request it, and the same bytes are sent without retraining. An update is deleted once the hub
+// reports its round as settled.
+import { link, mkdir, readdir, rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { SerialQueue } from '#lib/serial-queue.ts'
+import { computeFileDigest } from '#lib/digest.ts'
+import { writeDurably } from '#lib/files/durable.ts'
+
+import { FinishedUpdate } from './outbox.ts'
+import { readRecord } from '#lib/read-record.ts'
+
+/** Bounds disk usage if the parent never settles a round. */
+const MAX_KEPT = 8
+const RECORD_NAME = /^(\d{1,9})\.json$/
+
+/** An update's record and the path of its file. */
+export interface StoredUpdate {
+  readonly update: FinishedUpdate
+  readonly path: string
+}
+
+export class UnsettledUpdates {
+  readonly #dir: string
+  #settledRound = 0
+  #kept: readonly number[] = []
+  readonly #changes = new SerialQueue()
+
+  constructor(dir: string) {
+    this.#dir = dir
+  }
+
+  async open(): Promise<void> {
+    await this.#change(async () => {
+      await mkdir(this.#dir, { recursive: true })
+    })
+  }
+
+  /** The rounds with a stored update, ascending. */
+  get rounds(): readonly number[] {
+    return this.#kept
+  }
+
+  /** Returns this round's update if it is stored, matches its digest and, if given, was trained from `parameters`. */
+  async find(round: number, parameters?: string): Promise<StoredUpdate | undefined> {
+    const update = await this.#read(round)
+    if (!update) return undefined
+    if (parameters !== undefined && update.parameters !== parameters) return undefined
+    const path = this.#path(round)
+    const digest = await computeFileDigest(path).catch(() => undefined)
+    return digest === update.digest ? { update, path } : undefined
+  }
+
+  /** Whether this round's update may still be needed, because the round is not known to be settled. */
+  isUnsettled(round: number): boolean {
+    return round > this.#settledRound
+  }
+
+  /** Stores the update. Call it before the outbox replaces that update. Idempotent. */
+  async store({ update, path }: StoredUpdate): Promise<void> {
+    await this.#change(async () => {
+      const { round } = update
+      if (!this.isUnsettled(round)) return
+      // An existing copy may be the only one left, so replace it atomically.
+      const copy = `${this.#path(round)}.new`
+      await rm(copy, { force: true })
+      await link(path, copy)
+      await rename(copy, this.#path(round))
+      // rename() does nothing if both names link to the same file, which leaves the temporary name behind.
+      await rm(copy, { force: true })
+      await writeDurably(join(this.#dir, `${round}.json`), JSON.stringify(update))
+      const kept = await this.#listRounds()
+      for (const old of kept.slice(0, Math.max(0, kept.length - MAX_KEPT))) await this.#drop(old)
+    })
+  }
+
+  /** Deletes the updates of rounds up to and including this one. */
+  async settle(settledRound: number): Promise<void> {
+    if (settledRound <= this.#settledRound) return
+    this.#settledRound = settledRound
+    await this.#change(async () => {
+      for (const round of await this.#listRounds()) if (round <= settledRound) await this.#drop(round)
+    })
+  }
+
+  async #drop(round: number): Promise<void> {
+    await rm(join(this.#dir, `${round}.json`), { force: true })
+    await rm(this.#path(round), { force: true })
+  }
+
+  #path(round: number): string {
+    return join(this.#dir, `${round}.update`)
+  }
+
+  /** The rounds on disk, ascending. */
+  async #listRounds(): Promise<number[]> {
+    const names = await readdir(this.#dir)
+    return names
+      .flatMap((name) => RECORD_NAME.exec(name)?.[1] ?? [])
+      .map(Number)
+      .sort((a, b) => a - b)
+  }
+
+  async #read(round: number): Promise<FinishedUpdate | undefined> {
+    return await readRecord(join(this.#dir, `${round}.json`), FinishedUpdate)
+  }
+
+  async #change(change: () => Promise<void>): Promise<void> {
+    await this.#changes.run(async () => {
+      await change()
+      this.#kept = await this.#listRounds()
+    })
+  }
+}

@@ -1,0 +1,98 @@
+// A pure function that decides how a participant reacts to an assignment. The hub resends assignments after a
+// reconnect, so handling is idempotent, and the newest assignment always wins.
+import type {
+  Assignment,
+  EvaluateAssignment,
+  ParticipantMessage,
+  SurveyAssignment,
+  TrainAssignment,
+} from '#federation/wire/generated/tributary.ts'
+import { WAITING_IDLE_REASONS } from '#federation/wire/protocol.ts'
+
+export type Work = GraphWork | { readonly kind: 'survey'; readonly value: SurveyAssignment }
+
+/** Work that needs the campaign's compiled graphs. */
+export type GraphWork =
+  | { readonly kind: 'train'; readonly value: TrainAssignment }
+  | { readonly kind: 'evaluate'; readonly value: EvaluateAssignment }
+
+/** The outcome of the last completed work. */
+export interface WorkOutcome {
+  readonly key: string
+  readonly deadlineUnixMs: number
+  /** The reply sent on the stream. Absent after a successful training, where the upload is the reply. */
+  readonly message?: ParticipantMessage
+}
+
+export interface ParticipantState {
+  /** Key of the work in progress. */
+  readonly running?: string
+  readonly answered?: WorkOutcome
+}
+
+export type Reaction =
+  | { readonly kind: 'carryOn' }
+  | { readonly kind: 'start'; readonly key: string; readonly work: Work }
+  | { readonly kind: 'repeatAnswer'; readonly message: ParticipantMessage }
+  | { readonly kind: 'stop'; readonly reason: string }
+  | { readonly kind: 'finish'; readonly reason: string }
+
+export function decideReaction(state: ParticipantState, assignment: Assignment): Reaction {
+  const { kind } = assignment
+  switch (kind?.$case) {
+    case 'idle': {
+      const { reason } = kind.value
+      return WAITING_IDLE_REASONS.has(reason) ? { kind: 'carryOn' } : { kind: 'stop', reason }
+    }
+    case 'finished':
+      return { kind: 'finish', reason: kind.value.reason }
+    case 'train':
+      return reactToWork(state, { kind: 'train', value: kind.value })
+    case 'evaluate':
+      return reactToWork(state, { kind: 'evaluate', value: kind.value })
+    case 'survey':
+      return reactToWork(state, { kind: 'survey', value: kind.value })
+    case 'parent':
+      // A change of parent does not affect the current work.
+      return { kind: 'carryOn' }
+    case undefined:
+      // An assignment kind that only a newer hub knows.
+      return { kind: 'stop', reason: 'this version does not support the assignment kind' }
+  }
+}
+
+function reactToWork({ running, answered }: ParticipantState, work: Work): Reaction {
+  const key = workKey(work)
+  if (running === key) return { kind: 'carryOn' }
+  // A new deadline means a new attempt at the round, so failed work is retried.
+  const sameAttempt = answered?.key === key && answered.deadlineUnixMs === work.value.deadlineUnixMs
+  if (running !== undefined || !sameAttempt) return { kind: 'start', key, work }
+  return answered.message ? { kind: 'repeatAnswer', message: answered.message } : { kind: 'carryOn' }
+}
+
+/** Identifies the work: two assignments have the same key exactly if one result answers both. Ignores the deadline. */
+export function workKey(work: Work): string {
+  if (work.kind === 'survey') return JSON.stringify([work.kind, work.value.round, work.value.minimumSamples])
+  const { round, graphs, parameters, training } = work.value
+  return JSON.stringify([
+    work.kind,
+    round,
+    [graphs?.manifest?.digest, graphs?.trainingStep?.digest, graphs?.evaluation?.digest],
+    // Absent without adapters: keys that older releases stored must still match.
+    ...(graphs?.base ? [graphs.base.digest] : []),
+    [graphs?.personalManifest?.digest, graphs?.personalTrainingStep?.digest],
+    parameters?.digest,
+    training && [
+      training.epochs,
+      training.learningRate,
+      training.seed,
+      training.holdoutFraction,
+      training.holdoutSplit,
+    ],
+    work.kind === 'train' && [
+      work.value.serverControl?.digest,
+      work.value.measureInitialLoss,
+      work.value.transfer,
+    ],
+  ])
+}

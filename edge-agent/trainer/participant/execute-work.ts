@@ -1,0 +1,214 @@
+// Executes an assignment: downloads its blobs, trains or evaluates, and uploads the update. Blobs are cached while an
+// assignment references them. After a restart or a change of parent, a finished update is resent, not retrained.
+import { readdir, rm } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+
+import { blobFile, DownloadError, downloadBlob } from '#federation/wire/transfer/download.ts'
+import type {
+  Blob,
+  CompiledGraphs,
+  EvaluateAssignment,
+  LocalTraining,
+  ParticipantMessage,
+  SurveyAssignment,
+  TrainAssignment,
+} from '#federation/wire/generated/tributary.ts'
+import type { VerifiedFiles } from '#federation/wire/transfer/verified-files.ts'
+import { listGraphBlobs } from '#federation/wire/graphs.ts'
+
+import type { Work } from './assignments.ts'
+import { describeDataFreeError } from '#lib/redact-errors.ts'
+import { requireField, TrainingFailure } from '#federation/wire/training-failures.ts'
+import { resolveGraphFiles } from './graph-files.ts'
+import { getSplitSettings, getTrainSettings } from './job-settings.ts'
+import type { EvaluateJob, GraphFiles, TrainJob, Trainer, TrainerProgress } from '../jobs.ts'
+import type { FinishedUpdate } from '../outbox/outbox.ts'
+import { reconstructParameters } from './parameter-deltas.ts'
+import { type SendContext, retryLogger, submitUpdate, recoverLastUpdate } from '../outbox/submit-update.ts'
+import type { StoredUpdate, UnsettledUpdates } from '../outbox/unsettled.ts'
+
+export interface WorkContext extends SendContext {
+  readonly trainer: Trainer
+  readonly blobFolder: string
+  readonly verified: VerifiedFiles
+  readonly unsettled: UnsettledUpdates
+  /** Whether updates may have gone to an edge controller, and could therefore be lost with it. */
+  readonly hasSeenController: () => boolean
+  /** Reports the stored updates to the current parent. */
+  readonly reportKept: () => void
+  /** Sends a best-effort message. */
+  readonly notify: (message: ParticipantMessage) => void
+}
+
+/** An assignment whose blobs are all on disk, in the form that the trainer needs. */
+interface Prepared {
+  readonly graphs: GraphFiles
+  readonly parameters: string
+  readonly parametersDigest: string
+  readonly training: LocalTraining
+  readonly serverControl: string | undefined
+}
+
+export async function executeWork(
+  context: WorkContext,
+  work: Work,
+  key: string,
+  signal: AbortSignal,
+): Promise<ParticipantMessage | undefined> {
+  if (work.kind === 'survey') return await survey(context, work.value, signal)
+  if (work.kind === 'evaluate') return await evaluate(context, work.value, signal)
+  const campaignKey = `${context.campaign} ${key}`
+  const found = await findFinished(context, work.value, campaignKey)
+  const stored = found ?? (await train(context, work.value, campaignKey, signal))
+  await submitUpdate(context, { ...stored, neverSent: found === undefined }, signal)
+  return undefined
+}
+
+/** Finds an already finished update for this assignment, whichever parent it was trained for. */
+async function findFinished(
+  { outbox, unsettled }: WorkContext,
+  { round, parameters }: TrainAssignment,
+  key: string,
+): Promise<StoredUpdate | undefined> {
+  const update = await outbox.find(key)
+  if (update) return { update, path: outbox.path(update) }
+  return await unsettled.find(round, parameters?.digest ?? '')
+}
+
+/** Saves the outbox's update before it is replaced, because a parent may still request it. */
+async function retainLastUpdate(
+  { outbox, unsettled, hasSeenController }: WorkContext,
+  round: number,
+): Promise<void> {
+  const last = hasSeenController() ? await outbox.newest() : undefined
+  if (!last || last.round === round || !unsettled.isUnsettled(last.round)) return
+  const update = await outbox.find(last.key)
+  if (update) await unsettled.store({ update, path: outbox.path(update) })
+}
+
+async function train(
+  context: WorkContext,
+  assignment: TrainAssignment,
+  key: string,
+  signal: AbortSignal,
+): Promise<StoredUpdate> {
+  const { round } = assignment
+  await recoverLastUpdate(context, signal)
+  await context.state.dropPending()
+  await retainLastUpdate(context, round)
+  const prepared = await prepare(context, assignment, signal)
+  const { training, serverControl, parametersDigest } = prepared
+  const file = `${round}.update`
+  const job: TrainJob = {
+    kind: 'train',
+    ...(await getCommonJobFields(context, prepared)),
+    ...getTrainSettings(assignment, training, context.node),
+    serverControl,
+    stateFolder: context.state.folder,
+    outputFolder: context.outbox.folder,
+    outputName: file,
+  }
+  const report = (progress: TrainerProgress) => {
+    context.notify({ kind: { $case: 'progress', value: { round, ...progress } } })
+  }
+  const answer = await context.trainer.train(job, report, signal)
+  const update: FinishedUpdate = { round, parameters: parametersDigest, key, file, ...answer }
+  await context.outbox.put(update)
+  context.reportKept()
+  context.log.info(
+    { round, samples: update.samples, loss: update.loss, bytes: update.size },
+    'training finished',
+  )
+  return { update, path: context.outbox.path(update) }
+}
+
+async function evaluate(
+  context: WorkContext,
+  assignment: EvaluateAssignment,
+  signal: AbortSignal,
+): Promise<ParticipantMessage> {
+  const { round } = assignment
+  // The local parameters must reflect the last accepted update.
+  await recoverLastUpdate(context, signal)
+  const prepared = await prepare(context, assignment, signal)
+  const job: EvaluateJob = { kind: 'evaluate', ...(await getCommonJobFields(context, prepared)) }
+  const answer = await context.trainer.evaluate(job, signal)
+  const { parametersDigest } = prepared
+  return { kind: { $case: 'evaluation', value: { round, parametersDigest, ...answer } } }
+}
+
+async function survey(
+  { trainer }: WorkContext,
+  { round, training, minimumSamples, columns }: SurveyAssignment,
+  signal: AbortSignal,
+): Promise<ParticipantMessage> {
+  const settings = getSplitSettings(requireField(training, 'training'))
+  const answer = await trainer.survey({ kind: 'survey', minimumSamples, columns, ...settings }, signal)
+  return { kind: { $case: 'summary', value: { round, ...answer } } }
+}
+
+async function getCommonJobFields({ state }: WorkContext, { graphs, parameters, training }: Prepared) {
+  return {
+    graphs,
+    parameters,
+    learningRate: training.learningRate,
+    ...getSplitSettings(training),
+    state: await state.vectors(),
+  }
+}
+
+/** Downloads the blobs that the assignment references and deletes all others. */
+async function prepare(
+  context: WorkContext,
+  assignment: TrainAssignment | EvaluateAssignment,
+  signal: AbortSignal,
+): Promise<Prepared> {
+  const graphs: CompiledGraphs = requireField(assignment.graphs, 'graphs')
+  const parameters = requireField(assignment.parameters, 'parameters')
+  const training = requireField(assignment.training, 'training')
+  const fetch = async (blob: Blob | undefined, field = 'delta') =>
+    await fetchBlob(context, requireField(blob, field), signal)
+  const { blobFolder, verified } = context
+  const fetched: string[] = []
+  for (const blob of Object.values(listGraphBlobs(graphs))) fetched.push(await fetch(blob))
+  const files = resolveGraphFiles(graphs, (blob) => blobFile(blobFolder, blob))
+  const deltaContext = { blobFolder, verified, manifest: files.manifest, fetch }
+  const reconstructed = await reconstructParameters(parameters, assignment.deltas, deltaContext)
+  const path = reconstructed ?? (await fetch(parameters, 'parameters'))
+  const control = 'serverControl' in assignment ? assignment.serverControl : undefined
+  const serverControl = control && (await fetch(control, 'server_control'))
+  const kept = assignment.keptParameters && { digest: assignment.keptParameters, size: parameters.size }
+  await removeAllExcept(context.blobFolder, [
+    ...fetched,
+    path,
+    ...(serverControl ? [serverControl] : []),
+    ...(kept ? [blobFile(blobFolder, kept)] : []),
+  ])
+  return { graphs: files, parameters: path, parametersDigest: parameters.digest, training, serverControl }
+}
+
+async function fetchBlob(context: WorkContext, blob: Blob, signal: AbortSignal): Promise<string> {
+  const { http, random, blobFolder, verified } = context
+  try {
+    return await downloadBlob(blob, blobFolder, {
+      http,
+      signal,
+      random,
+      verified,
+      maxStalledAttempts: Infinity,
+      onRetry: retryLogger(context.log, 'blob download'),
+    })
+  } catch (error) {
+    if (!(error instanceof DownloadError)) throw error
+    if (error.reason === 'DiskUnusable')
+      throw new TrainingFailure('DiskUnusable', describeDataFreeError(error.cause))
+    throw new TrainingFailure('BlobRefused', error.message)
+  }
+}
+
+async function removeAllExcept(dir: string, paths: readonly string[]): Promise<void> {
+  const kept = new Set(paths.map((path) => basename(path)))
+  for (const name of await readdir(dir)) {
+    if (!kept.has(name)) await rm(join(dir, name), { force: true })
+  }
+}

@@ -1,0 +1,90 @@
+// Reconstructs the global parameters from older ones on disk and the hub's deltas, to avoid a full download. The result
+// is verified against the digest that the hub announced.
+import { readFile } from 'node:fs/promises'
+
+import { applyDelta } from '#federation/codecs/deltas/apply-delta.ts'
+import { EncodingError } from '#federation/codecs/errors.ts'
+import { updateLayout } from '#federation/codecs/layout.ts'
+import { bytesSource } from '#federation/codecs/source.ts'
+import { readManifest } from '#training/manifest.ts'
+import { computeDigest } from '#lib/digest.ts'
+import { blobFile, isBlobComplete } from '#federation/wire/transfer/download.ts'
+import { writeDurably } from '#lib/files/durable.ts'
+import type { Blob, ParameterDelta } from '#federation/wire/generated/tributary.ts'
+import type { VerifiedFiles } from '#federation/wire/transfer/verified-files.ts'
+
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+
+export interface DeltaContext {
+  readonly blobFolder: string
+  readonly verified: VerifiedFiles
+  /** Path of the graph descriptor. */
+  readonly manifest: string
+  readonly fetch: (blob: Blob) => Promise<string>
+}
+
+/**
+ * Returns the parameter file's path, or undefined if the parameters must be downloaded in full.
+ * @param deltas newest first: the first produces `parameters`, and each later one the base of the previous
+ */
+export async function reconstructParameters(
+  parameters: Blob,
+  deltas: readonly ParameterDelta[],
+  context: DeltaContext,
+): Promise<string | undefined> {
+  const { blobFolder, manifest, fetch, verified } = context
+  if (deltas.length === 0) return undefined
+  const path = blobFile(blobFolder, parameters)
+  if (await isBlobComplete(path, parameters, verified)) return path
+  const chain = await findDeltaChain(parameters, deltas, context)
+  if (!chain) return undefined
+  try {
+    const { parameters: tensors } = readManifest(JSON.parse(await readFile(manifest, 'utf8')))
+    const layout = updateLayout(tensors)
+    let values = toFloat32(chain.base)
+    for (const blob of chain.blobs) {
+      values = await applyDelta(values, bytesSource(await readFile(await fetch(blob))), layout)
+    }
+    const bytes = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
+    if (computeDigest(bytes) !== parameters.digest) return undefined
+    await writeDurably(path, bytes)
+    await verified.add(path)
+    return path
+  } catch (error) {
+    if (isUnusableDelta(error)) return undefined
+    throw error
+  }
+}
+
+/** Deltas are optional, so one that is corrupt or no longer available just causes a full download. */
+function isUnusableDelta(error: unknown): boolean {
+  if (error instanceof TrainingFailure) return error.reason === 'BlobRefused'
+  return error instanceof EncodingError || error instanceof RangeError
+}
+
+interface DeltaChain {
+  readonly base: Buffer
+  /** The deltas, in the order in which they are applied. */
+  readonly blobs: readonly Blob[]
+}
+
+/** Finds the shortest delta chain that starts from parameters on disk. */
+async function findDeltaChain(
+  { size }: Blob,
+  deltas: readonly ParameterDelta[],
+  { blobFolder, verified }: DeltaContext,
+): Promise<DeltaChain | undefined> {
+  const blobs: Blob[] = []
+  for (const { baseDigest, blob } of deltas) {
+    if (!blob) return undefined
+    blobs.unshift(blob)
+    const known = { digest: baseDigest, size }
+    const path = blobFile(blobFolder, known)
+    if (await isBlobComplete(path, known, verified)) return { base: await readFile(path), blobs }
+  }
+  return undefined
+}
+
+function toFloat32({ buffer, byteOffset, byteLength }: Buffer): Float32Array {
+  return new Float32Array(buffer.slice(byteOffset, byteOffset + byteLength))
+}

@@ -1,0 +1,168 @@
+// Entry point of the training pod: wires together the stream to its parent, the participant and the training thread.
+// Network errors are retried indefinitely; the pod stops only when the campaign finishes or on abort.
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import type { Logger } from 'pino'
+
+import { loadKernels } from '#kernels/native-kernels.ts'
+import { CrashJournal } from '#lib/process/crash-journal.ts'
+import { memoryLimit } from '#lib/process/memory.ts'
+import type { HubEndpoint } from '#federation/wire/endpoint.ts'
+import { HubHttp } from '#federation/wire/transfer/http.ts'
+import { Pacer } from '#federation/wire/transfer/pacer.ts'
+import { VerifiedFiles } from '#federation/wire/transfer/verified-files.ts'
+
+import { logDataRead } from './data/data-log.ts'
+import { ClientState } from './outbox/client-state.ts'
+import { JournaledTrainer } from './thread/journaled-trainer.ts'
+import { UpdateResender } from './outbox/update-resender.ts'
+import { JsonFile, AcceptancesRecord, ParentRecord } from '#lib/json-file.ts'
+import { Outbox } from './outbox/outbox.ts'
+import { Participant } from './participant/participant.ts'
+import { TrainerThread } from './thread/trainer-thread.ts'
+import { UnsettledUpdates } from './outbox/unsettled.ts'
+import { type UplinkListener, Uplink } from './uplink/uplink.ts'
+import { type WorkContext, executeWork } from './participant/execute-work.ts'
+
+export interface TrainOptions {
+  /** Every pod connects to the hub first, and falls back to it when an edge controller fails. */
+  readonly hub: HubEndpoint
+  readonly campaign: string
+  readonly node: string
+  /** The pod's UID, if known. */
+  readonly pod?: string | undefined
+  /** JSON; see DatasetConfiguration. */
+  readonly dataset: string
+  /** Bandwidth limit for transfers. */
+  readonly bytesPerSecond?: number | undefined
+  readonly dataFolder: string
+  readonly workFolder: string
+  /** A module that imports worker.ts. */
+  readonly threadEntry: URL
+  /** A module that imports the training runtime's shard worker. Needed only in a bundle. */
+  readonly shardEntry?: URL
+  readonly softwareVersion: string
+  readonly log: Logger
+  readonly random: () => number
+  /** Monotonic time in milliseconds. Defaults to `performance.now`. */
+  readonly now?: () => number
+  readonly signal: AbortSignal
+}
+
+/** Resolves with the parent's reason once the campaign has finished. Rejects with the signal's reason on abort. */
+export async function runTraining(options: TrainOptions): Promise<string> {
+  const { campaign, node, dataset, dataFolder, log, random } = options
+  const { outbox, state, unsettled, memories, blobFolder, journal } = await openStores(options)
+  const { hub, now = () => performance.now() } = options
+  const pacer = createPacer(options)
+  const connect = (endpoint: HubEndpoint) => new HubHttp(endpoint, { pacer })
+  const uplink = await Uplink.open({ hub, connect, stateFile: memories.parent, log, random, now })
+  logKernels(log)
+  const shardEntry = options.shardEntry?.href
+  const samplesFile = join(options.workFolder, 'samples.json')
+  const settings = { role: 'trainer', dataset, dataFolder, samplesFile, shardEntry } as const
+  const thread = new TrainerThread(options.threadEntry, settings, {
+    onRead: (read) => {
+      logDataRead(log, read)
+    },
+  })
+  const trainer = new JournaledTrainer(thread, journal, {
+    dataset,
+    softwareVersion: options.softwareVersion,
+    pod: options.pod,
+    memoryBytes: memoryLimit(),
+  })
+  const participant: Participant = new Participant(
+    async (work, key, signal) => await executeWork(context, work, key, signal),
+    log,
+  )
+  const notify = participant.notify.bind(participant)
+  const hasSeenController = () => uplink.hasSeenController
+  const shared = { campaign, node, log, random, outbox, state, unsettled }
+  const files = { blobFolder, verified: new VerifiedFiles() }
+  const shutdown = new AbortController()
+  const signal = AbortSignal.any([options.signal, shutdown.signal])
+  const resender = await UpdateResender.open({
+    ...shared,
+    stateFile: memories.acceptances,
+    connect: () => connect(hub),
+    signal,
+  })
+  const onAccepted = (round: number) => resender.markAccepted(round, uplink.controller)
+  const reportKept = () => {
+    if (uplink.hasSeenController) notify({ kind: { $case: 'kept', value: resender.listKept() } })
+  }
+  const callbacks = { notify, reportKept, onAccepted } satisfies Partial<WorkContext>
+  const context: WorkContext = { ...shared, ...files, ...callbacks, http: uplink, trainer, hasSeenController }
+  try {
+    const listener = createListener({ participant, outbox, unsettled, resender, hasSeenController }, options)
+    return await Promise.race([participant.finished, uplink.follow(listener, signal)])
+  } finally {
+    await journal.close()
+    shutdown.abort(new Error('the campaign is over'))
+    participant.stop('the process is stopping')
+    await trainer.close()
+    // Wait for pending writes: another pod may take over the directory next, and they would corrupt its state.
+    await Promise.all([participant.idle(), resender.idle()])
+    await Promise.all([memories.parent.flush(), memories.acceptances.flush()])
+  }
+}
+
+function createPacer({ bytesPerSecond }: TrainOptions): Pacer | undefined {
+  return bytesPerSecond === undefined ? undefined : new Pacer(bytesPerSecond)
+}
+
+async function openStores({ workFolder, campaign, log }: TrainOptions) {
+  const outbox = new Outbox(join(workFolder, 'outbox'))
+  await outbox.open()
+  const state = new ClientState(join(workFolder, 'state'), campaign)
+  await state.open()
+  const unsettled = new UnsettledUpdates(join(workFolder, 'unsettled'))
+  await unsettled.open()
+  const blobFolder = join(workFolder, 'blobs')
+  await mkdir(blobFolder, { recursive: true })
+  const memories = {
+    parent: new JsonFile(workFolder, 'parent.json', ParentRecord, log),
+    acceptances: new JsonFile(workFolder, 'acceptances.json', AcceptancesRecord, log),
+  }
+  const journal = await CrashJournal.open(join(workFolder, 'journal'), Date.now)
+  return { outbox, state, unsettled, blobFolder, memories, journal }
+}
+
+/** Logs on behalf of the training thread, which loads the same kernels but has no logger. */
+function logKernels(log: Logger): void {
+  const { native, description } = loadKernels()
+  if (native) log.info({ kernels: description }, 'loaded native optimizer kernels')
+  else log.warn({ kernels: description }, 'failed to load native kernels; training will be slower')
+}
+
+interface Parts {
+  readonly participant: Participant
+  readonly outbox: Outbox
+  readonly unsettled: UnsettledUpdates
+  readonly resender: UpdateResender
+  readonly hasSeenController: () => boolean
+}
+
+function createListener(
+  { participant, outbox, unsettled, resender, hasSeenController }: Parts,
+  { campaign, softwareVersion, log }: TrainOptions,
+): UplinkListener {
+  return {
+    hello: () => {
+      const newest = outbox.newestRound ?? 0
+      const round = participant.trainingRound ?? newest
+      return { campaign, softwareVersion, round, ...(hasSeenController() && { kept: resender.listKept() }) }
+    },
+    attachStream: (send) => participant.attachStream(send),
+    receive: (assignment) => participant.receive(assignment),
+    settled: (round) => {
+      resender.markSettled(round)
+      unsettled.settle(round).catch((error: unknown) => {
+        log.warn({ round, error: String(error) }, 'failed to remove settled updates')
+      })
+    },
+    wanted: (rounds) => resender.resend(rounds),
+  }
+}

@@ -1,0 +1,27 @@
+// Bulyan over Krum (El Mhamdi, Guerraoui and Rouault, ICML 2018). Runs Krum repeatedly, removing each winner, until n −
+// 2f updates are selected. Then averages, per coordinate, the n − 4f selected values closest to the median. Selection
+// is iterative, as in the paper and flwr.server.strategy.Bulyan; flwr.serverapp.strategy.Bulyan takes the n − 2f best
+// scores at once. Updates have equal weight.
+import { KrumScores } from './krum.ts'
+import { forAllParameters, ruleDefaults } from './mean.ts'
+import { squaredDistances } from './neighbors.ts'
+import type { CombineInput, MergingRule } from '../strategy.ts'
+
+export function bulyan({ byzantine }: { readonly byzantine: number }): MergingRule {
+  return {
+    ...ruleDefaults,
+    geometry: 'Pairs',
+    combine: ({ updates, geometry }: CombineInput) => {
+      const n = updates.length
+      const scores = new KrumScores(squaredDistances(geometry, n), byzantine)
+      const picked: number[] = []
+      while (picked.length < n - 2 * byzantine) {
+        const best = scores.members.reduce((a, b) => (scores.getScore(b) < scores.getScore(a) ? b : a))
+        picked.push(best)
+        scores.remove(best)
+      }
+      const members = picked.sort((a, b) => a - b)
+      return forAllParameters({ how: 'MeanAroundMedian', members, count: n - 4 * byzantine })
+    },
+  }
+}

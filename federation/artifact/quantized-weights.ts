@@ -1,0 +1,93 @@
+// The quantized part of a model delta. It reuses the hub's quantized parameter deltas, which take a few bits per
+// weight, compared with about 20 for a lossless delta. Covers only parameter tensors, in training order.
+import { applyDelta } from '../codecs/deltas/apply-delta.ts'
+import type { ByteReader, ByteWriter } from '../codecs/bytes.ts'
+import { EncodingError } from '../codecs/errors.ts'
+import { type Layout, updateLayout } from '../codecs/layout.ts'
+import { bytesSource } from '../codecs/source.ts'
+import type { Parameter } from '#training/manifest.ts'
+
+/** The quantized steps from the previous version's parameters to this version's. */
+export interface QuantizedSteps {
+  readonly parameters: readonly Pick<Parameter, 'name' | 'initializer' | 'trainable'>[]
+  /** Quantized deltas to apply in order, starting from the previous version. */
+  readonly deltas: readonly Uint8Array[]
+}
+
+export interface QuantizedTensor {
+  /** Index among the weights common to both files. */
+  readonly weight: number
+  readonly trainable: boolean
+}
+
+export interface QuantizedWeights {
+  readonly tensors: readonly QuantizedTensor[]
+  readonly deltas: readonly Uint8Array[]
+}
+
+/** Limits the decoding time on the node. */
+const MAX_DELTAS = 64
+const NONE: QuantizedWeights = { tensors: [], deltas: [] }
+
+/** @param names the weights common to both files. If any parameter is missing from them, no deltas are used. */
+export function selectQuantized(
+  names: readonly string[],
+  { parameters, deltas }: QuantizedSteps,
+): QuantizedWeights {
+  const places = new Map(names.map((name, index) => [name, index]))
+  const tensors = parameters.flatMap(({ name, trainable }) => {
+    const weight = places.get(name)
+    return weight === undefined ? [] : [{ weight, trainable }]
+  })
+  const isWhole = tensors.length === parameters.length && deltas.length <= MAX_DELTAS
+  return isWhole ? { tensors, deltas } : NONE
+}
+
+export function writeQuantized(head: ByteWriter, { tensors, deltas }: QuantizedWeights): void {
+  head.varint(deltas.length).varint(tensors.length)
+  for (const { weight, trainable } of tensors) head.varint(2 * weight + (trainable ? 1 : 0))
+}
+
+/**
+ * @param weights the number of weights common to both files
+ * @param nextDelta returns the next delta on each call
+ */
+export function readQuantized(
+  head: ByteReader,
+  weights: number,
+  nextDelta: () => Uint8Array,
+): QuantizedWeights {
+  const [steps, count] = [head.varint(), head.varint()]
+  if (steps > MAX_DELTAS || count > weights)
+    throw new EncodingError(`${steps} deltas of ${count} tensors exceed the limit`)
+  const tensors = Array.from({ length: count }, () => {
+    const field = head.varint()
+    return { weight: Math.floor(field / 2), trainable: field % 2 === 1 }
+  })
+  const named = new Set(tensors.map(({ weight }) => weight))
+  if (named.size < count || tensors.some(({ weight }) => weight >= weights))
+    throw new EncodingError('a quantized tensor index is duplicated or out of range')
+  return { tensors, deltas: Array.from({ length: steps }, nextDelta) }
+}
+
+/** Applies the quantized deltas to the base weights in place. */
+export async function applyQuantized(
+  values: Float32Array,
+  { matrices }: Layout,
+  weights: readonly { readonly shape: readonly number[] }[],
+  { tensors, deltas }: QuantizedWeights,
+): Promise<Float32Array> {
+  if (deltas.length === 0) return values
+  const getShape = (weight: number): readonly number[] => weights[weight]?.shape ?? []
+  const own = updateLayout(tensors.map(({ weight, trainable }) => ({ shape: getShape(weight), trainable })))
+  const slices = tensors.map(({ weight }, index) => {
+    const { offset = 0, length = 0 } = matrices[weight] ?? {}
+    const at = own.matrices[index]?.offset ?? 0
+    return { offset, length, at }
+  })
+  let parameters: Float32Array = new Float32Array(own.length)
+  for (const { offset, length, at } of slices) parameters.set(values.subarray(offset, offset + length), at)
+  for (const delta of deltas) parameters = await applyDelta(parameters, bytesSource(delta), own)
+  for (const { offset, length, at } of slices) values.set(parameters.subarray(at, at + length), offset)
+  return values
+}

@@ -1,0 +1,19 @@
+// Decompresses untrusted zstd frames with bounded output and window size.
+import { constants, zstdDecompressSync } from 'node:zlib'
+import { MAXIMUM_WINDOW_LOG } from './container.ts'
+import { EncodingError } from '../errors.ts'
+
+/** @param what names the input in error messages */
+export function decompress(bytes: Uint8Array, limit: number, what: string): Uint8Array {
+  try {
+    return zstdDecompressSync(bytes, {
+      maxOutputLength: limit,
+      params: { [constants.ZSTD_d_windowLogMax]: MAXIMUM_WINDOW_LOG },
+    })
+  } catch (error) {
+    throw new EncodingError(
+      `${what} is not a zstd frame of at most ${limit} bytes with a window of at most ` +
+        `${2 ** MAXIMUM_WINDOW_LOG} bytes: ${String(error)}`,
+    )
+  }
+}

@@ -1,0 +1,20 @@
+// Applies a parameter delta on a node, detecting whether it is lossless or quantized.
+import { readKind } from '../container/container-reader.ts'
+import type { Layout } from '../layout.ts'
+import { applyParameterDelta } from './lossless-delta.ts'
+import { applyQuantizedDelta } from './quantized-delta.ts'
+import { QUANTIZED_KIND } from '../quantized.ts'
+import type { ByteSource } from '../source.ts'
+
+/**
+ * Reproduces the hub's parameters bit for bit, given the same `base`.
+ * @throws EncodingError if the bytes are not a delta for this layout
+ */
+export async function applyDelta(
+  base: Float32Array,
+  delta: ByteSource,
+  layout: Layout,
+): Promise<Float32Array> {
+  const isQuantized = (await readKind(delta)) === QUANTIZED_KIND
+  return await (isQuantized ? applyQuantizedDelta : applyParameterDelta)(base, delta, layout)
+}

@@ -1,0 +1,60 @@
+// Limits the disk space that updates may use, so that records and merges still fit.
+import { toRequestError } from '../errors.ts'
+import { parseTransfer } from '../plan/plan.ts'
+import {
+  freeBytes,
+  RECORDS_RESERVE_BYTES,
+  formatMiB,
+  type DiskSpace,
+  type SpaceRequest,
+} from '../store/disk-space.ts'
+import type { Campaign } from './campaign.ts'
+
+/**
+ * Bytes reserved for records, the next merge's output and the resulting model. An edge controller needs space for its
+ * sum plus the merged parameters, which it fetches before deleting the sum.
+ */
+export function getReserveBytes({ current, strategy, plan, hubRules }: Campaign): number {
+  const merged = hubRules ? 2 : 2 + strategy.serverState.length
+  const written = DELTA_OVERHEAD[parseTransfer(plan.training).download.type]
+  const offered = hubRules ? Math.min(1, written) : written
+  return RECORDS_RESERVE_BYTES + (merged + offered) * (current?.attempt.base.size ?? 0)
+}
+
+/** Extra files per merge, in multiples of the parameter size: delta, quantized parameters, quantization error. */
+const DELTA_OVERHEAD = { Full: 0, Delta: 1, Int8: 3, Int4: 3 } as const
+
+/** Runs an upload request. If the whole update does not fit, rejects and reports DiskFull until space is free. */
+export async function withDiskSpace<T>(
+  space: DiskSpace,
+  campaign: Campaign,
+  update: Pick<SpaceRequest, 'path' | 'length' | 'offset'>,
+  work: () => Promise<T>,
+): Promise<T> {
+  const left = getReserveBytes(campaign)
+  try {
+    return await space.reserve({ ...update, directory: campaign.directory, left }, work)
+  } catch (error) {
+    const { kind, message } = toRequestError(error)
+    const needed = update.length - update.offset + left
+    const free = async (): Promise<number> => space.free(campaign.directory)
+    if (kind === 'diskFull') campaign.blockers.reportShortage({ needed, free, message })
+    throw error
+  }
+}
+
+/** Reports DiskFull until there is space for a blob that the zone's nodes need. */
+export function reportFetchShortage(campaign: Campaign, missing: number): void {
+  const message = `not enough disk space for ${formatMiB(missing)} of requested parameters, graphs or models`
+  campaign.blockers.reportShortage({
+    needed: missing,
+    free: async () => freeBytes(campaign.directory),
+    message,
+  })
+}
+
+/** Error message for a disk that has less free space than the reserve. */
+export async function describeFullDisk(campaign: Campaign): Promise<string> {
+  const free = formatMiB(await freeBytes(campaign.directory))
+  return `the disk has ${free} free; records and merging need ${formatMiB(getReserveBytes(campaign))}`
+}

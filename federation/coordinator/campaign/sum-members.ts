@@ -1,0 +1,26 @@
+// Pure helpers for the members of a zone sum: the nodes whose updates it contains. The member list has a canonical form
+// and therefore one digest. Each member counts like an update uploaded directly.
+import { computeDigest } from '#lib/digest.ts'
+import type { SumRecord, MemberRecord, UpdateRecord } from '../store/records.ts'
+
+/** Identifies a zone sum within the round it was trained from. Also the name of its directory. */
+export function sumKey(zone: string, offer: string): string {
+  return `${zone}/${offer.slice('sha256:'.length)}`
+}
+
+/** Digest of a member list, ignoring any other fields of the message. */
+export function offerDigest(members: readonly MemberRecord[]): string {
+  const list = members.map(({ node, digest, samples, steps, loss }) => [node, digest, samples, steps, loss])
+  return computeDigest(Buffer.from(JSON.stringify(list)))
+}
+
+export function toMemberUpdates(record: SumRecord): UpdateRecord[] {
+  const { tier, offer, countsIn, acceptedMs } = record
+  const through = sumKey(tier, offer)
+  const shared = { size: 0, acceptedMs, through, ...(countsIn !== undefined && { countsIn }) }
+  return record.members.map(({ node, ...facts }) => ({ participant: node, ...facts, ...shared }))
+}
+
+export function countSamples(members: readonly Pick<MemberRecord, 'samples'>[]): number {
+  return members.reduce((sum, { samples }) => sum + samples, 0)
+}

@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest'
+import type { Campaign } from '../campaign/campaign.ts'
+import type { Round } from '../campaign/round.ts'
+import { chooseDeltaBase } from './delta-base.ts'
+
+const blob = (digest: string) => ({ digest, size: 1 })
+
+it.each([
+  { learns: 'the model', graphs: {}, against: 'version' },
+  { learns: 'adapters', graphs: { base: blob('weights') }, against: 'previous round' },
+])('quantizes the last round of training $learns against the $against', ({ graphs, against }) => {
+  const campaign = {
+    plan: { round: { round: 3, rounds: 3 } },
+    download: 'Int8',
+    rounds: new Map(),
+    start: { baseDigest: 'file', parameters: blob('version'), graphs },
+  } as unknown as Campaign
+  const round = { number: 3, attempt: { base: blob('previous round') } } as unknown as Round
+  expect(chooseDeltaBase(campaign, round, undefined).attempt.base.digest).toBe(against)
+})

@@ -1,0 +1,56 @@
+// Chooses the base of quantized deltas. Normally it is the previous round. The last round is published, so its base is
+// the previous version, which agents already have.
+import { isQuantized } from '#federation/codecs/configuration.ts'
+import type { Campaign } from '../campaign/campaign.ts'
+import type { Round } from '../campaign/round.ts'
+import { isLastRound } from '../plan/plan.ts'
+import type { BlobReference } from '../store/blobs.ts'
+import type { VersionRecord } from '../store/records.ts'
+import type { DeltaBase } from './deltas.ts'
+
+/** The newest version that the campaign has published; undefined before the first. */
+export type Published = Pick<VersionRecord, 'digest' | 'round'> | undefined
+
+/** Returns the parameters against which a merged round is quantized. */
+export function chooseDeltaBase(
+  campaign: Campaign,
+  { number, attempt }: Round,
+  published: Published,
+): DeltaBase {
+  const { uid, plan, rounds, download } = campaign
+  const before = getPreviousVersion(campaign, published)?.parameters
+  const becomesVersion = isQuantized(download) && isLastRound(plan, number)
+  if (!becomesVersion || !before || before.digest === attempt.base.digest)
+    return { campaign: uid, attempt, earlier: rounds.get(number - 1)?.result?.deltas ?? [] }
+  return { campaign: uid, attempt: { ...attempt, base: before }, earlier: [] }
+}
+
+/**
+ * Returns the chain of quantized deltas from the previous version to this round. A campaign that stops early (`until`)
+ * needs one delta per round. Undefined if the chain exceeds half the parameter size, the minimum of an exact delta.
+ */
+export function findDeltaChain(
+  campaign: Campaign,
+  { result }: Pick<Round, 'result'>,
+  published: Published,
+): VersionRecord['rounding'] {
+  const { start, download } = campaign
+  const before = getPreviousVersion(campaign, published)
+  if (!start || !before || !result || !isQuantized(download)) return undefined
+  const first = result.deltas.findIndex(({ baseDigest }) => baseDigest === before.parameters.digest)
+  const deltas = result.deltas.slice(0, first + 1).map(({ blob }) => blob)
+  const bytes = deltas.reduce((sum, { size }) => sum + size, 0)
+  if (first < 0 || 2 * bytes > result.parameters.size) return undefined
+  return { baseDigest: before.digest, manifest: start.graphs.manifest, deltas: deltas.reverse() }
+}
+
+function getPreviousVersion(
+  { start, rounds }: Campaign,
+  published: Published,
+): { readonly digest: string; readonly parameters: BlobReference } | undefined {
+  // Adapters are not tensors of a version. Quantizing their whole change at once would cost accuracy and save nothing.
+  if (start?.graphs.base) return undefined
+  const digest = published?.digest ?? start?.baseDigest
+  const parameters = published ? rounds.get(published.round)?.result?.parameters : start?.parameters
+  return digest !== undefined && parameters ? { digest, parameters } : undefined
+}

@@ -1,0 +1,118 @@
+// Records evaluations, survey summaries and failures from training pods, sent directly or through an edge controller.
+// All functions are idempotent.
+import { isDigest } from '#lib/digest.ts'
+import type {
+  AggregatorMessage,
+  Conflict,
+  DataSummary,
+  EvaluationResult,
+  MemberDropped,
+  MemberFailure,
+  ParticipantFailure,
+} from '../../wire/generated/tributary.ts'
+import { validateEvaluation } from './validate-evaluation.ts'
+import { saveConflict, recordZoneDrop } from '../updates/accept-update.ts'
+import type { Campaign } from '../campaign/campaign.ts'
+import { findTrainingRound } from '../placement.ts'
+import { DataReport } from '#federation/wire/reports/data-report.ts'
+import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
+
+const MAXIMUM_REASON = 64
+const MAXIMUM_MESSAGE = 1024
+
+/** A node's message as forwarded by its edge controller. */
+type ForwardedReport = Exclude<NonNullable<AggregatorMessage['kind']>, { $case: 'hello' | 'report' }>
+
+export async function recordForwarded(
+  campaign: Campaign,
+  report: ForwardedReport,
+  nowMs: number,
+): Promise<void> {
+  switch (report.$case) {
+    case 'evaluation': {
+      const { node, result } = report.value
+      return result && recordEvaluation(campaign, node, result)
+    }
+    case 'failure': {
+      const { node, failure, attempt } = report.value
+      return failure && recordFailure(campaign, node, { ...failure, attempt })
+    }
+    case 'dropped':
+      return recordDropped(campaign, report.value)
+    case 'conflict':
+      return recordConflict(campaign, report.value, nowMs)
+  }
+}
+
+async function recordDropped(campaign: Campaign, { node, round: number }: MemberDropped): Promise<void> {
+  const round = campaign.rounds.get(number)
+  if (round) await recordZoneDrop(campaign, round, node)
+}
+
+/** @param refusedMs from the hub's clock, because edge controller clocks may be skewed */
+async function recordConflict(
+  campaign: Campaign,
+  { node: participant, round: number, acceptedDigest: accepted, refusedDigest: refused }: Conflict,
+  refusedMs: number,
+): Promise<void> {
+  const round = campaign.rounds.get(number)
+  if (!round || !isDigest(accepted) || !isDigest(refused)) return
+  await saveConflict(campaign, round, { participant, accepted, refused, refusedMs })
+}
+
+export async function recordEvaluation(
+  campaign: Campaign,
+  node: string,
+  result: EvaluationResult,
+): Promise<void> {
+  const { samples, metrics, columns } = result
+  // Unknown values from a newer release drop only these status details, not the evaluation.
+  const { data: device } = AcceleratorUse.safeParse(result.device)
+  const { data } = DataReport.safeParse(result.data)
+  const message = validateEvaluation(result)
+  if (message !== undefined) {
+    return recordFailure(campaign, node, { round: result.round, reason: 'EvaluationRefused', message })
+  }
+  await campaign.lockedFor(node, async () => {
+    const round = campaign.rounds.get(result.round)
+    if (!round?.result || round.closed || round.result.parameters.digest !== result.parametersDigest) return
+    if (!round.result.evaluators.includes(node) || round.evaluations.has(node)) return
+    await round.addEvaluation({ participant: node, samples, metrics, columns, device, data })
+  })
+  campaign.changedFor(node)
+}
+
+/** Ignored once the campaign has started. */
+export async function recordSummary(campaign: Campaign, node: string, summary: DataSummary): Promise<void> {
+  if (campaign.start || !campaign.current?.isChosen(node)) return
+  const message = campaign.survey?.add(node, summary)
+  if (message !== undefined)
+    return recordFailure(campaign, node, { round: summary.round, reason: 'SummaryRefused', message })
+  campaign.changedFor(node)
+}
+
+/** @param failure includes `attempt` if it might be redelivered during a later attempt */
+export async function recordFailure(
+  campaign: Campaign,
+  node: string,
+  failure: ParticipantFailure & Pick<MemberFailure, 'attempt'>,
+): Promise<void> {
+  await campaign.lockedFor(node, async () => {
+    const stale = findTrainingRound(campaign, node)
+    const round = failure.round === stale?.number ? stale : campaign.current
+    // Ignore failures of earlier rounds. A failure without a round applies to the current one.
+    if (!round || (failure.round !== 0 && failure.round !== round.number)) return
+    if (round !== stale && round.closed) return
+    if ((failure.attempt ?? Number.POSITIVE_INFINITY) < round.attempt.attempt) return
+    const during = round !== stale && round.result ? 'evaluation' : 'training'
+    if (round.getFailure(node)?.during === during) return
+    await round.addFailure({
+      participant: node,
+      attempt: round.attempt.attempt,
+      during,
+      reason: failure.reason.slice(0, MAXIMUM_REASON),
+      message: failure.message.slice(0, MAXIMUM_MESSAGE),
+    })
+  })
+  campaign.changedFor(node)
+}

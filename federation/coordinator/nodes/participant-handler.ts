@@ -1,0 +1,116 @@
+// Transport-independent handler for one training pod's connection. It records the pod's reports and computes its
+// assignments.
+import type {
+  Assignment,
+  KeptUpdate,
+  KeptUpdates,
+  ParticipantHello,
+  ParticipantMessage,
+} from '#federation/wire/generated/tributary.ts'
+import { WAITING_IDLE_REASONS } from '#federation/wire/protocol.ts'
+import type { Campaign } from '../campaign/campaign.ts'
+import type { Clock } from '#lib/clock.ts'
+import { RETAINED_ROUNDS } from '../placement.ts'
+import type { NodeRecord } from '../presence/presence.ts'
+import { recordLateUpdates } from '../updates/accept-update.ts'
+import { computeAssignment } from './assignment.ts'
+import { recordEvaluation, recordFailure, recordSummary } from './node-reports.ts'
+
+export interface ParticipantContext {
+  readonly campaign: Campaign
+  readonly node: string
+  readonly clock: Clock
+}
+
+export class ParticipantHandler {
+  readonly #campaign: Campaign
+  readonly #node: string
+  readonly #clock: Clock
+  readonly #helloRound: number
+  #lastAssignment = ''
+
+  constructor({ campaign, node, clock }: ParticipantContext, hello: ParticipantHello) {
+    this.#campaign = campaign
+    this.#node = node
+    this.#clock = clock
+    this.#helloRound = hello.round
+    this.#updatePresence({ stream: this, trainsFrom: hello.round, kept: sanitizeKeptUpdates(hello.kept) })
+    this.#recordLeftController(hello)
+  }
+
+  /** A pod that reconnects too late never sends its update, so record it as dropped for the status. */
+  async recordIfLate(): Promise<void> {
+    const round = this.#campaign.rounds.get(this.#helloRound)
+    if (round) await recordLateUpdates(this.#campaign, round, this.#node)
+  }
+
+  async receive({ kind }: ParticipantMessage): Promise<void> {
+    this.#updatePresence({})
+    switch (kind?.$case) {
+      case 'progress': {
+        const { round, steps, totalSteps } = kind.value
+        this.#updatePresence({ progress: { round, steps, totalSteps } })
+        break
+      }
+      case 'kept':
+        this.#updatePresence({ kept: sanitizeKeptUpdates(kind.value) })
+        this.#campaign.changedFor(this.#node)
+        break
+      case 'evaluation':
+        return recordEvaluation(this.#campaign, this.#node, kind.value)
+      case 'failure':
+        return recordFailure(this.#campaign, this.#node, kind.value)
+      case 'summary':
+        return recordSummary(this.#campaign, this.#node, kind.value)
+      case 'hello':
+      case undefined:
+    }
+  }
+
+  /** Returns the pod's assignment, or undefined if it has not changed since the last call. */
+  nextAssignment(): Assignment | undefined {
+    const assignment = computeAssignment(this.#campaign, this.#node)
+    const text = JSON.stringify(assignment)
+    if (text === this.#lastAssignment) return undefined
+    this.#lastAssignment = text
+    const { presence } = this.#campaign
+    const trainsFrom = nextTrainingRound(assignment, presence.get(this.#node).trainsFrom)
+    const isToTrain = assignment.kind?.$case === 'train'
+    presence.update(this.#node, { trainsFrom, ...(isToTrain && { assignedMs: this.#clock.now() }) })
+    return assignment
+  }
+
+  end(): void {
+    // A newer stream from the same pod may have replaced this one.
+    if (this.#campaign.presence.get(this.#node).stream !== this) return
+    this.#updatePresence({ stream: undefined })
+    this.#campaign.changedFor(this.#node)
+  }
+
+  /** Records that the pod left an unresponsive edge controller. Ignored if that controller has been replaced. */
+  #recordLeftController({ left }: ParticipantHello): void {
+    const { presence } = this.#campaign
+    const zone = presence.getZone(this.#node)
+    if (zone && zone.name === left?.tier && zone.epoch === left.epoch)
+      presence.controllers.recordUnreachable(this.#node, zone, this.#clock.now())
+  }
+
+  #updatePresence(changes: Partial<NodeRecord>): void {
+    this.#campaign.presence.update(this.#node, { ...changes, lastSeenMs: this.#clock.now() })
+  }
+}
+
+/** The round that a pod trains for after this assignment, or 0 if it abandons its training. */
+export function nextTrainingRound({ kind }: Assignment, before = 0): number {
+  if (kind?.$case === 'train') return kind.value.round
+  return kind?.$case === 'idle' && WAITING_IDLE_REASONS.has(kind.value.reason) ? before : 0
+}
+
+/** No valid zone name is longer. */
+const MAX_ZONE_NAME_LENGTH = 253
+
+/** Applies size limits to the retained updates that a pod reports. */
+export function sanitizeKeptUpdates(kept: KeptUpdates | undefined): KeptUpdate[] {
+  const updates = (kept?.updates ?? []).slice(0, RETAINED_ROUNDS)
+  return updates.filter(({ acceptedBy }) => (acceptedBy?.tier.length ?? 0) <= MAX_ZONE_NAME_LENGTH)
+}

@@ -1,0 +1,36 @@
+// Connects the connection limits to metrics, and logs rejections at most once a minute.
+import type { Logger } from 'pino'
+import type { Clock } from '#lib/clock.ts'
+import { DEFAULT_MAX_CONNECTIONS, type ConnectionLimits, type RejectionReason } from './connections.ts'
+import type { HubMetrics } from './metrics.ts'
+
+const LOG_EVERY_MS = 60_000
+
+interface Instrumentation {
+  readonly metrics: Pick<HubMetrics, 'connections' | 'connectionsRefused'>
+  readonly logger: Logger
+  readonly clock: Clock
+}
+
+export function createConnectionLimits(
+  { metrics, logger, clock }: Instrumentation,
+  most = DEFAULT_MAX_CONNECTIONS,
+): ConnectionLimits {
+  let loggedMs = -Infinity
+  const log = (reason: RejectionReason): void => {
+    if (clock.now() - loggedMs < LOG_EVERY_MS) return
+    loggedMs = clock.now()
+    logger.warn(
+      { reason, most },
+      'connection limit reached; rejecting connections (more memory raises the limit)',
+    )
+  }
+  return {
+    maxConnections: most,
+    onCount: (open) => metrics.connections.set(open),
+    onRejected: (reason) => {
+      metrics.connectionsRefused.inc({ reason })
+      log(reason)
+    },
+  }
+}

@@ -1,0 +1,143 @@
+// Reserves disk space for uploads. An update is admitted only if it leaves enough for records and for a merge, which
+// frees more than it uses, so a disk filled by updates recovers on its own. The whole update must fit, so that started
+// uploads can finish. Idle partial uploads are evicted when space is short.
+import { statfs } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import type { Clock } from '#lib/clock.ts'
+import { RequestError } from '../errors.ts'
+import { getFileSize } from '#lib/files/records.ts'
+import { reclaimSpace } from '#lib/files/reclaim-space.ts'
+
+/** Space reserved for records (plans, acceptances, commits), a few hundred bytes per node and round. */
+export const RECORDS_RESERVE_BYTES = 8 * 1024 * 1024
+
+/** Free bytes on the file system that contains this directory. */
+export async function freeBytes(directory: string): Promise<number> {
+  const { bavail, bsize } = await statfs(directory)
+  return bavail * bsize
+}
+
+export function formatMiB(bytes: number): string {
+  return `${(Math.max(0, bytes) / 1024 / 1024).toFixed(1)} MiB`
+}
+
+/** An update about to be uploaded, in one or more requests. */
+export interface SpaceRequest {
+  /** Any directory on the target file system. */
+  readonly directory: string
+  /** Destination file. No other upload in progress uses the same directory. */
+  readonly path: string
+  /** Total size of the update; `offset` bytes of it are already stored. */
+  readonly length: number
+  readonly offset: number
+  /** Bytes that must remain free once the update is complete. */
+  readonly left: number
+}
+
+export interface DiskSpaceContext {
+  readonly clock: Clock
+  /** Deletes partial uploads in idle directories. */
+  readonly dropPartials: (isIdle: (dir: string) => boolean) => Promise<void>
+}
+
+/** How long a reservation lasts between two requests. An active client returns within 30 s. */
+const RESERVATION_TTL_MS = 60_000
+
+export class DiskSpace {
+  readonly #context: DiskSpaceContext
+  /** Outstanding bytes by upload directory. Bytes written by a running request are not yet subtracted. */
+  readonly #reservations = new Map<string, { readonly bytes: number; readonly untilMs: number }>()
+  #dropping: Promise<void> | undefined
+
+  constructor(context: DiskSpaceContext) {
+    this.#context = context
+  }
+
+  /**
+   * Runs an upload request and keeps space reserved for the rest of the update. Rejects with DiskFull before writing
+   * anything if the whole update does not fit.
+   */
+  async reserve<T>(request: SpaceRequest, work: () => Promise<T>): Promise<T> {
+    const dir = dirname(request.path)
+    const bytes = request.length - request.offset
+    const isReserved = !this.#isIdle(dir) && (this.#reservations.get(dir)?.bytes ?? 0) >= bytes
+    this.#reservations.set(dir, { bytes, untilMs: Number.POSITIVE_INFINITY })
+    try {
+      await this.#ensureSpace(request, isReserved)
+    } catch (error) {
+      this.#reservations.delete(dir)
+      throw error
+    }
+    try {
+      return await work()
+    } finally {
+      await this.#reserveRemainder(request)
+    }
+  }
+
+  /** Free bytes that are not reserved for any update. */
+  async free(directory: string): Promise<number> {
+    return (await freeBytes(directory)) - this.#reservedBytes()
+  }
+
+  async #ensureSpace(request: SpaceRequest, isReserved: boolean): Promise<void> {
+    if (await this.#fits(request, isReserved)) return
+    await reclaimSpace()
+    if (await this.#fits(request, isReserved)) return
+    await this.#dropPartials()
+    if (await this.#fits(request, isReserved)) return
+    const { length, offset, left } = request
+    const free = formatMiB(await this.#freeFor(request, isReserved))
+    throw new RequestError(
+      'diskFull',
+      'DiskFull',
+      `the disk has ${free} free; an update of ${formatMiB(length - offset)} must leave ${formatMiB(left)} for records and merging`,
+      { 'retry-after': '5' },
+    )
+  }
+
+  /** Concurrent callers share one eviction pass. */
+  async #dropPartials(): Promise<void> {
+    this.#dropping ??= this.#context
+      .dropPartials((dir) => this.#isIdle(dir))
+      .finally(() => (this.#dropping = undefined))
+    return this.#dropping
+  }
+
+  async #fits(request: SpaceRequest, isReserved: boolean): Promise<boolean> {
+    return (await this.#freeFor(request, isReserved)) - (request.length - request.offset) >= request.left
+  }
+
+  /**
+   * Free bytes not reserved for other updates.
+   * @param isReserved the update has a reservation, so skip the others, whose bytes in flight would count twice
+   */
+  async #freeFor({ directory, length, offset }: SpaceRequest, isReserved: boolean): Promise<number> {
+    return isReserved ? freeBytes(directory) : (await this.free(directory)) + (length - offset)
+  }
+
+  #reservedBytes(): number {
+    let sum = 0
+    for (const [dir, { bytes }] of this.#reservations) {
+      if (this.#isIdle(dir)) this.#reservations.delete(dir)
+      else sum += bytes
+    }
+    return sum
+  }
+
+  #isIdle(dir: string): boolean {
+    return (this.#reservations.get(dir)?.untilMs ?? 0) <= this.#context.clock.now()
+  }
+
+  async #reserveRemainder({ path, length, offset }: SpaceRequest): Promise<void> {
+    const missing = length - ((await getFileSize(path)) ?? length)
+    // Never grow the reservation here. A client that restarts its upload must reserve again.
+    const bytes = Math.min(missing, length - offset)
+    if (bytes <= 0) this.#reservations.delete(dirname(path))
+    else
+      this.#reservations.set(dirname(path), {
+        bytes,
+        untilMs: this.#context.clock.now() + RESERVATION_TTL_MS,
+      })
+  }
+}

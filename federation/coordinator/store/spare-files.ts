@@ -1,0 +1,72 @@
+// Recycles the files of merged updates. Their blocks are allocated and their pages cached, so overwriting one is
+// cheaper than creating a file. Spares never use more disk than those updates did: an upload that finds none of its
+// size deletes one, and a full disk deletes all. They are removed at the next startup.
+import { rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { MAXIMUM_CHUNK_BYTES } from '#federation/wire/protocol.ts'
+import { makeDirectory, getFileSize, temporaryPath } from '#lib/files/records.ts'
+import { registerReclaimer } from '#lib/files/reclaim-space.ts'
+
+/** Smaller files are not worth recycling. */
+const MIN_FILE_BYTES = 64 * 1024
+const MAX_POOL_BYTES = 1024 * 1024 * 1024
+
+export class SpareFiles {
+  readonly #directory: string
+  /** Size by path, oldest first. */
+  readonly #spares = new Map<string, number>()
+  #bytes = 0
+
+  constructor(root: string) {
+    this.#directory = join(root, 'spares')
+  }
+
+  async open(): Promise<void> {
+    await makeDirectory(this.#directory)
+    registerReclaimer(async () => this.drop())
+  }
+
+  /** Moves a file into the pool, or deletes it if it cannot be reused. */
+  async discard(path: string): Promise<void> {
+    const size = (await getFileSize(path)) ?? 0
+    // Larger updates arrive in several requests, which never use a spare.
+    const isReusable = size >= MIN_FILE_BYTES && size <= MAXIMUM_CHUNK_BYTES
+    if (!isReusable || this.#bytes + size > MAX_POOL_BYTES) {
+      await rm(path, { force: true })
+      return
+    }
+    // Count the bytes before awaiting, because `discard` and `take` run concurrently.
+    this.#bytes += size
+    const spare = temporaryPath(join(this.#directory, 'file'))
+    try {
+      await rename(path, spare)
+      this.#spares.set(spare, size)
+    } catch (error) {
+      this.#bytes -= size
+      throw error
+    }
+  }
+
+  /** Deletes all spare files. */
+  async drop(): Promise<void> {
+    const all = [...this.#spares]
+    this.#spares.clear()
+    // Subtract instead of resetting to 0, because a concurrent `discard` has already counted its file.
+    for (const [, bytes] of all) this.#bytes -= bytes
+    for (const [spare] of all) await rm(spare, { force: true })
+  }
+
+  /** Moves a spare of exactly this size to `path`, or returns false. The file's content is arbitrary. */
+  async take(size: number, path: string): Promise<boolean> {
+    if (size < MIN_FILE_BYTES) return false
+    const all = [...this.#spares]
+    const fitting = all.find(([, bytes]) => bytes === size)
+    const [spare, bytes] = fitting ?? all[0] ?? []
+    if (spare === undefined || bytes === undefined) return false
+    this.#spares.delete(spare)
+    this.#bytes -= bytes
+    if (fitting) await rename(spare, path)
+    else await rm(spare, { force: true })
+    return fitting !== undefined
+  }
+}

@@ -1,0 +1,94 @@
+// Aggregates the nodes' data summaries in constant memory. The result is bit-identical for any order of nodes.
+import type { ColumnStatistics } from '#training/data/learned-scales.ts'
+
+import { toFixedPoint, ratio, SCALE_BITS } from './fixed-point.ts'
+import type { Summary } from './summary.ts'
+
+export interface Statistics {
+  /** Number of nodes that reported any samples. */
+  readonly nodes: number
+  readonly samples: number
+  readonly columns: ColumnStatistics[]
+  readonly classes: number[]
+}
+
+/** Exact fixed-point sums of the values and of their squares. */
+interface Sums {
+  count: bigint
+  values: bigint
+  squares: bigint
+  missing: number
+}
+
+/** An upper bound on float32 magnitudes. */
+const MAX_FLOAT32 = 3.5e38
+
+export class SurveyAggregator {
+  readonly #columns: Sums[]
+  #classes: readonly number[]
+  #nodes = 0
+  #samples = 0
+
+  constructor(columns: number, classes: number) {
+    this.#columns = Array.from({ length: columns }, () => ({
+      count: 0n,
+      values: 0n,
+      squares: 0n,
+      missing: 0,
+    }))
+    this.#classes = new Array<number>(classes).fill(0)
+  }
+
+  /** Returns an error message if the summary is invalid. */
+  validate({ samples, columns, classes }: Summary): string | undefined {
+    if (samples === 0) return undefined
+    if (columns.length !== this.#columns.length)
+      return `it reports ${columns.length} columns; the model has ${this.#columns.length}`
+    if (classes.length !== this.#classes.length)
+      return `it reports ${classes.length} classes; the model has ${this.#classes.length}`
+    const isValid = ({ count, mean, squares, missing }: Summary['columns'][number]) =>
+      count >= 0 &&
+      missing >= 0 &&
+      Math.abs(mean) <= MAX_FLOAT32 &&
+      squares >= 0 &&
+      squares <= MAX_FLOAT32 ** 2 * count
+    const wrong = columns.findIndex((column) => !isValid(column))
+    return wrong < 0 ? undefined : `it reports invalid statistics for column ${wrong + 1}`
+  }
+
+  add({ samples, columns, classes }: Summary): void {
+    if (samples === 0) return
+    this.#nodes += 1
+    this.#samples += samples
+    for (const [index, { count, mean, squares, missing }] of columns.entries()) {
+      const sums = this.#columns[index]
+      if (!sums) continue
+      const [number, middle] = [BigInt(count), toFixedPoint(mean)]
+      sums.count += number
+      sums.missing += missing
+      sums.values += number * middle
+      sums.squares += (toFixedPoint(squares) << SCALE_BITS) + number * middle * middle
+    }
+    this.#classes = this.#classes.map((sum, index) => sum + (classes[index] ?? 0))
+  }
+
+  statistics(): Statistics {
+    return {
+      nodes: this.#nodes,
+      samples: this.#samples,
+      columns: this.#columns.map(toStatistics),
+      classes: [...this.#classes],
+    }
+  }
+}
+
+function toStatistics({ count, values, squares, missing }: Sums): ColumnStatistics {
+  if (count === 0n) return { count: 0, mean: 0, deviation: 0, missing }
+  const variance = ratio(squares * count - values * values, (count * count) << (2n * SCALE_BITS))
+  return {
+    count: Number(count),
+    missing,
+    mean: ratio(values, count << SCALE_BITS),
+    deviation: Math.sqrt(variance),
+  }
+}

@@ -1,0 +1,48 @@
+// The complete list of failure reasons that a training pod reports, with their meanings. docs/api.md shows the same
+// list.
+import { isDiskUnusable } from '#lib/files/disk-errors.ts'
+
+export const FAILURE_REASONS = {
+  DatasetUnreadable:
+    'The data set cannot be read on the node: the file is missing, too large or in an unknown format, a cell is not a finite number, or a sensor has no readings yet.',
+  DatasetMismatch:
+    "The data set does not fit the model: the number of feature or label columns differs, labels are outside the loss's range, or there are too few rows to hold some out.",
+  TrainingDiverged: 'The loss or a parameter became infinite or NaN during training.',
+  GraphsUnusable:
+    'The compiled graphs or the parameters could not be loaded: they do not match the graph descriptor, or ONNX Runtime rejects them.',
+  GpuUnusable:
+    '`training.device` is GPU, but the pod finds no GPU, or the GPU fails with this model. The message says what to change.',
+  BlobRefused: 'A blob that the assignment references is missing at the hub, or the hub denies access to it.',
+  DiskUnusable:
+    "The pod's work directory is not writable: the disk is full or read-only, or permission is denied.",
+  UpdateRefused: 'The hub rejected the finished update. The message contains its reason.',
+  TrainerCrashed: 'The training thread exited without a result, usually because it ran out of memory.',
+  TrainerKilled:
+    'Training or evaluation crashed the pod twice, usually because it ran out of memory, and this pod will not retry it. The message says what to change.',
+  InternalError: 'An unexpected error. The message contains the known details.',
+} as const
+
+export type FailureReason = keyof typeof FAILURE_REASONS
+
+/** A failure that is reported to the parent. Its message leaves the node, so it must never quote the data set. */
+export class TrainingFailure extends Error {
+  override readonly name = 'TrainingFailure'
+  readonly reason: FailureReason
+
+  constructor(reason: FailureReason, message: string) {
+    super(message)
+    this.reason = reason
+  }
+}
+
+/** @param describe a function from redact-errors.ts; how much may be revealed depends on where the error was caught */
+export function toTrainingFailure(error: unknown, describe: (error: unknown) => string): TrainingFailure {
+  if (error instanceof TrainingFailure) return error
+  return new TrainingFailure(isDiskUnusable(error) ? 'DiskUnusable' : 'InternalError', describe(error))
+}
+
+/** Returns a mandatory assignment field, or throws if it is missing. */
+export function requireField<Value>(value: Value | undefined, field: string): Value {
+  if (value !== undefined) return value
+  throw new TrainingFailure('InternalError', `the hub's assignment has no ${field}`)
+}

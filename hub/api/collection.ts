@@ -1,0 +1,103 @@
+// The gRPC Collection service: collectors stream the health of their sensors and actuators. The pod's token determines
+// the node, and the namespace whose profiles the collector may report on.
+import type { ServerDuplexStream } from '@grpc/grpc-js'
+import { Gauge, type Registry } from 'prom-client'
+import type {
+  CollectionServer,
+  CollectorReport,
+  CollectorReportTaken,
+} from '#federation/wire/generated/tributary.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import type { CallContext } from '#federation/coordinator/server/grpc.ts'
+import { requireNode } from '#federation/coordinator/server/identity.ts'
+import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { handleStream, type Listener } from '#federation/coordinator/server/streams.ts'
+import { validateCollectorReport } from '../fleet/collector-report.ts'
+import type { Collectors, ProfileKey } from '../fleet/collectors.ts'
+
+export interface CollectionContext extends CallContext {
+  readonly collectors: Collectors
+  readonly metrics: HubMetrics
+  /** Called when a profile's state has changed enough to notify the operator. */
+  readonly onChange: (profile: ProfileKey) => void
+}
+
+type Call = ServerDuplexStream<CollectorReport, CollectorReportTaken>
+
+export function createCollectionService(context: CollectionContext): CollectionServer {
+  return {
+    report: handleStream(context, (call: Call, identity) => {
+      const { namespace } = identity
+      return new CollectorStream(context, call, { namespace, node: requireNode(identity) })
+    }),
+  }
+}
+
+class CollectorStream implements Listener<CollectorReport> {
+  readonly #context: CollectionContext
+  readonly #call: Call
+  readonly #from: { readonly namespace: string; readonly node: string }
+  #profile: ProfileKey | undefined
+
+  constructor(context: CollectionContext, call: Call, from: { namespace: string; node: string }) {
+    this.#context = context
+    this.#call = call
+    this.#from = from
+    context.metrics.streams.inc({ service: 'Collection' })
+  }
+
+  receive(message: CollectorReport): Promise<void> {
+    const report = validateCollectorReport(message)
+    const { namespace, node } = this.#from
+    const isFirst = this.#profile === undefined
+    this.#profile ??= { namespace, uid: report.profile }
+    if (this.#profile.uid !== report.profile) {
+      const detail = `this stream belongs to profile ${this.#profile.uid}; open a new stream for ${report.profile}`
+      throw new RequestError('invalid', 'OtherProfile', detail)
+    }
+    const hasChanged = this.#context.collectors.report(this.#profile, node, this, report)
+    if (hasChanged) this.#context.onChange(this.#profile)
+    if (isFirst) this.#call.write({})
+    return Promise.resolve()
+  }
+
+  close(): void {
+    this.#context.metrics.streams.dec({ service: 'Collection' })
+    if (this.#profile && this.#context.collectors.disconnect(this.#profile, this.#from.node, this))
+      this.#context.onChange(this.#profile)
+  }
+}
+
+const BY_REASON = [
+  { kind: 'skipped', name: 'tributary_hub_skipped_readings', what: 'Messages, readings and values dropped' },
+  {
+    kind: 'guessed',
+    name: 'tributary_hub_guessed_readings',
+    what: 'Readings and values stored with a guess',
+  },
+  { kind: 'ignored', name: 'tributary_hub_ignored_rows', what: 'Rows not acted on' },
+] as const
+
+export function registerCollectionMetrics(registry: Registry, collectors: Collectors): void {
+  new Gauge({
+    name: 'tributary_hub_collected_readings',
+    help: 'Readings of the connected collectors since each of them started, by outcome',
+    labelNames: ['outcome'],
+    registers: [registry],
+    collect() {
+      for (const [outcome, count] of collectors.counts()) this.set({ outcome }, count)
+    },
+  })
+  for (const { kind, name, what } of BY_REASON) {
+    new Gauge({
+      name,
+      help: `${what} by the connected collectors since each of them started, by reason`,
+      labelNames: ['reason'],
+      registers: [registry],
+      collect() {
+        this.reset()
+        for (const [reason, count] of Object.entries(collectors.reasons()[kind])) this.set({ reason }, count)
+      },
+    })
+  }
+}

@@ -1,0 +1,215 @@
+// The gRPC Control service, called by the operator. Every call is idempotent. The watch only names the changed object
+// and the operator rereads its state, so missed or duplicate notifications are harmless.
+import { Metadata, type ServerReadableStream, type ServerWritableStream } from '@grpc/grpc-js'
+import {
+  Change_Kind,
+  StateChanges,
+  type CampaignState,
+  type Change,
+  type ControlServer,
+  type Piece,
+  type PlanTaken,
+  type PublishRequest,
+  type WatchRequest,
+} from '#federation/wire/generated/tributary.ts'
+import { splitIntoPieces } from '#federation/wire/pieces.ts'
+import type { ChangeNotifier } from './change-notifier.ts'
+import type { Collectors, ProfileKey } from '../fleet/collectors.ts'
+import { StateSync } from './state-sync.ts'
+import { RequestError, toRequestError } from '#federation/coordinator/errors.ts'
+import {
+  handleCall,
+  getAuthorization,
+  endWithError,
+  isCancelled,
+  logUnexpected,
+  readMessages,
+  unary,
+  type CallContext,
+} from '#federation/coordinator/server/grpc.ts'
+import { requireUser } from '#federation/coordinator/server/identity.ts'
+import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { toModelVersion, unknownModel, type Model } from '../models/stored-model.ts'
+import type { Models } from '../models/models.ts'
+import type { Publication } from '../models/version-publisher.ts'
+import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
+import { validateCompletionPlan } from '#federation/coordinator/plan/completion.ts'
+import { validateCampaignPlan, validateModelPlan } from '#federation/coordinator/plan/plan.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { Campaigns } from '../campaigns/campaigns.ts'
+import { buildCampaignState, meanMetrics, unknownCampaign } from '../campaigns/campaign-state.ts'
+import { type Published, findDeltaChain } from '#federation/coordinator/merging/delta-base.ts'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+
+export interface ControlContext extends CallContext {
+  readonly models: Models
+  readonly campaigns: Campaigns
+  readonly collectors: Collectors
+  readonly changes: ChangeNotifier
+  readonly metrics: HubMetrics
+  readonly operatorUsername: string
+  /** Unique ID of this hub process. */
+  readonly instance: string
+}
+
+export function createControlService(context: ControlContext): ControlServer {
+  const { models, campaigns } = context
+  const forOperator = <Request, Response>(handler: (request: Request) => Promise<Response>) =>
+    unary<Request, Response>(context, async (request, identity: ReviewedIdentity) => {
+      requireUser(identity, context.operatorUsername)
+      return handler(request)
+    })
+  const getState = (campaign: Campaign): CampaignState =>
+    buildCampaignState(campaign, models.get(campaign.plan.modelUid)?.findNewestVersion(campaign.uid))
+  const findState = (uid: string): CampaignState => {
+    const campaign = campaigns.get(uid)
+    return campaign ? getState(campaign) : unknownCampaign(uid)
+  }
+  const stateSync = new StateSync({ ...context, getState })
+  return {
+    readState: serverStream(context, async (call) => {
+      await requireOperator(context, call)
+      for (const piece of splitIntoPieces(StateChanges.encode(stateSync.getChanges(call.request)).finish()))
+        call.write(piece)
+      call.end()
+    }),
+    sendPlan: handleCall(context, async (call: ServerReadableStream<Piece, PlanTaken>, identity) => {
+      requireUser(identity, context.operatorUsername)
+      await stateSync.applyPlan(readMessages(call))
+      return {}
+    }),
+    readCollection: forOperator(async ({ profile: uid, namespace }) =>
+      Promise.resolve(context.collectors.state({ namespace, uid })),
+    ),
+    applyModel: forOperator(async (plan) => {
+      const model = await models.apply(validateModelPlan(plan))
+      stateSync.forgetPlan(model)
+      return model.state()
+    }),
+    getModel: forOperator(async ({ uid }) => Promise.resolve(models.get(uid)?.state() ?? unknownModel(uid))),
+    deleteModel: forOperator(async ({ uid }) => models.delete(uid).then(() => ({}))),
+    orphanModel: forOperator(async ({ uid }) => models.markOrphaned(uid).then(() => ({}))),
+    applyCampaign: forOperator(async (plan) => {
+      if (plan.completion !== undefined) {
+        await campaigns.completions.save(validateCompletionPlan(plan))
+        return findState(plan.uid)
+      }
+      const campaign = await campaigns.apply(validateCampaignPlan(plan))
+      stateSync.forgetPlan(campaign)
+      return getState(campaign)
+    }),
+    getCampaign: forOperator(async ({ uid }) => Promise.resolve(findState(uid))),
+    deleteCampaign: forOperator(async ({ uid, orphaned }) => {
+      if (!orphaned) await campaigns.completions.forget(uid)
+      await campaigns.delete(uid)
+      return {}
+    }),
+    publishVersion: forOperator(async (request) => toModelVersion(await publishRound(context, request))),
+    watch: serverStream(context, (call) => watch(context, call)),
+  }
+}
+
+function serverStream<Request, Message>(
+  { logger }: ControlContext,
+  handler: (call: ServerWritableStream<Request, Message>) => Promise<void>,
+): (call: ServerWritableStream<Request, Message>) => void {
+  return (call) => {
+    handler(call).catch((error: unknown) => {
+      logUnexpected(logger, error, call.getPath())
+      endWithError(call, error)
+    })
+  }
+}
+
+async function requireOperator(
+  { identities, operatorUsername }: ControlContext,
+  { metadata }: { readonly metadata: Metadata },
+): Promise<void> {
+  requireUser(await identities.identify(getAuthorization(metadata)), operatorUsername)
+}
+
+async function watch(
+  context: ControlContext,
+  call: ServerWritableStream<WatchRequest, Change>,
+): Promise<void> {
+  await requireOperator(context, call)
+  if (isCancelled(call)) return
+  const stop = context.changes.subscribe((changes) => {
+    for (const change of changes) call.write(change)
+  })
+  // Send headers now, so the operator sees that the hub is reachable even if there are no changes to report.
+  call.sendMetadata(new Metadata())
+  context.metrics.streams.inc({ service: 'Control' })
+  call.once('close', () => {
+    stop()
+    context.metrics.streams.dec({ service: 'Control' })
+  })
+  for (const model of context.models.all()) call.write(toModelChange(model))
+  for (const campaign of context.campaigns.all()) call.write(toCampaignChange(campaign))
+  for (const profile of context.collectors.profiles()) call.write(toProfileChange(profile))
+}
+
+export function toModelChange({ plan: { namespace, name, uid } }: Model): Change {
+  return { kind: Change_Kind.MODEL, namespace, name, uid }
+}
+
+export function toCampaignChange({ plan: { namespace, name, uid } }: Campaign): Change {
+  return { kind: Change_Kind.CAMPAIGN, namespace, name, uid }
+}
+
+/** The name is empty because collectors report only the profile's UID. */
+export function toProfileChange({ namespace, uid }: ProfileKey): Change {
+  return { kind: Change_Kind.PROFILE, namespace, name: '', uid }
+}
+
+/** Records a failure in the campaign's state, where the operator reads it before retrying. */
+async function publishRound(
+  { models, campaigns }: ControlContext,
+  request: PublishRequest,
+): Promise<VersionRecord> {
+  const published = models.get(request.modelUid)?.findNewestVersion(request.campaign)
+  const publication = buildPublication(campaigns, request, published)
+  const campaign = campaigns.get(request.campaign)
+  try {
+    const version = await models.publish(request.modelUid, publication)
+    if (campaign) campaign.blockers.setPublishFailure(undefined)
+    return version
+  } catch (error) {
+    if (campaign) campaign.blockers.setPublishFailure(toRequestError(error))
+    throw error
+  }
+}
+
+function buildPublication(campaigns: Campaigns, request: PublishRequest, published: Published): Publication {
+  const campaign = campaigns.get(request.campaign)
+  if (!campaign?.start)
+    throw new RequestError('missing', 'CampaignUnknown', `campaign ${request.campaign} has not started`)
+  if (campaign.plan.modelUid !== request.modelUid) {
+    const { modelUid } = campaign.plan
+    throw new RequestError(
+      'invalid',
+      'OtherModel',
+      `campaign ${request.campaign} trains model ${modelUid}, not ${request.modelUid}`,
+    )
+  }
+  const round = campaign.rounds.get(request.round)
+  if (!round?.closed || !round.result || !round.commit) {
+    throw new RequestError(
+      'conflict',
+      'RoundNotDone',
+      `round ${request.round} of campaign ${request.campaign} is not done`,
+    )
+  }
+  return {
+    campaign: request.campaign,
+    round: request.round,
+    baseDigest: campaign.start.baseDigest,
+    modelDigest: campaign.start.model?.digest ?? campaign.start.baseDigest,
+    compilationDigest: campaign.start.graphs.manifest.digest,
+    parametersDigest: round.result.parameters.digest,
+    rounding: findDeltaChain(campaign, round, published),
+    metrics: meanMetrics([...round.evaluations.values()]),
+    participants: round.commit.updates.length,
+    samples: round.commit.updates.reduce((sum, update) => sum + update.samples, 0),
+  }
+}

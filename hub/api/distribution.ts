@@ -1,0 +1,110 @@
+// The gRPC Distribution service. An agent, identified by its token, reports its loaded models; the hub sends the
+// desired models after the first report and after each change. Sending earlier could remove or replace a version that
+// the hub has lost.
+import type { ServerDuplexStream } from '@grpc/grpc-js'
+import type {
+  AgentReport,
+  DesiredModels,
+  DistributionServer,
+  ServedModel,
+} from '#federation/wire/generated/tributary.ts'
+import { validateAgentReport } from '../fleet/agent-report.ts'
+import type { AgentStream, AgentStreams } from '../fleet/agent-streams.ts'
+import type { Fleet } from '../fleet/fleet.ts'
+import { NodeView, type NodeViewContext } from '../recovery/node-view.ts'
+import { toSwitchRules } from '../rollout/target.ts'
+import type { Clock } from '#lib/clock.ts'
+import { isCancelled, type CallContext } from '#federation/coordinator/server/grpc.ts'
+import { requireNode, requireUser } from '#federation/coordinator/server/identity.ts'
+import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { handleStream, type Listener } from '#federation/coordinator/server/streams.ts'
+
+export interface DistributionContext extends CallContext, NodeViewContext {
+  readonly fleet: Fleet
+  readonly metrics: HubMetrics
+  readonly agentUsername: string
+  readonly agents: AgentStreams
+  readonly clock: Clock
+}
+
+type Call = ServerDuplexStream<AgentReport, DesiredModels>
+
+export function createDistributionService(context: DistributionContext): DistributionServer {
+  return {
+    follow: handleStream(context, (call: Call, identity) => {
+      requireUser(identity, context.agentUsername)
+      return new AgentSession(context, call, requireNode(identity))
+    }),
+  }
+}
+
+class AgentSession implements Listener<AgentReport>, AgentStream {
+  readonly #context: DistributionContext
+  readonly #call: Call
+  readonly #node: string
+  readonly #view: NodeView
+  /** The agent's latest report; undefined before the first. */
+  #loaded: readonly ServedModel[] | undefined
+  #lastSent = ''
+  #offered: readonly unknown[] = []
+  #closed = false
+
+  constructor(context: DistributionContext, call: Call, node: string) {
+    this.#context = context
+    this.#call = call
+    this.#node = node
+    this.#view = new NodeView(context, node)
+    context.agents.add(node, this)
+    context.metrics.streams.inc({ service: 'Distribution' })
+    call.once('close', () => this.close())
+    context.fleet.setConnected(node, true)
+  }
+
+  receive(report: AgentReport): Promise<void> {
+    this.#loaded = validateAgentReport(report).models
+    // A report that arrives late on a closed stream must not replace what a newer stream reported.
+    if (this.#closed) return Promise.resolve()
+    if (this.#view.report(this.#loaded, report.stored?.envelopes)) this.update()
+    else this.#context.fleet.report(this.#node, this.#loaded)
+    return Promise.resolve()
+  }
+
+  /** Sends the node's desired models if they differ from the last message. */
+  update(): boolean {
+    if (this.#closed || isCancelled(this.#call)) return false
+    const { fleet } = this.#context
+    // Repeat the connection state and the report: a model may have been assigned to the node since they arrived.
+    fleet.setConnected(this.#node, true)
+    if (!this.#loaded) return false
+    fleet.report(this.#node, this.#loaded)
+    const models = this.#view.guard(fleet.getDesired(this.#node))
+    if (!models) return false
+    const { upload } = this.#view
+    const text = JSON.stringify([models, upload], (key, value: unknown) =>
+      key === 'deltas' ? undefined : value,
+    )
+    const offered = models.flatMap(({ deltas }) => deltas.map(({ blob }) => blob?.digest))
+    // A withdrawn delta offer needs no message, because the node already has the target version.
+    if (text === this.#lastSent && offered.every((digest) => this.#offered.includes(digest))) return false
+    this.#lastSent = text
+    this.#offered = offered
+    const nowMs = this.#context.clock.now()
+    this.#call.write({
+      models: models.map(({ handling, ...model }) => ({
+        ...model,
+        rules: handling && toSwitchRules(handling, nowMs),
+      })),
+      upload,
+    })
+    return true
+  }
+
+  close(): void {
+    if (this.#closed) return
+    this.#closed = true
+    this.#context.metrics.streams.dec({ service: 'Distribution' })
+    if (!this.#context.agents.remove(this.#node, this)) return
+    this.#view.close()
+    this.#context.fleet.setConnected(this.#node, false)
+  }
+}

@@ -1,0 +1,133 @@
+// The Control calls whose messages grow with the fleet. States are sent as diffs; plans are streamed in chunks and
+// applied once complete.
+import { computeDigest } from '#lib/digest.ts'
+import {
+  Change_Kind,
+  Plan,
+  type AgentState,
+  type CampaignState,
+  type ParticipantState,
+  type Piece,
+  type StateChanges,
+  type StateRequest,
+} from '#federation/wire/generated/tributary.ts'
+import { joinPieces } from '#federation/wire/pieces.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import type { Campaigns } from '../campaigns/campaigns.ts'
+import { unknownCampaign } from '../campaigns/campaign-state.ts'
+import { validateCompletionPlan } from '#federation/coordinator/plan/completion.ts'
+import { validateCampaignPlan, validateModelPlan } from '#federation/coordinator/plan/plan.ts'
+import { unknownModel, type Model } from '../models/stored-model.ts'
+import type { Models } from '../models/models.ts'
+import { StateDiffer } from './state-differ.ts'
+
+interface Context {
+  readonly models: Models
+  readonly campaigns: Campaigns
+  /** Unique ID of this hub process. */
+  readonly instance: string
+  readonly getState: (campaign: Campaign) => CampaignState
+}
+
+const UNKNOWN = { version: '', whole: true, gone: [], plan: '', model: undefined, campaign: undefined }
+
+export class StateSync {
+  readonly #context: Context
+  readonly #differ: StateDiffer
+  /** Digest of each object's last applied plan, so that the operator can skip resending it. */
+  readonly #plans = new WeakMap<Model | Campaign, string>()
+
+  constructor(context: Context) {
+    this.#context = context
+    this.#differ = new StateDiffer(context.instance)
+  }
+
+  getChanges({ kind, uid, version, identity }: StateRequest): StateChanges {
+    switch (kind) {
+      case Change_Kind.MODEL:
+        return this.#diffModel(uid, version)
+      case Change_Kind.CAMPAIGN: {
+        const changes = this.#diffCampaign(uid, version)
+        if (!identity || !changes.campaign) return changes
+        // Without a record this is empty, not absent, which shows the operator that this hub supports completion
+        // records.
+        const completion = this.#context.campaigns.completions.find(identity)
+        return { ...changes, campaign: { ...changes.campaign, completion } }
+      }
+      default:
+        throw new RequestError('invalid', 'KindUnknown', `kind ${kind} is neither MODEL nor CAMPAIGN`)
+    }
+  }
+
+  async applyPlan(pieces: AsyncIterable<Piece>): Promise<void> {
+    const bytes = await joinPieces(pieces).catch((error: unknown) => {
+      throw new RequestError(
+        'invalid',
+        'PlanIncomplete',
+        error instanceof Error ? error.message : String(error),
+      )
+    })
+    const { kind } = Plan.decode(bytes)
+    if (!kind)
+      throw new RequestError('invalid', 'PlanMissing', 'the plan is for neither a model nor a campaign')
+    const { models, campaigns } = this.#context
+    if (kind.$case === 'campaign' && kind.value.completion !== undefined)
+      return campaigns.completions.save(validateCompletionPlan(kind.value))
+    // Clear the digest first: if applying fails halfway, neither the old nor the new plan is known to be in effect.
+    const known = (kind.$case === 'model' ? models : campaigns).get(kind.value.uid)
+    if (known) this.forgetPlan(known)
+    const planned =
+      kind.$case === 'model'
+        ? await models.apply(validateModelPlan(kind.value))
+        : await campaigns.apply(validateCampaignPlan(kind.value))
+    this.#plans.set(planned, computeDigest(bytes))
+  }
+
+  /** Call when a plan is applied by another route, such as the unary calls of an older operator. */
+  forgetPlan(planned: Model | Campaign): void {
+    this.#plans.delete(planned)
+  }
+
+  #diffModel(uid: string, version: string): StateChanges {
+    const model = this.#context.models.get(uid)
+    if (!model) return { ...UNKNOWN, model: unknownModel(uid) }
+    const state = model.state()
+    const {
+      changed,
+      asked: _,
+      ...changes
+    } = this.#differ.diff(model, version, { states: state.agents.map(stripReportTime) })
+    const plan = this.#plans.get(model) ?? ''
+    return { ...changes, plan, model: { ...state, agents: changed }, campaign: undefined }
+  }
+
+  #diffCampaign(uid: string, version: string): StateChanges {
+    const campaign = this.#context.campaigns.get(uid)
+    if (!campaign) return { ...UNKNOWN, campaign: unknownCampaign(uid) }
+    const { participants, current, ...state } = this.#context.getState(campaign)
+    const all = { states: participants.map(stripProgress), asked: current?.participants }
+    const { changed, asked, ...changes } = this.#differ.diff(campaign, version, all)
+    const shown = current && { ...current, participants: [...asked] }
+    const response = {
+      ...changes,
+      plan: this.#plans.get(campaign) ?? '',
+      model: undefined,
+      campaign: { ...state, participants: changed, current: shown },
+    }
+    if (!campaign.plan.finished) return response
+    // Finished campaigns are rarely read again, so neither side caches their node states.
+    this.#differ.forget(campaign)
+    return { ...response, version: '' }
+  }
+}
+
+/** Clears the report time: agents resend their report every 30 s, which must not count as a change. */
+function stripReportTime(state: AgentState): AgentState {
+  return { ...state, lastReportUnixMs: 0 }
+}
+
+/** Clears the fields that change constantly during training. The operator does not use them. */
+function stripProgress(state: ParticipantState): ParticipantState {
+  return { ...state, lastSeenUnixMs: 0, steps: 0, totalSteps: 0 }
+}

@@ -1,0 +1,195 @@
+// Builds the campaign state reported to the operator, from the records on every request.
+import {
+  RoundState_Phase,
+  type CampaignState,
+  type Conflict,
+  type LateCounts,
+  type ParticipantState,
+  type RoundState,
+} from '#federation/wire/generated/tributary.ts'
+import type { EvaluationRecord, UpdateRecord } from '#federation/coordinator/store/records.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { getPhase, type Phase } from '#federation/coordinator/campaign/decide.ts'
+import { getRoundFacts } from '#federation/coordinator/campaign/round-facts.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { buildParticipantStates } from '#federation/coordinator/nodes/states.ts'
+import { RETAINED_ROUNDS } from '#federation/coordinator/placement.ts'
+import { sumFleetData } from './fleet-data.ts'
+import { groupByAccelerator } from './accelerator-usage.ts'
+import { buildZoneStates } from './zone-states.ts'
+
+const PHASES: Record<Phase, RoundState_Phase> = {
+  Collecting: RoundState_Phase.COLLECTING,
+  Merging: RoundState_Phase.MERGING,
+  Evaluating: RoundState_Phase.EVALUATING,
+  Done: RoundState_Phase.DONE,
+  Short: RoundState_Phase.SHORT,
+}
+
+/** The newest version published by a campaign. */
+interface Published {
+  readonly round: number
+  readonly version: number
+}
+
+export function buildCampaignState(campaign: Campaign, published: Published | undefined): CampaignState {
+  const finished = [...campaign.rounds.values()].filter((round) => round.closed)
+  return {
+    uid: campaign.uid,
+    known: true,
+    baseVersion: campaign.start?.baseVersion ?? 0,
+    current: campaign.current && {
+      ...buildRoundState(campaign, campaign.current),
+      participants: campaign.current.attempt.participants,
+    },
+    history: finished
+      .toSorted((a, b) => b.number - a.number)
+      .slice(0, RETAINED_ROUNDS)
+      .map((round) => buildRoundState(campaign, round)),
+    participants: withIdleRounds(campaign, buildParticipantStates(campaign)),
+    failureReason: campaign.failure?.reason ?? '',
+    failureMessage: campaign.failure?.message ?? '',
+    modelUid: campaign.plan.modelUid,
+    publishedRound: published?.round ?? 0,
+    publishedVersion: published?.version ?? 0,
+    tiers: buildZoneStates(campaign),
+    conflicts: listConflicts(campaign),
+    survey: campaign.start?.survey,
+    trainedOn: groupByAccelerator(campaign.rounds.values()),
+    data: sumFleetData(campaign.rounds.values()),
+    problem: (campaign.current ? undefined : campaign.blockers.current?.message) ?? '',
+  }
+}
+
+/** Only the hub can count idle rounds, because an edge controller sees only its own part of each round. */
+function withIdleRounds({ rounds }: Campaign, states: readonly ParticipantState[]): ParticipantState[] {
+  const newestFirst = [...rounds.values()].toSorted((a, b) => b.number - a.number)
+  return states.map((state) => {
+    const last = newestFirst.findIndex((round) => round.wasAsked(state.node))
+    return { ...state, idleRounds: last < 0 ? newestFirst.length : last }
+  })
+}
+
+/** Maximum number of conflicts reported. Each node has at most one per round. */
+const MAXIMUM_CONFLICTS = 10
+
+function listConflicts({ rounds }: Campaign): Conflict[] {
+  return [...rounds.values()]
+    .flatMap(({ number, conflicts }) =>
+      [...conflicts.values()].map((conflict) => ({ round: number, ...conflict })),
+    )
+    .toSorted((a, b) => b.refusedMs - a.refusedMs)
+    .slice(0, MAXIMUM_CONFLICTS)
+    .map(({ round, participant, accepted, refused }) => ({
+      round,
+      node: participant,
+      acceptedDigest: accepted,
+      refusedDigest: refused,
+    }))
+}
+
+export function unknownCampaign(uid: string): CampaignState {
+  return {
+    uid,
+    known: false,
+    baseVersion: 0,
+    current: undefined,
+    history: [],
+    participants: [],
+    failureReason: '',
+    failureMessage: '',
+    modelUid: '',
+    publishedRound: 0,
+    publishedVersion: 0,
+    tiers: [],
+    conflicts: [],
+    survey: undefined,
+    problem: '',
+  }
+}
+
+/** Omits participant names: ten rounds with thousands of nodes would not fit in one message. */
+function buildRoundState(campaign: Campaign, round: Round): RoundState {
+  return {
+    round: round.number,
+    attempt: round.attempt.attempt,
+    phase: PHASES[getPhase(getRoundFacts(campaign, round))],
+    ...sumContributions(round.commit?.updates ?? [...campaign.counted.get(round.number).values()]),
+    wanted: campaign.lateRule?.bufferSize ?? countExpected(campaign, round),
+    ...surveyState(campaign, round),
+    minimumUpdates: round.attempt.minimumUpdates,
+    metrics: meanMetrics([...round.evaluations.values()]),
+    evaluations: round.evaluations.size,
+    openedUnixMs: round.attempt.openedMs,
+    deadlineUnixMs: campaign.getDeadline(round),
+    closedUnixMs: closedMs(round),
+    parametersDigest: round.result?.parameters.digest ?? '',
+    participants: [],
+    ...getRoundReason(campaign, round),
+    late: countLateUpdates(campaign, round),
+  }
+}
+
+/** During the survey, `received` counts the nodes that have responded. */
+function surveyState({ survey }: Campaign, round: Round): Partial<RoundState> {
+  const { surveys, participants } = round.attempt
+  if (!surveys || !round.isCollecting()) return {}
+  return {
+    phase: RoundState_Phase.SURVEYING,
+    received: survey?.responseCount ?? 0,
+    wanted: participants.length,
+  }
+}
+
+function countLateUpdates({ counted }: Campaign, { number, dropped, updates }: Round): LateCounts {
+  const late = [...counted.get(number).values()].filter(({ trainedFrom }) => trainedFrom < number)
+  // An update rejected by an edge controller may since have arrived by another route.
+  const lost = [...dropped.keys()].filter((node) => !updates.has(node))
+  return { dropped: lost.length, counted: late.length }
+}
+
+function getRoundReason(campaign: Campaign, round: Round): Pick<RoundState, 'reason' | 'message'> {
+  if (round.isShort() && !round.commit) {
+    const message = campaign.strategy.precondition(campaign.counted.get(round.number).size)
+    const reason = round.short?.reason ?? ''
+    return { reason, message: reason === 'UpdatesNotMergeable' ? (message ?? '') : '' }
+  }
+  const found = round === campaign.current ? campaign.blockers.current : undefined
+  return { reason: found?.reason ?? '', message: found?.message ?? '' }
+}
+
+function countExpected({ counted }: Campaign, { number, attempt }: Round): number {
+  return new Set([...attempt.participants, ...counted.get(number).keys()]).size
+}
+
+function sumContributions(
+  updates: readonly Pick<UpdateRecord, 'samples' | 'loss'>[],
+): Pick<RoundState, 'received' | 'samples' | 'trainingLoss'> {
+  const samples = updates.reduce((sum, update) => sum + update.samples, 0)
+  const weightedLoss = updates.reduce((sum, update) => sum + update.samples * update.loss, 0)
+  return { received: updates.length, samples, trainingLoss: samples > 0 ? weightedLoss / samples : 0 }
+}
+
+function closedMs(round: Round): number {
+  if (round.closed) return round.closed.closedMs
+  return round.isShort() ? (round.short?.closedMs ?? 0) : 0
+}
+
+/**
+ * Sample-weighted mean of each metric over the nodes that reported it, summed in node name order. Omits means that are
+ * not finite.
+ */
+export function meanMetrics(evaluations: readonly EvaluationRecord[]): Record<string, number> {
+  const sums = new Map<string, { weighted: number; samples: number }>()
+  for (const { samples, metrics } of evaluations.toSorted((a, b) =>
+    a.participant < b.participant ? -1 : 1,
+  )) {
+    for (const [name, value] of Object.entries(metrics)) {
+      const sum = sums.get(name) ?? { weighted: 0, samples: 0 }
+      sums.set(name, { weighted: sum.weighted + samples * value, samples: sum.samples + samples })
+    }
+  }
+  const means = [...sums].map(([name, sum]) => [name, sum.weighted / sum.samples] as const)
+  const measured = means.filter(([, mean]) => Number.isFinite(mean)).sort(([a], [b]) => (a < b ? -1 : 1))
+  return Object.fromEntries(measured)
+}

@@ -1,0 +1,85 @@
+// Persists the progress of the last campaign of each namespace and name, so that a FederatedRound restored with a new
+// UID does not train again. A record outlives its campaign's data. Its text is opaque here; the operator owns it.
+import { hash } from 'node:crypto'
+import { join } from 'node:path'
+import { z } from 'zod'
+import { formatVersion } from '#lib/files/format-version.ts'
+import { SerialQueue } from '#lib/serial-queue.ts'
+import type { CampaignIdentity } from '#federation/wire/generated/tributary.ts'
+import { CompletionPlanSchema, type CheckedCompletionPlan } from '#federation/coordinator/plan/completion.ts'
+import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
+
+/** Beyond this the oldest record is dropped. Records of deleted campaigns do not count: they are removed at once. */
+const MAX_RECORDS = 4096
+
+const CompletionRecord = CompletionPlanSchema.extend({ formatVersion, recordedMs: z.number() })
+type CompletionRecord = z.infer<typeof CompletionRecord>
+
+interface Options {
+  readonly now: () => number
+  readonly onDropped: (record: Pick<CompletionRecord, 'namespace' | 'name'>) => void
+  readonly maxRecords?: number
+}
+
+export class Completions {
+  readonly #directory: string
+  readonly #options: Options
+  /** By file name, the oldest first. */
+  readonly #records = new Map<string, CompletionRecord>()
+  readonly #writes = new SerialQueue()
+
+  constructor(root: string, options: Options) {
+    this.#directory = join(root, 'completions')
+    this.#options = options
+  }
+
+  async load(): Promise<void> {
+    const records: CompletionRecord[] = []
+    for (const file of await listDirectory(this.#directory)) {
+      const record = await readRecord(join(this.#directory, file), CompletionRecord)
+      if (record) records.push(record)
+    }
+    for (const record of records.sort((a, b) => a.recordedMs - b.recordedMs))
+      this.#records.set(toFileName(record), record)
+  }
+
+  /** Empty if there is no record of this name and spec. */
+  find(identity: CampaignIdentity): string {
+    const record = this.#records.get(toFileName(identity))
+    return record?.specDigest === identity.specDigest ? record.completion : ''
+  }
+
+  /** Replaces the record of the same namespace and name. */
+  async save(plan: CheckedCompletionPlan): Promise<void> {
+    const { now, onDropped, maxRecords = MAX_RECORDS } = this.#options
+    await this.#writes.run(async () => {
+      const file = toFileName(plan)
+      const record = { ...plan, recordedMs: now() }
+      await writeRecord(join(this.#directory, file), record)
+      this.#records.delete(file)
+      this.#records.set(file, record)
+      for (const oldest of this.#records.values()) {
+        if (this.#records.size <= maxRecords) return
+        await this.#remove(oldest)
+        onDropped(oldest)
+      }
+    })
+  }
+
+  /** The FederatedRound was deleted: the next one of its name starts from round 1. */
+  async forget(uid: string): Promise<void> {
+    await this.#writes.run(async () => {
+      for (const record of this.#records.values()) if (record.uid === uid) await this.#remove(record)
+    })
+  }
+
+  async #remove(record: CompletionRecord): Promise<void> {
+    await removeTree(join(this.#directory, toFileName(record)))
+    this.#records.delete(toFileName(record))
+  }
+}
+
+/** A digest, because namespace and name together may be too long for a file name. */
+function toFileName({ namespace, name }: Pick<CampaignIdentity, 'namespace' | 'name'>): string {
+  return `${hash('sha256', `${namespace}/${name}`)}.json`
+}

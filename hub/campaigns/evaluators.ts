@@ -1,0 +1,24 @@
+// Selects the nodes that evaluate the merged parameters: all participants that did not fail in training. Nodes that are
+// still training are skipped: with FedBuff those whose update is not merged yet, otherwise those that were too slow for
+// this round.
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { findTrainingRound } from '#federation/coordinator/placement.ts'
+import { isLastRound } from '#federation/coordinator/plan/plan.ts'
+
+export function selectEvaluators(campaign: Campaign, round: Round): string[] {
+  const failed = round.failedInTraining()
+  return listCandidates(campaign, round).filter(
+    (node) => !failed.has(node) && campaign.getPod(node) !== undefined,
+  )
+}
+
+function listCandidates(campaign: Campaign, { number, attempt, commit }: Round): readonly string[] {
+  const { lateRule, plan } = campaign
+  if (lateRule?.bufferSize === undefined) {
+    return attempt.participants.filter((node) => findTrainingRound(campaign, node) === undefined)
+  }
+  const merged = commit?.updates.map(({ participant }) => participant) ?? []
+  // After the last round no more training is needed, so all participants evaluate.
+  return isLastRound(plan, number) ? [...new Set([...attempt.participants, ...merged])].sort() : merged
+}

@@ -1,0 +1,50 @@
+// Aggregates each node's latest data set report. The result's size is independent of the fleet's. Pure.
+import { type DataReport, MAX_NOTES, describeLoss, sumCounts } from '#federation/wire/reports/data-report.ts'
+import type { DataNote, FleetData } from '#federation/wire/generated/tributary.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+
+const MAX_NAMED = 50
+
+type NodeReports = readonly (readonly [node: string, report: DataReport])[]
+
+/** Undefined if no node has reported. */
+export function sumFleetData(rounds: Iterable<Pick<Round, 'number' | 'evaluations'>>): FleetData | undefined {
+  const newest = new Map<string, DataReport>()
+  for (const { evaluations } of [...rounds].sort((a, b) => a.number - b.number))
+    for (const { participant, data } of evaluations.values()) if (data) newest.set(participant, data)
+  if (newest.size === 0) return undefined
+  const reports = [...newest.values()]
+  // Filter before sorting: usually few nodes have anything to report.
+  const notable = [...newest]
+    .filter(([, { notes, skipped }]) => notes.length + Object.keys(skipped).length > 0)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+  const dropping = notable.flatMap(([node, report]) => {
+    const message = describeLoss(report)
+    return message === undefined ? [] : [{ node, message }]
+  })
+  return {
+    nodes: newest.size,
+    rows: reports.reduce((sum, { rows }) => sum + rows, 0),
+    samples: reports.reduce((sum, { samples }) => sum + samples, 0),
+    skipped: sumCounts(notable.map(([, { skipped }]) => skipped)),
+    notes: groupNotes(notable),
+    droppingNodes: dropping.length,
+    dropping: dropping.slice(0, MAX_NAMED),
+  }
+}
+
+function groupNotes(reports: NodeReports): DataNote[] {
+  const groups = new Map<string, DataNote>()
+  for (const [node, { notes }] of reports) {
+    for (const message of new Set(notes)) {
+      const group = groups.get(message) ?? { message, count: 0, node }
+      groups.set(message, { ...group, count: group.count + 1 })
+    }
+  }
+  const all = [...groups.values()].sort((a, b) => b.count - a.count)
+  const rest = all.slice(MAX_NOTES - 1)
+  if (rest.length <= 1) return all
+  const message = `${rest.length} more notes: see the training pods' logs`
+  const [{ count, node } = { count: 0, node: '' }] = rest
+  return [...all.slice(0, MAX_NOTES - 1), { message, count, node }]
+}

@@ -1,0 +1,53 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pino } from 'pino'
+import { Registry } from 'prom-client'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { referenceKernels } from '#kernels/reference-kernels.ts'
+import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { validateCampaignPlan } from '#federation/coordinator/plan/plan.ts'
+import { hubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
+import { campaignPlan } from '#federation/coordinator/testing/plans.ts'
+import { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { buildCampaignState } from './campaign-state.ts'
+import { HubStages } from './hub-stages.ts'
+
+let directory: string
+let campaign: Campaign
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'tributary-stages-'))
+  campaign = await Campaign.create(join(directory, 'campaign'), validateCampaignPlan(campaignPlan()))
+})
+afterEach(async () => rm(directory, { recursive: true, force: true }))
+
+/** Creates hub stages whose compiler fails with `error`. */
+function failingWith(error: Error): HubStages {
+  const compiler = { compile: async () => Promise.reject(error) } as Partial<ModelCompiler> as ModelCompiler
+  return new HubStages({
+    blobs: new BlobStore(directory),
+    spares: new SpareFiles(directory),
+    compiler,
+    kernels: referenceKernels,
+    clock: { now: () => 0 },
+    logger: pino({ level: 'silent' }),
+    metrics: hubMetrics(new Registry(), () => new Map()),
+    baseVersion: () => ({ version: 1, digest: `sha256:${'0'.repeat(64)}`, size: 1 }),
+    published: () => undefined,
+  })
+}
+
+it('fails a campaign whose model cannot be compiled', async () => {
+  await failingWith(new ModelRejectedError('TrainingNotPossible', 'no gradient')).prepare(campaign)
+  expect(campaign.failure).toEqual({ reason: 'TrainingNotPossible', message: 'no gradient' })
+})
+
+it.each(['ENOSPC', 'EAGAIN'])('does not fail a campaign on the transient system error %s', async (code) => {
+  const systemError = Object.assign(new Error(code), { code })
+  await expect(failingWith(systemError).prepare(campaign)).rejects.toBe(systemError)
+  expect(campaign.failure).toBeUndefined()
+  campaign.blockers.setPassFailure({ reason: 'DiskFull', message: 'the disk has 0 bytes free' })
+  expect(buildCampaignState(campaign, undefined).problem).toBe('the disk has 0 bytes free')
+})

@@ -1,0 +1,191 @@
+// The hub's campaign steps: compile the graphs, open the planned rounds, and merge each round's updates into the next
+// round's parameters.
+import type { Logger } from 'pino'
+import type { Kernels } from '#kernels/kernels.ts'
+import type { Statistics } from '#federation/survey/aggregator.ts'
+import type { Clock } from '#lib/clock.ts'
+import {
+  ModelRejectedError,
+  type CompiledTraining,
+  type ModelCompiler,
+} from '#federation/coordinator/compiler.ts'
+import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { raceAbort } from '#lib/sleep.ts'
+import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { AttemptRecord, ResultRecord, StartRecord } from '#federation/coordinator/store/records.ts'
+import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { type MergedWithDeltas, withDeltas, withoutDeltas } from '#federation/coordinator/merging/deltas.ts'
+import { chooseDeltaBase, type Published } from '#federation/coordinator/merging/delta-base.ts'
+import { selectEvaluators } from './evaluators.ts'
+import { mergeRound, type Merged } from '#federation/coordinator/merging/merging.ts'
+import { attemptToOpen } from './open-attempt.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { dropMergedBytes } from '#federation/coordinator/merging/cleanup.ts'
+import type { Stages } from '#federation/coordinator/campaign/stages.ts'
+import {
+  awaitsSurvey,
+  type BaseVersion,
+  beginTraining,
+  resolveConfiguration,
+  validateSurvey,
+} from './survey-phase.ts'
+
+export interface HubStagesContext {
+  readonly blobs: BlobStore
+  readonly spares: SpareFiles
+  readonly compiler: ModelCompiler
+  readonly kernels: Kernels
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly metrics: HubMetrics
+  /** The newest version of a model once it is admitted. */
+  readonly baseVersion: (modelUid: string) => BaseVersion | undefined
+  /** The newest version published by a campaign. */
+  readonly published: (campaign: Campaign) => Published
+}
+
+export class HubStages implements Stages {
+  readonly #context: HubStagesContext
+
+  constructor(context: HubStagesContext) {
+    this.#context = context
+  }
+
+  async prepare(campaign: Campaign): Promise<void> {
+    const { blobs, clock } = this.#context
+    if (campaign.start) return beginTraining(campaign, clock)
+    const base = this.#context.baseVersion(campaign.plan.modelUid)
+    if (campaign.failure || campaign.plan.finished || !base || awaitsSurvey(campaign, base, clock)) return
+    const survey = campaign.survey?.statistics()
+    const problem = survey && validateSurvey(campaign, survey, base)
+    if (problem) {
+      await campaign.locked(() => campaign.saveFailure(problem))
+      campaign.changed()
+      return
+    }
+    const compiled = await this.#compile(campaign, base, survey)
+    if (compiled) {
+      await blobs.hold(async () => {
+        const record = {
+          baseVersion: base.version,
+          baseDigest: base.digest,
+          graphs: await putGraphs(blobs, compiled),
+          parameters: await blobs.put(compiled.parameters),
+          trainableCount: compiled.trainableCount,
+          tensors: [...compiled.tensors],
+          localRanges: [...(compiled.localRanges ?? [])],
+          ...(compiled.model && { model: await blobs.put(compiled.model) }),
+          ...(survey && { survey }),
+        }
+        await campaign.locked(() => campaign.saveStart(record))
+      })
+      await beginTraining(campaign, clock)
+    }
+    campaign.changed()
+  }
+
+  attemptToOpen(campaign: Campaign, nowMs: number): AttemptRecord | undefined {
+    return attemptToOpen(campaign, nowMs)
+  }
+
+  async afterCommit(campaign: Campaign, round: Round): Promise<boolean> {
+    const { blobs, kernels, metrics, clock, logger, spares } = this.#context
+    const stopTimer = metrics.mergeSeconds.startTimer()
+    try {
+      await blobs.hold(async () => {
+        const merged = await mergeRound(campaign, round, { blobs, kernels })
+        const result = await this.#addDeltas(campaign, merged, round)
+        await campaign.locked(() => recordResult(campaign, round, { ...result, mergedMs: clock.now() }))
+      })
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error
+      // Merging is deterministic, so a retry would diverge too.
+      logger.warn({ err: error, campaign: campaign.uid, round: round.number }, 'merge diverged')
+      await campaign.locked(() => campaign.saveFailure({ reason: 'MergeDiverged', message: error.message }))
+      return true
+    }
+    stopTimer()
+    await dropMergedBytes(campaign, round, spares)
+    return true
+  }
+
+  /** Returns undefined and fails the campaign if the model or plan is at fault, because a retry would fail too. */
+  async #compile(
+    campaign: Campaign,
+    { digest, unlearnt: data }: BaseVersion,
+    surveyed: Statistics | undefined,
+  ): Promise<CompiledTraining | undefined> {
+    const { compiler, blobs } = this.#context
+    const { personalization } = campaign.plan.training
+    const configuration = resolveConfiguration(campaign, surveyed)
+    const survey = surveyed && data !== undefined && { survey: { data, columns: surveyed.columns } }
+    const settings = { configuration, personalization, ...survey }
+    try {
+      const { signal, uid } = campaign
+      const compiled = await raceAbort(compiler.compile(blobs.path(digest), settings, signal), signal)
+      for (const warning of compiled.warnings ?? [])
+        this.#context.logger.warn({ campaign: uid, warning }, 'training compiled with a warning')
+      return compiled
+    } catch (error) {
+      campaign.signal.throwIfAborted()
+      if (isSystemError(error)) throw error
+      this.#context.logger.warn({ err: error, campaign: campaign.uid }, 'failed to compile training graphs')
+      const message = error instanceof Error ? error.message : String(error)
+      const reason = error instanceof ModelRejectedError ? error.reason : 'CompilerFailed'
+      await campaign.locked(() => campaign.saveFailure({ reason, message }))
+      return undefined
+    }
+  }
+
+  /** Adds download deltas to the merged parameters. If that fails, the round continues without them. */
+  async #addDeltas(campaign: Campaign, merged: Merged, round: Round): Promise<MergedWithDeltas> {
+    const { uid, start, signal, download } = campaign
+    const origin = chooseDeltaBase(campaign, round, this.#context.published(campaign))
+    const context = { ...this.#context, tensors: start?.tensors ?? [], signal }
+    try {
+      return await raceAbort(withDeltas(merged, download, origin, context), signal)
+    } catch (error) {
+      signal.throwIfAborted()
+      const details = { err: error, campaign: uid, round: round.number }
+      this.#context.logger.warn(
+        details,
+        'failed to compute parameter delta; nodes will download full parameters',
+      )
+      return withoutDeltas(merged, origin)
+    }
+  }
+}
+
+/** Whether this is a transient OS error, such as a full disk or too many processes. */
+function isSystemError(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && /^E[A-Z0-9]+$/.test(String(error.code))
+}
+
+async function recordResult(
+  campaign: Campaign,
+  round: Round,
+  merged: MergedWithDeltas & Pick<ResultRecord, 'mergedMs'>,
+): Promise<void> {
+  const evaluators = selectEvaluators(campaign, round)
+  const evaluationDeadlineMs = merged.mergedMs + campaign.plan.evaluationDeadlineSeconds * 1000
+  await round.save('result', { ...merged, evaluationDeadlineMs, evaluators })
+}
+
+async function putGraphs(
+  blobs: BlobStore,
+  { manifest, trainingStep, evaluation, base, gpuStep, personal }: CompiledTraining,
+): Promise<StartRecord['graphs']> {
+  return {
+    manifest: await blobs.put(manifest),
+    trainingStep: await blobs.put(trainingStep),
+    evaluation: await blobs.put(evaluation),
+    ...(base && { base: await blobs.put(base) }),
+    ...(gpuStep && { gpuStep: await blobs.put(gpuStep) }),
+    ...(personal?.gpuStep && { personalGpuStep: await blobs.put(personal.gpuStep) }),
+    ...(personal && {
+      personalManifest: await blobs.put(personal.manifest),
+      personalTrainingStep: await blobs.put(personal.trainingStep),
+    }),
+  }
+}

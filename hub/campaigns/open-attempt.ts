@@ -1,0 +1,39 @@
+// Builds the record that opens a round or a new attempt. Later plan changes do not affect an open round. A new attempt
+// keeps the round's parameters and settings.
+import { learningRateAt } from '#training/runtime/schedule.ts'
+import { parseSchedule } from '#federation/coordinator/plan/plan.ts'
+import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+
+type Basis = Pick<AttemptRecord, 'base' | 'state' | 'learningRate' | 'population' | 'surveys'>
+
+/** Returns undefined unless the plan asks for the next round or a newer attempt. */
+export function attemptToOpen(campaign: Campaign, openedMs: number): AttemptRecord | undefined {
+  const { plan, start, survey, current } = campaign
+  const planned = plan.round
+  if (!planned || !(start ?? survey) || plan.finished) return undefined
+  const basis = current?.number === planned.round ? getAttemptBasis(campaign) : getRoundBasis(campaign)
+  if (!basis) return undefined
+  const { round, attempt, participants, minimumUpdates, deadlineSeconds } = planned
+  const deadlineMs = openedMs + deadlineSeconds * 1000
+  return { round, attempt, participants, minimumUpdates, openedMs, deadlineMs, ...basis }
+}
+
+function getAttemptBasis({ plan, current }: Campaign): Basis | undefined {
+  if (!current || current.commit || (plan.round?.attempt ?? 0) <= current.attempt.attempt) return undefined
+  const { base, state, learningRate, population, surveys } = current.attempt
+  return { base, state, learningRate, population, ...(surveys && { surveys }) }
+}
+
+function getRoundBasis({ plan, start, survey, current }: Campaign): Basis | undefined {
+  const planned = plan.round
+  const closed = current === undefined || current.closed !== undefined
+  if (!closed || planned?.round !== (current?.number ?? 0) + 1) return undefined
+  const base = current ? current.result?.parameters : (start?.parameters ?? survey?.model)
+  if (!base) return undefined
+  const { rounds, population } = planned
+  const { learningRate } = plan.training.local
+  const rate = learningRateAt(parseSchedule(plan.training), learningRate, planned.round, rounds)
+  const state = current?.result?.state ?? {}
+  return { base, state, learningRate: rate, population, ...(!start && { surveys: true }) }
+}

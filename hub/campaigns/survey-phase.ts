@@ -1,0 +1,82 @@
+// The survey phase before training, in which nodes report data statistics: when it is needed, when it ends, and how the
+// first round then continues.
+import type { Statistics } from '#federation/survey/aggregator.ts'
+import { balancedWeights } from '#training/compiler/class-weights.ts'
+import { listSurveyedColumns } from '#training/data/learned-scales.ts'
+import type { Clock } from '#lib/clock.ts'
+import { parseTraining } from '#federation/coordinator/plan/plan.ts'
+import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
+import type { CampaignFailureRecord } from '#federation/coordinator/store/records.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { Survey } from '#federation/coordinator/campaign/survey.ts'
+
+export interface BaseVersion extends BlobReference {
+  readonly version: number
+  /** The EdgeModel's data description. Present only while a survey still has to set the scales. */
+  readonly unlearnt?: string | undefined
+}
+
+/** Whether the campaign must still wait for survey responses. Starts the survey if necessary. */
+export function awaitsSurvey(
+  campaign: Campaign,
+  { unlearnt, digest, size }: BaseVersion,
+  clock: Clock,
+): boolean {
+  const { plan, current } = campaign
+  if (!plan.training.survey || (unlearnt === undefined && !isBalanced(campaign))) return false
+  // If the scales are already set, do not request column statistics.
+  const columns = unlearnt === undefined ? 0 : plan.training.survey.columns
+  const survey =
+    campaign.survey ??
+    campaign.startSurvey(new Survey({ ...plan.training.survey, columns }, { digest, size }))
+  if (!current?.isCollecting() || current.attempt.pausedMs !== undefined) return true
+  return !survey.isOver(current, campaign.getDeadline(current), clock.now())
+}
+
+/** Whether class weights are to be balanced from the survey's class counts. */
+function isBalanced({ plan }: Campaign): boolean {
+  return parseTraining(plan.training).classWeights === 'Balanced'
+}
+
+/** Returns the training configuration with class weights computed from the survey. */
+export function resolveConfiguration({ plan }: Campaign, survey: Statistics | undefined): string {
+  const { training } = plan.training
+  const configuration = parseTraining(plan.training)
+  if (configuration.classWeights !== 'Balanced' || !survey) return training
+  return JSON.stringify({ ...configuration, classWeights: balancedWeights(survey.classes) })
+}
+
+/** Returns a campaign failure if the survey result is unusable. */
+export function validateSurvey(
+  campaign: Campaign,
+  { samples, columns, classes }: Statistics,
+  { unlearnt = '' }: BaseVersion,
+): CampaignFailureRecord | undefined {
+  if (isBalanced(campaign) && classes.length === 0) {
+    const message =
+      "training.classWeights: Balanced needs the classes that the EdgeModel's spec.outputs declare"
+    return { reason: 'ClassesUndeclared', message }
+  }
+  const empty = listSurveyedColumns(unlearnt).find(({ place }) => columns[place]?.count === 0)
+  if (samples > 0 && !empty) return undefined
+  const minimum = campaign.plan.training.survey?.minimumSamples ?? 0
+  const what = samples > 0 && empty ? `values of column ${JSON.stringify(empty.name)}` : 'samples'
+  const message =
+    `no node has ${minimum} ${what}, the minimum for reporting mean and standard deviation: lower the ` +
+    `FederatedRound's spec.survey.minSamples, or declare fixed scales in the EdgeModel's spec.inputs`
+  return { reason: 'TooFewSamples', message }
+}
+
+/** Switches the first round from surveying to collecting and restarts its deadline. Idempotent. */
+export async function beginTraining(campaign: Campaign, clock: Clock): Promise<void> {
+  if (!campaign.current?.attempt.surveys) return
+  await campaign.locked(async () => {
+    const { start, current } = campaign
+    if (!start || !current?.attempt.surveys) return
+    const { surveys: _over, ...attempt } = current.attempt
+    const openedMs = clock.now()
+    const deadlineMs = openedMs + attempt.deadlineMs - attempt.openedMs
+    await current.saveAttempt({ ...attempt, base: start.parameters, openedMs, deadlineMs })
+  })
+  campaign.changed()
+}

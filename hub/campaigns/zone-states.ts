@@ -1,0 +1,55 @@
+// Builds the edge controller states reported to the operator, one short entry per zone.
+import type { TierState } from '#federation/wire/generated/tributary.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
+import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
+
+/** Maximum number of nodes named in a message. */
+const MAX_NAMED = 5
+
+export function buildZoneStates(campaign: Campaign): TierState[] {
+  return campaign.plan.tiers.map((zone) => buildZoneState(campaign, zone))
+}
+
+function buildZoneState(campaign: Campaign, zone: PlannedZone): TierState {
+  const { plan, current, startedMs } = campaign
+  const { controllers } = campaign.presence
+  const { name, epoch } = zone
+  const report = controllers.getReport(name)
+  const members = getZoneMap(plan).members(name)
+  const round = current?.number ?? 0
+  const states = report?.round === round ? [...report.participants.values()] : []
+  const received = states.filter(({ updateAccepted }) => updateAccepted)
+  return {
+    name,
+    epoch,
+    connected: controllers.isConnected(name),
+    lastSeenUnixMs: controllers.lastSeenMs(zone, startedMs),
+    round,
+    received: received.length,
+    wanted: current?.attempt.participants.filter((node) => members.has(node)).length ?? 0,
+    delivered: [...(current?.sums.values() ?? [])].some(({ tier }) => tier === name),
+    ...getZoneProblem(campaign, zone),
+  }
+}
+
+/** The problem reported by the controller, or Unreachable if its nodes cannot reach it. */
+function getZoneProblem(
+  campaign: Campaign,
+  zone: PlannedZone,
+): Pick<TierState, 'problemReason' | 'problemMessage'> {
+  const { plan } = campaign
+  const { controllers } = campaign.presence
+  const { problemReason = '', problemMessage = '' } = controllers.getReport(zone.name) ?? {}
+  const members = getZoneMap(plan).members(zone.name)
+  // Ignore nodes that left the zone or campaign, because they will never report recovery.
+  const isInZone = (node: string): boolean => members.has(node) && campaign.getPod(node) !== undefined
+  const nodes = controllers.listFallbackNodes(zone.name).filter(isInZone)
+  // Unreachable takes precedence over QuorumNotReached, which it may have caused.
+  const isExplained = problemReason === '' || problemReason === 'QuorumNotReached'
+  if (!isExplained || nodes.length === 0) return { problemReason, problemMessage }
+  const address = controllers.getEndpoint(zone)?.address ?? ''
+  const more = nodes.length > MAX_NAMED ? ` and ${nodes.length - MAX_NAMED} more` : ''
+  const message = `nodes that cannot reach ${address} fell back to the hub: ${nodes.slice(0, MAX_NAMED).join(', ')}${more}`
+  return { problemReason: 'Unreachable', problemMessage: message }
+}

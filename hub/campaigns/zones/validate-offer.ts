@@ -1,0 +1,45 @@
+// Validates an edge controller's member list against the same bounds as a node's own update.
+import { isDigest } from '#lib/digest.ts'
+import type { IntermediateOffer, Member } from '#federation/wire/generated/tributary.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import { MAXIMUM_METRIC, MAXIMUM_SAMPLES, MAXIMUM_STEPS } from '#federation/coordinator/updates/bounds.ts'
+import type { OfferRecord } from '#federation/coordinator/store/records.ts'
+
+const MAX_MEMBERS = 20_000
+
+/** Throws an error that describes the first invalid member. */
+export function validateOffer({ tier, members }: IntermediateOffer): OfferRecord {
+  if (members.length === 0 || members.length > MAX_MEMBERS) {
+    throw invalidOfferError(`it has ${members.length} members; expected 1 to ${MAX_MEMBERS}`)
+  }
+  for (const [index, member] of members.entries()) {
+    const problem = validateMember(member, members[index - 1])
+    if (problem !== undefined) throw invalidOfferError(`member "${member.node.slice(0, 64)}": ${problem}`)
+  }
+  const list = members.map(({ node, digest, samples, steps, loss }) => ({
+    node,
+    digest,
+    samples,
+    steps,
+    loss,
+  }))
+  return { tier, members: list }
+}
+
+function validateMember(
+  { node, digest, samples, steps, loss }: Member,
+  before: Member | undefined,
+): string | undefined {
+  if (before && before.node >= node) return `comes after ${before.node}; members must be sorted and unique`
+  if (!isDigest(digest)) return `digest is "${digest.slice(0, 100)}"; expected sha256:<64 hex>`
+  const isCount = (value: number, max: number): boolean =>
+    Number.isSafeInteger(value) && value >= 1 && value <= max
+  if (!isCount(samples, MAXIMUM_SAMPLES)) return `samples is ${samples}; expected 1 to ${MAXIMUM_SAMPLES}`
+  if (!isCount(steps, MAXIMUM_STEPS)) return `steps is ${steps}; expected 1 to ${MAXIMUM_STEPS}`
+  if (Math.abs(loss) <= MAXIMUM_METRIC) return undefined
+  return `loss is ${loss}; expected a finite number of at most ±${MAXIMUM_METRIC}`
+}
+
+function invalidOfferError(detail: string): RequestError {
+  return new RequestError('invalid', 'OfferInvalid', `invalid offer: ${detail}`)
+}

@@ -1,0 +1,101 @@
+// Computes an edge controller's assignment: its part of the campaign and everything it needs to run a round on its own.
+// Pure; resent whenever it changes.
+import type {
+  CampaignPlan,
+  CampaignStart,
+  MergedRound,
+  RoundBasis,
+  RoundPlan,
+  TierPlan,
+} from '#federation/wire/generated/tributary.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import type { Round } from '#federation/coordinator/campaign/round.ts'
+import { getSettledRound } from '#federation/coordinator/placement.ts'
+import type { StartRecord } from '#federation/coordinator/store/records.ts'
+import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
+import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
+
+/** @param left fraction (0 to 1) of the round's time that remained when the controller was first assigned it */
+export function buildZonePlan(
+  campaign: Campaign,
+  zone: PlannedZone,
+  left: number,
+): Omit<TierPlan, 'tokenKeys' | 'agentUsername'> {
+  const members = getZoneMap(campaign.plan).members(zone.name)
+  const round = roundToCollect(campaign)
+  const plan = buildCampaignPlan(campaign, zone, round && buildZoneRound(campaign, zone, { round, left }))
+  return {
+    epoch: zone.epoch,
+    plan,
+    start: campaign.start && toCampaignStart(campaign.start),
+    basis: round && plan.round && buildRoundBasis(campaign, round, members),
+    merged: getMergedRound(campaign, members),
+    settledRound: getSettledRound(campaign),
+  }
+}
+
+/** The round that is collecting now. Later plan changes do not alter its settings. */
+function roundToCollect({ current, plan, failure }: Campaign): Round | undefined {
+  if (!current?.isCollecting() || current.attempt.pausedMs !== undefined) return undefined
+  // The hub runs the survey itself.
+  if (current.attempt.surveys) return undefined
+  return plan.finished || failure ? undefined : current
+}
+
+function buildZoneRound(
+  { plan }: Campaign,
+  zone: PlannedZone,
+  { round: { attempt }, left }: { round: Round; left: number },
+): RoundPlan | undefined {
+  const members = getZoneMap(plan).members(zone.name)
+  const participants = attempt.participants.filter((node) => members.has(node))
+  if (participants.length === 0) return undefined
+  return {
+    round: attempt.round,
+    attempt: attempt.attempt,
+    participants,
+    minimumUpdates: Math.min(zone.minimumUpdates, participants.length),
+    // A controller that starts mid-round gets less time, or its sum would arrive after the round closes.
+    deadlineSeconds: Math.max(1, Math.ceil(zone.deadlineSeconds * left)),
+    rounds: Math.max(attempt.round, plan.round?.rounds ?? 0),
+    population: attempt.population,
+  }
+}
+
+function buildCampaignPlan(
+  { plan }: Campaign,
+  { name }: PlannedZone,
+  round: RoundPlan | undefined,
+): CampaignPlan {
+  const members = getZoneMap(plan).members(name)
+  const participants = plan.participants.filter(({ node }) => members.has(node))
+  return { ...plan, participants, round, tiers: [] }
+}
+
+function toCampaignStart({ tensors, localRanges, ...start }: StartRecord): CampaignStart {
+  const shapes = tensors.map(({ shape, trainable }) => ({ dimensions: shape, trainable }))
+  return { ...start, tensors: shapes, localRanges }
+}
+
+function buildRoundBasis(campaign: Campaign, round: Round, members: ReadonlySet<string>): RoundBasis {
+  const { counted: updates, rounds } = campaign
+  const { base, learningRate, population } = round.attempt
+  const counted = [...updates.get(round.number).keys()].filter((node) => members.has(node)).sort()
+  // Only nodes connected to the hub; the others report failures to the controller directly.
+  const failed = [...round.failedInTraining()]
+    .filter((node) => members.has(node) && campaign.presence.getRoute(node).to === 'here')
+    .sort()
+  const deltas = rounds.get(round.number - 1)?.result?.deltas ?? []
+  return { round: round.number, parameters: base, learningRate, population, deltas, counted, failed }
+}
+
+function getMergedRound({ rounds }: Campaign, members: ReadonlySet<string>): MergedRound | undefined {
+  const merged = [...rounds.values()].filter(({ result }) => result)
+  const newest = merged.reduce<Round | undefined>((a, b) => (a && a.number > b.number ? a : b), undefined)
+  if (!newest?.result) return undefined
+  const { parameters, deltas, evaluationDeadlineMs } = newest.result
+  const missing = newest.closed ? [] : newest.missingEvaluations()
+  const evaluators = missing.filter((node) => members.has(node))
+  const shared = { round: newest.number, parameters, deltas, evaluators }
+  return { ...shared, evaluationDeadlineUnixMs: evaluationDeadlineMs }
+}

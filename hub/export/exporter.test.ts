@@ -1,0 +1,194 @@
+import { describe, expect, it } from 'vitest'
+import { computeDigest } from '#lib/digest.ts'
+import type { Send } from '../http-client.ts'
+import { bytesContent, type ExportedVersion } from './exported-version.ts'
+import type { Bucket, Credentials } from './credentials.ts'
+import { createExporter } from './exporter.ts'
+import { fakeBucket, fakeRegistry, type FakeServer } from './testing/fake-servers.ts'
+
+const MODEL = Buffer.from('the model')
+const SIGNED = Buffer.from('{"payload":"the manifest"}')
+const NOW = Date.parse('2023-11-14T22:13:20Z')
+const LOGIN = Buffer.from('hub:secret').toString('base64')
+
+function aVersion(changes: { version?: number; model?: Buffer; signed?: Buffer } = {}): ExportedVersion {
+  const { version = 5, model = MODEL, signed = SIGNED } = changes
+  const contents = { model: bytesContent(model), manifest: bytesContent(signed) }
+  return { namespace: 'city', name: 'digits', version, createdMs: NOW, ...contents }
+}
+
+const BUCKET: Bucket = {
+  ...{ endpoint: 'https://s3.example', region: 'eu-1', sessionToken: undefined },
+  ...{ accessKeyId: 'key', secretAccessKey: 'secret' },
+}
+
+const credentials: Credentials = {
+  registry: async (host) => {
+    const origin = `https://${host}`
+    return Promise.resolve({ origin, login: LOGIN, isAllowed: (url) => url.startsWith(`${origin}/`) })
+  },
+  bucket: async () => Promise.resolve(BUCKET),
+}
+
+async function exportVersion(to: Send, uri: string, version = aVersion()): Promise<string> {
+  const copy = createExporter({ credentials, send: to, now: () => NOW })
+  return copy(uri, version, new AbortController().signal)
+}
+
+const read = ({ objects: kept }: FakeServer, path: string): unknown =>
+  JSON.parse(kept.get(path)?.toString() ?? 'null')
+
+interface Manifest {
+  artifactType: string
+  layers: { digest: string; annotations: Record<string, string> }[]
+  subject?: { digest: string }
+}
+interface Index {
+  manifests: { digest: string; artifactType?: string }[]
+}
+
+const REPOSITORY = '/v2/models/city/digits'
+const REGISTRY = 'oci://registry.example/models'
+
+describe('export to a registry', () => {
+  it('pushes the .onnx file under the version tag, with the signed manifest as a referrer', async () => {
+    const registry = fakeRegistry()
+    expect(await exportVersion(registry.send, REGISTRY)).toBe('registry.example/models/city/digits:v5')
+    const model = read(registry, `${REPOSITORY}/manifests/v5`) as Manifest
+    expect(model.artifactType).toBe('application/vnd.cncf.model.manifest.v1+json')
+    expect(model.layers[0]?.annotations['org.opencontainers.image.title']).toBe('model.onnx')
+    expect(registry.objects.get(`${REPOSITORY}/blobs/${model.layers[0]?.digest ?? ''}`)).toEqual(MODEL)
+
+    const subject = computeDigest(registry.objects.get(`${REPOSITORY}/manifests/v5`) ?? MODEL)
+    const index = read(registry, `${REPOSITORY}/manifests/${subject.replace(':', '-')}`) as Index
+    expect(index.manifests).toMatchObject([{ artifactType: 'application/vnd.tributary.model-version+json' }])
+    const signature = read(
+      registry,
+      `${REPOSITORY}/manifests/${index.manifests[0]?.digest ?? ''}`,
+    ) as Manifest
+    expect(signature.subject?.digest).toBe(subject)
+    expect(registry.objects.get(`${REPOSITORY}/blobs/${signature.layers[0]?.digest ?? ''}`)).toEqual(SIGNED)
+    expect(registry.requests.at(-1)).toBe(`PUT ${REPOSITORY}/manifests/v5`)
+  })
+
+  it('uses no fallback tag if the registry supports the referrers API', async () => {
+    const registry = fakeRegistry({ hasReferrers: true })
+    await exportVersion(registry.send, REGISTRY)
+    expect([...registry.objects.keys()].filter((path) => path.includes('/sha256-'))).toEqual([])
+  })
+
+  it.each([{ hasReferrers: true }, { hasReferrers: false }])(
+    'pushes a version once, and only a new signature after a key rotation (referrers: $hasReferrers)',
+    async (options) => {
+      const registry = fakeRegistry(options)
+      await exportVersion(registry.send, REGISTRY)
+      const pushes = (): number => registry.requests.filter((request) => request.startsWith('PUT')).length
+      const before = pushes()
+      await exportVersion(registry.send, REGISTRY)
+      expect(pushes()).toBe(before)
+      await exportVersion(
+        registry.send,
+        REGISTRY,
+        aVersion({ signed: Buffer.from('{"payload":"other key"}') }),
+      )
+      expect(registry.requests.slice(-6)).not.toContain(`PUT ${REPOSITORY}/manifests/v5`)
+      expect(pushes()).toBe(before + (options.hasReferrers ? 2 : 3))
+    },
+  )
+
+  it('does not overwrite a different model', async () => {
+    const registry = fakeRegistry()
+    await exportVersion(registry.send, REGISTRY)
+    const other = exportVersion(registry.send, REGISTRY, aVersion({ model: Buffer.from('another') }))
+    await expect(other).rejects.toMatchObject({ reason: 'VersionTaken' })
+    await exportVersion(registry.send, REGISTRY, aVersion({ model: Buffer.from('another'), version: 6 }))
+  })
+
+  it('fails if the server does not respond like a registry', async () => {
+    const body = Buffer.from('<html>a portal</html>')
+    const send: Send = async () => Promise.resolve({ status: 200, headers: {}, body })
+    const published = exportVersion(send, REGISTRY)
+    await expect(published).rejects.toThrow('the registry returned an unexpected response body')
+  })
+
+  const scope = 'repository:models/city/digits:pull,push'
+  const token = Buffer.from(`Basic ${LOGIN} ${scope}`).toString('base64')
+  it.each([
+    { name: 'a password', challenge: 'Basic realm="x"', authorization: `Basic ${LOGIN}` },
+    {
+      name: 'a token',
+      challenge: 'Bearer realm="https://registry.example/token",service="registry",scope="repository:x:pull"',
+      authorization: `Bearer ${token}`,
+    },
+  ])('authenticates with $name', async (options) => {
+    expect(await exportVersion(fakeRegistry(options).send, REGISTRY)).toMatch(/:v5$/)
+  })
+
+  it('reports missing push permission, with the remedy', async () => {
+    const { send } = fakeRegistry({ challenge: 'Basic realm="x"', authorization: 'Basic other' })
+    await expect(exportVersion(send, REGISTRY)).rejects.toMatchObject({
+      reason: 'PublishDenied',
+      message: expect.stringContaining(
+        'allow the user in hub.publish.registrySecret to push to models/city/digits',
+      ) as unknown,
+    })
+  })
+
+  it.each([
+    {
+      name: 'token endpoint',
+      options: { challenge: 'Bearer realm="https://elsewhere.example/token"', authorization: 'Bearer x' },
+    },
+    { name: 'upload location', options: { uploads: 'https://elsewhere.example' } },
+  ])('does not contact an unconfigured server: $name', async ({ options }) => {
+    const { send } = fakeRegistry(options)
+    const seen: string[] = []
+    const watched: Send = async (url, request) => {
+      seen.push(new URL(url).host)
+      return send(url, request)
+    }
+    await expect(exportVersion(watched, REGISTRY)).rejects.toMatchObject({ reason: 'CredentialsMissing' })
+    expect(new Set(seen)).toEqual(new Set(['registry.example']))
+  })
+})
+
+describe('export to a bucket', () => {
+  const PREFIX = '/models/prod/city/digits/5'
+
+  it('stores the model and its signed manifest under the version number', async () => {
+    const server = fakeBucket()
+    expect(await exportVersion(server.send, 's3://models/prod')).toBe(
+      's3://models/prod/city/digits/5/model.onnx',
+    )
+    expect(Object.fromEntries(server.objects)).toEqual({
+      [`${PREFIX}/model.onnx`]: MODEL,
+      [`${PREFIX}/manifest.dsse.json`]: SIGNED,
+    })
+    expect(server.requests.at(-1)).toBe(`PUT ${PREFIX}/model.onnx`)
+  })
+
+  it('uploads a version once and does not overwrite a different model', async () => {
+    const server = fakeBucket()
+    await exportVersion(server.send, 's3://models/prod')
+    await exportVersion(server.send, 's3://models/prod')
+    expect(server.requests.filter((request) => request.startsWith('PUT'))).toHaveLength(2)
+    const other = exportVersion(server.send, 's3://models/prod', aVersion({ model: Buffer.from('another') }))
+    await expect(other).rejects.toMatchObject({ reason: 'VersionTaken' })
+  })
+
+  it('does not overwrite an object that the hub did not write', async () => {
+    const server = fakeBucket()
+    server.objects.set(`${PREFIX}/model.onnx`, MODEL)
+    await expect(exportVersion(server.send, 's3://models/prod')).rejects.toMatchObject({
+      reason: 'VersionTaken',
+    })
+  })
+
+  it('names the required permissions when access is denied', async () => {
+    const send: Send = async () => Promise.resolve({ status: 403, headers: {}, body: Buffer.alloc(0) })
+    await expect(exportVersion(send, 's3://models')).rejects.toMatchObject({
+      reason: 'PublishDenied',
+      message: expect.stringContaining('need s3:GetObject, s3:PutObject and s3:ListBucket') as unknown,
+    })
+  })
+})

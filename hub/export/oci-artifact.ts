@@ -1,0 +1,80 @@
+// Packages a version as an OCI artifact following the CNCF ModelPack specification, so `oras pull` yields the .onnx
+// file. The signed manifest is attached as a referrer, so tools that copy the artifact can find it.
+import { MANIFEST_PAYLOAD_TYPE } from '#federation/artifact/manifest.ts'
+import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
+import { bytesContent, type Content, type ExportedVersion } from './exported-version.ts'
+import { IMAGE_MANIFEST } from './oci-repository.ts'
+
+export const MODEL_FILE = 'model.onnx'
+export const SIGNED_MANIFEST_FILE = 'manifest.dsse.json'
+
+const MODEL = 'application/vnd.cncf.model.manifest.v1+json'
+const CONFIG = 'application/vnd.cncf.model.config.v1+json'
+const WEIGHTS = 'application/vnd.cncf.model.weight.v1.raw'
+const ENVELOPE = 'application/vnd.dsse.envelope.v1+json'
+const EMPTY = 'application/vnd.oci.empty.v1+json'
+
+const TITLE = 'org.opencontainers.image.title'
+
+export interface Artifact {
+  readonly manifest: Content
+  /** The blobs that the manifest references; push them first. */
+  readonly blobs: readonly Content[]
+}
+
+export interface Descriptor extends BlobReference {
+  readonly mediaType: string
+  readonly artifactType?: string
+  readonly annotations?: Readonly<Record<string, string>>
+}
+
+export function buildModelArtifact({ name, version, createdMs, model }: ExportedVersion): Artifact {
+  const created = new Date(createdMs).toISOString()
+  const config = jsonContent({
+    descriptor: { createdAt: created, name, version: `v${version}` },
+    config: { format: 'onnx' },
+    modelfs: { type: 'layers', diffIds: [model.digest] },
+  })
+  const names = { [TITLE]: MODEL_FILE, 'org.cncf.model.filepath': MODEL_FILE }
+  const manifest = jsonContent({
+    schemaVersion: 2,
+    mediaType: IMAGE_MANIFEST,
+    artifactType: MODEL,
+    config: toDescriptor(config, CONFIG),
+    layers: [{ ...toDescriptor(model, WEIGHTS), annotations: names }],
+    annotations: {
+      'org.opencontainers.image.created': created,
+      'org.opencontainers.image.version': `v${version}`,
+    },
+  })
+  return { manifest, blobs: [model, config] }
+}
+
+export function buildSignatureArtifact(
+  { manifest: signed }: ExportedVersion,
+  subject: BlobReference,
+): Artifact {
+  const config = jsonContent({})
+  const manifest = jsonContent({
+    schemaVersion: 2,
+    mediaType: IMAGE_MANIFEST,
+    artifactType: MANIFEST_PAYLOAD_TYPE,
+    config: toDescriptor(config, EMPTY),
+    layers: [{ ...toDescriptor(signed, ENVELOPE), annotations: { [TITLE]: SIGNED_MANIFEST_FILE } }],
+    subject: toDescriptor(subject, IMAGE_MANIFEST),
+  })
+  return { manifest, blobs: [signed, config] }
+}
+
+/** The signature's entry in a referrers index. */
+export function signatureDescriptor({ manifest }: Artifact): Descriptor {
+  return { ...toDescriptor(manifest, IMAGE_MANIFEST), artifactType: MANIFEST_PAYLOAD_TYPE }
+}
+
+function toDescriptor({ digest, size }: BlobReference, mediaType: string): Descriptor {
+  return { mediaType, digest, size }
+}
+
+export function jsonContent(value: unknown): Content {
+  return bytesContent(Buffer.from(JSON.stringify(value)))
+}

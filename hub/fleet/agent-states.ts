@@ -1,0 +1,210 @@
+// Tracks which version of one model each agent has loaded, persisted in one file. A crash loses the last seconds of
+// reports, and older hubs ignore the file. Both are harmless, because agents report again when they reconnect.
+import { join } from 'node:path'
+import { z } from 'zod'
+import type { AgentState, DriftState, ServedDetails } from '#federation/wire/generated/tributary.ts'
+import { listDirectory, readRecord, removeTree, writeFileDurably } from '#lib/files/records.ts'
+import { AgentRecord as ReportedRecord } from '#federation/coordinator/store/records.ts'
+import { formatVersion } from '#lib/files/format-version.ts'
+
+const AgentRecord = ReportedRecord.extend({
+  formatVersion,
+  /** The previously loaded version. Set while no version is loaded, for example during an agent restart. */
+  lastLoaded: z.object({ version: z.number(), digest: z.string() }).optional(),
+})
+type AgentRecord = z.infer<typeof AgentRecord>
+
+/** Failure reasons reported by agents that blame the version itself rather than the node. */
+const VERSION_FAILURES = ['ModelUnusable', 'ModelSetAside', 'ModelFailing']
+
+export const isVersionFailure = (reason: string): boolean => VERSION_FAILURES.includes(reason)
+
+/** Stays below the size limit of a record file. Thousands of agents with long failure messages can exceed it. */
+const MAX_FILE_BYTES = 15 * 1024 * 1024
+
+/** The hub's view of the agent on one serving node. */
+export interface AgentView {
+  readonly record: AgentRecord | undefined
+  readonly isConnected: boolean
+  /** The record predates the agent's current connection. */
+  readonly isReportStale?: boolean
+  /** The record was loaded from disk, and the agent has not connected to this hub process yet. */
+  readonly isUnseen?: boolean
+  /** When a disconnected agent was last seen. Undefined if it never was. */
+  readonly silentSinceMs?: number | undefined
+  /** Undefined if the agent has not reported to this hub process yet, or runs an older release. */
+  readonly details: ServedDetails | undefined
+}
+
+/** Drift index above which a node counts as drifted. Sampling noise over 1,000 predictions stays below 0.05. */
+const DRIFT_THRESHOLD = 0.2
+
+const COMPARED_FIELDS = ['version', 'digest', 'failureReason', 'failureMessage', 'failedVersion'] as const
+
+export class AgentStates {
+  readonly #file: string
+  /** Legacy layout with one file per agent, used up to release 9a42cf6. */
+  readonly #legacyDir: string
+  readonly #records = new Map<string, AgentRecord>()
+  readonly #details = new Map<string, ServedDetails>()
+  readonly #connected = new Set<string>()
+  /** Agents that have reported since they were last disconnected. */
+  readonly #reported = new Set<string>()
+  readonly #unseen = new Set<string>()
+  /** When each agent last connected or disconnected, or when this process loaded its record. */
+  readonly #silentSince = new Map<string, number>()
+  #isSaved = true
+
+  constructor(modelDirectory: string) {
+    this.#file = join(modelDirectory, 'agents.json')
+    this.#legacyDir = join(modelDirectory, 'agents')
+  }
+
+  /** @param nowMs the time from which the loaded agents count as disconnected */
+  async load(nowMs: number, servingNodes: ReadonlySet<string>): Promise<void> {
+    const records = (await readRecord(this.#file, z.array(AgentRecord))) ?? []
+    for (const name of await listDirectory(this.#legacyDir)) {
+      this.#isSaved = false
+      const record = await readRecord(join(this.#legacyDir, name), AgentRecord)
+      if (record) records.push(record)
+    }
+    // An older hub may have written the legacy files after agents.json, so the newest report wins.
+    for (const record of records.sort((a, b) => a.lastReportMs - b.lastReportMs)) {
+      if (!servingNodes.has(record.node)) continue
+      this.#records.set(record.node, record)
+      this.#silentSince.set(record.node, nowMs)
+      this.#unseen.add(record.node)
+    }
+  }
+
+  get isSaved(): boolean {
+    return this.#isSaved
+  }
+
+  of(node: string): AgentView {
+    const [record, details] = [this.#records.get(node), this.#details.get(node)]
+    return {
+      record,
+      isConnected: this.#connected.has(node),
+      isReportStale: record !== undefined && !this.#reported.has(node),
+      isUnseen: this.#unseen.has(node),
+      silentSinceMs: this.#silentSince.get(node),
+      details,
+    }
+  }
+
+  /** Records a report and returns what changed. Agents resend identical reports, and only rollouts use the counts. */
+  report(record: AgentRecord, details?: ServedDetails): 'news' | 'counts' | 'nothing' {
+    const known = this.#records.get(record.node)
+    const isSame = known?.version === record.version && known.digest === record.digest
+    const sinceMs = isSame ? (known.sinceMs ?? known.lastReportMs) : record.lastReportMs
+    this.#records.set(record.node, { ...record, sinceMs, ...carryLastLoaded(known, record) })
+    const wasStale = !this.#reported.has(record.node)
+    this.#reported.add(record.node)
+    const before = this.#details.get(record.node)
+    if (details) this.#details.set(record.node, details)
+    const hasChanged = !known || !COMPARED_FIELDS.every((field) => known[field] === record[field])
+    if (hasChanged) this.#isSaved = false
+    if (hasChanged || getWaitKey(before) !== getWaitKey(details)) return 'news'
+    // A retried rollout waits for the first report of a connection, even if it repeats the last one.
+    return wasStale || JSON.stringify(before?.counts) !== JSON.stringify(details?.counts)
+      ? 'counts'
+      : 'nothing'
+  }
+
+  /** Returns true if the connection state changed. */
+  setConnected(node: string, connected: boolean, nowMs: number): boolean {
+    if (this.#connected.has(node) === connected) return false
+    this.#unseen.delete(node)
+    if (connected) this.#connected.add(node)
+    else {
+      this.#connected.delete(node)
+      this.#reported.delete(node)
+    }
+    this.#silentSince.set(node, nowMs)
+    return true
+  }
+
+  /** Drops a node that no longer serves the model. If the node is added back, its agent reports again. */
+  forget(node: string): void {
+    if (this.#records.delete(node)) this.#isSaved = false
+    this.#details.delete(node)
+    this.#unseen.delete(node)
+    this.#reported.delete(node)
+    this.#connected.delete(node)
+    this.#silentSince.delete(node)
+  }
+
+  all(): AgentState[] {
+    return [...this.#records.values()].map((record) => {
+      const details = this.#details.get(record.node)
+      const connected = this.#connected.has(record.node)
+      const silentSinceUnixMs = connected ? 0 : (this.#silentSince.get(record.node) ?? 0)
+      const { heldSinceUnixMs = 0, preparedVersion = 0 } = details ?? {}
+      // Copied field by field: object spread is many times slower, and this runs for thousands of agents.
+      const { node, version, digest, failureReason, failureMessage, failedVersion } = record
+      const state: AgentState = {
+        node,
+        version,
+        digest,
+        failureReason,
+        failureMessage,
+        failedVersion,
+        lastReportUnixMs: record.lastReportMs,
+        connected,
+        silentSinceUnixMs,
+      }
+      if (heldSinceUnixMs > 0) state.heldSinceUnixMs = heldSinceUnixMs
+      if (preparedVersion > 0) state.preparedVersion = preparedVersion
+      return state
+    })
+  }
+
+  /** Counts the nodes that report drift for a version, and how many have drifted from the version's first day. */
+  drift(digest: string): Pick<DriftState, 'judged' | 'drifted'> {
+    const indexes = [...this.#details].flatMap(([node, { drift }]) =>
+      drift !== undefined && this.#records.get(node)?.digest === digest ? [drift] : [],
+    )
+    return { judged: indexes.length, drifted: indexes.filter((index) => index > DRIFT_THRESHOLD).length }
+  }
+
+  /** Persists pending changes. The legacy directory is removed only after the new file is durable. */
+  async save(): Promise<void> {
+    if (this.#isSaved) return
+    this.#isSaved = true
+    try {
+      await writeFileDurably(this.#file, serializeRecords(this.#records.values()))
+      await removeTree(this.#legacyDir)
+    } catch (error) {
+      this.#isSaved = false
+      throw error
+    }
+  }
+}
+
+function carryLastLoaded(
+  known: AgentRecord | undefined,
+  report: AgentRecord,
+): Pick<AgentRecord, 'lastLoaded'> {
+  if (!known || report.version > 0 || isVersionFailure(report.failureReason)) return {}
+  const { version, digest, lastLoaded } = known
+  return { lastLoaded: version > 0 ? { version, digest } : lastLoaded }
+}
+
+/** Records beyond MAX_FILE_BYTES are dropped. */
+function serializeRecords(records: Iterable<AgentRecord>): string {
+  const texts: string[] = []
+  let bytes = 0
+  for (const record of records) {
+    const text = JSON.stringify(record)
+    bytes += Buffer.byteLength(text) + 1
+    if (bytes > MAX_FILE_BYTES) break
+    texts.push(text)
+  }
+  return `[${texts.join(',')}]\n`
+}
+
+/** Changes when a version starts or stops waiting on a node for a local override or a rollout window. */
+function getWaitKey(details: ServedDetails | undefined): string {
+  return `${details?.heldSinceUnixMs ?? 0} ${details?.preparedVersion ?? 0}`
+}

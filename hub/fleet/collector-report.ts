@@ -1,0 +1,56 @@
+// Validates a collector's report on its sensors and actuators. Every field is bounded, so no collector can bloat the
+// hub's memory or its responses to the operator.
+import { z } from 'zod'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import { SkipCounts } from '#federation/wire/reports/data-report.ts'
+import type { CollectorReport } from '#federation/wire/generated/tributary.ts'
+
+const MAX_SOURCES = 16
+const MAX_MESSAGE_LENGTH = 512
+
+const count = z.int().min(0)
+/** Counts that this release cannot parse are dropped; the rest of the report is still accepted. */
+const byReason = SkipCounts.catch({})
+
+const commonFields = {
+  name: z.string().min(1).max(63),
+  problemReason: z
+    .string()
+    .regex(/^([A-Z][A-Za-z0-9]*)?$/, 'must be CamelCase or empty')
+    .max(64),
+  // The message is informational, so truncate it instead of rejecting the whole report.
+  problemMessage: z.string().transform((text) => text.slice(0, MAX_MESSAGE_LENGTH)),
+}
+
+const Report = z.object({
+  profile: z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'is not a valid DeviceProfile UID'),
+  sensors: z
+    .array(
+      z.object({
+        ...commonFields,
+        devices: count,
+        rows: count,
+        refused: count,
+        late: count,
+        dropped: count,
+        gaps: count.default(0),
+        clockSteps: count.default(0),
+        skipped: byReason,
+        guessed: byReason,
+      }),
+    )
+    .max(MAX_SOURCES),
+  actuators: z
+    .array(z.object({ ...commonFields, sent: count, failSafe: count, ignored: byReason }))
+    .max(MAX_SOURCES),
+})
+export type ValidCollectorReport = z.infer<typeof Report>
+
+/** Throws a RequestError that names the first invalid field. */
+export function validateCollectorReport(report: CollectorReport): ValidCollectorReport {
+  const result = Report.safeParse(report)
+  if (result.success) return result.data
+  const [issue] = result.error.issues
+  const text = `collector report: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'is invalid'}`
+  throw new RequestError('invalid', 'ReportInvalid', text)
+}

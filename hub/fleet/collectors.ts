@@ -1,0 +1,147 @@
+// The latest report of each collector, by DeviceProfile. In memory only: collectors resend their state on reconnect.
+import { sumCounts } from '#federation/wire/reports/data-report.ts'
+import type { CollectionState, CollectorProblem } from '#federation/wire/generated/tributary.ts'
+import type { ValidCollectorReport } from './collector-report.ts'
+
+/** The namespace comes from the pod's token, so a pod cannot report on a profile in another namespace. */
+export interface ProfileKey {
+  readonly namespace: string
+  readonly uid: string
+}
+
+const OUTCOMES = ['rows', 'refused', 'late', 'dropped', 'gaps', 'clockSteps'] as const
+type Outcome = (typeof OUTCOMES)[number]
+
+type ByReason = Pick<CollectionState, 'skipped' | 'guessed' | 'ignored'>
+
+interface ReportSummary {
+  /** The stream that sent the report. A newer connection from the same node replaces an older one. */
+  readonly connection: object
+  readonly devices: number
+  readonly failSafeDevices: number
+  readonly problems: readonly Omit<CollectorProblem, 'node'>[]
+  readonly counts: Readonly<Record<Outcome, number>>
+  readonly reasons: ByReason
+}
+
+const MAX_PROBLEMS = 50
+
+export class Collectors {
+  readonly #profiles = new Map<string, Map<string, ReportSummary>>()
+
+  /** Number of connected collectors. */
+  get size(): number {
+    return [...this.#profiles.values()].reduce((sum, nodes) => sum + nodes.size, 0)
+  }
+
+  /** Records a report. Returns true if the operator should be notified. */
+  report(profile: ProfileKey, node: string, connection: object, report: ValidCollectorReport): boolean {
+    const key = toKey(profile)
+    const nodes = this.#profiles.get(key) ?? new Map<string, ReportSummary>()
+    this.#profiles.set(key, nodes)
+    const before = nodes.get(node)
+    const summary = { connection, ...summarizeReport(report) }
+    nodes.set(node, summary)
+    return !before || getChangeKey(before) !== getChangeKey(summary)
+  }
+
+  /** Returns false if a newer connection from the node has replaced this connection. */
+  disconnect(profile: ProfileKey, node: string, connection: object): boolean {
+    const key = toKey(profile)
+    const nodes = this.#profiles.get(key)
+    if (nodes?.get(node)?.connection !== connection) return false
+    nodes.delete(node)
+    if (nodes.size === 0) this.#profiles.delete(key)
+    return true
+  }
+
+  /** Profiles with at least one connected collector. */
+  profiles(): ProfileKey[] {
+    return [...this.#profiles.keys()].map((key) => {
+      const [namespace = '', uid = ''] = key.split('/')
+      return { namespace, uid }
+    })
+  }
+
+  state(profile: ProfileKey): CollectionState {
+    const nodes = [...(this.#profiles.get(toKey(profile)) ?? [])]
+    // Sorted, so that truncation keeps the same nodes every time.
+    const troubled = nodes
+      .filter(([, { problems }]) => problems.length > 0)
+      .sort(([one], [other]) => (one < other ? -1 : 1))
+    return {
+      collectors: nodes.length,
+      devices: nodes.reduce((sum, [, { devices }]) => sum + devices, 0),
+      failSafeDevices: nodes.reduce((sum, [, { failSafeDevices }]) => sum + failSafeDevices, 0),
+      problems: troubled
+        .slice(0, MAX_PROBLEMS)
+        .flatMap(([node, { problems }]) => problems.map((problem) => ({ node, ...problem })))
+        .slice(0, MAX_PROBLEMS),
+      troubled: troubled.length,
+      ...sumReasons(nodes.map(([, { reasons }]) => reasons)),
+    }
+  }
+
+  /** Reading counts by outcome, summed over all connected collectors since each started. */
+  counts(): ReadonlyMap<Outcome, number> {
+    const all = this.#all()
+    return new Map(
+      OUTCOMES.map((outcome) => [outcome, all.reduce((sum, { counts }) => sum + counts[outcome], 0)]),
+    )
+  }
+
+  /** Counts by reason, summed over all connected collectors since each started. */
+  reasons(): ByReason {
+    return sumReasons(this.#all().map(({ reasons }) => reasons))
+  }
+
+  #all(): ReportSummary[] {
+    return [...this.#profiles.values()].flatMap((nodes) => [...nodes.values()])
+  }
+}
+
+const toKey = ({ namespace, uid }: ProfileKey): string => `${namespace}/${uid}`
+
+function summarizeReport({ sensors, actuators }: ValidCollectorReport): Omit<ReportSummary, 'connection'> {
+  const sum = (field: Outcome | 'devices'): number =>
+    sensors.reduce((total, sensor) => total + sensor[field], 0)
+  return {
+    devices: sum('devices'),
+    failSafeDevices: actuators.reduce((total, { failSafe }) => total + failSafe, 0),
+    problems: [...sensors, ...actuators]
+      .filter(({ problemReason }) => problemReason !== '')
+      .map(({ name, problemReason, problemMessage }) => ({
+        ...{ source: name, reason: problemReason, message: problemMessage },
+      })),
+    counts: {
+      rows: sum('rows'),
+      refused: sum('refused'),
+      late: sum('late'),
+      dropped: sum('dropped'),
+      gaps: sum('gaps'),
+      clockSteps: sum('clockSteps'),
+    },
+    reasons: sumReasons([...sensors, ...actuators]),
+  }
+}
+
+function sumReasons(all: readonly Partial<ByReason>[]): ByReason {
+  const sum = (kind: keyof ByReason) => sumCounts(all.map((counts) => counts[kind] ?? {}))
+  return { skipped: sum('skipped'), guessed: sum('guessed'), ignored: sum('ignored') }
+}
+
+/**
+ * Changes when the operator should be notified: not for message text, and for a count only when it doubles, to bound
+ * status writes.
+ */
+function getChangeKey({ devices, failSafeDevices, problems, reasons }: ReportSummary): string {
+  const magnitudes = Object.values(reasons).map((counts) =>
+    Object.entries(counts).map(([reason, count]) => [reason, Math.floor(Math.log2(count))]),
+  )
+  return JSON.stringify([
+    devices,
+    failSafeDevices,
+    problems.map(({ source, reason }) => [source, reason]),
+    magnitudes,
+  ])
+}

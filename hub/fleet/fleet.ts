@@ -1,0 +1,142 @@
+// Desired and loaded models, indexed by node, so that handling one node never scans the others. Agent reports are
+// persisted at most every 10 s, and on shutdown.
+import type { Logger } from 'pino'
+import { SerialQueue } from '#lib/serial-queue.ts'
+import type { Clock } from '#lib/clock.ts'
+import type { DesiredModel, Parent, ServedModel } from '#federation/wire/generated/tributary.ts'
+import { Prefetches } from './prefetches.ts'
+import type { Model } from '../models/stored-model.ts'
+import type { SwitchPolicy } from '../rollout/target.ts'
+
+/** A node's desired model, with absolute times, so that the value does not change as the clock advances. */
+export interface Desired extends Omit<DesiredModel, 'rules'> {
+  readonly handling: SwitchPolicy | undefined
+}
+
+export interface FleetContext {
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Called when an agent connects, disconnects or reports a change. The desired models are unaffected. */
+  readonly onAgentChange: (model: Model) => void
+  /** Called when an agent rejects its desired version because it already has one that was signed later. */
+  readonly onStaleManifest: (model: Model, node: string) => void
+  /** Returns the edge controller from which the node can also download the model, if any. */
+  readonly findMirror: (modelUid: string, node: string) => Parent | undefined
+}
+
+const SAVE_INTERVAL_MS = 10_000
+/** Failure reasons with which an agent rejects a manifest that is older than its own. */
+const STALE_MANIFEST_REASONS = new Set(['VersionRollback', 'VersionConflict'])
+
+export class Fleet {
+  readonly #context: FleetContext
+  readonly #modelsByNode = new Map<string, Set<Model>>()
+  readonly #unsaved = new Set<Model>()
+  readonly #prefetches = new Prefetches()
+  readonly #writes = new SerialQueue()
+  #saveTimer: NodeJS.Timeout | undefined
+
+  constructor(context: FleetContext) {
+    this.#context = context
+  }
+
+  /** Number of nodes that should serve at least one model. */
+  get size(): number {
+    return this.#modelsByNode.size
+  }
+
+  /**
+   * Replaces the serving nodes of a model.
+   * @returns the nodes that were added or removed
+   */
+  setServingNodes(model: Model, before: readonly string[], now: readonly string[]): string[] {
+    const [old, current] = [new Set(before), new Set(now)]
+    const added = now.filter((node) => !old.has(node))
+    const removed = before.filter((node) => !current.has(node))
+    for (const node of added) this.#modelsByNode.set(node, new Set(this.#modelsByNode.get(node)).add(model))
+    for (const node of removed) {
+      const models = this.#modelsByNode.get(node)
+      models?.delete(model)
+      if (models?.size === 0) this.#modelsByNode.delete(node)
+      model.agents.forget(node)
+      model.deltas?.forget(node)
+    }
+    if (!model.agents.isSaved) this.#scheduleSave(model)
+    return [...added, ...removed]
+  }
+
+  /** Returns the models that a node should serve now, with their mirrors and deltas. */
+  getDesired(node: string): Desired[] {
+    return [...this.#getModels(node)].flatMap((model) => {
+      const target = model.isActive ? model.getTarget(node) : undefined
+      if (!target) return []
+      const { namespace, name, uid } = model.plan
+      const { version, manifest, handling } = target
+      const mirror = this.#context.findMirror(uid, node)
+      const deltas = model.deltas?.getOffers(node) ?? []
+      const desired = { namespace, name, version: version.version, manifest, mirror, deltas, handling }
+      if (!target.upcoming || model.agents.of(node).record?.digest !== version.digest) return [desired]
+      const upcoming = this.#prefetches.getUpcoming(node, target.upcoming, {
+        hasMirror: mirror !== undefined,
+        deltas,
+      })
+      return [{ ...desired, deltas: [], upcoming }]
+    })
+  }
+
+  /** Records an agent's report. Models that the node should not serve are ignored. */
+  report(node: string, served: readonly ServedModel[]): void {
+    const lastReportMs = this.#context.clock.now()
+    for (const { namespace, name, details, ...loaded } of served) {
+      for (const model of this.#getModels(node)) {
+        if (!model.isActive || model.plan.name !== name || model.plan.namespace !== namespace) continue
+        const change = model.agents.report({ node, ...loaded, lastReportMs }, details)
+        if (STALE_MANIFEST_REASONS.has(loaded.failureReason)) this.#context.onStaleManifest(model, node)
+        if (change !== 'nothing') model.rollout?.queueReconcile()
+        if (change !== 'news') continue
+        model.deltas?.onReport(node)
+        this.#scheduleSave(model)
+        this.#context.onAgentChange(model)
+      }
+    }
+  }
+
+  setConnected(node: string, connected: boolean): void {
+    for (const model of this.#getModels(node)) {
+      if (!model.agents.setConnected(node, connected, this.#context.clock.now())) continue
+      model.rollout?.queueReconcile()
+      this.#context.onAgentChange(model)
+    }
+  }
+
+  async stop(): Promise<void> {
+    await this.#writes.run(async () => this.#save())
+    clearTimeout(this.#saveTimer)
+  }
+
+  #getModels(node: string): Iterable<Model> {
+    return this.#modelsByNode.get(node) ?? []
+  }
+
+  #scheduleSave(model: Model): void {
+    this.#unsaved.add(model)
+    this.#saveTimer ??= setTimeout(() => {
+      this.#saveTimer = undefined
+      this.#writes.add(async () => this.#save())
+    }, SAVE_INTERVAL_MS)
+  }
+
+  async #save(): Promise<void> {
+    const models = [...this.#unsaved]
+    this.#unsaved.clear()
+    for (const model of models) {
+      try {
+        await model.agents.save()
+      } catch (error) {
+        if (model.deleted.signal.aborted) continue
+        this.#context.logger.warn({ err: error, model: model.plan.uid }, 'failed to persist agent states')
+        this.#scheduleSave(model)
+      }
+    }
+  }
+}

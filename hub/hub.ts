@@ -1,0 +1,271 @@
+// Wires the hub together: loads its volume, resumes every campaign, and serves training pods, agents and the operator
+// on one TLS port. It writes no Kubernetes objects and connects out only through injected dependencies.
+import { BlobServer } from '#federation/coordinator/server/blob-server.ts'
+import { ChangeNotifier } from './api/change-notifier.ts'
+import { createCollectionService, registerCollectionMetrics } from './api/collection.ts'
+import { Collectors, type ProfileKey } from './fleet/collectors.ts'
+import { toCampaignChange, toModelChange, toProfileChange, createControlService } from './api/control.ts'
+import { AgentStreams } from './fleet/agent-streams.ts'
+import { createDistributionService } from './api/distribution.ts'
+import { Fleet } from './fleet/fleet.ts'
+import { startHealthServer } from '#federation/coordinator/server/health.ts'
+import { httpListener, type Routes } from '#federation/coordinator/server/http.ts'
+import { Authenticator } from '#federation/coordinator/server/identity.ts'
+import { hubMetrics, type HubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { Mirrors } from './fleet/mirrors.ts'
+import { getModelStage } from './models/stored-model.ts'
+import { Models } from './models/models.ts'
+import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
+import { DEFAULT_IDLE_MS, DEFAULT_KEEPALIVE_MS } from './options.ts'
+import type { HubOptions, RunningHub } from './options.ts'
+import { createRecoveryService } from './recovery/upload-service.ts'
+import { participationService } from '#federation/coordinator/nodes/participation.ts'
+import { isZoneController, isParticipant } from '#federation/coordinator/campaign/authorization.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { Campaigns } from './campaigns/campaigns.ts'
+import { getPhase } from '#federation/coordinator/campaign/decide.ts'
+import { getRoundFacts } from '#federation/coordinator/campaign/round-facts.ts'
+import { HubStages } from './campaigns/hub-stages.ts'
+import type { BaseVersion } from './campaigns/survey-phase.ts'
+import { getProgressKey } from './campaigns/progress-key.ts'
+import { createConnectionLimits } from '#federation/coordinator/server/connection-metrics.ts'
+import { startMuxServer, type MuxServer } from '#federation/coordinator/server/server.ts'
+import { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
+import { makeDirectory, removeTemporaryFiles } from '#lib/files/records.ts'
+import { checkVolumeFormat } from '#federation/coordinator/store/format.ts'
+import { Uploads } from '#federation/coordinator/updates/uploads.ts'
+import { aggregationService } from './campaigns/zones/service.ts'
+import {
+  AggregationService,
+  CollectionService,
+  ControlService,
+  DistributionService,
+  ParticipationService,
+  RecoveryService,
+} from '#federation/wire/generated/tributary.ts'
+
+export async function runHub(options: HubOptions): Promise<RunningHub> {
+  const hub = await Hub.open(options)
+  let ready = false
+  const { host } = options
+  const health = await startHealthServer({
+    registry: options.registry,
+    host,
+    port: options.healthPort,
+    ready: { hub: () => (ready ? undefined : 'starting or stopping') },
+  })
+  const server = await hub.listen(host)
+  ready = true
+  options.logger.info({ port: server.port, healthPort: health.port }, 'hub is serving')
+  return {
+    port: server.port,
+    healthPort: health.port,
+    close: async () => {
+      ready = false
+      await hub.stop()
+      await server.close()
+      await health.close()
+    },
+  }
+}
+
+class Hub {
+  readonly #options: HubOptions
+  readonly #blobs: BlobStore
+  readonly #spares: SpareFiles
+  readonly #changes = new ChangeNotifier(() => this.#models.recovery.onOperatorConnected())
+  readonly #agents = new AgentStreams()
+  readonly #collectors = new Collectors()
+  readonly #identities: Authenticator
+  readonly #metrics: HubMetrics
+  readonly #fleet: Fleet
+  readonly #models: Models
+  readonly #campaigns: Campaigns
+  readonly #mirrors = new Mirrors(() => this.#campaigns.all())
+
+  static async open(options: HubOptions): Promise<Hub> {
+    await makeDirectory(options.directory)
+    await removeTemporaryFiles(options.directory)
+    await checkVolumeFormat(options.directory)
+    const hub = new Hub(options)
+    await hub.#blobs.open()
+    await hub.#spares.open()
+    // Campaigns resume as they load. Hold the store, or a sweep would delete the blobs of those not loaded yet.
+    await hub.#blobs.hold(async () => {
+      await hub.#models.load()
+      await hub.#campaigns.load()
+    })
+    hub.#sweep()
+    return hub
+  }
+
+  private constructor(options: HubOptions) {
+    const { directory, reviewToken, clock, registry, logger, compiler } = options
+    this.#options = options
+    this.#blobs = new BlobStore(directory)
+    this.#spares = new SpareFiles(directory)
+    this.#identities = new Authenticator(reviewToken, clock)
+    this.#metrics = hubMetrics(registry, () => countPhases(this.#campaigns.all()))
+    registerCollectionMetrics(registry, this.#collectors)
+    const sweep = (): void => this.#sweep()
+    this.#fleet = new Fleet({
+      clock,
+      logger,
+      findMirror: (uid, node) => this.#mirrors.find(uid, node),
+      onAgentChange: (model) =>
+        this.#changes.notify(toModelChange(model), getModelStage(model), model.throttleMs),
+      onStaleManifest: (model, node) => this.#models.renewManifestFor(model, node),
+    })
+    options.memory?.setExpected(
+      () => this.#fleet.size + this.#collectors.size + countConnections(this.#campaigns.all()),
+    )
+    this.#models = new Models(directory, {
+      blobs: this.#blobs,
+      source: options.modelSource,
+      compiler,
+      exporter: options.exporter,
+      signingKey: options.signingKey,
+      clock,
+      logger,
+      sweep,
+      fleet: this.#fleet,
+      orphanGraceMs: options.orphanGraceMs,
+      updateNodes: (nodes) => (nodes ? this.#agents.update(nodes) : this.#agents.updateAll()),
+      onChange: (model, nodes) => {
+        this.#changes.notify(toModelChange(model), getModelStage(model), model.throttleMs)
+        this.#agents.update(nodes)
+        this.#campaigns.modelChanged(model.plan.uid)
+      },
+    })
+    const baseVersion = (uid: string): BaseVersion | undefined => this.#models.baseVersion(uid)
+    const shared = { spares: this.#spares, clock, logger, metrics: this.#metrics }
+    const { kernels } = options
+    const stages = new HubStages({
+      ...shared,
+      blobs: this.#blobs,
+      compiler,
+      kernels,
+      baseVersion,
+      published: ({ uid, plan }) => this.#models.get(plan.modelUid)?.findNewestVersion(uid),
+    })
+    this.#campaigns = new Campaigns(directory, { ...shared, stages, sweep }, (campaign) => {
+      this.#changes.notify(toCampaignChange(campaign), getProgressKey(campaign))
+      this.#agents.update(this.#mirrors.takeChangedNodes(campaign))
+    })
+  }
+
+  async listen(host: string | undefined): Promise<MuxServer> {
+    const { tls, port, keepaliveMs, logger, clock, memory } = this.#options
+    return startMuxServer({
+      ...tls,
+      host,
+      port,
+      keepaliveMs: keepaliveMs ?? DEFAULT_KEEPALIVE_MS,
+      idleMs: this.#options.idleMs ?? DEFAULT_IDLE_MS,
+      services: this.#services(),
+      onRequest: httpListener(this.#routes(), logger),
+      onConnectionError: (error) => logger.debug({ err: error }, 'connection failed'),
+      limits: createConnectionLimits({ logger, clock, metrics: this.#metrics }, memory?.maxConnections),
+    })
+  }
+
+  async stop(): Promise<void> {
+    this.#changes.stop()
+    this.#agents.stop()
+    await this.#campaigns.stop()
+    await this.#models.stop()
+    await this.#fleet.stop()
+    await this.#options.compiler.close()
+  }
+
+  #services(): Parameters<typeof startMuxServer>[0]['services'] {
+    const { clock, logger, operatorUsername, agentUsername, tokenKeys, instance } = this.#options
+    const shared = { identities: this.#identities, logger, metrics: this.#metrics, clock }
+    const [models, campaigns] = [this.#models, this.#campaigns]
+    const [collectors, changes] = [this.#collectors, this.#changes]
+    const control = { ...shared, models, campaigns, collectors, changes, operatorUsername, instance }
+    const collection = {
+      ...{ ...shared, collectors },
+      onChange: (profile: ProfileKey): void => changes.notify(toProfileChange(profile), ''),
+    }
+    const distribution = {
+      ...shared,
+      fleet: this.#fleet,
+      agentUsername,
+      agents: this.#agents,
+      recovery: models.recovery,
+      deletions: models.deletions,
+    }
+    const uploads = { ...distribution, blobs: this.#blobs, idleMs: this.#options.idleMs ?? DEFAULT_IDLE_MS }
+    const aggregation = { ...shared, campaigns, tokenKeys, agentUsername }
+    return [
+      { definition: AggregationService, implementation: aggregationService(aggregation) },
+      { definition: CollectionService, implementation: createCollectionService(collection) },
+      { definition: ControlService, implementation: createControlService(control), bypassesLimit: true },
+      { definition: DistributionService, implementation: createDistributionService(distribution) },
+      { definition: RecoveryService, implementation: createRecoveryService(uploads) },
+      { definition: ParticipationService, implementation: participationService({ ...shared, campaigns }) },
+    ]
+  }
+
+  #routes(): Routes {
+    const { clock, kernels, idleMs = DEFAULT_IDLE_MS } = this.#options
+    const shared = { metrics: this.#metrics, idleMs }
+    const mayRead = (identity: ReviewedIdentity, digest: string): boolean => this.#canRead(identity, digest)
+    const blobs = new BlobServer({ ...shared, blobs: this.#blobs, mayRead })
+    const [campaigns, spares] = [this.#campaigns, this.#spares]
+    const uploads = new Uploads({ ...shared, campaigns, clock, kernels, spares })
+    const identify = async (authorization: string | undefined): Promise<ReviewedIdentity> =>
+      this.#identities.identify(authorization)
+    return {
+      blob: async (exchange, digest) =>
+        blobs.serve(exchange, await identify(exchange.request.headers.authorization), digest),
+      update: async (exchange, key) =>
+        uploads.serve(exchange, await identify(exchange.request.headers.authorization), key),
+    }
+  }
+
+  #canRead(identity: ReviewedIdentity, digest: string): boolean {
+    if (identity.username === this.#options.agentUsername) {
+      return this.#models.all().some((model) => model.referencedBlobs().includes(digest))
+    }
+    return this.#campaigns.all().some((campaign) => this.#canReadCampaignBlob(campaign, identity, digest))
+  }
+
+  /** An edge controller may also read the model's blobs, which it mirrors for the agents of its zone. */
+  #canReadCampaignBlob(campaign: Campaign, identity: ReviewedIdentity, digest: string): boolean {
+    const isController = isZoneController(identity, campaign)
+    if (!isController && !isParticipant(identity, campaign)) return false
+    if (campaign.referencedBlobs().includes(digest)) return true
+    return (
+      isController && (this.#models.get(campaign.plan.modelUid)?.referencedBlobs() ?? []).includes(digest)
+    )
+  }
+
+  #sweep(): void {
+    this.#blobs.sweep(
+      () =>
+        new Set([
+          ...this.#models.all().flatMap((model) => model.referencedBlobs()),
+          ...this.#campaigns.all().flatMap((campaign) => campaign.referencedBlobs()),
+        ]),
+    )
+  }
+}
+
+/** Each participant of a round has two connections: a gRPC stream and an HTTP transfer. */
+function countConnections(campaigns: readonly Campaign[]): number {
+  return 2 * campaigns.reduce((sum, { plan }) => sum + (plan.round?.participants.length ?? 0), 0)
+}
+
+function countPhases(campaigns: readonly Campaign[]): Map<string, number> {
+  const counts = new Map<string, number>()
+  for (const campaign of campaigns) {
+    const round = campaign.current
+    if (!round) continue
+    const phase = getPhase(getRoundFacts(campaign, round))
+    counts.set(phase, (counts.get(phase) ?? 0) + 1)
+  }
+  return counts
+}

@@ -1,0 +1,40 @@
+// Divides the hub container's memory. Connections of agents, collectors and training pods come first. Compiler jobs get
+// the remainder, but at least a quarter of the limit.
+import { memoryLimit } from '#lib/process/memory.ts'
+
+const MIB = 1024 * 1024
+/** Reserved for the hub process itself. */
+const HUB_BYTES = 192 * MIB
+/** Measured cost of one idle agent or training pod: TLS, HTTP/2 and the hub's state for its node. */
+const CONNECTION_BYTES = 112 * 1024
+/**
+ * The job limit changes in steps of this size, so that a few nodes more or fewer do not trigger a retry of failed jobs.
+ */
+const STEP_BYTES = 64 * MIB
+
+export class HubMemory {
+  readonly #limitBytes: number
+  #nodes = (): number => 0
+
+  constructor(limitBytes = memoryLimit()) {
+    this.#limitBytes = limitBytes
+  }
+
+  /** @param nodes returns the expected number of connections */
+  setExpected(nodes: () => number): void {
+    this.#nodes = nodes
+  }
+
+  get maxConnections(): number {
+    return Math.floor((this.#shared - this.#limitBytes / 4) / CONNECTION_BYTES)
+  }
+
+  get bytesForJobs(): number {
+    const reserved = Math.floor((this.#nodes() * CONNECTION_BYTES) / STEP_BYTES) * STEP_BYTES
+    return Math.max(this.#shared - reserved, this.#limitBytes / 4)
+  }
+
+  get #shared(): number {
+    return Math.max(this.#limitBytes - HUB_BYTES, this.#limitBytes / 2)
+  }
+}

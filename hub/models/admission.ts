@@ -1,0 +1,149 @@
+// Downloads a model's source file and checks that it can be served. Failures appear in the status and are retried,
+// unless the model itself is invalid. recovery/ decides whether the file becomes version 1.
+import type { Logger } from 'pino'
+import type { Clock } from '#lib/clock.ts'
+import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { toRequestError } from '#federation/coordinator/errors.ts'
+import { raceAbort, sleep } from '#lib/sleep.ts'
+import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { type ManifestsContext, nextSigningTime, putManifest } from './version-manifests.ts'
+import { SourceUnreachableError, type ModelSource } from './source.ts'
+import type { Model } from './stored-model.ts'
+import { getHighestVersion } from '../recovery/lost-versions.ts'
+
+export interface AdmissionContext extends ManifestsContext {
+  readonly source: ModelSource
+  readonly compiler: ModelCompiler
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly onChange: (model: Model) => void
+  /** Persists a result, unless the model has been deleted in the meantime. */
+  readonly commit: (change: () => Promise<void>) => Promise<void>
+  /** Publishes the file, or compares it with the source of an earlier model. Call it inside `commit`. */
+  readonly useSource: (file: BlobReference) => Promise<void>
+}
+
+type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'rounding'> & {
+  readonly campaign: string
+  readonly round: number
+  readonly parent: string
+  /** Version numbers that agents report. The hub may have lost these versions, and must not reuse a number. */
+  readonly onAgents?: readonly number[]
+}
+
+const FIRST_RETRY_MS = 1_000
+const MAX_RETRY_MS = 60_000
+/** How far the unverified report of an agent can raise the next version number. */
+const MAX_VERSION_GAP = 10_000
+
+/** Retries with backoff until the model is admitted, rejected or deleted. */
+export async function admitModel(model: Model, context: AdmissionContext): Promise<void> {
+  const { signal } = model.deleted
+  const isDeleted = (): boolean => signal.aborted
+  for (let waitMs = FIRST_RETRY_MS; !isDeleted(); waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)) {
+    try {
+      await admitOnce(model, context)
+    } catch (error) {
+      if (isDeleted()) return
+      await recordAdmissionError(model, error, context).catch((failure: unknown) => {
+        if (!isDeleted())
+          context.logger.error({ err: failure, model: model.plan.uid }, 'failed to persist admission result')
+      })
+    }
+    context.onChange(model)
+    if (model.admission) return
+    await sleep(waitMs, signal)
+  }
+}
+
+export async function addVersion(
+  context: ManifestsContext & Pick<AdmissionContext, 'clock'>,
+  model: Model,
+  file: BlobReference,
+  { parent: parentDigest, campaign, round, metrics, participants, samples, rounding, onAgents = [] }: Origin,
+): Promise<VersionRecord> {
+  const highest = getHighestVersion(model.known)
+  const plausible = onAgents.filter((each) => each <= highest + MAX_VERSION_GAP)
+  let version = plausible.reduce((most, each) => Math.max(most, each), highest) + 1
+  // Avoid numbers in skipVersions (left in Git by an earlier EdgeModel): such a version could never be recovered.
+  while (model.known.reported.skipVersions.includes(version)) version += 1
+  const createdMs = nextSigningTime(model, context.clock.now())
+  const metadata = { createdMs, campaign, round, metrics, participants, samples }
+  const described = { version, ...file, parentDigest, ...metadata }
+  const manifest = await putManifest(context, model.identity, described)
+  const record = { ...described, manifest, ...(rounding && { rounding }) }
+  await model.addVersion(record)
+  return record
+}
+
+/** Downloading and validating can be slow, so the blob store is not held during either. */
+async function admitOnce(model: Model, context: AdmissionContext): Promise<void> {
+  const { signal } = model.deleted
+  const { blobs, compiler } = context
+  let release = (): void => undefined
+  try {
+    const file = await downloadSource(model, context, (blob) => (release = blobs.pin(blob)))
+    const admitting = compiler.admit(blobs.path(file.digest), signal, model.plan.data)
+    const { parameterCount, described } = await raceAbort(admitting, signal)
+    await blobs.hold(async () => {
+      const source = described ? await blobs.put(described) : file
+      await context.commit(async () => {
+        await context.useSource(source)
+        // An adoption replaced this Model object during `useSource`.
+        if (signal.aborted) return
+        await model.saveAdmission({ outcome: 'Ready', reason: '', message: '', parameterCount })
+      })
+    })
+  } finally {
+    release()
+  }
+}
+
+async function downloadSource(
+  { plan, deleted }: Model,
+  { blobs, source }: AdmissionContext,
+  beforeCommit: (blob: BlobReference) => void,
+): Promise<BlobReference> {
+  const { storageUri, namespace, digest } = plan
+  const file = await blobs.write(async (write) => {
+    const chunks = source.load({ storageUri, namespace, digest, signal: deleted.signal })
+    for await (const chunk of chunks) await write(chunk)
+  }, beforeCommit)
+  if (digest === '' || file.digest === digest) return file
+  throw new ModelRejectedError(
+    'DigestMismatch',
+    `the file at ${storageUri} has digest ${file.digest}; expected ${digest}, which spec.source.digest names`,
+  )
+}
+
+async function recordAdmissionError(
+  model: Model,
+  error: unknown,
+  { logger, commit }: AdmissionContext,
+): Promise<void> {
+  if (error instanceof ModelRejectedError) {
+    const { reason, message, memoryBytes } = error
+    model.admissionError = { reason, message }
+    await commit(async () => {
+      // Recovery may have restored versions in the meantime; they do not depend on the source.
+      if (model.admission) return
+      await model.saveAdmission({ outcome: 'Refused', reason, message, parameterCount: 0, memoryBytes })
+    })
+  } else if (error instanceof SourceUnreachableError) {
+    model.admissionError = { reason: error.reason, message: error.message }
+  } else {
+    logger.error({ err: error, model: model.plan.uid }, 'failed to admit model; retrying')
+    const { reason, message } = toRequestError(error)
+    model.admissionError = { reason, message }
+  }
+}
+
+/**
+ * True if the model was rejected for lack of memory and more is available now, or by release 0.2.0, which rejected
+ * untrainable models.
+ */
+export function shouldRetryAdmission({ admission, history }: Model, { memoryBytes }: ModelCompiler): boolean {
+  if (admission?.outcome !== 'Refused') return false
+  return history.record.uid === '' || (admission.memoryBytes ?? Infinity) < memoryBytes
+}

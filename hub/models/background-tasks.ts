@@ -1,0 +1,45 @@
+// Starts and stops the background tasks of one model: its rollout, version deltas and exports.
+import type { Logger } from 'pino'
+import type { Clock } from '#lib/clock.ts'
+import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { type ManifestsContext, renewManifest } from './version-manifests.ts'
+import { ModelDeltas } from './deltas.ts'
+import type { Model } from './stored-model.ts'
+import type { Exporter } from '../export/exported-version.ts'
+import { ExportQueue } from '../export/queue.ts'
+import { Rollout, type RolloutContext } from '../rollout/rollout.ts'
+
+interface TasksContext extends ManifestsContext {
+  readonly compiler: ModelCompiler
+  readonly exporter?: Exporter | undefined
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly onChange: RolloutContext['onChange']
+}
+
+export async function startBackgroundTasks(model: Model, context: TasksContext): Promise<void> {
+  const { clock, logger, blobs, compiler, exporter, onChange } = context
+  const renew: RolloutContext['renew'] = async (record, floorMs) =>
+    renewManifest(context, model, { record, floorMs })
+  model.rollout = await Rollout.load(model, { onChange, clock, logger, renew })
+  model.rejectedAtStart = model.rollout.outcome?.refused ?? []
+  model.deltas = new ModelDeltas(model, {
+    blobs,
+    compiler,
+    logger,
+    onChange: (nodes) => onChange(model, nodes),
+  })
+  model.exportQueue = await ExportQueue.load(model, {
+    blobs,
+    exporter,
+    clock,
+    logger,
+    onChange: () => onChange(model, []),
+  })
+}
+
+/** A running admission is not awaited: it sees the aborted signal and writes nothing more. */
+export async function stopModel(model: Model): Promise<void> {
+  model.deleted.abort()
+  await Promise.all([model.rollout?.stop(), model.deltas?.stop(), model.exportQueue?.stop()])
+}

@@ -1,0 +1,47 @@
+// The messages that an agent receives about a version delta, over real TLS.
+import { expect, it } from 'vitest'
+import { agentToken, tinyCompiler } from '../testing/fakes.ts'
+import { modelPlan, Scenario, until } from '../testing/scenario.ts'
+
+it('sends an agent a new version immediately, its delta when ready, and nothing when the delta is withdrawn', async () => {
+  const computing = Promise.withResolvers<Buffer>()
+  const scenario = await Scenario.start({
+    compiler: { ...tinyCompiler, modelDelta: async () => computing.promise },
+  })
+  try {
+    await scenario.modelReady()
+    const [first] = (await scenario.model()).versions
+    const { stream, desired } = scenario.follow('a', [])
+    const report = (version: number, digest = ''): void => {
+      const served = { namespace: 'city', name: 'traffic', version, digest }
+      const failure = { failureReason: '', failureMessage: '', failedVersion: 0 }
+      stream.write({ softwareVersion: 'test', models: [{ ...served, ...failure }] })
+    }
+    report(1, first?.digest)
+    await until(async () => (await scenario.model()).agents.length === 1)
+    await scenario.publishNext()
+    await until(() => desired.at(-1)?.models[0]?.version === 2)
+    expect(desired.at(-1)?.models[0]?.deltas).toEqual([])
+    computing.resolve(Buffer.from('difference'))
+    await until(() => desired.at(-1)?.models[0]?.deltas.length === 1)
+    const [delta] = desired.at(-1)?.models[0]?.deltas ?? []
+    expect(delta?.baseDigest).toBe(first?.digest)
+    const digest = delta?.blob?.digest ?? ''
+    expect((await scenario.blob(digest, agentToken('a'))).body.toString()).toBe('difference')
+    const messages = desired.length
+    report(2, (await scenario.model()).versions[0]?.digest)
+    await until(async () => (await scenario.model()).agents[0]?.version === 2)
+    // Adding a rollout makes the hub recompute every node's desired models.
+    const steps = [{ nodes: '100%', minReadySeconds: 0 }]
+    await scenario.applyModel(
+      modelPlan({ rollout: { rollout: JSON.stringify({ steps }), steps: [], heldNodes: [] } }),
+    )
+    await until(async () => (await scenario.model()).rollout !== undefined)
+    await scenario.applyModel(modelPlan({ servingNodes: ['elsewhere'] }))
+    await until(() => desired.at(-1)?.models.length === 0)
+    expect(desired).toHaveLength(messages + 1)
+    stream.cancel()
+  } finally {
+    await scenario.stop()
+  }
+})

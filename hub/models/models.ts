@@ -1,0 +1,299 @@
+// Manages all models of the hub: loads them, applies plans, adopts and deletes them, one change at a time. A version is
+// a content-addressed .onnx file plus a signed manifest.
+import type { KeyObject } from 'node:crypto'
+import { join } from 'node:path'
+import type { Logger } from 'pino'
+import { SerialQueue } from '#lib/serial-queue.ts'
+import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import { admitModel, shouldRetryAdmission } from './admission.ts'
+import type { Fleet } from '../fleet/fleet.ts'
+import { renewManifest, resignManifests } from './version-manifests.ts'
+import { loadModels, moveToOwnDirectory } from './directories.ts'
+import type { ModelSource } from './source.ts'
+import { Model } from './stored-model.ts'
+import { startBackgroundTasks, stopModel } from './background-tasks.ts'
+import { DEFAULT_ORPHAN_GRACE_MS } from '../options.ts'
+import { type Publication, VersionPublisher } from './version-publisher.ts'
+import type { Exporter } from '../export/exported-version.ts'
+import { withLastRolledOut } from '../export/queue.ts'
+import type { ModelRegistry } from '../recovery/adoption.ts'
+import { Deletions } from '../recovery/deletions.ts'
+import { Recovery } from '../recovery/recovery.ts'
+import { findServedAhead, restartRollout } from '../recovery/restore-versions.ts'
+import type { Clock } from '#lib/clock.ts'
+import { type CheckedModelPlan, assertUnchanged } from '#federation/coordinator/plan/plan.ts'
+import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
+import { removeTree } from '#lib/files/records.ts'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import type { BaseVersion } from '../campaigns/survey-phase.ts'
+import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
+
+export interface ModelsContext {
+  readonly blobs: BlobStore
+  readonly source: ModelSource
+  readonly compiler: ModelCompiler
+  readonly exporter?: Exporter | undefined
+  readonly signingKey: KeyObject
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Called when a model changes, with the nodes whose desired version may have changed. */
+  readonly onChange: (model: Model, nodes: readonly string[]) => void
+  /** Refreshes what these nodes should serve or upload. Undefined means all nodes. */
+  readonly updateNodes: (nodes?: readonly string[]) => void
+  readonly fleet: Fleet
+  readonly sweep: () => void
+  readonly orphanGraceMs?: number | undefined
+}
+
+const IMMUTABLE_FIELDS = ['namespace', 'name', 'storageUri', 'digest', 'data'] as const
+
+export class Models {
+  readonly recovery: Recovery
+  readonly deletions: Deletions
+  readonly #directory: string
+  readonly #context: ModelsContext
+  readonly #models = new Map<string, Model>()
+  readonly #admissions = new Set<Promise<void>>()
+  readonly #publications: VersionPublisher
+  readonly #changes = new SerialQueue()
+  #planCount = 0
+
+  constructor(root: string, context: ModelsContext) {
+    this.#directory = join(root, 'models')
+    this.#context = context
+    this.deletions = new Deletions(root)
+    const registry: ModelRegistry = {
+      all: () => this.all(),
+      run: async (change) => this.#changes.run(change),
+      adopt: async (earlier, later) => this.#adopt(earlier, later),
+      remove: async (model) => this.#remove(model),
+      reset: async (model) => {
+        await this.#remove(model)
+        Object.assign(await this.#create(model.plan), { planSerial: model.planSerial })
+      },
+      notify: (model, nodes) => this.#notify(model, nodes),
+    }
+    const shared = { ...context, registry, deletions: this.deletions }
+    this.recovery = new Recovery({
+      ...shared,
+      orphanGraceMs: context.orphanGraceMs ?? DEFAULT_ORPHAN_GRACE_MS,
+    })
+    this.#publications = new VersionPublisher(shared)
+  }
+
+  async load(): Promise<void> {
+    await this.deletions.load()
+    for (const model of await loadModels(this.#directory, this.#context.clock.now()))
+      await this.#register(model)
+    this.recovery.electActiveModels()
+    await resignManifests(this.all(), this.#context)
+    await this.#changes.run(async () => {
+      for (const model of this.all()) {
+        if (shouldRetryAdmission(model, this.#context.compiler)) model.admission = undefined
+        this.#start(model)
+      }
+      // A full disk must not keep the hub from starting: reconcile() logs the error and retries.
+      for (const { key } of this.all()) await this.recovery.reconcile(key).catch(() => undefined)
+    })
+  }
+
+  get(uid: string): Model | undefined {
+    return this.#models.get(uid)
+  }
+
+  all(): Model[] {
+    return [...this.#models.values()]
+  }
+
+  /** The version that a campaign starts from; undefined before admission and during recovery. */
+  baseVersion(uid: string): BaseVersion | undefined {
+    const model = this.#models.get(uid)
+    if (model?.admission?.outcome !== 'Ready' || !model.latest) return undefined
+    if (model.isFrozen || model.mayBeOutdated) return undefined
+    const { version, digest, size, campaign } =
+      findServedAhead(model, this.recovery.inventory.listByModel(model.key)) ?? model.base ?? model.latest
+    // Only the first campaign computes column scales; later campaigns reuse them.
+    const isTrained = campaign !== ''
+    return { version, digest, size, unlearnt: isTrained ? undefined : getDataNeedingSurvey(model.plan.data) }
+  }
+
+  async apply(plan: CheckedModelPlan): Promise<Model> {
+    return this.#changes.run(async () => {
+      const known = this.#models.get(plan.uid)
+      if (known) await this.#update(known, plan)
+      const model = known ?? (await this.#create(plan))
+      await this.deletions.remove(plan.uid)
+      model.planSerial = this.#planCount += 1
+      await this.recovery.onPlanApplied(model)
+      // An adoption may have replaced the Model object.
+      return this.#models.get(plan.uid) ?? model
+    })
+  }
+
+  /** Records that the EdgeModel no longer exists, although it was not deleted through the operator. */
+  async markOrphaned(uid: string): Promise<void> {
+    await this.#changes.run(async () => {
+      const model = this.#models.get(uid)
+      if (model) await this.recovery.onOrphaned(model)
+    })
+  }
+
+  async delete(uid: string): Promise<void> {
+    await this.#changes.run(async () => {
+      const model = this.#models.get(uid)
+      if (!model) {
+        // The hub may have lost this model with its volume, while nodes still have its versions.
+        if (!this.deletions.has(uid)) await this.deletions.add({ uid, key: '', digests: [] })
+        this.#context.updateNodes()
+        return
+      }
+      // Also delete earlier models of this name, or the next EdgeModel would adopt them. Keep them if this model was
+      // still waiting to adopt them.
+      const hasReplaced = model.planSerial > 0 && model.history.record.uid !== ''
+      const replaced = this.all().filter(
+        (other) => hasReplaced && other !== model && other.key === model.key && !other.isActive,
+      )
+      for (const each of [...replaced, model]) await this.#remove(each)
+      this.recovery.queueReconcile(model.key)
+    })
+  }
+
+  /** Publishes a round's parameters as the next version. */
+  async publish(uid: string, publication: Publication): Promise<VersionRecord> {
+    const model = this.#models.get(uid)
+    if (!model) throw new RequestError('missing', 'ModelUnknown', `no plan was applied for model ${uid}`)
+    return this.#publications.publish(model, publication)
+  }
+
+  /**
+   * Re-signs a node's desired version with a time later than its agent's newest manifest. That manifest may belong to a
+   * deleted EdgeModel, for example, and date from when the hub's clock was ahead.
+   */
+  renewManifestFor(model: Model, node: string): void {
+    const { logger, onChange } = this.#context
+    const renew = async (): Promise<void> => {
+      const record = model.getTarget(node)?.version
+      const floorMs = model.agents.of(node).details?.floorUnixMs ?? 0
+      if (model.isFrozen || model.mayBeOutdated) return
+      if (!record || floorMs < record.createdMs || model.deleted.signal.aborted) return
+      await renewManifest(this.#context, model, { record, floorMs })
+      onChange(model, [node])
+    }
+    this.#changes
+      .run(renew)
+      .catch((error: unknown) => logger.warn({ err: error, node }, 'failed to re-sign version manifest'))
+  }
+
+  async stop(): Promise<void> {
+    this.recovery.stop()
+    await Promise.allSettled([...this.all().map(stopModel), ...this.#admissions, this.#publications.idle()])
+    await this.#changes.idle()
+    // An adoption in progress may have registered another model.
+    await Promise.allSettled(this.all().map(stopModel))
+  }
+
+  async #create(plan: CheckedModelPlan): Promise<Model> {
+    const model = await Model.create(join(this.#directory, plan.uid), plan)
+    await this.#register(model)
+    this.recovery.electActiveModels()
+    this.#start(model)
+    return model
+  }
+
+  /** The model stays frozen until recovery has checked it. The caller must elect the active models. */
+  async #register(model: Model): Promise<void> {
+    model.isFrozen = true
+    const onChange = (changed: Model, nodes: readonly string[]): void => {
+      this.#context.onChange(changed, nodes)
+      this.recovery.queueReconcile(changed.key)
+    }
+    await startBackgroundTasks(model, { ...this.#context, onChange })
+    this.#models.set(model.plan.uid, model)
+    this.#context.fleet.setServingNodes(model, [], model.plan.servingNodes)
+  }
+
+  #unregister(model: Model): void {
+    if (this.#models.get(model.plan.uid) === model) this.#models.delete(model.plan.uid)
+    this.#context.fleet.setServingNodes(model, model.plan.servingNodes, [])
+    this.recovery.electActiveModels()
+  }
+
+  #start(model: Model): void {
+    this.#notify(model, model.plan.servingNodes)
+    if (model.admission) return
+    const commit = async (change: () => Promise<void>): Promise<void> =>
+      this.#changes.run(async () => {
+        model.deleted.signal.throwIfAborted()
+        await change()
+      })
+    const useSource = async (source: BlobReference): Promise<void> => {
+      model.history.update({ source })
+      await model.history.save()
+      await this.recovery.reconcile(model.key)
+    }
+    const onChange = (): void => this.#notify(model, model.plan.servingNodes)
+    const admission = admitModel(model, { ...this.#context, onChange, commit, useSource }).finally(() =>
+      this.#admissions.delete(admission),
+    )
+    this.#admissions.add(admission)
+  }
+
+  #notify(model: Model, nodes: readonly string[]): void {
+    if (model.deleted.signal.aborted) return
+    this.#context.onChange(model, nodes)
+    model.rollout?.queueReconcile()
+    model.exportQueue?.poke()
+    this.recovery.queueReconcile(model.key)
+  }
+
+  async #update(model: Model, planned: CheckedModelPlan): Promise<void> {
+    const plan = withLastRolledOut(planned, model.plan)
+    if (JSON.stringify(plan) === JSON.stringify(model.plan)) return
+    assertUnchanged(`model ${plan.uid}`, IMMUTABLE_FIELDS, model.plan, plan)
+    const before = model.plan.servingNodes
+    await model.savePlan(plan)
+    this.#notify(model, this.#context.fleet.setServingNodes(model, before, plan.servingNodes))
+  }
+
+  async #remove(model: Model): Promise<void> {
+    const { signedUid: uid, key, versions, history } = model
+    await stopModel(model)
+    const digests = [...history.record.lost, ...versions].map(({ digest }) => digest)
+    // If the disk is full, the deletion can be recorded only after the files are removed.
+    const isRecorded = await this.deletions.add({ uid, key, digests }).then(
+      () => true,
+      () => false,
+    )
+    await removeTree(model.directory)
+    this.#unregister(model)
+    this.#context.onChange(model, [])
+    this.#context.updateNodes()
+    this.#context.sweep()
+    if (!isRecorded) await this.deletions.save()
+  }
+
+  /**
+   * Writing the later plan into the earlier directory is the commit point; loadModels() finishes the rest after a
+   * crash.
+   */
+  async #adopt(earlier: Model, later: Model): Promise<void> {
+    const { clock, onChange, updateNodes, sweep } = this.#context
+    earlier.history.update({ uid: earlier.signedUid, orphanedAtMs: undefined, isRetired: undefined })
+    await earlier.history.save()
+    await earlier.agents.save()
+    await Promise.all([stopModel(earlier), stopModel(later)])
+    await removeTree(later.directory)
+    const adopted = await moveToOwnDirectory(earlier.directory, later.plan, clock.now())
+    Object.assign(adopted, { planSerial: later.planSerial, confirmedRevision: earlier.confirmedRevision })
+    await this.#register(adopted)
+    this.recovery.electActiveModels()
+    await restartRollout(adopted)
+    this.#unregister(earlier)
+    this.#unregister(later)
+    this.#start(adopted)
+    onChange(earlier, [])
+    updateNodes()
+    sweep()
+  }
+}

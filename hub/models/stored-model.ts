@@ -1,0 +1,289 @@
+// One model as stored on the volume: its plan, admission result, versions and agent states.
+import { join } from 'node:path'
+import {
+  ModelState_Phase,
+  type AgentState,
+  type HistoryState,
+  type ModelState,
+  type ModelVersion,
+} from '#federation/wire/generated/tributary.ts'
+import { AgentStates } from '../fleet/agent-states.ts'
+import type { ModelDeltas } from './deltas.ts'
+import type { ExportQueue } from '../export/queue.ts'
+import { HistoryFile } from '../recovery/history-file.ts'
+import { modelKey } from '../recovery/inventory.ts'
+import { getHighestVersion, type KnownHistory, parseHistory } from '../recovery/lost-versions.ts'
+import type { ModelRollout, NodeTarget } from '../rollout/target.ts'
+import { SerialQueue } from '#lib/serial-queue.ts'
+import type { ModelHistory } from '#federation/wire/reports/model-history.ts'
+import { limitFailureMessages } from '#federation/coordinator/nodes/failure-messages.ts'
+import { ModelPlanSchema, type CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
+import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
+import { AdmissionRecord, VersionRecord } from '#federation/coordinator/store/records.ts'
+
+const MAX_VERSIONS_SHOWN = 20
+
+export interface PendingRecovery {
+  readonly reason: string
+  readonly message: string
+}
+
+export class Model {
+  readonly directory: string
+  plan: CheckedModelPlan
+  admission: AdmissionRecord | undefined
+  /** Why the last admission attempt failed. */
+  admissionError: { reason: string; message: string } | undefined
+  /** Oldest first. */
+  readonly versions: VersionRecord[] = []
+  readonly agents: AgentStates
+  /** Undefined until the model's background tasks are started. */
+  rollout: ModelRollout | undefined
+  deltas: ModelDeltas | undefined
+  exportQueue: ExportQueue | undefined
+  readonly history: HistoryFile
+  /** The hub may have lost data of this model. Nodes keep their version, and rollouts and campaigns are paused. */
+  isFrozen = false
+  /** Why the model is frozen; shown in the status. */
+  pending: PendingRecovery | undefined
+  /** False while another model holds the name, and after an orphan's grace period. Inactive models go to no node. */
+  isActive = true
+  /** Sequence number of the model's latest plan in this process; 0 if none has been received. */
+  planSerial = 0
+  /** This process has compared the volume with the EdgeModel's status. */
+  isConfirmed = false
+  /** The revision to compare with the status. Excludes changes before the confirmation, which may build on a backup. */
+  confirmedRevision = 0
+  /** The operator has confirmed to this process that the EdgeModel does not exist. */
+  isOrphanConfirmed = false
+  /** Number of times this process has replaced the rollout's progress. */
+  restores = 0
+  /** The versions that were already rejected when the model was loaded. */
+  rejectedAtStart: readonly number[] = []
+  /** Nodes that keep a version which the hub lacks and their agent cannot upload. */
+  readonly strandedNodes = new Set<string>()
+  /** Serializes manifest renewals. */
+  readonly renewals = new SerialQueue()
+  readonly deleted = new AbortController()
+  #reported: ModelHistory
+
+  private constructor(directory: string, plan: CheckedModelPlan) {
+    this.directory = directory
+    this.plan = plan
+    this.#reported = parseHistory(plan.history)
+    this.agents = new AgentStates(directory)
+    this.history = new HistoryFile(directory)
+  }
+
+  static async create(directory: string, plan: CheckedModelPlan): Promise<Model> {
+    const model = new Model(directory, plan)
+    await model.savePlan(plan)
+    return model
+  }
+
+  /** @param nowMs when this process started accepting agent connections */
+  static async load(directory: string, nowMs: number): Promise<Model | undefined> {
+    const plan = await readRecord(join(directory, 'plan.json'), ModelPlanSchema)
+    if (!plan) return undefined
+    const model = new Model(directory, plan)
+    await model.history.load()
+    model.confirmedRevision = model.history.record.revision
+    model.admission = await readRecord(join(directory, 'admission.json'), AdmissionRecord)
+    for (const name of await listDirectory(join(directory, 'versions'))) {
+      const version = await readRecord(join(directory, 'versions', name), VersionRecord)
+      if (version) model.versions.push(version)
+    }
+    model.versions.sort((a, b) => a.version - b.version)
+    await model.agents.load(nowMs, new Set(plan.servingNodes))
+    return model
+  }
+
+  /** `<namespace>/<name>`. */
+  get key(): string {
+    return modelKey(this.plan)
+  }
+
+  /**
+   * The UID in the signed manifests: the EdgeModel's own, or that of an earlier EdgeModel whose versions it adopted.
+   */
+  get signedUid(): string {
+    return this.history.record.uid || this.plan.uid
+  }
+
+  get identity(): Pick<CheckedModelPlan, 'namespace' | 'name' | 'uid'> {
+    return { namespace: this.plan.namespace, name: this.plan.name, uid: this.signedUid }
+  }
+
+  get known(): KnownHistory {
+    return { record: this.history.record, versions: this.versions, reported: this.#reported }
+  }
+
+  /**
+   * True while the volume could be a restored backup. False if the operator sends no history, since it cannot confirm.
+   */
+  get mayBeOutdated(): boolean {
+    return !this.isConfirmed && this.plan.history !== undefined
+  }
+
+  get latest(): VersionRecord | undefined {
+    return this.versions.at(-1)
+  }
+
+  /** The version that new campaigns start from. */
+  get base(): VersionRecord | undefined {
+    return this.rollout ? this.rollout.base : this.latest
+  }
+
+  /** Minimum interval between passes over all nodes, proportional to their number: 5 s for 10,000 nodes. */
+  get throttleMs(): number {
+    return this.plan.servingNodes.length / 2
+  }
+
+  /** Returns the version that a node should serve; undefined before the first version exists. */
+  getTarget(node: string): NodeTarget | undefined {
+    const { latest } = this
+    const target = this.rollout
+      ? this.rollout.getTarget(node)
+      : latest && { version: latest, manifest: latest.manifest }
+    const { createdMs = 0, renewed } = target?.version ?? {}
+    const floorMs = this.agents.of(node).details?.floorUnixMs ?? 0
+    // The agent would reject the original manifest, because it already has one that was signed later.
+    return target && renewed && floorMs > createdMs ? { ...target, manifest: renewed.manifest } : target
+  }
+
+  /** Returns the newest version published by a campaign, searching all versions. */
+  findNewestVersion(campaign: string): VersionRecord | undefined {
+    return this.versions.findLast((version) => version.campaign === campaign)
+  }
+
+  async savePlan(plan: CheckedModelPlan): Promise<void> {
+    const reported = parseHistory(plan.history)
+    await writeRecord(join(this.directory, 'plan.json'), plan)
+    this.plan = plan
+    this.#reported = reported
+  }
+
+  async saveAdmission(record: AdmissionRecord): Promise<void> {
+    await writeRecord(join(this.directory, 'admission.json'), record)
+    this.admission = record
+    this.admissionError = undefined
+  }
+
+  async addVersion(record: VersionRecord): Promise<void> {
+    await this.#saveVersion(record)
+    this.versions.push(record)
+    // Recovered versions arrive in any order.
+    this.versions.sort((a, b) => a.version - b.version)
+  }
+
+  /** Replaces the record of an existing version. */
+  async replaceVersion(record: VersionRecord): Promise<void> {
+    await this.#saveVersion(record)
+    const index = this.versions.findIndex(({ version }) => version === record.version)
+    this.versions[index] = record
+  }
+
+  referencedBlobs(): string[] {
+    const versionBlobs = this.versions.flatMap(({ digest, manifest, renewed, rounding }) => {
+      const blobs = [manifest, renewed?.manifest, rounding?.manifest, ...(rounding?.deltas ?? [])]
+      return [digest, ...blobs.flatMap((blob) => blob?.digest ?? [])]
+    })
+    const source = this.history.record.source?.digest ?? []
+    return [versionBlobs, source, this.deltas?.referencedBlobs() ?? []].flat()
+  }
+
+  state(): ModelState {
+    return {
+      uid: this.plan.uid,
+      ...this.#phase(),
+      versions: this.versions.slice(-MAX_VERSIONS_SHOWN).reverse().map(toModelVersion),
+      agents: limitFailureMessages(this.agents.all().map((agent) => this.#explainIfStranded(agent))),
+      parameterCount: this.admission?.parameterCount ?? 0,
+      rollout: this.rollout?.state,
+      places: this.exportQueue?.states ?? [],
+      drift: this.base && { version: this.base.version, ...this.agents.drift(this.base.digest) },
+      history: this.historyState(),
+    }
+  }
+
+  historyState(): HistoryState {
+    const { uid, revision, lost } = this.history.record
+    const { reason = '', message = '' } = this.pending ?? {}
+    const lostVersions = lost
+      .map(({ version }) => version)
+      .sort((a, b) => b - a)
+      .slice(0, MAX_VERSIONS_SHOWN)
+    const highest = getHighestVersion(this.known)
+    return {
+      uid,
+      revision,
+      highestVersion: highest,
+      lostVersions,
+      awaitsPlan: !this.isConfirmed,
+      reason,
+      message,
+    }
+  }
+
+  #explainIfStranded(agent: AgentState): AgentState {
+    if (!this.strandedNodes.has(agent.node)) return agent
+    const { candidate = 0, stable = this.latest?.version ?? 0 } = this.rollout?.state ?? {}
+    const remedy = `upgrade the agent, or add ${agent.version} to spec.recovery.skipVersions to roll back`
+    const failureMessage = `keeps version ${agent.version}, which the hub has lost and this agent cannot upload: ${remedy}`
+    return { ...agent, failureReason: 'HubDataLost', failureMessage, failedVersion: candidate || stable }
+  }
+
+  async #saveVersion(record: VersionRecord): Promise<void> {
+    await writeRecord(join(this.directory, 'versions', `${record.version}.json`), record)
+  }
+
+  #phase(): { phase: ModelState_Phase; reason: string; message: string } {
+    const { admission, admissionError, pending } = this
+    // An older operator shows this as SourceUnreachable, with the reason and the message.
+    if (pending) return { ...pending, phase: ModelState_Phase.UNREACHABLE }
+    if (this.isFrozen) return { phase: ModelState_Phase.ADMITTING, reason: '', message: '' }
+    if (admission?.outcome === 'Ready') return { phase: ModelState_Phase.READY, reason: '', message: '' }
+    if (admission) return { ...pickReason(admission), phase: ModelState_Phase.REFUSED }
+    if (admissionError) return { ...pickReason(admissionError), phase: ModelState_Phase.UNREACHABLE }
+    return { phase: ModelState_Phase.ADMITTING, reason: '', message: '' }
+  }
+}
+
+function pickReason({ reason, message }: { reason: string; message: string }): {
+  reason: string
+  message: string
+} {
+  return { reason, message }
+}
+
+export function unknownModel(uid: string): ModelState {
+  const phase = ModelState_Phase.UNKNOWN
+  return { uid, phase, reason: '', message: '', versions: [], agents: [], parameterCount: 0, places: [] }
+}
+
+export function toModelVersion(record: VersionRecord): ModelVersion {
+  const { version, digest, size, parentDigest, createdMs, campaign, round, metrics, participants, samples } =
+    record
+  const from = { campaign, round, metrics, participants, samples }
+  return { version, digest, size, parentDigest, createdUnixMs: createdMs, ...from }
+}
+
+/**
+ * Changes on admission, rejection, source errors, new versions and exports, but not on agent reports. Gates are
+ * included: they change only in a rollout pass, which is already throttled by `throttleMs`.
+ */
+export function getModelStage(model: Model): string {
+  const { admission, admissionError, latest, rollout, exportQueue, pending, isConfirmed, isFrozen } = model
+  const { step, reason, gates } = rollout?.state ?? {}
+  const recovery = [isConfirmed, isFrozen, pending?.reason, model.history.record.revision]
+  return JSON.stringify([
+    admission?.outcome,
+    admissionError?.reason,
+    latest?.version,
+    step,
+    reason,
+    gates,
+    exportQueue?.states,
+    recovery,
+  ])
+}

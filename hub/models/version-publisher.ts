@@ -1,0 +1,115 @@
+// Publishes the parameters of a round as the next version of a model.
+import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import type { Clock } from '#lib/clock.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import { raceAbort, sleep } from '#lib/sleep.ts'
+import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import { addVersion } from './admission.ts'
+import type { ManifestsContext } from './version-manifests.ts'
+import type { Model } from './stored-model.ts'
+import type { ModelRegistry } from '../recovery/adoption.ts'
+import type { Deletions } from '../recovery/deletions.ts'
+
+/** A round whose parameters become a version. */
+export interface Publication extends Pick<VersionRecord, 'rounding'> {
+  readonly campaign: string
+  readonly round: number
+  readonly baseDigest: string
+  /** The compiled model file: the base version, with the surveyed column scales if there are any. */
+  readonly modelDigest: string
+  /** The graph descriptor of the campaign's compiled graphs. */
+  readonly compilationDigest: string
+  readonly parametersDigest: string
+  readonly metrics: Record<string, number>
+  readonly participants: number
+  readonly samples: number
+}
+
+interface PublisherContext extends ManifestsContext {
+  readonly compiler: ModelCompiler
+  readonly clock: Clock
+  readonly registry: Pick<ModelRegistry, 'run' | 'notify'>
+  readonly deletions: Deletions
+}
+
+/** After a restart of the hub, the operator sends the model's plan at about the same time as the request to publish. */
+const CONFIRMATION_POLLS = 50
+const CONFIRMATION_POLL_MS = 100
+
+export class VersionPublisher {
+  readonly #context: PublisherContext
+  readonly #running = new Map<string, Promise<VersionRecord>>()
+
+  constructor(context: PublisherContext) {
+    this.#context = context
+  }
+
+  /** Idempotent: publishing the same round again returns the same version. Does not block other model changes. */
+  async publish(model: Model, publication: Publication): Promise<VersionRecord> {
+    const key = JSON.stringify([model.plan.uid, publication.campaign, publication.round])
+    const running =
+      this.#running.get(key) ?? this.#publish(model, publication).finally(() => this.#running.delete(key))
+    this.#running.set(key, running)
+    return running
+  }
+
+  async idle(): Promise<void> {
+    await Promise.allSettled(this.#running.values())
+  }
+
+  async #publish(model: Model, publication: Publication): Promise<VersionRecord> {
+    const { blobs, compiler, registry } = this.#context
+    const { signal } = model.deleted
+    for (let polls = 0; model.mayBeOutdated && polls < CONFIRMATION_POLLS; polls++)
+      await sleep(CONFIRMATION_POLL_MS, signal)
+    const published = findPublished(model, publication)
+    if (published) return published
+    assertHistoryIsComplete(model)
+    return blobs.hold(async () => {
+      const parts = {
+        model: blobs.path(publication.modelDigest),
+        manifest: blobs.path(publication.compilationDigest),
+        parameters: blobs.path(publication.parametersDigest),
+      }
+      const file = await blobs.put(await raceAbort(compiler.publish(parts, signal), signal))
+      return registry.run(async () => {
+        signal.throwIfAborted()
+        assertHistoryIsComplete(model)
+        const origin = {
+          ...publication,
+          parent: publication.baseDigest,
+          onAgents: this.#unknownVersions(model),
+        }
+        // A node may have uploaded this round's version meanwhile.
+        const record =
+          findPublished(model, publication) ?? (await addVersion(this.#context, model, file, origin))
+        registry.notify(model, model.plan.servingNodes)
+        return record
+      })
+    })
+  }
+
+  /**
+   * Version numbers that agents report above the hub's latest, excluding versions of deleted EdgeModels of this name.
+   */
+  #unknownVersions(model: Model): number[] {
+    const latest = model.latest?.version ?? 0
+    return model.agents
+      .all()
+      .filter(
+        ({ version, digest }) => version > latest && !this.#context.deletions.hasVersion(model.key, digest),
+      )
+      .map(({ version }) => version)
+  }
+}
+
+function findPublished({ versions }: Model, { campaign, round }: Publication): VersionRecord | undefined {
+  return versions.find((version) => version.campaign === campaign && version.round === round)
+}
+
+/** With an incomplete history, the new version could reuse an existing version number. */
+function assertHistoryIsComplete(model: Model): void {
+  if (!model.isFrozen && !model.mayBeOutdated) return
+  const cause = model.pending?.message ?? 'the hub has not compared its versions with the EdgeModel yet'
+  throw new RequestError('unavailable', 'ModelRecovering', `no version can be published now: ${cause}`)
+}

@@ -1,0 +1,66 @@
+// The hub's injected dependencies and settings. The hub does not read the environment, wall clock or RNG itself.
+import type { KeyObject } from 'node:crypto'
+import type { Logger } from 'pino'
+import type { Registry } from 'prom-client'
+import type { Kernels } from '#kernels/kernels.ts'
+import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
+import type { Clock } from '#lib/clock.ts'
+import type { TokenReviewer } from '#federation/coordinator/server/identity.ts'
+import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import type { HubMemory } from './memory.ts'
+import type { ModelSource } from './models/source.ts'
+import type { Exporter } from './export/exported-version.ts'
+
+/** The ping interval plus the ping timeout detect a dead connection within 28 s. */
+export const DEFAULT_KEEPALIVE_MS = 14_000
+export const DEFAULT_IDLE_MS = 30_000
+export const DEFAULT_ORPHAN_GRACE_MS = 3_600_000
+
+export interface HubOptions {
+  /** Unique ID of this hub process; must differ after every restart. */
+  readonly instance: string
+  /** Root directory of all persistent state, on the hub's volume. */
+  readonly directory: string
+  /** PEM. */
+  readonly tls: { readonly key: string; readonly certificate: string }
+  /** Ed25519 private key that signs published versions. */
+  readonly signingKey: KeyObject
+  readonly reviewToken: TokenReviewer
+  /** User name that may call Control, such as `system:serviceaccount:tributary-system:tributary-operator`. */
+  readonly operatorUsername: string
+  /** User name that may call Distribution, such as `system:serviceaccount:tributary-system:tributary-agent`. */
+  readonly agentUsername: string
+  /** Fetches the cluster's service-account token keys, for edge controllers. Rejects if they are unavailable. */
+  readonly tokenKeys: () => Promise<TokenKeys>
+  readonly modelSource: ModelSource
+  /** Exports versions to registries and buckets. Undefined if no credentials are configured. */
+  readonly exporter?: Exporter | undefined
+  /** Closed together with the hub. */
+  readonly compiler: ModelCompiler
+  /** Determines the connection limit, which is 20,000 by default. */
+  readonly memory?: Pick<HubMemory, 'setExpected' | 'maxConnections'>
+  /** Numeric kernels for validating and merging updates. */
+  readonly kernels: Kernels
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly registry: Registry
+  /** 0 picks a free port. */
+  readonly port: number
+  readonly healthPort: number
+  /** Address to listen on; all by default. */
+  readonly host?: string
+  /** Keepalive ping interval, and also the ping timeout after which the connection is closed. Default 14 s. */
+  readonly keepaliveMs?: number
+  /** Idle timeout of uploads and downloads. Default 30 s. */
+  readonly idleMs?: number
+  /** How long nodes keep a model that has no EdgeModel, if the hub saw no deletion. Default 1 h. */
+  readonly orphanGraceMs?: number
+}
+
+export interface RunningHub {
+  /** Serves gRPC and HTTP transfers. */
+  readonly port: number
+  /** Serves health checks and metrics. */
+  readonly healthPort: number
+  close(): Promise<void>
+}

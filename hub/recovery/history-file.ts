@@ -1,0 +1,75 @@
+// A model's history.json: the UID that owns its versions, the highest version number, and the lost versions.
+import { join } from 'node:path'
+import { z } from 'zod'
+import { readRecord, writeRecord } from '#lib/files/records.ts'
+
+const HistoryRecord = z.object({
+  formatVersion: z.literal(1),
+  /** The UID that versions are signed for; unchanged when a restored object adopts them. Empty until assigned. */
+  uid: z.string(),
+  /**
+   * Increases when `fingerprint` changes. A higher revision in the EdgeModel's status proves that this volume is stale.
+   */
+  revision: z.int(),
+  fingerprint: z.string(),
+  /** The highest version that was ever published, even if it is lost. */
+  highest: z.int(),
+  /** Versions in the EdgeModel's status that the hub does not have. */
+  lost: z.array(z.object({ version: z.int(), digest: z.string(), createdMs: z.number() })),
+  /** The lost version that the fleet serves. The model is frozen until it is recovered. */
+  awaited: z.int().optional(),
+  /** Rejected versions from an adopted record that no status confirms. They may have been retried since. */
+  doubtfulRejections: z.array(z.int()).optional(),
+  /** The last 20 versions recovered from nodes. */
+  recovered: z.array(z.int()).optional(),
+  /** The admitted source file, with its data description. */
+  source: z.object({ digest: z.string(), size: z.number() }).optional(),
+  /** UID of an earlier EdgeModel whose trained versions were found on nodes, until the user adopts or discards them. */
+  disputedUid: z.string().optional(),
+  /** When the operator found that the EdgeModel no longer exists. */
+  orphanedAtMs: z.number().optional(),
+  /** True once the orphaned model's grace period has expired. */
+  isRetired: z.boolean().optional(),
+})
+export type HistoryRecord = z.infer<typeof HistoryRecord>
+
+const EMPTY_RECORD: HistoryRecord = {
+  formatVersion: 1,
+  uid: '',
+  revision: 0,
+  fingerprint: '',
+  highest: 0,
+  lost: [],
+}
+
+/** Updates apply in memory and are persisted by `save`, so that a full disk cannot interrupt a recovery halfway. */
+export class HistoryFile {
+  readonly #path: string
+  #record = EMPTY_RECORD
+  #saved = JSON.stringify(EMPTY_RECORD)
+
+  constructor(modelDirectory: string) {
+    this.#path = join(modelDirectory, 'history.json')
+  }
+
+  /** The file is missing on volumes from releases up to 0.2.0. */
+  async load(): Promise<void> {
+    this.#record = (await readRecord(this.#path, HistoryRecord)) ?? EMPTY_RECORD
+    this.#saved = JSON.stringify(this.#record)
+  }
+
+  get record(): Readonly<HistoryRecord> {
+    return this.#record
+  }
+
+  update(changes: Partial<HistoryRecord>): void {
+    this.#record = { ...this.#record, ...changes }
+  }
+
+  async save(): Promise<void> {
+    const text = JSON.stringify(this.#record)
+    if (text === this.#saved) return
+    await writeRecord(this.#path, this.#record)
+    this.#saved = text
+  }
+}

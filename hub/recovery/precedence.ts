@@ -1,0 +1,20 @@
+// Ranks records that share a model name. They occur when a restored volume contains models deleted since. Pure.
+import type { Model } from '../models/stored-model.ts'
+
+/** Sorts by ascending precedence: plan order, then how recently the object existed, then the latest version. */
+export function compareByPrecedence(a: Model, b: Model): number {
+  const existedUntil = ({ history }: Model): number => history.record.orphanedAtMs ?? Number.MAX_SAFE_INTEGER
+  return (
+    a.planSerial - b.planSerial ||
+    existedUntil(a) - existedUntil(b) ||
+    (a.latest?.version ?? 0) - (b.latest?.version ?? 0)
+  )
+}
+
+/** Finds the record that a model may continue: the one its object refers to, or else the highest-ranked one. */
+export function findEarlierRecord(model: Model, all: readonly Model[]): Model | undefined {
+  const records = all.filter((each) => each.key === model.key && each !== model && each.latest)
+  const { discard, uid, adopt } = model.known.reported
+  const named = [discard, uid, adopt].flatMap((each) => records.filter(({ signedUid }) => signedUid === each))
+  return named[0] ?? records.sort(compareByPrecedence).at(-1)
+}

@@ -1,0 +1,51 @@
+// Decides which nodes are sent a higher version now, within the concurrency limit. Older agents switch immediately, so
+// they are sent the version only during a window, and never if confirmation is required. Pure.
+import {
+  getInstalledVersion,
+  resolveCount,
+  type FleetNode,
+  type CountOrPercent,
+} from './planner/step-nodes.ts'
+
+export interface NotifyOptions {
+  readonly version: number
+  /** Maximum number of concurrent downloads. */
+  readonly maxConcurrent: number
+  /** Whether the node can be sent the version without switching earlier than allowed. */
+  readonly canNotify: (node: string) => boolean
+  /** Whether the agent has downloaded the version and is waiting to switch. */
+  readonly isPrepared: (node: string) => boolean
+  /** Whether the agent has failed to load the version, which frees its download slot. */
+  readonly hasFailedToLoad: (node: FleetNode) => boolean
+}
+
+export function getMaxConcurrent(concurrency: CountOrPercent, nodes: number): number {
+  return Math.max(1, resolveCount(concurrency, nodes, Math.ceil))
+}
+
+/** @param nodes the nodes that should have the version */
+export function selectNodesToNotify(
+  nodes: readonly FleetNode[],
+  options: NotifyOptions,
+): ReadonlySet<string> {
+  const { version, maxConcurrent, canNotify, isPrepared, hasFailedToLoad } = options
+  const notified = new Set<string>()
+  let fetching = 0
+  for (const node of nodes) {
+    const { name, isConnected } = node
+    const loaded = getInstalledVersion(node)
+    if (loaded !== version && !canNotify(name)) continue
+    const isDone = loaded === version || hasFailedToLoad(node) || isPrepared(name)
+    if (!isDone && fetching >= maxConcurrent) continue
+    notified.add(name)
+    if (!isDone && isConnected) fetching += 1
+  }
+  return notified
+}
+
+/** Returns the nodes that may have the candidate without reporting it. Held, connected nodes report reliably. */
+export function listEverNotified(nodes: readonly FleetNode[], notified: ReadonlySet<string>): string[] {
+  const mayHave = (node: FleetNode): boolean =>
+    (notified.has(node.name) || node.wasNotified) && !(node.isHeld && node.isConnected)
+  return nodes.filter(mayHave).map(({ name }) => name)
+}

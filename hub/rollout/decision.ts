@@ -1,0 +1,141 @@
+// Turns a plan into a per-node decision: which nodes are sent a version now, and which nodes need an update.
+import type { RolloutState } from '#federation/wire/generated/tributary.ts'
+import type { FleetView } from './fleet-view.ts'
+import type { Plan } from './planner/types.ts'
+import { isRejected } from './planner/progress.ts'
+import type { Rules } from './rules.ts'
+import { buildRolloutState } from './status.ts'
+import { getInstalledVersion, isBlocked, type FleetNode } from './planner/step-nodes.ts'
+import { getMaxConcurrent, selectNodesToNotify, type NotifyOptions } from './concurrency.ts'
+import { findWindow, type SwitchWindow } from './windows.ts'
+import type { SwitchPolicy } from './target.ts'
+
+export interface Decision {
+  readonly rules: Rules
+  readonly plan: Plan
+  /** Nodes that are sent the candidate. */
+  readonly notified: ReadonlySet<string>
+  /** Nodes below the stable version, e.g. after a pin or an outage. Windows and confirmations apply to them too. */
+  readonly behind: ReadonlySet<string>
+  /** The subset of `behind` that is sent the stable version now. The rest keep their current version. */
+  readonly catchingUp: ReadonlySet<string>
+  readonly switchTime: SwitchWindow | undefined
+  readonly state: RolloutState
+}
+
+export interface Observation {
+  readonly nodes: readonly FleetNode[]
+  readonly fleet: Pick<FleetView, 'getPreparedVersion' | 'canDeferSwitch'>
+  readonly nowMs: number
+  readonly versions: readonly number[]
+}
+
+export function buildDecision(
+  rules: Rules,
+  plan: Plan,
+  { nodes, fleet, nowMs, versions }: Observation,
+): Decision {
+  const { candidate, stable } = plan.progress
+  const switchTime = rules.windowProblem === undefined ? findWindow(rules.windows, nowMs) : undefined
+  // An agent that is sent no window switches immediately, so send no version if no window will ever open.
+  const neverOpens = rules.windows.length > 0 && switchTime === undefined
+  const isWindowOpen = !neverOpens && (switchTime?.opensMs ?? nowMs) <= nowMs
+  const notifyOptions = (version: number, count: number): NotifyOptions => ({
+    version,
+    maxConcurrent: getMaxConcurrent(rules.concurrency, count),
+    canNotify: (node) => !neverOpens && (fleet.canDeferSwitch(node) || (isWindowOpen && !rules.confirm)),
+    isPrepared: (node) => fleet.getPreparedVersion(node) === version,
+    hasFailedToLoad: (node) =>
+      version === stable ? node.problem?.version === version : isBlocked(node, version),
+  })
+  const notified = selectNodesToNotify(
+    listReachable(plan, nodes),
+    notifyOptions(candidate?.version ?? 0, plan.chosen.size),
+  )
+  const behind = nodes.filter((node) => isBehind(node, plan) && !notified.has(node.name))
+  const moving = rules.spec.paused ? [] : behind.filter(({ name }) => !plan.chosen.has(name))
+  const catchingUp = selectNodesToNotify(moving, notifyOptions(stable, nodes.length))
+  const state = buildRolloutState({ rules, plan, nodes, behind, switchTime, isWindowOpen, fleet, versions })
+  return {
+    rules,
+    plan,
+    notified,
+    behind: new Set(behind.map(({ name }) => name)),
+    catchingUp,
+    switchTime,
+    state,
+  }
+}
+
+/**
+ * Returns the chosen nodes that can be sent the candidate. Disconnected nodes wait until they reconnect, because the
+ * hub persists the notified nodes first. A node with a stale failure first gets the stable version, which clears it.
+ */
+function listReachable({ chosen, progress: { candidate } }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
+  const isReachable = (node: FleetNode): boolean => {
+    if (node.wasNotified) return true
+    if (node.failedVersion === candidate?.version) return false
+    if (candidate?.isRetry) return node.isConnected && !node.isReportStale
+    return node.isConnected || node.version === candidate?.version
+  }
+  return nodes.filter((node) => chosen.has(node.name) && isReachable(node))
+}
+
+/** Nodes with no version or a rejected one do not count as behind: they switch immediately. */
+function isBehind(node: FleetNode, { progress }: Plan): boolean {
+  const version = getInstalledVersion(node)
+  return version > 0 && version < progress.stable && !isRejected(progress, version)
+}
+
+/** Whether the node keeps its current version, because it has the hold label or is still waiting for its turn. */
+export function keepsVersion({ rules, behind, catchingUp }: Decision, node: string): boolean {
+  return rules.heldNodes.has(node) || (behind.has(node) && !catchingUp.has(node))
+}
+
+export function getSwitchPolicy(decision: Decision, node: string): SwitchPolicy | undefined {
+  const { rules, plan, switchTime } = decision
+  const { slowerThanSeconds, comparedPercent, confirm } = rules
+  if (decision.notified.has(node)) {
+    const shadowPercent = rules.shadowPercents[plan.progress.candidate?.step ?? 0] ?? 0
+    const { attempt } = plan.progress
+    return {
+      slowerThanSeconds,
+      comparedPercent,
+      shadowPercent,
+      switchTime,
+      confirm,
+      candidate: true,
+      attempt,
+    }
+  }
+  const counting = { slowerThanSeconds, comparedPercent: 0, shadowPercent: 0 }
+  if (decision.catchingUp.has(node)) return { ...counting, switchTime, confirm }
+  // The remaining nodes report counts so that gates can compare against the stable version.
+  return rules.spec.gates.length > 0 ? { ...counting, switchTime: undefined, confirm: false } : undefined
+}
+
+/** Returns the nodes whose desired state may have changed since the previous decision. */
+export function listAffectedNodes(
+  before: Decision | undefined,
+  now: Decision,
+  all: readonly string[],
+): readonly string[] {
+  const toFleetKey = ({ rules, plan, switchTime }: Decision): string =>
+    JSON.stringify([
+      plan.progress.stable,
+      plan.progress.candidate?.version,
+      plan.progress.candidate?.step,
+      plan.progress.refused.length,
+      rules.specDigest,
+      switchTime,
+    ])
+  if (!before || toFleetKey(before) !== toFleetKey(now)) return all
+  const sets = ({ notified, behind, catchingUp, rules }: Decision): ReadonlySet<string>[] => [
+    notified,
+    behind,
+    catchingUp,
+    rules.heldNodes,
+  ]
+  const [old, fresh] = [sets(before), sets(now)]
+  return all.filter((node) => old.some((set, i) => set.has(node) !== fresh[i]?.has(node)))
+}

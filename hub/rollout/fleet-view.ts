@@ -1,0 +1,130 @@
+// Converts agent reports into the planner's view of a model's serving nodes.
+import { isVersionFailure, type AgentView } from '../fleet/agent-states.ts'
+import type { Model } from '../models/stored-model.ts'
+import { subtractBaseline, type Baselines, type MetricCount } from './gates/baselines.ts'
+import type { NodeCounts } from './gates/gates.ts'
+import { SelectionOrder } from './selection-order.ts'
+import type { Count } from './gates/confidence-interval.ts'
+import type { FleetNode } from './planner/step-nodes.ts'
+
+/** How long agents may take to reconnect after a disconnect or a hub restart. */
+const RECONNECT_GRACE_MS = 180_000
+
+export interface NodeContext {
+  /** Nodes with the hold label. */
+  readonly held: ReadonlySet<string>
+  /** Nodes that were sent the candidate. */
+  readonly notified: ReadonlySet<string>
+  readonly nowMs: number
+}
+
+export type ServedModel = Pick<Model, 'plan' | 'versions' | 'latest' | 'agents'>
+
+export class FleetView {
+  readonly #model: ServedModel
+  readonly #order: SelectionOrder
+
+  constructor(model: ServedModel) {
+    this.#model = model
+    this.#order = new SelectionOrder(model.plan.uid)
+  }
+
+  /** The version that the node serves, or served before its agent restarted; 0 if none or unknown to the model. */
+  getVersion(node: string): number {
+    const { record } = this.#model.agents.of(node)
+    const loaded = record?.lastLoaded ?? record
+    if (!loaded) return 0
+    // Called for every node: searching from the newest version is cheaper than building a map.
+    const found = this.#model.versions.findLast(({ version }) => version <= loaded.version)
+    return found?.version === loaded.version && found.digest === loaded.digest ? found.version : 0
+  }
+
+  /** The version that the agent has downloaded but not switched to; 0 if none. */
+  getPreparedVersion(node: string): number {
+    return this.#model.agents.of(node).details?.preparedVersion ?? 0
+  }
+
+  /** Signing time of the node's loaded version, as reported by its agent. */
+  getSignedAtMs(node: string): number {
+    return this.#model.agents.of(node).details?.floorUnixMs ?? 0
+  }
+
+  /** Whether the agent enforces windows and confirmations itself. Older agents switch immediately. */
+  canDeferSwitch(node: string): boolean {
+    return this.#model.agents.of(node).details !== undefined
+  }
+
+  /** Returns all serving nodes in the selection order for this version. */
+  nodes(version: number, { held, notified, nowMs }: NodeContext): FleetNode[] {
+    const digests = this.#mapDigests()
+    return this.#order.of(version, this.#model.plan.servingNodes).map((name) => {
+      const view = this.#model.agents.of(name)
+      const { record, details, isConnected, silentSinceMs = -Infinity } = view
+      const lastReportMs = record?.lastReportMs ?? 0
+      const problem = getProblem(view)
+      return {
+        name,
+        isConnected,
+        isExpected: !isConnected && nowMs - silentSinceMs < RECONNECT_GRACE_MS,
+        wasNotified: notified.has(name),
+        isHeld: held.has(name) || (details?.heldSinceUnixMs ?? 0) > 0,
+        isReportStale: view.isReportStale === true,
+        isUnseen: view.isUnseen === true,
+        version: matchVersion(record, digests),
+        lastVersion: matchVersion(record?.lastLoaded, digests),
+        sinceMs: record?.sinceMs ?? lastReportMs,
+        lastReportMs,
+        failedVersion: problem && isVersionFailure(problem.reason) ? problem.version : 0,
+        problem,
+      }
+    })
+  }
+
+  /** Returns the candidate and stable counts of `nodes`, and the stable counts of all other nodes. */
+  counts(
+    metric: string,
+    { version, before, baselines }: { version: number; before: number; baselines: Baselines },
+    nodes: readonly FleetNode[],
+  ): [NodeCounts[], Count[]] {
+    const measured = new Set(nodes.map(({ name }) => name))
+    const others = this.#model.plan.servingNodes.filter((node) => !measured.has(node))
+    const earlier = new Map(
+      baselines.map(({ node, counts }) => [node, counts.find((each) => each.metric === metric)]),
+    )
+    return [
+      [...measured].map((node) => ({
+        node,
+        candidate: subtractBaseline(this.#getCount(node, metric, version), earlier.get(node)),
+        before: this.#getCount(node, metric, before),
+      })),
+      others.flatMap((node) => this.#getCount(node, metric, before) ?? []),
+    ]
+  }
+
+  /** Undefined if the node's agent has reported no counts to this process. */
+  getNodeCounts(node: string, version: number): MetricCount[] | undefined {
+    const counts = this.#model.agents.of(node).details?.counts.filter((count) => count.version === version)
+    return counts?.map(({ metric, bad, total }) => ({ metric, bad, total }))
+  }
+
+  #getCount(node: string, metric: string, version: number): Count | undefined {
+    const { details } = this.#model.agents.of(node)
+    return details?.counts.find((count) => count.metric === metric && count.version === version)
+  }
+
+  #mapDigests(): ReadonlyMap<number, string> {
+    return new Map(this.#model.versions.map(({ version, digest }) => [version, digest]))
+  }
+}
+
+function matchVersion(
+  loaded: { version: number; digest: string } | undefined,
+  digests: ReadonlyMap<number, string>,
+): number {
+  return loaded && digests.get(loaded.version) === loaded.digest ? loaded.version : 0
+}
+
+function getProblem({ record }: AgentView): FleetNode['problem'] {
+  if (!record?.failureReason) return undefined
+  return { version: record.failedVersion, reason: record.failureReason, message: record.failureMessage }
+}

@@ -1,0 +1,89 @@
+// Evaluates a gate from the counts reported by a step's nodes. Every gate limits the rate of bad predictions: failed,
+// too slow, different from the stable version's, or wrong. Pure.
+import {
+  ALPHA,
+  computeInterval,
+  isAbove,
+  poolCounts,
+  type Count,
+  type Interval,
+} from './confidence-interval.ts'
+
+export type GateVerdict = 'Passed' | 'Failed' | 'Undecided'
+
+export interface Gate {
+  readonly metric: string
+  /** Maximum rate of bad predictions. If absent, the gate compares against the stable version. */
+  readonly atMost?: number | undefined
+  /** How much the rate may exceed that of the stable version. */
+  readonly worseByAtMost?: number | undefined
+  /** Predictions slower than this count as bad. */
+  readonly limitSeconds?: number | undefined
+}
+
+/** One node's counts for one metric, for the candidate and the stable version (`before`). */
+export interface NodeCounts {
+  readonly node: string
+  readonly candidate: Count | undefined
+  readonly before: Count | undefined
+}
+
+export interface GateResult {
+  readonly verdict: GateVerdict
+  /** Confidence interval for the candidate's rate of bad predictions. */
+  readonly share: Interval
+  /** Number of predictions counted. */
+  readonly total: number
+  readonly bad: number
+  /** Nodes on which the candidate exceeds the limit and the stable version did not. */
+  readonly failedNodes: readonly string[]
+}
+
+/**
+ * @param nodes counts from the step's connected nodes
+ * @param others stable-version counts from the remaining nodes, for comparison
+ */
+export function evaluateGate(gate: Gate, nodes: readonly NodeCounts[], others: readonly Count[]): GateResult {
+  const counted = nodes.flatMap(({ candidate }) => (candidate && candidate.total > 0 ? [candidate] : []))
+  const before = [...others, ...nodes.flatMap((node) => node.before ?? [])].filter(({ total }) => total > 0)
+  const isEnough = counted.length > 0 && counted.length * 2 >= nodes.length
+  const share = computeInterval(poolCounts(counted))
+  const verdict =
+    gate.atMost === undefined
+      ? checkRelativeLimit(gate, counted, before)
+      : checkAbsoluteLimit(gate.atMost, share)
+  return {
+    verdict: verdict === 'Passed' && !isEnough ? 'Undecided' : verdict,
+    share,
+    total: counted.reduce((sum, { total }) => sum + total, 0),
+    bad: counted.reduce((sum, { bad }) => sum + bad, 0),
+    failedNodes: findFailedNodes(getLimit(gate, before), nodes),
+  }
+}
+
+function checkAbsoluteLimit(limit: number, { low, high }: Interval): GateVerdict {
+  return low > limit ? 'Failed' : high <= limit ? 'Passed' : 'Undecided'
+}
+
+/** Compares two confidence intervals, each with half of the error probability. */
+function checkRelativeLimit(
+  { worseByAtMost = 0 }: Gate,
+  counted: readonly Count[],
+  before: readonly Count[],
+): GateVerdict {
+  const now = computeInterval(poolCounts(counted), ALPHA / 2)
+  const then = computeInterval(poolCounts(before), ALPHA / 2)
+  if (now.low - then.high > worseByAtMost) return 'Failed'
+  return now.high - then.low <= worseByAtMost ? 'Passed' : 'Undecided'
+}
+
+function getLimit({ atMost, worseByAtMost = 0 }: Gate, before: readonly Count[]): number {
+  return atMost ?? computeInterval(poolCounts(before), ALPHA / 2).high + worseByAtMost
+}
+
+/** Tests each node separately, with a Bonferroni correction so that large steps do not fail nodes by chance. */
+function findFailedNodes(limit: number, nodes: readonly NodeCounts[]): string[] {
+  const error = ALPHA / Math.max(1, nodes.length)
+  const isBad = (count: Count | undefined): boolean => count !== undefined && isAbove(count, limit, error)
+  return nodes.filter(({ candidate, before }) => isBad(candidate) && !isBad(before)).map(({ node }) => node)
+}

@@ -1,0 +1,190 @@
+// Decides each rollout step: a pure function of the spec, the agents' reports and the persisted progress.
+//
+//   first version, or a pin          deployed to all nodes at once
+//   later version                    deployed step by step. A step completes when its connected nodes have soaked and
+//                                    all gates have passed; after the last step, the version becomes stable
+//   failed gate, too many failures   the version is rejected and all nodes roll back at once
+//   no reports                       the version is neither promoted nor rejected
+//   published during a rollout       queued; the newest version starts next and the others are skipped
+//   node ahead of the rollout        keeps its version and is excluded from the steps
+import { findRejection, hasFailed, type StepEvidence } from './rejection.ts'
+import { toGateRecord } from './gate-record.ts'
+import { formatNodes, formatList, type Plan, type PlannerInput } from './types.ts'
+import {
+  completeRollout,
+  isAhead,
+  listQueuedVersions,
+  withRejection,
+  withoutCandidate,
+  type Candidate,
+  type GateRecord,
+  type Progress,
+} from './progress.ts'
+import { applyRequests } from './user-requests.ts'
+import { getInstalledVersion, selectStepNodes, type FleetNode, type Step } from './step-nodes.ts'
+import { describeEmptySelector, findStepWait } from './step-completion.ts'
+
+const NO_NODES: ReadonlySet<string> = new Set()
+
+/** Returns undefined until the first version is published. */
+export function planRollout(input: PlannerInput): Plan | undefined {
+  const { spec, versions } = input
+  const latest = versions.at(-1)
+  if (latest === undefined) return undefined
+  const before = rewindEditedSteps(input, input.progress ?? { stable: latest, refused: [] })
+  const { progress, warnings } = applyRequests(input, before)
+  const plan = planAfterRequests(input, before, progress)
+  const emptySelectors = spec.steps.flatMap(({ selected }, step) =>
+    selected?.size === 0 ? describeEmptySelector(step) : [],
+  )
+  return { ...plan, warnings: [...warnings, ...emptySelectors] }
+}
+
+function planAfterRequests(input: PlannerInput, before: Progress, progress: Progress): Plan {
+  const { spec, versions, nowMs } = input
+  const { candidate } = progress
+  if (spec.pin !== undefined) return planPinned(input, progress, spec.pin)
+  if (candidate) {
+    const isPromoted = before.candidate && before.candidate.step < candidate.step
+    return planStep(input, progress, isPromoted ? excuseOffline(input.nodes, candidate) : candidate)
+  }
+  // `wasNotified` still refers to the old candidate, so start the next one in the next reconcile.
+  if (before.candidate) return { ...planSettled(input, progress), wakeAtMs: nowMs }
+  const next = listQueuedVersions(versions, progress).at(-1)
+  if (next === undefined || spec.paused) return planSettled(input, progress)
+  // A pin may have interrupted an earlier attempt, whose counts agents still report.
+  const isRetry = next <= (progress.pinnedAway ?? 0)
+  return planStep(input, progress, {
+    version: next,
+    step: 0,
+    stepSinceMs: nowMs,
+    ...(isRetry && { isRetry }),
+  })
+}
+
+/** After the steps are edited, resumes at the first changed step, so that no step is skipped. */
+function rewindEditedSteps({ spec: { steps }, nowMs }: PlannerInput, progress: Progress): Progress {
+  const { candidate } = progress
+  if (!candidate) return progress
+  const edited = candidate.stepKeys?.findIndex((key, step) => steps[step]?.key !== key) ?? -1
+  if (edited < 0 && candidate.step < steps.length) return progress
+  const step = Math.min(Math.max(edited, 0), steps.length - 1)
+  return { ...progress, candidate: { ...candidate, step, stepSinceMs: nowMs } }
+}
+
+function planPinned(input: PlannerInput, progress: Progress, pin: number): Plan {
+  const { spec, versions } = input
+  if (!versions.includes(pin)) {
+    const message = `spec.rollout.version is ${pin}, but the model only has versions ${versions.join(', ')}`
+    // Treat an unknown version as a pause, so that a typo moves no node.
+    const paused = { ...input, spec: { ...spec, pin: undefined, paused: true } }
+    return { ...planAfterRequests(paused, progress, progress), reason: 'VersionNotFound', message }
+  }
+  const plan = planSettled({ ...input, spec: { ...spec, paused: false } }, { ...progress, refused: [] })
+  const reason = plan.reason === 'AllAgentsUpdated' ? 'Pinned' : plan.reason
+  const waiting = listQueuedVersions(versions, progress)
+  const note = waiting.length > 0 ? `; versions blocked by the pin: ${formatList(waiting.toReversed())}` : ''
+  return { ...plan, progress, reason, message: plan.message + note }
+}
+
+/** Plans for a fleet with no candidate in progress. */
+function planSettled(input: PlannerInput, progress: Progress): Plan {
+  const { versions, nodes, spec } = input
+  const { stable, refused, gates = [] } = progress
+  const ahead = new Set(nodes.filter((node) => isAhead(progress, getInstalledVersion(node))))
+  const awaited = nodes.filter(
+    (node) => node.isConnected && !ahead.has(node) && (!node.isHeld || node.version === stable),
+  )
+  const behind = awaited.filter(({ version }) => version !== stable)
+  const isInSpec = ({ metric }: GateRecord): boolean => spec.gates.some((gate) => gate.metric === metric)
+  const base = { progress, chosen: NO_NODES, gates: gates.filter(isInSpec) }
+  const note = ahead.size > 0 ? `; nodes that keep a newer version: ${formatNodes([...ahead])}` : ''
+  const count = `${awaited.length - behind.length} of ${awaited.length} connected nodes serve version ${stable}${note}`
+  const last = refused.findLast(({ version, isHistory }) => version > stable && !isHistory)
+  if (last) {
+    const isRolledBackEverywhere = !behind.some(({ version }) => version > stable)
+    return {
+      ...base,
+      reason: isRolledBackEverywhere ? 'RolledBack' : 'RollingBack',
+      message: `${last.message}; ${count}`,
+    }
+  }
+  const isWaiting = spec.paused && listQueuedVersions(versions, progress).length > 0
+  if (isWaiting) return { ...base, reason: 'Paused', message: `spec.rollout.paused is true; ${count}` }
+  const isServed = nodes.length === ahead.size || nodes.some(({ version }) => version === stable)
+  return { ...base, reason: getSettledReason(behind, stable, isServed), message: count }
+}
+
+function getSettledReason(behind: readonly FleetNode[], stable: number, isServed: boolean): Plan['reason'] {
+  if (behind.length === 0) return isServed ? 'AllAgentsUpdated' : 'RollingOut'
+  return behind.every(({ problem }) => problem?.version === stable) ? 'AgentsFailing' : 'RollingOut'
+}
+
+function planStep(input: PlannerInput, before: Progress, entered: Candidate): Plan {
+  const { spec, versions, nowMs } = input
+  const steps = spec.steps.slice(0, entered.step + 1)
+  const candidate = refreshCandidate(entered, steps, input.nodes)
+  const progress = { ...before, candidate }
+  const { version, step } = candidate
+  const nodes = input.nodes.filter((node) => !isAhead(progress, getInstalledVersion(node)))
+  const selected = selectStepNodes(nodes, steps, version)
+  const isOvertaken = selected.length === 0 && nodes.length < input.nodes.length
+  if (isOvertaken && listQueuedVersions(versions, progress).length > 0)
+    return { ...planSettled(input, withoutCandidate(progress)), wakeAtMs: nowMs }
+  const evidence = gatherEvidence(input, candidate, selected)
+  const gates = evidence.gates.map(toGateRecord)
+  const rejection = findRejection(evidence)
+  if (rejection)
+    return planSettled(input, { ...withRejection(progress, { version, ...rejection, atMs: nowMs }), gates })
+  const has = (node: FleetNode): boolean => getInstalledVersion(node) === version || hasFailed(node, version)
+  const chosen = new Set((spec.paused ? selected.filter(has) : selected).map(({ name }) => name))
+  const waiting = findStepWait(evidence, nowMs)
+  if (waiting) return { progress, chosen, gates, ...waiting }
+  if (step + 1 < spec.steps.length)
+    return planStep(
+      input,
+      progress,
+      excuseOffline(nodes, { ...candidate, step: step + 1, stepSinceMs: nowMs }),
+    )
+  if (selected.length === nodes.length) {
+    // The next version selects its own nodes in the next reconcile.
+    const ended = { ...completeRollout(progress, version), gates }
+    return { ...planSettled(input, ended), wakeAtMs: nowMs }
+  }
+  const message = `the last step completed with ${selected.length} of ${nodes.length} nodes; set spec.rollout.promote.version to ${version} to update the rest`
+  return { progress, chosen, gates, reason: 'AwaitingPin', message }
+}
+
+function gatherEvidence(
+  { spec, evaluateGate }: PlannerInput,
+  candidate: Candidate,
+  selected: readonly FleetNode[],
+): StepEvidence {
+  const members = selected.filter(({ isHeld }) => !isHeld)
+  const connected = members.filter(({ isConnected }) => isConnected)
+  // Include nodes that are only shadowing the version, so that it can fail before any client sees it.
+  const measured = candidate.isRetry ? connected.filter(({ wasNotified: wasTold }) => wasTold) : connected
+  const gates = spec.gates.map((gate) => ({ gate, result: evaluateGate(gate, candidate.version, measured) }))
+  return { spec, candidate, members, connected, gates }
+}
+
+/** Once a step completes or is promoted, its offline nodes no longer block later steps. */
+function excuseOffline(nodes: readonly FleetNode[], candidate: Candidate): Candidate {
+  const offline = nodes.filter(
+    (node) => !node.isConnected && (node.wasNotified || node.version === candidate.version),
+  )
+  return { ...candidate, excused: offline.map(({ name }) => name) }
+}
+
+function refreshCandidate(
+  entered: Candidate,
+  steps: readonly Step[],
+  nodes: readonly FleetNode[],
+): Candidate {
+  const { excused: before, ...candidate } = entered
+  const wasExcused = new Set(before)
+  const excused = nodes
+    .filter((node) => !node.isConnected && wasExcused.has(node.name))
+    .map(({ name }) => name)
+  return { ...candidate, stepKeys: steps.map(({ key }) => key), ...(excused.length > 0 && { excused }) }
+}

@@ -1,0 +1,80 @@
+// Decides whether to reject a candidate, based on failed gates and failed nodes. Nodes that disconnect after receiving
+// the candidate block the step but never cause a rejection. Pure.
+import { describeGateValue } from '#crds/edge-model/gate-value.ts'
+import { toGateRecord, type EvaluatedGate } from './gate-record.ts'
+import { formatNodes, formatList, type RolloutSpec } from './types.ts'
+import type { Candidate, Rejection } from './progress.ts'
+import { resolveCount, type FleetNode } from './step-nodes.ts'
+
+export interface StepEvidence {
+  readonly spec: RolloutSpec
+  readonly candidate: Candidate
+  /** The step's nodes, excluding held ones. */
+  readonly members: readonly FleetNode[]
+  readonly connected: readonly FleetNode[]
+  readonly gates: readonly EvaluatedGate[]
+}
+
+/** A disconnect within this time after the switch is attributed to the version, even if the step has no soak time. */
+const MIN_PROBATION_MS = 60_000
+const MAX_QUOTE_LENGTH = 200
+
+/** Ignores failures reported before the node was sent the version: they come from an earlier attempt. */
+export function hasFailed(node: FleetNode, version: number): boolean {
+  return node.wasNotified && node.failedVersion === version
+}
+
+/** Computed over all nodes of the step, connected or not, so that a hub restart does not lower it. */
+export function getFailureBudget({ spec, members }: StepEvidence): number {
+  return resolveCount(spec.maxFailedNodes, members.length, Math.floor)
+}
+
+/**
+ * Whether most of the step's nodes are still reconnecting, as after a hub restart. The first few are not
+ * representative.
+ */
+export function isReconnecting({ members, connected }: StepEvidence): boolean {
+  return members.filter(({ isExpected }) => isExpected).length > connected.length
+}
+
+export function findLostCanaries({ spec, candidate, members }: StepEvidence): FleetNode[] {
+  const { version, step } = candidate
+  const probationMs = Math.max(MIN_PROBATION_MS, spec.steps[step]?.minReadyMs ?? 0)
+  const excused = new Set(candidate.excused)
+  return members.filter((node) => {
+    if (node.isConnected || excused.has(node.name) || hasFailed(node, version)) return false
+    return node.version === version ? node.lastReportMs - node.sinceMs < probationMs : node.wasNotified
+  })
+}
+
+export function findRejection(evidence: StepEvidence): Pick<Rejection, 'reason' | 'message'> | undefined {
+  const { spec, candidate, connected, gates } = evidence
+  const { version } = candidate
+  const failed = gates.find(({ result: judgement }) => judgement.verdict === 'Failed')
+  if (failed && !isReconnecting(evidence)) {
+    const { metric, value = 0, total, limit = '' } = toGateRecord(failed)
+    const { failedNodes } = failed.result
+    const nodes = failedNodes.length > 0 ? formatList(failedNodes.toSorted()) : formatNodes(connected)
+    const figure = `measured ${describeGateValue(metric, value)} over ${total} answers, required ${limit}`
+    return { reason: 'GateFailed', message: `version ${version} failed ${metric} on ${nodes}: ${figure}` }
+  }
+  const failures = describeFailures(evidence)
+  if (failures.length <= getFailureBudget(evidence)) return undefined
+  const nodes = `${failures.length} ${failures.length === 1 ? 'node' : 'nodes'} (${formatList(failures)})`
+  const message = `version ${version} failed on ${nodes}; maxFailedNodes is ${spec.maxFailedNodes}`
+  return { reason: 'NodesFailed', message }
+}
+
+/** Returns one description per failed node. Only the first quotes the agent's message, to keep the condition short. */
+function describeFailures({ candidate, members, gates }: StepEvidence): string[] {
+  const causes = new Map<string, string>()
+  const failed = members.filter((node) => hasFailed(node, candidate.version))
+  for (const { name, problem } of failed) {
+    const quote =
+      causes.size === 0 && problem?.message ? `: ${problem.message.slice(0, MAX_QUOTE_LENGTH)}` : ''
+    causes.set(name, `${problem?.reason ?? 'failed'}${quote}`)
+  }
+  for (const { gate, result: judgement } of gates)
+    for (const name of judgement.failedNodes) if (!causes.has(name)) causes.set(name, `gate ${gate.metric}`)
+  return [...causes].map(([name, cause]) => `${name}: ${cause}`)
+}

@@ -1,0 +1,85 @@
+// Input and output types of the planner, and list formatting for its messages.
+import type { Gate, GateResult } from '../gates/gates.ts'
+import type { GateRecord, Progress } from './progress.ts'
+import type { FleetNode, CountOrPercent, Step } from './step-nodes.ts'
+
+export interface RolloutSpec {
+  /** Stops further upgrades. Rollbacks still proceed. */
+  readonly paused: boolean
+  /** A version to deploy to all nodes, bypassing steps and gates. */
+  readonly pin?: number | undefined
+  readonly abort?: number | undefined
+  readonly reject?: readonly number[] | undefined
+  readonly retry?: VersionRequest | undefined
+  readonly promote?: VersionRequest | undefined
+  /** Never empty. */
+  readonly steps: readonly Step[]
+  readonly gates: readonly Gate[]
+  /** A percentage is relative to the nodes of the current step. */
+  readonly maxFailedNodes: CountOrPercent
+  readonly progressDeadlineMs: number
+}
+
+/** A request that is applied only once. */
+export interface VersionRequest {
+  readonly version: number
+  /** 1-based. */
+  readonly step?: number | undefined
+  readonly id?: number | undefined
+}
+
+export interface PlannerInput {
+  readonly spec: RolloutSpec
+  /** Published versions, ascending. */
+  readonly versions: readonly number[]
+  /** Absent before the first version. */
+  readonly progress: Progress | undefined
+  /** Serving nodes, in selection order. */
+  readonly nodes: readonly FleetNode[]
+  readonly nowMs: number
+  /** Evaluates a gate on the connected nodes of a step. */
+  readonly evaluateGate: (gate: Gate, version: number, nodes: readonly FleetNode[]) => GateResult
+}
+
+export type Reason =
+  | 'AllAgentsUpdated'
+  | 'AgentsFailing'
+  | 'Pinned'
+  | 'RollingOut'
+  | 'NoMatchingNodes'
+  | 'CanariesLost'
+  | 'Soaking'
+  | 'Measuring'
+  | 'AwaitingPin'
+  | 'Paused'
+  | 'ProgressDeadlineExceeded'
+  | 'RollingBack'
+  | 'RolledBack'
+  | 'VersionNotFound'
+
+export interface Plan {
+  /** Persisted before any node is notified. */
+  readonly progress: Progress
+  /** The nodes selected for the candidate. All others should have the stable version, unless they are ahead. */
+  readonly chosen: ReadonlySet<string>
+  readonly reason: Reason
+  /** Human-readable explanation of `reason`. */
+  readonly message: string
+  /** Gate results for the current candidate, or else for the previous one. */
+  readonly gates: readonly GateRecord[]
+  /** Explanations of spec fields that have no effect. */
+  readonly warnings?: readonly string[]
+  /** When to plan again even without new reports. */
+  readonly wakeAtMs?: number | undefined
+}
+
+const MAX_LISTED = 5
+
+/** Formats a list and truncates it, so that messages stay short in large fleets. */
+export function formatList(items: readonly (string | number)[]): string {
+  const more = items.length - MAX_LISTED
+  return items.slice(0, MAX_LISTED).join(', ') + (more > 0 ? ` and ${more} more` : '')
+}
+
+export const formatNodes = (nodes: readonly FleetNode[]): string =>
+  formatList(nodes.map(({ name }) => name).sort())

@@ -1,0 +1,141 @@
+// Builds the rollout status that the hub reports to the operator.
+import { RolloutState, type StepNode } from '#federation/wire/generated/tributary.ts'
+import { hasFailed } from './planner/rejection.ts'
+import type { FleetView } from './fleet-view.ts'
+import { formatNodes, formatList, type Plan } from './planner/types.ts'
+import { isAhead, findPreviousStable, listQueuedVersions } from './planner/progress.ts'
+import type { Rules } from './rules.ts'
+import { getInstalledVersion, type FleetNode } from './planner/step-nodes.ts'
+import type { SwitchWindow } from './windows.ts'
+
+/** Reported until the first reconcile. The operator would mistake a missing status for an older hub release. */
+export const INITIAL_STATE = RolloutState.fromPartial({})
+
+const MAX_STEP_NODES = 50
+const MAX_LISTED = 20
+
+/** In the order in which the status lists them. */
+const NODE_STATES = ['Failed', 'Disconnected', 'Held', 'Pending', 'Serving'] as const
+
+export interface StatusInput {
+  readonly versions: readonly number[]
+  readonly rules: Rules
+  readonly plan: Plan
+  readonly nodes: readonly FleetNode[]
+  /** Nodes below the stable version. */
+  readonly behind: readonly FleetNode[]
+  readonly switchTime: SwitchWindow | undefined
+  readonly isWindowOpen: boolean
+  readonly fleet: Pick<FleetView, 'getPreparedVersion' | 'canDeferSwitch'>
+}
+
+export function buildRolloutState(input: StatusInput): RolloutState {
+  const { rules, plan, nodes, versions } = input
+  const { stable, candidate, refused } = plan.progress
+  const targetVersion = (name: string): number =>
+    candidate && plan.chosen.has(name) ? candidate.version : stable
+  return {
+    stable,
+    candidate: candidate?.version ?? 0,
+    step: candidate ? candidate.step + 1 : 0,
+    steps: rules.spec.steps.length,
+    chosen: plan.chosen.size,
+    updated: nodes.filter(({ name, isConnected, version }) => isConnected && version === targetVersion(name))
+      .length,
+    ...explainState(input),
+    gates: plan.gates.map((gate) => ({ ...gate, total: Math.round(gate.total) })),
+    refused: refused.map(({ version }) => version),
+    lastRejection: refused.at(-1)?.message,
+    stepSinceUnixMs: candidate?.stepSinceMs ?? 0,
+    specDigest: rules.specDigest,
+    previous: findPreviousStable(versions, plan.progress),
+    stepNodes: listStepNodes(input),
+    waiting: listQueuedVersions(versions, plan.progress).slice(-MAX_LISTED),
+    ahead: [...new Set(nodes.map(getInstalledVersion))].filter((version) => isAhead(plan.progress, version)),
+    warnings: plan.warnings?.slice(0, MAX_LISTED) ?? [],
+  }
+}
+
+function listStepNodes({ plan: { chosen, progress }, nodes }: StatusInput): StepNode[] {
+  const version = progress.candidate?.version ?? 0
+  const getNodeState = (node: FleetNode): (typeof NODE_STATES)[number] => {
+    if (hasFailed(node, version)) return 'Failed'
+    if (!node.isConnected) return 'Disconnected'
+    if (node.version === version) return 'Serving'
+    return node.isHeld ? 'Held' : 'Pending'
+  }
+  const members = nodes.filter(({ name }) => chosen.has(name))
+  const byState = Map.groupBy(members, getNodeState)
+  const listed = NODE_STATES.flatMap((state) => {
+    const names = byState.get(state)?.map(({ name }) => name) ?? []
+    return names
+      .sort()
+      .slice(0, MAX_STEP_NODES)
+      .map((name) => ({ name, state }))
+  })
+  return listed.slice(0, MAX_STEP_NODES)
+}
+
+type Explanation = Pick<RolloutState, 'reason' | 'message'>
+
+/** Refines `RollingOut` with waits that the planner does not know about: windows, confirmations and shadow trials. */
+function explainState(input: StatusInput): Explanation {
+  const { rules, plan } = input
+  const { reason, message } = plan
+  if (reason !== 'RollingOut') return { reason, message }
+  const waiting = listWaitingNodes(input)
+  if (waiting.length === 0) return { reason, message }
+  if (rules.spec.paused) return { reason: 'Paused', message: `spec.rollout.paused is true; ${message}` }
+  return (
+    explainWindowWait(input) ??
+    explainConfirmationWait(input, waiting) ??
+    explainShadowWait(input, waiting) ?? { reason, message }
+  )
+}
+
+function listWaitingNodes({ plan: { chosen, progress }, nodes, behind }: StatusInput): FleetNode[] {
+  const { candidate } = progress
+  const lacking = candidate
+    ? nodes.filter((node) => chosen.has(node.name) && node.version !== candidate.version)
+    : behind
+  return lacking.filter(({ isConnected, isHeld }) => isConnected && !isHeld)
+}
+
+function explainWindowWait({ rules, plan, switchTime, isWindowOpen }: StatusInput): Explanation | undefined {
+  if (isWindowOpen) return undefined
+  if (rules.windowProblem !== undefined)
+    return { reason: 'WaitingForWindow', message: `spec.rollout.windows: ${rules.windowProblem}` }
+  const opens = switchTime ? `opens at ${new Date(switchTime.opensMs).toISOString()}` : 'never opens'
+  return { reason: 'WaitingForWindow', message: `${plan.message}; the next window ${opens}` }
+}
+
+function explainConfirmationWait(
+  { rules, plan, fleet }: StatusInput,
+  waiting: readonly FleetNode[],
+): Explanation | undefined {
+  const { candidate, stable } = plan.progress
+  const names = waiting.map(({ name }) => name)
+  const older = names.filter((name) => !fleet.canDeferSwitch(name))
+  const fetched = names.filter((name) => fleet.getPreparedVersion(name) === (candidate?.version ?? stable))
+  if (!rules.confirm || older.length + fetched.length < names.length) return undefined
+  const parts = [
+    plan.message,
+    ...(fetched.length > 0 ? [`waiting for confirmation on ${formatList(fetched)}`] : []),
+    ...(older.length > 0
+      ? [`upgrade the agents on ${formatList(older)}: they do not support confirmation`]
+      : []),
+  ]
+  return { reason: 'AwaitingConfirmation', message: parts.join('; ') }
+}
+
+function explainShadowWait(
+  { rules, plan, fleet }: StatusInput,
+  waiting: readonly FleetNode[],
+): Explanation | undefined {
+  const { candidate } = plan.progress
+  if (!candidate || !rules.shadowPercents[candidate.step]) return undefined
+  const shadowing = waiting.filter(({ name }) => fleet.getPreparedVersion(name) === candidate.version)
+  if (shadowing.length === 0) return undefined
+  const note = `shadowing on ${formatNodes(shadowing)}: a node switches after 100 shadow requests, or after an hour`
+  return { reason: plan.reason, message: `${plan.message}; ${note}` }
+}

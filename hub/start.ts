@@ -1,0 +1,129 @@
+// Starts the hub with its production dependencies: keys from mounted Secrets, TokenReview and ConfigMaps from the API
+// server, and the compiler in child processes.
+import { createPrivateKey } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Logger as Pino } from 'pino'
+import { loadKernels } from '#kernels/native-kernels.ts'
+import { CrashJournal } from '#lib/process/crash-journal.ts'
+import { memoryKills } from '#lib/process/memory.ts'
+import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
+import { startModelCompiler } from './compiler/compiler.ts'
+import { runHub } from './hub.ts'
+import { HubMemory } from './memory.ts'
+import { createModelSource, type ModelSource } from './models/source.ts'
+import type { Fetch, Send } from './http-client.ts'
+import type { Exporter } from './export/exported-version.ts'
+import { mountedCredentials } from './export/credentials.ts'
+import { createExporter } from './export/exporter.ts'
+import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
+import type { RunningHub } from './options.ts'
+import { createKubeClient } from '#operator/kube/client.ts'
+import type { KubeClient, TokenReviewStatus } from '#operator/kube/api.ts'
+import { loadKubeConfig } from '#operator/kube/kube-config.ts'
+import { createKubeMetrics } from '#operator/kube/metrics.ts'
+import { readConfigMap } from '#operator/kube/config-map.ts'
+import type { HubEnvironment } from '#operator/settings.ts'
+import type { ProcessDependencies } from '#operator/start.ts'
+
+export interface HubProcess {
+  log: Pino
+  /** Entry module of the compiler's child processes. */
+  compilerEntry: URL
+  /** Downloads models from HTTPS servers. */
+  fetch: Fetch
+  /** Sends requests to the registries and buckets that versions are exported to. */
+  send: Send
+}
+
+export async function startHub(
+  environment: HubEnvironment,
+  process: ProcessDependencies & HubProcess,
+): Promise<RunningHub> {
+  const { registry, log, clock, random } = process
+  const client = createKubeClient(loadKubeConfig(environment.KUBECONFIG), {
+    metrics: createKubeMetrics(registry),
+    userAgent: 'tributary-hub',
+  })
+  const file = (dir: string, name: string): Promise<string> => readFile(join(dir, name), 'utf8')
+  const { kernels, native, description } = loadKernels()
+  if (native) log.info({ kernels: description }, 'loaded native aggregation kernels')
+  else log.warn({ kernels: description }, 'failed to load native aggregation kernels; merging will be slower')
+  const account = (name: string): string => `system:serviceaccount:${environment.POD_NAMESPACE}:${name}`
+  const directory = environment.TRIBUTARY_DATA_FOLDER
+  const journal = await CrashJournal.open(join(directory, 'journal'), () => clock.now(), memoryKills)
+  const memory = new HubMemory()
+  const hub = await runHub({
+    instance: String(random()),
+    directory,
+    tls: {
+      key: await file(environment.TRIBUTARY_TLS_FOLDER, 'tls.key'),
+      certificate: await file(environment.TRIBUTARY_TLS_FOLDER, 'tls.crt'),
+    },
+    signingKey: createPrivateKey(await file(environment.TRIBUTARY_SIGNING_FOLDER, 'signing.key')),
+    reviewToken: async (token) => toIdentity(await client.reviewToken(token, [TOKEN_AUDIENCE])),
+    tokenKeys: async () => {
+      const { issuer, keySet } = await client.getTokenIssuer()
+      return { issuer, keySet: JSON.stringify(keySet) }
+    },
+    operatorUsername: account(environment.TRIBUTARY_OPERATOR_SERVICE_ACCOUNT),
+    agentUsername: account(environment.TRIBUTARY_AGENT_SERVICE_ACCOUNT),
+    modelSource: configureModelSource(environment, client, process.fetch),
+    exporter: configureExporter(environment.TRIBUTARY_PUBLISHING_FOLDER, process),
+    compiler: startModelCompiler({
+      entry: process.compilerEntry,
+      folder: directory,
+      journal,
+      memoryBytes: () => memory.bytesForJobs,
+    }),
+    memory,
+    kernels,
+    clock,
+    logger: log,
+    registry,
+    port: environment.TRIBUTARY_LISTEN_PORT,
+    healthPort: environment.TRIBUTARY_HEALTH_PORT,
+    orphanGraceMs: environment.TRIBUTARY_ORPHAN_GRACE_SECONDS * 1000,
+  })
+  return {
+    ...hub,
+    close: async () => {
+      await journal.close()
+      await hub.close()
+    },
+  }
+}
+
+function configureModelSource(environment: HubEnvironment, client: KubeClient, fetch: Fetch): ModelSource {
+  return createModelSource({
+    readConfigMap: (...names) => readConfigMap(client, ...names),
+    fetch,
+    allowedSources: environment.TRIBUTARY_ALLOWED_SOURCES,
+  })
+}
+
+function configureExporter(
+  dir: string | undefined,
+  { send, clock }: ProcessDependencies & HubProcess,
+): Exporter | undefined {
+  if (dir === undefined) return undefined
+  return createExporter({ credentials: mountedCredentials(dir), send, now: () => clock.now() })
+}
+
+/** Returns undefined unless the API server authenticated the token as a service account, for the hub's audience. */
+export function toIdentity(review: TokenReviewStatus): ReviewedIdentity | undefined {
+  const username = review.user?.username ?? ''
+  const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(username)
+  if (!review.authenticated || !review.audiences?.includes(TOKEN_AUDIENCE) || !account?.[1] || !account[2])
+    return undefined
+  const claim = (name: string): string | undefined =>
+    review.user?.extra?.[`authentication.kubernetes.io/${name}`]?.[0]
+  return {
+    username,
+    namespace: account[1],
+    serviceAccount: account[2],
+    podName: claim('pod-name'),
+    podUid: claim('pod-uid'),
+    nodeName: claim('node-name'),
+  }
+}

@@ -1,0 +1,79 @@
+// Capped exponential backoff with jitter, so that clients that lost the same link do not reconnect in lockstep. The
+// caller supplies the randomness.
+import { setTimeout as delay } from 'node:timers/promises'
+
+import { pushbackMs } from '#federation/wire/pushback.ts'
+
+export interface BackoffOptions {
+  readonly initialMs: number
+  readonly maximumMs: number
+  /** A lower cap that applies until the delays since the last success add up to `forMs`. */
+  readonly early?: { readonly maximumMs: number; readonly forMs: number }
+}
+
+/** Reconnects within 5 s of a peer's restart, and backs off further during a longer outage. */
+export const RECONNECT_BACKOFF: BackoffOptions = {
+  initialMs: 500,
+  maximumMs: 30_000,
+  early: { maximumMs: 5_000, forMs: 120_000 },
+}
+
+type Steps = Pick<BackoffOptions, 'initialMs' | 'maximumMs'>
+
+/**
+ * Returns a delay between 50% and 100% of a step that doubles up to the maximum.
+ * @param failures consecutive failures before this one
+ * @param random uniform in [0, 1)
+ */
+export function backoffMs({ initialMs, maximumMs }: Steps, failures: number, random: number): number {
+  const step = Math.min(initialMs * 2 ** Math.min(failures, 30), maximumMs)
+  return Math.ceil(step * (0.5 + random / 2))
+}
+
+export class Backoff {
+  readonly #options: BackoffOptions
+  readonly #random: () => number
+  #failures = 0
+  #waitedMs = 0
+
+  /** @param random uniform in [0, 1) */
+  constructor(random: () => number, options: BackoffOptions = RECONNECT_BACKOFF) {
+    this.#random = random
+    this.#options = options
+  }
+
+  /** Returns the next delay in ms. @param error may carry a server-requested delay, which takes precedence */
+  next(error?: Error): number {
+    const requestedMs = error && pushbackMs(error, this.#random())
+    if (requestedMs !== undefined) return requestedMs
+    const { initialMs, maximumMs, early } = this.#options
+    const isEarly = early !== undefined && this.#waitedMs < early.forMs
+    const steps = { initialMs, maximumMs: isEarly ? early.maximumMs : maximumMs }
+    const waitMs = backoffMs(steps, this.#failures, this.#random())
+    this.#failures += 1
+    this.#waitedMs += waitMs
+    return waitMs
+  }
+
+  /** Call after success or progress to restart from the initial delay. */
+  reset(): void {
+    this.#failures = 0
+    this.#waitedMs = 0
+  }
+
+  async wait(signal: AbortSignal): Promise<number> {
+    const milliseconds = this.next()
+    await sleep(milliseconds, signal)
+    return milliseconds
+  }
+}
+
+/** Resolves after the delay, or rejects with the signal's reason on abort. */
+export async function sleep(milliseconds: number, signal: AbortSignal): Promise<void> {
+  try {
+    await delay(milliseconds, undefined, { signal })
+  } catch (error) {
+    signal.throwIfAborted()
+    throw error
+  }
+}

@@ -1,0 +1,121 @@
+// Crash-safe JSON records and directories. A write goes to a temporary file, which is fsynced and renamed before the
+// directory is fsynced, so a file is either absent or complete. Temporary files have a reserved suffix and are removed
+// at the next startup.
+import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import type { z } from 'zod'
+import { isMissing } from './disk-errors.ts'
+import { fsyncPath, writeDurably } from './durable.ts'
+import { retryOnFullDisk } from './reclaim-space.ts'
+
+// Kubernetes names, UIDs and digests never contain a tilde. Plain ".tmp" could match a node named "edge.tmp".
+const TEMPORARY_SUFFIX = '.tmp~'
+const MAXIMUM_RECORD_BYTES = 16 * 1024 * 1024
+let temporaryFiles = 0
+
+/** Returns a temporary file name that is unique within this process. */
+export function temporaryPath(path: string): string {
+  temporaryFiles += 1
+  return `${path}.${temporaryFiles}${TEMPORARY_SUFFIX}`
+}
+
+/** Creates a directory and its parents durably. */
+export async function makeDirectory(path: string): Promise<void> {
+  const first = await retryOnFullDisk(async () => mkdir(path, { recursive: true }))
+  if (first === undefined) return
+  for (let created = path; ; created = dirname(created)) {
+    await fsyncPath(dirname(created))
+    if (created === first) return
+  }
+}
+
+export async function writeFileDurably(path: string, bytes: string | Uint8Array): Promise<void> {
+  await retryOnFullDisk(async () => writeDurably(path, bytes, temporaryPath(path)))
+}
+
+export async function writeRecord(path: string, record: unknown): Promise<void> {
+  const text = `${JSON.stringify(record)}\n`
+  try {
+    await writeFileDurably(path, text)
+  } catch (error) {
+    // The directory almost always exists, so create it only after a failure.
+    if (!isMissing(error)) throw error
+    await makeDirectory(dirname(path))
+    await writeFileDurably(path, text)
+  }
+}
+
+/** Reads a record, or returns undefined if the file is missing. Throws with file and field if it is invalid. */
+export async function readRecord<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  const text = await readIfPresent(path)
+  if (text === undefined) return undefined
+  const result = schema.safeParse(parseJson(text, path))
+  if (result.success) return result.data
+  // Do not report a record from a newer release as damaged, even if other fields fail to parse.
+  const newer = result.error.issues.find(
+    (each) => each.code === 'too_big' && each.path.at(-1) === 'formatVersion',
+  )
+  if (newer) throw new Error(`${path}: ${newer.message}`)
+  const issue = result.error.issues[0]
+  throw new Error(`${path} is damaged: ${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`)
+}
+
+function parseJson(text: string, path: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    throw new Error(`${path} is damaged: it is not JSON`)
+  }
+}
+
+async function readIfPresent(path: string): Promise<string | undefined> {
+  try {
+    const { size } = await stat(path)
+    if (size > MAXIMUM_RECORD_BYTES)
+      throw new Error(`${path} has ${size} bytes, which is too large for a record`)
+    return await readFile(path, 'utf8')
+  } catch (error) {
+    if (isMissing(error)) return undefined
+    throw error
+  }
+}
+
+/** Lists a directory in sorted order. A missing directory is treated as empty. */
+export async function listDirectory(path: string): Promise<string[]> {
+  try {
+    return (await readdir(path)).sort()
+  } catch (error) {
+    if (isMissing(error)) return []
+    throw error
+  }
+}
+
+export async function getFileSize(path: string): Promise<number | undefined> {
+  try {
+    return (await stat(path)).size
+  } catch (error) {
+    if (isMissing(error)) return undefined
+    throw error
+  }
+}
+
+/** Removes a directory atomically: after a crash it is either complete or gone. */
+export async function removeTree(path: string): Promise<void> {
+  const trash = temporaryPath(path)
+  try {
+    await rename(path, trash)
+  } catch (error) {
+    if (isMissing(error)) return
+    throw error
+  }
+  await fsyncPath(dirname(path))
+  await rm(trash, { recursive: true, force: true })
+}
+
+/** Recursively removes temporary files and partly deleted directories left by a crash. */
+export async function removeTemporaryFiles(root: string): Promise<void> {
+  for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
+    if (!entry.name.endsWith(TEMPORARY_SUFFIX)) continue
+    await rm(join(entry.parentPath, entry.name), { recursive: true, force: true })
+  }
+}

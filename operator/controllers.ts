@@ -1,0 +1,121 @@
+// Runs the leader's controllers, one per kind and one for orphans, triggered by cache changes and hub notifications.
+import type { Registry } from 'prom-client'
+import { listCaches } from './runtime/caches.ts'
+import type { Caches } from './runtime/caches.ts'
+import type { CollectorPodSettings } from './device-profile/daemon-set.ts'
+import { deviceProfileReconciler } from './device-profile/reconciler.ts'
+import { edgeModelReconciler } from './edge-model/reconciler.ts'
+import { federatedRoundReconciler } from './federated-round/reconciler.ts'
+import type { PodSettings } from './federated-round/training-pod/training-pod.ts'
+import { DeletedCampaigns } from './runtime/deleted-campaigns.ts'
+import type { Installation } from './runtime/deleted-campaigns.ts'
+import type { HubClient } from './hub-client/hub-client.ts'
+import type { KubeClient, Selection } from './kube/api.ts'
+import type { Clock } from './kube/clock.ts'
+import { runController } from './kube/controller.ts'
+import type { Controller, ReconcileResult } from './kube/controller.ts'
+import { createEventRecorder } from './kube/events.ts'
+import type { Leadership } from './kube/lease.ts'
+import type { KubeMetrics } from './kube/metrics.ts'
+import { createWorkQueue } from './kube/queue.ts'
+import type { WorkQueue } from './kube/queue.ts'
+import { pods } from './kube/resources.ts'
+import { handleOrphan } from './runtime/orphans.ts'
+import type { Key, Logger, Random } from './kube/types.ts'
+import { reconcile } from './runtime/reconcile.ts'
+import type { Reconciler } from './runtime/reconcile.ts'
+import { wakeOnChanges, wakeOnHubChanges } from './runtime/wake.ts'
+
+export interface OperatorOptions {
+  client: KubeClient
+  hub: HubClient
+  podSettings: PodSettings
+  /** If absent, no collectors are created. Local runs read sensor data sets from files. */
+  collectors?: Omit<CollectorPodSettings, 'pods'> | undefined
+  installation: Installation
+  /** Name of this replica, for events. */
+  instance: string
+  clock: Clock
+  random: Random
+  log: Logger
+  metrics: KubeMetrics
+  registry: Registry
+}
+
+/** Maximum pause between two reconciles of an object that changes constantly. */
+const MAX_COOLDOWN_MS = 250
+
+/** No watch reports that a quota was raised, so a failed reconcile is retried at least this often. */
+const MAX_BACKOFF_MS = 60_000
+
+interface RunningController {
+  queue: WorkQueue
+  controller: Controller
+}
+
+/** Reconciles until leadership is lost or `stop` is called. */
+export async function startControllers(
+  options: OperatorOptions,
+  caches: Caches,
+  leadership: Leadership,
+): Promise<{ stop: () => Promise<void> }> {
+  const { signal } = leadership
+  await Promise.all(listCaches(caches).map((cache) => cache.whenSynced(signal)))
+  const client = options.client.guardedBy(leadership)
+  const events = createEventRecorder({ ...options, client, controller: 'tributary.dev/operator' })
+  const deleted = new DeletedCampaigns(client, options.installation)
+  const sources = {
+    ...caches,
+    hub: options.hub,
+    deletedCampaigns: () => deleted.uids(),
+    readingsFolder: options.collectors?.collector.storePath,
+    now: () => options.clock.now(),
+    listPods: (selection: Selection) => client.listAll(pods, selection),
+  }
+  const context = { client, hub: options.hub, pods: options.podSettings, deleted }
+  const collectors = options.collectors && { ...options.collectors, pods: options.podSettings }
+  const startController = (
+    name: string,
+    reconcileKey: (key: Key) => Promise<ReconcileResult>,
+  ): RunningController => {
+    const queue = createWorkQueue({
+      backOffMaxMs: MAX_BACKOFF_MS,
+      ...options,
+      maxCooldownMs: MAX_COOLDOWN_MS,
+    })
+    return {
+      queue,
+      controller: runController({ ...options, name, queue, reconcile: reconcileKey, concurrency: 4 }),
+    }
+  }
+  const startReconciler = <Seen, Status extends object, Action>(
+    name: string,
+    reconciler: Reconciler<Seen, Status, Action>,
+  ): RunningController => startController(name, (key) => reconcile(reconciler, { client, events }, key))
+  const campaigns = startReconciler('federatedround', federatedRoundReconciler(sources, context))
+  const models = startReconciler('edgemodel', edgeModelReconciler(sources, context))
+  const profiles = startReconciler('deviceprofile', deviceProfileReconciler(sources, { client, collectors }))
+  const orphans = startController('orphans', (key) => handleOrphan({ ...options, client, deleted }, key))
+  const queues = {
+    campaigns: campaigns.queue,
+    models: models.queue,
+    profiles: profiles.queue,
+    orphans: orphans.queue,
+  }
+  const unsubscribe = wakeOnChanges(caches, queues)
+  // Aborted before leadership ends: the lease is released only after all work has stopped.
+  const stopping = new AbortController()
+  const watching = options.hub.watch(
+    wakeOnHubChanges(caches, queues),
+    AbortSignal.any([signal, stopping.signal]),
+  )
+  return {
+    stop: async () => {
+      unsubscribe()
+      stopping.abort()
+      await Promise.all([campaigns, models, profiles, orphans].map(({ controller }) => controller.stop()))
+      await events.flush()
+      await watching
+    },
+  }
+}

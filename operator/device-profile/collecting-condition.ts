@@ -1,0 +1,131 @@
+// Computes the Collecting condition: whether a profile's sensors deliver readings and, if not, why.
+import type { Reason } from '#crds/reasons.ts'
+import type { CollectionState } from '#federation/wire/generated/tributary.ts'
+import { hubUnreachable } from '../runtime/conditions.ts'
+import type { ConditionState } from '../runtime/conditions.ts'
+import type { DeviceProfile, NodeView } from '../runtime/types.ts'
+import { tolerates } from '../pods/taints.ts'
+import { findSensor, findConfigError, buildCollectorConfig } from './collector-config.ts'
+import type { Models } from './collector-config.ts'
+import { getDaemonSetName } from './daemon-set.ts'
+import type { CollectionView } from './observe.ts'
+
+/** Reasons that collectors report; must match the collector's PROBLEMS list. */
+const REPORTED_REASONS = [
+  'SourceUnreachable',
+  'SecretNotFound',
+  'MessagesRefused',
+  'ReadingsDropped',
+  'ValuesUnavailable',
+  'PayloadMismatch',
+  'DiskFull',
+  'StoreFailed',
+  'StoreReplaced',
+  'AgentUnreachable',
+  'ModelMismatch',
+] as const satisfies readonly Reason[]
+
+/** @param nodes the nodes that the profile selects */
+export function evaluateCollecting(
+  profile: DeviceProfile,
+  nodes: readonly NodeView[],
+  collection: CollectionView,
+): ConditionState {
+  if (nodes.length === 0) return falseVerdict('NoNodesMatched', 'no node matches spec.nodeSelector')
+  const text = buildCollectorConfig(profile, collection.models, collection.settings.agentProtection)
+  const configError = findConfigError(profile, text)
+  if (configError !== undefined) return falseVerdict('CollectorsFailing', configError)
+  return (
+    checkActuators(profile, collection.models) ??
+    checkPods(nodes, collection) ??
+    evaluateReports(profile, nodes, collection)
+  )
+}
+
+function evaluateReports(
+  profile: DeviceProfile,
+  nodes: readonly NodeView[],
+  collection: CollectionView,
+): ConditionState {
+  const { hub, settings } = collection
+  if (hub?.kind !== 'known') return hubUnreachable(hub?.message ?? '')
+  const { state } = hub
+  if (!state) {
+    const message = 'the hub runs an older release that does not support collector reports'
+    return { status: 'Unknown', reason: 'HubOutdated', message }
+  }
+  const problem = checkReportedProblems(state)
+  if (problem) return problem
+  const { tolerations } = settings.collector
+  const expected = nodes.filter(
+    ({ ready, taints }) => ready === 'True' && taints.every((taint) => tolerates(tolerations, taint)),
+  ).length
+  if (state.collectors < expected || state.collectors === 0) {
+    const message = `${state.collectors} of ${expected} collectors have connected to the hub; see DaemonSet ${getDaemonSetName(profile)}`
+    return { status: 'Unknown', reason: 'CollectorsStarting', message }
+  }
+  if (state.devices === 0) return falseVerdict('NoReadings', 'no device has sent readings recently')
+  return { status: 'True', reason: 'Collecting', message: 'receiving readings from devices' }
+}
+
+const falseVerdict = (reason: Reason, message: string): ConditionState => ({
+  status: 'False',
+  reason,
+  message,
+})
+
+function checkActuators({ namespace, spec }: DeviceProfile, models: Models): ConditionState | undefined {
+  for (const actuator of spec.actuators ?? []) {
+    const { name, model } = actuator
+    const found = models.get(model)
+    if (!found) {
+      const message = `actuator ${name}: EdgeModel ${model} not found in namespace ${namespace}`
+      return falseVerdict('ModelNotFound', message)
+    }
+    const [input] = found.inputs ?? []
+    if (!input) return falseVerdict('ModelMismatch', `actuator ${name}: EdgeModel ${model} has no inputs`)
+    const sensor = findSensor(actuator, spec)
+    const known = new Set(sensor?.properties.map((property) => property.name))
+    const missing = input.columns.filter((column) => !known.has(column.name)).map((column) => column.name)
+    if (missing.length > 0) {
+      const message = `actuator ${name}: EdgeModel ${model} needs ${formatList(missing)}, which sensor ${sensor?.name ?? ''} does not provide`
+      return falseVerdict('ModelMismatch', message)
+    }
+  }
+  return undefined
+}
+
+/** Ignores pods on nodes that are not Ready, where no pod is expected to run. */
+function checkPods(nodes: readonly NodeView[], { pods }: CollectionView): ConditionState | undefined {
+  const ready = new Set(nodes.filter((node) => node.ready === 'True').map(({ name }) => name))
+  const failing = pods.filter(({ node, reason, deleting }) => ready.has(node) && reason !== '' && !deleting)
+  if (failing.length === 0) return undefined
+  const details = failing.map(({ node, reason, message }) => `${node}: ${reason}: ${message}`).sort()
+  return falseVerdict('CollectorsFailing', formatList(details, '; '))
+}
+
+/** Uses the most frequently reported reason as the condition's reason. */
+function checkReportedProblems({
+  problems,
+  troubled,
+  collectors,
+}: CollectionState): ConditionState | undefined {
+  const [first] = problems
+  if (!first) return undefined
+  const counts = Map.groupBy(problems, ({ reason }) => reason)
+  const [topReason = first.reason] =
+    [...counts].sort(([, one], [, other]) => other.length - one.length)[0] ?? []
+  const details = problems
+    .filter(({ reason }) => reason === topReason)
+    .map(({ node, source, message }) => `${node}: ${source}: ${message}`)
+  const known = REPORTED_REASONS.find((reason) => reason === topReason)
+  const text = `${troubled} of ${collectors} collectors: ${formatList(details, '; ')}`
+  return falseVerdict(known ?? 'CollectorsFailing', known ? text : `${topReason}: ${text}`)
+}
+
+const MAX_LISTED = 3
+
+function formatList(all: readonly string[], separator = ', '): string {
+  const more = all.length > MAX_LISTED ? `${separator}and ${all.length - MAX_LISTED} more` : ''
+  return `${all.slice(0, MAX_LISTED).join(separator)}${more}`
+}

@@ -1,0 +1,168 @@
+// Computes an EdgeModel's conditions and phase from the hub's state, plus Kubernetes' view of agents that are not
+// running. Pure.
+import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
+import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
+import { hubUnreachable, buildKstatusConditions } from '../runtime/conditions.ts'
+import type { Observation } from './types.ts'
+import { buildPublishedConditions } from './export.ts'
+import { evaluateRecovery } from './recovery.ts'
+import type { AgentIssue, AgentSummary } from './agent-summary.ts'
+import {
+  buildGateConditions,
+  isHubOutdated,
+  evaluateStagedRollout,
+  getStagedRollout,
+} from './staged-rollout.ts'
+
+/** Maximum number of entries in status.agents. */
+export const MAX_AGENTS = 50
+
+const OFFLINE_REASONS = ['NodeNotReady', 'NodeUnreachable']
+
+/** Agent reasons that resolve on their own and need no warning event. */
+export const BENIGN_REASONS = [...OFFLINE_REASONS, 'NotLoadedYet', 'NotConnected', 'Held']
+
+export function buildConditions(observed: Observation, rollout: AgentSummary | undefined): ConditionInput[] {
+  const recovery = evaluateRecovery(observed)
+  const admitted = recovery ?? evaluateAdmitted(observed)
+  const rolledOut = recovery ?? evaluateRolledOut(observed, rollout)
+  const ready =
+    admitted.status === 'True' ? appendUnlistedCounts(evaluateReady(rolledOut, rollout), rollout) : admitted
+  return [
+    { ...ready, type: 'Ready' },
+    { ...admitted, type: 'Admitted' },
+    { ...appendUnlistedCounts(rolledOut, rollout), type: 'RolledOut' },
+    ...buildGateConditions(getStagedRollout(observed)?.gates ?? []),
+    ...buildPublishedConditions(observed),
+    ...buildKstatusConditions(
+      ready,
+      ['ModelRefused', 'VersionNotFound', ...RECOVERY_REASONS].includes(ready.reason),
+    ),
+  ]
+}
+
+/** Appends counts, by reason, of the agents that do not fit in status.agents. */
+function appendUnlistedCounts(verdict: ConditionState, rollout: AgentSummary | undefined): ConditionState {
+  const unlisted = rollout ? [...rollout.behind, ...rollout.disconnected].slice(MAX_AGENTS) : []
+  if (unlisted.length === 0) return verdict
+  const counts = new Map<string, number>()
+  for (const { reason } of unlisted) counts.set(reason, (counts.get(reason) ?? 0) + 1)
+  const byFrequency = [...counts].sort(([a, many], [b, more]) => more - many || (a < b ? -1 : 1))
+  const reasons = byFrequency.map(([reason, count]) => `${count} ${reason}`).join(', ')
+  return { ...verdict, message: `${verdict.message}; ${unlisted.length} not in status.agents: ${reasons}` }
+}
+
+function evaluateAdmitted({ hub }: Observation): ConditionState {
+  if (hub.kind === 'unreachable') return hubUnreachable(hub.message)
+  const { phase, reason, message } = hub.state
+  switch (phase) {
+    case Phase.READY:
+      return {
+        status: 'True',
+        reason: 'Admitted',
+        message: `the model has ${hub.state.parameterCount} trainable parameters`,
+      }
+    case Phase.REFUSED:
+      return { status: 'False', reason: 'ModelRefused', message: `${reason}: ${message}` }
+    case Phase.UNREACHABLE:
+      return {
+        status: 'False',
+        reason: 'SourceUnreachable',
+        message: `${reason}: ${message}; the hub will retry`,
+      }
+    default:
+      return { status: 'Unknown', reason: 'Admitting', message: 'the hub is reading the model file' }
+  }
+}
+
+function evaluateRolledOut(observed: Observation, rollout: AgentSummary | undefined): ConditionState {
+  const { hub, model } = observed
+  if (hub.kind === 'unreachable') return hubUnreachable(hub.message)
+  if (!rollout?.latest)
+    return { status: 'False', reason: 'Admitting', message: 'no version has been published yet' }
+  if (!model.spec.serving) return { status: 'True', reason: 'NotServed', message: 'spec.serving is not set' }
+  const staged = getStagedRollout(observed)
+  if (staged) return evaluateStagedRollout(staged)
+  if (isHubOutdated(observed)) return HUB_OUTDATED
+  const { behind, serving, latest } = rollout
+  const count = `${serving.length - behind.length} of ${serving.length} agents have loaded version ${latest.version}`
+  if (behind.length === 0) return { status: 'True', reason: 'AllAgentsUpdated', message: count }
+  const hasOnlyReasons = (reasons: string[]) => behind.every((agent) => reasons.includes(agent.reason))
+  if (hasOnlyReasons(OFFLINE_REASONS))
+    return {
+      status: 'False',
+      reason: 'NodesNotReady',
+      message: `${count}; the remaining nodes are not Ready`,
+    }
+  if (hasOnlyReasons([...OFFLINE_REASONS, 'NotConnected']))
+    return { status: 'False', reason: 'AgentsNotConnected', message: `${count}; ${NOT_CONNECTED_HINT}` }
+  if (hasOnlyReasons([...BENIGN_REASONS, 'NoAgent']))
+    return { status: 'False', reason: 'RollingOut', message: count }
+  return {
+    status: 'False',
+    reason: 'AgentsFailing',
+    message: `${count}; see status.agents for the failures`,
+  }
+}
+
+const HUB_OUTDATED: ConditionState = {
+  status: 'Unknown',
+  reason: 'HubOutdated',
+  message:
+    'the hub runs an older release that does not support spec.rollout: upgrade it; no version is published until then',
+}
+
+const NOT_CONNECTED_HINT = 'the others are not connected to the hub, see status.agents'
+
+/** Agents keep serving offline. A disconnected agent on a Ready node may have crashed, though, so report Unknown. */
+function evaluateReady(fact: ConditionState, rollout: AgentSummary | undefined): ConditionState {
+  // After a rollback the fleet serves the previous version, so the model is Ready.
+  const rolledOut: ConditionState = fact.reason === 'RolledBack' ? { ...fact, status: 'True' } : fact
+  if (rolledOut.status !== 'True' || !rollout || rollout.disconnected.length === 0) return rolledOut
+  const { disconnected: silent, serving, updated, latest, behind } = rollout
+  const count = `${updated} of ${serving.length} agents serve version ${latest?.version ?? 0}`
+  const has = (matches: (reason: string) => boolean) =>
+    silent.some(({ reason }: AgentIssue) => matches(reason))
+  if (has((reason) => ![...OFFLINE_REASONS, 'NotConnected'].includes(reason)))
+    return {
+      status: 'False',
+      reason: 'AgentsFailing',
+      message: `${count}; see status.agents for the failures`,
+    }
+  if (has((reason) => reason === 'NotConnected'))
+    return { status: 'Unknown', reason: 'AgentsNotConnected', message: `${count}; ${NOT_CONNECTED_HINT}` }
+  // In a staged rollout, offline nodes may not have the version yet.
+  if (behind.length > 0) return rolledOut
+  const offline = updated === 0 ? 'all nodes' : 'the other nodes'
+  return { ...rolledOut, message: `${count}; ${offline} have loaded it and are offline` }
+}
+
+/** Summarizes the Ready condition as status.phase. */
+export function derivePhase(facts: ConditionInput[]): string {
+  const ready = facts.find((fact) => fact.type === 'Ready')
+  if (ready?.status === 'True') return ready.reason === 'RolledBack' ? 'RolledBack' : 'Ready'
+  const phases: Record<string, string> = {
+    ModelRefused: 'Refused',
+    Admitting: 'Admitting',
+    HubDataLost: 'Recovering',
+    AdoptionRequired: 'Recovering',
+    SourceUnreachable: 'Waiting',
+    HubUnreachable: 'Waiting',
+    NodesNotReady: 'RollingOut',
+    RollingOut: 'RollingOut',
+    Soaking: 'RollingOut',
+    CanariesLost: 'RollingOut',
+    NoMatchingNodes: 'RollingOut',
+    Measuring: 'RollingOut',
+    WaitingForWindow: 'RollingOut',
+    AwaitingConfirmation: 'RollingOut',
+    AwaitingPin: 'RollingOut',
+    ProgressDeadlineExceeded: 'RollingOut',
+    Paused: 'Paused',
+    RollingBack: 'RollingBack',
+    AgentsNotConnected: 'NotConnected',
+    AgentsFailing: 'Degraded',
+  }
+  return phases[ready?.reason ?? ''] ?? 'Waiting'
+}

@@ -1,0 +1,43 @@
+// Types shared by the EdgeModel's observe, decide and act steps.
+import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import type { ModelPlan, ModelState } from '#federation/wire/generated/tributary.ts'
+import type { HubResult } from '../hub-client/hub-result.ts'
+import type { AgentPods } from '../runtime/system-pods.ts'
+import type { Applied } from '#operator/kube/types.ts'
+import type { EdgeModel, FederatedRound, NodeView } from '../runtime/types.ts'
+import type { FederatedRoundResource } from '../runtime/custom-resources.ts'
+
+export interface CampaignView extends Pick<
+  FederatedRound,
+  'name' | 'uid' | 'createdAt' | 'deleting' | 'spec'
+> {
+  hasEnded: boolean
+  /** Why this EdgeModel created the campaign; undefined if it did not create it. */
+  copiedFor: string | undefined
+}
+
+export interface Observation {
+  now: number
+  model: EdgeModel
+  nodes: readonly NodeView[]
+  /** Campaigns in the model's namespace; empty without spec.retraining. */
+  campaigns: readonly CampaignView[]
+  /** Other EdgeModels whose serving name collides with this model's short or qualified name. */
+  conflictingModels?: readonly EdgeModel[]
+  agentPods: AgentPods
+  hub: HubResult<ModelState>
+}
+
+export type Action =
+  | { kind: 'addFinalizer' }
+  | { kind: 'removeFinalizer' }
+  | { kind: 'applyModel'; plan: ModelPlan }
+  | { kind: 'deleteModel'; uid: string }
+  | { kind: 'createCampaign'; campaign: Applied<FederatedRoundResource> }
+  | { kind: 'deleteCampaign'; name: string; uid: string }
+
+export interface Decision {
+  actions: Action[]
+  status?: EdgeModelStatus
+  requeueAfterMs?: number
+}

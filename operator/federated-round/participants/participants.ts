@@ -1,0 +1,101 @@
+// Finds the candidate nodes and samples a round's participants. Pure: sampling depends only on the campaign's UID,
+// seed, round and attempt, so a restarted operator selects the same nodes from the same fleet.
+import { hash } from 'node:crypto'
+import type { ParticipantState } from '#federation/wire/generated/tributary.ts'
+import type { DataProfile, FederatedRound, NodeView } from '#operator/runtime/types.ts'
+import { parseQuantity } from '#crds/common/quantity.ts'
+import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
+import { matchesSelector } from '#operator/runtime/selector.ts'
+import { buildNodeDataset, type NodeDataset, type ModelDataConfig } from '../training-pod/dataset-config.ts'
+
+export interface Candidate {
+  node: NodeView
+  dataset: NodeDataset
+  /** Bandwidth limit for the node's transfers. */
+  bytesPerSecond?: number
+}
+
+/** Lists the nodes that have the data set, sorted by name. The first matching profile that declares it wins. */
+export function findCandidates(
+  campaign: FederatedRound,
+  profiles: readonly DataProfile[],
+  nodes: readonly NodeView[],
+  data: ModelDataConfig = {},
+): Candidate[] {
+  const { participants, dataset } = campaign.spec
+  const offers = participants.profiles
+    .flatMap((name) => profiles.filter((profile) => profile.name === name))
+    .flatMap((profile) => {
+      const declared = findDataset(profile.spec, dataset)
+      if (!declared) return []
+      const part = {
+        dataset: buildNodeDataset(declared, data, profile.spec.datasets),
+        ...getRateLimit(campaign, profile),
+      }
+      return [{ selector: profile.spec.nodeSelector, part, isUsable: !isLinkUnknown(campaign, profile) }]
+    })
+  const found: Candidate[] = []
+  for (const node of nodes) {
+    if (!matchesSelector(participants.nodeSelector, node.labels)) continue
+    const offer = offers.find(({ selector }) => matchesSelector(selector, node.labels))
+    if (offer?.isUsable) found.push({ node, ...offer.part })
+  }
+  return found.sort((a, b) => compareNames(a.node.name, b.node.name))
+}
+
+/** Whether transfer.linkFraction is set but the profile declares no link bandwidth to apply it to. */
+export function isLinkUnknown({ spec }: FederatedRound, profile: DataProfile): boolean {
+  const wanted =
+    spec.transfer.linkFraction !== undefined && findDataset(profile.spec, spec.dataset) !== undefined
+  return wanted && profile.spec.link === undefined
+}
+
+function getRateLimit({ spec }: FederatedRound, profile: DataProfile): { bytesPerSecond?: number } {
+  const bandwidth = parseQuantity(profile.spec.link?.bandwidth)
+  const { linkFraction } = spec.transfer
+  if (bandwidth === undefined || linkFraction === undefined) return {}
+  return { bytesPerSecond: Math.max(MIN_BYTES_PER_SECOND, Math.floor(bandwidth * linkFraction)) }
+}
+
+function findDataset({ datasets }: DataProfile['spec'], name: string) {
+  return datasets.find((entry) => entry.name === name)
+}
+
+/** Samples up to `perRound` nodes. Nodes in `keep` (still training, or update accepted) are always included. */
+export function sampleParticipants(
+  campaign: FederatedRound,
+  usable: readonly Candidate[],
+  attempt: { round: number; attempt: number; keep: string[] },
+): string[] {
+  const kept = new Set(attempt.keep)
+  const others = usable.map(({ node }) => node).filter(({ name }) => !kept.has(name))
+  const wanted = (campaign.spec.participants.perRound ?? Infinity) - attempt.keep.length
+  const salt = `${campaign.uid}/${campaign.spec.training.seed}/${attempt.round}/${attempt.attempt}`
+  const sampled = others
+    .map((node) => ({
+      name: node.name,
+      rank: hash('sha256', `${salt}/${node.name}`),
+    }))
+    .sort((a, b) => compareNames(a.rank, b.rank))
+    .slice(0, Math.max(0, wanted))
+    .map((entry) => entry.name)
+  return [...attempt.keep, ...sampled].sort(compareNames)
+}
+
+/** Lists nodes still training for an earlier FedBuff round. Only connected ones, so a lost pod blocks no slot. */
+export function listTrainingNodes(usable: readonly Candidate[], states: ParticipantState[]): string[] {
+  const trains = ({ connected, trainsFrom }: ParticipantState): boolean => connected && trainsFrom > 0
+  const training = new Set(states.filter(trains).map(({ node }) => node))
+  return usable.map(({ node }) => node.name).filter((name) => training.has(name))
+}
+
+/** The name is deterministic, so the API server rejects a second training pod for the same node. */
+export function getPodName(campaign: { name: string; uid: string }, node: string): string {
+  const digest = hash('sha256', `${campaign.uid}/${node}`).slice(0, 12)
+  return `${campaign.name.slice(0, 50).replace(/[-.]+$/, '')}-${digest}`
+}
+
+/** Compares by code unit, independent of locale. */
+export function compareNames(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0
+}

@@ -1,0 +1,44 @@
+// Checks that a campaign's DeviceProfiles exist and declare the data sets and link bandwidth that it needs.
+import type { Reason } from '#crds/reasons.ts'
+import type { DataProfile } from '#operator/runtime/types.ts'
+import type { Observation } from '../types.ts'
+import { isLinkUnknown } from './participants.ts'
+
+export function findProfileError({
+  campaign,
+  model,
+  profiles,
+  missingProfiles,
+}: Observation): { reason: Reason; message: string } | undefined {
+  const { dataset, participants } = campaign.spec
+  if (missingProfiles.length > 0) {
+    const message = `DeviceProfile ${missingProfiles.join(', ')} not found in namespace ${campaign.namespace}`
+    return { reason: 'ProfileNotFound', message }
+  }
+  if (!profiles.some(({ spec }) => spec.datasets.some((entry) => entry.name === dataset))) {
+    const message = `data set ${dataset} not found in DeviceProfile ${participants.profiles.join(', ')}`
+    return { reason: 'DatasetNotFound', message }
+  }
+  const source = model?.data?.later?.dataset
+  if (source !== undefined && !hasLabels(profiles, dataset, source)) {
+    const message = `the EdgeModel's outputs.later reads labels from data set ${source} of the same DeviceProfile: ${participants.profiles.join(', ')} must have both ${dataset} and ${source}, each with a sensor`
+    return { reason: 'DatasetNotFound', message }
+  }
+  const unknown = profiles.filter((profile) => isLinkUnknown(campaign, profile)).map(({ name }) => name)
+  if (unknown.length === 0) return undefined
+  const message = `transfer.linkFraction needs link.bandwidth of DeviceProfile ${unknown.join(', ')}`
+  return { reason: 'LinkUnknown', message }
+}
+
+/** Whether one profile has both the data set and its label source as sensor data, so that they share devices. */
+export function hasLabels(
+  profiles: readonly Pick<DataProfile, 'spec'>[],
+  dataset: string,
+  source: string,
+): boolean {
+  return profiles.some(({ spec }) =>
+    [dataset, source].every((wanted) =>
+      spec.datasets.some(({ name, collected }) => name === wanted && collected),
+    ),
+  )
+}

@@ -1,0 +1,59 @@
+// `kubectl replace --force` deletes and recreates a DeviceProfile. These tests cover the gap, when no node matches.
+import { describe, expect, it } from 'vitest'
+import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import {
+  aHubState,
+  anEdgeController,
+  aNode,
+  aPod,
+  aCampaign,
+  aRoundState,
+  anObservation,
+  aZoneStatus,
+  T0,
+} from '#operator/testing/builders.ts'
+import { decide } from '../decide.ts'
+
+const nodes = ['a', 'b', 'c'].map((name) =>
+  aNode(name, { labels: { site: 'north', 'topology.kubernetes.io/zone': 'north' } }),
+)
+
+const without = (profile: object, phase: Phase, tier = aZoneStatus('a')) =>
+  decide(
+    anObservation({
+      campaign: aCampaign({ hierarchy: { type: 'Zones', zones: {} } }, { status: { tiers: [tier] } }),
+      nodes,
+      pods: nodes.map(({ name }) => aPod(name)),
+      edgeControllers: tier.node === '' ? [] : [anEdgeController('a')],
+      hub: aHubState({ current: aRoundState({ phase, closedUnixMs: T0 }) }),
+      ...profile,
+    }),
+  )
+
+const MISSING = { profiles: [], missingProfiles: ['gateway'] }
+
+it('does not report training nodes as NodeGone while their profile is missing', () => {
+  const causes = (profile: object) =>
+    without(profile, Phase.COLLECTING).status?.participants?.map(({ node, reason }) => [node, reason])
+  expect(causes(MISSING)).toEqual(nodes.map(({ name }) => [name, 'NotConnected']))
+  expect(causes({ nodes: nodes.slice(1) })).toContainEqual(['a', 'NodeGone'])
+})
+
+describe('zone whose profile is being replaced', () => {
+  it('keeps its controller during a round', () => {
+    const { actions, status } = without(MISSING, Phase.COLLECTING)
+    expect(actions).toEqual(without({}, Phase.COLLECTING).actions)
+    expect(status?.tiers).toEqual(without({}, Phase.COLLECTING).status?.tiers)
+  })
+
+  it('keeps its controller between rounds', () => {
+    const { actions, status } = without(MISSING, Phase.DONE)
+    expect(actions).toEqual([])
+    expect(status?.tiers).toMatchObject([{ node: 'a', epoch: 1 }])
+  })
+
+  it('gets no controller if it had none', () => {
+    const { actions } = without(MISSING, Phase.COLLECTING, aZoneStatus('', { pod: '', podUid: undefined }))
+    expect(actions.map(({ kind }) => kind)).toEqual(['applyCampaign'])
+  })
+})

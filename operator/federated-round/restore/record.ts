@@ -1,0 +1,38 @@
+// The record that the hub stores for a campaign, keyed by namespace, name and spec. Pure. It holds the object's UID
+// and, once complete, its result. It is derived from the status alone, so it can be rewritten if the hub loses it.
+import { z } from 'zod'
+import { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { computeDigest } from '#lib/digest.ts'
+import type { CampaignIdentity } from '#federation/wire/generated/tributary.ts'
+import type { FederatedRound } from '#operator/runtime/types.ts'
+import { memoize } from '#lib/memoize.ts'
+import { toSortedJson } from '#lib/sorted-json.ts'
+
+/** Excludes fields that list nodes or grow with the data, because records have a size limit. */
+export const Result = FederatedRoundStatus.pick({
+  ...{ round: true, roundProgress: true, attempt: true, updates: true, updatesProgress: true },
+  ...{ metric: true, metricName: true, modelVersion: true, baseVersion: true, history: true },
+} as const)
+export type CampaignResult = z.output<typeof Result>
+
+/** A result that this release cannot parse still marks the campaign as complete. */
+const CampaignRecord = z.object({ uid: z.string(), result: Result.catch({}).optional() })
+export type CampaignRecord = z.output<typeof CampaignRecord>
+
+/** Excludes `suspend`, which users toggle and which does not affect what is trained. */
+const digestSpec = memoize((spec: FederatedRound['spec']): string =>
+  computeDigest(Buffer.from(toSortedJson({ ...spec, suspend: undefined }))),
+)
+
+export function identifyCampaign({ namespace, name, spec }: FederatedRound): CampaignIdentity {
+  return { namespace, name, specDigest: digestSpec(spec) }
+}
+
+/** Returns undefined if the text is empty or invalid. */
+export function parseRecord(text: string): CampaignRecord | undefined {
+  try {
+    return CampaignRecord.parse(JSON.parse(text))
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,191 @@
+// Computes a FederatedRound's conditions from the observation and the assessed situation. Pure.
+import { isValidReason, type Reason } from '#crds/reasons.ts'
+import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
+import type { ConditionInput, ConditionState } from '#operator/runtime/conditions.ts'
+import { hubUnreachable, formatTimestamp, buildKstatusConditions } from '#operator/runtime/conditions.ts'
+import type { Observation } from '../types.ts'
+import { isBuffered } from '../plan.ts'
+import { formatBlocker, countNodes } from '../situation.ts'
+import type { Situation } from '../situation.ts'
+import { buildControllerConditions } from '../edge-controllers/status.ts'
+import type { Placement } from '../edge-controllers/placement.ts'
+import { findProfileError } from '../participants/profile-errors.ts'
+
+export function buildConditions(
+  observed: Observation,
+  situation: Situation,
+  placements: Placement[],
+  rejection?: string,
+): ConditionInput[] {
+  const baseVerdict = evaluateProgressing(observed, situation)
+  const progressing: ConditionState =
+    rejection !== undefined && baseVerdict.status === 'True'
+      ? { status: 'False', reason: 'PodsRejected', message: rejection }
+      : baseVerdict
+  const ready = evaluateReady(situation, progressing)
+  return [
+    { type: 'Ready', ...ready },
+    ...buildPrerequisiteConditions(observed, situation, placements),
+    { type: 'Progressing', ...progressing },
+    {
+      type: 'Complete',
+      ...evaluateOutcome(situation, 'Complete', 'InProgress', 'the campaign is not complete'),
+    },
+    { type: 'Failed', ...evaluateOutcome(situation, 'Failed', 'NotFailed', 'the campaign has not failed') },
+    // A suspended campaign is neither reconciling nor stalled.
+    ...(situation.kind === 'suspended' ? [] : buildKstatusConditions(ready, situation.kind === 'ended')),
+  ]
+}
+
+/** Omitted for a campaign that completed before a restore: its final status could freeze a stale ModelNotFound. */
+function buildPrerequisiteConditions(
+  observed: Observation,
+  situation: Situation,
+  placements: Placement[],
+): ConditionInput[] {
+  if (situation.kind === 'ended' && situation.restored) return []
+  return [
+    { type: 'ModelReady', ...evaluateModelReady(observed, situation) },
+    { type: 'ParticipantsAvailable', ...evaluateParticipants(observed, situation) },
+    ...buildControllerConditions(observed, placements),
+  ]
+}
+
+function evaluateProgressing({ campaign: { spec }, hub }: Observation, situation: Situation): ConditionState {
+  switch (situation.kind) {
+    case 'ended': {
+      const reason =
+        situation.outcome === 'Failed'
+          ? 'Failed'
+          : situation.reason === 'TargetReached'
+            ? 'TargetReached'
+            : 'Completed'
+      return { status: 'False', reason, message: situation.message }
+    }
+    case 'hubUnreachable':
+      return hubUnreachable(situation.message)
+    case 'waiting': {
+      const reason = isValidReason('ModelReady', situation.reason) ? 'WaitingForModel' : 'WaitingForNodes'
+      return { status: 'False', reason, message: situation.message }
+    }
+    case 'suspended':
+      return {
+        status: 'False',
+        reason: 'Suspended',
+        message: 'spec.suspend is true; accepted updates are kept',
+      }
+    case 'backingOff': {
+      const { round, until } = situation
+      return {
+        status: 'True',
+        reason: 'RetryingRound',
+        message: `round ${round.round}, attempt ${round.attempt} received ${round.received} of ${round.minimumUpdates} required updates${formatBlocker(round)}; retrying at ${formatTimestamp(until)}`,
+      }
+    }
+    case 'running':
+      if (situation.round.reason === 'DiskFull') return toDiskFullVerdict(situation.round)
+      return {
+        status: 'True',
+        reason: 'RoundRunning',
+        message: describeRound(situation.round, isBuffered(spec)),
+      }
+    case 'publishing':
+      return {
+        status: 'True',
+        reason: 'RoundRunning',
+        message: `round ${situation.round.round} is being published${formatBlocker(situation.round)}`,
+      }
+    case 'hubOutdated':
+      return {
+        status: 'False',
+        reason: 'HubOutdated',
+        message: `cannot publish round ${situation.round.round}: the hub runs an older release that does not support the EdgeModel's spec.rollout; upgrade it`,
+      }
+    case 'planning':
+      return { status: 'True', reason: 'RoundPlanned', message: describePlan(situation.plan, hub) }
+  }
+}
+
+function describePlan({ round, attempt, participants }: RoundPlan, hub: Observation['hub']): string {
+  const problem = hub.kind === 'known' ? hub.state.problem : ''
+  const summary = `round ${round}, attempt ${attempt}: starting with ${participants.length} nodes`
+  return problem === '' ? summary : `${summary}; the hub cannot open the round yet: ${problem}`
+}
+
+function toDiskFullVerdict({ round, message }: RoundState): ConditionState {
+  const remedy = 'accepted updates are kept; free up disk space to resume the round'
+  return { status: 'False', reason: 'DiskFull', message: `round ${round}: ${message}; ${remedy}` }
+}
+
+/** Omits the running update count, which would change the message with every update. */
+function describeRound(round: RoundState, buffered: boolean): string {
+  switch (round.phase) {
+    case 'COLLECTING':
+      return `round ${round.round}, attempt ${round.attempt}: ${describeCollecting(round, buffered)}`
+    case 'MERGING':
+      return `round ${round.round}: merging ${round.received} updates${formatBlocker(round)}`
+    default:
+      return `round ${round.round}: waiting for nodes to evaluate the merged model`
+  }
+}
+
+function describeCollecting(round: RoundState, buffered: boolean): string {
+  const { wanted, participants, minimumUpdates } = round
+  const deadline = formatTimestamp(round.deadlineUnixMs)
+  return buffered
+    ? `${participants.length} nodes training; the round closes after ${wanted} updates, or at ${deadline} with at least ${minimumUpdates}`
+    : `${wanted} nodes training; the round closes when all updates arrive, or at ${deadline} with at least ${minimumUpdates}`
+}
+
+function evaluateReady(situation: Situation, progressing: ConditionState): ConditionState {
+  if (situation.kind === 'ended' && situation.outcome === 'Complete')
+    return { ...progressing, status: 'True', reason: situation.reason }
+  if (situation.kind === 'ended')
+    return { status: 'False', reason: situation.reason, message: situation.message }
+  if (situation.kind === 'waiting')
+    return { status: 'False', reason: situation.reason, message: situation.message }
+  return progressing
+}
+
+function evaluateModelReady(observed: Observation, situation: Situation): ConditionState {
+  const name = observed.campaign.spec.modelRef.name
+  if (situation.kind === 'ended' && isValidReason('ModelReady', situation.reason)) {
+    return { status: 'False', reason: situation.reason, message: situation.message }
+  }
+  if (observed.model && observed.hub.kind === 'unreachable') return hubUnreachable(observed.hub.message)
+  if (!observed.model)
+    return {
+      status: 'False',
+      reason: 'ModelNotFound',
+      message: `EdgeModel ${name} not found in this namespace`,
+    }
+  if (observed.model.admitted !== 'Yes') {
+    const reason = observed.model.admitted === 'Refused' ? 'ModelRefused' : 'ModelNotReady'
+    return { status: 'False', reason, message: observed.model.message }
+  }
+  return { status: 'True', reason: 'ModelReady', message: `EdgeModel ${name} is admitted` }
+}
+
+function evaluateParticipants(observed: Observation, situation: Situation): ConditionState {
+  const isStopped = situation.kind === 'waiting' || situation.kind === 'ended'
+  if (isStopped && isValidReason('ParticipantsAvailable', situation.reason)) {
+    return { status: 'False', reason: situation.reason, message: situation.message }
+  }
+  const profileError = findProfileError(observed)
+  if (profileError) return { status: 'False', ...profileError }
+  const { isEnough, message } = countNodes(observed)
+  return isEnough
+    ? { status: 'True', reason: 'EnoughNodes', message }
+    : { status: 'False', reason: 'NotEnoughNodes', message }
+}
+
+function evaluateOutcome(
+  situation: Situation,
+  outcome: 'Complete' | 'Failed',
+  fallbackReason: Reason,
+  message: string,
+): ConditionState {
+  if (situation.kind !== 'ended' || situation.outcome !== outcome)
+    return { status: 'False', reason: fallbackReason, message }
+  return { status: 'True', reason: situation.reason, message: situation.message }
+}

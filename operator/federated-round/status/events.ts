@@ -1,0 +1,135 @@
+// Derives a FederatedRound's events from two consecutive statuses. A crash may lose an event, but not its condition.
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import type { StatusEvent } from '#operator/runtime/status-events.ts'
+import { conditionEvents, nodeEvents } from '#operator/runtime/status-events.ts'
+
+export function deriveEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
+  // A restored campaign's rounds and version are old, so emit no events for them.
+  const isRestored = after.conditions?.some(({ reason }) => reason === 'Restored')
+  return [
+    ...restartEvents(before, after),
+    ...(isRestored
+      ? []
+      : [roundStartedEvents, roundDoneEvents, publishEvents].flatMap((find) => find(before, after))),
+    // These reasons are normal while a pod starts, so emit no events for them.
+    ...nodeEvents(before?.participants, after.participants, ['PodPending', 'NotConnected']),
+    ...conflictEvents(before, after),
+    ...dataDroppedEvents(before, after),
+    ...controllerReplacedEvents(before, after),
+    ...conditionEvents(before?.conditions, after.conditions, {
+      warnWhenFalse: ['ParticipantsAvailable', 'ControllersAvailable'],
+      normalWhenTrue: ['Complete'],
+      warnWhenTrue: ['Failed'],
+      warnReasons: {
+        Progressing: ['HubUnreachable', 'PodsGivenUp', 'DiskFull', 'PodsRejected'],
+        ModelReady: ['ModelNotFound'],
+      },
+      normalReasons: { Progressing: ['Suspended'] },
+    }),
+  ]
+}
+
+function restartEvents(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): StatusEvent[] {
+  if (after.restarted === undefined || before?.restarted === after.restarted) return []
+  return [{ type: 'Warning', reason: 'CampaignRestarted', note: after.restarted }]
+}
+
+/** Emits one event per node, even though the dropped share changes as the node's data grows. */
+function dataDroppedEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
+  const toCauses = (status: FederatedRoundStatus | undefined) =>
+    status?.data?.dropping?.map((entry) => ({ ...entry, reason: 'DataDropped' }))
+  return nodeEvents(toCauses(before), toCauses(after), [])
+}
+
+function roundStartedEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
+  const roundNumber = after.round ?? 0
+  const attempt = after.attempt ?? 0
+  if (roundNumber === 0 || (before?.round === roundNumber && before.attempt === attempt)) return []
+  const wanted = after.updates?.wanted ?? 0
+  return [
+    attempt > 1
+      ? {
+          type: 'Warning',
+          reason: 'RoundRepeated',
+          note: `retrying round ${roundNumber} (attempt ${attempt}); expecting ${wanted} updates`,
+        }
+      : {
+          type: 'Normal',
+          reason: 'RoundStarted',
+          note: `round ${roundNumber} started; expecting ${wanted} updates`,
+        },
+  ]
+}
+
+function roundDoneEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
+  const last = before?.history?.[0]?.round ?? 0
+  return (after.history ?? [])
+    .filter((round) => round.round > last)
+    .reverse()
+    .map((round) => ({
+      type: 'Normal',
+      reason: 'RoundDone',
+      note: `round ${round.round}: merged ${round.updates} of ${round.wanted} updates; ${formatMetrics(round.metrics)}`,
+    }))
+}
+
+function formatMetrics(metrics: Record<string, number>): string {
+  return Object.entries(metrics)
+    .map(([name, value]) => `${name} ${value.toFixed(4)}`)
+    .join(', ')
+}
+
+function publishEvents(before: FederatedRoundStatus | undefined, after: FederatedRoundStatus): StatusEvent[] {
+  if (after.modelVersion === undefined || before?.modelVersion === after.modelVersion) return []
+  return [
+    {
+      type: 'Normal',
+      reason: 'VersionPublished',
+      note: `published the merged model as version ${after.modelVersion} of the EdgeModel`,
+    },
+  ]
+}
+
+/** Emits an event when an edge controller is replaced, but not for a zone's first controller. */
+function controllerReplacedEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
+  const epochs = new Map((before?.tiers ?? []).map((tier) => [tier.zone, tier]))
+  return (after.tiers ?? [])
+    .flatMap(({ zone, epoch, node, message }): StatusEvent[] => {
+      const previous = epochs.get(zone)
+      if (!previous || previous.epoch === 0 || previous.epoch >= epoch) return []
+      const cause = message === undefined ? '' : `: ${message}`
+      const note = `zone ${zone}: edge controller replaced; epoch ${epoch} is on node ${node}${cause}`
+      return [{ type: 'Warning', reason: 'ControllerReplaced', note }]
+    })
+    .slice(0, 10)
+}
+
+/** A node that resends an accepted update with different content is faulty or is being impersonated. */
+function conflictEvents(
+  before: FederatedRoundStatus | undefined,
+  after: FederatedRoundStatus,
+): StatusEvent[] {
+  const known = new Set((before?.refusedUpdates ?? []).map(({ round, node }) => `${round}/${node}`))
+  return (after.refusedUpdates ?? [])
+    .filter(({ round, node }) => !known.has(`${round}/${node}`))
+    .map(({ round, node, acceptedDigest, refusedDigest }) => ({
+      type: 'Warning',
+      reason: 'OtherBytesRefused',
+      note: `${node}: update for round ${round} was already accepted with ${acceptedDigest}; rejected ${refusedDigest}`,
+    }))
+}

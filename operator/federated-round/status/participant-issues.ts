@@ -1,0 +1,127 @@
+// Builds status.participants: the nodes that need attention, with one reason each. Node problems take precedence over
+// failures that the training pod reported, and those over pod problems.
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import type { ParticipantState, RoundState } from '#federation/wire/generated/tributary.ts'
+import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { truncate } from '#operator/runtime/conditions.ts'
+import type { NodeView, PodView } from '#operator/runtime/types.ts'
+import type { Observation } from '../types.ts'
+import { compareNames } from '../participants/participants.ts'
+import { isBuffered } from '../plan.ts'
+import { getBlockedNodes, findNode, getPoolByName } from '../participants/pool.ts'
+import { getBlockerFinder, describePending } from '../participants/availability.ts'
+import type { Cause } from '../participants/availability.ts'
+
+type ParticipantIssue = NonNullable<FederatedRoundStatus['participants']>[number]
+
+/** Maximum number of entries in status.participants. */
+const MAX_ISSUES = 50
+
+export function listParticipantIssues(observed: Observation): ParticipantIssue[] {
+  const { current, participants = [] } = observed.hub.kind === 'known' ? observed.hub.state : {}
+  const states = new Map(participants.map((state) => [state.node, state]))
+  const pods = new Map(observed.pods.map((pod) => [pod.node, pod]))
+  const selected = new Set(current?.participants)
+  const findBlocker = getBlockerFinder(observed)
+  const found: ParticipantIssue[] = []
+  for (const name of listNodesToCheck(observed, participants, selected)) {
+    const node = findMatchingNode(observed, name)
+    const cause = diagnoseNode({
+      node,
+      blocker: node && findBlocker(node),
+      pod: pods.get(name),
+      state: states.get(name),
+      round: selected.has(name) ? current : undefined,
+      buffered: isBuffered(observed.campaign.spec),
+    })
+    if (cause) found.push({ node: name, reason: cause.reason, message: truncate(cause.message, 512) })
+    if (found.length === MAX_ISSUES) break
+  }
+  return found
+}
+
+/** Lists the nodes that might have an issue, sorted by name, to avoid checking all of a large fleet. */
+function listNodesToCheck(
+  observed: Observation,
+  states: ParticipantState[],
+  selected: ReadonlySet<string>,
+): string[] {
+  const pool = getPoolByName(observed)
+  const mismatched = states.filter(({ node, otherColumns }) => otherColumns && pool.has(node))
+  const blocked = getBlockedNodes(observed).map(({ node }) => node.name)
+  return [...new Set([...selected, ...blocked, ...mismatched.map(({ node }) => node)])].sort(compareNames)
+}
+
+/** Returns undefined if the node does not match. While a profile is missing, any existing node counts as matching. */
+function findMatchingNode(observed: Observation, name: string): NodeView | undefined {
+  return observed.missingProfiles.length > 0
+    ? findNode(observed, name)
+    : getPoolByName(observed).get(name)?.node
+}
+
+/** Reasons that the operator can detect without the hub. */
+const OPERATOR_REASONS = ['NodeNotReady', 'NodeUnreachable', 'PodPending']
+
+/** Adds the issues that the hub last reported, for use while it is unreachable. */
+export function mergePreviousIssues(
+  found: ParticipantIssue[],
+  previous: ParticipantIssue[],
+): ParticipantIssue[] {
+  const names = new Set(found.map(({ node }) => node))
+  const retained = previous.filter(
+    ({ node, reason }) => !names.has(node) && !OPERATOR_REASONS.includes(reason),
+  )
+  return [...found, ...retained].sort((a, b) => compareNames(a.node, b.node)).slice(0, MAX_ISSUES)
+}
+
+interface NodeFacts {
+  node: NodeView | undefined
+  /** Why the node cannot train, if there is a reason. */
+  blocker: Cause | undefined
+  pod: PodView | undefined
+  state: ParticipantState | undefined
+  /** The current round; undefined if the node is not a participant. */
+  round: RoundState | undefined
+  /** With FedBuff no node is late: its update counts in a later round. */
+  buffered: boolean
+}
+
+function diagnoseNode(facts: NodeFacts): Cause | undefined {
+  if (facts.blocker) return facts.blocker
+  const { round, state } = facts
+  if (!round) return diagnoseColumns(state)
+  const roundState = state?.round === round.round ? state : undefined
+  if (roundState?.updateAccepted) return diagnoseColumns(state)
+  if (!facts.node) return { reason: 'NodeGone', message: 'the node was deleted or no longer matches' }
+  if (roundState && roundState.failureReason !== '')
+    return { reason: roundState.failureReason, message: roundState.failureMessage }
+  const podIssue = diagnosePod(facts)
+  if (podIssue) return podIssue
+  if (isOpen(round) || facts.buffered) return undefined
+  return { reason: 'Late', message: `sent no update before round ${round.round} closed` }
+}
+
+/** Whether the round is still open, so that no node is late yet. */
+function isOpen({ phase }: RoundState): boolean {
+  return phase === Phase.SURVEYING || phase === Phase.COLLECTING
+}
+
+/** Reports a node that trains on different columns than the others. */
+function diagnoseColumns(state: ParticipantState | undefined): Cause | undefined {
+  if (!state?.otherColumns) return undefined
+  const message =
+    "its column names or order differ from those of most nodes: list the columns in the EdgeModel's spec.inputs, or " +
+    'correct the data'
+  return { reason: 'ColumnsDiffer', message }
+}
+
+function diagnosePod({ pod, state }: NodeFacts): Cause | undefined {
+  if (!pod) return { reason: 'PodPending', message: 'the training pod has not been created yet' }
+  if (pod.phase === 'Failed') return { reason: 'PodFailed', message: pod.message || pod.reason }
+  if (pod.phase === 'Pending' || pod.reason !== '') {
+    return { reason: 'PodPending', message: describePending(pod) }
+  }
+  if (!state?.connected)
+    return { reason: 'NotConnected', message: 'the training pod is running but is not connected to the hub' }
+  return undefined
+}

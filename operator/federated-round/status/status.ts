@@ -1,0 +1,223 @@
+// Builds a FederatedRound's status. Every reconcile recomputes it in full from the observation and situation.
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import type { CampaignState, RoundState } from '#federation/wire/generated/tributary.ts'
+import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import { buildCommonStatus, isConditionTrue, formatTimestamp } from '#operator/runtime/conditions.ts'
+import { toStatusMetrics } from '#operator/runtime/status-metrics.ts'
+import { listParticipantIssues, mergePreviousIssues } from './participant-issues.ts'
+import { buildConditions } from './conditions.ts'
+import type { Observation } from '../types.ts'
+import { findLastDoneRound, getPublishedVersion } from '../progress.ts'
+import { findLostProgress } from '../restore/restore.ts'
+import type { Situation } from '../situation.ts'
+import { buildSurveyStatus } from './survey.ts'
+import { buildZonesStatus } from '../edge-controllers/status.ts'
+import type { Placement } from '../edge-controllers/placement.ts'
+
+/** Number of rounds kept in the status; the hub has the older ones. */
+const MAX_HISTORY = 10
+
+export function buildStatus(
+  observed: Observation,
+  situation: Situation,
+  placements: Placement[],
+  rejection?: string,
+): FederatedRoundStatus {
+  const { campaign, now } = observed
+  if (situation.kind === 'ended' && hasEnded(campaign.status))
+    return keepFinalStatus(campaign.status, campaign.generation)
+  const common = {
+    ...buildCommonStatus(campaign, buildConditions(observed, situation, placements, rejection), now),
+    observedUid: campaign.uid,
+    phase:
+      rejection !== undefined && derivePhase(situation) === 'Training' ? 'Waiting' : derivePhase(situation),
+    rounds: campaign.spec.rounds,
+  }
+  if (situation.kind === 'ended' && situation.restored) return { ...situation.restored, ...common }
+  return withoutUndefined({
+    ...(isHubStateMissing(observed)
+      ? keepHubFields(campaign.status)
+      : {
+          ...buildProgress(observed),
+          ...buildZonesStatus(observed, placements, situation.kind === 'ended'),
+        }),
+    ...common,
+    restarted: campaign.status?.restarted,
+    waitingSince: getWaitingSince(situation, campaign.status),
+    participants: buildParticipants(observed, situation),
+  })
+}
+
+/** Whether the hub is unreachable or has lost the campaign's data. */
+function isHubStateMissing(observed: Observation): boolean {
+  return observed.hub.kind === 'unreachable' || findLostProgress(observed) !== undefined
+}
+
+/** A failed campaign shows its nodes' last reports, which often explain the failure. */
+function buildParticipants(
+  observed: Observation,
+  situation: Situation,
+): FederatedRoundStatus['participants'] {
+  const previous = observed.campaign.status?.participants
+  if (situation.kind === 'ended' && situation.outcome === 'Complete') return previous
+  const found = listParticipantIssues(observed)
+  return isHubStateMissing(observed) ? mergePreviousIssues(found, previous ?? []) : found
+}
+
+/** The start deadline keeps running while the hub is unreachable. */
+function getWaitingSince(
+  situation: Situation,
+  previous: FederatedRoundStatus | undefined,
+): string | undefined {
+  if (situation.kind === 'hubUnreachable') return previous?.waitingSince
+  return situation.kind === 'waiting' ? formatTimestamp(situation.since) : undefined
+}
+
+/** A finished campaign's status is final, regardless of later changes to nodes or model. */
+function keepFinalStatus(status: FederatedRoundStatus, generation: number): FederatedRoundStatus {
+  const previous = status.conditions ?? []
+  // Backfill Stalled for campaigns that failed under an older release.
+  const stalled = isConditionTrue(previous, 'Stalled')
+    ? []
+    : previous.filter(({ type }) => type === 'Failed' && isConditionTrue(previous, type))
+  const conditions = [...previous, ...stalled.map((failure) => ({ ...failure, type: 'Stalled' }))].map(
+    (condition) => ({ ...condition, observedGeneration: generation }),
+  )
+  return withoutUndefined({ ...status, observedGeneration: generation, conditions })
+}
+
+function hasEnded(status: FederatedRoundStatus | undefined): status is FederatedRoundStatus {
+  return isConditionTrue(status?.conditions, 'Complete') || isConditionTrue(status?.conditions, 'Failed')
+}
+
+const PHASES = {
+  [Phase.SURVEYING]: 'Surveying',
+  [Phase.COLLECTING]: 'Training',
+  [Phase.MERGING]: 'Merging',
+  [Phase.EVALUATING]: 'Evaluating',
+}
+
+/** Summarizes the situation as status.phase. */
+export function derivePhase(situation: Situation): string {
+  switch (situation.kind) {
+    case 'ended':
+      return situation.outcome === 'Complete' ? 'Completed' : 'Failed'
+    case 'running':
+      return PHASES[situation.round.phase as keyof typeof PHASES]
+    case 'planning':
+      return 'Training'
+    case 'publishing':
+      return 'Publishing'
+    case 'suspended':
+      return 'Suspended'
+    case 'waiting':
+    case 'backingOff':
+    case 'hubUnreachable':
+    case 'hubOutdated':
+      return 'Waiting'
+  }
+}
+
+/** Keeps the last known values of the fields that come from the hub. */
+function keepHubFields(status: FederatedRoundStatus | undefined): Partial<FederatedRoundStatus> {
+  if (!status) return {}
+  const { conditions: _conditions, participants: _participants, waitingSince: _since, ...kept } = status
+  return kept
+}
+
+function buildProgress(observed: Observation): Partial<FederatedRoundStatus> {
+  if (observed.hub.kind !== 'known') return {}
+  const { current, history, baseVersion, conflicts } = observed.hub.state
+  const done = findLastDoneRound(observed)
+  const reported = current ?? done
+  const rounds = observed.campaign.spec.rounds
+  return {
+    round: reported?.round ?? 0,
+    roundProgress: `${reported?.round ?? 0}/${rounds}`,
+    ...(baseVersion > 0 ? { baseVersion } : {}),
+    ...(reported ? buildRoundStatus(reported) : {}),
+    ...buildMetricStatus(observed, done),
+    ...buildVersionStatus(observed),
+    ...buildSurveyStatus(observed.hub.state.survey, observed.model?.data),
+    ...buildDataStatus(observed.hub.state),
+    ...buildTrainedOnStatus(observed.hub.state),
+    history: buildHistory(current, history),
+    ...(conflicts.length > 0 && { refusedUpdates: conflicts.slice(0, MAX_HISTORY) }),
+  }
+}
+
+/** Never decreases: a published version stays in the status even if the hub has lost it. */
+function buildVersionStatus(observed: Observation): Partial<FederatedRoundStatus> {
+  const reported = Number(observed.campaign.status?.modelVersion?.slice(1) ?? 0)
+  const version = Math.max(getPublishedVersion(observed) ?? 0, reported)
+  return version > 0 ? { modelVersion: `v${version}` } : {}
+}
+
+function buildDataStatus({ data }: CampaignState): Partial<FederatedRoundStatus> {
+  if (!data) return {}
+  const { skipped, notes, droppingNodes, dropping, ...totals } = data
+  return {
+    data: {
+      ...totals,
+      ...(Object.keys(skipped).length > 0 && { skipped }),
+      ...(notes.length > 0 && { notes }),
+      ...(droppingNodes > 0 && { droppingNodes, dropping }),
+    },
+  }
+}
+
+function buildTrainedOnStatus({ trainedOn }: CampaignState): Partial<FederatedRoundStatus> {
+  return trainedOn ? { trainedOn: trainedOn.groups } : {}
+}
+
+function buildRoundStatus(round: RoundState): Partial<FederatedRoundStatus> {
+  const isOpen = round.phase === Phase.COLLECTING || round.phase === Phase.SURVEYING
+  return {
+    attempt: round.attempt,
+    updates: { received: round.received, wanted: round.wanted, ...buildLateStatus(round) },
+    updatesProgress: `${round.received}/${round.wanted}`,
+    ...(isOpen && round.deadlineUnixMs > 0 ? { roundDeadline: formatTimestamp(round.deadlineUnixMs) } : {}),
+  }
+}
+
+function buildMetricStatus(
+  observed: Observation,
+  done: RoundState | undefined,
+): Partial<FederatedRoundStatus> {
+  if (!done) return {}
+  const wanted = [observed.campaign.spec.until?.metric, 'accuracy', 'loss'].find(
+    (name) => name !== undefined && done.metrics[name] !== undefined,
+  )
+  if (wanted === undefined) return {}
+  return { metric: (done.metrics[wanted] ?? 0).toFixed(3), metricName: wanted }
+}
+
+function buildHistory(
+  current: RoundState | undefined,
+  history: RoundState[],
+): NonNullable<FederatedRoundStatus['history']> {
+  const finished = [...(current ? [current] : []), ...history].filter((round) => round.phase === Phase.DONE)
+  const byRound = new Map(finished.map((round) => [round.round, round]))
+  return [...byRound.values()]
+    .sort((a, b) => b.round - a.round)
+    .slice(0, MAX_HISTORY)
+    .map((round) => ({
+      round: round.round,
+      updates: round.received,
+      wanted: round.wanted,
+      samples: round.samples,
+      evaluations: round.evaluations,
+      metrics: toStatusMetrics(round.metrics),
+      ...buildLateStatus(round),
+      completedAt: formatTimestamp(round.closedUnixMs),
+    }))
+}
+
+function buildLateStatus({ late }: RoundState): Pick<NonNullable<FederatedRoundStatus['updates']>, 'late'> {
+  const { counted, dropped } = late ?? { counted: 0, dropped: 0 }
+  return counted + dropped === 0 ? {} : { late: { counted, dropped } }
+}
+
+function withoutUndefined<T extends object>(value: { [K in keyof T]: T[K] | undefined }): T {
+  return Object.fromEntries(Object.entries(value).filter(([, entry]) => entry !== undefined)) as T
+}

@@ -1,0 +1,39 @@
+// Builds status.survey: data statistics aggregated before the first round, with the EdgeModel's column names.
+import { MAX_SURVEY_COLUMNS } from '#crds/federated-round/survey.ts'
+import type { FederatedRoundStatus } from '#crds/federated-round/status.ts'
+import type { DataSurvey, SurveyedColumn } from '#federation/wire/generated/tributary.ts'
+import type { ModelDataConfig } from '../training-pod/dataset-config.ts'
+
+export function buildSurveyStatus(
+  survey: DataSurvey | undefined,
+  { featureColumns = [], featureCategories = {}, labelClasses = [] }: ModelDataConfig = {},
+): Pick<FederatedRoundStatus, 'survey'> {
+  if (!survey) return {}
+  const { nodes, samples, columns, classes } = survey
+  const named = columns
+    .map((column, index) => ({
+      name: featureColumns[index] ?? '',
+      mean: roundForDisplay(column.mean),
+      deviation: roundForDisplay(column.deviation),
+      missing: formatMissingShare(column),
+    }))
+    // The mean of a categorical column is meaningless.
+    .filter(({ name }) => !Object.hasOwn(featureCategories, name))
+    .slice(0, MAX_SURVEY_COLUMNS)
+  const classCounts = classes.slice(0, MAX_SURVEY_COLUMNS).map((count, index) => ({
+    name: labelClasses[index] ?? String(index),
+    samples: count,
+  }))
+  return {
+    survey: { nodes, samples, columns: named, ...(classCounts.length > 0 && { classes: classCounts }) },
+  }
+}
+
+function formatMissingShare({ count, missing }: SurveyedColumn): string {
+  return `${((100 * missing) / Math.max(1, count + missing)).toFixed(1)} %`
+}
+
+/** Rounds to four significant digits for display. */
+function roundForDisplay(value: number): number {
+  return Number(value.toPrecision(4))
+}

@@ -1,0 +1,67 @@
+import { expect, it } from 'vitest'
+import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
+import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
+import { withFiles } from '#crds/device-profile/readings.ts'
+import { buildNodeDataset, getModelDataConfig } from './dataset-config.ts'
+
+const source = { storageUri: 'configmap://model/model.onnx' }
+const toConfig = (spec: object) => getModelDataConfig(EdgeModelSpec.parse({ source, ...spec }))
+const dataset = { name: 'roads', hostPath: '/srv/roads.csv' }
+
+it('derives the window, label and class thresholds from the EdgeModel', () => {
+  const window = { rows: 10, order: 'ColumnsFirst', everySeconds: 1200 }
+  const spec = {
+    inputs: [{ columns: [{ name: 'speed' }], window }],
+    outputs: [{ column: 'service', ahead: 12, below: [0.67, 0.4], classes: ['free', 'slow', 'jammed'] }],
+  }
+  expect(toConfig(spec)).toEqual({
+    featureColumns: ['speed'],
+    window,
+    labelColumns: ['service'],
+    ahead: 12,
+    labelLimits: [0.67, 0.4],
+  })
+})
+
+it.each([
+  { name: 'the model names it', labelColumns: ['other'], outputs: [{ column: 'level' }], want: ['level'] },
+  {
+    name: 'the data set names it',
+    labelColumns: ['level'],
+    outputs: [{ classes: ['a', 'b'] }],
+    want: ['level'],
+  },
+  { name: 'neither names it', labelColumns: undefined, outputs: undefined, want: [] },
+])('resolves the label column when $name', ({ labelColumns, outputs, want }) => {
+  const described = labelColumns ? { ...dataset, labelColumns } : dataset
+  expect(buildNodeDataset(described, toConfig({ outputs }))).toMatchObject({ labelColumns: want })
+})
+
+it('points nodes to the delayed-label file and marks sensor data as collected', () => {
+  const spec = DeviceProfileSpec.parse({
+    nodeSelector: {},
+    sensors: ['vibration', 'inspections'].map((name) => ({
+      name,
+      mqtt: { address: 'mqtt://192.0.2.20:1883', topic: `press/{device}/${name}` },
+      properties: [{ name: 'fault' }],
+    })),
+    datasets: [
+      { name: 'bearing', sensor: 'vibration' },
+      { name: 'findings', sensor: 'inspections' },
+    ],
+  })
+  const { datasets } = withFiles({ namespace: 'plant', name: 'presses', spec })
+  const later = { dataset: 'findings', withinSeconds: 28_800, otherwise: '0' }
+  expect(
+    buildNodeDataset(datasets[0]!, toConfig({ outputs: [{ column: 'fault', later }] }), datasets),
+  ).toEqual({
+    hostPath: '/var/lib/tributary-readings/plant_presses/vibration.sqlite',
+    sqlite: { table: 'readings' },
+    time: { column: 'time', format: 'Milliseconds', timeZone: 'UTC' },
+    groupBy: ['device'],
+    reread: 'EachRound',
+    collected: true,
+    labelColumns: ['fault'],
+    labelsFrom: { file: 'inspections.sqlite', withinSeconds: 28_800, otherwise: '0' },
+  })
+})

@@ -1,0 +1,29 @@
+// Finds training pods to delete because their nodes were not selected in recent rounds. Pure. A node's state stays in
+// its campaign directory, and the node gets a new pod when it is selected again.
+import type { ParticipantState, RoundPlan } from '#federation/wire/generated/tributary.ts'
+import type { PodView } from '#operator/runtime/types.ts'
+import type { Observation } from '../types.ts'
+
+/** Idle rounds before a pod is deleted. As many rounds must remain: only a running pod cleans up at the end. */
+const IDLE_ROUNDS = 5
+/** Longer limit for zones with late updates, where a node may have to resend an update that its controller lost. */
+const IDLE_ROUNDS_WITH_RESEND = 10
+
+export function findIdlePods({ campaign, hub, pods }: Observation, round: RoundPlan): PodView[] {
+  if (hub.kind !== 'known' || round.rounds - round.round < IDLE_ROUNDS) return []
+  const { hierarchy, lateUpdates } = campaign.spec
+  const mayResend = hierarchy.type === 'Zones' && lateUpdates !== 'Drop'
+  const limit = mayResend ? IDLE_ROUNDS_WITH_RESEND : IDLE_ROUNDS
+  const selected = new Set(round.participants)
+  const idle = new Set(
+    hub.state.participants
+      .filter((state) => !selected.has(state.node) && isIdle(state) && (state.idleRounds ?? 0) >= limit)
+      .map(({ node }) => node),
+  )
+  return pods.filter(({ node }) => idle.has(node))
+}
+
+/** A disconnected pod's state is unknown. A pod whose late update still counts may be asked to evaluate. */
+function isIdle({ connected, trainsFrom, updateAccepted, countsNext }: ParticipantState): boolean {
+  return connected && trainsFrom === 0 && !updateAccepted && !countsNext
+}

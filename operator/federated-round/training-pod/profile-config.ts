@@ -1,0 +1,73 @@
+// The part of a training pod that comes from its DeviceProfile: the data set location and the bandwidth limit. The
+// operator replaces the pod when these change.
+import type { EnvironmentVariable, Pod, PodSpec } from '#operator/kube/resources.ts'
+import { memoize } from '#lib/memoize.ts'
+import type { TrainingPod } from '../types.ts'
+
+type ProfileConfig = Pick<TrainingPod, 'dataset' | 'bytesPerSecond'>
+
+export const DATA_DIR = '/data'
+export const DATA_VOLUME = 'data'
+const DATASET = 'TRIBUTARY_DATASET'
+const BYTES_PER_SECOND = 'TRIBUTARY_BYTES_PER_SECOND'
+
+type DatasetLocation = Pick<TrainingPod['dataset'], 'hostPath' | 'files'>
+
+/** Splits a data set location into a host directory and a file name or pattern. */
+export function splitDatasetPath({ hostPath, files }: DatasetLocation): {
+  readonly dir: string
+  readonly name: string
+} {
+  const end = hostPath.lastIndexOf('/')
+  if (files !== undefined) return { dir: hostPath, name: files }
+  return { dir: hostPath.slice(0, end) || '/', name: hostPath.slice(end + 1) }
+}
+
+/** Returns the host directory that holds the data set. The pod mounts it instead of the file. */
+export function getDataDir({ dataset }: Pick<TrainingPod, 'dataset'>): string {
+  return splitDatasetPath(dataset).dir
+}
+
+export function buildProfileEnv({ dataset, bytesPerSecond }: ProfileConfig): EnvironmentVariable[] {
+  return [{ name: DATASET, value: serializeDataset(dataset) }, ...buildRateLimitEnv(bytesPerSecond)]
+}
+
+/** Memoized, because all nodes of a profile share the same data set object. */
+const serializeDataset = memoize((dataset: ProfileConfig['dataset']): string => {
+  const { hostPath: _path, files: _files, labelColumns, ...others } = dataset
+  const path = `${DATA_DIR}/${splitDatasetPath(dataset).name}`
+  // Keep the key order: this text is compared with that of pods created by older releases.
+  return JSON.stringify({ labelColumns, path, ...others })
+})
+
+/** Returns the environment variable for the bandwidth limit, if there is one. */
+export function buildRateLimitEnv(bytesPerSecond: number | undefined): EnvironmentVariable[] {
+  return bytesPerSecond === undefined ? [] : [{ name: BYTES_PER_SECOND, value: String(bytesPerSecond) }]
+}
+
+/** Extracts the fields of a pod that `actualConfigKey` reads. */
+export function pickProfileFields({ spec }: Pod): Pick<PodSpec, 'containers' | 'volumes'> {
+  const [container] = spec?.containers ?? []
+  const env = container?.env?.filter(({ name }) => name === DATASET || name === BYTES_PER_SECOND)
+  return {
+    containers: container ? [{ name: container.name, image: container.image, env }] : [],
+    volumes: spec?.volumes?.filter(({ name }) => name === DATA_VOLUME),
+  }
+}
+
+/** The pod is outdated if this key differs from `desiredConfigKey`. */
+export function actualConfigKey({ spec }: Pod): string {
+  const dir = spec?.volumes?.find(({ name }) => name === DATA_VOLUME)?.hostPath?.path
+  return toConfigKey(dir, spec?.containers[0]?.env ?? [])
+}
+
+export function desiredConfigKey(config: ProfileConfig): string {
+  return toConfigKey(getDataDir(config), buildProfileEnv(config))
+}
+
+function toConfigKey(dir: string | undefined, environment: readonly EnvironmentVariable[]): string {
+  const values = [DATASET, BYTES_PER_SECOND].map((wanted) => {
+    return environment.find(({ name }) => name === wanted)?.value
+  })
+  return JSON.stringify([dir, ...values])
+}

@@ -1,0 +1,161 @@
+// Builds the manifest of a training pod. It meets the `restricted` Pod Security level with two exceptions (see the
+// threat model): it mounts hostPaths (the data set, read-only, and the campaign directory, which outlives the pod), and
+// its init container prepares that directory as root.
+import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
+import { EDGE_TOKEN_SECONDS } from '#federation/wire/protocol.ts'
+import {
+  containerSecurity,
+  buildHubEnv,
+  podSecurity,
+  buildInitContainer,
+  TOKEN_DIR,
+  buildTokenVolume,
+} from '#operator/pods/edge-pod.ts'
+import type { EdgePodSettings } from '#operator/pods/edge-pod.ts'
+import type { FederatedRound } from '#operator/runtime/types.ts'
+import type { Container, EnvironmentVariable, Pod, Toleration, Volume } from '#operator/kube/resources.ts'
+import type { Applied } from '#operator/kube/types.ts'
+import type { TrainingPod } from '../types.ts'
+import { DATA_DIR, DATA_VOLUME, getDataDir, buildProfileEnv } from './profile-config.ts'
+
+export interface PodSettings extends EdgePodSettings {
+  /** Directory on edge nodes that holds one subdirectory per campaign. */
+  campaignsFolder: string
+  /** UIDs of deleted campaigns, whose directories can be removed. */
+  deletedCampaigns?: string[]
+}
+
+export const WORK_DIR = '/work'
+const CAMPAIGNS_DIR = '/campaigns'
+
+export function buildTrainingPod(
+  campaign: FederatedRound,
+  pod: TrainingPod,
+  settings: PodSettings,
+): Applied<Pod> {
+  const { tolerations, imagePullSecrets, priorityClassName, runtimeClassName } = campaign.spec.template
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: buildPodMetadata(campaign, pod.name, COMPONENTS.training),
+    spec: {
+      restartPolicy: 'OnFailure',
+      serviceAccountName: 'default',
+      automountServiceAccountToken: false,
+      enableServiceLinks: false,
+      dnsPolicy: 'Default',
+      terminationGracePeriodSeconds: 10,
+      affinity: pinToNode(pod.node),
+      tolerations: [...tolerations, ...tolerateOffline(campaign.spec.maxOfflineSeconds)],
+      ...(imagePullSecrets ? { imagePullSecrets } : {}),
+      ...(priorityClassName === undefined ? {} : { priorityClassName }),
+      ...(runtimeClassName === undefined ? {} : { runtimeClassName }),
+      securityContext: podSecurity,
+      initContainers: [campaignPreparation(campaign, settings)],
+      containers: [
+        buildContainer(
+          campaign,
+          [...buildCampaignEnv(campaign, settings), ...buildProfileEnv(pod)],
+          settings,
+        ),
+      ],
+      volumes: buildVolumes(campaign, getDataDir(pod), settings),
+    },
+  }
+}
+
+export function buildPodMetadata(campaign: FederatedRound, name: string, component: string): Pod['metadata'] {
+  const owner = { apiVersion: API_VERSION, kind: 'FederatedRound', name: campaign.name, uid: campaign.uid }
+  return {
+    name,
+    namespace: campaign.namespace,
+    labels: {
+      [LABELS.managedBy]: 'tributary',
+      [LABELS.component]: component,
+      [LABELS.federatedRound]: campaign.uid,
+    },
+    ownerReferences: [{ ...owner, controller: true, blockOwnerDeletion: false }],
+  }
+}
+
+function buildContainer(
+  campaign: FederatedRound,
+  env: EnvironmentVariable[],
+  settings: PodSettings,
+): Container {
+  return {
+    name: 'train',
+    image: settings.image,
+    imagePullPolicy: settings.imagePullPolicy,
+    args: ['train'],
+    env,
+    resources: campaign.spec.template.resources,
+    // FallbackToLogsOnError would copy the log, which may contain data set values, into the pod status.
+    terminationMessagePolicy: 'File',
+    securityContext: containerSecurity,
+    volumeMounts: [
+      { name: 'token', mountPath: TOKEN_DIR, readOnly: true },
+      { name: DATA_VOLUME, mountPath: DATA_DIR, readOnly: true },
+      { name: 'work', mountPath: WORK_DIR },
+    ],
+  }
+}
+
+/** Prepares the campaign directory and removes those of deleted campaigns. Does not mount the data set. */
+export function campaignPreparation(campaign: FederatedRound, settings: PodSettings): Container {
+  const { deletedCampaigns: deleted = [] } = settings
+  return buildInitContainer(settings, {
+    env: [
+      campaignVariable(campaign),
+      ...(deleted.length === 0 ? [] : [{ name: 'TRIBUTARY_DELETED_CAMPAIGNS', value: deleted.join(',') }]),
+    ],
+    resources: campaign.spec.template.resources,
+    volumeMounts: [{ name: 'campaigns', mountPath: CAMPAIGNS_DIR }],
+  })
+}
+
+export function campaignToken({ spec }: FederatedRound): Volume {
+  return buildTokenVolume(getTokenSeconds(spec.maxOfflineSeconds))
+}
+
+function buildVolumes(campaign: FederatedRound, dataDir: string, { campaignsFolder }: PodSettings): Volume[] {
+  return [
+    campaignToken(campaign),
+    // With DirectoryOrCreate a missing directory yields DatasetUnreadable instead of a pod stuck in ContainerCreating.
+    { name: DATA_VOLUME, hostPath: { path: dataDir, type: 'DirectoryOrCreate' } },
+    { name: 'campaigns', hostPath: { path: campaignsFolder, type: 'DirectoryOrCreate' } },
+    { name: 'work', hostPath: { path: `${campaignsFolder}/${campaign.uid}`, type: 'DirectoryOrCreate' } },
+  ]
+}
+
+/** Tolerates an unreachable or not-ready node for the given time, or indefinitely if omitted. */
+export const tolerateOffline = (tolerationSeconds?: number): Toleration[] =>
+  ['node.kubernetes.io/unreachable', 'node.kubernetes.io/not-ready'].map((key) => ({
+    key,
+    operator: 'Exists',
+    effect: 'NoExecute',
+    ...(tolerationSeconds !== undefined && { tolerationSeconds }),
+  }))
+
+/** The kubelet renews tokens at least daily, so one extra day keeps the token valid for maxOfflineSeconds offline. */
+function getTokenSeconds(maxOfflineSeconds: number): number {
+  return Math.max(EDGE_TOKEN_SECONDS, maxOfflineSeconds + 86_400)
+}
+
+export function pinToNode(node: string): object {
+  return {
+    nodeAffinity: {
+      requiredDuringSchedulingIgnoredDuringExecution: {
+        nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [node] }] }],
+      },
+    },
+  }
+}
+
+const campaignVariable = ({ uid }: FederatedRound): EnvironmentVariable => ({
+  ...{ name: 'TRIBUTARY_CAMPAIGN', value: uid },
+})
+
+export function buildCampaignEnv(campaign: FederatedRound, settings: PodSettings): EnvironmentVariable[] {
+  return buildHubEnv(campaignVariable(campaign), settings)
+}

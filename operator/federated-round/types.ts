@@ -1,0 +1,96 @@
+// Types shared by the FederatedRound's observe, decide and act steps.
+import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import type {
+  AgentState,
+  CampaignPlan,
+  CampaignState,
+  PublishRequest,
+  SurveyPlan,
+} from '#federation/wire/generated/tributary.ts'
+import type { HubResult } from '../hub-client/hub-result.ts'
+import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '../runtime/types.ts'
+import type { NodeDataset, ModelDataConfig } from './training-pod/dataset-config.ts'
+import type { CampaignRecord } from './restore/record.ts'
+
+export interface ModelView {
+  uid: string
+  admitted: 'Yes' | 'NotYet' | 'Refused'
+  message: string
+  /** State of the agents that serve the model; undefined while the hub is unreachable. */
+  agents: AgentState[] | undefined
+  /** The hub is an older release that would ignore spec.rollout and send a new version to all nodes at once. */
+  ignoresRollout?: boolean
+  data?: ModelDataConfig
+  /** The number of columns and classes to survey. */
+  survey?: Pick<SurveyPlan, 'columns' | 'classes'>
+}
+
+export interface Observation {
+  now: number
+  campaign: FederatedRound
+  model: ModelView | undefined
+  profiles: DataProfile[]
+  missingProfiles: string[]
+  nodes: readonly NodeView[]
+  /** Training pods. */
+  pods: PodView[]
+  /** Edge controller pods, including those of earlier epochs. */
+  edgeControllers: EdgeControllerView[]
+  hub: HubResult<CampaignState>
+  /** The hub's record for this namespace, name and spec; absent if the hub is unreachable or keeps no records. */
+  recorded?: {
+    text: string
+    /** Undefined if no record exists, or if its FederatedRound was deleted. */
+    record: CampaignRecord | undefined
+  }
+  /** Why the last attempt to create each pod failed, by pod name. */
+  rejectedPods?: ReadonlyMap<string, Rejection> | undefined
+}
+
+export type Action =
+  | { kind: 'addFinalizer' }
+  | { kind: 'removeFinalizer' }
+  | { kind: 'createPod'; pod: TrainingPod }
+  | { kind: 'createEdgeController'; edgeController: EdgeControllerPod }
+  | { kind: 'deletePod'; name: string; uid: string }
+  | { kind: 'applyCampaign'; plan: CampaignPlan }
+  /** Updates only the hub's record of the campaign. */
+  | { kind: 'recordCampaign'; plan: CampaignPlan }
+  /** Fails while the API server still lists pods of the campaign. */
+  | { kind: 'expectNoPods' }
+  | { kind: 'deleteCampaign'; uid: string }
+  /** Persists the UID, so that nodes can remove the campaign's directory later. */
+  | { kind: 'rememberDeletion'; uid: string }
+  | { kind: 'publishVersion'; request: PublishRequest }
+
+/** Input from which training-pod.ts builds a pod manifest. */
+export interface TrainingPod {
+  name: string
+  node: string
+  dataset: NodeDataset
+  /** Bandwidth limit for transfers; unlimited if absent. */
+  bytesPerSecond?: number
+}
+
+/** Input from which edge-controllers/manifest.ts builds a pod manifest. */
+export interface EdgeControllerPod {
+  name: string
+  node: string
+  zone: string
+  epoch: number
+  /** Bandwidth limit for transfers to and from the hub; unlimited if absent. */
+  bytesPerSecond?: number
+}
+
+export interface Decision {
+  actions: Action[]
+  /** Absent when the object is about to be removed. */
+  status?: FederatedRoundStatus
+  requeueAfterMs?: number
+}
+
+/** Why the API server rejected a pod. */
+export interface Rejection {
+  message: string
+  atMs: number
+}

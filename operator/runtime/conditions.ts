@@ -1,0 +1,79 @@
+// Pure helpers for status conditions. lastTransitionTime changes only with a condition's status, so an unchanged
+// observation produces an identical status and no write.
+import type { Condition } from '#crds/common/kubernetes.ts'
+import type { Reason } from '#crds/reasons.ts'
+
+export interface ConditionInput {
+  type: string
+  status: Condition['status']
+  reason: Reason
+  message: string
+}
+
+/** A condition without its type. */
+export type ConditionState = Omit<ConditionInput, 'type'>
+
+export function hubUnreachable(message: string): ConditionState {
+  return { status: 'Unknown', reason: 'HubUnreachable', message: `the hub is unreachable: ${message}` }
+}
+
+interface StatusOwner {
+  generation: number
+  status: { conditions?: Condition[] | undefined } | undefined
+}
+
+/** Builds the status fields that all three kinds share. */
+export function buildCommonStatus(
+  { generation, status }: StatusOwner,
+  facts: ConditionInput[],
+  now: number,
+): { observedGeneration: number; conditions: Condition[] } {
+  return {
+    observedGeneration: generation,
+    conditions: buildConditions(facts, status?.conditions, { now, generation }),
+  }
+}
+
+/** @param previous supplies lastTransitionTime for conditions whose status is unchanged */
+export function buildConditions(
+  facts: ConditionInput[],
+  previous: Condition[] | undefined,
+  at: { now: number; generation: number },
+): Condition[] {
+  return facts.map((fact) => {
+    const before = previous?.find((condition) => condition.type === fact.type)
+    const lastTransitionTime =
+      before?.status === fact.status ? before.lastTransitionTime : formatTimestamp(at.now)
+    return {
+      ...fact,
+      message: truncate(fact.message, 1024),
+      observedGeneration: at.generation,
+      lastTransitionTime,
+    }
+  })
+}
+
+/**
+ * Builds the kstatus conditions that Flux, Helm and others use to decide whether to wait for an object that is not
+ * Ready. kstatus requires both to be absent unless True.
+ * @param isStalled no progress is possible until the user changes something
+ */
+export function buildKstatusConditions(ready: ConditionState, isStalled: boolean): ConditionInput[] {
+  const { status, reason, message } = ready
+  return status === 'True'
+    ? []
+    : [{ type: isStalled ? 'Stalled' : 'Reconciling', status: 'True', reason, message }]
+}
+
+export function isConditionTrue(conditions: Condition[] | undefined, type: string): boolean {
+  return conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false
+}
+
+/** Formats as RFC 3339 without fractional seconds, as Kubernetes does. */
+export function formatTimestamp(unixMs: number): string {
+  return new Date(unixMs).toISOString().replace(/\.\d{3}Z$/, 'Z')
+}
+
+export function truncate(text: string, maximum: number): string {
+  return text.length <= maximum ? text : `${text.slice(0, maximum - 1)}…`
+}

@@ -1,0 +1,24 @@
+// Resource types of the three custom kinds. Specs and statuses are trusted as validated by the API server.
+import type { DeviceProfileSpec, DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
+import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import { API_VERSION } from '#crds/common/names.ts'
+import { resourceType } from '../kube/types.ts'
+import type { KubeObject, ResourceType } from '../kube/types.ts'
+
+export interface CustomResource<Spec, Status> extends KubeObject {
+  spec: Spec
+  status?: Status | undefined
+}
+
+export type FederatedRoundResource = CustomResource<FederatedRoundSpec, FederatedRoundStatus>
+export type EdgeModelResource = CustomResource<EdgeModelSpec, EdgeModelStatus>
+export type DeviceProfileResource = CustomResource<DeviceProfileSpec, DeviceProfileStatus>
+
+export const federatedRounds = defineKind<FederatedRoundResource>('FederatedRound', 'federatedrounds')
+export const edgeModels = defineKind<EdgeModelResource>('EdgeModel', 'edgemodels')
+export const deviceProfiles = defineKind<DeviceProfileResource>('DeviceProfile', 'deviceprofiles')
+
+function defineKind<T extends KubeObject>(name: string, plural: string): ResourceType<T> {
+  return resourceType<T>({ apiVersion: API_VERSION, kind: name, plural, namespaced: true })
+}

@@ -1,0 +1,70 @@
+// Persists the UIDs of recently deleted campaigns in a ConfigMap. A node that had no pod at deletion time still has the
+// campaign's directory; the next pod on that node receives these UIDs and removes it. Directories with other UIDs are
+// kept, because they may hold accepted updates that the hub does not have yet.
+import { SerialQueue } from '#lib/serial-queue.ts'
+import type { KubeClient } from '../kube/api.ts'
+import { configMaps } from '../kube/resources.ts'
+import type { OwnerReference } from '../kube/types.ts'
+import { formatTimestamp } from './conditions.ts'
+
+export const DELETED_CAMPAIGNS = 'tributary-deleted-campaigns'
+/** Every new pod receives the full list. Pods remove the directories of older campaigns after a long idle period. */
+const MAX_ENTRIES = 100
+
+export interface Installation {
+  namespace: string
+  /** The operator's Deployment; empty if it does not run in one. */
+  ownerReferences: OwnerReference[]
+}
+
+/** Only the leader writes the list. */
+export class DeletedCampaigns {
+  readonly #client: KubeClient
+  readonly #installation: Installation
+  /** Deletion time by UID, oldest first. */
+  #deletedAt: Promise<Map<string, string>> | undefined
+  readonly #writes = new SerialQueue()
+
+  constructor(client: KubeClient, installation: Installation) {
+    this.#client = client
+    this.#installation = installation
+  }
+
+  /** Empty if the ConfigMap cannot be read; the pod then skips the cleanup and still trains. */
+  async uids(): Promise<string[]> {
+    const deletedAt = await this.#read().catch(() => new Map<string, string>())
+    return [...deletedAt.keys()]
+  }
+
+  async add(uid: string, now: number): Promise<void> {
+    const deletedAt = await this.#read()
+    deletedAt.delete(uid)
+    deletedAt.set(uid, formatTimestamp(now))
+    for (const oldest of [...deletedAt.keys()].slice(0, -MAX_ENTRIES)) deletedAt.delete(oldest)
+    // Serialize writes, so that an older list never overwrites a newer one.
+    await this.#writes.run(() => this.#write(deletedAt))
+  }
+
+  #read(): Promise<Map<string, string>> {
+    const reading = (this.#deletedAt ??= this.#load())
+    reading.catch(() => {
+      this.#deletedAt = undefined
+    })
+    return reading
+  }
+
+  async #load(): Promise<Map<string, string>> {
+    const { namespace } = this.#installation
+    const found = await this.#client.get(configMaps, {
+      namespace,
+      name: DELETED_CAMPAIGNS,
+    })
+    return new Map(Object.entries(found?.data ?? {}).sort(([, a], [, b]) => (a < b ? -1 : 1)))
+  }
+
+  async #write(deletedAt: Map<string, string>): Promise<void> {
+    const metadata = { name: DELETED_CAMPAIGNS, ...this.#installation }
+    const data = Object.fromEntries(deletedAt)
+    await this.#client.apply(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data })
+  }
+}

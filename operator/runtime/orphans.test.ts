@@ -1,0 +1,95 @@
+import { describe, expect, it } from 'vitest'
+import { pino } from 'pino'
+import { CampaignPlan, ModelPlan } from '#federation/wire/generated/tributary.ts'
+import type { KubeClient } from '../kube/api.ts'
+import { handleOrphan, orphanKey } from './orphans.ts'
+import { ScriptedHub } from '../testing/scripted-hub.ts'
+
+const campaign = { namespace: 'city', name: 'traffic', uid: 'uid-1' }
+const deleted = { uids: () => Promise.resolve([]) }
+const log = pino({ level: 'silent' })
+
+/** Fake API server whose `get` returns the callback's result. */
+const apiServer = (answer: () => unknown): KubeClient =>
+  ({ get: async () => Promise.resolve(answer()) }) as never
+
+async function hubWithCampaign(): Promise<ScriptedHub> {
+  const hub = new ScriptedHub()
+  await hub.applyCampaign(CampaignPlan.fromPartial(campaign))
+  return hub
+}
+
+describe('handleOrphan for a campaign', () => {
+  it.each([
+    { name: 'deletes the campaign if no FederatedRound has its name', found: undefined, kept: false },
+    {
+      name: 'deletes the campaign if the FederatedRound has a different UID',
+      found: { metadata: { uid: 'uid-2' } },
+      kept: false,
+    },
+    {
+      name: 'keeps the campaign if its FederatedRound still exists',
+      found: { metadata: { uid: 'uid-1' } },
+      kept: true,
+    },
+  ])('$name', async ({ found, kept }) => {
+    const hub = await hubWithCampaign()
+    await handleOrphan({ client: apiServer(() => found), hub, deleted, log }, orphanKey('campaign', campaign))
+    expect(hub.campaigns.has('uid-1')).toBe(kept)
+  })
+
+  it.each([
+    {
+      name: 'keeps the completion record if the FederatedRound vanished without a deletion',
+      uids: [],
+      records: 1,
+    },
+    {
+      name: 'drops the completion record if the FederatedRound was deleted during a hub outage',
+      uids: ['uid-1'],
+      records: 0,
+    },
+  ])('$name', async ({ uids, records }) => {
+    const hub = await hubWithCampaign()
+    await hub.applyCampaign(CampaignPlan.fromPartial({ ...campaign, completion: '{}' }))
+    const context = { client: apiServer(() => undefined), hub, log }
+    await handleOrphan(
+      { ...context, deleted: { uids: () => Promise.resolve(uids) } },
+      orphanKey('campaign', campaign),
+    )
+    expect(hub.completions.size).toBe(records)
+  })
+
+  it('keeps the campaign and throws if the API server is unreachable', async () => {
+    const hub = await hubWithCampaign()
+    const client = apiServer(() => {
+      throw new Error('no answer')
+    })
+    await expect(
+      handleOrphan({ client, hub, deleted, log }, orphanKey('campaign', campaign)),
+    ).rejects.toThrow('no answer')
+    expect(hub.campaigns.has('uid-1')).toBe(true)
+  })
+})
+
+describe('handleOrphan for a model', () => {
+  it.each([
+    { name: 'reports the model if no EdgeModel has its name', found: undefined, reported: ['uid-1'] },
+    {
+      name: 'reports the model if the EdgeModel has a different UID',
+      found: { metadata: { uid: 'uid-2' } },
+      reported: ['uid-1'],
+    },
+    {
+      name: 'does not report the model if the cache was stale',
+      found: { metadata: { uid: 'uid-1' } },
+      reported: [],
+    },
+  ])('$name, and keeps it on the hub', async ({ found, reported }) => {
+    const hub = new ScriptedHub()
+    await hub.applyModel(ModelPlan.fromPartial(campaign))
+    await handleOrphan({ client: apiServer(() => found), hub, deleted, log }, orphanKey('model', campaign))
+    expect([...hub.orphanedModels]).toEqual(reported)
+    expect(hub.models.has('uid-1')).toBe(true)
+  })
+})

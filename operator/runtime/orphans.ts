@@ -1,0 +1,68 @@
+// Cleans up campaigns, models and pods whose custom resource is gone, after a forced finalizer removal or a cluster
+// restore. Confirms with the API server first, because the cache may be stale.
+import { LABELS } from '#crds/common/names.ts'
+import type { Change } from '#federation/wire/generated/tributary.ts'
+import type { DeletedCampaigns } from './deleted-campaigns.ts'
+import type { HubClient } from '../hub-client/hub-client.ts'
+import type { KubeClient } from '../kube/api.ts'
+import type { ReconcileResult } from '../kube/controller.ts'
+import { pods } from '../kube/resources.ts'
+import type { Key, Logger } from '../kube/types.ts'
+import { edgeModels, federatedRounds } from './custom-resources.ts'
+
+export interface OrphanContext {
+  client: KubeClient
+  hub: HubClient
+  deleted: Pick<DeletedCampaigns, 'uids'>
+  log: Logger
+}
+
+type Orphan = Pick<Change, 'namespace' | 'name' | 'uid'>
+
+const HANDLERS = { campaign: dropCampaign, model: reportModel, pods: deletePods }
+type OrphanKind = keyof typeof HANDLERS
+
+/** Work queue key. Kubernetes names cannot contain a slash. */
+export function orphanKey(
+  kind: OrphanKind,
+  { namespace, name, uid }: { namespace?: string | undefined; name: string; uid?: string | undefined },
+): Key {
+  return [kind, namespace, name, uid].join('/')
+}
+
+/** Does nothing if the object still exists, because its reconciler is then responsible. */
+export async function handleOrphan(context: OrphanContext, key: Key): Promise<ReconcileResult> {
+  const [kind, namespace = '', name = '', uid = ''] = key.split('/')
+  await HANDLERS[kind as OrphanKind](context, { namespace, name, uid })
+  return {}
+}
+
+async function dropCampaign({ client, hub, deleted, log }: OrphanContext, orphan: Orphan): Promise<void> {
+  const { namespace, name, uid } = orphan
+  const found = await client.get(federatedRounds, { namespace, name })
+  if (found?.metadata.uid === uid) return
+  log.info(orphan, 'deleting orphaned campaign from the hub: its FederatedRound no longer exists')
+  // A regular deletion that the hub missed during an outage does not count as orphaned.
+  await hub.deleteCampaign(uid, { orphaned: !(await deleted.uids()).includes(uid) })
+}
+
+/** Backup tools restore pods without their owner references, so the garbage collector leaves them. */
+async function deletePods({ client, log }: OrphanContext, { namespace, uid }: Orphan): Promise<void> {
+  const campaigns = await client.listAll(federatedRounds, { namespace })
+  if (campaigns.some(({ metadata }) => metadata.uid === uid)) return
+  const labelSelector = `${LABELS.managedBy}=tributary,${LABELS.federatedRound}=${uid}`
+  for (const { metadata } of await client.listAll(pods, { namespace, labelSelector })) {
+    if (metadata.deletionTimestamp !== undefined) continue
+    log.info(
+      { namespace, pod: metadata.name, uid },
+      'deleting orphaned pod: its FederatedRound no longer exists',
+    )
+    await client.delete(pods, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' })
+  }
+}
+
+/** The hub ignores the report if it has already deleted the model, and logs it otherwise. */
+async function reportModel({ client, hub }: OrphanContext, { namespace, name, uid }: Orphan): Promise<void> {
+  const found = await client.get(edgeModels, { namespace, name })
+  if (found?.metadata.uid !== uid) await hub.orphanModel(uid)
+}

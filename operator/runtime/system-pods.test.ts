@@ -1,0 +1,79 @@
+import { describe, expect, it } from 'vitest'
+import { indexAgentPods, trimSystemPod, diagnoseHub } from './system-pods.ts'
+import { Cache } from '../kube/cache.ts'
+import type { Node, Pod } from '../kube/resources.ts'
+import type { KubeObject } from '../kube/types.ts'
+
+function createCache<T extends KubeObject>(
+  objects: T[],
+  keep = (object: T): T | undefined => object,
+): Cache<T> {
+  const cache = new Cache<T>((error) => {
+    throw error
+  })
+  cache.receive({ type: 'page', objects }, keep)
+  return cache
+}
+
+const aPod = (component: string, node: string, waiting?: string): Pod => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: `${component}-${node}`, labels: { 'app.kubernetes.io/component': component } },
+  spec: { nodeName: node, containers: [] },
+  status: {
+    phase: 'Running',
+    containerStatuses: [
+      { name: component, state: waiting ? { waiting: { reason: waiting, message: 'back-off' } } : {} },
+    ],
+  },
+})
+
+const aNode = (name: string, status: 'True' | 'Unknown'): Node => ({
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: { name },
+  status: { conditions: [{ type: 'Ready', status, lastTransitionTime: '2026-01-01T00:00:00Z' }] },
+})
+
+describe('diagnoseHub', () => {
+  it.each([
+    {
+      name: 'reports a lost node and how to reschedule the pod',
+      pod: aPod('hub', 'cloud-1'),
+      node: aNode('cloud-1', 'Unknown'),
+      want:
+        'its pod hub-cloud-1 is on node cloud-1, not Ready since 2026-01-01T00:00:00Z. If that node is permanently down, ' +
+        'reschedule the pod with: kubectl taint node cloud-1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
+    },
+    {
+      name: 'reports a hub pod that is not running',
+      pod: aPod('hub', 'cloud-1', 'CrashLoopBackOff'),
+      node: aNode('cloud-1', 'True'),
+      want: 'its pod hub-cloud-1 is not running: CrashLoopBackOff',
+    },
+    {
+      name: 'returns undefined if the pod and its node are healthy',
+      pod: aPod('hub', 'cloud-1'),
+      node: aNode('cloud-1', 'True'),
+      want: undefined,
+    },
+  ])('$name', ({ pod, node, want }) => {
+    expect(diagnoseHub(createCache([pod], trimSystemPod), createCache([node]))).toBe(want)
+  })
+})
+
+describe('trimSystemPod', () => {
+  it('caches only unhealthy agent pods', () => {
+    const pods = [aPod('agent', 'a'), aPod('agent', 'b', 'CrashLoopBackOff'), aPod('operator', 'c', 'x')]
+    const cache = createCache(pods, trimSystemPod)
+    expect(cache.size).toBe(1)
+    expect([...indexAgentPods(cache).serving.keys()]).toEqual(['b'])
+  })
+
+  it('ignores the exit code of an agent pod that an upgrade is replacing', () => {
+    const pod = aPod('agent', 'a', 'Error')
+    const replaced = { ...pod, metadata: { ...pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }
+    expect(trimSystemPod(pod)).toBeDefined()
+    expect(trimSystemPod(replaced)).toBeUndefined()
+  })
+})

@@ -1,0 +1,57 @@
+// Tracks Tributary's own pods in order to explain failures: the hub's pod, and unhealthy agent pods.
+import { LABELS } from '#crds/common/names.ts'
+import type { ReadonlyCache } from '../kube/cache.ts'
+import type { Node, Pod } from '../kube/resources.ts'
+import type { PodView } from './types.ts'
+import { toNodeView, toPodView, trimPod } from './views.ts'
+
+/** Selects the chart's pods and no others in its namespace. */
+export const SYSTEM_POD_SELECTOR = `app.kubernetes.io/name=tributary,${LABELS.component}`
+
+const hasComponent =
+  (component: string) =>
+  (pod: Pod): boolean =>
+    pod.metadata.labels?.[LABELS.component] === component
+
+const isHub = hasComponent('hub')
+const isServing = hasComponent('agent')
+const isFetching = hasComponent('agent-fetcher')
+
+/** Caches only the hub's pod and unhealthy, non-terminating agent pods. Healthy agents would waste memory. */
+export function trimSystemPod(pod: Pod): Pod | undefined {
+  if (isHub(pod)) return trimPod(pod)
+  if (pod.metadata.deletionTimestamp !== undefined) return undefined
+  return (isServing(pod) || isFetching(pod)) && toPodView(pod).reason !== '' ? trimPod(pod) : undefined
+}
+
+/** Unhealthy agent pods by node: model servers, and the fetchers that download their models. */
+export interface AgentPods {
+  serving: ReadonlyMap<string, PodView>
+  fetching: ReadonlyMap<string, PodView>
+}
+
+export function indexAgentPods(pods: ReadonlyCache<Pod>): AgentPods {
+  const byNode = (matches: (pod: Pod) => boolean) =>
+    new Map(pods.list(matches).map((pod) => [toPodView(pod).node, toPodView(pod)]))
+  return { serving: byNode(isServing), fetching: byNode(isFetching) }
+}
+
+/** Explains why the hub may be unreachable, with a remedy. Returns undefined if its pod and node look healthy. */
+export function diagnoseHub(pods: ReadonlyCache<Pod>, nodes: ReadonlyCache<Node>): string | undefined {
+  const pod = pods.list(isHub)[0]
+  if (!pod) return undefined
+  const { name, node: nodeName, reason } = toPodView(pod)
+  const node = nodes.get({ name: nodeName })
+  const { ready, readySince } = node ? toNodeView(node) : { ready: 'True', readySince: '' }
+  if (ready !== 'True')
+    return `its pod ${name} is on node ${nodeName}, not Ready since ${readySince}. ${rescheduleHint(nodeName)}`
+  return reason === '' ? undefined : `its pod ${name} is not running: ${reason}`
+}
+
+/** Kubernetes never replaces a StatefulSet pod on a lost node, because the pod may still be writing to its volume. */
+function rescheduleHint(node: string): string {
+  return (
+    `If that node is permanently down, reschedule the pod with: kubectl taint node ${node} ` +
+    'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute'
+  )
+}

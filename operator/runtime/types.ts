@@ -1,0 +1,68 @@
+// The views of Kubernetes objects that reconcilers read. They contain only the fields in use.
+import type { z } from 'zod'
+import type { DeviceProfileSpec, DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
+import type { EdgeModelSpec, EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
+import type { FilesSpec } from '#crds/device-profile/readings.ts'
+import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
+import type { Taint } from '../kube/resources.ts'
+
+export interface ObjectIdentity {
+  namespace: string
+  name: string
+  uid: string
+  /** Precondition for status writes, so that a decision based on stale data cannot overwrite a newer one. */
+  resourceVersion: string
+  generation: number
+  createdAt: number
+  deleting: boolean
+  /** Deletion timestamp; undefined unless the object is being deleted. */
+  deletedAt?: number | undefined
+  finalizers: string[]
+}
+
+export interface Observed<Spec, Status> extends ObjectIdentity {
+  spec: Spec
+  status: Status | undefined
+}
+
+export type FederatedRound = Observed<FederatedRoundSpec, z.output<typeof FederatedRoundStatus>>
+export type EdgeModel = Observed<EdgeModelSpec, z.output<typeof EdgeModelStatus>>
+export type DeviceProfile = Observed<DeviceProfileSpec, z.output<typeof DeviceProfileStatus>>
+/** A DeviceProfile as training pods see it: every data set is resolved to files. */
+export type DataProfile = Observed<FilesSpec, z.output<typeof DeviceProfileStatus>>
+
+export interface NodeView {
+  name: string
+  labels: Readonly<Record<string, string>>
+  /** Status of the node's Ready condition; Unknown if the kubelet has stopped reporting. */
+  ready: 'True' | 'False' | 'Unknown'
+  readySince: string
+  unschedulable: boolean
+  /** Taints that block scheduling, except those that mirror `ready` and `unschedulable`. */
+  taints: readonly Taint[]
+}
+
+export interface PodView {
+  name: string
+  uid: string
+  node: string
+  /** Whether the scheduler has bound the pod to its node. */
+  isBound: boolean
+  createdAt: number
+  phase: 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown'
+  deleting: boolean
+  /** Why a container is not running (ImagePullBackOff, CrashLoopBackOff, Unschedulable, …); empty if healthy. */
+  reason: string
+  message: string
+  /** Training pods only: identifies the DeviceProfile settings that the pod was created with (profile-config.ts). */
+  configKey?: string
+}
+
+export interface EdgeControllerView extends PodView {
+  zone: string
+  epoch: number
+}
+
+export function isReady(node: NodeView): boolean {
+  return node.ready === 'True' && !node.unschedulable
+}

@@ -1,0 +1,244 @@
+// Maps each change to the objects whose reconcile depends on it, and enqueues them. Finished campaigns ignore node and
+// model changes.
+import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
+import { LABELS } from '#crds/common/names.ts'
+import { Change_Kind as ChangeKind } from '#federation/wire/generated/tributary.ts'
+import type { Change as HubChange } from '#federation/wire/generated/tributary.ts'
+import type { Caches } from './caches.ts'
+import { isConditionTrue } from './conditions.ts'
+import { hasNameConflict } from '../edge-model/name-conflict.ts'
+import type { HubListener } from '../hub-client/hub-client.ts'
+import type { Change, ReadonlyCache } from '../kube/cache.ts'
+import type { WorkQueue } from '../kube/queue.ts'
+import type { Node, Pod } from '../kube/resources.ts'
+import { toKey } from '../kube/types.ts'
+import type { KubeObject, ObjectRef } from '../kube/types.ts'
+import { orphanKey } from './orphans.ts'
+import type { CustomResource, FederatedRoundResource } from './custom-resources.ts'
+import { matchesSelector } from './selector.ts'
+import { hasEnded } from './views.ts'
+
+export interface Queues {
+  campaigns: WorkQueue
+  models: WorkQueue
+  profiles: WorkQueue
+  orphans: WorkQueue
+}
+
+type Labels = Readonly<Record<string, string>>
+
+const BATCH_DELAY_MS = 5_000
+const POD_BATCH_DELAY_MS = 1_000
+
+/** Enqueues every object, then subscribes to the caches. Returns the unsubscribe function. */
+export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
+  wakeAll(caches, queues)
+  for (const pod of caches.pods.values()) checkOwnerless(queues, pod)
+  const subscriptions = [
+    caches.campaigns.subscribe((change) => {
+      queues.campaigns.add(change.key)
+      wakeRetraining(caches, queues, change)
+      if (change.type === 'deleted' && change.object.metadata.deletionTimestamp === undefined)
+        queues.orphans.add(orphanKey('campaign', change.object.metadata))
+    }),
+    caches.models.subscribe((change) => {
+      queues.models.add(change.key)
+      const { namespace, name } = change.object.metadata
+      if (!affectsOthers(change)) return
+      // The last state in the cache does not show whether our finalizer ran, so every deletion is checked.
+      if (change.type === 'deleted') queues.orphans.add(orphanKey('model', change.object.metadata))
+      wakeNameConflicts(caches, queues, { namespace, name })
+      wakeCampaigns(caches, queues, (each) => usesModel(each, { namespace, name }))
+      for (const { metadata, spec } of caches.profiles.values())
+        if (metadata.namespace === namespace && spec.actuators?.some(({ model }) => model === name))
+          queues.profiles.add(toKey(metadata))
+    }),
+    caches.profiles.subscribe((change) => {
+      queues.profiles.add(change.key)
+      const { namespace, name } = change.object.metadata
+      if (affectsOthers(change))
+        wakeCampaigns(
+          caches,
+          queues,
+          ({ metadata, spec }) =>
+            metadata.namespace === namespace && spec.participants.profiles.includes(name),
+        )
+    }),
+    caches.nodes.subscribe((change) => {
+      wakeOnNode(caches, queues, change)
+    }),
+    caches.ownPods.subscribe(({ type }) => {
+      // An agent pod became unhealthy or recovered. Many tend to do so at once, so the reconciles are batched.
+      if (type === 'modified') return
+      for (const { metadata } of caches.models.values())
+        queues.models.addAfter(toKey(metadata), BATCH_DELAY_MS)
+    }),
+    caches.daemonSets.subscribe(({ object }) => {
+      const { namespace, ownerReferences = [] } = object.metadata
+      for (const { kind, name } of ownerReferences)
+        if (kind === 'DeviceProfile') queues.profiles.add(toKey({ namespace, name }))
+    }),
+    caches.pods.subscribe((change) => {
+      wakeOnPod(caches, queues, change)
+    }),
+  ]
+  return () => {
+    for (const unsubscribe of subscriptions) unsubscribe()
+  }
+}
+
+function wakeOnPod(caches: Caches, queues: Queues, { type, object }: Change<Pod>): void {
+  const { namespace, labels } = object.metadata
+  wakeProfile(caches, queues, { namespace, uid: labels?.[LABELS.deviceProfile] })
+  const owner = object.metadata.ownerReferences?.find((reference) => reference.kind === 'FederatedRound')
+  if (!owner) {
+    if (type === 'added') checkOwnerless(queues, object)
+    return
+  }
+  const key = toKey({ namespace: object.metadata.namespace, name: owner.name })
+  // A deleted pod may free a slot for another, so reconcile at once. Pods start in large numbers, so batch those
+  // changes.
+  queues.campaigns.addAfter(key, type === 'deleted' ? 0 : POD_BATCH_DELAY_MS)
+}
+
+/** The garbage collector deletes a pod whose owner is gone, but not one that was restored without an owner. */
+function checkOwnerless(
+  queues: Queues,
+  { metadata: { namespace, labels, ownerReferences = [] } }: Pod,
+): void {
+  const uid = labels?.[LABELS.federatedRound]
+  if (uid !== undefined && ownerReferences.length === 0)
+    queues.orphans.add(orphanKey('pods', { namespace, name: '', uid }))
+}
+
+function wakeAll(caches: Caches, queues: Queues): void {
+  const add = (cache: ReadonlyCache<KubeObject>, queue: WorkQueue): void => {
+    for (const { metadata } of cache.values()) queue.add(toKey(metadata))
+  }
+  add(caches.campaigns, queues.campaigns)
+  add(caches.models, queues.models)
+  add(caches.profiles, queues.profiles)
+}
+
+export function wakeOnHubChanges(caches: Caches, queues: Queues): HubListener {
+  return {
+    onChange: (change) => {
+      if (change.kind === ChangeKind.CAMPAIGN) wakeCampaign(caches, queues, change)
+      else if (change.kind === ChangeKind.PROFILE) wakeProfile(caches, queues, change)
+      else wakeModel(caches, queues, change)
+    },
+    // Enqueue everything, because objects created or deleted during the outage are unknown to the hub.
+    onReconnect: () => {
+      wakeAll(caches, queues)
+    },
+  }
+}
+
+function wakeCampaign({ campaigns }: Caches, queues: Queues, change: HubChange): void {
+  const { namespace, name, uid } = change
+  const known = campaigns.get({ namespace, name })
+  if (known) queues.campaigns.add(toKey({ namespace, name }))
+  if (known?.metadata.uid !== uid) queues.orphans.add(orphanKey('campaign', change))
+}
+
+/** Agent reports change a model constantly, so enqueue only campaigns that await its admission or are publishing. */
+function wakeModel(caches: Caches, queues: Queues, change: HubChange): void {
+  const model = { namespace: change.namespace, name: change.name }
+  const known = caches.models.get(model)
+  if (known) queues.models.add(toKey(model))
+  if (known?.metadata.uid !== change.uid) queues.orphans.add(orphanKey('model', change))
+  wakeCampaigns(caches, queues, (campaign) => {
+    const { phase, conditions } = campaign.status ?? {}
+    return (
+      usesModel(campaign, model) && (phase === 'Publishing' || !isConditionTrue(conditions, 'ModelReady'))
+    )
+  })
+}
+
+/** Enqueues the models that share a serving name with the changed one, so that they report the conflict. */
+function wakeNameConflicts({ models }: Caches, queues: Queues, changed: ObjectRef): void {
+  for (const { metadata } of models.values())
+    if (hasNameConflict(changed, metadata)) queues.models.add(toKey(metadata))
+}
+
+/** Collectors report constantly, so the reconciles are batched. */
+function wakeProfile(
+  { profiles }: Caches,
+  queues: Queues,
+  { namespace, uid }: { namespace?: string | undefined; uid: string | undefined },
+): void {
+  if (uid === undefined) return
+  for (const { metadata } of profiles.values())
+    if (metadata.uid === uid && metadata.namespace === namespace)
+      queues.profiles.addAfter(toKey(metadata), BATCH_DELAY_MS)
+}
+
+/** Enqueues the objects that select the node now or selected it before the change. */
+function wakeOnNode(caches: Caches, queues: Queues, change: Change<Node>): void {
+  const nodes = change.type === 'modified' ? [change.object, change.previous] : [change.object]
+  const isSelected = (by: (labels: Labels) => boolean): boolean =>
+    nodes.some(({ metadata }) => by(metadata.labels ?? {}))
+  for (const { metadata, spec } of caches.models.values()) {
+    const { serving } = spec
+    if (serving && isSelected((labels) => matchesSelector(serving.nodeSelector, labels)))
+      queues.models.add(toKey(metadata))
+  }
+  for (const { metadata, spec } of caches.profiles.values())
+    if (isSelected((labels) => matchesSelector(spec.nodeSelector, labels)))
+      queues.profiles.add(toKey(metadata))
+  wakeCampaigns(caches, queues, (campaign) => isSelected((labels) => dependsOnNode(campaign, labels, caches)))
+}
+
+function dependsOnNode(
+  { metadata, spec }: FederatedRoundResource,
+  labels: Labels,
+  { profiles }: Caches,
+): boolean {
+  // An edge controller can run on any node of its zone.
+  const zoneLabel = getZoneSettings(spec.hierarchy)?.nodeLabel
+  if (zoneLabel !== undefined && labels[zoneLabel] !== undefined) return true
+  if (!matchesSelector(spec.participants.nodeSelector, labels)) return false
+  return spec.participants.profiles.some((name) => {
+    const profile = profiles.get({ namespace: metadata.namespace, name })
+    return profile !== undefined && matchesSelector(profile.spec.nodeSelector, labels)
+  })
+}
+
+/** A model with automatic retraining depends on which campaigns exist and whether they have finished. */
+function wakeRetraining({ models }: Caches, queues: Queues, change: Change<FederatedRoundResource>): void {
+  if (
+    change.type === 'modified' &&
+    !affectsOthers(change) &&
+    hasEnded(change.object) === hasEnded(change.previous)
+  )
+    return
+  const { metadata, spec } = change.object
+  for (const {
+    metadata: model,
+    spec: { retraining },
+  } of models.values()) {
+    const reads = retraining?.federatedRoundRef.name === metadata.name || spec.modelRef.name === model.name
+    if (retraining && reads && model.namespace === metadata.namespace) queues.models.add(toKey(model))
+  }
+}
+
+function wakeCampaigns(
+  { campaigns }: Caches,
+  queues: Queues,
+  predicate: (campaign: FederatedRoundResource) => boolean,
+): void {
+  for (const campaign of campaigns.values())
+    if (!hasEnded(campaign) && predicate(campaign)) queues.campaigns.add(toKey(campaign.metadata))
+}
+
+function usesModel({ metadata, spec }: FederatedRoundResource, model: ObjectRef): boolean {
+  return metadata.namespace === model.namespace && spec.modelRef.name === model.name
+}
+
+/** Whether the change matters to other objects. A status update does not. */
+function affectsOthers(change: Change<CustomResource<unknown, unknown>>): boolean {
+  if (change.type !== 'modified') return true
+  const { object, previous } = change
+  const wasDeleted = object.metadata.deletionTimestamp !== previous.metadata.deletionTimestamp
+  return wasDeleted || object.metadata.generation !== previous.metadata.generation
+}

@@ -1,0 +1,164 @@
+// Starts the operator in order: keys and certificates (the hub's pod waits for them), leader election, controllers.
+import { hostname } from 'node:os'
+import type { Registry } from 'prom-client'
+import { parseHubAddress } from '#federation/wire/endpoint.ts'
+import { tokenFromFile } from '#federation/wire/token.ts'
+import { ensureTrust } from './bootstrap/trust.ts'
+import type { PodSettings } from './federated-round/training-pod/training-pod.ts'
+import { createControlClient } from './hub-client/hub-client.ts'
+import { diagnoseHub } from './runtime/system-pods.ts'
+import { createKubeClient } from './kube/client.ts'
+import type { Clock } from './kube/clock.ts'
+import { startHealthServer } from '#federation/coordinator/server/health.ts'
+import { loadKubeConfig } from './kube/kube-config.ts'
+import { startLeaderElection } from './kube/lease.ts'
+import { createKubeMetrics } from './kube/metrics.ts'
+import type { Logger, OwnerReference, Random } from './kube/types.ts'
+import { listCaches, startCaches } from './runtime/caches.ts'
+import type { Caches, OperatorCaches } from './runtime/caches.ts'
+import { startControllers } from './controllers.ts'
+import type { OperatorOptions } from './controllers.ts'
+import type { OperatorEnvironment } from './settings.ts'
+
+export interface ProcessDependencies {
+  clock: Clock
+  random: Random
+  log: Logger
+  registry: Registry
+}
+
+export interface RunningOperator {
+  /** Resolves with the reason when leadership is lost. Writes have stopped by then, and the process should exit. */
+  lost: Promise<string>
+  stop: () => Promise<void>
+}
+
+export async function startOperator(
+  environment: OperatorEnvironment,
+  process: ProcessDependencies,
+): Promise<RunningOperator> {
+  const { clock, log, random, registry } = process
+  const metrics = createKubeMetrics(registry)
+  const client = createKubeClient(loadKubeConfig(environment.KUBECONFIG), {
+    metrics,
+    timeoutMs: environment.TRIBUTARY_REQUEST_TIMEOUT_SECONDS * 1000,
+  })
+  const namespace = environment.POD_NAMESPACE
+  const trust = await ensureTrust({
+    client,
+    namespace,
+    deployment: environment.TRIBUTARY_DEPLOYMENT_NAME,
+    now: clock.now(),
+  })
+  // Set once the caches have started, which is before the first hub call.
+  const known: { caches?: Caches } = {}
+  const hub = createControlClient(
+    {
+      diagnose: () => known.caches && diagnoseHub(known.caches.ownPods, known.caches.nodes),
+      endpoint: {
+        ...resolveHubAddress(environment),
+        authority: trust.hubAuthority,
+        readToken: tokenFromFile(environment.TRIBUTARY_TOKEN_FILE),
+      },
+      random,
+      onStreamError: (message) => {
+        log.warn({ message }, 'hub change stream interrupted; reconnecting')
+      },
+    },
+    () => clock.now(),
+  )
+  const options: OperatorOptions = {
+    client,
+    hub,
+    clock,
+    random,
+    log,
+    metrics,
+    registry,
+    instance: environment.POD_NAME,
+    installation: { namespace, ownerReferences: trust.owner },
+    podSettings: podSettings(environment, trust.hubAuthority),
+    collectors: collectorSettings(environment),
+  }
+  const watches = startCaches(options)
+  known.caches = watches.caches
+  return runElection(options, watches, { environment, ownerReferences: trust.owner })
+}
+
+async function runElection(
+  options: OperatorOptions,
+  watches: OperatorCaches,
+  { environment, ownerReferences }: { environment: OperatorEnvironment; ownerReferences: OwnerReference[] },
+): Promise<RunningOperator> {
+  const { client, clock, random, log, metrics, registry } = options
+  const synced = () =>
+    listCaches(watches.caches).every((cache) => cache.synced) ? undefined : 'caches have not synced'
+  const health = await startHealthServer({
+    port: environment.TRIBUTARY_HEALTH_PORT,
+    registry,
+    ready: { caches: synced },
+  })
+  const lost = Promise.withResolvers<string>()
+  let leading: Promise<{ stop: () => Promise<void> }> | undefined
+  const election = startLeaderElection({
+    client,
+    clock,
+    random,
+    log,
+    metrics,
+    lease: { namespace: environment.POD_NAMESPACE, name: 'tributary-operator' },
+    timing: {
+      leaseDurationMs: environment.TRIBUTARY_LEASE_DURATION_SECONDS * 1000,
+      renewDeadlineMs: environment.TRIBUTARY_LEASE_RENEW_DEADLINE_SECONDS * 1000,
+      retryPeriodMs: environment.TRIBUTARY_LEASE_RETRY_PERIOD_SECONDS * 1000,
+    },
+    ownerReferences,
+    identity: `${environment.POD_NAME}_${hostname()}_${clock.now()}`,
+    onStarted: (leadership) => {
+      leading = startControllers(options, watches.caches, leadership)
+      leading.catch((error: unknown) => {
+        lost.resolve(error instanceof Error ? error.message : String(error))
+      })
+    },
+    onLost: (reason) => {
+      lost.resolve(reason)
+    },
+  })
+  return {
+    lost: lost.promise,
+    stop: async () => {
+      await leading?.then((running) => running.stop()).catch(() => undefined)
+      await election.stop()
+      await watches.stop()
+      await health.close()
+      options.hub.close()
+      client.close()
+    },
+  }
+}
+
+function collectorSettings(environment: OperatorEnvironment): OperatorOptions['collectors'] {
+  const { TRIBUTARY_AGENT_TLS_FOLDER: tlsFolder, TRIBUTARY_AGENT_TOKENS_FOLDER: tokensFolder } = environment
+  return {
+    collector: environment.TRIBUTARY_COLLECTOR,
+    agentPort: environment.TRIBUTARY_AGENT_PORT,
+    agentProtection: (tlsFolder ?? tokensFolder) ? { tlsFolder, tokensFolder } : undefined,
+  }
+}
+
+function podSettings(environment: OperatorEnvironment, hubCertificateAuthority: string): PodSettings {
+  return {
+    image: environment.TRIBUTARY_EDGE_AGENT_IMAGE,
+    imagePullPolicy: environment.TRIBUTARY_EDGE_AGENT_PULL_POLICY,
+    hubAddress: environment.TRIBUTARY_HUB_ADDRESS,
+    proxy: environment.TRIBUTARY_EDGE_PROXY,
+    hubCertificateAuthority,
+    campaignsFolder: environment.TRIBUTARY_CAMPAIGNS_FOLDER,
+  }
+}
+
+/** In a cluster, uses the Service's IP address, which needs no DNS. Otherwise uses the address that edge nodes use. */
+function resolveHubAddress(environment: OperatorEnvironment): { host: string; port: number } {
+  const { TRIBUTARY_HUB_SERVICE_HOST: host, TRIBUTARY_HUB_SERVICE_PORT: port } = environment
+  return host && port ? { host, port: Number(port) } : parseHubAddress(environment.TRIBUTARY_HUB_ADDRESS)
+}

@@ -1,0 +1,83 @@
+// Turns an assignment into the job that a training pod would create, and runs it on the trainer pool.
+import type { GraphWork, Work } from '#edge-agent/trainer/participant/assignments.ts'
+import type { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
+import { getSplitSettings, getTrainSettings } from '#edge-agent/trainer/participant/job-settings.ts'
+import type { EvaluateJobResult, GraphFiles, TrainJobResult } from '#edge-agent/trainer/jobs.ts'
+import type { Summary } from '#federation/survey/summary.ts'
+import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { CompiledGraphs } from '#federation/wire/generated/tributary.ts'
+import { resolveGraphFiles as filesOf } from '#edge-agent/trainer/participant/graph-files.ts'
+import type { TrainerPool } from './trainer-pool.ts'
+
+export interface WorkContext {
+  readonly device: string
+  readonly pool: TrainerPool
+  readonly blobs: BlobStore
+  /** Client state that persists across rounds. */
+  readonly state: ClientState
+  /** Holds finished updates until they are sent. */
+  readonly updateFolder: string
+}
+
+export type WorkAnswer = TrainJobResult | EvaluateJobResult | SurveyAnswer
+
+interface SurveyAnswer {
+  readonly summary: Summary
+}
+
+export async function executeWork(
+  work: Work,
+  context: WorkContext,
+  signal: AbortSignal,
+): Promise<WorkAnswer> {
+  signal.throwIfAborted()
+  if (work.kind !== 'survey') return runGraphs(work, context, signal)
+  const { training, minimumSamples, columns } = work.value
+  const settings = { minimumSamples, columns, ...getSplitSettings(required(training)) }
+  const job = { kind: work.kind, device: context.device, ...settings }
+  return { summary: await context.pool.survey(job, signal) }
+}
+
+async function runGraphs(
+  { kind, value }: GraphWork,
+  { device, pool, blobs, state, updateFolder }: WorkContext,
+  signal: AbortSignal,
+): Promise<TrainJobResult | EvaluateJobResult> {
+  const training = required(value.training)
+  if (kind === 'train') {
+    await state.open()
+    await state.dropPending()
+  }
+  const parts = {
+    device,
+    graphs: getGraphFiles(required(value.graphs), blobs),
+    parameters: blobs.path(required(value.parameters).digest),
+    ...getSplitSettings(training),
+    state: await state.vectors(),
+  }
+  if (kind === 'evaluate') return pool.evaluate({ kind, ...parts }, signal)
+  const job = {
+    kind,
+    ...parts,
+    ...getTrainSettings(value, training, device),
+    serverControl: value.serverControl && blobs.path(value.serverControl.digest),
+    stateFolder: state.folder,
+    outputFolder: updateFolder,
+    outputName: getUpdateFileName(device, value.round),
+  }
+  return pool.train(job, signal)
+}
+
+/** File name of an update, unique across devices and rounds. */
+export function getUpdateFileName(device: string, round: number): string {
+  return `${device}.${round}.update`
+}
+
+export function getGraphFiles(graphs: CompiledGraphs, blobs: BlobStore): GraphFiles {
+  return filesOf(graphs, ({ digest }) => blobs.path(digest))
+}
+
+function required<Value>(value: Value | undefined): Value {
+  if (value === undefined) throw new Error('unreachable: incomplete assignment from the hub')
+  return value
+}

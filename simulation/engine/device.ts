@@ -1,0 +1,239 @@
+// A virtual device. It executes the hub's assignments like a training pod; its speed and bandwidth determine the
+// virtual time taken.
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type WorkOutcome, decideReaction, type Work } from '#edge-agent/trainer/participant/assignments.ts'
+import { ClientState } from '#edge-agent/trainer/outbox/client-state.ts'
+import { countHeldOut } from '#datasets/split.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { SerialQueue } from '#lib/serial-queue.ts'
+import type { ParticipantHandler } from '#federation/coordinator/nodes/participant-handler.ts'
+import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import type { Assignment, ParticipantMessage } from '#federation/wire/generated/tributary.ts'
+import type { EventQueue } from './event-queue.ts'
+import { submitUpdate, type Upload, type Destination } from './upload.ts'
+import type { TrainerPool } from './trainer-pool.ts'
+import { executeWork, getUpdateFileName, type WorkAnswer } from './device-jobs.ts'
+import { getTransferEnd, type OutageSchedule, type DeviceSpeed } from '../fleet/speeds-and-outages.ts'
+import { planDownload } from './download.ts'
+
+export interface DeviceContext {
+  readonly eventQueue: EventQueue
+  readonly pool: TrainerPool
+  readonly blobs: BlobStore
+  readonly destination: () => Destination
+  /** Contains one state directory per device. */
+  readonly stateFolder: string
+  /** Holds finished updates until they are sent. */
+  readonly updateFolder: string
+  readonly uid: string
+  readonly batchSize: number
+  readonly traffic: Traffic
+  /** Called after any change that the hub must process. */
+  readonly onChange: (device: Device) => Promise<void>
+}
+
+export interface Traffic {
+  sentBytes: number
+  fetchedBytes: number
+  /** Training jobs that were canceled or finished too late to count. */
+  dropped: number
+}
+
+export interface DeviceParts extends DeviceSpeed {
+  readonly name: string
+  readonly rows: number
+  readonly absences: OutageSchedule
+}
+
+interface Running {
+  readonly key: string
+  readonly work: Work
+  readonly over: AbortController
+  cancel: () => void
+}
+
+export class Device {
+  readonly name: string
+  /** Set while the device is connected to the hub. */
+  attendance: ParticipantHandler | undefined
+  readonly #parts: DeviceParts
+  readonly #context: DeviceContext
+  readonly #state: ClientState
+  #cachedBlobs: ReadonlySet<string> = new Set()
+  #running: Running | undefined
+  #answered: WorkOutcome | undefined
+  /**
+   * A finished update that the hub has not acknowledged. If the assignment is repeated, it is resent instead of
+   * retrained.
+   */
+  #unsent: (Upload & { readonly key: string }) | undefined
+  /** Round of the most recent finished update. */
+  #trainedRound = 0
+  /** Serializes jobs, because a canceled job may take a moment to stop. */
+  readonly #queue = new SerialQueue()
+
+  constructor(parts: DeviceParts, context: DeviceContext) {
+    this.name = parts.name
+    this.#parts = parts
+    this.#context = context
+    this.#state = new ClientState(join(context.stateFolder, parts.name), context.uid)
+  }
+
+  /** The round that the device reports when it connects to the hub. */
+  get round(): number {
+    const work = this.#running?.work
+    return (work?.kind === 'train' ? work.value.round : undefined) ?? this.#trainedRound
+  }
+
+  async handleAssignment(assignment: Assignment): Promise<void> {
+    const running = this.#running && { running: this.#running.key }
+    const reaction = decideReaction(
+      { ...running, ...(this.#answered && { answered: this.#answered }) },
+      assignment,
+    )
+    switch (reaction.kind) {
+      case 'carryOn':
+        return
+      case 'repeatAnswer':
+        return this.#sendMessage(reaction.message)
+      case 'start':
+        this.#cancelWork()
+        this.#start(reaction.key, reaction.work)
+        return
+      case 'stop':
+      case 'finish':
+        this.#cancelWork()
+    }
+  }
+
+  #cancelWork(): void {
+    if (this.#running?.work.kind === 'train') this.#context.traffic.dropped += 1
+    this.#running?.over.abort(new Error('assignment canceled by the hub'))
+    this.#running?.cancel()
+    this.#running = undefined
+  }
+
+  #start(key: string, work: Work): void {
+    const { eventQueue, traffic } = this.#context
+    const running: Running = { key, work, over: new AbortController(), cancel: () => undefined }
+    this.#running = running
+    const { bytes, held } = planDownload(work, this.#cachedBlobs)
+    this.#cachedBlobs = held
+    traffic.fetchedBytes += bytes
+    const ready = this.#getTransferEndMs(eventQueue.now(), bytes)
+    if (this.#unsent?.key === key) {
+      this.#scheduleUpload(running, this.#unsent)
+      return
+    }
+    const prepare = memoize(() => this.#runWork(running))
+    this.#schedule(running, {
+      atMs: ready + this.#countSteps(work) * this.#parts.secondsPerStep * 1000,
+      prepare: () => void prepare().catch(() => undefined),
+      run: async () => this.#onWorkDone(running, await catchTrainingFailure(prepare())),
+    })
+  }
+
+  #schedule(running: Running, event: { atMs: number; prepare?: () => void; run: () => Promise<void> }): void {
+    running.cancel = this.#context.eventQueue.add({ ...event, name: this.name })
+  }
+
+  #getTransferEndMs(startMs: number, bytes: number): number {
+    const { bytesPerSecond, absences } = this.#parts
+    return getTransferEnd(startMs, (bytes / bytesPerSecond) * 1000, absences)
+  }
+
+  /** Returns the number of batches in the work. An evaluation batch is assumed to take as long as a training batch. */
+  #countSteps({ kind, value }: Work): number {
+    if (kind === 'survey') return 0
+    const { rows } = this.#parts
+    const { epochs = 1, holdoutFraction = 0 } = value.training ?? {}
+    const heldOut = countHeldOut(rows, holdoutFraction)
+    const batches = (samples: number): number => Math.ceil(samples / this.#context.batchSize)
+    if (kind === 'evaluate') return batches(heldOut)
+    const models = value.graphs?.personalManifest ? 2 : 1
+    return models * epochs * batches(rows - heldOut)
+  }
+
+  async #onWorkDone(running: Running, outcome: Outcome): Promise<void> {
+    const { work } = running
+    const { round } = work.value
+    if ('failure' in outcome) return this.#finishWork(running, toFailureMessage(round, outcome.failure))
+    if ('summary' in outcome.answer)
+      return this.#finishWork(running, {
+        kind: { $case: 'summary', value: { round, ...outcome.answer.summary } },
+      })
+    const parameters = work.kind === 'survey' ? undefined : work.value.parameters
+    if ('digest' in outcome.answer) {
+      const path = join(this.#context.updateFolder, getUpdateFileName(this.name, round))
+      if (this.#unsent && this.#unsent.path !== path) await rm(this.#unsent.path, { force: true })
+      const update = { ...outcome.answer, node: this.name, round, parameters: parameters?.digest ?? '', path }
+      this.#unsent = { ...update, key: running.key }
+      this.#trainedRound = round
+      this.#scheduleUpload(running, update)
+      return
+    }
+    const value = { round, parametersDigest: parameters?.digest ?? '', ...outcome.answer }
+    return this.#finishWork(running, { kind: { $case: 'evaluation', value } })
+  }
+
+  #scheduleUpload(running: Running, update: Upload): void {
+    this.#schedule(running, {
+      atMs: this.#getTransferEndMs(this.#context.eventQueue.now(), update.size),
+      run: async () => {
+        this.#context.traffic.sentBytes += update.size
+        await this.#finishWork(running, await this.#submit(update))
+      },
+    })
+  }
+
+  /** Submits the update. Returns a failure message for the hub, or undefined if there is nothing to report. */
+  async #submit(update: Upload): Promise<ParticipantMessage | undefined> {
+    this.#unsent = undefined
+    const outcome = await catchTrainingFailure(submitUpdate(this.#context.destination(), update))
+    if ('failure' in outcome) return toFailureMessage(update.round, outcome.failure)
+    if (!outcome.answer) this.#context.traffic.dropped += 1
+    else if (update.state.length > 0) await this.#state.commit(update.digest, update.round, update.state)
+    return undefined
+  }
+
+  async #finishWork({ key, work }: Running, message: ParticipantMessage | undefined): Promise<void> {
+    this.#running = undefined
+    this.#answered = { key, deadlineUnixMs: work.value.deadlineUnixMs, ...(message && { message }) }
+    if (message) await this.#sendMessage(message)
+    await this.#context.onChange(this)
+  }
+
+  /** Messages sent while disconnected are dropped; the hub repeats the assignment later. */
+  async #sendMessage(message: ParticipantMessage): Promise<void> {
+    await this.attendance?.receive(message)
+  }
+
+  #runWork({ work, over }: Running): Promise<WorkAnswer> {
+    const place = { ...this.#context, device: this.name, state: this.#state }
+    return this.#queue.run(() => executeWork(work, place, over.signal))
+  }
+}
+
+type Outcome<Result = WorkAnswer> = { readonly answer: Result } | { readonly failure: TrainingFailure }
+
+/**
+ * Captures a TrainingFailure, which a node would report. Any other error is a bug in the simulation and is rethrown.
+ */
+async function catchTrainingFailure<Result>(work: Promise<Result>): Promise<Outcome<Result>> {
+  try {
+    return { answer: await work }
+  } catch (error) {
+    if (error instanceof TrainingFailure) return { failure: error }
+    throw error
+  }
+}
+
+function toFailureMessage(round: number, { reason, message }: TrainingFailure): ParticipantMessage {
+  return { kind: { $case: 'failure', value: { round, reason, message: message.slice(0, 1024) } } }
+}
+
+function memoize<Result>(work: () => Result): () => Result {
+  let result: { readonly value: Result } | undefined
+  return () => (result ??= { value: work() }).value
+}

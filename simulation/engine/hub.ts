@@ -1,0 +1,115 @@
+// Runs the hub's campaign logic in-process, with direct calls instead of gRPC. Models are neither admitted nor
+// published; a simulation trains from the local file.
+import { join } from 'node:path'
+import type { Logger } from 'pino'
+import { Registry } from 'prom-client'
+import { Latch } from '#lib/latch.ts'
+import type { Kernels } from '#kernels/kernels.ts'
+import type { Clock } from '#lib/clock.ts'
+import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import { validateCampaignPlan } from '#federation/coordinator/plan/plan.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { Campaigns } from '#hub/campaigns/campaigns.ts'
+import { buildCampaignState, unknownCampaign } from '#hub/campaigns/campaign-state.ts'
+import { HubStages } from '#hub/campaigns/hub-stages.ts'
+import type { Stages } from '#federation/coordinator/campaign/stages.ts'
+import { hubMetrics } from '#federation/coordinator/server/metrics.ts'
+import { BlobStore } from '#federation/coordinator/store/blobs.ts'
+import { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
+import { ModelState, ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
+import type { HubClient } from '#operator/hub-client/hub-client.ts'
+
+export interface SimulatedHub {
+  /** The client that the operator uses. */
+  readonly client: HubClient
+  readonly blobs: BlobStore
+  /** Returns undefined until the operator has applied the campaign. */
+  campaign(): Campaign | undefined
+  /** Resolves when all pending work is done. */
+  settle(): Promise<void>
+  close(): Promise<void>
+}
+
+export interface HubParts {
+  /** Directory that stands in for the hub's volume. */
+  readonly directory: string
+  readonly model: Uint8Array
+  /** The model's scales that the survey must compute, or undefined if there are none. */
+  readonly unlearnt: string | undefined
+  /** UID of the only campaign on this hub. */
+  readonly uid: string
+  readonly compiler: ModelCompiler
+  readonly kernels: Kernels
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+export async function openHub(parts: HubParts): Promise<SimulatedHub> {
+  const { directory, model, uid, compiler, kernels, clock, logger } = parts
+  const blobs = new BlobStore(join(directory, 'hub'))
+  const spares = new SpareFiles(join(directory, 'hub'))
+  await blobs.open()
+  await spares.open()
+  const version = { version: 1, ...(await blobs.put(model)), unlearnt: parts.unlearnt }
+  const shared = { spares, clock, logger, metrics: hubMetrics(new Registry(), () => new Map()) }
+  const gate = new Latch()
+  const versions = { baseVersion: () => version, published: () => undefined }
+  const root = new HubStages({ ...shared, blobs, compiler, kernels, ...versions })
+  const sweep = (): void => {
+    const all = [version.digest, ...campaigns.all().flatMap((campaign) => campaign.referencedBlobs())]
+    blobs.sweep(() => new Set(all))
+  }
+  const stages = gateStages(root, gate)
+  const campaigns = new Campaigns(join(directory, 'hub'), { ...shared, stages, sweep }, () => undefined)
+  await campaigns.load()
+  return {
+    blobs,
+    client: createHubClient(campaigns),
+    campaign: () => campaigns.get(uid),
+    settle: async () => {
+      gate.open()
+      await campaigns.settle(uid)
+      gate.close()
+    },
+    close: () => campaigns.stop(),
+  }
+}
+
+/**
+ * The hub normally processes a campaign at a machine-dependent time after each change. Gating that on `settle` makes
+ * the devices' assignments deterministic.
+ */
+function gateStages(stages: Stages, gate: Latch): Stages {
+  return {
+    prepare: async (campaign) => {
+      await gate.wait(campaign.signal)
+      await stages.prepare(campaign)
+    },
+    attemptToOpen: (campaign, nowMs) => stages.attemptToOpen(campaign, nowMs),
+    afterCommit: (campaign, round) => stages.afterCommit(campaign, round),
+  }
+}
+
+function createHubClient(campaigns: Campaigns): HubClient {
+  const noModels = (): Promise<never> => Promise.reject(new Error('simulations do not publish models'))
+  return {
+    applyModel: noModels,
+    deleteModel: noModels,
+    orphanModel: noModels,
+    publishVersion: noModels,
+    getModel: (uid) => Promise.resolve(ModelState.fromPartial({ uid, phase: Phase.READY })),
+    applyCampaign: async (plan) => {
+      await campaigns.apply(validateCampaignPlan(plan))
+    },
+    getCampaign: (uid) => {
+      const campaign = campaigns.get(uid)
+      return Promise.resolve(campaign ? buildCampaignState(campaign, undefined) : unknownCampaign(uid))
+    },
+    getCompletion: () => Promise.resolve(undefined),
+    deleteCampaign: (uid) => campaigns.delete(uid),
+    // Virtual devices read files and have no collectors.
+    readCollection: () => Promise.resolve(undefined),
+    watch: () => Promise.resolve(),
+    close: () => undefined,
+  }
+}

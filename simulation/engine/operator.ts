@@ -1,0 +1,111 @@
+// Runs the operator's FederatedRound reconciler against in-memory objects. Pods count as running as soon as they are
+// created.
+import { toPodView } from '#operator/runtime/views.ts'
+import { DeletedCampaigns } from '#operator/runtime/deleted-campaigns.ts'
+import { federatedRoundReconciler } from '#operator/federated-round/reconciler.ts'
+import type { PodSettings } from '#operator/federated-round/training-pod/training-pod.ts'
+import type { HubClient } from '#operator/hub-client/hub-client.ts'
+import type { KubeClient } from '#operator/kube/api.ts'
+import type { ReadonlyCache } from '#operator/kube/cache.ts'
+import type { Clock } from '#operator/kube/clock.ts'
+import type { EventDraft } from '#operator/kube/events.ts'
+import { pods } from '#operator/kube/resources.ts'
+import type { Node, Pod } from '#operator/kube/resources.ts'
+import { toKey, type KubeObject, type ResourceType } from '#operator/kube/types.ts'
+import { reconcile } from '#operator/runtime/reconcile.ts'
+import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
+import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import { createLocalKubeClient } from '#local/kube/client.ts'
+import type { ObjectStore } from '#local/kube/store.ts'
+
+export interface OperatorParts {
+  readonly store: ObjectStore
+  readonly hub: HubClient
+  readonly clock: Clock
+  /** Returns the nodes at the current virtual time. */
+  readonly nodes: () => Node[]
+  readonly round: { readonly namespace: string; readonly name: string }
+  readonly onEvent: (event: EventDraft) => void
+}
+
+/** Placeholders: no image is pulled and no address is dialed. */
+const POD_SETTINGS: PodSettings = {
+  image: 'simulated',
+  imagePullPolicy: 'Never',
+  campaignsFolder: '/simulated',
+  hubAddress: 'simulated:1',
+  hubCertificateAuthority: '',
+}
+
+export class SimulatedOperator {
+  readonly #parts: OperatorParts
+  readonly #client: KubeClient
+  readonly #reconcile: () => Promise<number | undefined>
+
+  constructor(parts: OperatorParts) {
+    const { store, hub, clock, nodes, round, onEvent } = parts
+    this.#parts = parts
+    const client = createLocalKubeClient(store)
+    this.#client = client
+    const sources = {
+      campaigns: createLiveCache(() => listObjects(store, federatedRounds)),
+      models: createLiveCache(() => listObjects(store, edgeModels)),
+      profiles: createLiveCache(() => listObjects(store, deviceProfiles)),
+      nodes: createLiveCache(nodes),
+      pods: createLiveCache(() => this.pods()),
+      hub,
+      now: () => clock.now(),
+      listPods: (selection: object) => client.listAll(pods, selection),
+    }
+    const deleted = new DeletedCampaigns(client, { namespace: round.namespace, ownerReferences: [] })
+    const reconciler = federatedRoundReconciler(sources, { client, hub, pods: POD_SETTINGS, deleted })
+    const events = {
+      record: (_regarding: object, event: EventDraft) => onEvent(event),
+      flush: () => Promise.resolve(),
+    }
+    this.#reconcile = async () =>
+      (await reconcile(reconciler, { client, events }, toKey(round))).requeueAfterMs
+  }
+
+  /** Reconciles once. Returns the requeue delay in milliseconds, if any. */
+  async reconcileOnce(): Promise<number | undefined> {
+    return this.#reconcile()
+  }
+
+  async round(): Promise<FederatedRoundResource> {
+    const found = await this.#client.get(federatedRounds, this.#parts.round)
+    if (!found) throw new Error(`FederatedRound ${this.#parts.round.name} no longer exists`)
+    return found
+  }
+
+  /** Returns the training pods, each marked as running on its node. */
+  pods(): Pod[] {
+    return listObjects(this.#parts.store, pods).map((pod) => ({
+      ...pod,
+      spec: { ...pod.spec, containers: pod.spec?.containers ?? [], nodeName: toPodView(pod).node },
+      status: { phase: 'Running' },
+    }))
+  }
+}
+
+function listObjects<T extends KubeObject>(store: ObjectStore, type: ResourceType<T>): T[] {
+  return store.entriesOf(type).map(([, object]) => object as T)
+}
+
+/** A cache that reads the store directly and is therefore never stale. */
+function createLiveCache<T extends KubeObject>(list: () => T[]): ReadonlyCache<T> {
+  return {
+    synced: true,
+    get size() {
+      return list().length
+    },
+    get: (ref) => {
+      const key = typeof ref === 'string' ? ref : toKey(ref)
+      return list().find(({ metadata }) => toKey(metadata) === key)
+    },
+    values: () => list().values(),
+    list: (filter) => (filter ? list().filter(filter) : list()),
+    subscribe: () => () => undefined,
+    whenSynced: () => Promise.resolve(),
+  }
+}

@@ -1,0 +1,182 @@
+// Drives one FederatedRound to completion in virtual time, coordinating the operator, the hub and the virtual devices.
+import { ParticipantHandler } from '#federation/coordinator/nodes/participant-handler.ts'
+import { getProgressKey } from '#hub/campaigns/progress-key.ts'
+import type { FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
+import type { ObjectStore } from '#local/kube/store.ts'
+import type { EventQueue } from './event-queue.ts'
+import type { Device, Traffic } from './device.ts'
+import { NO_OUTAGE, type Outage, type OutageSchedule } from '../fleet/speeds-and-outages.ts'
+import type { SimulatedHub } from './hub.ts'
+import type { SimulatedOperator } from './operator.ts'
+
+export interface FinishedRound {
+  readonly round: number
+  /** The participants' metrics, as reported in the campaign's status. */
+  readonly metrics: Readonly<Record<string, number>>
+  /** Metrics of the merged model on the test set, if there is one. */
+  readonly test?: Readonly<Record<string, number>> | undefined
+  /** Virtual time since the campaign started. The byte, late and dropped counts are also cumulative. */
+  readonly seconds: number
+  readonly sentBytes: number
+  readonly fetchedBytes: number
+  readonly updates: number
+  /** Updates that counted in a later round than the one they were trained for. */
+  readonly late: number
+  readonly dropped: number
+  /** Digest of the merged parameters. */
+  readonly parameters: string
+}
+
+export interface SimulationRunParts {
+  readonly eventQueue: EventQueue
+  readonly store: ObjectStore
+  readonly hub: SimulatedHub
+  readonly operator: SimulatedOperator
+  readonly devices: ReadonlyMap<string, Device>
+  readonly absences: ReadonlyMap<string, OutageSchedule>
+  readonly traffic: Traffic
+  /** Number of upcoming events whose computation is started early. */
+  readonly lookahead: number
+  /** Evaluates merged parameters on the test set. */
+  readonly evaluateOnTestSet: (parameters: string) => Promise<FinishedRound['test']>
+  readonly onRound: (round: FinishedRound) => void
+  readonly signal: AbortSignal
+}
+
+export class SimulationRun {
+  readonly #parts: SimulationRunParts
+  readonly #startedMs: number
+  #stage = ''
+  #round: FederatedRoundResource | undefined
+  #cancelRequeue = (): void => undefined
+  #isReconcileDue = true
+  #late = 0
+  #reported = 0
+
+  constructor(parts: SimulationRunParts) {
+    this.#parts = parts
+    this.#startedMs = parts.eventQueue.now()
+  }
+
+  /** Resolves with the FederatedRound once it has completed or failed. */
+  async run(): Promise<FederatedRoundResource> {
+    const { eventQueue, lookahead: ahead, signal, devices } = this.#parts
+    for (const device of devices.values()) this.#scheduleOutage(device)
+    await this.settle()
+    for (;;) {
+      if (this.#round && ['Completed', 'Failed'].includes(this.#round.status?.phase ?? '')) return this.#round
+      signal.throwIfAborted()
+      for (const event of eventQueue.peek(ahead)) event.prepare?.()
+      const event = await eventQueue.step()
+      if (!event) throw new Error('simulation deadlocked: the event queue is empty')
+      if (!devices.has(event.name)) await this.settle()
+    }
+  }
+
+  /** Runs all pending hub and operator work, then sends new assignments to the devices. */
+  async settle(changed?: Device): Promise<void> {
+    const { hub, devices } = this.#parts
+    await hub.settle()
+    const campaign = hub.campaign()
+    const blocker = campaign?.blockers.current
+    // On a cluster a blocker may clear over time. In virtual time it would be retried forever, so fail instead.
+    if (blocker) throw new Error(`simulation cannot continue: ${blocker.message}`)
+    if (this.#isReconcileDue || (campaign && getProgressKey(campaign) !== this.#stage)) {
+      await this.#reconcile()
+      return
+    }
+    // With buffered aggregation, one device's update can change the assignments of all the others.
+    const isShared = campaign?.lateRule?.bufferSize !== undefined
+    for (const device of isShared ? devices.values() : changed ? [changed] : []) await sendAssignment(device)
+  }
+
+  async #reconcile(): Promise<void> {
+    const { eventQueue, operator, hub, devices } = this.#parts
+    let before: string
+    let requeueAfterMs: number | undefined
+    do {
+      before = this.#snapshotState()
+      requeueAfterMs = await operator.reconcileOnce()
+      await hub.settle()
+      for (const device of devices.values()) await this.#connect(device)
+      for (const device of devices.values()) await sendAssignment(device)
+      await hub.settle()
+      await this.#reportRounds()
+    } while (before !== this.#snapshotState())
+    this.#round = await operator.round()
+    this.#cancelRequeue()
+    this.#isReconcileDue = false
+    if (requeueAfterMs === undefined) return
+    this.#cancelRequeue = eventQueue.after(requeueAfterMs, () => {
+      this.#isReconcileDue = true
+    })
+  }
+
+  /** Serializes all state that another reconcile could act on, to detect when it has stopped changing. */
+  #snapshotState(): string {
+    const { hub, store } = this.#parts
+    const campaign = hub.campaign()
+    this.#stage = campaign ? getProgressKey(campaign) : ''
+    return JSON.stringify([this.#stage, store.history.version, campaign?.presence.streams])
+  }
+
+  /** Connects a device to the hub if its training pod is running and it is online. */
+  async #connect(device: Device): Promise<void> {
+    const { hub, eventQueue } = this.#parts
+    const campaign = hub.campaign()
+    if (device.attendance || !campaign?.getPod(device.name)) return
+    if (this.#getOutage(device).from <= eventQueue.now()) return
+    const hello = { campaign: campaign.uid, softwareVersion: '', round: device.round }
+    const attending = { campaign, node: device.name, clock: eventQueue }
+    device.attendance = new ParticipantHandler(attending, { ...hello, kept: undefined, left: undefined })
+    await device.attendance.recordIfLate()
+  }
+
+  /** Schedules the device's next disconnect or reconnect. */
+  #scheduleOutage(device: Device): void {
+    const { eventQueue } = this.#parts
+    const { from, until } = this.#getOutage(device)
+    if (from === Infinity) return
+    const isOffline = from <= eventQueue.now()
+    const run = async (): Promise<void> => {
+      if (isOffline) await this.#connect(device)
+      else {
+        device.attendance?.end()
+        device.attendance = undefined
+      }
+      this.#scheduleOutage(device)
+      await this.settle(device)
+    }
+    eventQueue.add({ atMs: isOffline ? until : from, name: device.name, run })
+  }
+
+  #getOutage({ name }: Device): Outage {
+    return this.#parts.absences.get(name)?.(this.#parts.eventQueue.now()) ?? NO_OUTAGE
+  }
+
+  async #reportRounds(): Promise<void> {
+    const { hub, traffic, evaluateOnTestSet, onRound } = this.#parts
+    const campaign = hub.campaign()
+    if (!campaign) return
+    const { history } = await hub.client.getCampaign(campaign.uid)
+    for (const round of history.filter(({ round }) => round > this.#reported).reverse()) {
+      this.#reported = round.round
+      this.#late += round.late?.counted ?? 0
+      onRound({
+        round: round.round,
+        metrics: round.metrics,
+        updates: round.received,
+        late: this.#late,
+        seconds: (round.closedUnixMs - this.#startedMs) / 1000,
+        ...traffic,
+        parameters: round.parametersDigest,
+        test: await evaluateOnTestSet(round.parametersDigest),
+      })
+    }
+  }
+}
+
+async function sendAssignment(device: Device): Promise<void> {
+  const assignment = device.attendance?.nextAssignment()
+  if (assignment) await device.handleAssignment(assignment)
+}

@@ -1,0 +1,90 @@
+// A pool of worker threads that train for all devices. Jobs are deterministic, so any thread may run them in any order.
+import type {
+  EvaluateJobResult,
+  EvaluateJob,
+  SurveyJob,
+  TrainJobResult,
+  TrainJob,
+} from '#edge-agent/trainer/jobs.ts'
+import type { Summary } from '#federation/survey/summary.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import { TrainerThread } from '#edge-agent/trainer/thread/trainer-thread.ts'
+import type { DeviceData } from '../fleet/tables.ts'
+import type { DevicesThreadSettings } from './thread.ts'
+
+export interface TrainerPoolOptions {
+  /** Entry module of the worker threads. It must import thread.ts. */
+  readonly entry: URL
+  /** Entry module of data-parallel shard threads. Needed only when the training runtime is bundled. */
+  readonly shardEntry?: URL | undefined
+  readonly threads: number
+}
+
+/** Most allocations are short-lived, so a small young generation saves memory at almost no CPU cost. */
+const LIMITS = { maxYoungGenerationSizeMb: 12 }
+
+type Metrics = EvaluateJobResult['metrics']
+
+interface PoolWorker {
+  readonly trainer: TrainerThread
+  jobs: number
+}
+
+/** Pseudo device name. It contains a space, so it cannot collide with a node name. */
+const TEST_SET = 'test set'
+
+export class TrainerPool {
+  readonly threads: number
+  readonly #hasTestSet: boolean
+  readonly #workers: readonly PoolWorker[]
+
+  /** @param test the test set, which no device trains on */
+  constructor(
+    { entry, shardEntry, threads }: TrainerPoolOptions,
+    devices: ReadonlyMap<string, DeviceData>,
+    test?: DeviceData,
+  ) {
+    const data = new Map(test ? [...devices, [TEST_SET, test]] : devices)
+    const settings: DevicesThreadSettings = { role: 'devices', data, shardEntry: shardEntry?.href }
+    this.threads = threads
+    this.#hasTestSet = test !== undefined
+    this.#workers = Array.from({ length: threads }, () => ({
+      trainer: new TrainerThread(entry, settings, { limits: LIMITS }),
+      jobs: 0,
+    }))
+  }
+
+  async train(job: TrainJob, signal: AbortSignal): Promise<TrainJobResult> {
+    return this.#dispatch((trainer) => trainer.train(job, () => undefined, signal))
+  }
+
+  async evaluate(job: EvaluateJob, signal: AbortSignal): Promise<EvaluateJobResult> {
+    return this.#dispatch((trainer) => trainer.evaluate(job, signal))
+  }
+
+  async survey(job: SurveyJob, signal: AbortSignal): Promise<Summary> {
+    return this.#dispatch((trainer) => trainer.survey(job, signal))
+  }
+
+  /** Evaluates a model on the test set. Returns undefined if there is no test set. */
+  async evaluateOnTestSet(model: Pick<EvaluateJob, 'graphs' | 'parameters'>): Promise<Metrics | undefined> {
+    if (!this.#hasTestSet) return undefined
+    const all = { holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 0, state: {} }
+    const job: EvaluateJob = { kind: 'evaluate', device: TEST_SET, ...model, ...all }
+    return (await this.evaluate(job, new AbortController().signal)).metrics
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#workers.map(({ trainer }) => trainer.close()))
+  }
+
+  async #dispatch<Answer>(work: (trainer: TrainerThread) => Promise<Answer>): Promise<Answer> {
+    const worker = this.#workers.reduce((idlest, other) => (other.jobs < idlest.jobs ? other : idlest))
+    worker.jobs += 1
+    try {
+      return await work(worker.trainer)
+    } finally {
+      worker.jobs -= 1
+    }
+  }
+}

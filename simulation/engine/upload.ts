@@ -1,0 +1,60 @@
+// Submits a finished update to the hub, which validates it as if it had been uploaded over the network.
+import { readFile, rename, rm } from 'node:fs/promises'
+import type { Kernels } from '#kernels/kernels.ts'
+import type { Clock } from '#lib/clock.ts'
+import { recordLateUpdates } from '#federation/coordinator/updates/accept-update.ts'
+import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
+import { updateFilePath } from '#federation/coordinator/campaign/update-files.ts'
+import { RequestError } from '#federation/coordinator/errors.ts'
+import { makeDirectory } from '#lib/files/records.ts'
+import { acceptSpooled, createUpdateCandidate } from '#federation/coordinator/updates/candidate.ts'
+import { createUpdateCheck } from '#federation/coordinator/updates/check-cache.ts'
+import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { TrainJobResult } from '#edge-agent/trainer/jobs.ts'
+
+export interface Upload extends TrainJobResult {
+  readonly node: string
+  readonly round: number
+  /** Digest of the parameters that training started from. */
+  readonly parameters: string
+  /** Path of the update file, which is removed on submission. */
+  readonly path: string
+}
+
+export interface Destination {
+  readonly campaign: Campaign | undefined
+  readonly kernels: Kernels
+  readonly clock: Clock
+}
+
+/** Returns false if the update arrived too late to count. Throws a TrainingFailure if the hub rejects it. */
+export async function submitUpdate(
+  { campaign, kernels, clock }: Destination,
+  { node, path, ...update }: Upload,
+): Promise<boolean> {
+  const round = campaign?.rounds.get(update.round)
+  if (!campaign || !round) return false
+  const { size: length, state: _kept, ...facts } = update
+  const directory = round.uploadDirectory(node)
+  const target = { campaign, round, participant: node, directory }
+  const candidate = createUpdateCandidate(target, { offset: 0, length, ...facts })
+  try {
+    candidate.assertAcceptable()
+    await makeDirectory(directory)
+    const spooled = {
+      path: updateFilePath(directory, update.digest),
+      check: createUpdateCheck(campaign.codec.type, kernels),
+    }
+    await rename(path, spooled.path)
+    spooled.check.push(await readFile(spooled.path))
+    await acceptSpooled(candidate, spooled, { kernels, nowMs: () => clock.now() })
+    return true
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error
+    if (error.kind !== 'gone') throw new TrainingFailure('UpdateRefused', `${error.reason}: ${error.message}`)
+    await recordLateUpdates(campaign, round, node)
+    return false
+  } finally {
+    await rm(path, { force: true })
+  }
+}

@@ -1,0 +1,144 @@
+// Parses fleet.yaml, which defines a simulation's virtual devices: their number, data split, speed and bandwidth.
+import { parse } from 'yaml'
+import { z } from 'zod'
+import { parseQuantity } from '#crds/common/quantity.ts'
+import { FLEET_FILE } from '#local/folder/campaign-folder.ts'
+
+export const MAX_FLEET_BYTES = 64 * 1024
+
+export const MAX_DEVICES = 10_000
+
+const integerInRange = (minimum: number, maximum: number): z.ZodInt => {
+  const error = `expected an integer from ${minimum} to ${maximum}`
+  return z.int({ error }).min(minimum, { error }).max(maximum, { error })
+}
+
+const numberAbove = (limit: number, maximum: number): z.ZodNumber => {
+  const error = `expected a number above ${limit} and at most ${maximum}`
+  return z.number({ error }).gt(limit, { error }).max(maximum, { error })
+}
+
+const text = z.string({ error: 'expected a string' }).min(1, { error: 'expected a non-empty string' })
+
+const Split = z.discriminatedUnion(
+  'type',
+  [
+    z.strictObject({ type: z.literal('Folders') }),
+    z.strictObject({ type: z.literal('Even') }),
+    z.strictObject({ type: z.literal('Dirichlet'), alpha: numberAbove(0, 1e6) }),
+    z.strictObject({ type: z.literal('Classes'), classes: integerInRange(1, 1000) }),
+    z.strictObject({ type: z.literal('Column'), column: text }),
+  ],
+  { error: 'expected Folders, Even, Dirichlet, Classes or Column' },
+)
+
+/** A Kubernetes quantity, or a number. */
+const quantity = (minimum: number, maximum: number) => {
+  const error = `expected a number or a quantity, such as 0.05 or 125k, from ${minimum} to ${maximum}`
+  return z
+    .union([z.number(), z.string()], { error })
+    .transform((value) => parseQuantity(value) ?? NaN)
+    .refine((value) => value >= minimum && value <= maximum, { error })
+}
+
+const speed = (minimum: number, maximum: number) =>
+  z.strictObject({
+    median: quantity(minimum, maximum),
+    /** 90% of devices are within this factor of the median. */
+    spread: z
+      .number({ error: 'expected a number from 1 to 1000' })
+      .min(1, { error: 'expected a number from 1 to 1000; 1 makes all devices identical' })
+      .max(1000, { error: 'expected a number from 1 to 1000' })
+      .default(1),
+  })
+
+const Fleet = z
+  .strictObject({
+    devices: integerInRange(1, MAX_DEVICES).optional(),
+    data: z
+      .strictObject({
+        /** Defaults to the combined data of all directories under data/. */
+        file: text.optional(),
+        /** Defaults to Even if `devices` or `file` is set, otherwise to Folders. */
+        split: Split.optional(),
+      })
+      .prefault({}),
+    secondsPerStep: speed(1e-6, 86_400).prefault({ median: 0.05 }),
+    bytesPerSecond: speed(1, 1e12).prefault({ median: '1M' }),
+    offline: z
+      .strictObject({
+        share: z
+          .number({ error: 'expected a number from 0 to 0.9' })
+          .min(0, { error: 'expected a number from 0 to 0.9' })
+          .max(0.9, { error: 'expected a number from 0 to 0.9' }),
+        seconds: numberAbove(0, 1e7),
+      })
+      .optional(),
+    seed: integerInRange(0, 2 ** 32 - 1).default(1),
+  })
+  .transform(({ devices, data, ...fleet }) => {
+    const hasFolders = devices === undefined && data.file === undefined
+    const split: Split = data.split ?? (hasFolders ? { type: 'Folders' } : { type: 'Even' })
+    return { ...fleet, devices, data: { ...data, split } }
+  })
+  .superRefine(({ devices, data: { file, split } }, context) => {
+    const addIssue = (path: string[], message: string): void => {
+      context.addIssue({ code: 'custom', path, message })
+    }
+    const isCounted = split.type === 'Folders' || split.type === 'Column'
+    const source = split.type === 'Folders' ? 'each directory under data/' : 'each value of the column'
+    if (isCounted && devices !== undefined)
+      addIssue(['devices'], `remove it, because ${source} is one device`)
+    if (!isCounted && devices === undefined)
+      addIssue(['devices'], 'set the number of devices that share the data')
+    if (split.type === 'Folders' && file !== undefined)
+      addIssue(['data', 'file'], 'remove it, or set data.split to define how devices share the file')
+    if (split.type === 'Column' && file === undefined)
+      addIssue(['data', 'file'], `set it to the file that contains the column`)
+  })
+
+export type Fleet = z.output<typeof Fleet>
+export type Split = z.output<typeof Split>
+export type Speed = Fleet['secondsPerStep']
+
+/** An invalid fleet.yaml. Each line gives a field, its value and the expected value. */
+export class FleetError extends Error {
+  override readonly name = 'FleetError'
+
+  /** @param value the field's value, or undefined if it is missing */
+  static of(field: string, value: unknown, message: string): FleetError {
+    return new FleetError(formatFieldError(field, value, message))
+  }
+}
+
+/** @param source file contents, or undefined if there is no fleet.yaml (each directory under data/ is then a device) */
+export function readFleet(source: string | undefined): Fleet {
+  const value = source === undefined ? {} : (parseYaml(source) ?? {})
+  const result = Fleet.safeParse(value)
+  if (result.success) return result.data
+  throw new FleetError(result.error.issues.flatMap((issue) => formatIssue(issue, value)).join('\n'))
+}
+
+function parseYaml(source: string): unknown {
+  try {
+    return parse(source, { maxAliasCount: 10 })
+  } catch (error) {
+    const [line = ''] = (error instanceof Error ? error.message : String(error)).split('\n')
+    throw new FleetError(`${FLEET_FILE}: ${line.replace(/:$/, '')}`)
+  }
+}
+
+function formatIssue(issue: z.core.$ZodIssue, value: unknown): string[] {
+  const path = issue.path.map(String)
+  if (issue.code === 'unrecognized_keys') {
+    return issue.keys.map((key) => `${FLEET_FILE}: unknown field "${[...path, key].join('.')}"`)
+  }
+  let found = value
+  for (const name of path) found = (found as Record<string, unknown> | undefined)?.[name]
+  return [formatFieldError(path.join('.'), found, issue.message)]
+}
+
+function formatFieldError(field: string, value: unknown, message: string): string {
+  const formatted = value === undefined ? 'missing' : JSON.stringify(value).slice(0, 100)
+  return `${FLEET_FILE}: ${field === '' ? '' : `${field} is ${formatted}; `}${message}`
+}

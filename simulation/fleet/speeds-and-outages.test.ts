@@ -1,0 +1,54 @@
+import { describe, expect, it } from 'vitest'
+import {
+  createOutageSchedule,
+  getTransferEnd,
+  NO_OUTAGE,
+  drawSpeeds,
+  type OutageSchedule,
+} from './speeds-and-outages.ts'
+import { readFleet } from './fleet.ts'
+
+describe('device speeds', () => {
+  it('match the configured median and spread', () => {
+    const fleet = readFleet('secondsPerStep: { median: 0.1, spread: 4 }')
+    const speeds = drawSpeeds(fleet, 4001).map(({ secondsPerStep }) => secondsPerStep)
+    const sorted = speeds.toSorted((a, b) => a - b)
+    expect(sorted[2000]).toBeCloseTo(0.1, 2)
+    const near = speeds.filter((seconds) => seconds > 0.1 / 4 && seconds < 0.1 * 4)
+    expect(near.length / speeds.length).toBeCloseTo(0.9, 1)
+  })
+
+  it('are identical if no spread is configured', () => {
+    expect(
+      new Set(drawSpeeds(readFleet(undefined), 5).map(({ bytesPerSecond }) => bytesPerSecond)).size,
+    ).toBe(1)
+  })
+})
+
+describe('device outages', () => {
+  const fleet = readFleet('offline: { share: 0.2, seconds: 60 }')
+
+  it('match the configured offline share and duration', () => {
+    const absences = createOutageSchedule(fleet, 3)
+    let away = 0
+    for (let second = 0; second < 30_000; second++) {
+      const { from, until } = absences(second * 1000)
+      expect(until - from).toBe(60_000)
+      if (from <= second * 1000) away += 1
+    }
+    expect(away / 30_000).toBeCloseTo(0.2, 2)
+  })
+
+  it('differ between devices', () => {
+    expect(createOutageSchedule(fleet, 1)(0)).not.toEqual(createOutageSchedule(fleet, 2)(0))
+  })
+
+  it('pause transfers', () => {
+    const all = [{ from: 10, until: 30 }, { from: 100, until: 200 }, NO_OUTAGE]
+    const absences: OutageSchedule = (ms) => all.find(({ until }) => ms < until) ?? NO_OUTAGE
+    expect(getTransferEnd(0, 10, absences)).toBe(10)
+    expect(getTransferEnd(0, 15, absences)).toBe(35)
+    expect(getTransferEnd(20, 0, absences)).toBe(30)
+    expect(getTransferEnd(5, 80, absences)).toBe(205)
+  })
+})

@@ -1,0 +1,113 @@
+// Reads all devices' samples once into memory shared with the worker threads. A device owns a whole table or some of
+// its rows.
+import { resolve } from 'node:path'
+import { readTable, type Table } from '#datasets/read.ts'
+import { DatasetConfiguration } from '#datasets/configuration.ts'
+import { TrainingFailure, type FailureReason } from '#federation/wire/training-failures.ts'
+import { toNotesField } from '#datasets/table/notes.ts'
+import type { KeyColumn } from '#datasets/table/key-column.ts'
+import { sumSkipped } from '#federation/wire/reports/skipped.ts'
+import { resolveDatasetPath } from '#local/device-data.ts'
+import type { Candidate } from '#operator/federated-round/participants/participants.ts'
+
+export interface DeviceRows {
+  readonly table: Table
+  /** Row indices; absent means all rows. */
+  readonly rows?: Uint32Array
+}
+
+/** A device's data, or the error from reading it. */
+export type DeviceData = DeviceRows | { readonly reason: FailureReason; readonly message: string }
+
+/** @param key an extra column to collect; it is not a feature unless the model lists it */
+export async function readSharedTable(
+  path: string,
+  { hostPath: _place, files: _files, ...columns }: Candidate['dataset'],
+  key?: KeyColumn,
+): Promise<Table> {
+  const configuration = DatasetConfiguration.parse({ path: resolve(path), ...columns })
+  const table = await readTable(path, columns.labelColumns, {
+    ...configuration,
+    grows: configuration.reread === 'EachRound',
+    extraKeys: key && [key],
+  })
+  return { ...table, features: toSharedArray(table.features), labels: toSharedArray(table.labels) }
+}
+
+/** Concatenates the tables of several device directories. */
+export async function readCombinedTable(
+  folders: readonly string[],
+  dataset: Candidate['dataset'],
+): Promise<Table> {
+  const tables: Table[] = []
+  for (const folder of folders)
+    tables.push(await readSharedTable(resolveDatasetPath(folder, dataset), dataset))
+  const [first] = tables
+  if (!first)
+    throw new TrainingFailure('DatasetUnreadable', 'no data found; expected a directory under data/')
+  const other = tables.find(({ featureColumns }) => featureColumns.join() !== first.featureColumns.join())
+  if (other)
+    throw new TrainingFailure('DatasetMismatch', `${other.path} and ${first.path} have different columns`)
+  return {
+    ...first,
+    rows: tables.reduce((sum, { rows }) => sum + rows, 0),
+    rowsRead: tables.reduce((sum, { rowsRead }) => sum + rowsRead, 0),
+    skipped: sumSkipped(tables.map(({ skipped }) => skipped)),
+    ...toNotesField(
+      tables.flatMap(({ path, notes = [] }) =>
+        notes.map((note) => (path === first.path ? note : `${path}: ${note}`)),
+      ),
+    ),
+    features: toSharedArray(...tables.map(({ features }) => features)),
+    labels: toSharedArray(...tables.map(({ labels }) => labels)),
+    ...(first.spans && { spans: Float64Array.from(tables.flatMap(({ spans = [] }) => [...spans])) }),
+  }
+}
+
+/** Reads one device's data. A read error fails only that device, as on a cluster. */
+export async function readDeviceData(folder: string, dataset: Candidate['dataset']): Promise<DeviceData> {
+  try {
+    return { table: await readSharedTable(resolveDatasetPath(folder, dataset), dataset) }
+  } catch (error) {
+    if (error instanceof TrainingFailure) return { reason: error.reason, message: error.message }
+    throw error
+  }
+}
+
+function toSharedArray(...parts: readonly Float32Array[]): Float32Array {
+  const length = parts.reduce((sum, part) => sum + part.length, 0)
+  const whole = new Float32Array(new SharedArrayBuffer(length * Float32Array.BYTES_PER_ELEMENT))
+  let filled = 0
+  for (const part of parts) {
+    whole.set(part, filled)
+    filled += part.length
+  }
+  return whole
+}
+
+export function countRows(data: DeviceData): number {
+  if ('reason' in data) return 0
+  return data.rows?.length ?? data.table.rows
+}
+
+/** Returns the device's rows as a separate table. */
+export function toDeviceTable(data: DeviceData): Table {
+  if ('reason' in data) throw new TrainingFailure(data.reason, data.message)
+  const { table, rows } = data
+  if (!rows) return table
+  return {
+    ...table,
+    rows: rows.length,
+    features: pickRows(table.features, table.rows, rows),
+    labels: pickRows(table.labels, table.rows, rows),
+    ...(table.spans && { spans: pickRows(table.spans, table.rows, rows) }),
+  }
+}
+
+function pickRows<T extends Float32Array | Float64Array>(values: T, count: number, rows: Uint32Array): T {
+  const width = values.length / count
+  const picked = new (values.constructor as new (length: number) => T)(rows.length * width)
+  for (const [place, row] of rows.entries())
+    picked.set(values.subarray(row * width, (row + 1) * width), place * width)
+  return picked
+}

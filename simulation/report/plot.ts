@@ -1,0 +1,99 @@
+// Plots each campaign's metric as SVG. The x axis is virtual time, because round durations differ between campaigns.
+import { getMetricLabel, getMetricValue } from './report.ts'
+import type { RunResult } from '../engine/engine.ts'
+import { chooseTimeUnit } from './units.ts'
+
+interface Line {
+  readonly name: string
+  readonly points: readonly { readonly x: number; readonly y: number }[]
+}
+
+/** Maps values to SVG coordinates. */
+interface Axis {
+  readonly ticks: readonly number[]
+  readonly place: (value: number) => number
+}
+
+const WIDTH = 800
+const AREA = { left: 70, right: 780, top: 36, bottom: 400 }
+/** Colorblind-safe palette (Okabe and Ito, 2008). */
+const COLORS = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9', '#000000'] as const
+const TICKS = 6
+const LEGEND = { top: 458, columns: 4, width: 175, height: 18 } as const
+
+export function renderPlot(runs: readonly RunResult[]): string {
+  const seconds = runs.flatMap(({ rounds }) => rounds.map((round) => round.seconds))
+  const unit = chooseTimeUnit(Math.max(0, ...seconds))
+  const lines = runs.map((run): Line => {
+    const points = run.rounds.flatMap((round) => {
+      const y = getMetricValue(run, round)
+      return y === undefined ? [] : [{ x: round.seconds / unit.size, y }]
+    })
+    return { name: run.name, points }
+  })
+  const points = lines.flatMap((line) => line.points)
+  const x = createAxis([0, ...points.map((point) => point.x)], AREA.left, AREA.right)
+  const y = createAxis(
+    points.map((point) => point.y),
+    AREA.bottom,
+    AREA.top,
+  )
+  const height = LEGEND.top + LEGEND.height * Math.ceil(lines.length / LEGEND.columns)
+  const metrics = [...new Set(runs.filter(({ rounds }) => rounds.length > 0).map(getMetricLabel))]
+  return [
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" font-family="sans-serif" font-size="13">`,
+    `<rect width="${WIDTH}" height="${height}" fill="white"/>`,
+    ...x.ticks.map((tick) => renderXTick(x.place(tick), formatTick(tick))),
+    ...y.ticks.map((tick) => renderYTick(y.place(tick), formatTick(tick))),
+    renderText((AREA.left + AREA.right) / 2, AREA.bottom + 38, `virtual time, ${unit.name}`, 'middle'),
+    renderText(AREA.left, AREA.top - 16, metrics.join(', '), 'start'),
+    ...lines.flatMap((line, index) => renderLine(line, index, { x, y })),
+    '</svg>\n',
+  ].join('\n')
+}
+
+/** Creates an axis whose ticks are round numbers and enclose all values. */
+function createAxis(values: readonly number[], from: number, to: number): Axis {
+  const [low, high] = values.length === 0 ? [0, 1] : [Math.min(...values), Math.max(...values)]
+  const rough = (high - low || Math.abs(high) || 1) / TICKS
+  const power = 10 ** Math.floor(Math.log10(rough))
+  const step = power * ([1, 2, 5].find((factor) => factor * power >= rough) ?? 10)
+  const first = Math.floor(low / step)
+  const count = Math.max(1, Math.ceil(high / step) - first)
+  const ticks = Array.from({ length: count + 1 }, (_, index) => (first + index) * step)
+  const place = (value: number): number => from + ((value / step - first) / count) * (to - from)
+  return { ticks, place }
+}
+
+function renderLine({ name, points }: Line, index: number, { x, y }: { x: Axis; y: Axis }): string[] {
+  const color = COLORS[index % COLORS.length] ?? 'black'
+  const places = points.map((point) => `${x.place(point.x).toFixed(1)},${y.place(point.y).toFixed(1)}`)
+  const column = AREA.left + LEGEND.width * (index % LEGEND.columns)
+  const row = LEGEND.top + LEGEND.height * Math.floor(index / LEGEND.columns)
+  return [
+    `<polyline points="${places.join(' ')}" fill="none" stroke="${color}" stroke-width="2"/>`,
+    `<rect x="${column}" y="${row - 9}" width="14" height="4" fill="${color}"/>`,
+    renderText(column + 20, row - 2, name.length > 22 ? `${name.slice(0, 21)}…` : name, 'start'),
+  ]
+}
+
+const GRID = 'stroke="#dddddd"'
+
+function renderXTick(x: number, label: string): string {
+  const line = `<line x1="${x}" x2="${x}" y1="${AREA.top}" y2="${AREA.bottom}" ${GRID}/>`
+  return line + renderText(x, AREA.bottom + 18, label, 'middle')
+}
+
+function renderYTick(y: number, label: string): string {
+  const line = `<line x1="${AREA.left}" x2="${AREA.right}" y1="${y}" y2="${y}" ${GRID}/>`
+  return line + renderText(AREA.left - 8, y + 4, label, 'end')
+}
+
+/** No XML escaping is needed: the content is numbers and the names of Kubernetes objects and metrics. */
+function renderText(x: number, y: number, content: string, anchor: 'start' | 'middle' | 'end'): string {
+  return `<text x="${x}" y="${y}" text-anchor="${anchor}">${content}</text>`
+}
+
+function formatTick(value: number): string {
+  return String(Number(value.toPrecision(6)))
+}

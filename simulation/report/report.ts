@@ -1,0 +1,92 @@
+// Formats simulation results as a comparison table or as CSV.
+import type { FinishedRound } from '../engine/simulation-run.ts'
+import type { RunResult } from '../engine/engine.ts'
+import { chooseSizeUnit, chooseTimeUnit, type Unit } from './units.ts'
+
+const GAP = '  '
+
+/** One column per campaign: its metric after each round, followed by total time and traffic. */
+export function formatResultsTable(runs: readonly RunResult[]): string {
+  const rounds = Math.max(0, ...runs.map((run) => run.rounds.length))
+  if (rounds === 0) return 'no rounds completed'
+  const metrics = new Set(runs.filter((run) => run.rounds.length > 0).map(getMetricLabel))
+  const [only = ''] = metrics
+  const row = (title: string, cell: (run: RunResult) => string): string[] => [title, ...runs.map(cell)]
+  const last = (title: string, cell: (round: FinishedRound) => string): string[] =>
+    row(title, ({ rounds: all }) => {
+      const end = all.at(-1)
+      return end ? cell(end) : ''
+    })
+  const rowWithUnit = (
+    title: string,
+    figure: (round: FinishedRound) => number,
+    chooseUnit: (largest: number) => Unit,
+  ): string[] => {
+    const ends = runs.flatMap((run) => run.rounds.slice(-1))
+    const unit = chooseUnit(Math.max(...ends.map(figure)))
+    return last(`${title}, ${unit.name}`, (round) => (figure(round) / unit.size).toFixed(1))
+  }
+  return alignColumns([
+    row(metrics.size === 1 ? `${only} after round` : 'after round', ({ name }) => name),
+    ...(metrics.size === 1 ? [] : [row('metric', getMetricLabel)]),
+    ...Array.from({ length: rounds }, (_, index) =>
+      row(String(index + 1), (run) => getMetricValue(run, run.rounds[index])?.toFixed(3) ?? ''),
+    ),
+    rowWithUnit('virtual time', ({ seconds }) => seconds, chooseTimeUnit),
+    rowWithUnit('sent by devices', ({ sentBytes }) => sentBytes, chooseSizeUnit),
+    rowWithUnit('fetched by devices', ({ fetchedBytes }) => fetchedBytes, chooseSizeUnit),
+    last('late updates', ({ late }) => String(late)),
+    last('dropped updates', ({ dropped }) => String(dropped)),
+    last('parameters', ({ parameters }) => parameters.slice('sha256:'.length).slice(0, 12)),
+  ])
+}
+
+/** Returns the name of the metric shown in the campaign's status. */
+function getMetricName({ round, rounds }: RunResult): string {
+  return round.status?.metricName ?? Object.keys(rounds.at(-1)?.metrics ?? {})[0] ?? ''
+}
+
+/** Returns the label of the compared metric, which is measured on the test set if there is one. */
+export function getMetricLabel(run: RunResult): string {
+  return `${run.rounds.at(-1)?.test ? 'test ' : ''}${getMetricName(run)}`
+}
+
+export function getMetricValue(run: RunResult, round: FinishedRound | undefined): number | undefined {
+  return (round?.test ?? round?.metrics)?.[getMetricName(run)]
+}
+
+/** One row per round of each campaign. */
+export function formatResultsCsv(runs: readonly RunResult[]): string {
+  const all = runs.flatMap(({ name, rounds }) => rounds.map((round) => ({ name, round })))
+  const getMetricNames = (metrics: FinishedRound['test']): string[] => Object.keys(metrics ?? {})
+  const metrics = [...new Set(all.flatMap(({ round }) => getMetricNames(round.metrics)))].sort()
+  const tests = [...new Set(all.flatMap(({ round }) => getMetricNames(round.test)))].sort()
+  const fields = ['seconds', 'sentBytes', 'fetchedBytes', 'updates', 'late', 'dropped', 'parameters'] as const
+  return [
+    ['campaign', 'round', ...metrics, ...tests.map((metric) => `test ${metric}`), ...fields],
+    ...all.map(({ name, round }) => [
+      ...[name, round.round, ...metrics.map((metric) => round.metrics[metric] ?? '')],
+      ...tests.map((metric) => round.test?.[metric] ?? ''),
+      ...fields.map((field) => round[field]),
+    ]),
+  ]
+    .map((line) => `${line.join(',')}\n`)
+    .join('')
+}
+
+/** Left-aligns the first column and right-aligns the others. */
+function alignColumns(lines: readonly (readonly string[])[]): string {
+  const widths = (lines[0] ?? []).map((_, column) =>
+    Math.max(...lines.map((line) => line[column]?.length ?? 0)),
+  )
+  return lines
+    .map((line) =>
+      line
+        .map((cell, column) =>
+          column === 0 ? cell.padEnd(widths[column] ?? 0) : cell.padStart(widths[column] ?? 0),
+        )
+        .join(GAP)
+        .trimEnd(),
+    )
+    .join('\n')
+}

@@ -1,0 +1,33 @@
+/*
+ * Runs the prepared model with the configured batch sizes and adapts its head to the loss. Returns warnings if the
+ * model will train, but probably not as intended.
+ */
+import { probeBatchSize } from './batch-size.ts'
+import type { TrainingConfiguration } from '../configuration.ts'
+import type { Discovered } from './frontend/discover.ts'
+import { exposeLogits } from './frontend/head.ts'
+import type { PreparedModel } from './frontend/prepare.ts'
+import { mixedRowsWarning, mixesTwoRows } from './row-probe.ts'
+
+export interface AnalyzedModel {
+  /** The model including the final activation, which `prepared` lacks. `discover` runs this one. */
+  whole: PreparedModel
+  prepared: PreparedModel
+  discovered: Discovered
+  settings: TrainingConfiguration
+}
+
+export async function analyzeModel(
+  whole: PreparedModel,
+  settings: TrainingConfiguration,
+): Promise<AnalyzedModel & { warnings: string[] }> {
+  const { batchSize, evaluationBatchSize = batchSize } = settings
+  const probed = await probeBatchSize(whole, batchSize, 'batchSize')
+  if (evaluationBatchSize !== batchSize)
+    await probeBatchSize(whole, evaluationBatchSize, 'evaluationBatchSize')
+  const isMixed = batchSize === 1 ? await mixesTwoRows(whole) : probed.mixesRows
+  const { discovered } = probed
+  const { prepared, warning } = exposeLogits(whole, settings.loss, discovered)
+  const warnings = [...(isMixed ? [mixedRowsWarning(whole)] : []), ...(warning ? [warning] : [])]
+  return { whole, prepared, discovered, settings, warnings }
+}

@@ -1,0 +1,181 @@
+/*
+ * Maps samples to the model's inputs. A sample is always one float32 row: several inputs are concatenated in graph
+ * order, and integers and booleans are encoded as floats that the compiled graph casts back. Code outside the graph
+ * therefore treats feature matrices and token sequences alike.
+ */
+import { findBatchAxes, batchFirst } from '../../onnx/batch-axis.ts'
+import type { GraphBuilder, Shape } from '../../graph/builder.ts'
+import {
+  type ElementType,
+  int,
+  ints,
+  type Node,
+  quote,
+  type TensorData,
+  type ValueInfo,
+} from '../../graph/graph.ts'
+import { elementCount, type TrainingManifest } from '../../manifest.ts'
+import type { Model } from '../../onnx/read.ts'
+import { findUnusedInputs } from '../../onnx/transforms/unused-inputs.ts'
+import { toDataType } from '../../onnx/proto/tensor-proto.ts'
+
+type InputDescription = TrainingManifest['input']
+type IntegerRange = NonNullable<InputDescription['integers']>[number]
+
+/** float32 represents every integer up to this value exactly. */
+const MAX_EXACT_INTEGER = 2 ** 24
+
+/** Returns one message per invalid input. Each input needs one batch axis, and all its other sizes must be fixed. */
+export function inputProblems(model: Model): string[] {
+  const stray = new Set(findUnusedInputs(model))
+  return [
+    ...[...stray].slice(0, 10).map((name) => {
+      return `input ${quote(name)} is used by no operator, and has no batch; "tributary model pack" leaves it out`
+    }),
+    ...validateInputs(model.inputs.filter(({ name }) => !stray.has(name))),
+  ]
+}
+
+function validateInputs(inputs: readonly ValueInfo[]): string[] {
+  const [first] = inputs
+  if (!first) return ['the model has no input; expected one or more, batch first']
+  const axes = findBatchAxes(inputs)
+  const getBatchSize = ({ shape }: ValueInfo, index: number): Size => shape[axes[index] ?? 0]
+  const batch = getBatchSize(first, 0)
+  const others = inputs.flatMap((input, index) => {
+    const own = getBatchSize(input, index)
+    const isOther = typeof own !== typeof batch || (typeof own === 'number' && own !== batch)
+    return isOther && input.shape.length > 0 && first.shape.length > 0 ? [{ name: input.name, own }] : []
+  })
+  return [
+    ...inputs.slice(0, 10).flatMap((input, index) => validateInput(input, axes[index] ?? 0)),
+    ...others.slice(0, 10).map(({ name, own }) => {
+      return `inputs ${quote(first.name)} and ${quote(name)} have first dimensions of ${formatSize(batch)} and ${formatSize(own)}; both must be the batch`
+    }),
+  ]
+}
+
+const INPUT_TYPES: readonly ElementType[] = ['float32', 'int64', 'int32', 'bool']
+
+function validateInput({ name, type, shape }: ValueInfo, batchAxis: number): string[] {
+  const problems = INPUT_TYPES.includes(type)
+    ? []
+    : [`input ${quote(name)} is ${type}; supported are ${INPUT_TYPES.join(', ')}`]
+  if (shape.length === 0) {
+    problems.push(
+      `input ${quote(name)} is a single number for the whole batch; export it as a constant, or with the batch as its first ` +
+        'dimension',
+    )
+  }
+  for (const [axis, size] of shape.entries()) {
+    if (typeof size === 'number' ? size >= 1 : axis === batchAxis) continue
+    const what = `input ${quote(name)}: dimension ${axis} is ${formatSize(size)}`
+    problems.push(
+      typeof size === 'number'
+        ? `${what}; expected 1 or more, or a name for a size that varies`
+        : `${what}, and only the batch may vary; fix it, for example with "tributary model pack model.onnx --out packed.onnx ` +
+            `--size ${formatSizeFlag(name, axis, size)}"`,
+    )
+  }
+  return problems
+}
+
+/** Formats the `--size` argument of `pack`, using the dimension's name if it needs no shell quoting. */
+function formatSizeFlag(input: string, axis: number, size: string): string {
+  return `${/^[\w.-]+$/.test(size) ? size : `${input}:${axis}`}=128`
+}
+
+type Size = number | string | undefined
+
+function formatSize(size: Size): string {
+  if (size === '') return 'dynamic'
+  return typeof size === 'string' ? quote(size) : String(size)
+}
+
+/** Adds the graph's single sample input and derives each model input from it under its original name. */
+export function emitInputs(
+  builder: GraphBuilder,
+  inputs: readonly ValueInfo[],
+  nodes: readonly Node[],
+): InputDescription {
+  const [only] = inputs
+  const axes = findBatchAxes(inputs)
+  if (inputs.length === 1 && only?.type === 'float32' && axes[0] === 0) {
+    const shape = [...builder.shape(only.name)]
+    builder.declareInput({ name: only.name, type: 'float32', shape })
+    return { name: only.name, shape, type: 'float32' }
+  }
+  const orders = inputs.map((input, index) => batchFirst(input.shape.length, axes[index] ?? 0))
+  const shapes = inputs.map(({ name }, index) => permute(builder.shape(name), orders[index]))
+  const shape = samplesShape(shapes)
+  const name = builder.input('samples', shape)
+  const integers: IntegerRange[] = []
+  let first = 0
+  for (const [index, input] of inputs.entries()) {
+    const count = elementCount(shapes[index]?.slice(1) ?? [])
+    const numbers = inputs.length === 1 ? name : sliceColumns(builder, name, [first, first + count])
+    appendInput(builder, input, { numbers, order: orders[index] ?? [] })
+    if (input.type !== 'float32') integers.push({ first, count, ...getIntegerRange(input, nodes, builder) })
+    first += count
+  }
+  return { name, shape, type: 'float32', ...(integers.length > 0 && { integers }) }
+}
+
+/** A single input keeps its shape. Several inputs become [batch, total elements]. */
+function samplesShape(shapes: readonly Shape[]): number[] {
+  const [first = []] = shapes
+  if (shapes.length === 1) return [...first]
+  const total = shapes.reduce((sum, shape) => sum + elementCount(shape.slice(1)), 0)
+  return [first[0] ?? 1, total]
+}
+
+function sliceColumns(builder: GraphBuilder, samples: string, [start, end]: [number, number]): string {
+  return builder.add('Slice', [samples, ...[start, end, 1].map((value) => builder.int64([value]))])
+}
+
+function permute(shape: Shape, order: readonly number[] = []): number[] {
+  return order.map((axis) => shape[axis] ?? 1)
+}
+
+/** Restores an input's shape, type and name from its part of the row. `order` is its axis order in a sample. */
+function appendInput(
+  builder: GraphBuilder,
+  { name, type }: ValueInfo,
+  { numbers, order }: { numbers: string; order: readonly number[] },
+): void {
+  const rows = builder.reshape(numbers, permute(builder.shape(name), order))
+  const perm = order.map((_, axis) => order.indexOf(axis))
+  const shaped = order[0] === 0 ? rows : builder.add('Transpose', [rows], { perm: ints(perm) })
+  builder.append({
+    op: 'Cast',
+    name,
+    inputs: [shaped],
+    outputs: [name],
+    attributes: { to: int(toDataType(type)) },
+  })
+}
+
+/** Returns the valid integer range of an input. Gather indices must be within the bounds of their tables. */
+function getIntegerRange(
+  { name, type }: ValueInfo,
+  nodes: readonly Node[],
+  builder: GraphBuilder,
+): Pick<IntegerRange, 'minimum' | 'maximum'> {
+  if (type === 'bool') return { minimum: 0, maximum: 1 }
+  const tables = nodes.filter(({ op, inputs }) => op === 'Gather' && inputs[1] === name)
+  const sizes = tables.map((node) => {
+    const table = builder.shape(node.inputs[0] ?? '')
+    const axis = node.attributes['axis']
+    return table.at(axis?.kind === 'int' ? axis.value : 0) ?? MAX_EXACT_INTEGER
+  })
+  const size = Math.min(MAX_EXACT_INTEGER, ...sizes)
+  return { minimum: -size, maximum: sizes.length > 0 ? size - 1 : size }
+}
+
+/** Allocates zeros in the typed array that ONNX Runtime expects for this element type. */
+export function allocateZeros(type: ElementType, count: number): TensorData {
+  if (type === 'float32') return new Float32Array(count)
+  if (type === 'float64') return new Float64Array(count)
+  if (type === 'int64') return new BigInt64Array(count)
+  return type === 'int32' ? new Int32Array(count) : new Uint8Array(count)
+}

@@ -1,0 +1,231 @@
+/*
+ * Finds the trainable parameters: float32 initializers that are used as weights (roles.ts). Excludes initializers that
+ * are frozen, marked as fixed by the exporter, contain an infinity or the lowest float32, or receive no gradient.
+ * Exporters deduplicate equal initializers, which ties parameters that merely start out equal. These are split again if
+ * the file distinguishes them (ties.ts) or all their elements are equal. Uses by untrained nodes are split off too and
+ * keep the old values.
+ */
+import { ModelError } from '../../errors.ts'
+import { summarizeNames, FrameworkNames, matchesPattern, type Use } from '../../onnx/framework-names.ts'
+import { FreshNames } from '../../graph/fresh-names.ts'
+import { getInt, MAX_FLOAT32, type Node, quote, type TensorValue } from '../../graph/graph.ts'
+import type { Model } from '../../onnx/read.ts'
+import { NON_DIFFERENTIABLE } from '../../operators/elementwise/logic.ts'
+import { type Role, RoleClassifier } from './roles.ts'
+import { toDataType } from '../../onnx/proto/tensor-proto.ts'
+import { TieResolver } from './ties.ts'
+
+const FLOAT = toDataType('float32')
+
+export interface ModelParameter {
+  name: string
+  initializer: string
+  value: TensorValue
+  trainable: boolean
+  /** Set if the parameter was split from a shared initializer: the uses that belong to it. */
+  uses?: Use[]
+}
+
+export interface FrozenParameter extends ModelParameter {
+  /** The `frozen` patterns that match it. */
+  patterns: string[]
+}
+
+export interface FoundParameters {
+  /** Trainable parameters first, then running state. */
+  parameters: ModelParameter[]
+  /** Parameters and running state that would change if they were not frozen. */
+  frozen: FrozenParameter[]
+}
+
+export function findParameters(
+  model: Model,
+  live: ReadonlySet<number>,
+  patterns: readonly string[],
+): FoundParameters {
+  const uses = findUses(model)
+  const names = new FrameworkNames(model, uses)
+  const all = [...findCandidates(model, live, { uses, names })]
+  assertMatching(patterns, names, model, all)
+  const parameters: ModelParameter[] = []
+  const frozen: FrozenParameter[] = []
+  for (const { isMixed, ...parameter } of all) {
+    const matching = patterns.filter((pattern) => names.matches(pattern, parameter))
+    if (matching.length > 0) frozen.push({ ...parameter, patterns: matching })
+    else if (isMixed) throw mixedUseError(parameter)
+    else parameters.push(parameter)
+  }
+  return {
+    parameters: [
+      ...parameters.filter(({ trainable }) => trainable),
+      ...parameters.filter(({ trainable }) => !trainable),
+    ],
+    frozen,
+  }
+}
+
+export function getFrameworkNames(model: Model): FrameworkNames {
+  return new FrameworkNames(model, findUses(model))
+}
+
+interface Candidate extends ModelParameter {
+  /** True if it is used both as a weight and as a running statistic. */
+  isMixed: boolean
+}
+
+function* findCandidates(
+  model: Model,
+  live: ReadonlySet<number>,
+  { uses, names }: { uses: ReadonlyMap<string, Use[]>; names: FrameworkNames },
+): Generator<Candidate> {
+  const roles = new RoleClassifier(model)
+  const fresh = new FreshNames(listValueNames(model))
+  const ownValues = [...uses].filter(([name]) => !isDefaultFill(model.initializers.get(name)))
+  const ties = new TieResolver(model, names, ownValues)
+  const differentiated = findDifferentiated(model)
+  for (const [initializer, value] of model.initializers) {
+    if (value.type !== 'float32') continue
+    const canTrain = !model.metadata.fixed.has(initializer) && !value.data.some(isUnbounded)
+    const found = (uses.get(initializer) ?? []).map((use): InitializerUses['uses'][number] => {
+      if (!live.has(use.node)) return { ...use, role: 'constant' }
+      const node = model.nodes[use.node]
+      const role = node ? roles.classify(node, use.input, initializer) : 'constant'
+      const isReached = canTrain && differentiated.has(use.node)
+      return { ...use, role: role === 'weight' && !isReached ? 'constant' : role }
+    })
+    yield* toCandidates({ initializer, value, uses: found, fresh, ties })
+  }
+}
+
+/** Maps Identity outputs to their source initializer. Exporters share initializers through Identity nodes. */
+export function findAliases(model: Model): Map<string, string> {
+  const aliases = new Map<string, string>()
+  for (const node of model.nodes) {
+    const source = node.inputs[0] ?? ''
+    const resolved = aliases.get(source) ?? source
+    if (node.op === 'Identity' && model.initializers.has(resolved))
+      aliases.set(node.outputs[0] ?? '', resolved)
+  }
+  return aliases
+}
+
+export function listValueNames(model: Model): string[] {
+  return [
+    ...model.inputs.map(({ name }) => name),
+    ...model.initializers.keys(),
+    ...model.nodes.flatMap(({ outputs }) => outputs),
+  ]
+}
+
+function findUses(model: Model): Map<string, Use[]> {
+  const aliases = findAliases(model)
+  const uses = new Map<string, Use[]>()
+  for (const [index, node] of model.nodes.entries()) {
+    if (aliases.has(node.outputs[0] ?? '')) continue
+    for (const [position, name] of dataInputs(node).entries()) {
+      const initializer = aliases.get(name) ?? name
+      const known = uses.get(initializer)
+      if (known) known.push({ node: index, input: position })
+      else uses.set(initializer, [{ node: index, input: position }])
+    }
+  }
+  return uses
+}
+
+/**
+ * Returns the nodes that gradients flow through from the outputs. Excludes non-differentiable nodes, such as those that
+ * compute masks.
+ */
+function findDifferentiated({ nodes, outputs }: Model): Set<number> {
+  const reached = new Set(outputs.map(({ name }) => name))
+  const found = new Set<number>()
+  for (const [index, node] of [...nodes.entries()].toReversed()) {
+    const carrying = node.op === 'TopK' ? node.outputs.slice(0, 1) : node.outputs
+    if (!carrying.some((name) => name !== '' && reached.has(name)) || isNonDifferentiable(node)) continue
+    found.add(index)
+    for (const name of dataInputs(node)) reached.add(name)
+  }
+  return found
+}
+
+export function isNonDifferentiable(node: Node): boolean {
+  if (node.op === 'Cast') return getInt(node, 'to', FLOAT) !== FLOAT
+  return NON_DIFFERENTIABLE.has(node.op)
+}
+
+/**
+ * Returns the inputs whose values affect the output. Inputs read only for their shape or type are constant in a
+ * compiled graph.
+ */
+export function dataInputs({ op, inputs }: Node): readonly string[] {
+  if (['Shape', 'Size', 'EyeLike', 'RandomNormalLike', 'RandomUniformLike'].includes(op)) return []
+  return op === 'CastLike' ? inputs.slice(0, 1) : inputs
+}
+
+interface InitializerUses {
+  initializer: string
+  value: TensorValue
+  uses: (Use & { role: Role })[]
+  fresh: FreshNames
+  ties: TieResolver
+}
+
+function toCandidates({ initializer, value, uses, fresh, ties }: InitializerUses): Candidate[] {
+  const isScalar = value.data.length === 1
+  const found = uses.filter(({ role }) => role !== 'constant')
+  const variableUses = isScalar ? ties.filterParameterUses(initializer, found) : found
+  const [first] = variableUses
+  if (!first) return []
+  const parts =
+    ties.groupByParameter(initializer, variableUses) ??
+    (isDefaultFill(value) ? ties.splitUses(variableUses) : [variableUses])
+  const isAlone =
+    parts.length === 1 && (variableUses.length === uses.length || !(isScalar || isDefaultFill(value)))
+  if (isAlone) {
+    const isMixed = variableUses.some(({ role }) => role !== first.role)
+    return [{ initializer, name: initializer, value, trainable: first.role === 'weight', isMixed }]
+  }
+  return parts.map((part) => {
+    const [{ node, input, role } = first] = part
+    const name = fresh.from(`${initializer}.${node}.${input}`)
+    const own = part.map((use) => ({ node: use.node, input: use.input }))
+    return { initializer, name, value, trainable: role === 'weight', uses: own, isMixed: false }
+  })
+}
+
+function mixedUseError({ initializer }: ModelParameter): ModelError {
+  return new ModelError(
+    `initializer ${quote(initializer)} is both a weight and a running statistic; export them separately`,
+  )
+}
+
+/** Such values mark additive attention masks. */
+function isUnbounded(element: number | bigint): boolean {
+  return Math.abs(Number(element)) >= MAX_FLOAT32
+}
+
+/**
+ * Whether this is a default fill that unrelated tensors may share: all elements equal (fresh biases and scales), or
+ * only 0 and 1 (a fresh LSTM bias with open forget gates). A scalar counts only if it is 0 or 1.
+ */
+function isDefaultFill(value: TensorValue | undefined): boolean {
+  const { data = [] } = value ?? {}
+  const [first] = data
+  const isUniform = data.length > 1 && data.every((element: number | bigint) => element === first)
+  return isUniform || data.every((element: number | bigint) => element === 0 || element === 1)
+}
+
+/** Throws if a `frozen` pattern matches nothing. Matching a constant is allowed. */
+function assertMatching(
+  patterns: readonly string[],
+  names: FrameworkNames,
+  model: Model,
+  all: readonly ModelParameter[],
+): void {
+  for (const pattern of patterns) {
+    if ([...model.initializers.keys()].some((name) => matchesPattern(name, pattern))) continue
+    if (all.some((parameter) => names.matches(pattern, parameter))) continue
+    const known = summarizeNames(all.flatMap((parameter) => names.getNames(parameter)))
+    throw new ModelError(`frozen: ${quote(pattern)} matches no initializer; the model has ${known}`)
+  }
+}

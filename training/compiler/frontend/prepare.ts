@@ -1,0 +1,254 @@
+/*
+ * Prepares a model for compilation: finds its parameters and live nodes, and separates the nodes that depend on inputs
+ * or parameters from the constant ones. Reports all problems that prevent training at once.
+ */
+import type { BaseWeight } from './base-weights.ts'
+import type { AdaptedWeight } from '../../manifest.ts'
+import { ModelError } from '../../errors.ts'
+import { describeNode, type Node, quote, type ValueInfo } from '../../graph/graph.ts'
+import { inputProblems } from './inputs.ts'
+import type { Model } from '../../onnx/read.ts'
+import { FOLDABLE_OPERATORS, OPERATORS } from '../../operators/index.ts'
+import { isRandom } from '../../operators/random.ts'
+import {
+  findAliases,
+  dataInputs,
+  findParameters,
+  type FoundParameters,
+  type FrozenParameter,
+  isNonDifferentiable,
+  type ModelParameter,
+} from './parameters.ts'
+import { describeUnreadable, describeNoGradient } from './unsupported.ts'
+import { upgradeOpset } from '../../onnx/transforms/upgrade-opset.ts'
+
+export interface PreparedModel {
+  /** The user's model with dead nodes removed. */
+  model: Model
+  /** At least one. Each has a batch axis. */
+  inputs: readonly ValueInfo[]
+  output: string
+  parameters: ModelParameter[]
+  /** Parameters that would be trained if they were not frozen. */
+  frozen: FrozenParameter[]
+  /** With adapters, `base` lists the frozen weights and `adapted` those that have an adapter. Otherwise empty. */
+  base: BaseWeight[]
+  adapted: AdaptedWeight[]
+  /** The nodes to compile. Inputs that read a split initializer are renamed to their parameter. */
+  nodes: Node[]
+  /** Constant values read by `nodes`. The discovery run computes their contents. */
+  constants: Set<string>
+  /** The output's class axis, for classification losses. */
+  classAxis?: number
+}
+
+/** Throws a ModelError that lists all problems if the model cannot be trained. */
+export function prepareModel(given: Model, frozen: readonly string[] = []): PreparedModel {
+  const { model, problems, analysis } = inspectGraph(given, frozen)
+  const [output] = model.outputs
+  if (problems.length > 0 || !output || !analysis) {
+    throw new ModelError(`the model cannot be trained: ${formatProblems(problems)}`)
+  }
+  const { live, parameters, nodes } = analysis
+  const variables = collectVariables(model, parameters, nodes)
+  const constants = new Set(
+    nodes.flatMap(({ inputs }) => inputs).filter((name) => name !== '' && !variables.has(name)),
+  )
+  const liveModel = { ...model, nodes: model.nodes.filter((_, index) => live.has(index)) }
+  return {
+    model: liveModel,
+    inputs: model.inputs,
+    output: output.name,
+    parameters,
+    frozen: analysis.frozen,
+    base: [],
+    adapted: [],
+    nodes,
+    constants,
+  }
+}
+
+export function formatProblems(problems: readonly string[]): string {
+  return problems.slice(0, 20).join('. ')
+}
+
+/** Restricts the model to the named output. Returns it unchanged if no name is given. */
+export function selectOutput(model: Model, name: string | undefined): Model {
+  if (name === undefined) return model
+  assertInferable(model)
+  const outputs = model.outputs.filter((output) => output.name === name)
+  if (outputs.length === 1) return { ...model, outputs }
+  throw new ModelError(`output is ${quote(name)}; the model has ${formatList(model.outputs, 'output')}`)
+}
+
+/**
+ * Published versions run in inference mode, where BatchNormalization has only one output. Unlike the other checks, this
+ * one covers all model outputs and not just the trained one.
+ */
+function assertInferable({ nodes, outputs }: Model): void {
+  const used = new Set([...nodes.flatMap(({ inputs }) => inputs), ...outputs.map(({ name }) => name)])
+  for (const node of nodes) {
+    const further = node.op === 'BatchNormalization' ? node.outputs.slice(1) : []
+    const found = further.find((name) => name !== '' && used.has(name))
+    if (found === undefined) continue
+    throw new ModelError(
+      `${describeNode(node)}: its output ${quote(found)} exists only during training; only its first output may be used`,
+    )
+  }
+}
+
+/** Returns one message per problem that prevents training. This is a static check and runs nothing. */
+export function findProblems(given: Model, frozen: readonly string[] = []): string[] {
+  return inspectGraph(given, frozen).problems
+}
+
+/** If the analysis fails, it is omitted and its error is added to `problems`. */
+function inspectGraph(
+  given: Model,
+  frozen: readonly string[],
+): { model: Model; problems: string[]; analysis?: Analysis } {
+  const model = upgradeOpset(given)
+  const problems = [...inputProblems(model), ...outputProblems(model), ...describeUnreadable(model.nodes)]
+  try {
+    const analysis = analyzeGraph(model, frozen)
+    return { model, analysis, problems: [...problems, ...graphProblems(model, analysis)] }
+  } catch (error) {
+    if (!(error instanceof ModelError)) throw error
+    return { model, problems: [...problems, error.message] }
+  }
+}
+
+/** Returns the trainable, state and frozen parameters, or empty lists if the analysis fails. */
+export function listParameters(model: Model, frozen: readonly string[] = []): FoundParameters {
+  try {
+    return analyzeGraph(upgradeOpset(model), frozen)
+  } catch (error) {
+    if (error instanceof ModelError) return { parameters: [], frozen: [] }
+    throw error
+  }
+}
+
+interface Analysis extends FoundParameters {
+  /** Indices of the nodes that the outputs depend on. */
+  live: Set<number>
+  /** The live nodes that depend on the inputs or parameters. */
+  nodes: Node[]
+}
+
+function analyzeGraph(model: Model, frozen: readonly string[]): Analysis {
+  const live = liveNodes(model)
+  const found = findParameters(model, live, frozen)
+  return { live, ...found, nodes: varyingNodes(model, live, found.parameters) }
+}
+
+function collectVariables(
+  model: Model,
+  parameters: readonly ModelParameter[],
+  nodes: readonly Node[],
+): Set<string> {
+  return new Set([
+    ...model.inputs.map(({ name }) => name),
+    ...parameters.map(({ name }) => name),
+    ...nodes.flatMap(({ outputs }) => outputs),
+  ])
+}
+
+function graphProblems(model: Model, analysis: Analysis): string[] {
+  const { live, parameters, nodes } = analysis
+  const problems = operatorProblems(model, live, nodes)
+  if (!parameters.some(({ trainable }) => trainable)) {
+    problems.push(`the model has no parameter to train: ${explainNoParameter(analysis)}`)
+  }
+  const variables = collectVariables(model, parameters, nodes)
+  for (const { name } of model.outputs) {
+    if (!variables.has(name)) problems.push(`graph output ${quote(name)} does not depend on the input`)
+  }
+  return problems
+}
+
+function explainNoParameter({ frozen, nodes }: Analysis): string {
+  if (frozen.some(({ trainable }) => trainable)) return '`frozen` matches all of its weights'
+  const blocking = nodes.findLast(isNonDifferentiable)
+  if (!blocking) return 'no float32 initializer is used as a weight'
+  return (
+    `no gradient reaches a weight, as ${describeNode(blocking)} is not differentiable; export the value before it as ` +
+    'an output, and train that'
+  )
+}
+
+function liveNodes(model: Model): Set<number> {
+  const needed = new Set(model.outputs.map(({ name }) => name))
+  const live = new Set<number>()
+  for (let index = model.nodes.length - 1; index >= 0; index--) {
+    const node = model.nodes[index]
+    if (!node?.outputs.some((name) => needed.has(name))) continue
+    live.add(index)
+    for (const name of node.inputs) needed.add(name)
+  }
+  return live
+}
+
+/** Returns all nodes with inputs that refer directly to initializers and split parameters, bypassing Identity nodes. */
+function resolveAliases(model: Model, parameters: readonly ModelParameter[]): Node[] {
+  const aliases = findAliases(model)
+  const separated = new Map<string, string>()
+  for (const { name, uses } of parameters) {
+    for (const use of uses ?? []) separated.set(`${use.node} ${use.input}`, name)
+  }
+  return model.nodes.map((node, index) => ({
+    ...node,
+    inputs: node.inputs.map((name, input) => separated.get(`${index} ${input}`) ?? aliases.get(name) ?? name),
+  }))
+}
+
+function varyingNodes(
+  model: Model,
+  live: ReadonlySet<number>,
+  parameters: readonly ModelParameter[],
+): Node[] {
+  const varying = collectVariables(model, parameters, [])
+  const found: Node[] = []
+  for (const [index, node] of resolveAliases(model, parameters).entries()) {
+    const varies = isRandom(node) || dataInputs(node).some((name) => varying.has(name))
+    if (!live.has(index) || !varies) continue
+    found.push(node)
+    for (const name of node.outputs) varying.add(name)
+  }
+  return found
+}
+
+function operatorProblems(model: Model, live: ReadonlySet<number>, varying: readonly Node[]): string[] {
+  const varyingOutputs = new Set(varying.flatMap(({ outputs }) => outputs.filter((name) => name !== '')))
+  const fixed = model.nodes.filter(
+    ({ outputs }, index) => live.has(index) && !outputs.some((name) => varyingOutputs.has(name)),
+  )
+  const unsupported = [
+    ...varying.filter(({ op }) => !OPERATORS.has(op)),
+    ...fixed.filter(({ op }) => !OPERATORS.has(op) && !FOLDABLE_OPERATORS.has(op)),
+  ].filter(({ problem }) => problem === undefined)
+  const used = new Set([...varying.flatMap(({ inputs }) => inputs), ...model.outputs.map(({ name }) => name)])
+  return [...describeNoGradient(unsupported), ...varying.flatMap((node) => validateNode(node, used))]
+}
+
+function validateNode(node: Node, used: ReadonlySet<string>): string[] {
+  const operator = OPERATORS.get(node.op)
+  if (!operator) return []
+  const rejection = operator.validate?.(node)
+  const problems = rejection === undefined ? [] : [`${describeNode(node)}: ${rejection}`]
+  const usable = operator.outputs ?? 1
+  if (node.outputs.slice(usable).some((name) => name !== '' && used.has(name))) {
+    const which = usable === 1 ? 'only its first output' : `only its first ${usable} outputs`
+    problems.push(`${describeNode(node)}: ${which} may be used`)
+  }
+  return problems
+}
+
+function outputProblems({ outputs }: Model): string[] {
+  if (outputs.length === 1) return []
+  return [`the model has ${formatList(outputs, 'output')}; \`output\` must name the one that is trained`]
+}
+
+function formatList(values: readonly { name: string }[], what: string): string {
+  const names = values.slice(0, 10).map(({ name }) => quote(name))
+  return `${values.length} ${what}s${names.length === 0 ? '' : ` (${names.join(', ')})`}`
+}

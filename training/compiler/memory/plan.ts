@@ -1,0 +1,81 @@
+/*
+ * Pure planning logic for fitting a training step into a memory limit. From cheapest to most expensive, the plans are:
+ * unchanged, one step per call, activation recomputation, micro-batching, and both. The compiler builds each candidate
+ * to estimate its memory.
+ */
+import { ModelError } from '../../errors.ts'
+
+export interface MemoryPlan {
+  /** Number of micro-batches per batch. 1 disables micro-batching. */
+  microBatches: number
+  /** Number of forward-pass segments; all but the last are recomputed. 1 disables recomputation. */
+  segments: number
+  /** Forces one step per call, however cheap a step is. */
+  singleStep: boolean
+}
+
+export const UNLIMITED: MemoryPlan = { microBatches: 1, segments: 1, singleStep: false }
+
+const SEGMENTS = [2, 3, 4, 6, 8, 12, 16] as const
+const MICRO_BATCH_SEGMENTS = [2, 4] as const
+
+/** Lists the plans to try, in order, when the unlimited plan does not fit. */
+export function listMemoryPlans({
+  batchSize,
+  mixesRows,
+  isPrivate,
+}: {
+  batchSize: number
+  /** Whether the rows of a batch interact, as in BatchNormalization. */
+  mixesRows: boolean
+  /** A differentially private step already processes one row at a time. */
+  isPrivate: boolean
+}): MemoryPlan[] {
+  const single = { ...UNLIMITED, singleStep: true }
+  if (isPrivate) return [single]
+  const recomputing = SEGMENTS.map((segments) => ({ ...single, segments }))
+  const counts = mixesRows ? [] : listMicroBatchCounts(batchSize)
+  const parts = counts.map((microBatches) => ({ ...single, microBatches }))
+  const both = counts.flatMap((microBatches) =>
+    MICRO_BATCH_SEGMENTS.map((segments) => ({ ...single, microBatches, segments })),
+  )
+  return [single, ...recomputing, ...parts, ...both]
+}
+
+/** Returns divisors of the batch size above 1, each at least 1.5 times the previous, ending with the batch size. */
+function listMicroBatchCounts(batchSize: number): number[] {
+  const divisors = Array.from({ length: batchSize }, (_, index) => index + 1).filter(
+    (each) => batchSize % each === 0,
+  )
+  let last = 1
+  return divisors.filter((each) => {
+    const isChosen = each > 1 && (each >= 1.5 * last || each === batchSize)
+    if (isChosen) last = each
+    return isChosen
+  })
+}
+
+/** Describes a plan for messages and reports. */
+export function formatMemoryPlan({ microBatches, segments }: Omit<MemoryPlan, 'singleStep'>): string {
+  const parts = [
+    ...(microBatches > 1 ? [`${microBatches} micro-batches`] : []),
+    ...(segments > 1 ? [`activations recomputed in ${segments} segments`] : []),
+  ]
+  return parts.length === 0 ? 'full batch, no recomputation' : parts.join(', ')
+}
+
+export function memoryLimitError(
+  limit: number,
+  smallest: { bytes: number; plan: MemoryPlan },
+  { mixesRows, isPrivate }: { mixesRows: boolean; isPrivate: boolean },
+): ModelError {
+  const reason = mixesRows
+    ? ' BatchNormalization mixes the rows of a batch, which prevents micro-batching: freeze its running statistics, or ' +
+      'use another normalization.'
+    : ''
+  const description = isPrivate ? 'differentially private step' : formatMemoryPlan(smallest.plan)
+  return new ModelError(
+    `memoryLimit is ${limit} bytes; training needs about ${smallest.bytes} at least (${description}): raise the limit, or ` +
+      `lower batchSize.${reason}`,
+  )
+}

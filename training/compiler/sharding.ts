@@ -1,0 +1,42 @@
+/* Pure functions that decide whether and how to split a batch across threads. */
+import type { TrainingConfiguration } from '../configuration.ts'
+
+/**
+ * Minimum step cost for sharding to pay off, since threads synchronize at every step. The threshold grows with the
+ * parameter count, because each thread writes a full gradient that the optimizer must read.
+ */
+const MIN_MICROSECONDS = 1000
+const MICROSECONDS_PER_PARAMETER = 0.02
+
+export interface StepProfile {
+  /** Whether the rows of a batch interact, as in BatchNormalization. */
+  mixesRows: boolean
+  /** Estimated duration of one step on the full batch. */
+  microseconds: number
+  /** Number of trainable elements. */
+  parameters: number
+}
+
+/**
+ * Chooses the number of shards, one per thread. Returns 1 if the batch gradient is not the mean of the row gradients,
+ * if the graph needs the full-batch gradient, or if a step is too short.
+ */
+export function chooseShardCount(
+  { threads, batchSize, privacy, gradientClipping, classWeights, ...others }: TrainingConfiguration,
+  { mixesRows, microseconds, parameters }: StepProfile,
+): number {
+  const { update, stepsPerCall } = others
+  // Shards are weighted by row count, which is incorrect with class weights.
+  if (classWeights) return 1
+  if (mixesRows || privacy || gradientClipping || update === 'Graph' || (stepsPerCall ?? 1) > 1) return 1
+  // With explicit host updates every call runs a single step anyway, so even short steps are sharded.
+  const isShort =
+    update === undefined && microseconds < MIN_MICROSECONDS + MICROSECONDS_PER_PARAMETER * parameters
+  return isShort ? 1 : Math.min(threads, batchSize)
+}
+
+/** Splits the rows into shards of ceil(rows / shards). Trailing shards get fewer rows or none. */
+export function splitRows(rows: number, shards: number): number[] {
+  const each = Math.ceil(rows / shards)
+  return Array.from({ length: shards }, (_, index) => Math.min(each, Math.max(0, rows - index * each)))
+}

@@ -1,0 +1,99 @@
+/* Emits the forward pass of a training or evaluation graph, and records each node's backward function. */
+import { GraphBuilder, type Shape } from '../../graph/builder.ts'
+import type { Discovered } from '../frontend/discover.ts'
+import type { ElementType, Node } from '../../graph/graph.ts'
+import { emitInputs } from '../frontend/inputs.ts'
+import type { TrainingManifest } from '../../manifest.ts'
+import { OPERATORS } from '../../operators/index.ts'
+import type { Backward, Emitter } from '../../operators/common/operator.ts'
+import { listValueNames } from '../frontend/parameters.ts'
+import { rewriteLastSteps } from '../passes/last-step.ts'
+import { moveReluAfterPooling } from '../passes/relu-after-pooling.ts'
+import type { PreparedModel } from '../frontend/prepare.ts'
+
+export interface Forward {
+  builder: GraphBuilder
+  mode: Emitter['mode']
+  batchSize: number
+  /** The graph input that takes samples. */
+  input: TrainingManifest['input']
+  /** The graph input [batch] of sample weights. */
+  sampleWeight: string
+  /** The graph inputs that do not depend on the sample. */
+  weights: ReadonlySet<string>
+  steps: { node: Node; backward: Backward }[]
+  /** Element types of the values of the user's graph. */
+  types: ReadonlyMap<string, ElementType>
+  /** Maps each state parameter to its new value. */
+  newState: Map<string, string>
+  uniforms: { name: string; shape: Shape }[]
+}
+
+export function emitForward(prepared: PreparedModel, discovered: Discovered, mode: Emitter['mode']): Forward {
+  const { model, inputs } = prepared
+  const parameters = [...prepared.parameters, ...prepared.base]
+  const pooled = moveReluAfterPooling(prepared.nodes, discovered.shapes, prepared.output)
+  const builder = new GraphBuilder([...listValueNames(model), ...parameters.map(({ name }) => name)])
+  const { nodes, shapes } = rewriteLastSteps(pooled.nodes, discovered, (base) => builder.fresh(base))
+  builder.recordFusion('ReluAfterPooling', pooled.count)
+  builder.recordFusion('LastStepAsState', shapes.size)
+  for (const [name, shape] of [...pooled.shapes, ...shapes]) builder.setShape(name, shape)
+  const input = emitInputs(builder, inputs, nodes)
+  const batchSize = input.shape[0] ?? 1
+  const sampleWeight = builder.input('sample_weight', [batchSize])
+  for (const { name, value } of parameters) {
+    builder.declareInput({ name, type: 'float32', shape: [...value.shape] })
+  }
+  for (const [name, value] of discovered.constants) builder.initializers.set(name, value)
+
+  const forward: Forward = {
+    builder,
+    mode,
+    batchSize,
+    input,
+    sampleWeight,
+    weights: new Set(parameters.map(({ name }) => name)),
+    steps: [],
+    types: new Map([...discovered.types, ...[...shapes.keys()].map((name) => [name, 'float32'] as const)]),
+    newState: new Map(),
+    uniforms: [],
+  }
+  const emitter = createEmitter(prepared, discovered, forward)
+  for (const node of nodes) {
+    const operator = OPERATORS.get(node.op)
+    if (!operator) throw new Error(`unreachable: unsupported operator ${node.op} passed validation`)
+    forward.steps.push({ node, backward: operator.emit(node, emitter) })
+  }
+  return forward
+}
+
+function createEmitter(prepared: PreparedModel, discovered: Discovered, forward: Forward): Emitter {
+  const { builder, mode, batchSize, sampleWeight } = forward
+  const states = new Set(prepared.parameters.filter(({ trainable }) => !trainable).map(({ name }) => name))
+  let mask: string | undefined
+  return {
+    builder,
+    mode,
+    batchSize,
+    shape: (name) => builder.shape(name),
+    type: (name) => getType(discovered, name),
+    constant: (name) => discovered.constants.get(name),
+    isState: (name) => states.has(name),
+    updateState: (name, value) => forward.newState.set(name, value),
+    rowMask: () => {
+      mask ??= builder.cast(builder.add('Greater', [sampleWeight, builder.scalar(0)]), 'float32')
+      return mask
+    },
+    uniform: (shape) => {
+      const name = builder.input('uniform', shape)
+      forward.uniforms.push({ name, shape })
+      return name
+    },
+  }
+}
+
+function getType({ types }: Discovered, name: string): ElementType {
+  const type = types.get(name)
+  if (!type) throw new Error(`unreachable: the type of ${name} is not known`)
+  return type
+}

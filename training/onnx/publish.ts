@@ -1,0 +1,124 @@
+/*
+ * Writes trained parameters back into the user's model. Only the weights change, and BatchNormalization and Dropout are
+ * switched to inference mode. The result is self-contained and loads wherever the original model loads.
+ */
+import type { GraphProto, NodeProto } from 'onnx-buf'
+
+import { mergeAdapter } from './merge-adapter.ts'
+import { ModelError } from '../errors.ts'
+import { dropUnusedInitializers, getUsedValues } from './proto/graph-values.ts'
+import { type AdaptedWeight, elementCount, type Parameter, type TrainingManifest } from '../manifest.ts'
+import { decodeAndUnroll } from './read.ts'
+import { serializeModel } from './proto/serialize.ts'
+import { findNonFinite } from '../runtime/samples.ts'
+import { WeightEditor } from './weight-editor.ts'
+import { describeTensor, writeTensor } from './proto/tensor-proto.ts'
+import { inferOutputTypes } from './output-types.ts'
+import { addInitializerInputs } from './proto/initializer-inputs.ts'
+
+/**
+ * @param original the ONNX file that was compiled
+ * @param parameters the flat vector, float32 little-endian, in manifest order
+ */
+export async function publishModel(
+  original: Uint8Array,
+  manifest: TrainingManifest,
+  parameters: Uint8Array,
+): Promise<Uint8Array> {
+  const vector = readVector(parameters, manifest)
+  const model = decodeAndUnroll(original)
+  const { graph } = model
+  if (!graph) throw new ModelError('the model has no graph; expected the ONNX file that was compiled')
+  const weights = new WeightEditor(graph)
+  writeParameters(weights, manifest, vector)
+  putInInferenceMode(graph)
+  weights.finish()
+  addInitializerInputs(model)
+  await inferOutputTypes(model)
+  return serializeModel(model)
+}
+
+function readVector(parameters: Uint8Array, manifest: TrainingManifest): Float32Array {
+  if (parameters.byteLength !== manifest.parameterCount * 4) {
+    throw new ModelError(
+      `parameters have ${parameters.byteLength} bytes; the manifest's ${manifest.parameterCount} elements ` +
+        `need ${manifest.parameterCount * 4}`,
+    )
+  }
+  const isAligned = parameters.byteOffset % Float32Array.BYTES_PER_ELEMENT === 0
+  const { buffer, byteOffset } = isAligned ? parameters : Uint8Array.from(parameters)
+  const vector = new Float32Array(buffer, byteOffset, manifest.parameterCount)
+  const at = findNonFinite(vector)
+  if (at >= 0) throw new ModelError(`parameters: element ${at} is ${vector[at]}; expected finite numbers`)
+  return vector
+}
+
+/** Merges adapters into their base weights. The adapters themselves are not written. */
+function writeParameters(
+  weights: WeightEditor,
+  { parameters, adapted = [] }: TrainingManifest,
+  vector: Float32Array,
+): void {
+  const byName = new Map(parameters.map((parameter) => [parameter.name, parameter]))
+  const sliceParameter = (name: string): Float32Array => {
+    const entry = byName.get(name)
+    if (!entry) throw new ModelError(`training manifest: adapter ${name} is not among the parameters`)
+    return vector.subarray(entry.offset, entry.offset + elementCount(entry.shape))
+  }
+  for (const each of adapted) {
+    const weight = weights.getValues(each.initializer) ?? new Float32Array()
+    const merged = mergeAdapter(each, {
+      weight,
+      down: sliceParameter(each.down),
+      up: sliceParameter(each.up),
+    })
+    if (findNonFinite(merged) >= 0)
+      throw new ModelError(
+        `${describeTensor(each.name)} is not finite after merging its adapter; lower the learning rate`,
+      )
+    writeParameter(weights, each, merged)
+  }
+  const adapters = new Set(adapted.flatMap(({ down, up }) => [down, up]))
+  for (const each of parameters)
+    if (!adapters.has(each.name)) writeParameter(weights, each, sliceParameter(each.name))
+}
+
+function writeParameter(
+  weights: WeightEditor,
+  parameter: Parameter | AdaptedWeight,
+  data: Float32Array,
+): void {
+  const { initializer, name, shape, uses } = parameter
+  if (weights.getShape(initializer)?.join() !== shape.join()) {
+    throw new ModelError(
+      `${describeTensor(initializer)} of shape [${shape.join(', ')}] is not in this model: it is not the file that ` +
+        'was compiled',
+    )
+  }
+  const tensor = writeTensor(name, { type: 'float32', shape, data })
+  if (uses) weights.separate(initializer, tensor, uses)
+  else weights.replace(initializer, tensor)
+}
+
+function putInInferenceMode(graph: GraphProto): void {
+  for (const node of graph.node) {
+    if (node.opType === 'BatchNormalization') {
+      node.attribute = node.attribute.filter(({ name }) => name !== 'training_mode')
+      node.output.splice(1)
+    }
+    // Without its third input (training_mode), Dropout is the identity.
+    if (node.opType === 'Dropout') dropInputs(graph, node, 2)
+  }
+}
+
+/** Removes a node's inputs from index `first` onward, and any constants that only those inputs used. */
+function dropInputs(graph: GraphProto, node: NodeProto, first: number): void {
+  const dropped = new Set(node.input.splice(first).filter((name) => name !== ''))
+  const used = getUsedValues(graph)
+  const isUnused = (name: string): boolean => dropped.has(name) && !used.has(name)
+  graph.node = graph.node.filter(({ output }) => !output.some(isUnused))
+  dropUnusedInitializers(
+    graph,
+    graph.initializer.map(({ name }) => name).filter((name) => dropped.has(name)),
+  )
+}

@@ -1,0 +1,130 @@
+/*
+ * The sliding window shared by convolution and pooling: kernel, strides, dilations and padding, with auto_pad resolved
+ * to explicit pads. Supports one to three spatial dimensions.
+ */
+import type { Shape } from '../../graph/builder.ts'
+import { type Attributes, ints, getInts, type Node, getString } from '../../graph/graph.ts'
+import type { Emitter } from './operator.ts'
+
+export interface Window {
+  kernel: Shape
+  strides: Shape
+  dilations: Shape
+  /** Padding before and after, for each spatial dimension. */
+  before: Shape
+  after: Shape
+}
+
+export interface Convolution {
+  emitter: Emitter
+  window: Window
+  group: number
+  /** [batch, group · inputs, …] */
+  x: Shape
+  /** [outputs, inputs, …kernel]. Each group has outputs / group of the outputs. */
+  w: Shape
+  /** [batch, outputs, …windows] */
+  y: Shape
+}
+
+/** `x` and `y` are the shapes of input and output, batch and channels first. */
+export function getWindow(node: Node, kernel: Shape, shapes: { x: Shape; y: Shape }): Window {
+  const ones = kernel.map(() => 1)
+  const strides = getInts(node, 'strides') ?? ones
+  const dilations = getInts(node, 'dilations') ?? ones
+  const autoPad = getString(node, 'auto_pad', 'NOTSET')
+  if (autoPad.startsWith('SAME')) {
+    const total = samePadding({ kernel, strides, dilations }, shapes)
+    return { kernel, strides, dilations, ...splitPadding(total, autoPad === 'SAME_UPPER') }
+  }
+  const given = autoPad === 'VALID' ? undefined : getInts(node, 'pads')
+  const pads = given ?? [...kernel, ...kernel].map(() => 0)
+  const rank = kernel.length
+  return { kernel, strides, dilations, before: pads.slice(0, rank), after: pads.slice(rank) }
+}
+
+/**
+ * Returns the window of the convolution that a ConvTranspose reverses. `x` is the ConvTranspose's output shape and `y`
+ * its input shape. With output_shape or auto_pad, the padding is derived from the shapes.
+ */
+export function getTransposedWindow(node: Node, kernel: Shape, { x, y }: { x: Shape; y: Shape }): Window {
+  const ones = kernel.map(() => 1)
+  const strides = getInts(node, 'strides') ?? ones
+  const dilations = getInts(node, 'dilations') ?? ones
+  const autoPad = getString(node, 'auto_pad', 'NOTSET')
+  const given = getInts(node, 'output_shape') === undefined && autoPad === 'NOTSET'
+  if (given || autoPad === 'VALID') {
+    const pads = (given ? getInts(node, 'pads') : undefined) ?? [...kernel, ...kernel].map(() => 0)
+    const rank = kernel.length
+    return { kernel, strides, dilations, before: pads.slice(0, rank), after: pads.slice(rank) }
+  }
+  const extra = getInts(node, 'output_padding') ?? kernel.map(() => 0)
+  const total = kernel.map((size, axis) => {
+    const full = (at(y, axis + 2) - 1) * at(strides, axis) + (size - 1) * at(dilations, axis) + 1
+    return Math.max(0, full + at(extra, axis) - at(x, axis + 2))
+  })
+  return { kernel, strides, dilations, ...splitPadding(total, autoPad === 'SAME_UPPER') }
+}
+
+function splitPadding(total: Shape, moreAfter: boolean): Pick<Window, 'before' | 'after'> {
+  const less = total.map((size) => Math.floor(size / 2))
+  const more = total.map((size) => Math.ceil(size / 2))
+  return moreAfter ? { before: less, after: more } : { before: more, after: less }
+}
+
+/** Returns the total padding per axis that auto_pad SAME needs for its output size. */
+function samePadding(
+  { kernel, strides, dilations }: Pick<Window, 'kernel' | 'strides' | 'dilations'>,
+  { x, y }: { x: Shape; y: Shape },
+): number[] {
+  return kernel.map((size, axis) => {
+    const covered = (at(y, axis + 2) - 1) * at(strides, axis) + (size - 1) * at(dilations, axis) + 1
+    return Math.max(0, covered - at(x, axis + 2))
+  })
+}
+
+export function at(values: Shape, axis: number): number {
+  return values[axis] ?? 0
+}
+
+/**
+ * Returns the attributes of the ConvTranspose that maps a gradient of size `outputs` back to size `inputs`.
+ * output_padding gives zeros to input positions that no window reached.
+ */
+export function transposeAttributes(window: Window, outputs: Shape, inputs: Shape): Attributes {
+  const { kernel, strides, dilations, before } = window
+  const surplus = kernel.map((size, axis) => {
+    const full = at(strides, axis) * (at(outputs, axis) - 1) + at(dilations, axis) * (size - 1) + 1
+    return full - at(before, axis) - at(inputs, axis)
+  })
+  return {
+    strides: ints(strides),
+    dilations: ints(dilations),
+    pads: ints([...before, ...surplus.map((size) => Math.max(0, size))]),
+    output_padding: ints(surplus.map((size) => Math.max(0, -size))),
+  }
+}
+
+export function validateSpatialRank(rank: number): string | undefined {
+  if (rank >= 1 && rank <= 3) return undefined
+  return `it has ${rank} spatial dimensions; supported are 1 to 3`
+}
+
+/** Every axis but one. */
+export function axesExcept(axis: number, rank: number): number[] {
+  return Array.from({ length: rank }, (_, index) => index).filter((index) => index !== axis)
+}
+
+/** Returns the extent that all windows together cover along an axis, including padding. */
+export function getExtent({ kernel, strides, dilations }: Window, y: Shape, axis: number): number {
+  return (at(y, axis + 2) - 1) * at(strides, axis) + (at(kernel, axis) - 1) * at(dilations, axis) + 1
+}
+
+/** Lists all positions within these sizes in row-major order. */
+export function listPositions(kernel: Shape): number[][] {
+  return kernel.reduce<number[][]>(
+    (outer, size) =>
+      outer.flatMap((position) => Array.from({ length: size }, (_, next) => [...position, next])),
+    [[]],
+  )
+}

@@ -1,0 +1,90 @@
+/*
+ * Computes a 2-D convolution's weight gradient from shifted copies: one copy of the data per kernel row and one copy of
+ * the output gradient per kernel column. A single product of the two stacks yields all kernel elements. A 3×3 kernel
+ * needs six copies instead of nine, no axes are transposed, and all the work is multithreaded.
+ */
+import type { GraphBuilder } from '../../graph/builder.ts'
+import { elementCount } from '../../manifest.ts'
+import { floatTensor, int, ints } from '../../graph/graph.ts'
+import { at, type Convolution } from '../common/window.ts'
+import { zerosLike } from '../common/zeros.ts'
+
+/** Requires equal input and output widths. It is faster if the per-sample product is small relative to the copies. */
+export function shouldUseShifts({ window, group, x, w, y }: Convolution): boolean {
+  const { kernel, strides } = window
+  const isDense = group === 1 && strides.every((stride) => stride === 1) && kernel.every((size) => size > 1)
+  if (!isDense || kernel.length !== 2 || at(x, 3) !== at(y, 3)) return false
+  return elementCount(w) <= 3 * (at(w, 0) + at(w, 1)) * elementCount(y.slice(2))
+}
+
+export function emitShiftedGradient(convolution: Convolution, values: { x: string; dy: string }): string {
+  const { emitter, window, x, w, y } = convolution
+  const { builder } = emitter
+  const [batch, width] = [at(x, 0), at(x, 3)]
+  const [inData, inWindows] = [elementCount(x.slice(2)), elementCount(y.slice(2))]
+  const shiftsAlong = (axis: number): number[] =>
+    Array.from(
+      { length: at(window.kernel, axis) },
+      (_, tap) => tap * at(window.dilations, axis) - at(window.before, axis),
+    )
+  const [rows, columns] = [shiftsAlong(0).map((shift) => -shift * width), shiftsAlong(1)]
+  const extent = {
+    first: Math.min(...rows, ...columns),
+    end: Math.max(Math.max(...rows) + inData, Math.max(...columns) + inWindows),
+  }
+  const data = builder.reshape(values.x, [batch, at(x, 1), inData])
+  const gradient = builder.reshape(values.dy, [batch, at(y, 1), inWindows])
+  // Mask windows at the end of a row, which would otherwise read the next row instead of padding.
+  const masked = (shift: number): string => {
+    const isInside = (place: number): boolean => Math.floor(((place % width) + shift) / width) === 0
+    const row = builder.constant(
+      floatTensor(
+        Array.from({ length: width }, (_, place) => Number(isInside(place))),
+        [width],
+      ),
+    )
+    return shift === 0
+      ? gradient
+      : builder.add('Mul', [gradient, builder.add('Tile', [row, builder.int64([at(y, 2)])])])
+  }
+  const left = stackShifted(
+    builder,
+    columns.map((shift) => ({ value: masked(shift), shift })),
+    [batch, at(y, 1), inWindows],
+    extent,
+  )
+  const right = stackShifted(
+    builder,
+    rows.map((shift) => ({ value: data, shift })),
+    [batch, at(x, 1), inData],
+    extent,
+  )
+  const products = builder.add('MatMul', [left, builder.add('Transpose', [right], { perm: ints([0, 2, 1]) })])
+  const total = builder.reshape(builder.reduceSum(products, [0], false), [
+    at(w, 0),
+    columns.length,
+    at(w, 1) * rows.length,
+  ])
+  return builder.reshape(builder.add('Transpose', [total], { perm: ints([0, 2, 1]) }), w)
+}
+
+/** Stacks zero-padded copies, each offset by its shift, into [batch, channels · copies, end - first]. */
+function stackShifted(
+  builder: GraphBuilder,
+  copies: readonly { value: string; shift: number }[],
+  [batch, channels, size]: readonly [number, number, number],
+  { first, end }: { first: number; end: number },
+): string {
+  const zeros = (count: number): string[] =>
+    count === 0 ? [] : [zerosLike(builder, [batch, channels, count])]
+  const parts = copies.flatMap(({ value, shift }) => [
+    ...zeros(shift - first),
+    value,
+    ...zeros(end - shift - size),
+  ])
+  return builder.reshape(builder.add('Concat', parts, { axis: int(2) }), [
+    batch,
+    channels * copies.length,
+    end - first,
+  ])
+}

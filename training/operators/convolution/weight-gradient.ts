@@ -1,0 +1,162 @@
+/*
+ * The gradient of a convolution's weight. For each kernel element ("tap") it is the sum, over windows and samples, of
+ * the tap's input times the output gradient. There are four strategies:
+ * - shifts: one product per sample over a few shifted copies (shifts.ts).
+ * - batch last: one matrix product per tap, with the batch as the last axis so that a tap's data is contiguous.
+ * - batch first: one product per sample over all taps, then a sum. It transposes no data, so it is faster for small
+ * kernels with many windows.
+ * - per channel: a depthwise gradient is itself a depthwise convolution over batch · channels, with the output
+ * gradients as kernels. It is fast if channels fill whole blocks, and reuses the forward pass's blocked layout
+ * (compiler/blocked/).
+ */
+import type { Shape } from '../../graph/builder.ts'
+import { int, ints } from '../../graph/graph.ts'
+import { elementCount } from '../../manifest.ts'
+import { emitShiftedGradient, shouldUseShifts } from './shifts.ts'
+import type { Emitter } from '../common/operator.ts'
+import { at, type Convolution, listPositions, getExtent } from '../common/window.ts'
+
+interface Values {
+  x: string
+  dy: string
+}
+
+export function emitWeightGradient(convolution: Convolution, values: Values): string {
+  if (isPerChannel(convolution)) return perChannel(convolution, values)
+  if (prefersBatchFirst(convolution)) return batchFirst(convolution, values)
+  return shouldUseShifts(convolution)
+    ? emitShiftedGradient(convolution, values)
+    : batchLast(convolution, values)
+}
+
+/** A channel block has 8 or 16 channels, depending on the CPU. */
+const MAX_BLOCK = 16
+
+function isPerChannel({ group, w, window }: Convolution): boolean {
+  const channels = at(w, 0)
+  return channels === group && at(w, 1) === 1 && channels % MAX_BLOCK === 0 && window.kernel.length === 2
+}
+
+function perChannel(convolution: Convolution, { x, dy }: Values): string {
+  const { emitter, window, w, y } = convolution
+  const { builder } = emitter
+  const [batch = 1, channels = 1, ...windows] = y
+  const all = batch * channels
+  const data = builder.reshape(x, [1, all, ...convolution.x.slice(2)])
+  const kernels = builder.reshape(dy, [all, 1, ...windows])
+  const sums = builder.add('Conv', [data, kernels], {
+    group: int(all),
+    strides: ints(window.dilations),
+    dilations: ints(window.strides),
+    pads: ints([...window.before, ...trailingPads(convolution)]),
+  })
+  const each = builder.reshape(cropToKernel(convolution, sums), [batch, ...w])
+  return builder.reduceSum(each, [0], false)
+}
+
+/** Crops the extra kernel positions caused by input that no window reaches. */
+function cropToKernel(convolution: Convolution, sums: string): string {
+  const { emitter, window, x, y } = convolution
+  const { builder } = emitter
+  const surplus = window.kernel.map((_, axis) => {
+    const extent = at(window.before, axis) + at(x, axis + 2) + at(trailingPads(convolution), axis)
+    return extent - getExtent(window, y, axis)
+  })
+  if (surplus.every((size, axis) => size < at(window.dilations, axis))) return sums
+  const bounds = [window.kernel.map(() => 0), window.kernel, [2, 3]]
+  return builder.add('Slice', [sums, ...bounds.map((each) => builder.int64(each))])
+}
+
+/** Measured heuristic: batch first is faster if the per-sample products are small relative to their operands. */
+function prefersBatchFirst({ group, w, y }: Convolution): boolean {
+  const [outputs = 1, inputs = 1] = w
+  const taps = elementCount(w.slice(2))
+  const windows = elementCount(y.slice(2))
+  if (group > 1 || (taps > 1 && inputs >= 8)) return false
+  return 3 * taps * inputs * outputs < windows * (taps * inputs + outputs)
+}
+
+function batchFirst(convolution: Convolution, { x, dy }: Values): string {
+  const { emitter, window, w, y } = convolution
+  const { builder } = emitter
+  const [outputs = 1, inputs = 1] = w
+  const [batch = 1] = y
+  const taps = elementCount(window.kernel)
+  const windows = elementCount(y.slice(2))
+  const spatial = window.kernel.map((_, axis) => axis + 2)
+  const data = sliceTaps(convolution, padInput(convolution, x, spatial), spatial)
+  const patches = builder.reshape(concat(emitter, data, 1), [batch, taps * inputs, windows])
+  const turned = builder.add('Transpose', [patches], { perm: ints([0, 2, 1]) })
+  const products = builder.add('MatMul', [builder.reshape(dy, [batch, outputs, windows]), turned])
+  const total = builder.reshape(builder.reduceSum(products, [0], false), [outputs, ...window.kernel, inputs])
+  return builder.add('Transpose', [total], {
+    perm: ints([0, spatial.length + 1, ...window.kernel.map((_, axis) => axis + 1)]),
+  })
+}
+
+function batchLast(convolution: Convolution, { x, dy }: Values): string {
+  const { emitter, window, w, y } = convolution
+  const { builder } = emitter
+  const [outputs = 1, inputs = 1] = w
+  const columns = elementCount(y) / outputs
+  const spatial = window.kernel.map((_, axis) => axis + 1)
+  const turned = (value: string): string =>
+    builder.add('Transpose', [value], { perm: ints([1, ...spatial.map((axis) => axis + 1), 0]) })
+  const gradient = toMatrices(convolution, turned(dy), columns)
+  const products = sliceTaps(convolution, padInput(convolution, turned(x), spatial), spatial).map((tap) => {
+    const product = multiplyTransposed(convolution, gradient, toMatrices(convolution, tap, columns))
+    return builder.reshape(product, [outputs, inputs, 1])
+  })
+  return builder.reshape(concat(emitter, products, 2), w)
+}
+
+/** Reshapes to a matrix with one row per channel, or to one such matrix per group. */
+function toMatrices({ emitter: { builder }, group }: Convolution, value: string, columns: number): string {
+  return builder.reshape(value, group === 1 ? [-1, columns] : [group, -1, columns])
+}
+
+/** a · bᵀ */
+function multiplyTransposed({ emitter: { builder }, group }: Convolution, a: string, b: string): string {
+  if (group === 1) return builder.add('Gemm', [a, b], { transB: int(1) })
+  return builder.add('MatMul', [a, builder.add('Transpose', [b], { perm: ints([0, 2, 1]) })])
+}
+
+/** Pads the data as far as the windows reach. `spatial` lists its spatial axes. */
+function padInput(convolution: Convolution, data: string, spatial: Shape): string {
+  const { emitter, window, x } = convolution
+  const { builder } = emitter
+  const after = trailingPads(convolution)
+  if ([...window.before, ...after].every((size) => size === 0)) return data
+  const pads = [window.before, after].flatMap((side) => x.map((_, axis) => side[spatial.indexOf(axis)] ?? 0))
+  return builder.add('Pad', [data, builder.int64(pads)])
+}
+
+/** Returns the trailing padding that the windows actually reach. */
+function trailingPads({ window, x, y }: Convolution): number[] {
+  return window.kernel.map((_, axis) => {
+    return Math.max(0, getExtent(window, y, axis) - at(x, axis + 2) - at(window.before, axis))
+  })
+}
+
+/** Returns one strided slice per tap, holding that tap's input in every window. */
+function sliceTaps({ emitter: { builder }, window, y }: Convolution, data: string, spatial: Shape): string[] {
+  const { kernel, strides, dilations } = window
+  if ([...kernel, ...strides].every((size) => size === 1)) return [data]
+  const axes = builder.int64(spatial)
+  return listPositions(kernel).map((tap) => {
+    const starts = tap.map((position, axis) => position * at(dilations, axis))
+    const ends = starts.map((start, axis) => start + (at(y, axis + 2) - 1) * at(strides, axis) + 1)
+    return builder.add('Slice', [
+      data,
+      builder.int64(starts),
+      builder.int64(ends),
+      axes,
+      builder.int64(strides),
+    ])
+  })
+}
+
+function concat({ builder }: Emitter, values: readonly string[], axis: number): string {
+  const [only] = values
+  return values.length === 1 && only !== undefined ? only : builder.add('Concat', values, { axis: int(axis) })
+}

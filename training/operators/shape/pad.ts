@@ -1,0 +1,97 @@
+/*
+ * Pad in all modes. In constant mode the gradient is the unpadded region. In edge, reflect and wrap modes each element
+ * receives the sum of the gradients of its copies.
+ */
+import type { GraphBuilder, Shape } from '../../graph/builder.ts'
+import { int64Tensor, type Node, getString } from '../../graph/graph.ts'
+import { elementCount } from '../../manifest.ts'
+import { readConstantInts } from '../common/constant-inputs.ts'
+import { emitAsIs, type Emitter, input, type Operator, output, positiveAxis } from '../common/operator.ts'
+import { scatterRows } from '../common/zeros.ts'
+
+const pad: Operator = {
+  emit: (node, emitter) => {
+    emitAsIs(node, emitter)
+    const { builder, shape } = emitter
+    const [x, y] = [shape(input(node, 0)), shape(output(node))]
+    const before = padsBefore(node, emitter, x.length)
+    const mode = getString(node, 'mode', 'constant')
+    const padding = { mode, x, y, before }
+    return (dy) => [
+      () => (mode === 'constant' ? unpad(builder, dy, padding) : sumCopies(builder, dy, padding)),
+    ]
+  },
+}
+
+interface Padding {
+  mode: string
+  x: Shape
+  y: Shape
+  before: readonly number[]
+}
+
+/** Returns the leading padding of each axis. Negative values crop. */
+function padsBefore(node: Node, emitter: Emitter, rank: number): number[] {
+  const pads = readConstantInts(node, 1, { emitter, what: 'pads' }) ?? []
+  const axes =
+    readConstantInts(node, 3, { emitter, what: 'axes' }) ?? Array.from({ length: rank }, (_, axis) => axis)
+  const before = Array<number>(rank).fill(0)
+  for (const [index, axis] of axes.entries()) before[positiveAxis(axis, rank)] = pads[index] ?? 0
+  return before
+}
+
+/** Inverts the padding: added regions are cropped, and cropped regions are filled with zeros. */
+function unpad(builder: GraphBuilder, dy: string, { x, y, before }: Padding): string {
+  const after = x.map((size, axis) => (y[axis] ?? 0) - size - (before[axis] ?? 0))
+  const pads = [...before, ...after].map((size) => (size === 0 ? 0 : -size))
+  return builder.add('Pad', [dy, builder.int64(pads)])
+}
+
+/** Sums the gradients of each element's copies, one axis at a time. */
+function sumCopies(builder: GraphBuilder, dy: string, { mode, x, y, before }: Padding): string {
+  let [value, shape] = [dy, y]
+  for (const [axis, size] of x.entries()) {
+    if (before[axis] === 0 && y[axis] === size) continue
+    const sources = sourcePositions(mode, { size, count: y[axis] ?? 0, before: before[axis] ?? 0 })
+    value = sumAlongAxis(builder, value, { shape, axis, size, sources })
+    shape = shape.with(axis, size)
+  }
+  return value
+}
+
+interface Line {
+  size: number
+  count: number
+  before: number
+}
+
+/** Maps each output position to the input position that it copies. */
+function sourcePositions(mode: string, { size, count, before }: Line): number[] {
+  const period = mode === 'wrap' ? size : 2 * (size - 1)
+  return Array.from({ length: count }, (_, position) => {
+    const at = position - before
+    if (mode === 'edge') return Math.min(Math.max(at, 0), size - 1)
+    if (period === 0) return 0
+    const wrapped = ((at % period) + period) % period
+    return wrapped < size ? wrapped : period - wrapped
+  })
+}
+
+function sumAlongAxis(
+  builder: GraphBuilder,
+  dy: string,
+  { shape, axis, size, sources }: { shape: Shape; axis: number; size: number; sources: number[] },
+): string {
+  const [before, after] = [elementCount(shape.slice(0, axis)), elementCount(shape.slice(axis + 1))]
+  const rows = builder.reshape(dy, [before, sources.length, after])
+  const indices = builder.constant(int64Tensor(sources))
+  const sums = scatterRows(
+    builder,
+    { name: rows, shape: [before, sources.length, after] },
+    { name: indices, perBatch: false },
+    size,
+  )
+  return builder.reshape(sums, shape.with(axis, size))
+}
+
+export const pads: Record<string, Operator> = { Pad: pad }

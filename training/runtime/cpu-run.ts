@@ -1,0 +1,79 @@
+/* A single-session CPU training run. Holds parameters, optimizer state, random streams and per-call buffers. */
+import { constantTensors } from './objective-constants.ts'
+import { TrainingDiverged } from '../errors.ts'
+import { tensor, type Tensors } from './feeds.ts'
+import { freeOutputCopies } from './free-copies.ts'
+import type { LoadedGraph } from './loaded-graph.ts'
+import type { TrainingManifest } from '../manifest.ts'
+import { BufferPool } from './buffer-pool.ts'
+import type { TrainRequest } from './requests.ts'
+import { checkFinite, type Run, type Step } from './run.ts'
+import { StepInputs } from './step-inputs.ts'
+import { type Host, newTrainingState, type TrainingState } from './training-state.ts'
+
+export class TrainingRun implements Run {
+  steps = 0
+  private readonly request: TrainRequest
+  private readonly manifest: TrainingManifest
+  private readonly session: LoadedGraph
+  private readonly inputs: StepInputs
+  private readonly stepsInCall = BigInt64Array.of(1n)
+  private readonly shared: Tensors
+  private readonly state: TrainingState
+
+  constructor(manifest: TrainingManifest, session: LoadedGraph, request: TrainRequest, host: Host) {
+    this.request = request
+    this.manifest = manifest
+    this.session = session
+    this.inputs = new StepInputs(manifest, request)
+    this.shared = this.sharedFeeds()
+    const { parameters, learningRate, memory = new BufferPool() } = request
+    this.state = newTrainingState({ manifest, parameters, learningRate, memory }, host)
+  }
+
+  /** Runs up to `stepsPerCall` steps on the samples starting at `order[first]`. */
+  async call(order: Uint32Array, first: number): Promise<Step[]> {
+    this.request.signal?.throwIfAborted()
+    const { batchSize, stepsPerCall } = this.manifest
+    const count = Math.min(stepsPerCall, Math.ceil((order.length - first) / batchSize))
+    const rows = Array.from({ length: count }, (_, index) =>
+      this.inputs.fill(
+        index,
+        order.subarray(first + index * batchSize, first + (index + 1) * batchSize),
+        this.steps + index + 1,
+      ),
+    )
+    this.stepsInCall[0] = BigInt(count)
+    const { loss } = this.manifest.training
+    const { feeds, fetches } = this.state
+    const outputs = await this.session.run({ ...this.shared, ...feeds }, { ...fetches, [loss]: null })
+    this.state.advance(this.steps + count)
+    const losses = outputs[loss]?.data
+    freeOutputCopies(outputs, fetches)
+    return rows.map((samples, index) => {
+      this.steps += 1
+      const loss = Number(losses?.[index])
+      if (!Number.isFinite(loss)) throw new TrainingDiverged(this.steps, `the loss is ${loss}`)
+      return { rows: samples, loss }
+    })
+  }
+
+  finish(): Float32Array<ArrayBuffer> {
+    const { parameters } = this.state
+    checkFinite(this.manifest, parameters, this.steps)
+    return parameters
+  }
+
+  private sharedFeeds(): Tensors {
+    const { manifest, request, inputs } = this
+    const { samples } = request
+    return {
+      ...constantTensors(manifest, request.constants),
+      ...inputs.feeds,
+      [manifest.input.name]: tensor(samples.x, [samples.count, ...manifest.input.shape.slice(1)]),
+      [manifest.label.name]: tensor(samples.y, [samples.count, ...manifest.label.shape.slice(1)]),
+      [manifest.rows]: tensor(inputs.rows, [manifest.stepsPerCall, manifest.batchSize]),
+      ...(manifest.steps !== undefined && { [manifest.steps]: tensor(this.stepsInCall, []) }),
+    }
+  }
+}

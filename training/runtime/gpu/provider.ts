@@ -1,0 +1,47 @@
+/* Configures ONNX Runtime's WebGPU provider, which uses any GPU with a Vulkan driver, and checks its availability. */
+import { InferenceSession, listSupportedBackends } from '../../onnx/onnx-runtime.ts'
+
+import { COMPILED_OPSET, writeModel } from '../../onnx/write.ts'
+import { sessionOptions } from '../../onnx/session-options.ts'
+
+/** @param threads CPU threads for operators that the GPU provider lacks */
+export function gpuOptions(
+  threads: number,
+  forceCpuNodeNames: readonly string[] = [],
+): InferenceSession.SessionOptions {
+  // In the default NHWC layout, convolutions with 6, 9, 15, … input channels give wrong results.
+  const provider = {
+    name: 'webgpu',
+    preferredLayout: 'NCHW',
+    ...(forceCpuNodeNames.length > 0 && { forceCpuNodeNames }),
+  } as const
+  return { ...sessionOptions(threads), executionProviders: [provider] }
+}
+
+/** Returns why no GPU is usable, including the remedy, or undefined if one is. */
+export async function findGpuProblem(): Promise<string | undefined> {
+  if (!listSupportedBackends().some(({ name }) => name === 'webgpu'))
+    return 'this ONNX Runtime has no WebGPU provider: use an image with one that has (docs/gpu.md)'
+  try {
+    const session = await InferenceSession.create(buildCopyGraph([[1]]), gpuOptions(1))
+    await session.release()
+    return undefined
+  } catch {
+    return 'no Vulkan driver offers a GPU: give the pod one by resources and runtimeClassName (docs/gpu.md)'
+  }
+}
+
+/** Builds an ONNX file that copies its inputs `in.0`, `in.1`, … to `out.0`, `out.1`, … */
+export function buildCopyGraph(shapes: readonly (readonly number[])[]): Uint8Array {
+  const side = (name: string) =>
+    shapes.map((shape, index) => ({ name: `${name}.${index}`, type: 'float32' as const, shape }))
+  const nodes = shapes.map((_, index) => ({
+    op: 'Identity',
+    name: '',
+    inputs: [`in.${index}`],
+    outputs: [`out.${index}`],
+    attributes: {},
+  }))
+  const graph = { inputs: side('in'), outputs: side('out'), initializers: new Map(), nodes }
+  return writeModel(graph, 'copies', COMPILED_OPSET)
+}

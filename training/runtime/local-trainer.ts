@@ -1,0 +1,161 @@
+/*
+ * Trains and evaluates a compiled model on this machine. The same artifacts, samples and seed give bit-identical
+ * results, and inputs are never modified.
+ * One graph call may run many steps and blocks the event loop, so a process that must stay responsive should use a
+ * worker thread. Between calls the trainer yields, reports each step's progress, and checks the abort signal.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+
+import type * as ort from '../onnx/onnx-runtime.ts'
+
+import { loadGpuEngine } from './gpu/engine.ts'
+import { loadCpuEngine, type TrainerOptions } from './cpu-engine.ts'
+import type { Engine, TrainingArtifacts } from './engine.ts'
+import { batchTensors, parameterTensors, type Tensors } from './feeds.ts'
+import type { Metric, TrainingManifest } from '../manifest.ts'
+import { Random } from '../random.ts'
+import type {
+  EvaluateRequest,
+  EvaluateResult,
+  EvaluationSums,
+  TrainRequest,
+  TrainResult,
+} from './requests.ts'
+import { sequentialIndices, checkSamples, fillBatch, newBatch } from './samples.ts'
+import type { Run } from './run.ts'
+
+const SHUFFLE_STREAM = 0
+
+export class LocalTrainer {
+  readonly manifest: TrainingManifest
+  private readonly engine: Engine
+
+  private constructor(engine: Engine) {
+    this.manifest = engine.manifest
+    this.engine = engine
+  }
+
+  static async load(artifacts: TrainingArtifacts, options: TrainerOptions = {}): Promise<LocalTrainer> {
+    return new LocalTrainer(await loadCpuEngine(artifacts, options))
+  }
+
+  /**
+   * Only one thread of a process may use the GPU at a time.
+   * @param scratchDir holds a temporary file until the first step completes
+   */
+  static async loadOnGpu(artifacts: TrainingArtifacts, scratchDir: string): Promise<LocalTrainer> {
+    return new LocalTrainer(await loadGpuEngine(artifacts, scratchDir))
+  }
+
+  /** GPU only, valid after the first step: the operators that fell back to the CPU. */
+  get operatorsOnCpu(): readonly string[] {
+    return this.engine.operatorsOnCpu?.() ?? []
+  }
+
+  async trainEpochs(request: TrainRequest): Promise<TrainResult> {
+    checkTrainRequest(request, this.manifest)
+    const initialLoss = request.measureInitialLoss ? (await this.evaluate(request)).metrics.loss : undefined
+    const run = this.engine.begin(request)
+    try {
+      return { ...(await this.runEpochs(run, request)), ...(initialLoss !== undefined && { initialLoss }) }
+    } finally {
+      run.release?.()
+    }
+  }
+
+  private async runEpochs(run: Run, request: TrainRequest): Promise<TrainResult> {
+    const { samples, epochs, seed } = request
+    const shuffle = new Random(seed, SHUFFLE_STREAM)
+    const order = sequentialIndices(samples.count)
+    const stepsPerEpoch = Math.ceil(samples.count / this.manifest.batchSize)
+    const epochLosses: number[] = []
+    for (let epoch = 1; epoch <= epochs; epoch++) {
+      shuffle.shuffle(order)
+      let lossSum = 0
+      const { batchSize, stepsPerCall } = this.manifest
+      for (let first = 0; first < samples.count; first += batchSize * stepsPerCall) {
+        let step = run.steps
+        for (const { rows, loss } of await run.call(order, first)) {
+          lossSum += loss * rows
+          step += 1
+          request.onProgress?.({ epoch, epochs, step, steps: stepsPerEpoch * epochs, loss })
+        }
+        await nextTurn()
+      }
+      epochLosses.push(lossSum / samples.count)
+    }
+    const parameters = await run.finish()
+    return {
+      parameters,
+      loss: epochLosses.at(-1) ?? 0,
+      epochLosses,
+      samples: samples.count,
+      steps: run.steps,
+    }
+  }
+
+  async evaluate(request: EvaluateRequest): Promise<EvaluateResult> {
+    const { manifest } = this
+    checkParameters(request.parameters, manifest)
+    checkSamples(request.samples, manifest)
+    const batch = newBatch(manifest, manifest.evaluationBatchSize)
+    const feeds: Tensors = {
+      ...batchTensors(manifest, batch),
+      ...parameterTensors(manifest, request.parameters, 'name'),
+    }
+    const sums: EvaluationSums = { loss: 0, weight: 0 }
+    const order = sequentialIndices(request.samples.count)
+    for (let first = 0; first < order.length; first += manifest.evaluationBatchSize) {
+      request.signal?.throwIfAborted()
+      fillBatch(batch, request.samples, order, first)
+      addSums(sums, await this.engine.evaluate(feeds), manifest)
+      await nextTurn()
+    }
+    return { samples: request.samples.count, sums, metrics: computeMetrics(sums) }
+  }
+
+  /** Releases the ONNX Runtime sessions. The trainer cannot be used afterwards. */
+  async close(): Promise<void> {
+    await this.engine.close()
+  }
+}
+
+function checkTrainRequest(request: TrainRequest, manifest: TrainingManifest): void {
+  const { epochs, learningRate } = request
+  if (!Number.isInteger(epochs) || epochs < 1)
+    throw new RangeError(`epochs is ${epochs}, expected at least 1`)
+  if (!Number.isFinite(learningRate) || learningRate <= 0) {
+    throw new RangeError(`learningRate is ${learningRate}, expected a number above 0`)
+  }
+  checkParameters(request.parameters, manifest)
+  checkSamples(request.samples, manifest)
+}
+
+function checkParameters(parameters: Float32Array, manifest: TrainingManifest): void {
+  if (parameters.length !== manifest.parameterCount) {
+    throw new RangeError(`parameters has ${parameters.length} elements, expected ${manifest.parameterCount}`)
+  }
+}
+
+function addSums(
+  sums: EvaluationSums,
+  outputs: ort.InferenceSession.ReturnType,
+  manifest: TrainingManifest,
+): void {
+  for (const [key, output] of Object.entries(manifest.evaluation)) {
+    if (output === undefined) continue
+    const sum = key as keyof EvaluationSums
+    sums[sum] = (sums[sum] ?? 0) + Number(outputs[output]?.data[0])
+  }
+}
+
+/** Derives the metrics from sums, which may have been accumulated over several evaluations. */
+function computeMetrics(sums: EvaluationSums): Partial<Record<Metric, number>> {
+  const { loss, weight, correct, absoluteError, squaredError } = sums
+  return {
+    loss: loss / weight,
+    ...(correct !== undefined && { accuracy: correct / weight }),
+    ...(absoluteError !== undefined && { meanAbsoluteError: absoluteError / weight }),
+    ...(squaredError !== undefined && { meanSquaredError: squaredError / weight }),
+  }
+}
