@@ -46,11 +46,11 @@ test-cluster: deps-cluster ## Run the tests against a real kube-apiserver [T=pat
 test-e2e: deps-cluster ## Run the e2e tests on a real cluster with edge nodes [T=path]
 	@$(SUITES) e2e
 
-bench: deps-cluster ## Run the benchmarks, including comparisons with other systems, and write docs/performance.md [T=bench/one]
+bench: deps-cluster ## Run the benchmarks, including comparisons with other systems, and write docs/reference/performance.md [T=bench/one]
 	node e2e/cluster/main.ts tools --for apiserver
 	node bench/main.ts $(T)
 
-faults: deps-cluster ## Run the fault-injection suites and write docs/reliability.md [T=e2e/faults/one]
+faults: deps-cluster ## Run the fault-injection suites and write docs/reference/reliability.md [T=e2e/faults/one]
 	node e2e/faults/main.ts $(T)
 
 fuzz: deps ## Check gradients of random nodes of every operator family (takes minutes) [CASES=10000] [SEED=1] [FAMILY=pools]

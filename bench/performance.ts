@@ -1,5 +1,5 @@
 /*
- * Content of docs/performance.md: a description of each benchmark and the rows to show. These are the rows that best
+ * Content of docs/reference/performance.md: a description of each benchmark and the rows to show. These are the rows that best
  * compare Tributary with the other system, including missed goals.
  */
 import type { Page } from '#build/report/page.ts'

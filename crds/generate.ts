@@ -1,4 +1,4 @@
-// Generates the CRD YAML of every kind and the tables in docs/api.md. Run by `make generate`; definition.test.ts checks
+// Generates the CRD YAML of every kind and the tables in docs/reference/api.md. Run by `make generate`; definition.test.ts checks
 // that the committed YAML is up to date.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -20,6 +20,6 @@ if (import.meta.main) {
   mkdirSync(folder, { recursive: true })
   for (const kind of KINDS)
     writeFileSync(folder + customResourceDefinitionFile(kind), customResourceDefinitionYaml(kind))
-  const page = fileURLToPath(new URL('../docs/api.md', import.meta.url))
+  const page = fileURLToPath(new URL('../docs/reference/api.md', import.meta.url))
   writeFileSync(page, withReasons(withFields(readFileSync(page, 'utf8'), KINDS), REASONS))
 }

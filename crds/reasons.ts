@@ -1,4 +1,4 @@
-// Every condition reason, with the conditions that use it and its meaning. The reason tables in docs/api.md are
+// Every condition reason, with the conditions that use it and its meaning. The reason tables in docs/reference/api.md are
 // generated from this list, and the operator cannot set any other reason.
 
 import { MODEL_REASONS } from './edge-model/reasons.ts'
@@ -16,7 +16,7 @@ export const REASONS = {
     HubUnreachable: {
       conditions: ['ModelReady', 'ControllersAvailable', 'Progressing'],
       meaning:
-        'The hub does not respond. The message describes the problem with its pod or node: see [operations.md](operations.md).',
+        'The hub does not respond. The message describes the problem with its pod or node: see [operations.md](../guides/operations.md).',
     },
     ModelNotFound: {
       conditions: ['ModelReady'],

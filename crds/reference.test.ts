@@ -28,7 +28,7 @@ const pump: Kind = {
     .meta(validations(rule('true', 'mode Off has no share'), rule('self == oldSelf', 'cannot be changed'))),
 }
 
-describe('field tables in docs/api.md', () => {
+describe('field tables in docs/reference/api.md', () => {
   it('list type, limits, default and description, and keep the surrounding text', () => {
     expect(withFields(PAGE, [pump]).split('\n')).toEqual([
       'Above.',
@@ -59,7 +59,7 @@ describe('field tables in docs/api.md', () => {
   })
 
   it('are up to date with the schemas and reasons', () => {
-    const page = readFileSync(new URL('../docs/api.md', import.meta.url), 'utf8')
+    const page = readFileSync(new URL('../docs/reference/api.md', import.meta.url), 'utf8')
     expect(withReasons(withFields(page, KINDS), REASONS)).toBe(page)
   })
 

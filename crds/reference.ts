@@ -1,4 +1,4 @@
-// Generates the tables in docs/api.md: every CRD field (type, limits, default, description) and every condition reason.
+// Generates the tables in docs/reference/api.md: every CRD field (type, limits, default, description) and every condition reason.
 // The text around the tables is maintained separately.
 import { openApiSchema, type Kind } from './definition.ts'
 import type { Row } from './reasons.ts'
@@ -141,7 +141,7 @@ function formatDefault({ default: value }: Field): string {
   return json === '{}' ? '' : `\`${json}\``
 }
 
-/** Strips the default, which has its own column, and references to docs/api.md itself. */
+/** Strips the default, which has its own column, and references to docs/reference/api.md itself. */
 function formatDescription({ description = '', default: value }: Field): string {
   const text = description.replace(` Default: ${String(value)}.`, '').replace(/; docs\/api\.md [^.]*\./, '.')
   return escapeCell(text).replaceAll('*', '\\*')

@@ -14,7 +14,7 @@ interface Manifest {
 }
 
 const readExamples = (): Manifest[] => {
-  const page = readFileSync(new URL('../docs/api.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../docs/reference/api.md', import.meta.url), 'utf8')
   const blocks = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)].map(
     ([, yaml]) => parse(yaml ?? '') as Manifest,
   )
@@ -74,7 +74,7 @@ describe('data set hostPath', () => {
   )
 })
 
-describe('docs/api.md', () => {
+describe('docs/reference/api.md', () => {
   const shapes = {
     FederatedRound: FederatedRoundSpec,
     EdgeModel: EdgeModelSpec,

@@ -1,4 +1,4 @@
-// Checks that the lists of reasons in docs/api.md match the code.
+// Checks that the lists of reasons in docs/reference/api.md match the code.
 import { readFileSync } from 'node:fs'
 
 import { describe, expect, it } from 'vitest'
@@ -6,9 +6,9 @@ import { describe, expect, it } from 'vitest'
 import { REJECTION_REASONS } from './server/store/rejections.ts'
 import { FAILURE_REASONS } from '#federation/wire/training-failures.ts'
 
-const page = readFileSync(new URL('../docs/api.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../docs/reference/api.md', import.meta.url), 'utf8')
 
-describe('docs/api.md', () => {
+describe('docs/reference/api.md', () => {
   it.each([
     { part: 'Reasons of a training pod', reasons: FAILURE_REASONS },
     { part: 'Reasons of an agent', reasons: REJECTION_REASONS },

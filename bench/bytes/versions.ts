@@ -1,4 +1,4 @@
-// Measures the download size of a new version on a node that has the previous one, for the table in docs/rollouts.md.
+// Measures the download size of a new version on a node that has the previous one, for the table in docs/guides/rollouts.md.
 // Uses the published .onnx files of three model families trained on digits, and verifies each file rebuilt from its
 // delta.
 // node bench/bytes/versions.ts

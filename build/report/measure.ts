@@ -18,7 +18,7 @@ import { describeMachine, readVersions } from './environment.ts'
 import { renderBarChart, lines } from './svg.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
-const DOCS = join(ROOT, 'docs')
+const DOCS = join(ROOT, 'docs', 'reference')
 
 /** @param packages the packages whose versions the page lists */
 export function measurePage(page: Page, packages: readonly string[]): void {

@@ -64,6 +64,6 @@ it('fails with a remedy if the campaign requires a GPU and none is available', a
   const { run } = start('GPU', NO_DRIVER, { completion: { minUpdates: 2, maxAttempts: 1 } })
   expect(await run.ended, run.errors).toBe(1)
   expect(run.output).toMatch(
-    /GpuUnusable: training.device is GPU, but .*\(docs\/gpu.md\); set it to Auto to fall back to the CPU/,
+    /GpuUnusable: training.device is GPU, but .*\(docs\/guides\/gpu.md\); set it to Auto to fall back to the CPU/,
   )
 })

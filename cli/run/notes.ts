@@ -3,7 +3,7 @@ import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 
 export const CLUSTER_DIFFERENCES = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.
-Not tested locally: scheduling, image pulls, memory limits, Pod Security, leader election, network links (docs/local.md).`
+Not tested locally: scheduling, image pulls, memory limits, Pod Security, leader election, network links (docs/guides/local.md).`
 
 /** Above this number of devices, the estimated memory use is printed. */
 const MANY_DEVICES = 16
@@ -26,6 +26,6 @@ export function formatClusterCommands({ path, manifests, models }: CampaignFolde
     const namespace = metadata.namespace === 'default' ? '' : ` --namespace=${metadata.namespace ?? ''}`
     return [`kubectl create configmap ${name}${namespace} --from-file=${key}=${path}/${key}`]
   })
-  const install = 'helm install tributary (docs/install.md)'
+  const install = 'helm install tributary (docs/guides/install.md)'
   return `On a cluster: ${[install, ...files, `kubectl apply -f ${manifests}`].join('; ')}`
 }

@@ -71,7 +71,7 @@ export const Condition = z.object({
     .string()
     .min(1)
     .max(1024)
-    .describe('Reason of the last transition, in CamelCase; docs/api.md lists them.'),
+    .describe('Reason of the last transition, in CamelCase; docs/reference/api.md lists them.'),
   message: z.string().max(32768).describe('Human-readable details.'),
 })
 export type Condition = z.infer<typeof Condition>

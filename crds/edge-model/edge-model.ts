@@ -86,7 +86,7 @@ const AgentAttention = z.object({
   reason: z
     .string()
     .max(64)
-    .describe('Why the node is not counted as updated; docs/api.md lists the reasons.'),
+    .describe('Why the node is not counted as updated; docs/reference/api.md lists the reasons.'),
   message: z.string().max(512).describe('Human-readable details.'),
 })
 
@@ -123,7 +123,7 @@ export const EdgeModelStatus = z
     history: HistoryStatus.optional(),
     rollout: RolloutStatus.optional(),
     retraining: RetrainingStatus.optional(),
-    conditions: Conditions.optional().describe('Conditions; docs/api.md lists the types and reasons.'),
+    conditions: Conditions.optional().describe('Conditions; docs/reference/api.md lists the types and reasons.'),
   })
   .describe('Observed state.')
 export type EdgeModelStatus = z.output<typeof EdgeModelStatus>

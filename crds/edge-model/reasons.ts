@@ -13,7 +13,7 @@ export const MODEL_REASONS = {
   HubDataLost: {
     conditions: ['Admitted', 'RolledOut'],
     meaning:
-      'The hub lacks a version that the status or a node has. Nodes keep serving and upload it. If none can, see [backup.md](backup.md).',
+      'The hub lacks a version that the status or a node has. Nodes keep serving and upload it. If none can, see [backup.md](../guides/backup.md).',
   },
   AdoptionRequired: {
     conditions: ['Admitted', 'RolledOut'],
@@ -31,7 +31,7 @@ export const MODEL_REASONS = {
   },
   HubUnreachable: {
     conditions: ['Admitted', 'RolledOut', 'Published', 'Drifted'],
-    meaning: 'The hub does not respond: see [operations.md](operations.md).',
+    meaning: 'The hub does not respond: see [operations.md](../guides/operations.md).',
   },
   HubOutdated: {
     conditions: ['RolledOut', 'Published'],
@@ -46,7 +46,7 @@ export const MODEL_REASONS = {
   CanariesLost: {
     conditions: ['RolledOut'],
     meaning:
-      'Nodes disconnected soon after they received the version, which may be the cause. The step waits for them. To continue, [abort or promote](rollouts.md#abort-reject-retry-and-promote) it.',
+      'Nodes disconnected soon after they received the version, which may be the cause. The step waits for them. To continue, [abort or promote](../guides/rollouts.md#abort-reject-retry-and-promote) it.',
   },
   Soaking: {
     conditions: ['RolledOut'],
@@ -59,7 +59,7 @@ export const MODEL_REASONS = {
   WaitingForWindow: { conditions: ['RolledOut'], meaning: 'Nodes switch when the next window opens.' },
   AwaitingConfirmation: {
     conditions: ['RolledOut'],
-    meaning: 'Nodes wait for a [local confirmation](edge.md#the-owners-word) of the version.',
+    meaning: 'Nodes wait for a [local confirmation](../guides/edge.md#the-owners-word) of the version.',
   },
   AwaitingPin: {
     conditions: ['RolledOut'],
@@ -144,7 +144,7 @@ export const MODEL_REASONS = {
   CredentialsMissing: {
     conditions: ['Published'],
     meaning:
-      'The installation has no credentials for the server: see [publishing](rollouts.md#copies-in-a-registry-or-bucket). The message names the Secret to fix.',
+      'The installation has no credentials for the server: see [publishing](../guides/rollouts.md#copies-in-a-registry-or-bucket). The message names the Secret to fix.',
   },
   PublishDenied: {
     conditions: ['Published'],

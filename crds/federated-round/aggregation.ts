@@ -28,7 +28,7 @@ export const Aggregation = z
       })
       .meta(validations(...memberRules(STRATEGIES, inOrder)))
       .prefault({})
-      .describe('Aggregation strategy; docs/api.md explains how to choose one.'),
+      .describe('Aggregation strategy; docs/reference/api.md explains how to choose one.'),
   })
   .prefault({})
   .describe('How updates are merged. Immutable.')

@@ -33,7 +33,7 @@ const RoundSummary = z.object({
 
 const AttentionNeeded = z.object({
   node: z.string().max(253).describe('Name of the node.'),
-  reason: z.string().max(64).describe('Why it needs attention, in CamelCase; docs/api.md lists the reasons.'),
+  reason: z.string().max(64).describe('Why it needs attention, in CamelCase; docs/reference/api.md lists the reasons.'),
   message: z.string().max(512).describe('Human-readable details.'),
 })
 
@@ -52,7 +52,7 @@ const ZoneStatus = z.object({
   state: z
     .string()
     .max(64)
-    .describe('State of the edge controller, in CamelCase; docs/api.md lists the states.'),
+    .describe('State of the edge controller, in CamelCase; docs/reference/api.md lists the states.'),
   node: z.string().max(253).describe('Node that runs the controller; empty if there is none.'),
   pod: z.string().max(253).describe("The controller's pod; empty if there is none."),
   podUid: z
@@ -172,7 +172,7 @@ export const FederatedRoundStatus = z
       .describe(
         'Nodes that sent a different update after one was accepted, newest first, at most once per round.',
       ),
-    conditions: Conditions.optional().describe('Conditions; docs/api.md lists the types and reasons.'),
+    conditions: Conditions.optional().describe('Conditions; docs/reference/api.md lists the types and reasons.'),
   })
   .describe('Observed state.')
 export type FederatedRoundStatus = z.output<typeof FederatedRoundStatus>

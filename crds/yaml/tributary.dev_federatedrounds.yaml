@@ -792,7 +792,7 @@ spec:
                   type: object
                   properties:
                     strategy:
-                      description: Aggregation strategy; docs/api.md explains how to choose one.
+                      description: Aggregation strategy; docs/reference/api.md explains how to choose one.
                       default: {}
                       type: object
                       properties:
@@ -2054,7 +2054,7 @@ spec:
                       reason:
                         type: string
                         maxLength: 64
-                        description: Why it needs attention, in CamelCase; docs/api.md lists the reasons.
+                        description: Why it needs attention, in CamelCase; docs/reference/api.md lists the reasons.
                       message:
                         type: string
                         maxLength: 512
@@ -2139,7 +2139,7 @@ spec:
                       minimum: 0
                       description: Samples built from these rows, including held-out ones.
                     skipped:
-                      description: Skipped lines, rows, samples and files, by reason. docs/data.md lists the reasons.
+                      description: Skipped lines, rows, samples and files, by reason. docs/guides/data.md lists the reasons.
                       type: object
                       additionalProperties:
                         type: integer
@@ -2250,7 +2250,7 @@ spec:
                       state:
                         type: string
                         maxLength: 64
-                        description: State of the edge controller, in CamelCase; docs/api.md lists the states.
+                        description: State of the edge controller, in CamelCase; docs/reference/api.md lists the states.
                       node:
                         type: string
                         maxLength: 253
@@ -2323,7 +2323,7 @@ spec:
                       - acceptedDigest
                       - refusedDigest
                 conditions:
-                  description: Conditions; docs/api.md lists the types and reasons.
+                  description: Conditions; docs/reference/api.md lists the types and reasons.
                   maxItems: 16
                   type: array
                   items:
@@ -2352,7 +2352,7 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 1024
-                        description: Reason of the last transition, in CamelCase; docs/api.md lists them.
+                        description: Reason of the last transition, in CamelCase; docs/reference/api.md lists them.
                       message:
                         type: string
                         maxLength: 32768

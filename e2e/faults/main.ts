@@ -1,4 +1,4 @@
-// `make faults`: runs the fault-injection suites and writes docs/reliability.md. Options: build/report/measure.ts.
+// `make faults`: runs the fault-injection suites and writes docs/reference/reliability.md. Options: build/report/measure.ts.
 import { measurePage } from '#build/report/measure.ts'
 import { RELIABILITY } from './reliability.ts'
 

@@ -1,4 +1,4 @@
-// The description of each fault suite in docs/reliability.md.
+// The description of each fault suite in docs/reference/reliability.md.
 import type { Page } from '#build/report/page.ts'
 
 export const RELIABILITY: Page = {
@@ -46,7 +46,7 @@ export const RELIABILITY: Page = {
     restores: {
       text:
         'The hub loses its volume or gets an older one, objects return with new UIDs, and the cluster is replaced, with the commands of ' +
-        '[backup.md](backup.md). Every agent gets inference requests throughout. A response is wrong if its version is older than ' +
+        '[backup.md](../guides/backup.md). Every agent gets inference requests throughout. A response is wrong if its version is older than ' +
         'an earlier one from that node, or if the same version predicted something else before.',
     },
     transfers: {

@@ -1,4 +1,4 @@
-// Runs the command blocks of docs/backup.md verbatim, so that the page cannot drift from what works.
+// Runs the command blocks of docs/guides/backup.md verbatim, so that the page cannot drift from what works.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -24,7 +24,7 @@ type Section = (typeof SECTIONS)[number]
 
 /** The `sh` blocks of the page, by heading. */
 export async function readCommands(): Promise<Map<string, string>> {
-  const page = await readFile(path.join(checkoutFolder, 'docs', 'backup.md'), 'utf8')
+  const page = await readFile(path.join(checkoutFolder, 'docs', 'guides', 'backup.md'), 'utf8')
   const sections = page.split(/^## /m).map((text): [string, string] => {
     const blocks = [...text.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block]) => block)
     return [text.slice(0, text.indexOf('\n')), blocks.join('')]

@@ -189,7 +189,7 @@ describe('a campaign with random kills', () => {
   })
 })
 
-describe('the commands of docs/backup.md', () => {
+describe('the commands of docs/guides/backup.md', () => {
   it('restore the volume and objects while every request is served by the trained version', () =>
     withNamespace('e2e-restore', async (ref) => {
       const result = await loseVolumeThenObjects(cluster, ref)

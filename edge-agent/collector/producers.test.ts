@@ -1,4 +1,4 @@
-// Tests the sensor settings in docs/devices.md against traffic reconstructed from each system's docs and source code.
+// Tests the sensor settings in docs/guides/devices.md against traffic reconstructed from each system's docs and source code.
 import { readFileSync } from 'node:fs'
 
 import { expect, it } from 'vitest'
@@ -12,7 +12,7 @@ import { ARRIVED, toPayloadBytes, createRecordingReader, makeSensor } from './te
 import { rawSparkplugPayload, sparkplugPayload } from './testing/sparkplug.ts'
 import { parseTopicTemplate } from './topic.ts'
 
-const PAGE = readFileSync(new URL('../../docs/devices.md', import.meta.url), 'utf8')
+const PAGE = readFileSync(new URL('../../docs/guides/devices.md', import.meta.url), 'utf8')
 const MEASURED = ARRIVED - 7000
 const ISO = new Date(MEASURED).toISOString()
 

@@ -1,4 +1,4 @@
-// Protocol names and limits shared by clients and servers. See docs/protocol.md.
+// Protocol names and limits shared by clients and servers. See docs/reference/protocol.md.
 
 /** Audience of the projected service-account tokens that identify pods to the hub. */
 export const TOKEN_AUDIENCE = 'tributary-hub'

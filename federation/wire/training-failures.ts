@@ -1,4 +1,4 @@
-// The complete list of failure reasons that a training pod reports, with their meanings. docs/api.md shows the same
+// The complete list of failure reasons that a training pod reports, with their meanings. docs/reference/api.md shows the same
 // list.
 import { isDiskUnusable } from '#lib/files/disk-errors.ts'
 

@@ -1,6 +1,6 @@
 /*
  * `make faults T=e2e/faults/restores`: destroys and restores the hub's volume, the objects and the whole cluster with
- * the commands in docs/backup.md, under inference load. A failed scenario aborts the run, since it breaks the cluster.
+ * the commands in docs/guides/backup.md, under inference load. A failed scenario aborts the run, since it breaks the cluster.
  */
 import { row, type Row } from '#build/report/rows.ts'
 import { deleteNamespace } from '#e2e/product/campaign-namespace.ts'

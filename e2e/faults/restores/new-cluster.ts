@@ -114,7 +114,7 @@ async function replaceCluster(
     ])
   }
   if (!cluster.provisionsVolumes) await createVolume(cluster)
-  // Step 2 in docs/backup.md. The new hub uses a PersistentVolumeClaim, so that both volume types are tested.
+  // Step 2 in docs/guides/backup.md. The new hub uses a PersistentVolumeClaim, so that both volume types are tested.
   const file = path.join(backup, 'values.yaml')
   const values = parse(await readFile(file, 'utf8')) as { hub: object }
   const hub = { ...values.hub, address: hubAddress(cluster), persistence: { type: 'PersistentVolumeClaim' } }

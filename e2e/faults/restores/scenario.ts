@@ -1,4 +1,4 @@
-// Shared by the restore scenarios. A scenario throws if the product does not behave as docs/backup.md describes.
+// Shared by the restore scenarios. A scenario throws if the product does not behave as docs/guides/backup.md describes.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { Condition } from '#crds/common/kubernetes.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'

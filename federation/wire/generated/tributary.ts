@@ -31,7 +31,7 @@ export const protobufFileName = "tributary.proto";
 
 /**
  * The gRPC API between Tributary's components. Bulk data (parameters, graphs, updates) is transferred as
- * content-addressed blobs over HTTP/1.1 on the same port (docs/protocol.md). Edge components and the operator open all
+ * content-addressed blobs over HTTP/1.1 on the same port (docs/reference/protocol.md). Edge components and the operator open all
  * streams. Messages are at most 4 MiB. A caller is identified by the bearer token in the call's metadata, never by a
  * field.
  */
@@ -261,7 +261,7 @@ export interface ColumnSummary {
 
 export interface ParticipantFailure {
   round: number;
-  /** CamelCase, from docs/api.md: DatasetUnreadable, DatasetMismatch, TrainingDiverged, ... */
+  /** CamelCase, from docs/reference/api.md: DatasetUnreadable, DatasetMismatch, TrainingDiverged, ... */
   reason: string;
   message: string;
 }

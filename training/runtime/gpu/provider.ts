@@ -21,13 +21,13 @@ export function gpuOptions(
 /** Returns why no GPU is usable, including the remedy, or undefined if one is. */
 export async function findGpuProblem(): Promise<string | undefined> {
   if (!listSupportedBackends().some(({ name }) => name === 'webgpu'))
-    return 'this ONNX Runtime has no WebGPU provider: use an image with one that has (docs/gpu.md)'
+    return 'this ONNX Runtime has no WebGPU provider: use an image with one that has (docs/guides/gpu.md)'
   try {
     const session = await InferenceSession.create(buildCopyGraph([[1]]), gpuOptions(1))
     await session.release()
     return undefined
   } catch {
-    return 'no Vulkan driver offers a GPU: give the pod one by resources and runtimeClassName (docs/gpu.md)'
+    return 'no Vulkan driver offers a GPU: give the pod one by resources and runtimeClassName (docs/guides/gpu.md)'
   }
 }
 

@@ -1047,7 +1047,7 @@ spec:
                     type: integer
                     minimum: 0
                 conditions:
-                  description: Conditions; docs/api.md lists the types and reasons.
+                  description: Conditions; docs/reference/api.md lists the types and reasons.
                   maxItems: 16
                   type: array
                   items:
@@ -1076,7 +1076,7 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 1024
-                        description: Reason of the last transition, in CamelCase; docs/api.md lists them.
+                        description: Reason of the last transition, in CamelCase; docs/reference/api.md lists them.
                       message:
                         type: string
                         maxLength: 32768

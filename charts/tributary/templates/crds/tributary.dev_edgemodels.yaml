@@ -907,7 +907,7 @@ spec:
                       reason:
                         type: string
                         maxLength: 64
-                        description: Why the node is not counted as updated; docs/api.md lists the reasons.
+                        description: Why the node is not counted as updated; docs/reference/api.md lists the reasons.
                       message:
                         type: string
                         maxLength: 512
@@ -1097,7 +1097,7 @@ spec:
                         - message
                   description: State of automatic retraining. Set only with spec.retraining.
                 conditions:
-                  description: Conditions; docs/api.md lists the types and reasons.
+                  description: Conditions; docs/reference/api.md lists the types and reasons.
                   maxItems: 16
                   type: array
                   items:
@@ -1126,7 +1126,7 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 1024
-                        description: Reason of the last transition, in CamelCase; docs/api.md lists them.
+                        description: Reason of the last transition, in CamelCase; docs/reference/api.md lists them.
                       message:
                         type: string
                         maxLength: 32768
