@@ -1,2 +1,5 @@
-// Keeps `node e2e/images/build.ts [ARCH]`, which the 0.1.0 README documents, working.
-import '#build/images/build.ts'
+// Keeps `node e2e/images/build.ts [ARCH]` working, which the README of 0.1.0 documents.
+import { fileURLToPath } from 'node:url'
+
+const script = fileURLToPath(import.meta.resolve('#build/images/build.ts'))
+process.execve?.(process.execPath, [process.execPath, script, ...process.argv.slice(2)])
