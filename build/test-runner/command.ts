@@ -14,8 +14,8 @@ const LOW_PRIORITY = ['nice', '-n', '5']
 
 /** Returns the exit code, or 1 if the command failed to start or was killed. */
 export function runCommand(argv: readonly string[], options: CommandOptions): Promise<number> {
-  const { limitMinutes, lowPriority: givesWay, onOutput } = options
-  const [command = '', ...commandLine] = givesWay ? [...LOW_PRIORITY, ...argv] : argv
+  const { limitMinutes, lowPriority, onOutput } = options
+  const [command = '', ...commandLine] = lowPriority ? [...LOW_PRIORITY, ...argv] : argv
   return new Promise((resolve) => {
     const output = onOutput ? 'pipe' : 'inherit'
     const child = spawn(command, commandLine, { stdio: ['ignore', output, output] })

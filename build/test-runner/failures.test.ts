@@ -1,57 +1,41 @@
-import { describe, expect, it } from 'vitest'
-import { formatFailures, extractFailures } from './failures.ts'
+import { spawnSync } from 'node:child_process'
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
 
-const test = (status: string, fullName: string, ...failureMessages: string[]): object => ({
-  status,
-  fullName,
-  failureMessages,
+import { checkoutFolder } from '../common/paths.ts'
+import { type Failure, formatFailures } from './failures.ts'
+
+const FAILING_TESTS = `
+it('passes', () => {})
+it.each(Array.from({ length: 12 }, (_, i) => i))('counts node %i', () => {
+  expect({ round: 1, wanted: 2 }).toEqual({ round: 1, wanted: 4 })
 })
+describe('a cluster', () => {
+  beforeAll(() => { throw new Error('no kubelet') })
+  it('trains', () => {})
+})
+it('leaks a rejection', async () => {
+  void Promise.reject(new Error('not awaited'))
+  await new Promise((resolve) => setImmediate(resolve))
+})`
 
-describe('failure summary', () => {
-  it('reports the relative path, test name and error without color codes', () => {
-    const report = {
-      testResults: [
-        {
-          name: '/home/ann/tributary/operator/hub/rounds.test.ts',
-          status: 'failed',
-          assertionResults: [
-            test('passed', 'rounds end'),
-            test(
-              'failed',
-              'rounds begin',
-              '\u001B[31mError: no hub\u001B[39m\n\n    at open (hub.ts:1:2)\n1\n2\n3',
-            ),
-          ],
-        },
-      ],
-    }
-    expect(extractFailures(report, '/home/ann/tributary')).toEqual([
-      {
-        test: 'operator/hub/rounds.test.ts: rounds begin',
-        reason: 'Error: no hub\n    at open (hub.ts:1:2)\n1\n2',
-      },
-    ])
-  })
+it('lists every failed test, hook, import and unhandled error of a vitest run', () => {
+  using dir = mkdtempDisposableSync(join(tmpdir(), 'tributary-failures-'))
+  writeFileSync(join(dir.path, 'a.test.js'), FAILING_TESTS)
+  writeFileSync(join(dir.path, 'b.test.js'), "throw new Error('cannot load')")
+  const file = join(dir.path, 'failures.json')
+  const reporter = [`--reporter=${join(import.meta.dirname, 'failures.ts')}`, `--outputFile.failures=${file}`]
+  const vitest = join(checkoutFolder, 'node_modules/vitest/vitest.mjs')
+  const { status } = spawnSync(process.execPath, [vitest, 'run', '--globals', ...reporter], { cwd: dir.path })
 
-  it('reports a file that failed to load or whose hook failed', () => {
-    const file = { name: '/a/b.test.ts', status: 'failed', message: 'no such module', assertionResults: [] }
-    expect(extractFailures({ testResults: [file] }, '/a')).toEqual([
-      { test: 'b.test.ts', reason: 'no such module' },
-    ])
-  })
-
-  it('is empty if the report is missing or all tests passed', () => {
-    const file = { name: '/a/b.test.ts', status: 'passed', assertionResults: [test('passed', 'adds')] }
-    expect(extractFailures(undefined, '/a')).toEqual([])
-    expect(extractFailures({ testResults: [file] }, '/a')).toEqual([])
-  })
-
-  it('shows at most ten failures', () => {
-    const failures = Array.from({ length: 12 }, (_, i) => ({ test: `test ${i}`, reason: 'no cluster' }))
-    const text = formatFailures(failures)
-    expect(text.split('\n').slice(0, 2)).toEqual(['test 0', '    no cluster'])
-    expect(text).toContain('test 9')
-    expect(text).not.toContain('test 10')
-    expect(text).toMatch(/and 2 more\n$/)
-  })
+  const text = formatFailures(JSON.parse(readFileSync(file, 'utf8')) as Failure[])
+  expect(status).toBe(1)
+  expect(text.match(/^a\.test\.js: counts node \d+$/gm)).toHaveLength(12)
+  expect(text).toContain('    -   "wanted": 4,\n    +   "wanted": 2,\n')
+  expect(text).toContain('a.test.js: a cluster\n    no kubelet\n')
+  expect(text).toContain('b.test.js\n    cannot load\n')
+  expect(text).toContain('unhandled error\n    not awaited\n')
+  expect(text).not.toContain('passes')
 })

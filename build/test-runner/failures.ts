@@ -1,68 +1,58 @@
-// Summarizes failed tests at the end of the output, because often only the tail of a long log is read or kept.
+// A vitest reporter that records every failure, so that a run can end with them: often only the tail of a long log is
+// kept. Unlike vitest's JSON report, it includes assertion diffs, failed hooks and unhandled errors.
+import { writeFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
-import { z } from 'zod'
+import type { Reporter, TestModule, Vitest } from 'vitest/node'
 
-/** A failed test and the first lines of its error. */
 export interface Failure {
   readonly test: string
   readonly reason: string
 }
 
-const REASON_LINES = 4
+interface ReportedError {
+  readonly message: string
+  readonly diff?: string | undefined
+}
+
+const REASON_LINES = 16
 const LINE_LENGTH = 200
-/** Further failures usually share a cause, and would push the totals off the screen. */
-const MAX_SHOWN = 10
 
-/** The fields of vitest's JSON report that describe failures. */
-const Report = z.object({
-  testResults: z.array(
-    z.object({
-      name: z.string(),
-      status: z.string(),
-      message: z.string().default(''),
-      assertionResults: z.array(
-        z.object({
-          status: z.string(),
-          fullName: z.string(),
-          failureMessages: z.array(z.string()).nullish(),
-        }),
-      ),
-    }),
-  ),
-})
+/** Writes the failures as JSON to the file given by `--outputFile.failures`. */
+export default class FailureReporter implements Reporter {
+  #file = ''
 
-/** Returns the failed tests, and files that failed outside any test. Empty if the report is missing. */
-export function extractFailures(report: unknown, folder: string): Failure[] {
-  const files = Report.safeParse(report)
-  return files.success ? files.data.testResults.flatMap((file) => extractFileFailures(file, folder)) : []
+  onInit({ config }: Vitest): void {
+    this.#file = (config.outputFile as { failures: string }).failures
+  }
+
+  onTestRunEnd(modules: readonly TestModule[], unhandled: readonly ReportedError[]): void {
+    const failures = [...modules.flatMap(listFailures), ...toFailures('unhandled error', unhandled)]
+    writeFileSync(this.#file, JSON.stringify(failures))
+  }
 }
 
-function extractFileFailures(file: z.infer<typeof Report>['testResults'][number], folder: string): Failure[] {
-  const name = file.name.replace(`${folder}/`, '')
-  const tests = file.assertionResults
-    .filter(({ status }) => status === 'failed')
-    .map(({ fullName, failureMessages }) => ({
-      test: `${name}: ${fullName}`,
-      reason: truncateMessage((failureMessages ?? []).join('\n')),
-    }))
-  if (tests.length > 0 || file.status !== 'failed') return tests
-  return [{ test: name, reason: truncateMessage(file.message) }]
+function listFailures(module: TestModule): Failure[] {
+  const { relativeModuleId: file, children } = module
+  return [
+    ...toFailures(file, module.errors()),
+    ...[...children.allSuites()].flatMap((suite) => toFailures(`${file}: ${suite.fullName}`, suite.errors())),
+    ...[...children.allTests('failed')].flatMap((test) =>
+      toFailures(`${file}: ${test.fullName}`, test.result().errors ?? []),
+    ),
+  ]
 }
 
-function truncateMessage(message: string): string {
-  return stripVTControlCharacters(message)
-    .split('\n')
-    .filter((line) => line.trim() !== '')
-    .slice(0, REASON_LINES)
-    .map((line) => line.slice(0, LINE_LENGTH))
-    .join('\n')
+function toFailures(test: string, errors: readonly ReportedError[]): Failure[] {
+  return errors.map(({ message, diff = '' }) => {
+    // Unchanged lines of a diff would crowd out the ones that matter.
+    const changes = stripVTControlCharacters(diff).match(/^[-+].*/gm) ?? []
+    const lines = [...stripVTControlCharacters(message).split('\n').filter(Boolean), ...changes]
+    const shown = lines.slice(0, REASON_LINES).map((line) => line.slice(0, LINE_LENGTH))
+    return { test, reason: shown.join('\n') }
+  })
 }
 
 /** Formats each failure with its error indented below it. */
 export function formatFailures(failures: readonly Failure[]): string {
-  const lines = failures
-    .slice(0, MAX_SHOWN)
-    .flatMap(({ test, reason }) => [test, ...reason.split('\n').map((line) => `    ${line}`)])
-  const left = failures.length - MAX_SHOWN
-  return [...lines, ...(left > 0 ? [`and ${left} more`] : [])].map((line) => `${line}\n`).join('')
+  return failures.map(({ test, reason }) => `${test}\n${reason.replace(/^/gm, '    ')}\n`).join('')
 }

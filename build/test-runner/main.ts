@@ -13,7 +13,7 @@ import {
   SUITES,
   type VitestSuite,
 } from './suites.ts'
-import { formatFailures, extractFailures, type Failure } from './failures.ts'
+import { formatFailures, type Failure } from './failures.ts'
 import { formatSlowest, extractDurations, type TimedTest } from './slowest.ts'
 import { add, exitCode, EMPTY_TALLY, ONE_FAILURE, formatTally, tallyReport, type Tally } from './tally.ts'
 
@@ -105,7 +105,8 @@ async function runChecks({ lowPriority, onOutput }: RunMode): Promise<SuiteResul
       const verdict = `${check}: ${code === 0 ? 'passed' : 'FAILED'}\n`
       print(onOutput, Buffer.concat([Buffer.from(title(`make ${check}`)), ...chunks, Buffer.from(verdict)]))
       tally = add(tally, code === 0 ? { ...EMPTY_TALLY, passed: 1 } : ONE_FAILURE)
-      if (code !== 0) failures.push({ test: `make ${check}`, reason: 'see the output above' })
+      const lastLines = Buffer.concat(chunks).toString().trim().split('\n').slice(-12).join('\n')
+      if (code !== 0) failures.push({ test: `make ${check}`, reason: lastLines })
     }
   }
   await Promise.all(Array.from({ length: availableParallelism() }, work))
@@ -123,19 +124,17 @@ async function runVitest({ name, prepare, limitMinutes }: VitestSuite, mode: Run
     }
   }
   print(mode.onOutput, title(`${name} tests`))
-  const file = `${RESULTS}/${name}.json`
-  rmSync(file, { force: true })
+  const [file, failuresFile] = [`${RESULTS}/${name}.json`, `${RESULTS}/${name}-failures.json`]
+  for (const stale of [file, failuresFile]) rmSync(stale, { force: true })
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${file}`]
+  reporters.push(`--reporter=${import.meta.dirname}/failures.ts`, `--outputFile.failures=${failuresFile}`)
   const chosen = values.path === undefined ? [] : ['--passWithNoTests', values.path]
   const argv = ['vitest', 'run', `--project=${name}`, ...reporters, ...chosen]
   const code = await runCommand(argv, { ...mode, limitMinutes })
   const result = readReport(file)
-  const folder = process.cwd()
-  return {
-    tally: tallyReport(result, code),
-    failures: extractFailures(result, folder),
-    times: extractDurations(result, folder),
-  }
+  const crash = { test: `${name} suite`, reason: 'vitest crashed or timed out before it wrote a report' }
+  const failures = (readReport(failuresFile) as Failure[] | undefined) ?? [crash]
+  return { tally: tallyReport(result, code), failures, times: extractDurations(result, process.cwd()) }
 }
 
 function readReport(file: string): unknown {
