@@ -8,6 +8,7 @@ import { z } from 'zod'
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 const authority = z.string().refine(isCertificate, "expected the X.509 certificate of the hub's CA, in PEM")
 
@@ -18,7 +19,7 @@ export const HubSettings = z.object({
     try {
       return parseHubAddress(value)
     } catch (error) {
-      context.addIssue({ code: 'custom', message: error instanceof Error ? error.message : String(error) })
+      context.addIssue({ code: 'custom', message: getErrorMessage(error) })
       return z.NEVER
     }
   }),
@@ -141,7 +142,7 @@ export function readProxy(hub: { host: string; port: number }, environment: Envi
     const proxy = proxyFor(hub, environment)
     if (proxy === undefined || isIP(hub.host) !== 6) return proxy
   } catch (error) {
-    throw new SettingsError(`environment: ${error instanceof Error ? error.message : String(error)}`)
+    throw new SettingsError(`environment: ${getErrorMessage(error)}`)
   }
   // gRPC sends an IPv6 address to the proxy without brackets, which proxies cannot parse.
   throw new SettingsError(

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { destination, type Logger, pino } from 'pino'
 
 import { LOG_FORMAT } from '#lib/log.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { type HubEndpoint, formatHubAddress } from '#federation/wire/endpoint.ts'
 import { PodToken } from '#federation/wire/token.ts'
 
@@ -245,7 +246,7 @@ async function runOverrideCommand(
     const store = new ModelStore(join(stateFolder, 'models'))
     process.stdout.write(`${await applyOverride(store, { command, path, nowMs: now() })}\n`)
   } catch (error) {
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
+    process.stderr.write(`${getErrorMessage(error)}\n`)
     process.exitCode = 1
   }
 }

@@ -8,6 +8,7 @@ import type { Logger } from 'pino'
 
 import { SettingsError } from './environment.ts'
 import { describeDataFreeError } from '#lib/redact-errors.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 const EXIT_SETTINGS = 2
 /** 128 + SIGTERM. Nonzero, so that a training pod stopped by a reboot is restarted. */
@@ -79,8 +80,7 @@ function checkTerminationLog(path: string): void {
   try {
     writeFileSync(path, '')
   } catch (error) {
-    const problem = error instanceof Error ? error.message : String(error)
-    throw new SettingsError(`--termination-log ${path}: expected a writable file: ${problem}`)
+    throw new SettingsError(`--termination-log ${path}: expected a writable file: ${getErrorMessage(error)}`)
   }
 }
 

@@ -1,6 +1,7 @@
 // Describes errors without leaking data. An error's message may quote a row, a value or a path, none of which may leave
 // the node. Each function handles one class of errors and strips what their messages may quote.
 import { getSystemErrorMap } from 'node:util'
+import { getErrorMessage } from './errors.ts'
 
 /** For any error: returns only the system error code, or the error's type and source location. */
 export function redactError(error: unknown): string {
@@ -14,7 +15,7 @@ export function redactError(error: unknown): string {
 
 /** For errors that cannot involve the data set: returns the message, but omits the path of a system error. */
 export function describeDataFreeError(error: unknown): string {
-  return describeSystemError(error) ?? (error instanceof Error ? error.message : String(error))
+  return describeSystemError(error) ?? getErrorMessage(error)
 }
 
 function describeSystemError(error: unknown): string | undefined {
@@ -39,7 +40,7 @@ const NUMBER = /[+-]?\d[\d.]*(?:[eE][+-]?\d+)?/g
  * name, which comes from the model.
  */
 export function redactGraphError(error: unknown): string {
-  const text = error instanceof Error ? error.message : String(error)
+  const text = getErrorMessage(error)
   const operator = OPERATOR.exec(text)?.[0] ?? ''
   return operator + text.slice(operator.length).replaceAll(NUMBER, '…')
 }

@@ -10,6 +10,7 @@ import { diagnoseHub } from './runtime/system-pods.ts'
 import { createKubeClient } from './kube/client.ts'
 import type { Clock } from './kube/clock.ts'
 import { startHealthServer } from '#federation/coordinator/server/health.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { loadKubeConfig } from './kube/kube-config.ts'
 import { startLeaderElection } from './kube/lease.ts'
 import { createKubeMetrics } from './kube/metrics.ts'
@@ -117,7 +118,7 @@ async function runElection(
     onStarted: (leadership) => {
       leading = startControllers(options, watches.caches, leadership)
       leading.catch((error: unknown) => {
-        lost.resolve(error instanceof Error ? error.message : String(error))
+        lost.resolve(getErrorMessage(error))
       })
     },
     onLost: (reason) => {

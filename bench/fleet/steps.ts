@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Install } from '#e2e/faults/idle/install.ts'
 import { formatRow, row } from '#build/report/rows.ts'
 import type { Row } from '#build/report/rows.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 /** An upper bound. */
 export interface Goal {
@@ -26,7 +27,7 @@ export class Steps {
   async run(goals: readonly Goal[], work: () => Promise<Measurements>): Promise<void> {
     const over = new AbortController()
     const found = await Promise.race([work(), this.#rejectOnExit(over.signal)]).catch((error: unknown) =>
-      error instanceof Error ? error.message : String(error),
+      getErrorMessage(error),
     )
     over.abort()
     for (const [index, goal] of goals.entries()) {

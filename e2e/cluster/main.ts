@@ -8,6 +8,7 @@ import { createProgress } from '#build/common/progress.ts'
 import { attachCluster, chooseProvider } from './providers.ts'
 import { apiServerTools, kindTools, netnsTools } from '#build/tools/tool-list.ts'
 import { ensureTools } from '#build/tools/tools.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { defaultTopology } from './topology.ts'
 
 const progress = createProgress({
@@ -104,6 +105,6 @@ function clusterCommand(name: string, description: string): Command {
 try {
   await program.parseAsync()
 } catch (error) {
-  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
+  process.stderr.write(`${getErrorMessage(error)}\n`)
   process.exitCode = 1
 }

@@ -1,5 +1,6 @@
 // Polling with a timeout. The timeout error names the awaited condition and the last error.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { getErrorMessage } from '#lib/errors.ts'
 
 export interface WaitOptions {
   readonly what: string
@@ -18,7 +19,7 @@ export async function waitFor<T>(options: WaitOptions, attempt: () => Promise<T 
       const answer = await attempt()
       if (answer !== undefined) return answer
     } catch (error) {
-      lastError = error instanceof Error ? error.message : String(error)
+      lastError = getErrorMessage(error)
     }
     if (deadline.aborted) {
       const seconds = String(Math.round(options.timeoutMs / 1000))

@@ -15,6 +15,7 @@ import type { ExampleName, LabelledSample } from '#e2e/product/example.ts'
 import { predictClasses } from '#e2e/product/inference.ts'
 import { edgeNodes, namespaceManifest } from '#e2e/product/install.ts'
 import { clusterUp, productUp, step } from '#e2e/product/up.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { compare, showComparison } from '../../examples/compare.ts'
 import { openExample } from '../../examples/campaign.ts'
 import { plot, table } from '../../examples/plot.ts'
@@ -155,6 +156,6 @@ function print(text: string): void {
 try {
   await program.parseAsync()
 } catch (error) {
-  process.stderr.write(`\nThe demo failed: ${error instanceof Error ? error.message : String(error)}\n`)
+  process.stderr.write(`\nThe demo failed: ${getErrorMessage(error)}\n`)
   process.exitCode = 1
 }

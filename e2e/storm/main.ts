@@ -9,6 +9,7 @@ import { runWithKills, runBaseline } from '../product/kill-scenario.ts'
 import { copyDataToNodes } from '#e2e/product/example.ts'
 import { listOperatorWrites, restartEverything } from '#e2e/product/idle.ts'
 import { clusterUp, productUp } from '#e2e/product/up.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 const IDLE_MINUTES = 5
 
@@ -71,7 +72,7 @@ async function runCampaignWithKills(
       text: `${right ? 'digest matches' : `DIGEST MISMATCH ${digest}`}; killed ${killed.join(', ') || 'nothing'}`,
     }
   } catch (error) {
-    return { right: false, text: `FAILED: ${error instanceof Error ? error.message : String(error)}` }
+    return { right: false, text: `FAILED: ${getErrorMessage(error)}` }
   }
 }
 

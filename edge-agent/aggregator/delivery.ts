@@ -14,6 +14,7 @@ import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import { Backoff, type BackoffOptions } from '#lib/backoff.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { getErrorReason } from '#federation/wire/channel.ts'
 import type { IntermediateOffer, OfferAnswer } from '#federation/wire/generated/tributary.ts'
 import type { Sender } from '#federation/wire/transfer/http.ts'
@@ -121,7 +122,7 @@ export class Delivery {
   }
 
   #describeFailure({ number: round }: Round, error: unknown): Problem {
-    const message = error instanceof Error ? error.message : String(error)
+    const message = getErrorMessage(error)
     this.#context.logger.warn({ round, error: message }, 'failed to deliver round sum; retrying')
     const own = toRequestError(error, `the edge controller of ${this.#context.zone}`)
     if (own.kind === 'diskFull' || own.reason === CONTROLLER_KILLED)
@@ -287,7 +288,7 @@ function shouldReoffer(before: Delivered, { attempt }: Batch): boolean {
 /** Maps RoundClosed to the outcome `late`. Other errors are rethrown and retried. */
 function handleRoundClosed(error: unknown): DeliveryResult {
   if (getErrorReason(error) === 'RoundClosed') {
-    return { outcome: 'late', detail: error instanceof Error ? error.message : String(error) }
+    return { outcome: 'late', detail: getErrorMessage(error) }
   }
   throw error
 }

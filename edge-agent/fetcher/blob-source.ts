@@ -8,6 +8,7 @@ import { type HubEndpoint, controllerEndpoint } from '#federation/wire/endpoint.
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 /** Few retries per download, because the whole sync is retried later. */
 const HUB_ATTEMPTS = 3
@@ -134,7 +135,7 @@ export class BlobSource {
       signal.throwIfAborted()
       if (error instanceof DownloadError && error.reason === 'DiskUnusable') throw error
       connection.notBeforeMs = now() + mirrorTimeouts.pauseMs
-      const message = error instanceof Error ? error.message : String(error)
+      const message = getErrorMessage(error)
       log.warn(
         { digest: blob.digest, error: message },
         'download from edge controller failed; falling back to the hub',

@@ -1,6 +1,7 @@
 // Downloads missing blobs concurrently and installs each model as soon as its own blobs are complete, so that a slow
 // transfer does not block other models.
 import { sleep } from '#lib/backoff.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { DownloadError } from '#federation/wire/transfer/download.ts'
 
 import type { InstallerContext } from '../server/install/install-version.ts'
@@ -68,7 +69,7 @@ async function catchFailure(
     return undefined
   } catch (error) {
     const reason = error instanceof DownloadError ? error.reason : 'DownloadFailed'
-    return { reason, message: error instanceof Error ? error.message : String(error) }
+    return { reason, message: getErrorMessage(error) }
   }
 }
 

@@ -1,6 +1,7 @@
 // The Control calls whose messages grow with the fleet. States are sent as diffs; plans are streamed in chunks and
 // applied once complete.
 import { computeDigest } from '#lib/digest.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import {
   Change_Kind,
   Plan,
@@ -62,11 +63,7 @@ export class StateSync {
 
   async applyPlan(pieces: AsyncIterable<Piece>): Promise<void> {
     const bytes = await joinPieces(pieces).catch((error: unknown) => {
-      throw new RequestError(
-        'invalid',
-        'PlanIncomplete',
-        error instanceof Error ? error.message : String(error),
-      )
+      throw new RequestError('invalid', 'PlanIncomplete', getErrorMessage(error))
     })
     const { kind } = Plan.decode(bytes)
     if (!kind)

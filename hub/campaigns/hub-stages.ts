@@ -11,6 +11,7 @@ import {
 } from '#federation/coordinator/compiler.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { raceAbort } from '#lib/sleep.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { AttemptRecord, ResultRecord, StartRecord } from '#federation/coordinator/store/records.ts'
 import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
@@ -131,7 +132,7 @@ export class HubStages implements Stages {
       campaign.signal.throwIfAborted()
       if (isSystemError(error)) throw error
       this.#context.logger.warn({ err: error, campaign: campaign.uid }, 'failed to compile training graphs')
-      const message = error instanceof Error ? error.message : String(error)
+      const message = getErrorMessage(error)
       const reason = error instanceof ModelRejectedError ? error.reason : 'CompilerFailed'
       await campaign.locked(() => campaign.saveFailure({ reason, message }))
       return undefined

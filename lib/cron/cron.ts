@@ -2,6 +2,7 @@
 import { Cron } from 'croner'
 
 import { expandSchedule } from './fields.ts'
+import { getErrorMessage } from '../errors.ts'
 
 const EVERY = '@every '
 const UNIT_SECONDS = { h: 3600, m: 60, s: 1, ms: 1e-3, us: 1e-6, µs: 1e-6, ns: 1e-9 }
@@ -45,7 +46,6 @@ export function validateCronRule(rule: CronRule): string | undefined {
     nextRunAfter(rule, 0)
     return undefined
   } catch (error) {
-    const cause = error instanceof Error ? error.message : String(error)
-    return `schedule "${rule.schedule}" in time zone "${rule.timeZone}": ${cause}`
+    return `schedule "${rule.schedule}" in time zone "${rule.timeZone}": ${getErrorMessage(error)}`
   }
 }

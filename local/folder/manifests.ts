@@ -5,6 +5,7 @@ import { MAX_MANIFEST_BYTES, readManifests } from '#crds/validation/read.ts'
 import type { Fields } from '#crds/validation/schema.ts'
 import { profileWarnings } from '#crds/device-profile/warnings.ts'
 import { readBounded } from '#lib/files/bounded.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { escapeControlChars } from './escape.ts'
 
 export interface ValidatedFile {
@@ -25,7 +26,7 @@ export async function readAndValidate(file: string): Promise<ValidatedFile> {
   try {
     objects = readManifests(bytes)
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error)
+    const message = getErrorMessage(error)
     return { errors: [escapeControlChars(`${file}: ${message}`)], warnings: [], valid: [], others: [] }
   }
   const results = objects.filter(isTributaryManifest).map((manifest) => validate(manifest))

@@ -1,5 +1,5 @@
 // Turns a failed hub call into a value, so that reconcilers can observe an unreachable hub.
-import { errorMessage } from '#operator/kube/errors.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 /** The hub's response, or the error message if the call failed. */
 export type HubResult<T> = { kind: 'known'; state: T } | { kind: 'unreachable'; message: string }
@@ -8,6 +8,6 @@ export async function tryHubCall<T>(call: () => Promise<T>): Promise<HubResult<T
   try {
     return { kind: 'known', state: await call() }
   } catch (error) {
-    return { kind: 'unreachable', message: errorMessage(error) }
+    return { kind: 'unreachable', message: getErrorMessage(error) }
   }
 }

@@ -46,7 +46,3 @@ export class ApiError extends Error {
 export function isConflict(error: unknown): boolean {
   return error instanceof ApiError && error.isConflict
 }
-
-export function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
-}

@@ -3,10 +3,11 @@
 // retried a limited number of times, then counted and dropped.
 
 import { SerialQueue } from '#lib/serial-queue.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { createHash } from 'node:crypto'
 import type { KubeClient } from './api.ts'
 import type { Clock } from './clock.ts'
-import { ApiError, errorMessage } from './errors.ts'
+import { ApiError } from './errors.ts'
 import { formatMicroTime } from './lease-record.ts'
 import type { KubeMetrics } from './metrics.ts'
 import { events } from './resources.ts'
@@ -123,7 +124,7 @@ class Recorder implements EventRecorder {
       await writeOccurrence(this.#options.client, occurrence)
     } catch (error) {
       if (this.#shouldRetry(error, occurrence)) this.#requeue(key, occurrence)
-      else this.#drop(occurrence.event, errorMessage(error))
+      else this.#drop(occurrence.event, getErrorMessage(error))
     } finally {
       this.#startCooldown(key)
     }

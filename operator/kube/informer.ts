@@ -1,10 +1,10 @@
 // An informer: a watch that feeds a cache until it is stopped. The cache stores only what `transform` returns.
 
+import { getErrorMessage } from '#lib/errors.ts'
 import { Cache } from './cache.ts'
 import type { Transform, ReadonlyCache } from './cache.ts'
 import type { KubeClient, Selection } from './api.ts'
 import type { Clock } from './clock.ts'
-import { errorMessage } from './errors.ts'
 import type { KubeMetrics } from './metrics.ts'
 import { toKey } from './types.ts'
 import type { KubeObject, Logger, Random, ResourceType } from './types.ts'
@@ -90,7 +90,7 @@ function guardTransform<T extends KubeObject>(options: InformerOptions<T>): Tran
       const fields = {
         resource: options.type.plural,
         key: toKey(object.metadata),
-        message: errorMessage(error),
+        message: getErrorMessage(error),
       }
       options.log.error(fields, 'failed to transform object; not caching it')
       return undefined

@@ -5,10 +5,11 @@
 // unchanged for its duration. The write guard also checks the clocks, so a suspended process notices the loss at its
 // next write, before any timer fires.
 
+import { getErrorMessage } from '#lib/errors.ts'
 import type { KubeClient, WriteGuard } from './api.ts'
 import { sleep } from './clock.ts'
 import type { Clock } from './clock.ts'
-import { ApiError, isConflict, errorMessage } from './errors.ts'
+import { ApiError, isConflict } from './errors.ts'
 import { toAcquiredLease, getHolder, isHeldBy, toReleasedLease, toRenewedLease } from './lease-record.ts'
 import type { KubeMetrics } from './metrics.ts'
 import { leases } from './resources.ts'
@@ -118,7 +119,7 @@ class Election {
     try {
       if (await this.#acquireOrRenew()) this.#onRenewed(sentAt)
     } catch (error) {
-      const fields = { lease: this.#options.lease.name, role: this.#role, message: errorMessage(error) }
+      const fields = { lease: this.#options.lease.name, role: this.#role, message: getErrorMessage(error) }
       if (isConflict(error)) this.#options.log.debug(fields, 'lease update conflicted; retrying')
       else this.#options.log.warn(fields, 'failed to acquire or renew lease')
     }
@@ -176,7 +177,7 @@ class Election {
     try {
       this.#options.onStarted({ signal, assertHeld })
     } catch (error) {
-      this.#lose(`failed to start the leader: ${errorMessage(error)}`)
+      this.#lose(`failed to start the leader: ${getErrorMessage(error)}`)
     }
   }
 
@@ -231,7 +232,7 @@ class Election {
         await this.#client.replace(leases, toReleasedLease(current, clock.now()))
       }
     } catch (error) {
-      log.warn({ lease: ref.name, message: errorMessage(error) }, 'failed to release lease')
+      log.warn({ lease: ref.name, message: getErrorMessage(error) }, 'failed to release lease')
     }
   }
 }

@@ -5,7 +5,8 @@
 import * as http from 'node:http'
 import * as https from 'node:https'
 import type { KubeConfig } from '@kubernetes/client-node'
-import { ApiError, errorMessage } from './errors.ts'
+import { getErrorMessage } from '#lib/errors.ts'
+import { ApiError } from './errors.ts'
 
 export interface TransportRequest {
   method: string
@@ -173,7 +174,7 @@ function parseJson(body: Buffer, request: TransportRequest): unknown {
     throw new ApiError({
       status: 0,
       reason: 'MalformedResponse',
-      message: `${describeRequest(request)}: response is not JSON: ${errorMessage(error)}`,
+      message: `${describeRequest(request)}: response is not JSON: ${getErrorMessage(error)}`,
       cause: error,
     })
   }
@@ -238,6 +239,6 @@ function abortError(request: TransportRequest): ApiError {
 }
 
 function connectionError(request: TransportRequest, cause: unknown): ApiError {
-  const message = `${describeRequest(request)}: ${errorMessage(cause)}`
+  const message = `${describeRequest(request)}: ${getErrorMessage(cause)}`
   return new ApiError({ status: 0, reason: 'ConnectionFailed', message, cause })
 }

@@ -3,7 +3,8 @@
 // `next`, so a slow reader does not trigger it.
 
 import type { IncomingMessage } from 'node:http'
-import { ApiError, errorMessage } from './errors.ts'
+import { getErrorMessage } from '#lib/errors.ts'
+import { ApiError } from './errors.ts'
 import { LineSplitter } from './line-splitter.ts'
 import type { KubeObject } from './types.ts'
 
@@ -75,7 +76,7 @@ async function nextChunk(
 function watchError(error: unknown, signal: AbortSignal | undefined): ApiError {
   if (signal?.aborted) return new ApiError({ status: 0, reason: 'Aborted', message: 'watch: aborted' })
   if (error instanceof ApiError) return error
-  const message = `watch: ${errorMessage(error)}`
+  const message = `watch: ${getErrorMessage(error)}`
   return new ApiError({ status: 0, reason: 'ConnectionFailed', message, cause: error })
 }
 
@@ -94,7 +95,7 @@ function parseLine(line: Buffer): { type: string; object: object } {
   try {
     value = JSON.parse(line.toString('utf8'))
   } catch (error) {
-    throw malformedError(errorMessage(error))
+    throw malformedError(getErrorMessage(error))
   }
   const event = value as { type?: unknown; object?: unknown } | null
   if (typeof event?.type !== 'string' || typeof event.object !== 'object' || event.object === null) {

@@ -10,10 +10,11 @@
 // Resource versions are opaque: they are passed back to the server and never ordered.
 
 import { Backoff } from '#lib/backoff.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import type { ListPage } from './api.ts'
 import type { Clock } from './clock.ts'
 import { sleep } from './clock.ts'
-import { ApiError, errorMessage } from './errors.ts'
+import { ApiError } from './errors.ts'
 import { RelistSchedule } from './relist-schedule.ts'
 import type { RelistIntervals } from './relist-schedule.ts'
 import type { KubeObject, Random } from './types.ts'
@@ -174,7 +175,12 @@ function toEmptyState(pageSize: number): { phase: 'Empty'; pageSize: number } {
 
 function asApiError(error: unknown): ApiError {
   if (error instanceof ApiError) return error
-  return new ApiError({ status: 0, reason: 'ConnectionFailed', message: errorMessage(error), cause: error })
+  return new ApiError({
+    status: 0,
+    reason: 'ConnectionFailed',
+    message: getErrorMessage(error),
+    cause: error,
+  })
 }
 
 export interface WatchInterruption {

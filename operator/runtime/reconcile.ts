@@ -4,12 +4,13 @@ import type { StatusEvent } from './status-events.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { ensureStatus } from '../kube/apply.ts'
 import type { ReconcileResult } from '../kube/controller.ts'
-import { ApiError, isConflict, errorMessage } from '../kube/errors.ts'
+import { ApiError, isConflict } from '../kube/errors.ts'
 import type { EventRecorder } from '../kube/events.ts'
 import type { KubeObject, ObjectRef, ResourceType } from '../kube/types.ts'
 import { parseKey } from '../kube/types.ts'
 import type { ObjectIdentity } from './types.ts'
 import { forEachConcurrent } from '#lib/for-each-concurrent.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 export interface Outcome<Status, Action> {
   actions?: Action[]
@@ -60,7 +61,7 @@ export async function reconcile<Observation, Status extends object, Action>(
       await work()
       done += 1
     } catch (error) {
-      if (!isConflict(error)) recordFailure(reconciler, context, observation, errorMessage(error))
+      if (!isConflict(error)) recordFailure(reconciler, context, observation, getErrorMessage(error))
       if (!canContinue(error)) throw error
       failures.push(error)
     }

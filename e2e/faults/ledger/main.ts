@@ -6,6 +6,7 @@
  */
 import { parseArgs } from 'node:util'
 import { report, row } from '#build/report/rows.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { ZERO_COUNTS, type ChaosCounts, type ChaosResult, type ChaosSettings } from './counts.ts'
 import { runChaos } from './chaos-run.ts'
 
@@ -55,7 +56,7 @@ async function tryChaosRun(settings: ChaosSettings): Promise<ChaosResult> {
   try {
     return await runChaos(settings)
   } catch (error) {
-    const finding = `chaos run aborted: ${error instanceof Error ? error.message : String(error)}`
+    const finding = `chaos run aborted: ${getErrorMessage(error)}`
     return { findings: [{ round: 0, finding }], counts: ZERO_COUNTS }
   }
 }

@@ -1,4 +1,5 @@
 // Records golden runs and executes fault plans concurrently, one per lane.
+import { getErrorMessage } from '#lib/errors.ts'
 import type { TestEnv, Lane } from './test-env.ts'
 import { intersectTraces, formatPlan, generatePlans } from './plan.ts'
 import type { Plan, Trace } from './plan.ts'
@@ -107,7 +108,7 @@ function describeFailure(error: unknown, fixture: Fixture): string {
   const details = [...fixture.invariants.violations, ...fixture.errors.slice(-2)].map((each) =>
     each.slice(0, 400),
   )
-  return [error instanceof Error ? error.message : String(error), ...details].join('; ')
+  return [getErrorMessage(error), ...details].join('; ')
 }
 
 async function mapOverLanes<Work, Result>(

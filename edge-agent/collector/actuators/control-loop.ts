@@ -1,6 +1,7 @@
 // Runs inference on each new row and sends the result to its device. A device gets the fail-safe when predictions stop
 // for any reason (no rows, model or agent). Stale and undated rows are counted and ignored.
 import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 import type { Sensor } from '../configuration.ts'
 import type { Actuator } from './settings.ts'
@@ -297,7 +298,7 @@ export class ActuatorLoop {
       },
       (error: unknown) => {
         end('failed', clock())
-        const cause = error instanceof Error ? error.message : String(error)
+        const cause = getErrorMessage(error)
         this.#sendProblem = { reason: 'SourceUnreachable', message: `failed to send a command: ${cause}` }
       },
     )

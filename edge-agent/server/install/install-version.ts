@@ -4,6 +4,7 @@
 import { MAXIMUM_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { computeDigest } from '#lib/digest.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { type BlobReference, DownloadError } from '#federation/wire/transfer/download.ts'
 import type { Parent, SwitchRules } from '#federation/wire/generated/tributary.ts'
 import { MAXIMUM_BLOB_BYTES } from '#federation/wire/protocol.ts'
@@ -220,7 +221,7 @@ async function fetchBlob(
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof BlobPendingError) throw error
-    const message = error instanceof Error ? error.message : String(error)
+    const message = getErrorMessage(error)
     const disk = error instanceof DownloadError && error.reason === 'DiskUnusable'
     throw new ModelRejectedError(disk ? 'DiskUnusable' : 'DownloadFailed', message)
   }

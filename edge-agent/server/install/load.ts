@@ -4,6 +4,7 @@ import type { KeyObject } from 'node:crypto'
 import type { Logger } from 'pino'
 
 import { computeDigest } from '#lib/digest.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import type { BlobReference } from '#federation/wire/transfer/download.ts'
 
 import type { Catalog, ActiveModel } from './catalog.ts'
@@ -54,10 +55,7 @@ export async function mapLoadErrors<Outcome>(loading: Promise<Outcome>): Promise
     return await loading
   } catch (error) {
     if (error instanceof ModelRejectedError) throw error
-    throw new ModelRejectedError(
-      classifyLoadError(error),
-      error instanceof Error ? error.message : String(error),
-    )
+    throw new ModelRejectedError(classifyLoadError(error), getErrorMessage(error))
   }
 }
 

@@ -4,6 +4,7 @@
 import type { Logger } from 'pino'
 
 import { memoryLimit } from '#lib/process/memory.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 import type { InferenceStats } from './inference-stats.ts'
 import type { ActiveModel } from '../install/catalog.ts'
@@ -121,7 +122,7 @@ export class ShadowRunner {
       const sizes = `the shadow model needs ${formatMiB(needed)} of memory, but only ${formatMiB(left)} are free`
       throw new Error(`${sizes}; raise agent.resources.limits.memory`)
     } catch (error) {
-      const detail = error instanceof Error ? error.message : String(error)
+      const detail = getErrorMessage(error)
       log.warn({ namespace, name, version, detail }, 'failed to load shadow model; agreement is not measured')
       return undefined
     }

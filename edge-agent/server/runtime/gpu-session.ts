@@ -1,6 +1,7 @@
 // Moves a model to the GPU only if its output for a synthetic request matches the CPU's.
 import { gpuOptions, findGpuProblem } from '#training/runtime/gpu/provider.ts'
 import { InferenceSession } from '#training/onnx/onnx-runtime.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 /** Relative to the output's largest absolute value. */
 const TOLERANCE = 1e-3
@@ -19,7 +20,7 @@ export async function preferGpu(
     assertOutputsMatch(await onCpu.run(probe), await onGpu.run(probe))
   } catch (error) {
     await onGpu?.release()
-    return { session: onCpu, whyNoGpu: error instanceof Error ? error.message : String(error) }
+    return { session: onCpu, whyNoGpu: getErrorMessage(error) }
   }
   await onCpu.release()
   return { session: onGpu }

@@ -1,5 +1,6 @@
 // All reasons the agent can report for a desired version that is not loaded. docs/reference/api.md shows the same list.
 import { isDiskUnusable } from '#lib/files/disk-errors.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 export const REJECTION_REASONS = {
   DownloadFailed: 'The manifest or the model could not be downloaded from the hub. The agent retries.',
@@ -34,6 +35,6 @@ export class ModelRejectedError extends Error {
 
 export function toRejection(error: unknown): ModelRejectedError {
   if (error instanceof ModelRejectedError) return error
-  const message = error instanceof Error ? error.message : String(error)
+  const message = getErrorMessage(error)
   return new ModelRejectedError(isDiskUnusable(error) ? 'DiskUnusable' : 'InternalError', message)
 }

@@ -4,6 +4,7 @@
 import * as http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Registry } from 'prom-client'
+import { getErrorMessage } from '#lib/errors.ts'
 
 /** Returns undefined when healthy, otherwise a description of the problem. */
 export type HealthCheck = () => string | undefined
@@ -96,7 +97,7 @@ function runCheck(check: HealthCheck): string | undefined {
   try {
     return check()
   } catch (error) {
-    return error instanceof Error ? error.message : String(error)
+    return getErrorMessage(error)
   }
 }
 

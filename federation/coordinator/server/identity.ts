@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { RequestError } from '../errors.ts'
 import { ConcurrencyLimiter, type Limits } from './concurrency-limiter.ts'
 import type { Clock } from '#lib/clock.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 /** The subject of a token issued for the hub's audience. */
 export interface ReviewedIdentity {
@@ -92,7 +93,7 @@ export class Authenticator {
     try {
       return await this.#limiter.run(async () => this.#reviewWithTimeout(token))
     } catch (error) {
-      const cause = error instanceof Error ? error.message : String(error)
+      const cause = getErrorMessage(error)
       throw new RequestError('unavailable', 'TokenReviewFailed', `token review is unavailable: ${cause}`)
     }
   }

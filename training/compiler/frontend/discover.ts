@@ -5,6 +5,7 @@
  */
 import * as ort from '../../onnx/onnx-runtime.ts'
 
+import { getErrorMessage } from '#lib/errors.ts'
 import { findBatchAxes, withBatchSize } from '../../onnx/batch-axis.ts'
 import type { Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
@@ -256,7 +257,7 @@ const FAILED_NODE = /^.* running (\w+) node\. Name:'([^']*)' Status Message: (?:
 
 /** Formats an ONNX Runtime error without its C++ source location. */
 export function formatOrtError(error: unknown): string {
-  const message = error instanceof Error ? error.message : String(error)
+  const message = getErrorMessage(error)
   const text = message.replace(FAILED_NODE, 'node "$2" ($1): ').trim()
   return text.length > 500 ? `${text.slice(0, 200)} ... ${text.slice(-295)}` : text
 }

@@ -3,6 +3,7 @@
 import { type ClientSession, type OPCUAClient, SecurityPolicy, UserTokenType } from 'node-opcua-client'
 
 import { sleep } from '#lib/backoff.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 
 import type { Problem } from '../../problems.ts'
 import { type ClientOptions, choosePolicy, createClient, resetConnection } from './client.ts'
@@ -96,7 +97,7 @@ export abstract class OpcUaConnection extends ReconnectingClient<OpcUaOptions> {
 }
 
 export function getFirstLine(error: unknown): string {
-  return error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error)
+  return getErrorMessage(error).split('\n')[0] ?? ''
 }
 
 async function logIn(client: OPCUAClient, { username, password = '' }: Secret): Promise<ClientSession> {
