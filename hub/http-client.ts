@@ -2,19 +2,12 @@
 // and the proxy variables. Redirects are returned to the caller, never followed.
 import { lookup } from 'node:dns'
 import { once } from 'node:events'
-import {
-  type ClientRequest,
-  type IncomingHttpHeaders,
-  type IncomingMessage,
-  request as plainRequest,
-} from 'node:http'
-import { Agent, request } from 'node:https'
+import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { LookupFunction } from 'node:net'
 import { pipeline, Readable, type Writable } from 'node:stream'
-import { getCACertificates } from 'node:tls'
 import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib'
-import { exchange, readBounded, abortOnStall } from '#federation/wire/transfer/http.ts'
-import { proxyFor } from '#federation/wire/proxy.ts'
+import { exchange, abortOnStall } from '#federation/wire/transfer/http.ts'
+import { readStreamBounded } from '#lib/files/bounded.ts'
 import { denyLinkLocal } from './source-policy.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -67,7 +60,7 @@ export function createSend(environment: Environment): Send {
     const outgoing = openRequest(environment, url, { method, headers, signal })
     abortOnStall(outgoing, PACE)
     const incoming = await exchange(outgoing, body && (async () => body(outgoing)))
-    const responseBody = await readBounded(incoming, MAX_RESPONSE_BYTES)
+    const responseBody = await readStreamBounded(incoming, MAX_RESPONSE_BYTES)
     return { status: incoming.statusCode ?? 0, headers: incoming.headers, body: responseBody }
   }
 }

@@ -6,8 +6,7 @@ import { z } from 'zod'
 
 import { SerialQueue } from './serial-queue.ts'
 import { writeDurably } from './files/durable.ts'
-
-import { readRecord } from './read-record.ts'
+import { tryReadRecord } from './files/records.ts'
 
 const Epoch = z.int().min(0)
 
@@ -47,7 +46,7 @@ export class JsonFile<T> {
 
   /** Returns undefined if the file is missing or corrupt. */
   async read(): Promise<T | undefined> {
-    const value = await readRecord(join(this.#dir, this.#name), this.#schema)
+    const value = await tryReadRecord(join(this.#dir, this.#name), this.#schema)
     if (value !== undefined) this.#lastText = JSON.stringify(value)
     return value
   }

@@ -1,11 +1,11 @@
 // Persists the hub's newest plan before it is applied. A controller that restarts while the hub is unreachable uses it
 // to resume the campaign, verify tokens and serve cached blobs.
-import { readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { isMissing } from '#lib/files/disk-errors.ts'
+import { ignoreMissing } from '#lib/files/disk-errors.ts'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { writeFileDurably } from '#lib/files/records.ts'
+import { readFileBounded } from '#lib/files/bounded.ts'
 import { TierPlan } from '#federation/wire/generated/tributary.ts'
 import { MAXIMUM_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
 
@@ -23,7 +23,7 @@ export class PlanStore {
 
   static async open(dir: string): Promise<PlanStore> {
     const path = join(dir, FILE)
-    const bytes = await readBounded(path)
+    const bytes = await readFileBounded(path, MAXIMUM_MESSAGE_BYTES).catch(ignoreMissing)
     return new PlanStore(path, bytes && decode(bytes, path))
   }
 
@@ -46,17 +46,5 @@ function decode(bytes: Uint8Array, path: string): TierPlan {
     return TierPlan.decode(bytes)
   } catch (error) {
     throw new Error(`${path} is corrupt: remove it, and the hub will resend the plan`, { cause: error })
-  }
-}
-
-async function readBounded(path: string): Promise<Buffer | undefined> {
-  try {
-    const { size } = await stat(path)
-    if (size > MAXIMUM_MESSAGE_BYTES)
-      throw new Error(`${path} has ${size} bytes, which is too large for a plan`)
-    return await readFile(path)
-  } catch (error) {
-    if (isMissing(error)) return undefined
-    throw error
   }
 }

@@ -1,20 +1,38 @@
-/* Reads user-supplied paths with a size limit, and turns system errors into readable messages. */
-import { createReadStream } from 'node:fs'
-import { stat } from 'node:fs/promises'
+// Reads files and streams with a size limit in bytes, and turns system errors into readable messages.
+import { open } from 'node:fs/promises'
+import type { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 
 export class FileError extends Error {
   override readonly name = 'FileError'
 }
 
-/** @param limit in bytes */
-export async function readBounded(file: string, limit: number): Promise<Uint8Array> {
-  const { size } = await withFileErrors(file, 'read', () => stat(file))
-  if (size > limit) throw new FileError(`${file} has ${size} bytes; the limit is ${limit}`)
+/** Reads a stream into memory, and rejects as soon as it exceeds `maximum` bytes. */
+export async function readStreamBounded(stream: Readable, maximum: number): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  let size = 0
+  for await (const chunk of stream) {
+    size += (chunk as Buffer).length
+    if (size > maximum) throw new Error(`more than ${maximum} bytes`)
+    chunks.push(chunk as Buffer)
+  }
+  return Buffer.concat(chunks)
+}
+
+/** Throws a `FileError` if the file exceeds the limit. System errors keep their code. */
+export async function readFileBounded(path: string, limit: number): Promise<Buffer> {
+  await using file = await open(path)
+  const { size } = await file.stat()
+  if (size > limit) throw new FileError(`${path} has ${size} bytes; the limit is ${limit}`)
   // Devices and pipes report no size, so read one byte past the limit to detect oversized input.
-  const bytes = await withFileErrors(file, 'read', () => buffer(createReadStream(file, { end: limit })))
-  if (bytes.length > limit) throw new FileError(`${file} exceeds the limit of ${limit} bytes`)
+  const bytes = await (size > 0 ? file.readFile() : buffer(file.createReadStream({ end: limit })))
+  if (bytes.length > limit) throw new FileError(`${path} exceeds the limit of ${limit} bytes`)
   return bytes
+}
+
+/** Reads a user-supplied path. Every failure is a `FileError`. */
+export async function readBounded(path: string, limit: number): Promise<Uint8Array> {
+  return await withFileErrors(path, 'read', () => readFileBounded(path, limit))
 }
 
 const REASONS: Record<string, string> = {
@@ -34,6 +52,7 @@ export async function withFileErrors<Result>(
   try {
     return await work()
   } catch (error) {
+    if (error instanceof FileError) throw error
     const code = error instanceof Error && 'code' in error ? String(error.code) : String(error)
     throw new FileError(`cannot ${operation} ${file}: ${REASONS[code] ?? code}`)
   }

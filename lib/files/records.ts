@@ -1,16 +1,18 @@
 // Crash-safe JSON records and directories. A write goes to a temporary file, which is fsynced and renamed before the
 // directory is fsynced, so a file is either absent or complete. Temporary files have a reserved suffix and are removed
 // at the next startup.
-import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { z } from 'zod'
-import { isMissing } from './disk-errors.ts'
+import { isMissing, ignoreMissing } from './disk-errors.ts'
 import { fsyncPath, writeDurably } from './durable.ts'
 import { retryOnFullDisk } from './reclaim-space.ts'
+import { readFileBounded } from './bounded.ts'
 
 // Kubernetes names, UIDs and digests never contain a tilde. Plain ".tmp" could match a node named "edge.tmp".
 const TEMPORARY_SUFFIX = '.tmp~'
 const MAXIMUM_RECORD_BYTES = 16 * 1024 * 1024
+const MAXIMUM_SMALL_RECORD_BYTES = 256 * 1024
 let temporaryFiles = 0
 
 /** Returns a temporary file name that is unique within this process. */
@@ -46,10 +48,14 @@ export async function writeRecord(path: string, record: unknown): Promise<void> 
 }
 
 /** Reads a record, or returns undefined if the file is missing. Throws with file and field if it is invalid. */
-export async function readRecord<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
-  const text = await readIfPresent(path)
-  if (text === undefined) return undefined
-  const result = schema.safeParse(parseJson(text, path))
+export async function readRecord<T>(
+  path: string,
+  schema: z.ZodType<T>,
+  maxBytes = MAXIMUM_RECORD_BYTES,
+): Promise<T | undefined> {
+  const bytes = await readFileBounded(path, maxBytes).catch(ignoreMissing)
+  if (bytes === undefined) return undefined
+  const result = schema.safeParse(parseJson(bytes.toString(), path))
   if (result.success) return result.data
   // Do not report a record from a newer release as damaged, even if other fields fail to parse.
   const newer = result.error.issues.find(
@@ -60,23 +66,16 @@ export async function readRecord<T>(path: string, schema: z.ZodType<T>): Promise
   throw new Error(`${path} is damaged: ${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`)
 }
 
+/** Reads a small record that is safe to lose. A missing, oversized or corrupt file reads as undefined. */
+export async function tryReadRecord<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  return await readRecord(path, schema, MAXIMUM_SMALL_RECORD_BYTES).catch(() => undefined)
+}
+
 function parseJson(text: string, path: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
     throw new Error(`${path} is damaged: it is not JSON`)
-  }
-}
-
-async function readIfPresent(path: string): Promise<string | undefined> {
-  try {
-    const { size } = await stat(path)
-    if (size > MAXIMUM_RECORD_BYTES)
-      throw new Error(`${path} has ${size} bytes, which is too large for a record`)
-    return await readFile(path, 'utf8')
-  } catch (error) {
-    if (isMissing(error)) return undefined
-    throw error
   }
 }
 

@@ -4,8 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 import { z } from 'zod'
 
-import { readBounded } from '#federation/wire/transfer/http.ts'
-
+import { readStreamBounded } from '#lib/files/bounded.ts'
 import type { RequestTensor } from '../../server/http/inference-request.ts'
 import type { ProblemReason, Problem } from '../problems.ts'
 import { AgentAccessError, AgentConnection, type AgentProtection } from './agent-connection.ts'
@@ -109,7 +108,7 @@ export class AgentClient {
     { body, signal }: { body?: string; signal: AbortSignal },
   ) {
     const response = await this.#connection.send(path, body, signal)
-    const text = await readBounded(response, MAX_RESPONSE_BYTES)
+    const text = await readStreamBounded(response, MAX_RESPONSE_BYTES)
     if (response.statusCode === 200) return JSON.parse(text.toString()) as unknown
     if (response.statusCode === 404) throw this.#unreachable(`has not loaded ${request.model}`)
     if (response.statusCode !== 400 && response.statusCode !== 413)

@@ -6,8 +6,8 @@ import { join } from 'node:path'
 
 import type { Logger } from 'pino'
 
+import { readFileBounded } from '#lib/files/bounded.ts'
 import { SettingsError } from '../../environment.ts'
-import { readBounded } from '../store/store.ts'
 
 const SCOPES = ['inference', 'feedback'] as const
 export type Scope = (typeof SCOPES)[number]
@@ -58,7 +58,7 @@ export class BearerTokens {
   async #read(scope: Scope): Promise<void> {
     let text: string
     try {
-      text = Buffer.from(await readBounded(join(this.#dir, scope), MAXIMUM_FILE_BYTES)).toString()
+      text = Buffer.from(await readFileBounded(join(this.#dir, scope), MAXIMUM_FILE_BYTES)).toString()
     } catch (error) {
       // This also happens briefly while the kubelet swaps the files.
       this.#digests.set(scope, this.#digests.get(scope) ?? [])

@@ -11,9 +11,9 @@ import { getRequestListener } from '@hono/node-server'
 import type { Hono } from 'hono'
 import type { Logger } from 'pino'
 
+import { readFileBounded } from '#lib/files/bounded.ts'
 import { SettingsError } from '../../environment.ts'
 import { limitConnections } from './connection-limit.ts'
-import { readBounded } from '../store/store.ts'
 
 const TIMEOUTS = {
   headersTimeout: 10_000,
@@ -91,7 +91,7 @@ async function createHttpsServer(
 
 async function readKeyPair(folder: string): Promise<{ cert: string; key: string }> {
   const read = async (name: string) =>
-    Buffer.from(await readBounded(join(folder, name), MAXIMUM_PEM_BYTES)).toString()
+    Buffer.from(await readFileBounded(join(folder, name), MAXIMUM_PEM_BYTES)).toString()
   const pair = { cert: await read('tls.crt'), key: await read('tls.key') }
   // createSecureContext() alone accepts empty files and a key of the wrong type.
   if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))

@@ -5,6 +5,7 @@ import { MAXIMUM_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import { readFileBounded } from '#lib/files/bounded.ts'
 import { type BlobReference, DownloadError } from '#federation/wire/transfer/download.ts'
 import type { Parent, SwitchRules } from '#federation/wire/generated/tributary.ts'
 import { MAXIMUM_BLOB_BYTES } from '#federation/wire/protocol.ts'
@@ -12,7 +13,7 @@ import { MAXIMUM_BLOB_BYTES } from '#federation/wire/protocol.ts'
 import { applyRolloutRules } from './rollout-rules.ts'
 import type { ActiveModel } from './catalog.ts'
 import { type LoadingContext, loadModel, smokeTestIfInterrupted, mapLoadErrors } from './load.ts'
-import { type ModelStore, readBounded, versionName } from '../store/store.ts'
+import { type ModelStore, versionName } from '../store/store.ts'
 import type { LocalOverride } from '../store/local-override.ts'
 import { type OfferedDelta, buildFromDelta } from './delta-update.ts'
 import { ModelRejectedError } from '../store/rejections.ts'
@@ -120,7 +121,7 @@ async function fetchVerifiedManifest(
       mirror,
       signal,
     })
-    envelope = await readBounded(file, MAXIMUM_ENVELOPE_BYTES)
+    envelope = await readFileBounded(file, MAXIMUM_ENVELOPE_BYTES)
   }
   return { manifest: checkManifest(envelope, model, keys), envelope }
 }
@@ -195,7 +196,7 @@ async function readVerifiedModel(
   { manifest, downloadedPath }: Candidate,
 ): Promise<VerifiedModel> {
   if (downloadedPath !== undefined)
-    return checkModel(manifest, await readBounded(downloadedPath, manifest.model.size))
+    return checkModel(manifest, await readFileBounded(downloadedPath, manifest.model.size))
   const found = await store.find(manifest)
   if (!found) throw new Error(`the model file of version ${manifest.version} is missing from disk`)
   try {

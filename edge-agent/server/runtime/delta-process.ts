@@ -5,14 +5,14 @@ import { writeDurably } from '#lib/files/durable.ts'
 import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
 import { computeDigest } from '#lib/digest.ts'
+import { readFileBounded } from '#lib/files/bounded.ts'
 import { MAXIMUM_BLOB_BYTES } from '#federation/wire/protocol.ts'
 
 import type { DeltaJob } from './messages.ts'
-import { readBounded } from '../store/store.ts'
 
 export async function applyDelta({ base, delta, next }: DeltaJob): Promise<void> {
-  const older = await readBounded(base, MAXIMUM_BLOB_BYTES)
-  const bytes = await applyModelDelta(older, await readBounded(delta, next.size), next.size)
+  const older = await readFileBounded(base, MAXIMUM_BLOB_BYTES)
+  const bytes = await applyModelDelta(older, await readFileBounded(delta, next.size), next.size)
   const digest = computeDigest(bytes)
   if (digest !== next.digest)
     throw new Error(`applying the delta produced a file with the unexpected digest ${digest}`)

@@ -2,15 +2,15 @@
 // process was started in that role.
 import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
+import { readFileBounded } from '#lib/files/bounded.ts'
 
 import type { SmokeTestJob } from './messages.ts'
-import { readBounded } from '../store/store.ts'
 import { Session } from './session.ts'
 import { checkModel } from '../store/verify.ts'
 
 async function smokeTestModel(work: unknown): Promise<void> {
   const { path, gpu, ...model } = work as SmokeTestJob
-  const { bytes } = checkModel({ model }, await readBounded(path, model.size))
+  const { bytes } = checkModel({ model }, await readFileBounded(path, model.size))
   await Session.load(bytes, gpu)
 }
 

@@ -4,7 +4,7 @@
 //   <root>/<namespace>/<name>/next-<version>-<16 hex>/    staged: smoke-tested, not yet active
 // After a crash at any point, `current` names the old or the new directory, and that one is complete. Stored files
 // are untrusted: the caller verifies them like new downloads.
-import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 
 import { MAXIMUM_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
@@ -13,6 +13,7 @@ import { getFileSize } from '#lib/files/records.ts'
 import { digestHex, computeDigest } from '#lib/digest.ts'
 import { isMissing } from '#lib/files/disk-errors.ts'
 import { fsyncPath, writeDurably } from '#lib/files/durable.ts'
+import { readFileBounded } from '#lib/files/bounded.ts'
 import { MAXIMUM_BLOB_BYTES } from '#federation/wire/protocol.ts'
 
 import type { WarningLog } from './optional-record.ts'
@@ -71,11 +72,11 @@ export class ModelStore {
   }
 
   async readManifest({ folder }: StoredDir): Promise<Uint8Array> {
-    return await readBounded(join(folder, MANIFEST), MAXIMUM_ENVELOPE_BYTES)
+    return await readFileBounded(join(folder, MANIFEST), MAXIMUM_ENVELOPE_BYTES)
   }
 
   async readModel({ folder }: StoredDir, manifest: ModelVersionManifest): Promise<Uint8Array> {
-    return await readBounded(join(folder, MODEL), Math.min(manifest.model.size, MAXIMUM_BLOB_BYTES))
+    return await readFileBounded(join(folder, MODEL), Math.min(manifest.model.size, MAXIMUM_BLOB_BYTES))
   }
 
   modelFile({ folder }: StoredDir): string {
@@ -176,7 +177,7 @@ export class ModelStore {
 
   async #current(model: ModelName): Promise<string | undefined> {
     try {
-      return Buffer.from(await readBounded(join(this.folder(model), CURRENT), 64)).toString('utf8')
+      return Buffer.from(await readFileBounded(join(this.folder(model), CURRENT), 64)).toString('utf8')
     } catch {
       return undefined
     }
@@ -217,14 +218,4 @@ async function listSubdirs(folder: string): Promise<string[]> {
     if (isMissing(error)) return []
     throw error
   }
-}
-
-/** Reads a file, and throws if it is larger than `maximum` bytes. */
-export async function readBounded(path: string, maximum: number): Promise<Uint8Array> {
-  await using file = await open(path)
-  const { size } = await file.stat()
-  if (size > maximum) throw new Error(`${path} has ${size} bytes, expected at most ${maximum}`)
-  const bytes = await file.readFile()
-  if (bytes.byteLength > maximum) throw new Error(`${path} grew beyond ${maximum} bytes`)
-  return bytes
 }

@@ -4,9 +4,9 @@ import { z } from 'zod'
 
 import { writeDurably } from '#lib/files/durable.ts'
 import { describeNewerFormat } from '#lib/files/format-version.ts'
+import { tryReadRecord } from '#lib/files/records.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
-import { readRecord } from '#lib/read-record.ts'
 
 const Row = z.int().min(0)
 
@@ -31,7 +31,7 @@ const Versioned = z.looseObject({ formatVersion: z.int().min(1).optional() })
 
 /** A corrupt record is treated as absent. A newer format is an error: ignoring it could hold out trained samples. */
 async function readSampleRecord(file: string): Promise<SampleRecord> {
-  const { formatVersion = 1, ...record } = (await readRecord(file, Versioned)) ?? {}
+  const { formatVersion = 1, ...record } = (await tryReadRecord(file, Versioned)) ?? {}
   if (formatVersion > 1)
     throw new TrainingFailure('DiskUnusable', `${file}: ${describeNewerFormat(formatVersion)}`)
   return SampleRecord.safeParse(record).data ?? {}

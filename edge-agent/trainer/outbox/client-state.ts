@@ -9,8 +9,7 @@ import { z } from 'zod'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { computeFileDigest } from '#lib/digest.ts'
 import { writeDurably } from '#lib/files/durable.ts'
-
-import { readRecord } from '#lib/read-record.ts'
+import { tryReadRecord } from '#lib/files/records.ts'
 
 const RECORD = 'state.json'
 
@@ -101,7 +100,7 @@ export class ClientState {
   }
 
   async #read(): Promise<StateRecord | undefined> {
-    const record = await readRecord(join(this.folder, RECORD), StateRecord)
+    const record = await tryReadRecord(join(this.folder, RECORD), StateRecord)
     return record?.campaign === this.#campaign ? record : undefined
   }
 }

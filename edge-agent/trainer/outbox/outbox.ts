@@ -7,9 +7,9 @@ import { z } from 'zod'
 
 import { computeFileDigest } from '#lib/digest.ts'
 import { writeDurably } from '#lib/files/durable.ts'
+import { tryReadRecord } from '#lib/files/records.ts'
 
 import { StateVector } from './client-state.ts'
-import { readRecord } from '#lib/read-record.ts'
 
 const RECORD = 'update.json'
 
@@ -71,7 +71,7 @@ export class Outbox {
 
   /** Returns the newest update's record without checking its key or verifying its file. */
   async newest(): Promise<FinishedUpdate | undefined> {
-    return await readRecord(join(this.folder, RECORD), FinishedUpdate)
+    return await tryReadRecord(join(this.folder, RECORD), FinishedUpdate)
   }
 
   async #removeOthers(kept: string): Promise<void> {

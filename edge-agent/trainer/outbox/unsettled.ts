@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { computeFileDigest } from '#lib/digest.ts'
 import { writeDurably } from '#lib/files/durable.ts'
+import { tryReadRecord } from '#lib/files/records.ts'
 
 import { FinishedUpdate } from './outbox.ts'
-import { readRecord } from '#lib/read-record.ts'
 
 /** Bounds disk usage if the parent never settles a round. */
 const MAX_KEPT = 8
@@ -103,7 +103,7 @@ export class UnsettledUpdates {
   }
 
   async #read(round: number): Promise<FinishedUpdate | undefined> {
-    return await readRecord(join(this.#dir, `${round}.json`), FinishedUpdate)
+    return await tryReadRecord(join(this.#dir, `${round}.json`), FinishedUpdate)
   }
 
   async #change(change: () => Promise<void>): Promise<void> {

@@ -3,10 +3,11 @@
 import { once } from 'node:events'
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
-import type { Readable, Writable } from 'node:stream'
+import type { Writable } from 'node:stream'
 
 import { z } from 'zod'
 
+import { readStreamBounded } from '#lib/files/bounded.ts'
 import { type HubEndpoint, serverIdentity } from '../endpoint.ts'
 import { TRANSFER_LIMIT_HEADER } from '../protocol.ts'
 import type { Pacer } from './pacer.ts'
@@ -153,7 +154,7 @@ export async function readProblem(response: IncomingMessage): Promise<Problem> {
     detail: 'the hub gave no further explanation',
   }
   try {
-    const text = await readBounded(response, MAXIMUM_PROBLEM_BYTES)
+    const text = await readStreamBounded(response, MAXIMUM_PROBLEM_BYTES)
     const parsed = ProblemBody.safeParse(JSON.parse(text.toString('utf8')))
     return parsed.success ? parsed.data : unnamed
   } catch {
@@ -164,18 +165,6 @@ export async function readProblem(response: IncomingMessage): Promise<Problem> {
 }
 
 const ProblemBody = z.object({ title: z.string().max(256), detail: z.string().max(8192).default('') })
-
-/** Reads a stream into memory, and rejects as soon as it exceeds `maximum` bytes. */
-export async function readBounded(stream: Readable, maximum: number): Promise<Buffer> {
-  const chunks: Buffer[] = []
-  let size = 0
-  for await (const chunk of stream) {
-    size += (chunk as Buffer).length
-    if (size > maximum) throw new Error(`more than ${maximum} bytes`)
-    chunks.push(chunk as Buffer)
-  }
-  return Buffer.concat(chunks)
-}
 
 /** Parses a header as a decimal byte count. Returns undefined if it is missing or malformed. */
 export function byteCountHeader(headers: IncomingHttpHeaders, name: string): number | undefined {
