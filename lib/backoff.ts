@@ -2,8 +2,6 @@
 // caller supplies the randomness.
 import { setTimeout as delay } from 'node:timers/promises'
 
-import { pushbackMs } from '#federation/wire/pushback.ts'
-
 export interface BackoffOptions {
   readonly initialMs: number
   readonly maximumMs: number
@@ -42,10 +40,9 @@ export class Backoff {
     this.#options = options
   }
 
-  /** Returns the next delay in ms. @param error may carry a server-requested delay, which takes precedence */
-  next(error?: Error): number {
-    const requestedMs = error && pushbackMs(error, this.#random())
-    if (requestedMs !== undefined) return requestedMs
+  /** Returns the next delay in ms. A server-requested delay takes precedence, with up to 50% jitter added. */
+  next(requestedMs?: number): number {
+    if (requestedMs !== undefined) return Math.ceil(requestedMs * (1 + this.#random() / 2))
     const { initialMs, maximumMs, early } = this.#options
     const isEarly = early !== undefined && this.#waitedMs < early.forMs
     const steps = { initialMs, maximumMs: isEarly ? early.maximumMs : maximumMs }

@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { JsonFile, AcceptancesRecord, ParentRecord } from '#lib/json-file.ts'
+import { JsonFile } from '#lib/json-file.ts'
+import { AcceptancesRecord, ParentRecord } from './state-files.ts'
 
 const log = pino({ level: 'silent' })
 const parent = { tier: 'north', epoch: 2, address: '192.0.2.1:7443', certificate: 'PEM' }

@@ -17,13 +17,14 @@ import { logDataRead } from './data/data-log.ts'
 import { ClientState } from './outbox/client-state.ts'
 import { JournaledTrainer } from './thread/journaled-trainer.ts'
 import { UpdateResender } from './outbox/update-resender.ts'
-import { JsonFile, AcceptancesRecord, ParentRecord } from '#lib/json-file.ts'
+import { JsonFile } from '#lib/json-file.ts'
 import { Outbox } from './outbox/outbox.ts'
 import { Participant } from './participant/participant.ts'
 import { TrainerThread } from './thread/trainer-thread.ts'
 import { UnsettledUpdates } from './outbox/unsettled.ts'
 import { type UplinkListener, Uplink } from './uplink/uplink.ts'
 import { type WorkContext, executeWork } from './participant/execute-work.ts'
+import { AcceptancesRecord, ParentRecord } from './state-files.ts'
 
 export interface TrainOptions {
   /** Every pod connects to the hub first, and falls back to it when an edge controller fails. */

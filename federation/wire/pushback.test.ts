@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 
 import { Backoff } from '#lib/backoff.ts'
 import { PUSHBACK_TRAILER } from './protocol.ts'
-import { toRetryableError } from './pushback.ts'
+import { toRetryableError, pushbackMs } from './pushback.ts'
 
 function rejectedCall(value: string): Error {
   const metadata = new Metadata()
@@ -24,5 +24,5 @@ it.each([
   ['a response without Retry-After', rejectedRequest(undefined), 0, 250],
   ['an unrelated error', new Error('reset'), 0, 250],
 ])('chooses the retry delay after %s', (_what, error, random, waitMs) => {
-  expect(new Backoff(() => random).next(error)).toBe(waitMs)
+  expect(new Backoff(() => random).next(pushbackMs(error))).toBe(waitMs)
 })

@@ -1,5 +1,4 @@
-// Retry delays requested by an overloaded server, through a gRPC trailer or the Retry-After header. Clients add up to
-// 50% jitter so that they do not all retry at once.
+// Retry delays requested by an overloaded server, through a gRPC trailer or the Retry-After header.
 import type { IncomingMessage } from 'node:http'
 
 import { PUSHBACK_TRAILER } from './protocol.ts'
@@ -26,15 +25,10 @@ export function toRetryableError(message: string, { headers }: Pick<IncomingMess
     : new Error(message)
 }
 
-/**
- * Returns the server-requested delay with jitter, or undefined if the error carries none.
- * @param random uniform in [0, 1)
- */
-export function pushbackMs(error: Error, random: number): number | undefined {
+/** Returns the server-requested delay, or undefined if the error carries none. */
+export function pushbackMs(error: Error): number | undefined {
   const requested = error instanceof RetryAfterError ? error.waitMs : trailerMs(error)
-  return requested === undefined
-    ? undefined
-    : Math.ceil(Math.min(requested, MAX_PUSHBACK_MS) * (1 + random / 2))
+  return requested === undefined ? undefined : Math.min(requested, MAX_PUSHBACK_MS)
 }
 
 function trailerMs(error: Error): number | undefined {

@@ -4,6 +4,7 @@ import type { ClientDuplexStream } from '@grpc/grpc-js'
 
 import { Backoff, type BackoffOptions, sleep } from '#lib/backoff.ts'
 import { addTlsHint } from './tls-hint.ts'
+import { pushbackMs } from './pushback.ts'
 
 /** A newly opened call and its cleanup function. */
 export interface OpenCall<Request, Response> {
@@ -42,7 +43,7 @@ export async function keepStreamOpen<Request, Response>(
     const error = await runStream(options)
     clearTimeout(stableTimer)
     options.signal.throwIfAborted()
-    const waitMs = backoff.next(error)
+    const waitMs = backoff.next(pushbackMs(error))
     options.onRetry(error, waitMs)
     await sleep(waitMs, options.signal)
   }

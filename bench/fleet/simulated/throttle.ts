@@ -3,6 +3,7 @@
 import { ConcurrencyLimiter } from '#federation/coordinator/server/concurrency-limiter.ts'
 import { Backoff, sleep } from '#lib/backoff.ts'
 import { keepStreamOpen, type StreamOptions } from '#federation/wire/stream.ts'
+import { pushbackMs } from '#federation/wire/pushback.ts'
 
 export const AGENT_LIMITER = new ConcurrencyLimiter({ running: 100, waiting: Infinity, waitMs: 3_600_000 })
 
@@ -27,7 +28,7 @@ export async function keepOpenThrottled<Request, Response>(
     })
     const error = await failed.promise
     over.abort()
-    const waitMs = backoff.next(error)
+    const waitMs = backoff.next(pushbackMs(error))
     stream.onRetry(error, waitMs)
     await sleep(waitMs, stream.signal)
   }

@@ -5,10 +5,11 @@ import { SerialQueue } from '#lib/serial-queue.ts'
 import type { ControllerReference, KeptUpdates } from '#federation/wire/generated/tributary.ts'
 import type { HubHttp } from '#federation/wire/transfer/http.ts'
 
-import type { JsonFile, AcceptancesRecord } from '#lib/json-file.ts'
+import type { JsonFile } from '#lib/json-file.ts'
 import type { Outbox } from './outbox.ts'
 import { type SendContext, submitUpdate } from './submit-update.ts'
 import type { StoredUpdate, UnsettledUpdates } from './unsettled.ts'
+import type { AcceptancesRecord } from '../state-files.ts'
 
 export interface UpdateResenderContext extends Omit<SendContext, 'http' | 'onAccepted'> {
   /** Connects to the hub. */

@@ -18,8 +18,9 @@ import { EPOCH_FENCED } from '#federation/wire/protocol.ts'
 import { keepStreamOpen } from '#federation/wire/stream.ts'
 
 import { Latch } from '#lib/latch.ts'
-import type { JsonFile, ParentRecord } from '#lib/json-file.ts'
+import type { JsonFile } from '#lib/json-file.ts'
 import { retryLogger } from '../outbox/submit-update.ts'
+import type { ParentRecord } from '../state-files.ts'
 import {
   type FailoverEvent,
   type FailoverState,

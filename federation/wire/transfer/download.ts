@@ -13,7 +13,7 @@ import { replayIntoCheck, receiveBody } from './receive-body.ts'
 import { RunningDigest, digestHex, computeFileDigest } from '#lib/digest.ts'
 import { type MinThroughput, type Sender, byteCountHeader, readProblem } from './http.ts'
 import { MAXIMUM_BLOB_BYTES, blobPath } from '../protocol.ts'
-import { toRetryableError } from '../pushback.ts'
+import { toRetryableError, pushbackMs } from '../pushback.ts'
 import type { VerifiedFiles } from './verified-files.ts'
 
 export interface BlobReference {
@@ -126,7 +126,7 @@ class RetryPolicy {
     if (retryable instanceof BlobCorruptError) this.#corrupt += 1
     if (this.#corrupt >= MAXIMUM_CORRUPT) throw new DownloadError('BlobCorrupt', retryable.message)
     if (this.#stalled >= (this.#options.maxStalledAttempts ?? DEFAULT_STALLED_ATTEMPTS)) throw retryable
-    const waitMs = this.#backoff.next(retryable)
+    const waitMs = this.#backoff.next(pushbackMs(retryable))
     this.#options.onRetry?.(retryable, waitMs)
     await sleep(waitMs, this.#options.signal)
   }

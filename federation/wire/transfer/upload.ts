@@ -8,7 +8,7 @@ import { Backoff, type BackoffOptions, sleep } from '#lib/backoff.ts'
 import { type MinThroughput, type Sender, byteCountHeader, readProblem } from './http.ts'
 import { MAXIMUM_BLOB_BYTES, MAXIMUM_CHUNK_BYTES, UPLOAD_HEADERS, updatePath } from '../protocol.ts'
 import type { Pacer } from './pacer.ts'
-import { toRetryableError } from '../pushback.ts'
+import { toRetryableError, pushbackMs } from '../pushback.ts'
 import { type ByteRange, sendFile } from './send-file.ts'
 
 interface UpdateFile {
@@ -104,7 +104,7 @@ async function retryUntilAborted<Answer>(
     } catch (error) {
       options.signal.throwIfAborted()
       if (!(error instanceof Error)) throw error
-      const waitMs = backoff.next(error)
+      const waitMs = backoff.next(pushbackMs(error))
       options.onRetry?.(error, waitMs)
       await sleep(waitMs, options.signal)
     }

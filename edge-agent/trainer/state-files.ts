@@ -1,0 +1,22 @@
+// Schemas of the trainer's state files. Losing a file costs only an extra request, never an update.
+import { z } from 'zod'
+
+const Epoch = z.int().min(0)
+
+/**
+ * The last introduced edge controller, for reconnecting while the hub is unreachable, and the highest epoch per zone,
+ * so that a replaced controller is never followed again.
+ */
+export const ParentRecord = z.strictObject({
+  parent: z
+    .strictObject({ tier: z.string(), epoch: Epoch, address: z.string(), certificate: z.string() })
+    .exactOptional(),
+  epochs: z.record(z.string(), Epoch),
+})
+export type ParentRecord = z.infer<typeof ParentRecord>
+
+/** The edge controller that accepted each round's update. The hub requests an update only if its controller is lost. */
+export const AcceptancesRecord = z.array(
+  z.tuple([z.int().min(0), z.strictObject({ tier: z.string(), epoch: Epoch })]),
+)
+export type AcceptancesRecord = z.infer<typeof AcceptancesRecord>
