@@ -4,9 +4,9 @@ import type { Logger } from 'pino'
 import type { Registry } from 'prom-client'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
-import type { Clock } from '#lib/clock.ts'
 import type { TokenReviewer } from '#federation/coordinator/server/identity.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import type { WallClock } from '#lib/clock.ts'
 import type { HubMemory } from './memory.ts'
 import type { ModelSource } from './models/source.ts'
 import type { Exporter } from './export/exported-version.ts'
@@ -41,7 +41,7 @@ export interface HubOptions {
   readonly memory?: Pick<HubMemory, 'setExpected' | 'maxConnections'>
   /** Numeric kernels for validating and merging updates. */
   readonly kernels: Kernels
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
   readonly registry: Registry
   /** 0 picks a free port. */

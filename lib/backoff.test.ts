@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { Backoff, sleep } from './backoff.ts'
+import { Backoff } from './backoff.ts'
 
 describe('Backoff', () => {
   const options = { initialMs: 100, maximumMs: 1000 }
@@ -40,14 +40,5 @@ describe('Backoff', () => {
   it('never exceeds the maximum after many failures', () => {
     const backoff = new Backoff(() => 0.999, options)
     for (let i = 0; i < 2000; i++) expect(backoff.next()).toBeLessThanOrEqual(1000)
-  })
-})
-
-describe('sleep', () => {
-  it("rejects with the signal's reason on abort", async () => {
-    const controller = new AbortController()
-    const sleeping = sleep(60_000, controller.signal)
-    controller.abort(new Error('no longer needed'))
-    await expect(sleeping).rejects.toThrow('no longer needed')
   })
 })

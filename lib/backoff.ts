@@ -1,6 +1,6 @@
 // Capped exponential backoff with jitter, so that clients that lost the same link do not reconnect in lockstep. The
 // caller supplies the randomness.
-import { setTimeout as delay } from 'node:timers/promises'
+import { sleep } from './sleep.ts'
 
 export interface BackoffOptions {
   readonly initialMs: number
@@ -65,12 +65,4 @@ export class Backoff {
   }
 }
 
-/** Resolves after the delay, or rejects with the signal's reason on abort. */
-export async function sleep(milliseconds: number, signal: AbortSignal): Promise<void> {
-  try {
-    await delay(milliseconds, undefined, { signal })
-  } catch (error) {
-    signal.throwIfAborted()
-    throw error
-  }
-}
+export { sleep }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { raceAbort } from './sleep.ts'
+import { raceAbort, sleep } from './sleep.ts'
 
 describe('raceAbort', () => {
   it('returns the result of the work', async () => {
@@ -19,5 +19,14 @@ describe('raceAbort', () => {
     await expect(raceAbort(work.promise, AbortSignal.abort(new Error('stopped')))).rejects.toThrow('stopped')
     work.reject(new Error('the compiler is closed'))
     await new Promise((resolve) => setImmediate(resolve))
+  })
+})
+
+describe('sleep', () => {
+  it("rejects with the signal's reason on abort", async () => {
+    const controller = new AbortController()
+    const sleeping = sleep(60_000, controller.signal)
+    controller.abort(new Error('no longer needed'))
+    await expect(sleeping).rejects.toThrow('no longer needed')
   })
 })

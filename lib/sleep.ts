@@ -1,17 +1,24 @@
 // Abortable waits.
+import { type WallClock, wakeAfter } from './clock.ts'
 
-/** Resolves early, without an error, when the signal aborts. */
-export async function sleep(ms: number, signal: AbortSignal): Promise<void> {
+/** Resolves after the delay, or early if the signal aborts. Never rejects, so the caller must check the signal. */
+export async function sleepUnlessAborted(ms: number, signal: AbortSignal, clock?: WallClock): Promise<void> {
   if (signal.aborted) return
   await new Promise<void>((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer)
-      signal.removeEventListener('abort', done)
+    const finish = (): void => {
+      cancel()
+      signal.removeEventListener('abort', finish)
       resolve()
     }
-    const timer = setTimeout(done, ms)
-    signal.addEventListener('abort', done)
+    const cancel = wakeAfter(clock, ms, finish)
+    signal.addEventListener('abort', finish)
   })
+}
+
+/** Resolves after the delay, or rejects with the signal's reason on abort. */
+export async function sleep(ms: number, signal: AbortSignal): Promise<void> {
+  await sleepUnlessAborted(ms, signal)
+  signal.throwIfAborted()
 }
 
 /** Awaits work that cannot be canceled, but rejects as soon as the signal aborts. */

@@ -3,7 +3,6 @@
 // node --expose-gc bench/informer/main.ts [--nodes 10000] [--out FILE]
 import { parseArgs } from 'node:util'
 
-import { createClock } from '#operator/kube/clock.ts'
 import { startInformer } from '#operator/kube/informer.ts'
 import { nodes } from '#operator/kube/resources.ts'
 import type { Node } from '#operator/kube/resources.ts'
@@ -12,6 +11,7 @@ import { startFaultyCluster } from '#operator/kube/testing/cluster.ts'
 import type { FaultyCluster } from '#operator/kube/testing/cluster.ts'
 
 import { report, row } from '#build/report/rows.ts'
+import { createClock } from '#lib/clock.ts'
 
 const CONCURRENCY = 16
 const clock = createClock({ now: Date.now, monotonic: () => performance.now() })

@@ -2,13 +2,13 @@
 // rounds when the hub's plan does, and sends committed updates to the hub, which returns the merged result.
 import type { Logger } from 'pino'
 
-import type { Clock } from '#lib/clock.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { buildCommit } from '#federation/coordinator/campaign/commit.ts'
 import { Round } from '#federation/coordinator/campaign/round.ts'
 import type { Stages } from '#federation/coordinator/campaign/stages.ts'
 import type { AttemptRecord } from '#federation/coordinator/store/records.ts'
 import type { TierPlan } from '#federation/wire/generated/tributary.ts'
+import type { WallClock } from '#lib/clock.ts'
 
 import {
   decideAttempt,
@@ -20,7 +20,7 @@ import {
 
 export interface ControllerStagesContext {
   readonly plan: () => TierPlan | undefined
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
   /** Called when there may be something to deliver: a round was committed, or a late update arrived. */
   readonly onUpdates: () => void

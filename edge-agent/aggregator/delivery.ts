@@ -5,7 +5,6 @@ import type { Logger } from 'pino'
 
 import type { Kernels } from '#kernels/kernels.ts'
 import { SumOverflowError, sumUpdates } from '#federation/aggregation/partial-sum.ts'
-import type { Clock } from '#lib/clock.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { updatesToMerge } from '#federation/coordinator/merging/merging.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
@@ -15,6 +14,7 @@ import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
 import { Backoff, type BackoffOptions } from '#lib/backoff.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import type { WallClock } from '#lib/clock.ts'
 import { getErrorReason } from '#federation/wire/channel.ts'
 import type { IntermediateOffer, OfferAnswer } from '#federation/wire/generated/tributary.ts'
 import type { Sender } from '#federation/wire/transfer/http.ts'
@@ -38,7 +38,7 @@ export interface DeliveryContext {
   readonly spares: SpareFiles
   readonly kernels: Kernels
   readonly crashGuard: CrashGuard
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
   /** The last round that the hub has settled. No sum is needed for it or for earlier rounds. */
   readonly settledRound: () => number

@@ -2,8 +2,8 @@
 import type { Logger } from 'pino'
 
 import type { Kernels } from '#kernels/kernels.ts'
-import type { Clock } from '#lib/clock.ts'
 import type { BackoffOptions } from '#lib/backoff.ts'
+import type { WallClock } from '#lib/clock.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
 export interface AggregateOptions {
@@ -28,7 +28,7 @@ export interface AggregateOptions {
   readonly softwareVersion: string
   readonly kernels: Kernels
   readonly log: Logger
-  readonly clock: Clock
+  readonly clock: WallClock
   /** Uniform in [0, 1). */
   readonly random: () => number
   /** Overrides the default backoff between attempts to reach the hub. */

@@ -1,7 +1,7 @@
 // Downloads missing blobs concurrently and installs each model as soon as its own blobs are complete, so that a slow
 // transfer does not block other models.
-import { sleep } from '#lib/backoff.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import { sleep } from '#lib/sleep.ts'
 import { DownloadError } from '#federation/wire/transfer/download.ts'
 
 import type { InstallerContext } from '../server/install/install-version.ts'

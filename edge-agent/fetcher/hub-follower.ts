@@ -3,7 +3,8 @@
 import type { Logger } from 'pino'
 
 import { SerialQueue } from '#lib/serial-queue.ts'
-import { Backoff, sleep } from '#lib/backoff.ts'
+import { Backoff } from '#lib/backoff.ts'
+import { sleep } from '#lib/sleep.ts'
 import { createHubClient } from '#federation/wire/channel.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import {

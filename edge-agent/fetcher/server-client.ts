@@ -6,8 +6,8 @@ import { type IncomingMessage, request } from 'node:http'
 import type { Logger } from 'pino'
 import type { z } from 'zod'
 
-import { sleep } from '#lib/backoff.ts'
 import type { ServedModel } from '#federation/wire/generated/tributary.ts'
+import { sleep } from '#lib/sleep.ts'
 
 import { installWhileFetching } from './download-loop.ts'
 import type { ModelServer } from './hub-follower.ts'

@@ -5,8 +5,7 @@ import { join } from 'node:path'
 
 import type { Logger } from 'pino'
 
-import { sleep } from '#lib/backoff.ts'
-
+import { sleep } from '#lib/sleep.ts'
 import { DirectoryLock, LOCK_FILE } from './lock.ts'
 
 export interface ExclusiveDirOptions {

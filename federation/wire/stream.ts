@@ -2,7 +2,8 @@
 // sends the initial messages of each new stream. Messages are delivered in order.
 import type { ClientDuplexStream } from '@grpc/grpc-js'
 
-import { Backoff, type BackoffOptions, sleep } from '#lib/backoff.ts'
+import { Backoff, type BackoffOptions } from '#lib/backoff.ts'
+import { sleep } from '#lib/sleep.ts'
 import { addTlsHint } from './tls-hint.ts'
 import { pushbackMs } from './pushback.ts'
 

@@ -13,18 +13,18 @@ import type { AgentStream, AgentStreams } from '../fleet/agent-streams.ts'
 import type { Fleet } from '../fleet/fleet.ts'
 import { NodeView, type NodeViewContext } from '../recovery/node-view.ts'
 import { toSwitchRules } from '../rollout/target.ts'
-import type { Clock } from '#lib/clock.ts'
 import { isCancelled, type CallContext } from '#federation/coordinator/server/grpc.ts'
 import { requireNode, requireUser } from '#federation/coordinator/server/identity.ts'
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { handleStream, type Listener } from '#federation/coordinator/server/streams.ts'
+import type { WallClock } from '#lib/clock.ts'
 
 export interface DistributionContext extends CallContext, NodeViewContext {
   readonly fleet: Fleet
   readonly metrics: HubMetrics
   readonly agentUsername: string
   readonly agents: AgentStreams
-  readonly clock: Clock
+  readonly clock: WallClock
 }
 
 type Call = ServerDuplexStream<AgentReport, DesiredModels>

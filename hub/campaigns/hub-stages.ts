@@ -3,7 +3,6 @@
 import type { Logger } from 'pino'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { Statistics } from '#federation/survey/aggregator.ts'
-import type { Clock } from '#lib/clock.ts'
 import {
   ModelRejectedError,
   type CompiledTraining,
@@ -12,6 +11,7 @@ import {
 import type { HubMetrics } from '#federation/coordinator/server/metrics.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import type { WallClock } from '#lib/clock.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { AttemptRecord, ResultRecord, StartRecord } from '#federation/coordinator/store/records.ts'
 import type { SpareFiles } from '#federation/coordinator/store/spare-files.ts'
@@ -37,7 +37,7 @@ export interface HubStagesContext {
   readonly spares: SpareFiles
   readonly compiler: ModelCompiler
   readonly kernels: Kernels
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
   readonly metrics: HubMetrics
   /** The newest version of a model once it is admitted. */

@@ -3,12 +3,12 @@
 import type { Statistics } from '#federation/survey/aggregator.ts'
 import { balancedWeights } from '#training/compiler/class-weights.ts'
 import { listSurveyedColumns } from '#training/data/learned-scales.ts'
-import type { Clock } from '#lib/clock.ts'
 import { parseTraining } from '#federation/coordinator/plan/plan.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { CampaignFailureRecord } from '#federation/coordinator/store/records.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import { Survey } from '#federation/coordinator/campaign/survey.ts'
+import type { WallClock } from '#lib/clock.ts'
 
 export interface BaseVersion extends BlobReference {
   readonly version: number
@@ -20,7 +20,7 @@ export interface BaseVersion extends BlobReference {
 export function awaitsSurvey(
   campaign: Campaign,
   { unlearnt, digest, size }: BaseVersion,
-  clock: Clock,
+  clock: WallClock,
 ): boolean {
   const { plan, current } = campaign
   if (!plan.training.survey || (unlearnt === undefined && !isBalanced(campaign))) return false
@@ -68,7 +68,7 @@ export function validateSurvey(
 }
 
 /** Switches the first round from surveying to collecting and restarts its deadline. Idempotent. */
-export async function beginTraining(campaign: Campaign, clock: Clock): Promise<void> {
+export async function beginTraining(campaign: Campaign, clock: WallClock): Promise<void> {
   if (!campaign.current?.attempt.surveys) return
   await campaign.locked(async () => {
     const { start, current } = campaign

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { z } from 'zod'
-import { wakeAfter, type Clock } from '#lib/clock.ts'
+import { wakeAfter, type WallClock } from '#lib/clock.ts'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
 import type { BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { readRecord, writeRecord } from '#lib/files/records.ts'
@@ -26,7 +26,7 @@ export interface ExportContext {
   readonly blobs: BlobStore
   /** Undefined if the hub has no export credentials. */
   readonly exporter: Exporter | undefined
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
   /** Notifies the operator. */
   readonly onChange: () => void

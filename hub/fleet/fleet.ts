@@ -2,7 +2,7 @@
 // persisted at most every 10 s, and on shutdown.
 import type { Logger } from 'pino'
 import { SerialQueue } from '#lib/serial-queue.ts'
-import type { Clock } from '#lib/clock.ts'
+import type { WallClock } from '#lib/clock.ts'
 import type { DesiredModel, Parent, ServedModel } from '#federation/wire/generated/tributary.ts'
 import { Prefetches } from './prefetches.ts'
 import type { Model } from '../models/stored-model.ts'
@@ -14,7 +14,7 @@ export interface Desired extends Omit<DesiredModel, 'rules'> {
 }
 
 export interface FleetContext {
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
   /** Called when an agent connects, disconnects or reports a change. The desired models are unaffected. */
   readonly onAgentChange: (model: Model) => void

@@ -1,10 +1,10 @@
 // Downloads a model's source file and checks that it can be served. Failures appear in the status and are retried,
 // unless the model itself is invalid. recovery/ decides whether the file becomes version 1.
 import type { Logger } from 'pino'
-import type { Clock } from '#lib/clock.ts'
 import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
-import { raceAbort, sleep } from '#lib/sleep.ts'
+import { raceAbort, sleepUnlessAborted } from '#lib/sleep.ts'
+import type { WallClock } from '#lib/clock.ts'
 import type { BlobReference } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { type ManifestsContext, nextSigningTime, putManifest } from './version-manifests.ts'
@@ -15,7 +15,7 @@ import { getHighestVersion } from '../recovery/lost-versions.ts'
 export interface AdmissionContext extends ManifestsContext {
   readonly source: ModelSource
   readonly compiler: ModelCompiler
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
   readonly onChange: (model: Model) => void
   /** Persists a result, unless the model has been deleted in the meantime. */
@@ -53,7 +53,7 @@ export async function admitModel(model: Model, context: AdmissionContext): Promi
     }
     context.onChange(model)
     if (model.admission) return
-    await sleep(waitMs, signal)
+    await sleepUnlessAborted(waitMs, signal)
   }
 }
 

@@ -1,7 +1,7 @@
 // Starts and stops the background tasks of one model: its rollout, version deltas and exports.
 import type { Logger } from 'pino'
-import type { Clock } from '#lib/clock.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
+import type { WallClock } from '#lib/clock.ts'
 import { type ManifestsContext, renewManifest } from './version-manifests.ts'
 import { ModelDeltas } from './deltas.ts'
 import type { Model } from './stored-model.ts'
@@ -12,7 +12,7 @@ import { Rollout, type RolloutContext } from '../rollout/rollout.ts'
 interface TasksContext extends ManifestsContext {
   readonly compiler: ModelCompiler
   readonly exporter?: Exporter | undefined
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
   readonly onChange: RolloutContext['onChange']
 }

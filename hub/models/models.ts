@@ -21,10 +21,10 @@ import type { ModelRegistry } from '../recovery/adoption.ts'
 import { Deletions } from '../recovery/deletions.ts'
 import { Recovery } from '../recovery/recovery.ts'
 import { findServedAhead, restartRollout } from '../recovery/restore-versions.ts'
-import type { Clock } from '#lib/clock.ts'
 import { type CheckedModelPlan, assertUnchanged } from '#federation/coordinator/plan/plan.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import { removeTree } from '#lib/files/records.ts'
+import type { WallClock } from '#lib/clock.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { BaseVersion } from '../campaigns/survey-phase.ts'
 import { getDataNeedingSurvey } from '#training/data/learned-scales.ts'
@@ -35,7 +35,7 @@ export interface ModelsContext {
   readonly compiler: ModelCompiler
   readonly exporter?: Exporter | undefined
   readonly signingKey: KeyObject
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
   /** Called when a model changes, with the nodes whose desired version may have changed. */
   readonly onChange: (model: Model, nodes: readonly string[]) => void

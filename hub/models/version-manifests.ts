@@ -5,11 +5,11 @@ import { createPublicKey, type KeyObject } from 'node:crypto'
 import type { Logger } from 'pino'
 import { EnvelopeError } from '#federation/artifact/dsse.ts'
 import { signManifest, verifyManifest } from '#federation/artifact/manifest.ts'
-import type { Clock } from '#lib/clock.ts'
 import type { Model } from './stored-model.ts'
 import type { CheckedModelPlan } from '#federation/coordinator/plan/plan.ts'
 import type { BlobReference, BlobStore } from '#federation/coordinator/store/blobs.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import type { WallClock } from '#lib/clock.ts'
 
 /** Ten years. The hub never signs further ahead, so an agent with an even later manifest rejects lower versions. */
 const MAX_AHEAD_MS = 10 * 365 * 86_400_000
@@ -58,7 +58,7 @@ export function nextSigningTime({ versions }: Pick<Model, 'versions'>, nowMs: nu
  * @returns the version's record, unchanged if one of its manifests is already newer than `floorMs`
  */
 export async function renewManifest(
-  context: ManifestsContext & { readonly clock: Clock },
+  context: ManifestsContext & { readonly clock: WallClock },
   model: Model,
   { record, floorMs }: { record: VersionRecord; floorMs: number },
 ): Promise<VersionRecord> {

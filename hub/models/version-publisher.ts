@@ -1,8 +1,8 @@
 // Publishes the parameters of a round as the next version of a model.
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
-import type { Clock } from '#lib/clock.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import { raceAbort, sleep } from '#lib/sleep.ts'
+import { raceAbort, sleepUnlessAborted } from '#lib/sleep.ts'
+import type { WallClock } from '#lib/clock.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { addVersion } from './admission.ts'
 import type { ManifestsContext } from './version-manifests.ts'
@@ -27,7 +27,7 @@ export interface Publication extends Pick<VersionRecord, 'rounding'> {
 
 interface PublisherContext extends ManifestsContext {
   readonly compiler: ModelCompiler
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly registry: Pick<ModelRegistry, 'run' | 'notify'>
   readonly deletions: Deletions
 }
@@ -61,7 +61,7 @@ export class VersionPublisher {
     const { blobs, compiler, registry } = this.#context
     const { signal } = model.deleted
     for (let polls = 0; model.mayBeOutdated && polls < CONFIRMATION_POLLS; polls++)
-      await sleep(CONFIRMATION_POLL_MS, signal)
+      await sleepUnlessAborted(CONFIRMATION_POLL_MS, signal)
     const published = findPublished(model, publication)
     if (published) return published
     assertHistoryIsComplete(model)

@@ -1,7 +1,7 @@
 // Reconciles one model's versions with its status: restores what it can and reports what is still missing.
 import type { Logger } from 'pino'
-import type { Clock } from '#lib/clock.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
+import type { WallClock } from '#lib/clock.ts'
 import { addVersion } from '../models/admission.ts'
 import { type ManifestsContext, putManifest } from '../models/version-manifests.ts'
 import type { Model } from '../models/stored-model.ts'
@@ -15,7 +15,7 @@ import {
 } from './lost-versions.ts'
 
 export interface VersionsContext extends ManifestsContext {
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
 }
 

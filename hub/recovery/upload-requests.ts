@@ -1,7 +1,7 @@
 // Schedules uploads of lost versions. Thousands of nodes may store the same file, so it is requested from one node at a
 // time. If that upload fails or does not start in time, the next node is tried.
-import type { Clock } from '#lib/clock.ts'
 import type { UploadRequest } from '#federation/wire/generated/tributary.ts'
+import type { WallClock } from '#lib/clock.ts'
 import type { StoredVersion } from './inventory.ts'
 
 const MAX_CONCURRENT = 4
@@ -26,12 +26,12 @@ interface Attempts {
 const versionKey = ({ key, manifest }: StoredVersion): string => `${key}/${manifest.version}`
 
 export class UploadRequests {
-  readonly #clock: Clock
+  readonly #clock: WallClock
   readonly #byNode = new Map<string, Request>()
   readonly #attempts = new Map<string, Attempts>()
   #serial = 0
 
-  constructor(clock: Clock) {
+  constructor(clock: WallClock) {
     this.#clock = clock
   }
 

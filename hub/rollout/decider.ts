@@ -1,7 +1,7 @@
 // Runs the planner for one model, persists the decision, and returns each node's target. Persists before notifying.
-import type { Clock } from '#lib/clock.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { RolloutPlan, RolloutState } from '#federation/wire/generated/tributary.ts'
+import type { WallClock } from '#lib/clock.ts'
 import { updateBaselines, type Baselines } from './gates/baselines.ts'
 import { buildDecision, getSwitchPolicy, keepsVersion, listAffectedNodes, type Decision } from './decision.ts'
 import { FleetView, type ServedModel } from './fleet-view.ts'
@@ -24,7 +24,7 @@ import { listEverNotified } from './concurrency.ts'
 import type { RestoredOutcome, RolloutOutcome, NodeTarget } from './target.ts'
 
 interface DeciderContext {
-  readonly clock: Pick<Clock, 'now'>
+  readonly clock: Pick<WallClock, 'now'>
   readonly renew: RollbackInput['renew']
   /** The desired state of these nodes may have changed. */
   readonly onDecided: (nodes: readonly string[]) => void

@@ -1,9 +1,9 @@
 // The reconcile loop of one model's rollout: runs the decider after changes, rate-limited, and reports failures.
 import type { Logger } from 'pino'
 import type { RolloutState } from '#federation/wire/generated/tributary.ts'
-import { wakeAfter, type Clock } from '#lib/clock.ts'
+import { wakeAfter, type WallClock } from '#lib/clock.ts'
+import { sleepUnlessAborted } from '#lib/sleep.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
-import { sleep } from '#lib/sleep.ts'
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import { hashRollout } from '#crds/edge-model/rollout-digest.ts'
 import type { Model } from '../models/stored-model.ts'
@@ -14,7 +14,7 @@ import { INITIAL_STATE } from './status.ts'
 import type { RestoredOutcome, ModelRollout, RolloutOutcome, NodeTarget } from './target.ts'
 
 export interface RolloutContext {
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
   readonly renew: RollbackInput['renew']
   /** Called when the rollout status, or the desired state of these nodes, may have changed. */
@@ -117,7 +117,7 @@ export class Rollout implements ModelRollout {
       const wakeAtMs = await this.#deciding
       const sleepMs = Math.min(Math.max(MIN_RECONCILE_INTERVAL_MS, wakeAtMs - clock.now()), MAX_SLEEP_MS)
       if (this.#model.plan.rollout) this.#cancelTimer = wakeAfter(clock, sleepMs, () => this.queueReconcile())
-      await sleep(Math.max(MIN_RECONCILE_INTERVAL_MS, this.#model.throttleMs), stopSignal)
+      await sleepUnlessAborted(Math.max(MIN_RECONCILE_INTERVAL_MS, this.#model.throttleMs), stopSignal)
     }
   }
 

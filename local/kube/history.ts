@@ -1,10 +1,10 @@
 // A bounded log of changes with consecutive versions. A watch can resume from any version still in the log; an older
 // version gets 410 Gone, as from the API server.
 import type { WatchOptions } from '#operator/kube/api.ts'
-import type { Clock } from '#operator/kube/clock.ts'
 import { ApiError } from '#operator/kube/errors.ts'
 import type { KubeObject, ResourceType } from '#operator/kube/types.ts'
 import type { WatchEvent, WatchStream } from '#operator/kube/watch-stream.ts'
+import type { Clock } from '#lib/clock.ts'
 import { expired, unsupported } from './errors.ts'
 import { createFilter } from './selection.ts'
 import type { Filter } from './selection.ts'

@@ -2,9 +2,9 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Clock } from '#operator/kube/clock.ts'
-import { sleep } from '#operator/kube/clock.ts'
 import type { Pod } from '#operator/kube/resources.ts'
+import { sleepUnlessAborted } from '#lib/sleep.ts'
+import type { Clock } from '#lib/clock.ts'
 import type { Command } from './command.ts'
 import { buildPodStatus, type ProcessExit } from './status.ts'
 
@@ -67,7 +67,7 @@ export class PodProcess {
       const delayMs = RESTART_DELAYS_MS[restarts] ?? Math.max(...RESTART_DELAYS_MS)
       const state = delayMs === 0 ? 'ended' : 'waiting'
       await tell(buildPodStatus({ container, restarts, state, ended, delayMs }, false))
-      await sleep(clock, delayMs, signal)
+      await sleepUnlessAborted(delayMs, signal, clock)
     }
   }
 

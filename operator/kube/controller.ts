@@ -1,8 +1,8 @@
 // Workers that take keys from a queue and reconcile them. A reconcile that throws is logged, counted and retried with
 // backoff. Report persistent problems in a condition instead of throwing.
 
-import type { Clock } from './clock.ts'
-import { sleep } from './clock.ts'
+import { sleepUnlessAborted } from '#lib/sleep.ts'
+import type { Clock } from '#lib/clock.ts'
 import { ApiError, isConflict } from './errors.ts'
 import type { KubeMetrics } from './metrics.ts'
 import type { WorkQueue } from './queue.ts'
@@ -52,7 +52,7 @@ export function runController(options: ControllerOptions): Controller {
       const finished = workers.then(() => {
         done.abort()
       })
-      await Promise.race([finished, sleep(clock, graceMs, done.signal)])
+      await Promise.race([finished, sleepUnlessAborted(graceMs, done.signal, clock)])
       stopping.abort(new Error(`controller ${name} stopped`))
       metrics.untrackQueue(name)
     },

@@ -4,9 +4,9 @@
 
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import type { Clock } from '#lib/clock.ts'
 import { createHash } from 'node:crypto'
 import type { KubeClient } from './api.ts'
-import type { Clock } from './clock.ts'
 import { ApiError } from './errors.ts'
 import { formatMicroTime } from './lease-record.ts'
 import type { KubeMetrics } from './metrics.ts'

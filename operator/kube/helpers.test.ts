@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { sleep } from './clock.ts'
+import { sleepUnlessAborted } from '#lib/sleep.ts'
 import { toAcquiredLease, toReleasedLease, toRenewedLease } from './lease-record.ts'
 import { LineSplitter } from './line-splitter.ts'
 import { collectionPath, objectPath, withQuery } from './paths.ts'
@@ -103,10 +103,10 @@ describe('sleep', () => {
   it('resolves early when the signal aborts, and leaves no timer', async () => {
     const clock = new ManualClock()
     const stopping = new AbortController()
-    const sleeping = sleep(clock, 1000, stopping.signal)
+    const sleeping = sleepUnlessAborted(1000, stopping.signal, clock)
     stopping.abort()
     await sleeping
-    await sleep(clock, 1000, stopping.signal)
+    await sleepUnlessAborted(1000, stopping.signal, clock)
     expect(clock.timers).toBe(0)
   })
 })

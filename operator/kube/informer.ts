@@ -1,10 +1,10 @@
 // An informer: a watch that feeds a cache until it is stopped. The cache stores only what `transform` returns.
 
 import { getErrorMessage } from '#lib/errors.ts'
+import type { Clock } from '#lib/clock.ts'
 import { Cache } from './cache.ts'
 import type { Transform, ReadonlyCache } from './cache.ts'
 import type { KubeClient, Selection } from './api.ts'
-import type { Clock } from './clock.ts'
 import type { KubeMetrics } from './metrics.ts'
 import { toKey } from './types.ts'
 import type { KubeObject, Logger, Random, ResourceType } from './types.ts'

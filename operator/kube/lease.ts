@@ -6,9 +6,9 @@
 // next write, before any timer fires.
 
 import { getErrorMessage } from '#lib/errors.ts'
+import { sleepUnlessAborted } from '#lib/sleep.ts'
+import type { Clock } from '#lib/clock.ts'
 import type { KubeClient, WriteGuard } from './api.ts'
-import { sleep } from './clock.ts'
-import type { Clock } from './clock.ts'
 import { ApiError, isConflict } from './errors.ts'
 import { toAcquiredLease, getHolder, isHeldBy, toReleasedLease, toRenewedLease } from './lease-record.ts'
 import type { KubeMetrics } from './metrics.ts'
@@ -110,7 +110,11 @@ class Election {
     while (this.#role !== 'ended') {
       await this.#attempt()
       const jitter = this.#role === 'candidate' ? 1 + this.#options.random() : 1
-      await sleep(this.#options.clock, this.#timing.retryPeriodMs * jitter, this.#stopping.signal)
+      await sleepUnlessAborted(
+        this.#timing.retryPeriodMs * jitter,
+        this.#stopping.signal,
+        this.#options.clock,
+      )
     }
   }
 

@@ -2,7 +2,7 @@
 // at the earliest requested time, backs off after failures, and cools down between runs. Idle keys use no memory.
 
 import { backoffMs } from '#lib/backoff.ts'
-import type { Clock } from './clock.ts'
+import type { Clock } from '#lib/clock.ts'
 import type { Key, Random } from './types.ts'
 
 export interface QueueOptions {

@@ -2,7 +2,7 @@
 // resourceVersion but never reports what was rolled back; only a list reveals that. A restore implies an outage, so
 // relist soon after one, and periodically in any case. Both are infrequent, because a list of 10,000 nodes is 100 MB.
 
-import type { Clock } from './clock.ts'
+import type { Clock } from '#lib/clock.ts'
 import type { Random } from './types.ts'
 
 export interface RelistIntervals {

@@ -11,9 +11,9 @@
 
 import { Backoff } from '#lib/backoff.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import { sleepUnlessAborted } from '#lib/sleep.ts'
+import type { Clock } from '#lib/clock.ts'
 import type { ListPage } from './api.ts'
-import type { Clock } from './clock.ts'
-import { sleep } from './clock.ts'
 import { ApiError } from './errors.ts'
 import { RelistSchedule } from './relist-schedule.ts'
 import type { RelistIntervals } from './relist-schedule.ts'
@@ -220,7 +220,7 @@ export async function runWatch<T extends KubeObject>(options: RunWatchOptions<T>
     const interruption = backoff.recordStep(before, result, clock.monotonic() - streamOpenedAt)
     if (!interruption) continue
     options.onInterruption(interruption)
-    await sleep(clock, interruption.delayMs, signal)
+    await sleepUnlessAborted(interruption.delayMs, signal, clock)
   }
   if (state.phase === 'Watching') state.stream.close()
 }

@@ -1,7 +1,8 @@
 // Limits how many agents in a worker connect or download at once. Real agents have their own CPU, but thousands in one
 // process would starve each other, miss the hub's pings and reconnect forever.
 import { ConcurrencyLimiter } from '#federation/coordinator/server/concurrency-limiter.ts'
-import { Backoff, sleep } from '#lib/backoff.ts'
+import { Backoff } from '#lib/backoff.ts'
+import { sleep } from '#lib/sleep.ts'
 import { keepStreamOpen, type StreamOptions } from '#federation/wire/stream.ts'
 import { pushbackMs } from '#federation/wire/pushback.ts'
 

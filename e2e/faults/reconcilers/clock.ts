@@ -1,7 +1,6 @@
 // A clock with sped-up timers, so that backoffs and polling intervals take milliseconds. Wall-clock time stays real,
 // because it is compared with the API server's timestamps.
-import { createClock } from '#operator/kube/clock.ts'
-import type { Clock } from '#operator/kube/clock.ts'
+import { createClock, type Clock } from '#lib/clock.ts'
 
 export function fastClock(times: number): Clock {
   const real = createClock({

@@ -2,13 +2,13 @@
 // connections break, and nothing more from that instance reaches the API server or the hub. The next instance starts
 // with empty caches.
 import type { KubeConfig } from '@kubernetes/client-node'
-import type { Clock } from '#operator/kube/clock.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
 import type { Leadership } from '#operator/kube/lease.ts'
 import { createHarness } from '#operator/kube/testing/harness.ts'
 import { startCaches } from '#operator/runtime/caches.ts'
 import { startControllers } from '#operator/controllers.ts'
 import type { OperatorOptions } from '#operator/controllers.ts'
+import type { Clock } from '#lib/clock.ts'
 import type { FaultyHubClient } from './faulty-hub-client.ts'
 
 export interface OperatorRunnerOptions {

@@ -2,7 +2,6 @@
 import { LABELS } from '#crds/common/names.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
-import type { Clock } from '#operator/kube/clock.ts'
 import { startInformer } from '#operator/kube/informer.ts'
 import type { Informer } from '#operator/kube/informer.ts'
 import { pods } from '#operator/kube/resources.ts'
@@ -17,6 +16,7 @@ import type {
   FederatedRoundResource,
 } from '#operator/runtime/custom-resources.ts'
 import { toPodView } from '#operator/runtime/views.ts'
+import type { Clock } from '#lib/clock.ts'
 
 export interface LiveCaches {
   rounds: ReadonlyCache<FederatedRoundResource>

@@ -12,8 +12,8 @@ import { writeCampaign } from '#cli/testing/campaign-folder.ts'
 import { Rollout } from '#crds/edge-model/rollout.ts'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import { COMPILE_CACHE_ENV, resolveEntry } from '#lib/process/testing/bundles.ts'
+import { createClock } from '#lib/clock.ts'
 import { readCampaignFolder } from '#local/folder/campaign-folder.ts'
-import { createClock } from '#operator/kube/clock.ts'
 import { edgeModels } from '#operator/runtime/custom-resources.ts'
 
 const ENTRY = resolveEntry(new URL('../../../cli/main.ts', import.meta.url))

@@ -1,10 +1,11 @@
 // Base class for clients that reconnect with backoff until aborted, and report why they are disconnected.
 import type { Logger } from 'pino'
 
-import { Backoff, sleep } from '#lib/backoff.ts'
+import { Backoff } from '#lib/backoff.ts'
 import { STABLE_STREAM_MS } from '#federation/wire/stream.ts'
 
 import { describeDataFreeError } from '#lib/redact-errors.ts'
+import { sleep } from '#lib/sleep.ts'
 import type { Problem } from '../problems.ts'
 import { type Secret, readSecret } from './secret.ts'
 

@@ -4,7 +4,7 @@
 import type { Logger } from 'pino'
 import { toRequestError } from '../errors.ts'
 import type { HubMetrics } from '../server/metrics.ts'
-import { wakeAfter, type Clock } from '#lib/clock.ts'
+import { wakeAfter, type WallClock } from '#lib/clock.ts'
 import type { AttemptRecord } from '../store/records.ts'
 import type { Campaign } from './campaign.ts'
 import { buildCommit } from './commit.ts'
@@ -16,7 +16,7 @@ import type { Stages } from './stages.ts'
 
 export interface RunnerContext {
   readonly stages: Stages
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly logger: Logger
   readonly metrics: HubMetrics
   /** This server's name in messages. Defaults to the hub. */

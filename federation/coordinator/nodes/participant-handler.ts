@@ -8,8 +8,8 @@ import type {
   ParticipantMessage,
 } from '#federation/wire/generated/tributary.ts'
 import { WAITING_IDLE_REASONS } from '#federation/wire/protocol.ts'
+import type { WallClock } from '#lib/clock.ts'
 import type { Campaign } from '../campaign/campaign.ts'
-import type { Clock } from '#lib/clock.ts'
 import { RETAINED_ROUNDS } from '../placement.ts'
 import type { NodeRecord } from '../presence/presence.ts'
 import { recordLateUpdates } from '../updates/accept-update.ts'
@@ -19,13 +19,13 @@ import { recordEvaluation, recordFailure, recordSummary } from './node-reports.t
 export interface ParticipantContext {
   readonly campaign: Campaign
   readonly node: string
-  readonly clock: Clock
+  readonly clock: WallClock
 }
 
 export class ParticipantHandler {
   readonly #campaign: Campaign
   readonly #node: string
-  readonly #clock: Clock
+  readonly #clock: WallClock
   readonly #helloRound: number
   #lastAssignment = ''
 

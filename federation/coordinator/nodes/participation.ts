@@ -7,9 +7,9 @@ import type {
   ParticipantMessage,
   ParticipationServer,
 } from '#federation/wire/generated/tributary.ts'
+import type { WallClock } from '#lib/clock.ts'
 import { requireParticipant } from '../campaign/authorization.ts'
 import type { Campaign, CampaignsByUid } from '../campaign/campaign.ts'
-import type { Clock } from '#lib/clock.ts'
 import { HUB, RequestError } from '../errors.ts'
 import { endWithError, isCancelled, type CallContext } from '../server/grpc.ts'
 import type { ReviewedIdentity } from '../server/identity.ts'
@@ -19,7 +19,7 @@ import { ParticipantHandler } from './participant-handler.ts'
 
 export interface ParticipationContext extends CallContext {
   readonly campaigns: CampaignsByUid
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly metrics: HubMetrics
 }
 

@@ -1,6 +1,6 @@
 // Connects the connection limits to metrics, and logs rejections at most once a minute.
 import type { Logger } from 'pino'
-import type { Clock } from '#lib/clock.ts'
+import type { WallClock } from '#lib/clock.ts'
 import { DEFAULT_MAX_CONNECTIONS, type ConnectionLimits, type RejectionReason } from './connections.ts'
 import type { HubMetrics } from './metrics.ts'
 
@@ -9,7 +9,7 @@ const LOG_EVERY_MS = 60_000
 interface Instrumentation {
   readonly metrics: Pick<HubMetrics, 'connections' | 'connectionsRefused'>
   readonly logger: Logger
-  readonly clock: Clock
+  readonly clock: WallClock
 }
 
 export function createConnectionLimits(

@@ -3,8 +3,8 @@
 import { createHash } from 'node:crypto'
 import { RequestError } from '../errors.ts'
 import { ConcurrencyLimiter, type Limits } from './concurrency-limiter.ts'
-import type { Clock } from '#lib/clock.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import type { WallClock } from '#lib/clock.ts'
 
 /** The subject of a token issued for the hub's audience. */
 export interface ReviewedIdentity {
@@ -37,14 +37,14 @@ interface CacheEntry {
 
 export class Authenticator {
   readonly #review: TokenReviewer
-  readonly #clock: Clock
+  readonly #clock: WallClock
   readonly #limiter: ConcurrencyLimiter
   // Separate caches, so that a flood of invalid tokens cannot evict valid ones.
   readonly #valid = new Map<string, CacheEntry>()
   readonly #invalid = new Map<string, CacheEntry>()
   readonly #inFlight = new Map<string, Promise<ReviewedIdentity | undefined>>()
 
-  constructor(review: TokenReviewer, clock: Clock, limits: Limits = MAXIMUM_REVIEWS) {
+  constructor(review: TokenReviewer, clock: WallClock, limits: Limits = MAXIMUM_REVIEWS) {
     this.#review = review
     this.#clock = clock
     this.#limiter = new ConcurrencyLimiter(limits)

@@ -4,7 +4,7 @@ import { createLocalJWKSet, errors, jwtVerify, type JSONWebKeySet, type JWTPaylo
 import { z } from 'zod'
 import type { TokenKeys } from '#federation/wire/generated/tributary.ts'
 import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
-import type { Clock } from '#lib/clock.ts'
+import type { WallClock } from '#lib/clock.ts'
 import type { ReviewedIdentity, TokenReviewer } from './identity.ts'
 
 const MAXIMUM_KEY_SET = 256 * 1024
@@ -50,7 +50,7 @@ function parseJson(text: string): unknown {
 }
 
 /** @param keys returns the latest keys, or undefined until the first arrive */
-export function createKeyReviewer(keys: () => TokenKeys | undefined, clock: Clock): TokenReviewer {
+export function createKeyReviewer(keys: () => TokenKeys | undefined, clock: WallClock): TokenReviewer {
   return async (token) => {
     const known = keys()
     if (!known) throw new Error('the keys of the cluster are not known yet')
@@ -60,7 +60,11 @@ export function createKeyReviewer(keys: () => TokenKeys | undefined, clock: Cloc
 }
 
 /** Returns undefined if the token fails verification. */
-async function verifyToken(token: string, keys: TokenKeys, clock: Clock): Promise<JWTPayload | undefined> {
+async function verifyToken(
+  token: string,
+  keys: TokenKeys,
+  clock: WallClock,
+): Promise<JWTPayload | undefined> {
   const keySet = createLocalJWKSet(parseTokenKeys(keys))
   try {
     const { payload } = await jwtVerify(token, keySet, {

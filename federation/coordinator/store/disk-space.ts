@@ -3,10 +3,10 @@
 // uploads can finish. Idle partial uploads are evicted when space is short.
 import { statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import type { Clock } from '#lib/clock.ts'
 import { RequestError } from '../errors.ts'
 import { getFileSize } from '#lib/files/records.ts'
 import { reclaimSpace } from '#lib/files/reclaim-space.ts'
+import type { WallClock } from '#lib/clock.ts'
 
 /** Space reserved for records (plans, acceptances, commits), a few hundred bytes per node and round. */
 export const RECORDS_RESERVE_BYTES = 8 * 1024 * 1024
@@ -35,7 +35,7 @@ export interface SpaceRequest {
 }
 
 export interface DiskSpaceContext {
-  readonly clock: Clock
+  readonly clock: WallClock
   /** Deletes partial uploads in idle directories. */
   readonly dropPartials: (isIdle: (dir: string) => boolean) => Promise<void>
 }

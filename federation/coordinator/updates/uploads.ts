@@ -13,7 +13,6 @@ import { IdleTimer } from '../server/blob-server.ts'
 import { RequestError } from '../errors.ts'
 import { requireMethod, type Exchange, type UpdateKey } from '../server/http.ts'
 import type { HubMetrics } from '../server/metrics.ts'
-import type { Clock } from '#lib/clock.ts'
 import type { ReviewedIdentity } from '../server/identity.ts'
 import { recordLateUpdates } from './accept-update.ts'
 import type { Campaign, CampaignsByUid } from '../campaign/campaign.ts'
@@ -22,6 +21,7 @@ import { updateFilePath, dropUnaccepted } from '../campaign/update-files.ts'
 import { withDiskSpace } from '../campaign/disk-reserve.ts'
 import { SpoolFile } from './spool-file.ts'
 import { makeDirectory, getFileSize } from '#lib/files/records.ts'
+import type { WallClock } from '#lib/clock.ts'
 import { DiskSpace, type DiskSpaceContext } from '../store/disk-space.ts'
 import type { SpareFiles } from '../store/spare-files.ts'
 import { PreemptiveLock } from './preemptive-lock.ts'
@@ -33,7 +33,7 @@ import { getAccepted, resolveUploadTarget, type UploadTarget } from './upload-ta
 
 export interface UploadsContext {
   readonly campaigns: CampaignsByUid & { all(): readonly Campaign[] }
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly metrics: HubMetrics
   readonly idleMs: number
   readonly kernels: Kernels

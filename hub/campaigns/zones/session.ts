@@ -8,7 +8,6 @@ import type {
   TierAssignment,
   TokenKeys,
 } from '#federation/wire/generated/tributary.ts'
-import type { Clock } from '#lib/clock.ts'
 import { hasControllers } from '#federation/coordinator/plan/plan.ts'
 import { requireController } from '#federation/coordinator/campaign/authorization.ts'
 import type { Campaign, CampaignsByUid } from '#federation/coordinator/campaign/campaign.ts'
@@ -23,10 +22,11 @@ import { sanitizeReport, type ControllerEndpoint } from '#federation/coordinator
 import { buildZonePlan } from './zone-plan.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
+import type { WallClock } from '#lib/clock.ts'
 
 export interface AggregationContext extends CallContext {
   readonly campaigns: CampaignsByUid
-  readonly clock: Clock
+  readonly clock: WallClock
   readonly metrics: HubMetrics
   /** Returns the public keys for service account tokens. Rejects if they are currently unavailable. */
   readonly tokenKeys: () => Promise<TokenKeys>

@@ -2,8 +2,7 @@
 // timeout.
 
 import { Registry } from 'prom-client'
-import { createClock } from '../clock.ts'
-import type { Clock } from '../clock.ts'
+import { createClock, type Clock } from '#lib/clock.ts'
 import { createKubeMetrics } from '../metrics.ts'
 import type { KubeMetrics } from '../metrics.ts'
 import type { Logger, Random } from '../types.ts'
