@@ -1,7 +1,7 @@
 // Canonical JSON for digests and comparisons.
 
-/** Sorts object keys, so that the text does not depend on their order. */
-export function toSortedJson(value: object): string {
+/** Sorts object keys and omits undefined fields, so that equal values give equal text. */
+export function toSortedJson(value: unknown): string {
   return JSON.stringify(value, (_key, entry: unknown) =>
     typeof entry !== 'object' || entry === null || Array.isArray(entry)
       ? entry

@@ -1,6 +1,6 @@
 // Tracks field ownership for server-side apply. An apply removes the fields that it set earlier and now omits, unless
 // another write also set them. Lists are atomic.
-import { canonicalJson } from '#operator/kube/compare.ts'
+import { toSortedJson } from '#lib/sorted-json.ts'
 
 export type Fields = Readonly<Record<string, unknown>>
 
@@ -78,7 +78,7 @@ function flattenFields(fields: Fields, parent: readonly string[] = []): Map<stri
   const values = new Map<string, string>()
   for (const [name, value] of Object.entries(fields)) {
     const path = [...parent, name]
-    if (!isNonEmptyRecord(value)) values.set(JSON.stringify(path), canonicalJson(value))
+    if (!isNonEmptyRecord(value)) values.set(JSON.stringify(path), toSortedJson(value))
     else for (const [inner, text] of flattenFields(value, path)) values.set(inner, text)
   }
   return values

@@ -2,8 +2,9 @@
 // state, and a comparison of the desired fields detects drift.
 
 import { createHash } from 'node:crypto'
+import { toSortedJson } from '#lib/sorted-json.ts'
 import type { KubeClient } from './api.ts'
-import { canonicalJson, equalValues, findDifference } from './compare.ts'
+import { equalValues, findDifference } from './compare.ts'
 import { ApiError } from './errors.ts'
 import type { Applied, KubeObject, ResourceType } from './types.ts'
 
@@ -38,7 +39,7 @@ function isUpToDate(annotated: KubeObject, observed: KubeObject, compare: 'field
 }
 
 function withDigest<T extends KubeObject>(desired: Applied<T>): Applied<T> {
-  const digest = createHash('sha256').update(canonicalJson(desired)).digest('hex').slice(0, 32)
+  const digest = createHash('sha256').update(toSortedJson(desired)).digest('hex').slice(0, 32)
   const annotations = { ...desired.metadata.annotations, [APPLIED_ANNOTATION]: digest }
   return Object.assign({}, desired, { metadata: { ...desired.metadata, annotations } })
 }

@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { canonicalJson, equalValues, findDifference } from './compare.ts'
+import { equalValues, findDifference } from './compare.ts'
 import { parseQuantity } from '#crds/common/quantity.ts'
+import { toSortedJson } from '#lib/sorted-json.ts'
 
 describe('canonical JSON', () => {
   it('ignores key order and undefined fields', () => {
-    expect(canonicalJson({ b: [{ d: 1, c: undefined }], a: null })).toBe('{"a":null,"b":[{"d":1}]}')
+    expect(toSortedJson({ b: [{ d: 1, c: undefined }], a: null })).toBe('{"a":null,"b":[{"d":1}]}')
     expect(equalValues({ a: 1, b: undefined }, { a: 1 })).toBe(true)
     expect(equalValues([1, 2], [2, 1])).toBe(false)
   })

@@ -1,19 +1,11 @@
 // Compares desired objects with those stored by the API server. Pure.
 
 import { parseQuantity } from '#crds/common/quantity.ts'
-
-/** JSON with sorted keys and without undefined, so that equal values give equal text. */
-export function canonicalJson(value: unknown): string {
-  return JSON.stringify(value, (_key, part: unknown) => (isRecord(part) ? sortKeys(part) : part))
-}
-
-function sortKeys(record: Record<string, unknown>): Record<string, unknown> {
-  return Object.fromEntries(Object.entries(record).sort(([a], [b]) => (a < b ? -1 : 1)))
-}
+import { toSortedJson } from '#lib/sorted-json.ts'
 
 /** Compares as JSON, ignoring key order and undefined fields. */
 export function equalValues(a: unknown, b: unknown): boolean {
-  return canonicalJson(a) === canonicalJson(b)
+  return toSortedJson(a) === toSortedJson(b)
 }
 
 /**

@@ -2,6 +2,7 @@
 // for any reason (no rows, model or agent). Stale and undated rows are counted and ignored.
 import type { ActuatorReport } from '#federation/wire/generated/tributary.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import { LruMap } from '#lib/lru-map.ts'
 
 import type { Sensor } from '../configuration.ts'
 import type { Actuator } from './settings.ts'
@@ -12,7 +13,6 @@ import type { AgentClient } from './agent-client.ts'
 import { Backlog } from './backlog.ts'
 import { type Prediction, type DeviceState, applyPrediction, applyTimeout, initialState } from './decide.ts'
 import { DeliveryTracker, getExpirySeconds } from './delivery.ts'
-import { touchLruEntry } from './lru.ts'
 import { CoalescingQueue } from './coalescing-queue.ts'
 import { type SampleRow, SampleBuffer } from './sample-buffer.ts'
 import type { Target } from './target.ts'
@@ -76,8 +76,7 @@ export class ActuatorLoop {
   readonly #options: LoopOptions
   readonly #samples: SampleBuffer | undefined
   readonly #queue: CoalescingQueue<Sample>
-  /** Ordered from least to most recently seen. */
-  readonly #devices = new Map<string, Device>()
+  readonly #devices = new LruMap<Device>(MAXIMUM_DEVICES)
   readonly #missingColumn: string | undefined
   readonly #ignored: Partial<Record<IgnoreReason, number>> = {}
   #sent = 0
@@ -206,7 +205,7 @@ export class ActuatorLoop {
       backlog: new Backlog(),
     })
     // A sensor has the same device limit per hour, so an evicted device got its fail-safe long ago.
-    return touchLruEntry(this.#devices, name, { capacity: MAXIMUM_DEVICES, create: begin })
+    return this.#devices.getOrCreate(name, begin)
   }
 
   #ignore(reason: IgnoreReason): void {
@@ -258,7 +257,7 @@ export class ActuatorLoop {
 
   #apply(name: string, { rows, overMs, heardMs, isConfirmation }: Sample, prediction: Prediction): void {
     const { actuator, sensor, clock } = this.#options
-    const device = this.#devices.get(name)
+    const device = this.#devices.peek(name)
     if (!device) return
     // A dead source's unfinished step closes late and must not clear the fail-safe.
     if (heardMs < device.failSafeMs) {

@@ -1,8 +1,8 @@
 // Buffers each device's newest rows and builds from them the same sample that training would cut from the stored rows.
 import { cutWindows } from '#datasets/windows/windows.ts'
+import { LruMap } from '#lib/lru-map.ts'
 import { MAX_CLOCK_SKEW_MS, MAXIMUM_DEVICES } from '../intake/row-builder.ts'
 import type { Row } from '../row.ts'
-import { touchLruEntry } from './lru.ts'
 
 export interface SampleShape {
   /** Rows per sample. */
@@ -31,7 +31,7 @@ export class SampleBuffer {
   readonly #shape: SampleShape
   readonly #maximumDevices: number
   /** Each device's rows in time order. Devices are ordered from least to most recently seen. */
-  readonly #devices = new Map<string, SampleRow[]>()
+  readonly #devices: LruMap<SampleRow[]>
   #newestMs = -Infinity
   #rejectedMs = -Infinity
 
@@ -39,6 +39,7 @@ export class SampleBuffer {
     this.#shape = form
     const values = form.rows * (form.places.length + ROW_OVERHEAD)
     this.#maximumDevices = Math.max(1, Math.min(MAXIMUM_DEVICES, Math.floor(MAX_VALUES / values)))
+    this.#devices = new LruMap(this.#maximumDevices)
   }
 
   /** The device limit, if a device was recently rejected because of it. */
@@ -47,7 +48,7 @@ export class SampleBuffer {
   }
 
   getNewestTime(device: string): number | undefined {
-    return this.#devices.get(device)?.at(-1)?.timeMs
+    return this.#devices.peek(device)?.at(-1)?.timeMs
   }
 
   /**
@@ -57,7 +58,7 @@ export class SampleBuffer {
   add({ device, timeMs, values }: Row, nowMs = Infinity): readonly SampleRow[] | undefined {
     const { rows: length, places, isStepped, maximumGapSeconds = Infinity } = this.#shape
     if (!this.#admit(device, timeMs)) return undefined
-    const rows = touchLruEntry(this.#devices, device, { capacity: this.#maximumDevices, create: () => [] })
+    const rows = this.#devices.getOrCreate(device, () => [])
     // Drop rows dated before a backward clock correction; otherwise every new row would look older than them.
     while ((rows.at(-1)?.timeMs ?? -Infinity) > nowMs + MAX_CLOCK_SKEW_MS) rows.pop()
     const index = rows.findLastIndex((row) => row.timeMs <= timeMs) + 1

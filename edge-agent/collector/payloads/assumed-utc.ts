@@ -1,5 +1,5 @@
 // Counts timestamps without an offset that are read as UTC, and detects when arrival times suggest another time zone.
-import { LruMap } from './lru-map.ts'
+import { LruMap } from '#lib/lru-map.ts'
 
 const MINUTE_MS = 60_000
 /** Time zones differ from UTC by 1 to 14 hours, in multiples of 15 minutes. */

@@ -1,10 +1,10 @@
 // Detects sensors that store different quantities in one column. It only warns, because it cannot know which quantity is wanted.
 import { createHash } from 'node:crypto'
 
+import { LruMap } from '#lib/lru-map.ts'
 import type { Property } from '../configuration.ts'
 import { getField } from './fields.ts'
 import type { Entry, Origin } from './decoder.ts'
-import { LruMap } from './lru-map.ts'
 
 /** Keys that name a list entry in EdgeX, SenML and most other JSON formats. */
 const NAME_KEYS = ['resourceName', 'n', 'name']

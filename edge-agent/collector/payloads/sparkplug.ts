@@ -1,9 +1,9 @@
 // Decodes Sparkplug B. Birth messages declare the aliases and datatypes that later data messages rely on. Data whose
 // birth is missing is counted as skipped and triggers a rebirth request.
+import { LruMap } from '#lib/lru-map.ts'
 import { PayloadError } from './fields.ts'
 import type { DecoderContext, Entry, Message } from './decoder.ts'
 import { type NamedValue, groupByTime, getSelectedNames } from './named-values.ts'
-import { LruMap } from './lru-map.ts'
 import { type Metric, type Payload, decodePayload, encodeRebirthRequest } from './sparkplug-protobuf.ts'
 
 const NAMESPACE = 'spBv1.0'

@@ -9,3 +9,9 @@ it('evicts the least recently used key', () => {
   map.set('new', -1)
   expect(['0', '1', '2', 'new'].map((key) => map.get(key))).toEqual([0, undefined, 2, -1])
 })
+
+it('marks a key as used in getOrCreate, but not in peek', () => {
+  const map = new LruMap<number>(2).set('a', 1).set('b', 2)
+  expect([map.getOrCreate('a', () => 9), map.peek('b'), map.getOrCreate('c', () => 3)]).toEqual([1, 2, 3])
+  expect([...map.keys()]).toEqual(['a', 'c'])
+})

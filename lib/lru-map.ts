@@ -1,0 +1,32 @@
+/** A map of bounded size that iterates from least to most recently used. A full map evicts its least recent entry. */
+export class LruMap<Value> extends Map<string, Value> {
+  readonly #capacity: number
+
+  constructor(capacity = 10_000) {
+    super()
+    this.#capacity = capacity
+  }
+
+  /** Returns the value without marking it as used. */
+  peek(key: string): Value | undefined {
+    return super.get(key)
+  }
+
+  override get(key: string): Value | undefined {
+    const value = this.peek(key)
+    if (value !== undefined) this.set(key, value)
+    return value
+  }
+
+  getOrCreate(key: string, create: () => Value): Value {
+    const value = this.peek(key) ?? create()
+    this.set(key, value)
+    return value
+  }
+
+  override set(key: string, value: Value): this {
+    this.delete(key)
+    if (this.size >= this.#capacity) this.delete(this.keys().next().value ?? key)
+    return super.set(key, value)
+  }
+}
