@@ -9,6 +9,7 @@ import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
 import { parseHubAddress } from '#federation/wire/endpoint.ts'
 import { proxyFor } from '#federation/wire/proxy.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import { SettingsError } from './settings-error.ts'
 
 const authority = z.string().refine(isCertificate, "expected the X.509 certificate of the hub's CA, in PEM")
 
@@ -118,10 +119,6 @@ export const AggregateSettings = HubSettings.extend(CampaignSettings.shape)
 export type AggregateSettings = z.infer<typeof AggregateSettings>
 
 type Environment = Readonly<Record<string, string | undefined>>
-
-export class SettingsError extends Error {
-  override readonly name = 'SettingsError'
-}
 
 export function readSettings<Schema extends z.ZodType>(
   schema: Schema,

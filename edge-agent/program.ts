@@ -32,13 +32,13 @@ import {
   HubSettings,
   PrepareSettings,
   ServingSettings,
-  SettingsError,
   TrainSettings,
   readProxy,
   readPublicKeys,
   readSettings,
 } from './environment.ts'
 import type { TrainOptions } from './trainer/trainer.ts'
+import { SettingsError } from './settings-error.ts'
 
 /** Process-level dependencies that the entry file injects. */
 export interface Dependencies {

@@ -6,9 +6,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 import type { Logger } from 'pino'
 
-import { SettingsError } from './environment.ts'
 import { describeDataFreeError } from '#lib/redact-errors.ts'
 import { getErrorMessage } from '#lib/errors.ts'
+import { SettingsError } from './settings-error.ts'
 
 const EXIT_SETTINGS = 2
 /** 128 + SIGTERM. Nonzero, so that a training pod stopped by a reboot is restarted. */

@@ -15,10 +15,11 @@ import type { BlobReference, BlobStore } from '#federation/coordinator/store/blo
 import { registerReclaimer } from '#lib/files/reclaim-space.ts'
 import { Backoff } from '#lib/backoff.ts'
 import { sleep } from '#lib/sleep.ts'
-import { DownloadError, downloadBlob } from '#federation/wire/transfer/download.ts'
+import { downloadBlob } from '#federation/wire/transfer/download.ts'
 import { type Sender, byteCountHeader } from '#federation/wire/transfer/http.ts'
 import { MAXIMUM_BLOB_BYTES, blobPath } from '#federation/wire/protocol.ts'
 import { sendFile } from '#federation/wire/transfer/send-file.ts'
+import { DownloadError } from '#federation/wire/blob-files.ts'
 
 export interface BlobCacheOptions {
   readonly blobs: BlobStore

@@ -2,10 +2,10 @@
 // input columns of the EdgeModels that the actuators use.
 import { z } from 'zod'
 
-import { SettingsError } from '../environment.ts'
 import { Actuator } from './actuators/settings.ts'
 import { MqttSettings } from './sources/mqtt/settings.ts'
 import { OpcUaSettings } from './sources/opcua/settings.ts'
+import { SettingsError } from '../settings-error.ts'
 
 const Property = z.strictObject({
   name: z.string().min(1).max(63),

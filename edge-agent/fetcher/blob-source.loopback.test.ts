@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-import { type BlobReference, blobFile } from '#federation/wire/transfer/download.ts'
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { selfSignedCertificate } from '#federation/wire/testing/certificate.ts'
 import { type Fault, TestHub } from '#federation/wire/testing/test-hub.ts'
+import { type BlobReference, blobFile } from '#federation/wire/blob-files.ts'
 
 import { BlobSource } from './blob-source.ts'
 

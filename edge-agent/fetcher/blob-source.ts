@@ -3,11 +3,12 @@
 // both sources, and partial downloads resume.
 import type { Logger } from 'pino'
 
-import { type BlobReference, DownloadError, downloadBlob } from '#federation/wire/transfer/download.ts'
+import { downloadBlob } from '#federation/wire/transfer/download.ts'
 import { type HubEndpoint, controllerEndpoint } from '#federation/wire/endpoint.ts'
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { MIN_BYTES_PER_SECOND } from '#federation/wire/transfer/pacer.ts'
+import { type BlobReference, DownloadError } from '#federation/wire/blob-files.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 
 /** Few retries per download, because the whole sync is retried later. */

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest'
 
-import { DownloadError } from '#federation/wire/transfer/download.ts'
-
+import { DownloadError } from '#federation/wire/blob-files.ts'
 import { installWhileFetching } from './download-loop.ts'
 import type { SyncResult } from '../server/sync-protocol.ts'
 

@@ -2,7 +2,7 @@
 // transfer does not block other models.
 import { getErrorMessage } from '#lib/errors.ts'
 import { sleep } from '#lib/sleep.ts'
-import { DownloadError } from '#federation/wire/transfer/download.ts'
+import { DownloadError } from '#federation/wire/blob-files.ts'
 
 import type { InstallerContext } from '../server/install/install-version.ts'
 import type { SyncResult, DesiredState } from '../server/sync-protocol.ts'

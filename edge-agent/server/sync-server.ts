@@ -7,8 +7,8 @@ import { createAdaptorServer } from '@hono/node-server'
 import { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 
-import { DownloadError, blobFile, isBlobComplete } from '#federation/wire/transfer/download.ts'
 import { sleep } from '#lib/sleep.ts'
+import { DownloadError, blobFile, isBlobComplete } from '#federation/wire/blob-files.ts'
 
 import { type InstallerContext, BlobPendingError } from './install/install-version.ts'
 import {

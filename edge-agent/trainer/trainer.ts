@@ -11,7 +11,7 @@ import { memoryLimit } from '#lib/process/memory.ts'
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 import { HubHttp } from '#federation/wire/transfer/http.ts'
 import { Pacer } from '#federation/wire/transfer/pacer.ts'
-import { VerifiedFiles } from '#federation/wire/transfer/verified-files.ts'
+import { VerifiedFiles } from '#federation/wire/verified-files.ts'
 
 import { logDataRead } from './data/data-log.ts'
 import { ClientState } from './outbox/client-state.ts'

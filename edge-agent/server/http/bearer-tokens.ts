@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import type { Logger } from 'pino'
 
 import { readFileBounded } from '#lib/files/bounded.ts'
-import { SettingsError } from '../../environment.ts'
+import { SettingsError } from '../../settings-error.ts'
 
 const SCOPES = ['inference', 'feedback'] as const
 export type Scope = (typeof SCOPES)[number]

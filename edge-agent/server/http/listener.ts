@@ -12,8 +12,8 @@ import type { Hono } from 'hono'
 import type { Logger } from 'pino'
 
 import { readFileBounded } from '#lib/files/bounded.ts'
-import { SettingsError } from '../../environment.ts'
 import { limitConnections } from './connection-limit.ts'
+import { SettingsError } from '../../settings-error.ts'
 
 const TIMEOUTS = {
   headersTimeout: 10_000,

@@ -3,8 +3,8 @@
 import { rm } from 'node:fs/promises'
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
+import { type BlobReference, blobFile, partialFile } from '#federation/wire/blob-files.ts'
 import { getFileSize } from '#lib/files/records.ts'
-import { type BlobReference, blobFile, partialFile } from '#federation/wire/transfer/download.ts'
 
 import { type LoadingContext, mapLoadErrors } from './load.ts'
 import { ModelRejectedError } from '../store/rejections.ts'

@@ -5,7 +5,7 @@ import type { Logger } from 'pino'
 
 import { computeDigest } from '#lib/digest.ts'
 import { getErrorMessage } from '#lib/errors.ts'
-import type { BlobReference } from '#federation/wire/transfer/download.ts'
+import type { BlobReference } from '#federation/wire/blob-files.ts'
 
 import type { Catalog, ActiveModel } from './catalog.ts'
 import type { CrashLoopGuard } from './crash-loop-guard.ts'

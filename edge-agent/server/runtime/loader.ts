@@ -3,7 +3,7 @@
 import { ChildProcessError, type ChildOptions, runInChild } from '#lib/process/child.ts'
 import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
 import { memoryKills } from '#lib/process/memory.ts'
-import type { BlobReference } from '#federation/wire/transfer/download.ts'
+import type { BlobReference } from '#federation/wire/blob-files.ts'
 
 import type { DeltaJob, SmokeTestJob } from './messages.ts'
 import { DEFAULT_LIMITS, ModelThread } from './model-thread.ts'

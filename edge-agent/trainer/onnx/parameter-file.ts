@@ -3,9 +3,8 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { basename } from 'node:path'
 
-import { VerifiedFiles } from '#federation/wire/transfer/verified-files.ts'
-
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import { VerifiedFiles } from '#federation/wire/verified-files.ts'
 
 export class ParameterFile {
   #path: string | undefined

@@ -3,7 +3,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 
-import { blobFile, DownloadError, downloadBlob } from '#federation/wire/transfer/download.ts'
+import { downloadBlob } from '#federation/wire/transfer/download.ts'
 import type {
   Blob,
   CompiledGraphs,
@@ -13,12 +13,13 @@ import type {
   SurveyAssignment,
   TrainAssignment,
 } from '#federation/wire/generated/tributary.ts'
-import type { VerifiedFiles } from '#federation/wire/transfer/verified-files.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
 
 import type { Work } from './assignments.ts'
 import { describeDataFreeError } from '#lib/redact-errors.ts'
 import { requireField, TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { VerifiedFiles } from '#federation/wire/verified-files.ts'
+import { blobFile, DownloadError } from '#federation/wire/blob-files.ts'
 import { resolveGraphFiles } from './graph-files.ts'
 import { getSplitSettings, getTrainSettings } from './job-settings.ts'
 import type { EvaluateJob, GraphFiles, TrainJob, Trainer, TrainerProgress } from '../jobs.ts'

@@ -8,12 +8,12 @@ import { updateLayout } from '#federation/codecs/layout.ts'
 import { bytesSource } from '#federation/codecs/source.ts'
 import { readManifest } from '#training/manifest.ts'
 import { computeDigest } from '#lib/digest.ts'
-import { blobFile, isBlobComplete } from '#federation/wire/transfer/download.ts'
 import { writeDurably } from '#lib/files/durable.ts'
 import type { Blob, ParameterDelta } from '#federation/wire/generated/tributary.ts'
-import type { VerifiedFiles } from '#federation/wire/transfer/verified-files.ts'
 
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
+import type { VerifiedFiles } from '#federation/wire/verified-files.ts'
+import { blobFile, isBlobComplete } from '#federation/wire/blob-files.ts'
 
 export interface DeltaContext {
   readonly blobFolder: string

@@ -6,14 +6,15 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { digestHex } from '#lib/digest.ts'
-import { type BlobReference, type DownloadOptions, downloadBlob } from './download.ts'
+import { type DownloadOptions, downloadBlob } from './download.ts'
 import { HubHttp } from './http.ts'
 import { Pacer } from './pacer.ts'
 import { failNext } from '../testing/failing-disk.ts'
 import { Link } from '../testing/link.ts'
 import { testCertificate } from '../testing/certificate.ts'
 import { type Fault, TestHub } from '../testing/test-hub.ts'
-import { VerifiedFiles } from './verified-files.ts'
+import { VerifiedFiles } from '../verified-files.ts'
+import type { BlobReference } from '../blob-files.ts'
 
 const BYTES = randomBytes(300_000)
 

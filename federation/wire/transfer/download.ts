@@ -3,25 +3,26 @@
 // only bytes left by an earlier process. Concurrent downloads of one blob into one directory are not supported.
 import { constants } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
-import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises'
 
 import { isDiskUnusable } from '#lib/files/disk-errors.ts'
 import { fsyncPath, syncOrTruncate } from '#lib/files/durable.ts'
 import { Backoff, type BackoffOptions } from '#lib/backoff.ts'
 import { replayIntoCheck, receiveBody } from './receive-body.ts'
-import { RunningDigest, digestHex, computeFileDigest } from '#lib/digest.ts'
+import { RunningDigest } from '#lib/digest.ts'
 import { sleep } from '#lib/sleep.ts'
 import { type MinThroughput, type Sender, byteCountHeader, readProblem } from './http.ts'
-import { MAXIMUM_BLOB_BYTES, blobPath } from '../protocol.ts'
+import { blobPath } from '../protocol.ts'
 import { toRetryableError, pushbackMs } from '../pushback.ts'
-import type { VerifiedFiles } from './verified-files.ts'
-
-export interface BlobReference {
-  readonly digest: string
-  /** Bytes. */
-  readonly size: number
-}
+import type { VerifiedFiles } from '../verified-files.ts'
+import {
+  type BlobReference,
+  DownloadError,
+  blobFile,
+  partialFile,
+  isBlobComplete,
+  fileSize,
+} from '../blob-files.ts'
 
 export interface DownloadOptions {
   readonly http: Sender
@@ -36,17 +37,6 @@ export interface DownloadOptions {
   readonly pace?: MinThroughput
   /** Cache of verified files, to avoid hashing them again. */
   readonly verified?: VerifiedFiles
-}
-
-/** A non-retryable download failure. `reason` is a CamelCase code. */
-export class DownloadError extends Error {
-  override readonly name = 'DownloadError'
-  readonly reason: string
-
-  constructor(reason: string, message: string, options?: ErrorOptions) {
-    super(message, options)
-    this.reason = reason
-  }
 }
 
 const DEFAULT_STALLED_ATTEMPTS = 8
@@ -142,35 +132,6 @@ function requireRetryable(error: unknown): Error {
 
 class BlobCorruptError extends Error {}
 
-/** Returns a blob's local path. Throws if its declared size is out of range. */
-export function blobFile(folder: string, blob: BlobReference): string {
-  if (!Number.isSafeInteger(blob.size) || blob.size < 0 || blob.size > MAXIMUM_BLOB_BYTES) {
-    throw new DownloadError(
-      'BlobTooLarge',
-      `blob ${blob.digest} declares ${blob.size} bytes; expected 0 to ${MAXIMUM_BLOB_BYTES}`,
-    )
-  }
-  return join(folder, digestHex(blob.digest))
-}
-
-/** The path of the incomplete download for `path`. */
-export function partialFile(path: string): string {
-  return `${path}.partial`
-}
-
-/** Whether the file matches the blob's size and digest. Skips hashing if it is in the verified cache. */
-export async function isBlobComplete(
-  path: string,
-  blob: BlobReference,
-  verified?: VerifiedFiles,
-): Promise<boolean> {
-  if (await verified?.has(path)) return true
-  if ((await fileSize(path)) !== blob.size) return false
-  if ((await computeFileDigest(path).catch(() => '')) !== blob.digest) return false
-  await verified?.add(path)
-  return true
-}
-
 /** Downloads the remaining bytes. On success the partial file is complete, verified and fsynced. */
 async function fetchRest(
   blob: BlobReference,
@@ -264,12 +225,4 @@ function sizeMismatchError(blob: BlobReference, bytes?: number): DownloadError {
     'BlobSizeMismatch',
     `blob ${blob.digest}: expected ${blob.size} bytes, but the hub sent ${bytes ?? 'more'}`,
   )
-}
-
-async function fileSize(path: string): Promise<number> {
-  try {
-    return (await stat(path)).size
-  } catch {
-    return 0
-  }
 }

@@ -1,0 +1,61 @@
+// Names and verifies downloaded blobs on disk. Imports no HTTP code, so processes without the token can use it.
+import { stat } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { computeFileDigest, digestHex } from '#lib/digest.ts'
+import { MAXIMUM_BLOB_BYTES } from './protocol.ts'
+import type { VerifiedFiles } from './verified-files.ts'
+
+export interface BlobReference {
+  readonly digest: string
+  /** Bytes. */
+  readonly size: number
+}
+
+/** A non-retryable download failure. `reason` is a CamelCase code. */
+export class DownloadError extends Error {
+  override readonly name = 'DownloadError'
+  readonly reason: string
+
+  constructor(reason: string, message: string, options?: ErrorOptions) {
+    super(message, options)
+    this.reason = reason
+  }
+}
+
+/** Returns a blob's local path. Throws if its declared size is out of range. */
+export function blobFile(folder: string, blob: BlobReference): string {
+  if (!Number.isSafeInteger(blob.size) || blob.size < 0 || blob.size > MAXIMUM_BLOB_BYTES) {
+    throw new DownloadError(
+      'BlobTooLarge',
+      `blob ${blob.digest} declares ${blob.size} bytes; expected 0 to ${MAXIMUM_BLOB_BYTES}`,
+    )
+  }
+  return join(folder, digestHex(blob.digest))
+}
+
+/** The path of the incomplete download for `path`. */
+export function partialFile(path: string): string {
+  return `${path}.partial`
+}
+
+/** Whether the file matches the blob's size and digest. Skips hashing if it is in the verified cache. */
+export async function isBlobComplete(
+  path: string,
+  blob: BlobReference,
+  verified?: VerifiedFiles,
+): Promise<boolean> {
+  if (await verified?.has(path)) return true
+  if ((await fileSize(path)) !== blob.size) return false
+  if ((await computeFileDigest(path).catch(() => '')) !== blob.digest) return false
+  await verified?.add(path)
+  return true
+}
+
+export async function fileSize(path: string): Promise<number> {
+  try {
+    return (await stat(path)).size
+  } catch {
+    return 0
+  }
+}
