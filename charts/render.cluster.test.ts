@@ -1,8 +1,9 @@
 // Tests what Helm renders for valid values and which errors it prints for invalid ones. Needs helm but no API server.
 import { describe, expect, it } from 'vitest'
-import { parseOperatorEnvironment, parseHubEnvironment } from '#operator/settings.ts'
+import { parseOperatorEnvironment } from '#operator/settings.ts'
 import { HubSettings, ServingSettings } from '#edge-agent/environment.ts'
 import { captureRejection } from '#crds/testing/cluster.ts'
+import { parseHubEnvironment } from '#hub/settings.ts'
 import {
   ADDRESS,
   CHART,

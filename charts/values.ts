@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements } from '#crds/common/kubernetes.ts'
 import { CollectorSettings } from '#operator/pods/collector-settings.ts'
-import { DEFAULT_ORPHAN_GRACE_SECONDS, MAX_ORPHAN_GRACE_SECONDS } from '#operator/settings.ts'
+import { DEFAULT_ORPHAN_GRACE_SECONDS, MAX_ORPHAN_GRACE_SECONDS } from '#hub/settings.ts'
 import { protectionValues } from './protection-values.ts'
 import { AllowedSources, Authorities, NetworkPolicy, Proxy, Publish } from './network-values.ts'
 import { Annotations, cloud, edge, NodeLabels, pod } from './pod-values.ts'

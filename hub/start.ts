@@ -4,9 +4,11 @@ import { createPrivateKey } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger as Pino } from 'pino'
+import type { Registry } from 'prom-client'
 import { loadKernels } from '#kernels/native-kernels.ts'
 import { CrashJournal } from '#lib/process/crash-journal.ts'
 import { memoryKills } from '#lib/process/memory.ts'
+import type { WallClock } from '#lib/clock.ts'
 import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import { startModelCompiler } from './compiler/compiler.ts'
 import { runHub } from './hub.ts'
@@ -18,15 +20,17 @@ import { mountedCredentials } from './export/credentials.ts'
 import { createExporter } from './export/exporter.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { RunningHub } from './options.ts'
+import type { HubEnvironment } from './settings.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
 import type { KubeClient, TokenReviewStatus } from '#operator/kube/api.ts'
 import { loadKubeConfig } from '#operator/kube/kube-config.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
 import { readConfigMap } from '#operator/kube/config-map.ts'
-import type { HubEnvironment } from '#operator/settings.ts'
-import type { ProcessDependencies } from '#operator/start.ts'
 
 export interface HubProcess {
+  clock: WallClock
+  random: () => number
+  registry: Registry
   log: Pino
   /** Entry module of the compiler's child processes. */
   compilerEntry: URL
@@ -36,10 +40,7 @@ export interface HubProcess {
   send: Send
 }
 
-export async function startHub(
-  environment: HubEnvironment,
-  process: ProcessDependencies & HubProcess,
-): Promise<RunningHub> {
+export async function startHub(environment: HubEnvironment, process: HubProcess): Promise<RunningHub> {
   const { registry, log, clock, random } = process
   const client = createKubeClient(loadKubeConfig(environment.KUBECONFIG), {
     metrics: createKubeMetrics(registry),
@@ -102,10 +103,7 @@ function configureModelSource(environment: HubEnvironment, client: KubeClient, f
   })
 }
 
-function configureExporter(
-  dir: string | undefined,
-  { send, clock }: ProcessDependencies & HubProcess,
-): Exporter | undefined {
+function configureExporter(dir: string | undefined, { send, clock }: HubProcess): Exporter | undefined {
   if (dir === undefined) return undefined
   return createExporter({ credentials: mountedCredentials(dir), send, now: () => clock.now() })
 }

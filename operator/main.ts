@@ -8,8 +8,9 @@ import { createFetch, createSend } from '#hub/http-client.ts'
 import { LOG_FORMAT } from '#lib/log.ts'
 import { createClock } from '#lib/clock.ts'
 import { HUB_ROLES } from '#hub/roles.ts'
-import { parseHubEnvironment, parseOperatorEnvironment } from './settings.ts'
+import { parseOperatorEnvironment } from './settings.ts'
 import { startHub } from '#hub/start.ts'
+import { parseHubEnvironment } from '#hub/settings.ts'
 import { startOperator } from './start.ts'
 
 const program = new Command('tributary').description(

@@ -21,7 +21,7 @@ import { startControllers } from './controllers.ts'
 import type { OperatorOptions } from './controllers.ts'
 import type { OperatorEnvironment } from './settings.ts'
 
-export interface ProcessDependencies {
+interface ProcessDependencies {
   clock: Clock
   random: Random
   log: Logger

@@ -1,0 +1,45 @@
+// Parses and validates the environment variables that the chart sets for the hub.
+import { z } from 'zod'
+import { COMMON_SETTINGS, type Environment, parseEnvironment, port } from '#lib/settings.ts'
+import { ALL_SOURCES, SOURCE_PATTERN } from './source-policy.ts'
+
+export const DEFAULT_ORPHAN_GRACE_SECONDS = 3600
+/** Node.js timers overflow just below 25 days. */
+export const MAX_ORPHAN_GRACE_SECONDS = 24 * 86_400
+
+const allowedSource = z
+  .string()
+  .refine(
+    (source) => SOURCE_PATTERN.test(source) && (source === ALL_SOURCES || URL.canParse(source)),
+    'expected * or https://host[:port][/path] in the chart value hub.allowedSources',
+  )
+
+const HubEnvironment = z.object({
+  ...COMMON_SETTINGS,
+  TRIBUTARY_OPERATOR_SERVICE_ACCOUNT: z.string().default('tributary-operator'),
+  TRIBUTARY_AGENT_SERVICE_ACCOUNT: z.string().default('tributary-agent'),
+  TRIBUTARY_TLS_FOLDER: z.string(),
+  TRIBUTARY_SIGNING_FOLDER: z.string(),
+  TRIBUTARY_DATA_FOLDER: z.string(),
+  /** Credentials for the servers that versions are exported to. */
+  TRIBUTARY_PUBLISHING_FOLDER: z.string().optional(),
+  /** Not named TRIBUTARY_HUB_PORT, because Kubernetes sets that variable for the Service tributary-hub. */
+  TRIBUTARY_LISTEN_PORT: port.default(8443),
+  /** Space-separated. An empty value allows no sources. */
+  TRIBUTARY_ALLOWED_SOURCES: z
+    .string()
+    .default(ALL_SOURCES)
+    .transform((text) => text.split(' ').filter((source) => source !== ''))
+    .pipe(z.array(allowedSource)),
+  TRIBUTARY_ORPHAN_GRACE_SECONDS: z.coerce
+    .number()
+    .int()
+    .min(0)
+    .max(MAX_ORPHAN_GRACE_SECONDS)
+    .default(DEFAULT_ORPHAN_GRACE_SECONDS),
+})
+export type HubEnvironment = z.output<typeof HubEnvironment>
+
+export function parseHubEnvironment(environment: Environment): HubEnvironment {
+  return parseEnvironment(HubEnvironment, environment)
+}
