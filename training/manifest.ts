@@ -257,3 +257,13 @@ export function rowsPerShard({ batchSize, shards }: Pick<TrainingManifest, 'batc
 export function elementCount(shape: readonly number[]): number {
   return shape.reduce((product, size) => product * size, 1)
 }
+
+/** Returns the index of the first infinite or NaN element, or -1. */
+export function findNonFinite(values: Float32Array | Int32Array): number {
+  // A plain loop, because a callback per element would take longer than a training step.
+  for (let index = 0; index < values.length; index++) {
+    const value = values[index] ?? 0
+    if (value - value !== 0) return index
+  }
+  return -1
+}

@@ -3,7 +3,7 @@
  * models mix rows. The probe replaces half of a batch and expects the other half's output to stay the same. A model
  * that fails still trains, with a warning.
  */
-import { discover, type Discovered, formatOrtError } from './frontend/discover.ts'
+import { discover, type Discovered } from './frontend/discover.ts'
 import { emitForward } from './step/forward.ts'
 import { ModelError } from '../errors.ts'
 import { floatTensor, quote, type TensorValue } from '../graph/graph.ts'
@@ -14,6 +14,7 @@ import { prune } from '../graph/prune.ts'
 import { Random } from '../random.ts'
 import { sessionOptions } from '../onnx/session-options.ts'
 import { COMPILED_OPSET, writeModel } from '../onnx/write.ts'
+import { formatOrtError } from '../onnx/load-session.ts'
 
 /** Relative to the largest element. Independent rows give bit-identical results. */
 const TOLERANCE = 1e-4

@@ -106,32 +106,32 @@ export function getValuesRead(node: Node): Set<string> {
   return read
 }
 
-function getCapturedValues({ inputs, outputs, initializers, nodes }: Graph): Set<string> {
-  const own = new Set([
-    ...inputs.map(({ name }) => name),
-    ...initializers.keys(),
-    ...nodes.flatMap((node) => node.outputs),
-  ])
+function getCapturedValues(graph: Graph): Set<string> {
+  const { outputs, nodes } = graph
   const read = new Set([
     ...nodes.flatMap((node) => [...getValuesRead(node)]),
     ...outputs.map(({ name }) => name),
   ])
-  return read.difference(own)
+  return read.difference(new Set(listValueNames(graph)))
 }
 
-/** Lists every value name in a graph, including its subgraphs. */
-export function listAllValueNames({ inputs, initializers, nodes }: Graph): string[] {
-  const bodies = nodes.flatMap(({ attributes }) =>
-    Object.values(attributes).flatMap((attribute) =>
-      attribute.kind === 'graph' ? listAllValueNames(attribute.value) : [],
-    ),
-  )
+/** Lists the value names that a graph defines, excluding its subgraphs. */
+export function listValueNames({ inputs, initializers, nodes }: Graph): string[] {
   return [
     ...inputs.map(({ name }) => name),
     ...initializers.keys(),
     ...nodes.flatMap(({ outputs }) => outputs),
-    ...bodies,
   ]
+}
+
+/** Lists every value name in a graph, including its subgraphs. */
+export function listAllValueNames(graph: Graph): string[] {
+  const bodies = graph.nodes.flatMap(({ attributes }) =>
+    Object.values(attributes).flatMap((attribute) =>
+      attribute.kind === 'graph' ? listAllValueNames(attribute.value) : [],
+    ),
+  )
+  return [...listValueNames(graph), ...bodies]
 }
 
 /** Returns a copy of the graph with values renamed, including inside subgraphs. */
@@ -164,4 +164,12 @@ export function describeNode(node: Node): string {
 /** Quotes untrusted text for display, truncating it and escaping control characters. */
 export function quote(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 77)}...` : text)
+}
+
+/** Allocates zeros in the typed array that ONNX Runtime expects for this element type. */
+export function allocateZeros(type: ElementType, count: number): TensorData {
+  if (type === 'float32') return new Float32Array(count)
+  if (type === 'float64') return new Float64Array(count)
+  if (type === 'int64') return new BigInt64Array(count)
+  return type === 'int32' ? new Int32Array(count) : new Uint8Array(count)
 }

@@ -11,10 +11,10 @@ import {
   type TypeProto,
 } from 'onnx-buf'
 
-import { loadSession } from '../compiler/frontend/discover.ts'
 import { asInput, tensorType } from './proto/initializer-inputs.ts'
 import { decodeModel } from './read.ts'
 import { serializeModel } from './proto/serialize.ts'
+import { loadSession } from './load-session.ts'
 
 /** Initializers up to this many bytes may affect shapes. Larger ones are weights, which never do. */
 const MAX_SHAPE_TENSOR_BYTES = 1024

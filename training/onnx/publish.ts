@@ -7,10 +7,15 @@ import type { GraphProto, NodeProto } from 'onnx-buf'
 import { mergeAdapter } from './merge-adapter.ts'
 import { ModelError } from '../errors.ts'
 import { dropUnusedInitializers, getUsedValues } from './proto/graph-values.ts'
-import { type AdaptedWeight, elementCount, type Parameter, type TrainingManifest } from '../manifest.ts'
+import {
+  type AdaptedWeight,
+  elementCount,
+  type Parameter,
+  type TrainingManifest,
+  findNonFinite,
+} from '../manifest.ts'
 import { decodeAndUnroll } from './read.ts'
 import { serializeModel } from './proto/serialize.ts'
-import { findNonFinite } from '../runtime/samples.ts'
 import { WeightEditor } from './weight-editor.ts'
 import { describeTensor, writeTensor } from './proto/tensor-proto.ts'
 import { inferOutputTypes } from './output-types.ts'

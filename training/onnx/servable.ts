@@ -5,12 +5,12 @@
 import { TensorProto_DataType } from 'onnx-buf'
 
 import { SERVED_TYPES } from './served-types.ts'
-import { loadSession } from '../compiler/frontend/discover.ts'
 import { ModelError } from '../errors.ts'
 import { assertSelfContained } from './external-data.ts'
 import { quote } from '../graph/graph.ts'
 import { elementCount } from '../manifest.ts'
 import { decodeModel, readModel } from './read.ts'
+import { loadSession } from './load-session.ts'
 import type * as ort from './onnx-runtime.ts'
 
 const FLOAT: number = TensorProto_DataType.FLOAT

@@ -1,8 +1,7 @@
 /* Interface and helpers shared by the CPU, data-parallel and GPU training runs. */
 import { TrainingDiverged } from '../errors.ts'
-import { elementCount, type TrainingManifest } from '../manifest.ts'
+import { elementCount, type TrainingManifest, findNonFinite } from '../manifest.ts'
 import type { TrainRequest } from './requests.ts'
-import { findNonFinite } from './samples.ts'
 
 /** The `Random` stream used for Dropout. */
 export const DROPOUT_STREAM = 1

@@ -3,7 +3,7 @@
  * weight 0, which affect neither loss nor gradients. Labels are validated up front, so that an out-of-range class is an
  * error instead of a silent zero loss.
  */
-import { elementCount, type TrainingManifest } from '../manifest.ts'
+import { elementCount, type TrainingManifest, findNonFinite } from '../manifest.ts'
 
 type IntegerRange = NonNullable<TrainingManifest['input']['integers']>[number]
 
@@ -82,16 +82,6 @@ function rowSize(shape: readonly number[]): number {
 
 function checkLength(field: string, length: number, want: number): void {
   if (length !== want) throw new RangeError(`${field} has ${length} elements, expected ${want}`)
-}
-
-/** Returns the index of the first infinite or NaN element, or -1. */
-export function findNonFinite(values: Float32Array | Int32Array): number {
-  // A plain loop, because a callback per element would take longer than a training step.
-  for (let index = 0; index < values.length; index++) {
-    const value = values[index] ?? 0
-    if (value - value !== 0) return index
-  }
-  return -1
 }
 
 /** @param at index of the non-finite value, or -1 if there is none */

@@ -4,12 +4,12 @@
  * inputs. `up` starts at 0, so the adapted model initially equals the original.
  */
 import { GraphBuilder } from '../../graph/builder.ts'
-import { type ModelParameter, listValueNames } from '../frontend/parameters.ts'
+import type { ModelParameter } from '../frontend/parameters.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
 import type { Adapters } from '../../configuration.ts'
 import type { AdaptedWeight } from '../../manifest.ts'
 import type { FrameworkNames } from '../../onnx/framework-names.ts'
-import { float, getFloat, int, getInt, ints, type Node } from '../../graph/graph.ts'
+import { float, getFloat, int, getInt, ints, type Node, listValueNames } from '../../graph/graph.ts'
 import { Random } from '../../random.ts'
 import { toBaseWeight } from '../frontend/base-weights.ts'
 import { chooseTargets, type Target } from './targets.ts'

@@ -8,6 +8,7 @@ import * as ort from '../../onnx/onnx-runtime.ts'
 
 import { writeGraph } from '../../onnx/proto/graph-proto.ts'
 import { COMPILED_OPSET, IR_VERSION } from '../../onnx/write.ts'
+import { QUIET } from '../../onnx/load-session.ts'
 import { BLOCKED_DOMAIN } from './rewriting.ts'
 
 /** The smallest channel count that ONNX Runtime accepts. It is less than any block size. */
@@ -35,12 +36,6 @@ async function probeBlockSize(): Promise<number | undefined> {
   } finally {
     await session.release()
   }
-}
-
-const QUIET: ort.InferenceSession.SessionOptions = {
-  intraOpNumThreads: 1,
-  interOpNumThreads: 1,
-  logSeverityLevel: 4,
 }
 
 /** Builds a model that reorders a few channels into the blocked layout. */

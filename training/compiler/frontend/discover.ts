@@ -5,7 +5,6 @@
  */
 import * as ort from '../../onnx/onnx-runtime.ts'
 
-import { getErrorMessage } from '#lib/errors.ts'
 import { findBatchAxes, withBatchSize } from '../../onnx/batch-axis.ts'
 import type { Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
@@ -15,14 +14,15 @@ import {
   type TensorData,
   type TensorValue,
   type ValueInfo,
+  allocateZeros,
 } from '../../graph/graph.ts'
 import { withoutFixedBatch } from '../../onnx/transforms/fixed-batch.ts'
-import { allocateZeros } from './inputs.ts'
 import { elementCount } from '../../manifest.ts'
 import type { Model } from '../../onnx/read.ts'
 import type { PreparedModel } from './prepare.ts'
 import { assertSameSoftmax } from '../../onnx/transforms/upgrade-opset.ts'
 import { writeModel } from '../../onnx/write.ts'
+import { formatOrtError, loadSession } from '../../onnx/load-session.ts'
 
 export interface Discovered {
   shapes: Map<string, Shape>
@@ -164,19 +164,6 @@ function pick({ initializers, nodes }: Model): Pick<Model, 'initializers' | 'nod
   return { initializers, nodes }
 }
 
-/** @param file the model's bytes or path */
-export async function loadSession(file: Uint8Array | string): Promise<ort.InferenceSession> {
-  // Disable optimization, which would evaluate constant subgraphs before their sizes are checked.
-  const options = { ...QUIET, graphOptimizationLevel: 'disabled' } as const
-  try {
-    return await (typeof file === 'string'
-      ? ort.InferenceSession.create(file, options)
-      : ort.InferenceSession.create(file, options))
-  } catch (error) {
-    throw new ModelError(`ONNX Runtime does not accept the model: ${formatOrtError(error)}`)
-  }
-}
-
 async function execute(
   session: ort.InferenceSession,
   feeds: Record<string, ort.Tensor>,
@@ -187,12 +174,6 @@ async function execute(
   } catch (error) {
     throw new ModelError(`the model does not run on a batch of this size: ${formatOrtError(error)}`)
   }
-}
-
-const QUIET: ort.InferenceSession.SessionOptions = {
-  intraOpNumThreads: 1,
-  interOpNumThreads: 1,
-  logSeverityLevel: 4,
 }
 
 function elementTypes(session: ort.InferenceSession, names: readonly string[]): Map<string, ElementType> {
@@ -250,14 +231,4 @@ const ELEMENT_TYPES: readonly ElementType[] = ['float32', 'float64', 'int64', 'i
 
 function isElementType(type: string): type is ElementType {
   return ELEMENT_TYPES.some((known) => known === type)
-}
-
-/** Matches the start of an ONNX Runtime error: the node, then an optional C++ source location. */
-const FAILED_NODE = /^.* running (\w+) node\. Name:'([^']*)' Status Message: (?:\/\S+:\d+ .*?\) )?/
-
-/** Formats an ONNX Runtime error without its C++ source location. */
-export function formatOrtError(error: unknown): string {
-  const message = getErrorMessage(error)
-  const text = message.replace(FAILED_NODE, 'node "$2" ($1): ').trim()
-  return text.length > 500 ? `${text.slice(0, 200)} ... ${text.slice(-295)}` : text
 }

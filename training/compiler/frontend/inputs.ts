@@ -5,15 +5,7 @@
  */
 import { findBatchAxes, batchFirst } from '../../onnx/batch-axis.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
-import {
-  type ElementType,
-  int,
-  ints,
-  type Node,
-  quote,
-  type TensorData,
-  type ValueInfo,
-} from '../../graph/graph.ts'
+import { type ElementType, int, ints, type Node, quote, type ValueInfo } from '../../graph/graph.ts'
 import { elementCount, type TrainingManifest } from '../../manifest.ts'
 import type { Model } from '../../onnx/read.ts'
 import { findUnusedInputs } from '../../onnx/transforms/unused-inputs.ts'
@@ -170,12 +162,4 @@ function getIntegerRange(
   })
   const size = Math.min(MAX_EXACT_INTEGER, ...sizes)
   return { minimum: -size, maximum: sizes.length > 0 ? size - 1 : size }
-}
-
-/** Allocates zeros in the typed array that ONNX Runtime expects for this element type. */
-export function allocateZeros(type: ElementType, count: number): TensorData {
-  if (type === 'float32') return new Float32Array(count)
-  if (type === 'float64') return new Float64Array(count)
-  if (type === 'int64') return new BigInt64Array(count)
-  return type === 'int32' ? new Int32Array(count) : new Uint8Array(count)
 }

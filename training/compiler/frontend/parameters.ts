@@ -8,7 +8,7 @@
 import { ModelError } from '../../errors.ts'
 import { summarizeNames, FrameworkNames, matchesPattern, type Use } from '../../onnx/framework-names.ts'
 import { FreshNames } from '../../graph/fresh-names.ts'
-import { getInt, MAX_FLOAT32, type Node, quote, type TensorValue } from '../../graph/graph.ts'
+import { getInt, MAX_FLOAT32, type Node, quote, type TensorValue, listValueNames } from '../../graph/graph.ts'
 import type { Model } from '../../onnx/read.ts'
 import { NON_DIFFERENTIABLE } from '../../operators/elementwise/logic.ts'
 import { type Role, RoleClassifier } from './roles.ts'
@@ -107,14 +107,6 @@ export function findAliases(model: Model): Map<string, string> {
       aliases.set(node.outputs[0] ?? '', resolved)
   }
   return aliases
-}
-
-export function listValueNames(model: Model): string[] {
-  return [
-    ...model.inputs.map(({ name }) => name),
-    ...model.initializers.keys(),
-    ...model.nodes.flatMap(({ outputs }) => outputs),
-  ]
 }
 
 function findUses(model: Model): Map<string, Use[]> {

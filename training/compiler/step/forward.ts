@@ -1,12 +1,11 @@
 /* Emits the forward pass of a training or evaluation graph, and records each node's backward function. */
 import { GraphBuilder, type Shape } from '../../graph/builder.ts'
 import type { Discovered } from '../frontend/discover.ts'
-import type { ElementType, Node } from '../../graph/graph.ts'
+import { type ElementType, type Node, listValueNames } from '../../graph/graph.ts'
 import { emitInputs } from '../frontend/inputs.ts'
 import type { TrainingManifest } from '../../manifest.ts'
 import { OPERATORS } from '../../operators/index.ts'
 import type { Backward, Emitter } from '../../operators/common/operator.ts'
-import { listValueNames } from '../frontend/parameters.ts'
 import { rewriteLastSteps } from '../passes/last-step.ts'
 import { moveReluAfterPooling } from '../passes/relu-after-pooling.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'

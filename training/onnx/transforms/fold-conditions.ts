@@ -12,17 +12,16 @@ import {
 } from 'onnx-buf'
 
 import { withBatchSize } from '../batch-axis.ts'
-import { loadSession } from '../../compiler/frontend/discover.ts'
 import { FreshNames } from '../../graph/fresh-names.ts'
-import type { ValueInfo } from '../../graph/graph.ts'
+import { type ValueInfo, allocateZeros } from '../../graph/graph.ts'
 import { listDefinedValues, listNodeReads } from '../proto/graph-values.ts'
-import { allocateZeros } from '../../compiler/frontend/inputs.ts'
 import { addInitializerInputs } from '../proto/initializer-inputs.ts'
 import { isIfNode } from '../unroll.ts'
 import { elementCount } from '../../manifest.ts'
 import { decodeModel, readModel } from '../read.ts'
 import * as ort from '../onnx-runtime.ts'
 import { writeTensor } from '../proto/tensor-proto.ts'
+import { loadSession } from '../load-session.ts'
 
 /** A condition that is equal for both batch sizes is assumed constant. Size 1 is avoided because it may be squeezed. */
 const BATCHES = [2, 3]

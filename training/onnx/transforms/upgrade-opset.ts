@@ -20,10 +20,10 @@ import {
   getInt,
   type Node,
   type TensorValue,
+  listValueNames,
 } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
 import type { Model } from '../read.ts'
-import { listValueNames } from '../../compiler/frontend/parameters.ts'
 import { lowerSequences } from './sequences.ts'
 import { COMPILED_OPSET } from '../write.ts'
 
