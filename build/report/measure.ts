@@ -15,7 +15,7 @@ import { Result } from './rows.ts'
 import { getPageName, renderMarkdown, type Page } from './page.ts'
 import { type PartResult, ResultsFile, mergeResults } from './record.ts'
 import { describeMachine, readVersions } from './environment.ts'
-import { renderBarChart, lines } from './svg.ts'
+import { renderLineChart } from './svg.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const DOCS = join(ROOT, 'docs', 'reference')
@@ -95,12 +95,10 @@ function has(measured: readonly PartResult[], name: string): boolean {
 function write(page: Page, recorded: ResultsFile): void {
   const file = join(DOCS, getPageName(page))
   writeFileSync(`${file}.md`, renderMarkdown(page, recorded))
-  for (const { name, rows, plots } of recorded.parts) {
-    if (page.parts[name]?.headlines === undefined) continue
-    mkdirSync(file, { recursive: true })
-    writeFileSync(join(file, `${name}.svg`), renderBarChart(name, rows))
+  for (const { name, plots } of recorded.parts) {
     for (const [index, plot] of plots.entries()) {
-      writeFileSync(join(file, `${name}-${index + 1}.svg`), lines(plot))
+      mkdirSync(file, { recursive: true })
+      writeFileSync(join(file, `${name}-${index + 1}.svg`), renderLineChart(plot))
     }
   }
 }

@@ -1,6 +1,9 @@
-/* Renders recorded results as a Markdown page, with one table per part and missed goals marked. */
+/* Renders recorded results as a Markdown page with one table of measurements per part. Goals stay in the JSON. */
 import { type Row, formatWithUnit } from './rows.ts'
 import type { Part, ResultsFile } from './record.ts'
+
+/** A longer note is cut at its first semicolon; the JSON file has the rest. */
+const MAX_NOTE_LENGTH = 100
 
 export interface Page {
   readonly title: string
@@ -15,16 +18,15 @@ export interface Page {
 }
 
 export interface PartDescription {
-  /** A few short sentences on what is measured, how, and why any goals are missed. */
+  /** What is measured, how, and with which caveats. */
   readonly text: string
-  /** The rows to show, keyed by their recorded names. Default: all rows. */
-  readonly headlines?: Headlines
+  /** Selects rows by name (default: all). The part's worst comparison is always shown if Tributary loses it. */
+  readonly show?: RegExp
+  readonly hideNotes?: boolean
 }
 
-type Headlines = Readonly<Record<string, readonly [figure: string, peer: string]>>
-
 export function renderMarkdown(page: Page, recorded: ResultsFile): string {
-  const { machine, versions, rows, parts } = recorded
+  const { machine, versions, parts } = recorded
   const order = Object.keys(page.parts)
   const sections = parts.toSorted((a, b) => order.indexOf(a.name) - order.indexOf(b.name))
   const head = [
@@ -32,15 +34,13 @@ export function renderMarkdown(page: Page, recorded: ResultsFile): string {
     '',
     page.intro,
     '',
-    '| | |',
-    '|---|---|',
-    `| goals | ${formatReached(rows)} reached |`,
-    `| machine | ${machine} |`,
-    `| versions | ${Object.entries(versions)
+    `Hardware, unless a section names another machine: ${machine}.`,
+    '',
+    `Versions: ${Object.entries(versions)
       .map(([name, version]) => `${name} ${version}`)
-      .join(', ')} |`,
+      .join(', ')}.`,
   ]
-  return `${[...head, ...sections.flatMap((part) => section(page, part))].join('\n')}\n`
+  return `${[...head, ...sections.flatMap((part) => renderSection(page, part))].join('\n')}\n`
 }
 
 /** Base name of the page, its JSON file and its plot directory. */
@@ -48,46 +48,64 @@ export function getPageName({ title }: Page): string {
   return title.toLowerCase()
 }
 
-function section(page: Page, { name, date, machine, rows, plots }: Part): string[] {
-  const { text, headlines } = page.parts[name] ?? { text: '' }
-  const picture = `${getPageName(page)}/${name}`
-  const all = headlines ? `; ${formatReached(rows)} goals reached: [all rows](${picture}.svg)` : ''
-  const pictures = plots.map(({ title }, index) => `- [${title}](${picture}-${index + 1}.svg)`)
+function renderSection(page: Page, { name, date, machine, rows, plots }: Part): string[] {
+  const { text, show, hideNotes } = page.parts[name] ?? { text: '' }
+  const worse = rows.filter(isWorse).toSorted((a, b) => Number(a.value) - Number(b.value))
+  const shown = rows.filter((row) => (show?.test(row.name) ?? true) || row === worse[0])
+  const summary = [
+    `\`${page.command} T=${page.folder}/${name}\`, ${date}${machine === undefined ? '' : `, on ${machine}`}`,
+    ...(worse.length === 0
+      ? []
+      : [`**Tributary is behind in ${worse.length} of ${rows.filter(isComparison).length} comparisons**`]),
+  ]
+  const links = plots.map(({ title }, index) => `- [${title}](${getPageName(page)}/${name}-${index + 1}.svg)`)
+  const table = shown.map((row) =>
+    page.mustReach && !row.reached
+      ? [row.name, `${formatResult(row)}, **failed**`, row.note]
+      : [row.name, formatResult(row), hideNotes ? '' : shortenNote(row.note)],
+  )
   return [
     '',
     `## ${name}`,
     '',
     ...(text === '' ? [] : [text, '']),
-    `\`${page.command} T=${page.folder}/${name}\`, ${date}${machine === undefined ? '' : `, on ${machine}`}${all}`,
+    summary.join('. '),
     '',
-    ...(headlines ? headlineTable(headlines, rows) : table(rows)),
-    ...(pictures.length === 0 ? [] : ['', ...pictures]),
+    '| Measurement | Result | Details |',
+    '|---|---|---|',
+    ...table.map(formatTableRow),
+    ...(links.length === 0 ? [] : ['', ...links]),
   ]
 }
 
-function formatReached(rows: readonly Pick<Row, 'reached'>[]): string {
-  return `${rows.filter(({ reached }) => reached).length} of ${rows.length}`
+/** A ratio with a lower bound is a comparison, in which a value above 1 favors Tributary. */
+function isComparison({ value, unit, direction }: Row): boolean {
+  return unit === 'x' && direction === 'atLeast' && value !== null
 }
 
-/** Skips headlines that have no recorded row. */
-function headlineTable(headlines: Headlines, rows: readonly Row[]): string[] {
-  const lines = Object.entries(headlines).flatMap(([name, shown]) =>
-    rows.filter((row) => row.name === name).map((row) => line([...shown, ...formatResultCells(row)])),
-  )
-  return ['| | beside | reached | goal |', '|---|---|---|---|', ...lines]
+function isWorse(row: Row): boolean {
+  return isComparison(row) && Number(row.value) < 1
 }
 
-function table(rows: readonly Row[]): string[] {
-  const lines = rows.map((row) => line([row.name, ...formatResultCells(row, row.note)]))
-  return ['| | reached | goal |', '|---|---|---|', ...lines]
+/** States a ratio's direction in words. A ratio compares speed unless the row's name mentions memory, size or bytes. */
+function formatResult(row: Row): string {
+  const { name, value, unit, direction } = row
+  if (value === null) return 'not measured'
+  if (unit !== 'x') return formatWithUnit(value, unit)
+  if (direction === 'atMost') return `${formatWithUnit(value, unit)} (lower is better)`
+  const [better, worse] = /(?<!in )memory|size|bytes/.test(name)
+    ? ['smaller', 'larger']
+    : ['faster', 'slower']
+  return isWorse(row)
+    ? `**${formatWithUnit(1 / value, unit)} ${worse}**`
+    : `${formatWithUnit(value, unit)} ${better}`
 }
 
-function formatResultCells({ value, unit, goal, direction, reached }: Row, reason = ''): string[] {
-  const figure = value === null ? 'not measured' : formatWithUnit(value, unit)
-  const bound = `${direction === 'atLeast' ? '≥' : '≤'} ${formatWithUnit(goal, unit)}`
-  return [figure, reached ? bound : `${bound}, **missed**${reason === '' ? '' : `: ${reason}`}`]
+function shortenNote(note: string): string {
+  const figures = note.replace(/ \([^()]*best of [^()]*\)/, '')
+  return figures.length > MAX_NOTE_LENGTH ? figures.replace(/;.*/s, '') : figures
 }
 
-function line(cells: readonly string[]): string {
+function formatTableRow(cells: readonly string[]): string {
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replaceAll('\n', ' ')).join(' | ')} |`
 }

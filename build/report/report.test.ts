@@ -4,10 +4,10 @@ import { join } from 'node:path'
 
 import { afterAll, describe, expect, it } from 'vitest'
 
-import { formatRow, type Plot, report, Result, row } from './rows.ts'
+import { formatRow, type Plot, report, Result, type Row, row } from './rows.ts'
 import { renderMarkdown, type Page } from './page.ts'
 import { ResultsFile, mergeResults } from './record.ts'
-import { renderBarChart, lines } from './svg.ts'
+import { renderLineChart } from './svg.ts'
 
 const fast = row({ name: 'a <fast> kernel', value: 6, goal: 3 })
 const heavy = row({ name: 'memory', value: 1.5, goal: 1.02, direction: 'atMost', note: 'spools | more' })
@@ -98,41 +98,50 @@ describe('Markdown page', () => {
     parts: { one: { text: 'About one.' } },
   }
 
-  it('shows all rows of a part and the reasons for missed goals', () => {
+  const render = (rows: Row[], part = {}): string =>
+    renderMarkdown(
+      { ...page, parts: { one: { text: '', ...part } } },
+      mergeResults(undefined, [{ name: 'one', result: { ...result, rows } }], where),
+    )
+
+  it('shows the command, the hardware and all rows, without goals', () => {
     const text = renderMarkdown(page, recorded)
-    expect(text).toContain('| goals | 1 of 3 reached |')
+    expect(text).toContain('another machine: m.')
     expect(text).toContain('About one.\n\n`make speed T=speed/one`, 2026-01-02\n')
-    expect(text).toContain('| memory | 1.5× | ≤ 1.02×, **missed**: spools \\| more |')
-    expect(text).toContain('| upload | not measured | ≥ 2×, **missed**: the peer does not start |')
+    expect(text).toContain('| memory | 1.5× (lower is better) | spools \\| more |')
+    expect(text).toContain('| upload | not measured | the peer does not start |')
+    expect(text).not.toMatch(/goal|failed|1\.02/)
   })
 
-  it('shows only the headline rows, with the compared system, when a part defines headlines', () => {
-    const headlines = { memory: ['peak memory', 'Flower'], unheard: ['x', 'y'] } as const
-    const text = renderMarkdown({ ...page, parts: { one: { text: '', headlines } } }, recorded)
-    expect(text).toContain('| peak memory | Flower | 1.5× | ≤ 1.02×, **missed** |')
-    expect(text).toContain('1 of 3 goals reached: [all rows](speed/one.svg)')
+  it.each([
+    ['round', 14, '14× faster'],
+    ['merge in memory', 0.5, '**2× slower**'],
+    ['peak memory', 3, '3× smaller'],
+    ['upload size', 0.25, '**4× larger**'],
+  ])('states the direction of the ratio for %s', (name, value, words) => {
+    expect(render([row({ name, value, goal: 30 })])).toContain(`| ${name} | ${words} |`)
+  })
+
+  it('shows only the selected rows and the worst comparison, and counts all lost comparisons', () => {
+    const lost = [0.9, 0.5].map((value) => row({ name: `slow ${value}`, value, goal: 0.1 }))
+    const text = render([fast, heavy, ...lost], { show: /memory/ })
+    expect(text).toContain('behind in 2 of 3 comparisons')
+    expect(text).toMatch(/memory.*\n\| slow 0.5 /)
     expect(text).not.toContain('kernel')
-    expect(text).not.toContain('| x |')
+  })
+
+  it('marks a missed goal as failed when the page requires its goals', () => {
+    expect(renderMarkdown({ ...page, mustReach: true }, recorded)).toContain('**failed** | spools')
   })
 })
 
 describe('SVG plots', () => {
   it('escapes XML characters in labels', () => {
-    expect(renderBarChart('one', [fast])).toContain('a &lt;fast&gt; kernel')
-  })
-
-  it('draws better results right of the goal, worse results left of it, and no bar when unmeasured', () => {
-    const starts = [fast, heavy, unknown].map(
-      (one) => /<rect x="([0-9.]+)"/.exec(renderBarChart('one', [one]))?.[1],
-    )
-    const middle = /<line x1="([0-9.]+)"/.exec(renderBarChart('one', []))?.[1]
-    expect(starts[0]).toBe(middle)
-    expect(Number(starts[1])).toBeLessThan(Number(middle))
-    expect(starts[2]).toBeUndefined()
+    expect(renderLineChart({ ...plot, title: 'a <fast> kernel' })).toContain('a &lt;fast&gt; kernel')
   })
 
   it('draws later points further right and larger values higher', () => {
-    const [, points = ''] = /points="([^"]+)"/.exec(lines(plot)) ?? []
+    const [, points = ''] = /points="([^"]+)"/.exec(renderLineChart(plot)) ?? []
     const [[x1, y1], [x2, y2]] = points.split(' ').map((pair) => pair.split(',').map(Number)) as [
       [number, number],
       [number, number],

@@ -1,6 +1,6 @@
 /*
  * The result format of benchmarks and fault suites: one row per measurement, with its goal.
- * Each `<name>main.ts` prints its rows and writes them to `--out FILE`.
+ * Each `<name>/main.ts` prints its rows and writes them to `--out FILE`.
  */
 import { writeFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
@@ -22,7 +22,7 @@ export const Row = z.strictObject({
   /** Whether the goal is a lower or an upper bound. */
   direction: z.enum(['atLeast', 'atMost']).default('atLeast'),
   reached: z.boolean(),
-  /** Raw figures of both systems, the machine load, and the reason for a missed goal. */
+  /** Raw figures of both systems, Tributary's first. Further details follow a semicolon. */
   note: z.string().default(''),
 })
 export type Row = z.output<typeof Row>

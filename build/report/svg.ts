@@ -1,8 +1,5 @@
-/*
- * Renders plain SVG charts: log-scale bars of each result relative to its goal, and line charts. The output has no
- * scripts and is readable on light and dark backgrounds.
- */
-import { type Plot, type Row, formatWithUnit } from './rows.ts'
+/* Renders line charts as SVG without scripts, readable on light and dark backgrounds. */
+import type { Plot } from './rows.ts'
 
 const INK = '#6b7280'
 const COLORS = [
@@ -15,51 +12,12 @@ const COLORS = [
   '#be185d',
   '#4d7c0f',
 ] as const
-const REACHED = '#059669'
-const MISSED = '#dc2626'
 
 const WIDTH = 860
 const LINE_HEIGHT = 22
-const NAMES = 400
-const SCALE = { left: NAMES + 10, right: WIDTH - 90 }
-/** The goal is at the center; the scale ends at four times better or worse. */
-const OCTAVES = 2
-
-/** Draws one bar per row. The center line is the goal, and further right is better. */
-export function renderBarChart(title: string, rows: readonly Row[]): string {
-  const height = 56 + rows.length * LINE_HEIGHT
-  const middle = (SCALE.left + SCALE.right) / 2
-  const body = rows.map((row, index) => bar(row, 44 + index * LINE_HEIGHT))
-  const goal = line([middle, 34], [middle, height - 12], INK)
-  return document(height, [
-    text(10, 20, title, { size: 15 }),
-    text(middle - 14, 32, 'goal', {}),
-    goal,
-    ...body,
-  ])
-}
-
-function bar(row: Row, top: number): string {
-  const middle = (SCALE.left + SCALE.right) / 2
-  const name = text(10, top + 13, truncate(row.name, 62), {})
-  if (row.value === null) return `${name}${text(middle + 6, top + 13, 'not measured', {})}`
-  const octaves = Math.max(-OCTAVES, Math.min(OCTAVES, Math.log2(advantage(row))))
-  const end = middle + (octaves / OCTAVES) * ((SCALE.right - SCALE.left) / 2)
-  const [left, right] = [Math.min(middle, end), Math.max(middle, end)]
-  const colour = row.reached ? REACHED : MISSED
-  const shape = `<rect x="${round(left)}" y="${top + 3}" width="${round(Math.max(1.5, right - left))}" height="12" fill="${colour}"/>`
-  return `${name}${shape}${text(SCALE.right + 8, top + 13, formatWithUnit(row.value, row.unit), {})}`
-}
-
-/** Ratio to the goal; above 1 is better. Without a positive ratio, returns 1 if the goal is reached, else 0.25. */
-function advantage({ value, goal, direction, reached }: Row): number {
-  const ratio = direction === 'atLeast' ? (value ?? 0) / goal : goal / (value ?? 0)
-  if (Number.isFinite(ratio) && ratio > 0) return ratio
-  return reached ? 1 : 0.25
-}
 
 /** Draws all series on shared axes. */
-export function lines({ title, x, y, lines: series }: Plot): string {
+export function renderLineChart({ title, x, y, lines: series }: Plot): string {
   const area = { left: 70, right: WIDTH - 230, top: 40, bottom: 300 }
   const points = series.flatMap(({ points: all }) => all)
   const [xs, ys] = [points.map(([value]) => value), points.map(([, value]) => value)]
@@ -71,7 +29,7 @@ export function lines({ title, x, y, lines: series }: Plot): string {
   })
   const legend = series.map(({ name }, index) =>
     text(area.right + 14, area.top + 14 + index * LINE_HEIGHT, truncate(name, 30), {
-      colour: getColor(index),
+      color: getColor(index),
     }),
   )
   const ticks = [Math.min(...ys), Math.max(...ys)].map((value) =>
@@ -99,19 +57,19 @@ function document(height: number, parts: readonly string[]): string {
   return `${[open, ...parts, '</svg>'].join('\n')}\n`
 }
 
-function line(from: readonly [number, number], to: readonly [number, number], colour: string): string {
+function line(from: readonly [number, number], to: readonly [number, number], color: string): string {
   const [x1, y1, x2, y2] = [...from, ...to].map(round)
-  return `<line x1="${x1}" y1="${y1}" x2="${x2}" y2="${y2}" stroke="${colour}"/>`
+  return `<line x1="${x1}" y1="${y1}" x2="${x2}" y2="${y2}" stroke="${color}"/>`
 }
 
 interface TextStyle {
   size?: number
-  colour?: string
+  color?: string
 }
 
-function text(x: number, y: number, content: string, { size, colour = INK }: TextStyle): string {
+function text(x: number, y: number, content: string, { size, color = INK }: TextStyle): string {
   const fontSize = size === undefined ? '' : ` font-size="${size}"`
-  return `<text x="${round(x)}" y="${round(y)}" fill="${colour}"${fontSize}>${escapeXml(content)}</text>`
+  return `<text x="${round(x)}" y="${round(y)}" fill="${color}"${fontSize}>${escapeXml(content)}</text>`
 }
 
 function escapeXml(content: string): string {

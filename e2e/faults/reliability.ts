@@ -7,94 +7,93 @@ export const RELIABILITY: Page = {
   folder: 'e2e/faults',
   mustReach: true,
   intro:
-    'Each part breaks something on purpose, many times, and judges what is left. A missed goal stays in the table, with the reason. ' +
-    '[reliability.json](reliability.json) has the details of each row.',
+    'Each suite injects faults and checks the outcome. A result outside its limit in ' +
+    '[reliability.json](reliability.json) is marked as failed and fails the command. The recorded runs lost ' +
+    'no acknowledged update, but show three costs: inference requests fail in two [restore ' +
+    'scenarios](#restores), a stalled [transfer](#transfers) takes almost 30 s to resume, and a ' +
+    '[gate](#gates) can fail by chance. Each suite runs on one machine; power loss and real wide-area ' +
+    'networks are not measured.',
   parts: {
     ledger: {
       text:
-        '50 nodes send updates through 5 edge controllers and a hub, while links fail and processes are killed or replaced. ' +
-        'Each update leaves a trace in the sum, which shows whether it is missing or counts twice.',
+        'Nodes send updates through edge controllers to a hub while links fail and processes are killed or ' +
+        'replaced. Each update is identifiable in the sum, which exposes losses and duplicates.',
     },
     kills: {
       text:
-        'Hubs and edge controllers are killed at random moments of a round, or around a write to the disk, and started again. The round must ' +
-        'end with all updates, and no node may train again what was accepted.',
+        'Hubs and edge controllers are killed at random times or around disk writes, then restarted. The round ' +
+        'must complete with all updates.',
     },
     collector: {
       text:
-        'A device counts, and the collector of its node is killed at random moments. Then messages come ten times as fast as it is made for, ' +
-        'and some that are no readings. Last, an OPC UA server (asyncua) is frozen with SIGSTOP.',
+        'A collector is killed at random times while a device sends a counter. It then receives ten times its ' +
+        'design load, and invalid messages. Finally, an OPC UA server (asyncua) is frozen with SIGSTOP.',
     },
     actuators: {
       text:
-        'Ten collectors switch 20 devices each through Mosquitto, with a stand-in for the agent. Brokers and collectors are killed, and ' +
-        'devices lose their link for 1.5 s or more. Half of the devices have persistent sessions, and half send a backlog when they return.',
+        'Ten collectors each control 20 devices through Mosquitto, with a fake agent. Brokers and collectors are ' +
+        'killed, and devices disconnect for at least 1.5 s. Half of the devices have persistent sessions, and ' +
+        'half send a backlog on reconnecting.',
     },
     reconcilers: {
       text:
-        'Ten scenarios run on a real API server, first without a fault. Then each plan breaks one write, read, event or call ' +
-        'to the hub. The cluster must end in the same state, and then be quiet.',
+        'Ten scenarios run on a real API server. Each plan breaks one write, read, event or hub call. The cluster ' +
+        'must converge to the state of a fault-free run, then stop writing.',
     },
     mutants: {
-      text: 'The same plans against operators with one mistake each. They must notice every mistake.',
+      text: 'The reconciler plans run against operators with one deliberate bug each.',
+      hideNotes: true,
     },
     outages: {
-      text:
-        'A cluster with two zones. One zone is cut off for a round; later a node that runs an edge controller disappears in the middle ' +
-        'of one.',
+      text: 'One of two zones is partitioned for a round. Later, an edge controller’s node disappears mid-round.',
     },
     restores: {
       text:
-        'The hub loses its volume or gets an older one, objects return with new UIDs, and the cluster is replaced, with the commands of ' +
-        '[backup.md](../guides/backup.md). Every agent gets inference requests throughout. A response is wrong if its version is older than ' +
-        'an earlier one from that node, or if the same version predicted something else before.',
+        'The hub’s volume is lost or replaced by an older backup, objects get new UIDs, and the cluster is ' +
+        'replaced, using the commands in [backup.md](../guides/backup.md). Agents receive inference requests ' +
+        'throughout. A response is wrong if the node’s version went backward or the same version changed its ' +
+        'prediction.',
     },
-    transfers: {
-      text: 'Uploads and downloads over a link that is cut every 5 MiB, or that falls silent without a word.',
-    },
-    upgrade: {
-      text: 'A campaign goes on while Helm upgrades the cluster from 0.1.0 to today’s release.',
-    },
-    'older-agents': {
-      text: 'Agents of 0.1.0 with today’s operator and hub: a version reaches them in steps, and each by a pin.',
-    },
+    transfers: { text: 'Uploads and downloads over a link that disconnects or silently stalls.' },
+    upgrade: { text: 'A campaign runs while Helm upgrades the cluster from 0.1.0 to the current release.' },
+    'older-agents': { text: 'The current operator and hub roll out and pin versions on 0.1.0 agents.' },
     tiers: {
-      text:
-        'The same campaign without zones and with an edge controller in each of four zones: the same model, and fewer ' +
-        'bytes at the hub.',
+      text: 'The same campaign runs without zones (flat) and with an edge controller in each of four zones.',
     },
     gates: {
       text:
-        'The gate of a rollout judges fleets whose answers are exactly as bad as it allows, after every ten answers of each of five nodes. ' +
-        'Whatever it fails there, it fails by chance.',
+        'A rollout gate evaluates five-node fleets whose error rate is exactly at its threshold, after every ten ' +
+        'predictions per node. Every failure is therefore a false alarm.',
     },
     rollouts: {
       text:
-        'Two agents answer without a pause while the version of their model goes back and forth. Then one rollout has ended and another ' +
-        'one waits, and nobody may write anything.',
+        'Two agents serve continuously while their model switches between versions. Afterwards, idle rollouts ' +
+        'must cause no writes.',
     },
     installs: {
       text:
-        'An agent is killed at every operation on the disk while it installs a version, goes back to one, or lets one take over that waited. ' +
-        'After the restart the old or the new version must answer, whole.',
+        'An agent is killed at every disk operation while it installs, rolls back or promotes a version. After ' +
+        'restarting, it must serve the old or new version intact.',
     },
     'agent-load': {
       text:
-        'An agent with 512 MiB gets malformed, oversized and stalled requests, first alone and then mixed for ten minutes, beside a ' +
-        'well-behaved client. It must not restart, and nothing may count against its model.',
+        'An agent limited to 512 MiB receives malformed, oversized and stalled requests, separately and then ' +
+        'mixed for ten minutes, alongside a well-behaved client.',
     },
     models: {
       text:
-        'Twenty model files that unfold to gigabytes, compute for minutes, are broken or simply large, beside a campaign that goes on. Each must be ' +
-        'refused by name, or train.',
+        'Twenty models that expand to gigabytes, compute for minutes, are corrupt or are just large are submitted ' +
+        'while a campaign runs. Each must train or be rejected with a reason.',
     },
     release: {
-      text: '`make release` runs twice and must write the same files. A cluster without a registry is installed from them.',
+      text:
+        '`make release` runs twice and must produce identical files, which are then installed on a cluster ' +
+        'without a registry.',
     },
     idle: {
       text:
-        'A complete installation in which nothing happens, apart from one restart of the operator. The API server counts what ' +
-        'operator and hub write.',
+        'The API server counts writes by the operator and hub in an idle installation, including one operator ' +
+        'restart.',
     },
   },
 }
