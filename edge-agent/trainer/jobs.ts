@@ -121,23 +121,16 @@ export interface Trainer {
   close(): Promise<void>
 }
 
-export type ThreadRequest =
-  | { readonly id: number; readonly kind: 'start'; readonly job: Job }
-  | { readonly id: number; readonly kind: 'cancel' }
-
 export type ThreadReply =
-  | { readonly kind: 'read'; readonly data: DataReport }
-  | { readonly id: number; readonly kind: 'progress'; readonly progress: TrainerProgress }
-  | { readonly id: number; readonly kind: 'trained'; readonly answer: TrainJobResult }
-  | { readonly id: number; readonly kind: 'evaluated'; readonly answer: EvaluateJobResult }
-  | { readonly id: number; readonly kind: 'surveyed'; readonly answer: Summary }
-  | { readonly id: number; readonly kind: 'cancelled' }
-  | {
-      readonly id: number
-      readonly kind: 'failed'
-      readonly reason: string
-      readonly message: string
-    }
+  | { readonly kind: 'trained'; readonly result: TrainJobResult }
+  | { readonly kind: 'evaluated'; readonly result: EvaluateJobResult }
+  | { readonly kind: 'surveyed'; readonly result: Summary }
+
+/** Sent whenever the thread has read a data set. It is not a reply. */
+export interface ReadNotice {
+  readonly kind: 'read'
+  readonly data: DataReport
+}
 
 /** The training thread's `workerData`. */
 export interface ThreadSettings {

@@ -9,9 +9,16 @@ export interface StoreThreadSettings {
 }
 
 export interface Batch {
+  readonly kind: 'write'
   readonly nowMs: number
   /** One entry per sensor, in settings order. Sensors with an undefined entry are skipped. */
   readonly changes: readonly (Changes | undefined)[]
+}
+
+export interface BatchReply {
+  readonly kind: 'written'
+  /** One result per sensor; undefined for a skipped sensor. */
+  readonly results: readonly (WriteResult | undefined)[]
 }
 
 export interface Changes {

@@ -1,10 +1,9 @@
 // Passes rows and state to the writer thread. Unwritten rows wait in a bounded buffer, which drops and counts the
 // oldest rows when full.
-import { Worker } from 'node:worker_threads'
-
 import { redactError } from '#lib/redact-errors.ts'
+import { expectReply, RequestWorker } from '#lib/worker-requests.ts'
 import type { DatabaseSettings, StoredRow } from './database.ts'
-import type { Batch, StoreThreadSettings, WriteResult } from './messages.ts'
+import type { Batch, BatchReply, StoreThreadSettings } from './messages.ts'
 import { SensorState, readState } from './state.ts'
 
 /** Buffer budget for all sensors, counted in numbers: about ten seconds at 10,000 small rows per second. */
@@ -55,27 +54,21 @@ export class RowBuffer {
   }
 }
 
-/** One result per sensor; undefined for a sensor excluded from the commit. */
-type Outcomes = readonly (WriteResult | undefined)[]
+type Outcomes = BatchReply['results']
 
 export class Store {
-  readonly #worker: Worker
+  readonly #worker: RequestWorker<Batch, BatchReply>
   readonly #buffers: readonly RowBuffer[]
   readonly #states: readonly SensorState[]
-  #pending: PromiseWithResolvers<Outcomes> | undefined
-  #workerError: Error | undefined
 
   /** @param entry worker entry module that imports thread.ts for the `readings` role */
   constructor(entry: URL, databases: readonly DatabaseSettings[]) {
     this.#states = databases.map(({ file }) => readState(file))
     const workerData: StoreThreadSettings = { role: 'readings', databases }
-    this.#worker = new Worker(entry, { workerData })
-    this.#worker.on('message', (written: Outcomes) => this.#pending?.resolve(written))
-    this.#worker.on('error', (error) => {
-      this.#fail(redactError(error))
-    })
-    this.#worker.on('exit', () => {
-      this.#fail('exited')
+    this.#worker = new RequestWorker(entry, {
+      workerData,
+      toCrashError: (error) => new Error(`readings writer thread failed: ${redactError(error)}`),
+      toExitError: () => new Error('readings writer thread failed: exited'),
     })
     this.#buffers = databases.map(
       ({ columns }) =>
@@ -101,13 +94,12 @@ export class Store {
    * @param includes selects the sensors to write
    */
   async commit(nowMs: number, includes: (sensor: number) => boolean = () => true): Promise<Outcomes> {
-    if (this.#workerError) throw this.#workerError
+    if (this.#worker.exitError) throw this.#worker.exitError
     const changes = this.#buffers.map((buffer, sensor) =>
       includes(sensor) ? { rows: buffer.takeAll(), state: this.getState(sensor).takeChanges() } : undefined,
     )
-    this.#pending = Promise.withResolvers()
-    this.#worker.postMessage({ nowMs, changes } satisfies Batch)
-    const written = await this.#pending.promise
+    const reply = await this.#worker.request({ kind: 'write', nowMs, changes })
+    const written = expectReply(reply, 'written').results
     for (const [sensor, buffer] of this.#buffers.entries()) {
       const [outcome, sent] = [written[sensor], changes[sensor]]
       if (!outcome || !sent) continue
@@ -121,10 +113,5 @@ export class Store {
 
   async close(): Promise<void> {
     await this.#worker.terminate()
-  }
-
-  #fail(cause: string): void {
-    this.#workerError ??= new Error(`readings writer thread failed: ${cause}`)
-    this.#pending?.reject(this.#workerError)
   }
 }

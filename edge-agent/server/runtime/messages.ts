@@ -72,18 +72,12 @@ export interface ModelDescription {
 }
 
 export type ModelRequest =
-  | { readonly id: number; readonly kind: 'load'; readonly bytes: Uint8Array<ArrayBuffer> }
-  | {
-      readonly id: number
-      readonly kind: 'run'
-      readonly inputs: readonly TensorValue[]
-      readonly outputs: readonly string[]
-    }
+  | { readonly kind: 'load'; readonly bytes: Uint8Array<ArrayBuffer> }
+  | { readonly kind: 'run'; readonly inputs: readonly TensorValue[]; readonly outputs: readonly string[] }
 
 export type ModelReply =
-  | { readonly id: number; readonly kind: 'loaded'; readonly description: ModelDescription }
-  | { readonly id: number; readonly kind: 'ran'; readonly outputs: readonly TensorValue[] }
-  | { readonly id: number; readonly kind: 'failed'; readonly message: string }
+  | { readonly kind: 'loaded'; readonly description: ModelDescription }
+  | { readonly kind: 'ran'; readonly outputs: readonly TensorValue[] }
 
 /** Job for the smoke-test process: verify, load and run this file. */
 export interface SmokeTestJob {

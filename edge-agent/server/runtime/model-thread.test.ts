@@ -56,7 +56,7 @@ it.each([
   async ({ samples, isModelFailure }) => {
     const description = JSON.stringify({ inputs: [{ name: 'x', type: 'float32', shape: [-1] }], outputs: [] })
     const hanging = new URL(
-      `data:text/javascript,import { parentPort as port } from 'node:worker_threads'; port.once('message', () => { port.postMessage({ kind: 'loaded', description: ${description} }); port.on('message', () => {}) })`,
+      `data:text/javascript,import { parentPort as port } from 'node:worker_threads'; port.once('message', ({ id }) => { port.postMessage({ id, kind: 'loaded', description: ${description} }); port.on('message', () => {}) })`,
     )
     const thread = await ModelThread.load(hanging, new Uint8Array(), { ...DEFAULT_LIMITS, inferenceMs: 1 })
     const inputs = [

@@ -1,8 +1,8 @@
 // Runs a model in its own worker thread, so that loading and long inferences do not block other models, health checks
 // or the hub stream. Requests wait in a bounded queue with a timeout. The queue is on the main thread and the worker
 // gets one job at a time, so a request that times out or is aborted while queued is never computed.
-import { Worker } from 'node:worker_threads'
-
+import { getErrorMessage } from '#lib/errors.ts'
+import { expectReply, type Failure, RequestWorker } from '#lib/worker-requests.ts'
 import '#training/onnx/no-telemetry.ts'
 import { withGpuLock } from './gpu-lock.ts'
 import { isOrdinarySize } from './input-checks.ts'
@@ -50,14 +50,10 @@ export interface RunOptions {
 /** Called when a normal-sized inference starts. The returned callback is called if it ends without a crash. */
 export type InferenceObserver = () => (() => void) | undefined
 
-type RequestBody = ModelRequest extends infer Request
-  ? Request extends unknown
-    ? Omit<Request, 'id'>
-    : never
-  : never
+type Reply = ModelReply | Failure
 
-interface Job extends RunOptions, PromiseWithResolvers<ModelReply> {
-  readonly body: RequestBody
+interface Job extends RunOptions, PromiseWithResolvers<Reply> {
+  readonly body: ModelRequest
   readonly timeoutMs: number
   readonly isOrdinary: boolean
   timer?: NodeJS.Timeout
@@ -73,7 +69,7 @@ interface Running {
 const OUT_OF_MEMORY = /alloc|out of memory/i
 
 export class ModelThread {
-  readonly #worker: Worker
+  readonly #worker: RequestWorker<ModelRequest, ModelReply>
   readonly #limits: ModelThreadLimits
   readonly #gpu: boolean
   readonly #waiting = new Set<Job>()
@@ -81,19 +77,18 @@ export class ModelThread {
   #running: Running | undefined
   #observer: InferenceObserver | undefined
   #description: ModelDescription = { inputs: [], outputs: [] }
-  #lastId = 0
   #closedError: Error | undefined
 
   private constructor(entry: URL, limits: ModelThreadLimits, gpu: boolean) {
     this.#gpu = gpu
     this.#limits = limits
     const workerData: ModelThreadSettings = { role: 'model', gpu, profileFolder: limits.profileFolder }
-    this.#worker = new Worker(entry, { workerData })
-    this.#worker.on('message', (reply: ModelReply) => this.#receive(reply))
-    this.#worker.on('error', (error) =>
-      this.#onWorkerExit(error instanceof Error ? error.message : String(error)),
-    )
-    this.#worker.on('exit', () => this.#onWorkerExit('the model thread exited'))
+    this.#worker = new RequestWorker(entry, {
+      workerData,
+      toCrashError: (error) => new Error(getErrorMessage(error)),
+      toExitError: () => new Error('the model thread exited'),
+      onExit: ({ message }) => this.#close(message),
+    })
   }
 
   /**
@@ -110,8 +105,8 @@ export class ModelThread {
     try {
       const body = { kind: 'load', bytes: toExclusiveBuffer(bytes) } as const
       const reply = await thread.#enqueue({ body, timeoutMs: limits.loadMs, isOrdinary: true })
-      if (reply.kind !== 'loaded') throw new InferenceError('failed', describeFailure(reply), true)
-      thread.#description = reply.description
+      const toError = ({ message }: { message: string }) => new InferenceError('failed', message, true)
+      thread.#description = expectReply(reply, 'loaded', toError).description
       return thread
     } catch (error) {
       await thread.terminate()
@@ -147,9 +142,9 @@ export class ModelThread {
     const isOrdinary = isOrdinarySize(inputs, this.#description.inputs)
     const body = { kind: 'run', inputs, outputs } as const
     const reply = await this.#enqueue({ ...options, body, timeoutMs: this.#limits.inferenceMs, isOrdinary })
-    if (reply.kind === 'ran') return reply.outputs
-    const message = describeFailure(reply)
-    throw new InferenceError('failed', message, isOrdinary || !OUT_OF_MEMORY.test(message))
+    const toError = ({ message }: { message: string }) =>
+      new InferenceError('failed', message, isOrdinary || !OUT_OF_MEMORY.test(message))
+    return expectReply(reply, 'ran', toError).outputs
   }
 
   /** Delays retire() until `work` ends, because a request may still be uploading when the next version is activated. */
@@ -184,9 +179,9 @@ export class ModelThread {
     await (this.#gpu ? withGpuLock(stop, AbortSignal.timeout(this.#limits.loadMs)).catch(stop) : stop())
   }
 
-  async #enqueue(request: Omit<Job, keyof PromiseWithResolvers<ModelReply>>): Promise<ModelReply> {
+  async #enqueue(request: Omit<Job, keyof PromiseWithResolvers<Reply>>): Promise<Reply> {
     if (this.#closedError) throw this.#closedError
-    const job: Job = { ...request, ...Promise.withResolvers<ModelReply>() }
+    const job: Job = { ...request, ...Promise.withResolvers<Reply>() }
     const abort = () => this.#drop(job, new InferenceError('aborted', 'the client closed the connection'))
     this.#waiting.add(job)
     job.timer = setTimeout(() => this.#timeOut(job), job.timeoutMs)
@@ -236,25 +231,25 @@ export class ModelThread {
   #start(job: Job): void {
     const { body, isOrdinary } = job
     const onSurvived = isOrdinary ? this.#observer?.() : undefined
-    this.#worker.postMessage({ ...body, id: ++this.#lastId }, body.kind === 'load' ? [body.bytes.buffer] : [])
+    this.#worker.request(body, { transfer: body.kind === 'load' ? [body.bytes.buffer] : [] }).then(
+      (reply) => this.#receive(reply),
+      (error: unknown) => {
+        this.#running?.job?.reject(new InferenceError('gone', getErrorMessage(error), isOrdinary))
+        this.#running = undefined
+      },
+    )
     this.#waiting.delete(job)
     this.#running = { job, isOrdinary, onSurvived }
     job.timer?.refresh()
   }
 
-  #receive(reply: ModelReply): void {
+  #receive(reply: Reply): void {
     const { job, onSurvived } = this.#running ?? {}
     this.#running = undefined
     onSurvived?.()
     job?.resolve(reply)
     if (this.#closedError && !job) this.#stopWorker().catch(() => undefined)
     this.#startNext()
-  }
-
-  #onWorkerExit(message: string): void {
-    this.#close(message)
-    this.#running?.job?.reject(new InferenceError('gone', message, this.#running.isOrdinary))
-    this.#running = undefined
   }
 
   #close(message: string): void {
@@ -268,8 +263,4 @@ function toExclusiveBuffer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   const { buffer } = bytes
   if (buffer instanceof ArrayBuffer && buffer.byteLength === bytes.byteLength) return new Uint8Array(buffer)
   return Uint8Array.from(bytes)
-}
-
-function describeFailure(reply: ModelReply): string {
-  return reply.kind === 'failed' ? reply.message : `unexpected reply "${reply.kind}" from the model thread`
 }

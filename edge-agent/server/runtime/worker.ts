@@ -2,8 +2,9 @@
 // process.
 import { type MessagePort, isMainThread, parentPort, workerData } from 'node:worker_threads'
 
+import { getErrorMessage } from '#lib/errors.ts'
 import { collectGarbage } from '#lib/process/memory.ts'
-import { SerialQueue } from '#lib/serial-queue.ts'
+import { serveRequests } from '#lib/worker-requests.ts'
 
 import { withGpuLock } from './gpu-lock.ts'
 import { estimateTensorBytes } from './input-checks.ts'
@@ -16,35 +17,26 @@ const COLLECT_AFTER_BYTES = 16 * 1024 * 1024
 function serveModel(port: MessagePort, { gpu = false, profileFolder }: Partial<ModelThreadSettings>): void {
   let session: Session | undefined
   let garbageBytes = 0
-  const queue = new SerialQueue()
-  port.on('message', (request: ModelRequest) => {
-    const reply = async (): Promise<void> => {
-      port.postMessage(await handleRequest(request))
-      if (garbageBytes < COLLECT_AFTER_BYTES) return
-      garbageBytes = 0
-      setImmediate(collectGarbage)
-    }
-    queue.add(
-      async () => await (gpu && session?.description.whyNoGpu === undefined ? withGpuLock(reply) : reply()),
-    )
-  })
-
-  async function handleRequest(request: ModelRequest): Promise<ModelReply> {
-    const { id } = request
-    try {
+  serveRequests(port, {
+    async handle(request: ModelRequest): Promise<ModelReply> {
       if (request.kind === 'load') {
         session = await Session.load(request.bytes, gpu, profileFolder)
-        return { id, kind: 'loaded', description: session.description }
+        return { kind: 'loaded', description: session.description }
       }
       if (!session) throw new Error('no model is loaded')
       garbageBytes += estimateTensorBytes(request.inputs)
       const outputs = await session.run(request.inputs, request.outputs)
       garbageBytes += estimateTensorBytes(outputs)
-      return { id, kind: 'ran', outputs }
-    } catch (error) {
-      return { id, kind: 'failed', message: error instanceof Error ? error.message : String(error) }
-    }
-  }
+      return { kind: 'ran', outputs }
+    },
+    toFailure: (error) => ({ message: getErrorMessage(error) }),
+    async wrap(respond) {
+      await (gpu && session?.description.whyNoGpu === undefined ? withGpuLock(respond) : respond())
+      if (garbageBytes < COLLECT_AFTER_BYTES) return
+      garbageBytes = 0
+      setImmediate(collectGarbage)
+    },
+  })
 }
 
 const settings = workerData as Partial<ModelThreadSettings> | null

@@ -210,6 +210,12 @@ describe('shard worker failures', () => {
   const entry = (text: string): TrainerOptions => ({
     threadEntry: new URL(`data:text/javascript,${encodeURIComponent(text)}`),
   })
+  /** A worker that starts normally and runs `body` for every later `request`. */
+  const script = (body: string): string => `import { parentPort } from 'node:worker_threads'
+    parentPort.on('message', (request) => {
+      if (request.kind === 'start') return parentPort.postMessage({ id: request.id, kind: 'ready' })
+      ${body}
+    })`
   const file = modelBytes(MLP)
 
   it('fails training if a worker exits during startup', async () => {
@@ -219,8 +225,7 @@ describe('shard worker failures', () => {
   })
 
   it('fails training if a worker exits during a step', async () => {
-    const text = `import { parentPort } from 'node:worker_threads'
-      parentPort.once('message', () => process.exit(3)); parentPort.postMessage({ kind: 'ready' })`
+    const text = script('process.exit(3)')
     await expect(trainModel(file, { threads: 2, options: entry(text) })).rejects.toThrow(
       'shard worker exited with code 3',
     )
@@ -228,13 +233,10 @@ describe('shard worker failures', () => {
 
   it('closes the started workers if a shard fails to load its graph', async () => {
     const { manifest } = await compileTraining(readModel(file), { ...GIVEN, threads: 2 })
-    const text = `import { parentPort } from 'node:worker_threads'
-      parentPort.once('message', (request) => {
-        const channel = new BroadcastChannel('shards')
-        channel.postMessage(request)
-        channel.close()
-      })
-      parentPort.postMessage({ kind: 'ready' })`
+    const text = script(`const channel = new BroadcastChannel('shards')
+      channel.postMessage(request)
+      channel.close()
+      parentPort.close()`)
     const channel = new BroadcastChannel('shards')
     const received = once(channel, 'message') as Promise<[{ data: string }]>
     await expect(
@@ -247,12 +249,8 @@ describe('shard worker failures', () => {
   })
 
   it("fails training if a worker's graph throws", async () => {
-    const text = `import { parentPort } from 'node:worker_threads'
-      parentPort.on('message', (request) => {
-        if (request === 'close') parentPort.close()
-        else parentPort.postMessage({ kind: 'failed', error: 'no such operator' })
-      })
-      parentPort.postMessage({ kind: 'ready' })`
+    const text = script(`if (request === 'close') parentPort.close()
+      else parentPort.postMessage({ id: request.id, kind: 'failed', message: 'no such operator' })`)
     await expect(trainModel(file, { threads: 2, options: entry(text) })).rejects.toThrow('no such operator')
   })
 })

@@ -4,6 +4,7 @@
  */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 
+import { serveRequests } from '#lib/worker-requests.ts'
 import type { TrainingManifest } from '../../manifest.ts'
 import { Shard, type ShardMemory } from './shard.ts'
 
@@ -14,37 +15,23 @@ export interface ShardSettings {
   memory: ShardMemory
 }
 
-export type ShardRequest = 'run' | 'close'
+export interface ShardRequest {
+  kind: 'start' | 'run'
+}
 
-export type ShardReply =
-  { kind: 'ready' } | { kind: 'done'; loss: number } | { kind: 'failed'; error: string }
+export type ShardReply = { kind: 'ready' } | { kind: 'done'; loss: number }
 
 async function serve(port: MessagePort, { graph, manifest, memory }: ShardSettings): Promise<void> {
   const shard = await Shard.load(graph, manifest, memory)
-  port.on('message', (request: ShardRequest) => {
-    const done = request === 'run' ? handleRun(port, shard) : handleClose(port, shard)
-    done.catch(crashWorker)
+  serveRequests<ShardRequest, ShardReply>(port, {
+    handle: async ({ kind }) =>
+      kind === 'run' ? { kind: 'done', loss: await shard.run() } : { kind: 'ready' },
+    toFailure: (error) => ({ message: String(error) }),
   })
-  port.postMessage({ kind: 'ready' } satisfies ShardReply)
-}
-
-async function handleRun(port: MessagePort, shard: Shard): Promise<void> {
-  try {
-    port.postMessage({ kind: 'done', loss: await shard.run() } satisfies ShardReply)
-  } catch (error) {
-    port.postMessage({ kind: 'failed', error: String(error) } satisfies ShardReply)
-  }
-}
-
-/** Rethrows so that the unhandled rejection terminates the worker, which the parent sees as an `error` event. */
-function crashWorker(error: unknown): never {
-  throw error
-}
-
-/** Closing the port lets the worker exit. */
-async function handleClose(port: MessagePort, shard: Shard): Promise<void> {
-  await shard.close()
-  port.close()
+  port.on('message', (message) => {
+    // Closing the port lets the worker exit. A rejection crashes it, which the parent sees as an `error` event.
+    if (message === 'close') void shard.close().then(() => port.close())
+  })
 }
 
 const settings = workerData as Partial<ShardSettings> | null
