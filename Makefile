@@ -8,7 +8,7 @@ export PATH := $(CURDIR)/node_modules/.bin:$(PATH)
 # T limits a target to a directory or a file: make test T=operator/kube, make lint T=federation/wire.
 T ?=
 FOLDERS := $(wildcard lib crds kernels training datasets federation hub operator edge-agent local simulation cli charts build e2e examples bench)
-GENERATED := crds wire chart
+GENERATED := crds wire chart cli
 LINTS := rules types imports unused format
 CHECKS := $(LINTS:%=lint-%) $(GENERATED:%=verify-%)
 SUITES := node build/test-runner/main.ts $(if $(T),--path $(T))
@@ -92,6 +92,9 @@ generate-wire: deps
 
 generate-chart: deps
 	node charts/main.ts
+
+generate-cli: deps
+	node cli/reference/main.ts
 
 verify-%: deps
 	node build/test-runner/verify.ts $*

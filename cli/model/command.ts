@@ -24,7 +24,9 @@ export function createModelCommand(): Command {
   addCompileFlags(
     model
       .command('compile')
-      .description('write training-step.onnx, evaluation.onnx, manifest.json, parameters.bin and report.json')
+      .description(
+        'compile a model for training and write training-step.onnx, evaluation.onnx, manifest.json, parameters.bin and report.json',
+      )
       .argument('<file>', 'an ONNX file'),
   )
     .option('--json', 'print the report as JSON')
@@ -53,8 +55,8 @@ export function createModelCommand(): Command {
 function addCompileFlags(command: Command): Command {
   return command
     .requiredOption('--out <folder>', 'output directory; created if missing')
-    .option('--loss <type>', listTypes(LOSSES).join(', '))
-    .option('--optimizer <type>', listTypes(OPTIMIZERS).join(', '))
+    .option('--loss <type>', `loss function: ${listTypes(LOSSES).join(', ')}`)
+    .option('--optimizer <type>', `optimizer: ${listTypes(OPTIMIZERS).join(', ')}`)
     .option('--batch-size <rows>', 'rows per training batch')
     .option('--evaluation-batch-size <rows>', 'rows per evaluation batch (default: the training batch size)')
     .option('--memory-limit <bytes>', 'memory limit for training, excluding the samples, for example 64Mi')

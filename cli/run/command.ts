@@ -9,7 +9,7 @@ import type { Dependencies } from '../dependencies.ts'
 export function createRunCommand(dependencies: Dependencies): Command {
   return new Command('run')
     .description(
-      "run a campaign folder locally without a cluster: starts the hub, the operator, and each device's training and agent processes",
+      "run a campaign folder locally without a cluster: start the hub, the operator, and each device's training and agent processes",
     )
     .argument(
       '<folder>',

@@ -5,8 +5,10 @@ import type { Dependencies } from '../dependencies.ts'
 
 export function createSimulateCommand({ entry }: Pick<Dependencies, 'entry'>): Command {
   return new Command('simulate')
-    .description("compare a folder's FederatedRounds on virtual devices in virtual time")
-    .argument('<folder>', 'folder with manifests, fleet.yaml, the ONNX model and the data')
+    .description(
+      'simulate each FederatedRound of a campaign folder on virtual devices and compare the results',
+    )
+    .argument('<folder>', 'folder with manifests, the ONNX model, the data and optionally fleet.yaml')
     .option('--csv <file>', 'write a CSV file with one row per round of each FederatedRound')
     .option('--plot <file>', "write an SVG plot of each FederatedRound's metric over virtual time")
     .action(async (folder: string, flags: SimulateFlags) => {

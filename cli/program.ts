@@ -1,0 +1,27 @@
+// Assembles the commands of `tributary`. Each command loads its implementation lazily.
+import { Command } from 'commander'
+import packageDescription from '../package.json' with { type: 'json' }
+import { createCheckCommand } from './check/command.ts'
+import { createDataCommand } from './data/command.ts'
+import { createModelCommand } from './model/command.ts'
+import { createNewCommand } from './new/command.ts'
+import { createRolloutCommand } from './rollout/command.ts'
+import { createRunCommand } from './run/command.ts'
+import { createSimulateCommand } from './simulate/command.ts'
+import type { Dependencies } from './dependencies.ts'
+import { createWatchCommand } from './watch/command.ts'
+
+export function createProgram(dependencies: Dependencies): Command {
+  const program = new Command('tributary')
+    .description('Federated learning as a Kubernetes resource, locally or on a cluster')
+    .version(packageDescription.version)
+  program.addCommand(createNewCommand())
+  program.addCommand(createRunCommand(dependencies))
+  program.addCommand(createSimulateCommand(dependencies))
+  program.addCommand(createWatchCommand(dependencies))
+  program.addCommand(createRolloutCommand())
+  program.addCommand(createCheckCommand())
+  program.addCommand(createModelCommand())
+  program.addCommand(createDataCommand())
+  return program
+}
