@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { setImmediate, setTimeout } from 'node:timers/promises'
 
 export class ProcessGroup {
   readonly #leader: ChildProcess
@@ -18,14 +19,14 @@ export class ProcessGroup {
     })
     this.#leader.stdout?.setEncoding('utf8').on('data', (text: string) => (this.output += text))
     this.#leader.stderr?.setEncoding('utf8').on('data', (text: string) => (this.errors += text))
-    this.#ended = once(this.#leader, 'exit').then(([code, signal]) => (code ?? signal) as number | string)
+    this.#ended = waitForEnd(this.#leader)
     const timer = setInterval(() => {
       for (const address of this.#listListeningAddresses()) this.#addresses.add(address)
     }, 100)
     this.#ended.finally(() => clearInterval(timer)).catch(() => undefined)
   }
 
-  /** Exit status or terminating signal of the group leader. */
+  /** Exit status or terminating signal of the group leader. Its output is complete when this resolves. */
   get ended(): Promise<number | string> {
     return this.#ended
   }
@@ -72,6 +73,19 @@ export class ProcessGroup {
 }
 
 const LISTENING = '0A'
+const DRAIN_TIMEOUT_MS = 1000
+
+/** Output can still arrive after 'exit'. But 'close' never fires while a grandchild holds a pipe, hence the timeout. */
+async function waitForEnd(child: ChildProcess): Promise<number | string> {
+  const closed = new Promise((resolve) => child.once('close', resolve))
+  const [code, signal] = (await once(child, 'exit')) as [number | null, string]
+  // Timers run before I/O in the event loop, so poll the pipes once more after the timeout.
+  await Promise.race([
+    closed,
+    setTimeout(DRAIN_TIMEOUT_MS, undefined, { ref: false }).then(() => setImmediate()),
+  ])
+  return code ?? signal
+}
 
 function listSocketInodes(pid: string): string[] {
   try {
