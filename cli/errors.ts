@@ -1,11 +1,12 @@
 // Error handling for CLI commands.
+import { getErrorMessage } from '#lib/errors.ts'
 
 /** Runs a command. On error, prints one line to stderr and sets exit status 1. */
 export async function runAndReportErrors(work: () => Promise<void>): Promise<void> {
   try {
     await work()
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error)
+    const message = getErrorMessage(error)
     process.stderr.write(`tributary: ${toSingleLine(message)}\n`)
     process.exitCode = 1
   }

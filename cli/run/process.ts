@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { pino } from 'pino'
+import { getErrorMessage } from '#lib/errors.ts'
 import { FileError } from '#lib/files/bounded.ts'
 import { LOG_FORMAT } from '#lib/log.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
@@ -45,7 +46,7 @@ export async function runAndExit(
     return exit(isCompleted ? EXIT.completed : EXIT.failed)
   } catch (error) {
     if (signal.aborted) return exit(EXIT.interrupted)
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
+    process.stderr.write(`${getErrorMessage(error)}\n`)
     const isInvalidInput = error instanceof InvalidFolderError || error instanceof FileError
     return exit(isInvalidInput ? EXIT.refused : EXIT.failed)
   }

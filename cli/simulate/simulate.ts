@@ -3,6 +3,7 @@
 import { writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { pino } from 'pino'
+import { getErrorMessage } from '#lib/errors.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import { withFileErrors, FileError } from '#lib/files/bounded.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
@@ -49,7 +50,7 @@ export async function simulateFolder(folder: string, options: Options): Promise<
   } catch (error) {
     // Exit explicitly: a file read may still be in progress and would keep the process alive.
     if (stop.signal.aborted) process.exit(130)
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
+    process.stderr.write(`${getErrorMessage(error)}\n`)
     return [InvalidFolderError, FleetError, FileError].some((kind) => error instanceof kind) ? 2 : 1
   } finally {
     for (const name of SIGNALS) process.off(name, interrupt)

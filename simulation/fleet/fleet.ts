@@ -2,6 +2,7 @@
 import { parse } from 'yaml'
 import { z } from 'zod'
 import { parseQuantity } from '#crds/common/quantity.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { FLEET_FILE } from '#local/folder/campaign-folder.ts'
 
 export const MAX_FLEET_BYTES = 64 * 1024
@@ -123,7 +124,7 @@ function parseYaml(source: string): unknown {
   try {
     return parse(source, { maxAliasCount: 10 })
   } catch (error) {
-    const [line = ''] = (error instanceof Error ? error.message : String(error)).split('\n')
+    const [line = ''] = getErrorMessage(error).split('\n')
     throw new FleetError(`${FLEET_FILE}: ${line.replace(/:$/, '')}`)
   }
 }
