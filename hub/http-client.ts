@@ -2,11 +2,19 @@
 // and the proxy variables. Redirects are returned to the caller, never followed.
 import { lookup } from 'node:dns'
 import { once } from 'node:events'
-import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import {
+  type ClientRequest,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  request as plainRequest,
+} from 'node:http'
+import { Agent, request } from 'node:https'
 import type { LookupFunction } from 'node:net'
 import { pipeline, Readable, type Writable } from 'node:stream'
+import { getCACertificates } from 'node:tls'
 import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib'
 import { exchange, abortOnStall } from '#federation/wire/transfer/http.ts'
+import { proxyFor } from '#federation/wire/proxy.ts'
 import { readStreamBounded } from '#lib/files/bounded.ts'
 import { denyLinkLocal } from './source-policy.ts'
 
