@@ -276,17 +276,9 @@ async function runScenario(): Promise<Record<string, Traces>> {
   const clients = createClients({ port: ports.hub, authority })
   await runCampaign(clients.control, await operatorToken())
   clients.close()
-  const out = [
-    '--loss',
-    'MeanSquaredError',
-    '--optimizer',
-    'SGD',
-    '--batch-size',
-    '8',
-    '--out',
-    join(folder, 'graphs'),
-  ]
-  const compiling = await start('tool', [tool, 'model', 'compile', MODEL_FILE, ...out])
+  const training = ['--loss', 'MeanSquaredError', '--optimizer', 'SGD', '--batch-size', '8']
+  const out = ['--out', join(folder, 'graphs')]
+  const compiling = await start('tool', [tool, 'model', 'compile', MODEL_FILE, ...training, ...out])
   await compiling.end()
   return await collectTraces()
 }

@@ -205,26 +205,10 @@ export class Controller {
   }
 
   #startCampaign(campaign: Campaign): Running {
-    const {
-      clock,
-      log: logger,
-      planStore,
-      zone,
-      kernels,
-      random,
-      backoff,
-      onFenced,
-      crashGuard,
-    } = this.#parts
+    const { clock, log: logger, planStore } = this.#parts
     const delivery = new Delivery(campaign, {
-      zone,
-      kernels,
-      clock,
+      ...this.#parts,
       logger,
-      random,
-      backoff,
-      onFenced,
-      crashGuard,
       blobs: this.#blobs,
       spares: this.#spares,
       hub: this.#link,

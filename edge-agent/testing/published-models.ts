@@ -90,3 +90,17 @@ export function publish(options: PublishOptions = {}): Published {
   }
   return { wanted, manifest, envelope, model }
 }
+
+/** Returns a copy with one bit changed. */
+export function flip(bytes: Uint8Array, at: number): Uint8Array {
+  const copy = Uint8Array.from(bytes)
+  copy[at]! ^= 1
+  return copy
+}
+
+/** Edits an envelope's payload without signing it again. */
+export const replaceInPayload = (envelope: Uint8Array, from: string, to: string): Uint8Array => {
+  const { payload, ...rest } = JSON.parse(Buffer.from(envelope).toString()) as { payload: string }
+  const changedPayload = Buffer.from(payload, 'base64').toString().replace(from, to)
+  return Buffer.from(JSON.stringify({ ...rest, payload: Buffer.from(changedPayload).toString('base64') }))
+}

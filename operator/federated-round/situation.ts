@@ -5,13 +5,10 @@
 //   round open → Running                   round done → Publishing → Completed, or the next round
 //   too few usable nodes → Waiting         attempt below quorum → retry, then Failed
 import type { Reason } from '#crds/reasons.ts'
-import type { ParticipantState, RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
+import type { RoundPlan, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { isConditionTrue, formatTimestamp } from '../runtime/conditions.ts'
-import { sampleParticipants, listTrainingNodes } from './participants/participants.ts'
 import type { Observation } from './types.ts'
-import { isBuffered } from './plan.ts'
-import { getPool, getUsableNodes } from './participants/pool.ts'
 import {
   findLastDoneRound,
   getPublishedVersion,
@@ -22,6 +19,7 @@ import type { CampaignResult } from './restore/record.ts'
 import { getReportedRejection } from './training-pod/rejected-pods.ts'
 import { describeRestored, findLostProgress } from './restore/restore.ts'
 import { findProfileError } from './participants/profile-errors.ts'
+import { countNodes, getParticipantStates, listKeptNodes, planNextRound } from './next-round.ts'
 
 export type Situation =
   | {
@@ -215,35 +213,6 @@ function checkEnoughNodes(observed: Observation): Situation | undefined {
   return isEnough ? undefined : waitOrTimeOut(observed, 'NotEnoughNodes', message)
 }
 
-/** @param kept nodes that count toward the quorum even if they cannot train */
-export function countNodes(
-  observed: Observation,
-  kept: string[] = [],
-): { isEnough: boolean; message: string } {
-  const { minUpdates } = observed.campaign.spec.completion
-  const usable = getUsableNodes(observed)
-  const extra = new Set(kept)
-  for (const { node } of usable) extra.delete(node.name)
-  return {
-    isEnough: usable.length + extra.size >= minUpdates,
-    message: `${usable.length} of ${getPool(observed).length} matching nodes can train, a round needs ${minUpdates}`,
-  }
-}
-
-/** Lists nodes whose update already counts in the next attempt or, with FedBuff, in the next round. */
-function listKeptNodes(observed: Observation): string[] {
-  const short = findRoundBelowQuorum(observed)
-  const counts = ({ round, updateAccepted, countsNext }: ParticipantState): boolean =>
-    short ? round === short.round && updateAccepted : countsNext
-  return getParticipantStates(observed)
-    .filter(counts)
-    .map(({ node }) => node)
-}
-
-function getParticipantStates({ hub }: Observation): ParticipantState[] {
-  return hub.kind === 'known' ? hub.state.participants : []
-}
-
 /** Formats the first node failure, or else the pod rejection, as a message suffix. */
 function formatNodeFailure(observed: Observation): string {
   const failing = getParticipantStates(observed).find(({ failureReason }) => failureReason !== '')
@@ -256,28 +225,6 @@ function formatNodeFailure(observed: Observation): string {
 /** Formats the hub's explanation of why the round is blocked as a message suffix. */
 export function formatBlocker(round: RoundState): string {
   return round.message === '' ? '' : `: ${round.message}`
-}
-
-function planNextRound(observed: Observation): RoundPlan {
-  const short = findRoundBelowQuorum(observed)
-  const round = short?.round ?? (findLastDoneRound(observed)?.round ?? 0) + 1
-  const attempt = (short?.attempt ?? 0) + 1
-  const { minUpdates, deadlineSeconds } = observed.campaign.spec.completion
-  const usable = getUsableNodes(observed)
-  // Nodes still training for a failed attempt continue, but do not keep their slots in the retry.
-  const isRepeated = short !== undefined && !isBuffered(observed.campaign.spec)
-  const training = isRepeated ? [] : listTrainingNodes(usable, getParticipantStates(observed))
-  const keep = [...new Set([...listKeptNodes(observed), ...training])]
-  const participants = sampleParticipants(observed.campaign, usable, { round, attempt, keep })
-  return {
-    round,
-    attempt,
-    participants,
-    minimumUpdates: minUpdates,
-    deadlineSeconds,
-    rounds: observed.campaign.spec.rounds,
-    population: Math.max(getPool(observed).length, participants.length),
-  }
 }
 
 function waitOrTimeOut(observed: Observation, reason: Reason, message: string): Situation {

@@ -11,9 +11,9 @@ import {
 } from '#federation/wire/generated/tributary.ts'
 import type { Observation } from '../federated-round/types.ts'
 import { getPodName } from '../federated-round/participants/participants.ts'
-import { getControllerPodName } from '#operator/federated-round/edge-controllers/placement.ts'
 import type { ZoneStatus } from '#operator/federated-round/edge-controllers/placement.ts'
 import type { EdgeControllerView, DataProfile, FederatedRound, NodeView, PodView } from '../runtime/types.ts'
+import { getControllerPodName } from '../federated-round/edge-controllers/pod-state.ts'
 
 /** 2026-01-01T00:00:00Z, the creation time of the test campaigns. */
 export const T0 = Date.UTC(2026, 0, 1)

@@ -143,8 +143,12 @@ class KillTest {
       )
     }
     await pause(delivery.rng, delivery.signal)
-    const at = { ...this.#atEdge(parameters?.digest ?? ''), round }
-    await deliver(at, { ...delivery, variant: 0, backoff: this.#parts.settings.backoff })
+    const { settings, shape, folder } = this.#parts
+    const context: RoundContext = {
+      ...{ seed: settings.seed, campaign: CAMPAIGN, round, shape, folder },
+      ...{ parameters: parameters?.digest ?? '', ledger: this.#ledger, nameOf: nodeName },
+    }
+    await deliver(context, { ...delivery, variant: 0, backoff: settings.backoff })
   }
 
   /** Runs rounds without a kill to measure their duration and number of disk operations. */
@@ -239,14 +243,6 @@ class KillTest {
     return new RoundOnDisk(volume, CAMPAIGN, this.#round)
   }
 
-  #atEdge(parameters: string): RoundContext {
-    const { settings, shape, folder } = this.#parts
-    return {
-      ...{ seed: settings.seed, campaign: CAMPAIGN, round: this.#round, shape, parameters, folder },
-      ...{ ledger: this.#ledger, nameOf: nodeName },
-    }
-  }
-
   /** Waits for the round to finish. Returns early with any lost acknowledged updates, which would block it forever. */
   async #waitForRoundEnd(): Promise<string[]> {
     const ledger = this.#ledger
@@ -263,10 +259,10 @@ class KillTest {
   /** Returns the milliseconds from the restart until the round advances or finishes. */
   async #timeUntilProgress(back: number): Promise<number> {
     const ledger = this.#ledger
-    const { progressKey: stepOf } = this.#victim
-    const first = stepOf(await this.#operator.state())
+    const { progressKey } = this.#victim
+    const first = progressKey(await this.#operator.state())
     await this.#operator.waitForState((state) => {
-      if (state.current?.phase === RoundState_Phase.DONE || stepOf(state) !== first) return true
+      if (state.current?.phase === RoundState_Phase.DONE || progressKey(state) !== first) return true
       return ledger.findLostUpdates(state, this.#round, nodeName).length > 0
     })
     return performance.now() - back

@@ -28,7 +28,7 @@ const PAYLOAD_VALUES = 1_500
 const FAULTS_PER_PARTICIPANT = 3
 const FAULTS_PER_CONTROLLER = 6
 /** About ten times the duration of a run on a busy machine. */
-const STORM_TIMEOUT_MS = 10 * 60_000
+const RUN_TIMEOUT_MS = 10 * 60_000
 /** Shortens the pods' 30 s failover timeout to under a second. */
 const CLOCK_SPEED = 50
 /** How long background uploads may continue after their round is merged. */
@@ -49,7 +49,7 @@ export async function runChaos(settings: ChaosSettings): Promise<ChaosResult> {
     networkFaults: { pods: () => podFaults.draw(), controllers: () => controllerFaults.draw() },
     backoff: CHAOS_BACKOFF,
   })
-  const timeout = AbortSignal.timeout(STORM_TIMEOUT_MS)
+  const timeout = AbortSignal.timeout(RUN_TIMEOUT_MS)
   const operator = new FakeOperator(() => topology.hub.endpoint, CAMPAIGN, timeout)
   try {
     const begin = (): void => {
@@ -219,7 +219,7 @@ class ChaosRun {
     const open = this.#open
     // A controller that was partitioned may still send assignments for an earlier round.
     if (open?.round !== round || parameters?.digest !== open.parameters) {
-      await sleep(STORM_TIMEOUT_MS, undefined, { signal })
+      await sleep(RUN_TIMEOUT_MS, undefined, { signal })
       return undefined
     }
     const times = (open.asked[participant] = (open.asked[participant] ?? 0) + 1)
@@ -255,9 +255,7 @@ class ChaosRun {
     return { own, aside, rng: rng.fork('acts') }
   }
 
-  /**
-   * After the merge, some silent participants upload late and some others upload again. No new update may be counted.
-   */
+  /** After the merge, some silent participants upload late and others upload again. No new update may count. */
   async #sendLateUploads(open: OpenRound): Promise<void> {
     const { topology, timeout } = this.#context
     const again = open.behaviors.flatMap((behavior, participant) => {
@@ -287,9 +285,8 @@ class ChaosRun {
     const merged = { sum: recoverSum(this.#before, after, samples), committed }
     const vectors = (participant: number, digest: string): Float32Array => {
       const variants = [0, 1, 2].map((variant) => buildVector({ seed, round, participant, variant }, shape))
-      return (
-        variants.find((vector) => computeDigest(toBytes(vector)) === digest) ?? new Float32Array(shape.length)
-      )
+      const match = variants.find((vector) => computeDigest(toBytes(vector)) === digest)
+      return match ?? new Float32Array(shape.length)
     }
     const counted = new Set(committed.map(({ participant }) => participant))
     const findings = [...checkMerge(ledger.entries, merged, vectors), ...ledger.findInvalidResponses(counted)]

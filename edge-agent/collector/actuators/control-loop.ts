@@ -14,7 +14,7 @@ import { Backlog } from './backlog.ts'
 import { type Prediction, type DeviceState, applyPrediction, applyTimeout, initialState } from './decide.ts'
 import { DeliveryTracker, getExpirySeconds } from './delivery.ts'
 import { CoalescingQueue } from './coalescing-queue.ts'
-import { type SampleRow, SampleBuffer } from './sample-buffer.ts'
+import { type SampleRow, SampleBuffer, type Sample } from './sample-buffer.ts'
 import type { Target } from './target.ts'
 
 export interface LoopOptions {
@@ -37,16 +37,6 @@ interface Device {
   readonly backlog: Backlog<Sample>
   /** The sample that ends with the device's newest row, if the sample is complete. */
   rows?: readonly SampleRow[] | undefined
-}
-
-interface Sample {
-  readonly rows: readonly SampleRow[]
-  /** When the newest row was complete, on the monotonic clock. */
-  readonly overMs: number
-  /** When the newest reading arrived. */
-  readonly heardMs: number
-  /** The source confirmed the previous row instead of sending a new one. */
-  readonly isConfirmation?: boolean
 }
 
 /** Why a row was ignored. */

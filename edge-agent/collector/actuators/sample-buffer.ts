@@ -20,6 +20,16 @@ export interface SampleRow {
   readonly values: readonly (number | null)[]
 }
 
+export interface Sample {
+  readonly rows: readonly SampleRow[]
+  /** When the newest row was complete, on the monotonic clock. */
+  readonly overMs: number
+  /** When the newest reading arrived. */
+  readonly heardMs: number
+  /** The source confirmed the previous row instead of sending a new one. */
+  readonly isConfirmation?: boolean
+}
+
 /** Memory budget for all devices, counted in numbers. */
 const MAX_VALUES = 8_000_000
 /** Object overhead per row, counted in numbers. */

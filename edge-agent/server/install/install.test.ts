@@ -17,6 +17,8 @@ import {
   largeModel,
   publish,
   scalingModel,
+  flip,
+  replaceInPayload,
 } from '../../testing/published-models.ts'
 import { Catalog } from './catalog.ts'
 import { CrashLoopGuard } from './crash-loop-guard.ts'
@@ -230,23 +232,11 @@ describe('installModels', () => {
   })
 })
 
-function flip(bytes: Uint8Array, at: number): Uint8Array {
-  const copy = Uint8Array.from(bytes)
-  copy[at]! ^= 1
-  return copy
-}
-
 /** Replaces the offer's blobs, as a compromised or impersonated hub could. */
 function tamper(published: Published, change: { envelope?: Uint8Array; model?: Uint8Array }): Published {
   if (change.envelope) blobs.set(published.wanted.manifest.digest, change.envelope)
   if (change.model) blobs.set(published.manifest.model.digest, change.model)
   return published
-}
-
-const replaceInPayload = (envelope: Uint8Array, from: string, to: string): Uint8Array => {
-  const { payload, ...rest } = JSON.parse(Buffer.from(envelope).toString()) as { payload: string }
-  const changedPayload = Buffer.from(payload, 'base64').toString().replace(from, to)
-  return Buffer.from(JSON.stringify({ ...rest, payload: Buffer.from(changedPayload).toString('base64') }))
 }
 
 describe('delta updates', async () => {

@@ -17,7 +17,7 @@ import { type Given, inZone, LABEL, nodes, decideZones, observeZones } from '#op
 import { decide } from '../decide.ts'
 import type { Observation } from '../types.ts'
 import { deriveEvents } from '../status/events.ts'
-import { getControllerPodName } from './placement.ts'
+import { getControllerPodName } from './pod-state.ts'
 
 const lostSince = (seconds: number): Partial<NodeView> => ({
   ready: 'Unknown',

@@ -7,7 +7,7 @@ import type { FederatedRoundStatus } from '#crds/federated-round/federated-round
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import type { Zones } from '#crds/federated-round/hierarchy.ts'
 import type { TierState } from '#federation/wire/generated/tributary.ts'
-import type { EdgeControllerView, FederatedRound, NodeView } from '#operator/runtime/types.ts'
+import type { NodeView } from '#operator/runtime/types.ts'
 import { isReady } from '#operator/runtime/types.ts'
 import { formatTimestamp } from '#operator/runtime/conditions.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
@@ -15,6 +15,7 @@ import { explainUnschedulable } from '#operator/pods/taints.ts'
 import type { Observation } from '../types.ts'
 import { compareNames } from '../participants/participants.ts'
 import { findNode, getPool } from '../participants/pool.ts'
+import { describePodProblem, getControllerPodName, isFinished } from './pod-state.ts'
 
 /** Bounds of the grace period before a pod that cannot run is moved to another node. */
 const MIN_GRACE_MS = 60_000
@@ -286,22 +287,4 @@ function detectStuckPod(facts: ZoneFacts, before: Placement): string | undefined
     return undefined
   if (!found || found.deleting || found.reason === '') return undefined
   return `the pod failed to run on node ${node}: ${describePodProblem(found)}`
-}
-
-export function describePodProblem({ reason, message }: EdgeControllerView): string {
-  return [reason, message].filter((part) => part !== '').join(': ')
-}
-
-export function isFinished({ phase }: EdgeControllerView): boolean {
-  return phase === 'Failed' || phase === 'Succeeded'
-}
-
-/** The name is unique for each zone and epoch. */
-export function getControllerPodName(
-  campaign: Pick<FederatedRound, 'name' | 'uid'>,
-  zone: string,
-  epoch: number,
-): string {
-  const hash = createHash('sha256').update(`${campaign.uid}/zone/${zone}`).digest('hex').slice(0, 12)
-  return `${campaign.name.slice(0, 40).replace(/[-.]+$/, '')}-${hash}-${epoch}`
 }

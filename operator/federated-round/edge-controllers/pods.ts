@@ -2,7 +2,8 @@
 import type { EdgeControllerView } from '#operator/runtime/types.ts'
 import type { Action, Observation } from '../types.ts'
 import { getPoolByName } from '../participants/pool.ts'
-import { isFinished, type Placement } from './placement.ts'
+import type { Placement } from './placement.ts'
+import { isFinished } from './pod-state.ts'
 
 /** Lists pods that match no placement. A pod of a later epoch is kept, as it means that the observation is stale. */
 export function findSupersededPods(

@@ -5,8 +5,9 @@ import type { ConditionInput, ConditionState } from '#operator/runtime/condition
 import { hubUnreachable, truncate } from '#operator/runtime/conditions.ts'
 import type { Observation } from '../types.ts'
 import { countSelected } from './plan.ts'
-import { countExcessZones, describePodProblem, findControllerState, hasEverConnected } from './placement.ts'
+import { countExcessZones, findControllerState, hasEverConnected } from './placement.ts'
 import type { Placement, ZoneStatus } from './placement.ts'
+import { describePodProblem } from './pod-state.ts'
 
 /** States in which an edge controller accepts updates. */
 const AVAILABLE_STATES = ['Connected', 'Delivered', 'QuorumNotReached']

@@ -5,11 +5,12 @@ import type { ConditionInput, ConditionState } from '#operator/runtime/condition
 import { hubUnreachable, formatTimestamp, buildKstatusConditions } from '#operator/runtime/conditions.ts'
 import type { Observation } from '../types.ts'
 import { isBuffered } from '../plan.ts'
-import { formatBlocker, countNodes } from '../situation.ts'
+import { formatBlocker } from '../situation.ts'
 import type { Situation } from '../situation.ts'
 import { buildControllerConditions } from '../edge-controllers/status.ts'
 import type { Placement } from '../edge-controllers/placement.ts'
 import { findProfileError } from '../participants/profile-errors.ts'
+import { countNodes } from '../next-round.ts'
 
 export function buildConditions(
   observed: Observation,

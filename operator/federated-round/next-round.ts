@@ -1,0 +1,58 @@
+// Plans a campaign's next round or attempt, and counts the nodes that are available for it. Pure.
+import type { ParticipantState, RoundPlan } from '#federation/wire/generated/tributary.ts'
+import { listTrainingNodes, sampleParticipants } from './participants/participants.ts'
+import { getPool, getUsableNodes } from './participants/pool.ts'
+import { isBuffered } from './plan.ts'
+import { findLastDoneRound, findRoundBelowQuorum } from './progress.ts'
+import type { Observation } from './types.ts'
+
+export function planNextRound(observed: Observation): RoundPlan {
+  const short = findRoundBelowQuorum(observed)
+  const round = short?.round ?? (findLastDoneRound(observed)?.round ?? 0) + 1
+  const attempt = (short?.attempt ?? 0) + 1
+  const { minUpdates, deadlineSeconds } = observed.campaign.spec.completion
+  const usable = getUsableNodes(observed)
+  // Nodes still training for a failed attempt continue, but do not keep their slots in the retry.
+  const isRepeated = short !== undefined && !isBuffered(observed.campaign.spec)
+  const training = isRepeated ? [] : listTrainingNodes(usable, getParticipantStates(observed))
+  const keep = [...new Set([...listKeptNodes(observed), ...training])]
+  const participants = sampleParticipants(observed.campaign, usable, { round, attempt, keep })
+  return {
+    round,
+    attempt,
+    participants,
+    minimumUpdates: minUpdates,
+    deadlineSeconds,
+    rounds: observed.campaign.spec.rounds,
+    population: Math.max(getPool(observed).length, participants.length),
+  }
+}
+
+/** @param kept nodes that count toward the quorum even if they cannot train */
+export function countNodes(
+  observed: Observation,
+  kept: string[] = [],
+): { isEnough: boolean; message: string } {
+  const { minUpdates } = observed.campaign.spec.completion
+  const usable = getUsableNodes(observed)
+  const extra = new Set(kept)
+  for (const { node } of usable) extra.delete(node.name)
+  return {
+    isEnough: usable.length + extra.size >= minUpdates,
+    message: `${usable.length} of ${getPool(observed).length} matching nodes can train, a round needs ${minUpdates}`,
+  }
+}
+
+/** Lists nodes whose update already counts in the next attempt or, with FedBuff, in the next round. */
+export function listKeptNodes(observed: Observation): string[] {
+  const short = findRoundBelowQuorum(observed)
+  const counts = ({ round, updateAccepted, countsNext }: ParticipantState): boolean =>
+    short ? round === short.round && updateAccepted : countsNext
+  return getParticipantStates(observed)
+    .filter(counts)
+    .map(({ node }) => node)
+}
+
+export function getParticipantStates({ hub }: Observation): ParticipantState[] {
+  return hub.kind === 'known' ? hub.state.participants : []
+}
