@@ -44,8 +44,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: DECIDE,
-        from: '    ...createPods(seen, wanted),\n',
-        to: "    ...(seen.hub.kind === 'known' && seen.hub.state.known ? [] : createPods(seen, wanted)),\n",
+        from: '    ...createPods(observation, wanted),\n',
+        to: "    ...(observation.hub.kind === 'known' && observation.hub.state.known ? [] : createPods(observation, wanted)),\n",
       },
     ],
   },
@@ -63,7 +63,7 @@ export const MUTANTS: readonly Mutant[] = [
       {
         file: 'operator/runtime/reconcile.ts',
         from: '  if (status) {\n    const write',
-        to: '  for (const action of actions) await reconciler.act(action, seen)\n  if (status) {\n    const write',
+        to: '  for (const action of actions) await reconciler.act(action, observation)\n  if (status) {\n    const write',
       },
     ],
   },
@@ -74,13 +74,13 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: DELETION,
-        from: "[{ kind: 'expectNoPods' }, ...actions, ...letGo(seen)]",
-        to: "[{ kind: 'expectNoPods' }, ...letGo(seen), ...actions]",
+        from: "[{ kind: 'expectNoPods' }, ...actions, ...planFinalize(observed)]",
+        to: "[{ kind: 'expectNoPods' }, ...planFinalize(observed), ...actions]",
       },
       {
         file: DELETION,
-        from: "seen.hub.kind === 'known' ? [{ kind: 'deleteCampaign'",
-        to: "allPods(seen).length === 0 ? [{ kind: 'deleteCampaign'",
+        from: "observed.hub.kind === 'known' ? [{ kind: 'deleteCampaign'",
+        to: "listAllPods(observed).length === 0 ? [{ kind: 'deleteCampaign'",
       },
     ],
   },
@@ -103,8 +103,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: DECIDE,
-        from: '[...finalizer, ...actionsFor(seen, situation, tree)]',
-        to: '[...actionsFor(seen, situation, tree), ...finalizer]',
+        from: '[...finalizer, ...planActions(observation, situation, zoneState)]',
+        to: '[...planActions(observation, situation, zoneState), ...finalizer]',
       },
     ],
   },
@@ -151,8 +151,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: CACHE,
-        from: '          this.#put(object, keep)\n        }',
-        to: '          if (!this.#isSynced) this.#put(object, keep)\n        }',
+        from: '          this.#put(object, transform)\n        }',
+        to: '          if (!this.#isSynced) this.#put(object, transform)\n        }',
       },
     ],
   },
@@ -163,8 +163,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'operator/kube/watch.ts',
-        from: '    if (!trouble) continue\n',
-        to: '    if (result.failure) break\n    if (!trouble) continue\n',
+        from: '    if (!interruption) continue\n',
+        to: '    if (result.failure) break\n    if (!interruption) continue\n',
       },
     ],
   },
@@ -205,12 +205,12 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: FINALIZERS,
-        from: "if (object?.metadata.uid !== ref.uid) throw notAsObserved(type, ref, 'is missing')",
+        from: "if (object?.metadata.uid !== ref.uid) throw staleReadError(type, ref, 'is missing')",
         to: 'if (object?.metadata.uid !== ref.uid) return',
       },
       {
         file: FINALIZERS,
-        from: "if (!object.metadata.finalizers?.includes(FINALIZER)) throw notAsObserved(type, ref, 'lacks the finalizer')",
+        from: "if (!object.metadata.finalizers?.includes(FINALIZER)) throw staleReadError(type, ref, 'lacks the finalizer')",
         to: '',
       },
     ],
@@ -240,8 +240,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: DELETION,
-        from: 'if (allPods(seen).length === 0)',
-        to: 'if (allPods(seen).length >= 0)',
+        from: 'if (listAllPods(observed).length === 0)',
+        to: 'if (listAllPods(observed).length >= 0)',
       },
       { file: DELETION, from: "[{ kind: 'expectNoPods' }, ...actions", to: '[...actions' },
     ],
@@ -253,8 +253,8 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'operator/federated-round/observe.ts',
-        from: 'hub: await ask(() => sources.hub.getCampaign(campaign.uid)),',
-        to: 'hub: await ask(() => sources.hub.getCampaign(campaign.uid).catch(() => CampaignState.fromPartial({ uid: campaign.uid }))),',
+        from: 'hub: await tryHubCall(() => sources.hub.getCampaign(campaign.uid)),',
+        to: 'hub: await tryHubCall(() => sources.hub.getCampaign(campaign.uid).catch(() => CampaignState.fromPartial({ uid: campaign.uid }))),',
       },
       {
         file: 'operator/federated-round/observe.ts',
@@ -271,7 +271,7 @@ export const MUTANTS: readonly Mutant[] = [
       {
         file: 'operator/runtime/reconcile.ts',
         from: '  if (status) {\n    const write',
-        to: "  for (const action of actions) if ((action as { kind: string }).kind === 'createEdgeController') await reconciler.act(action, seen)\n  if (status) {\n    const write",
+        to: "  for (const action of actions) if ((action as { kind: string }).kind === 'createEdgeController') await reconciler.act(action, observation)\n  if (status) {\n    const write",
       },
     ],
   },

@@ -27,14 +27,14 @@ export const HUB_MUTANTS = {
   },
   /** Acknowledges a different update from a participant that already has one accepted. */
   agreeable: {
-    file: '/federation/coordinator/updates/upload-refusals.ts',
+    file: '/federation/coordinator/updates/validate-upload.ts',
     right: 'if (accepted.digest === digest) return true',
     wrong: 'return true',
   },
   /** Acknowledges updates that arrive after the merge. */
   hospitable: {
     file: '/federation/coordinator/placement.ts',
-    right: 'if (round.isCollecting() || isOpenStill(campaign, round)) return',
+    right: 'if (round.isCollecting() || stillAcceptsUpdates(campaign, round)) return',
     wrong: 'return',
   },
 } satisfies Record<string, Mutant>
@@ -42,7 +42,7 @@ export const HUB_MUTANTS = {
 export const CONTROLLER_MUTANTS = {
   /** Sums all of its updates, including those that the hub has already counted. */
   careless: {
-    file: '/edge-agent/controller/delivery.ts',
+    file: '/edge-agent/aggregator/delivery.ts',
     right: 'all.filter(({ participant }) => wanted.has(participant))',
     wrong: 'all',
   },
