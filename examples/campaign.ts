@@ -1,4 +1,4 @@
-/* Loads an example's campaign and builds the runs to compare: each node alone, all data pooled, and federated. */
+/* Loads an example's campaign and simulates the runs to compare: each node alone, all data pooled, and federated. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -8,22 +8,26 @@ import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { withFiles } from '#crds/device-profile/readings.ts'
 import { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import {
-  type Baseline,
-  type Campaign,
-  openCampaign,
-  readTables,
-  splitTrainingSamples,
-} from '#cli/run/baselines.ts'
+import { toSamples } from '#datasets/dataset.ts'
+import type { Table } from '#datasets/read.ts'
+import { splitSamples } from '#datasets/split.ts'
+import { simulateBaselines, type BaselineInput, type BaselineResult } from '#simulation/baselines.ts'
+import { compileCampaign, getHoldout } from '#simulation/compile.ts'
+import { readColumns } from '#simulation/fleet/tables.ts'
 import { applyDataSettings } from '#training/data/data.ts'
 import type { Samples } from '#training/index.ts'
 import { serializeDataSpec } from '#operator/edge-model/data-spec.ts'
 import {
   buildNodeDataset,
   getModelDataConfig,
+  type NodeDataset,
 } from '#operator/federated-round/training-pod/dataset-config.ts'
 
 import { getExampleDir, type PreparedData } from './prepared.ts'
+
+export interface Campaign extends Pick<BaselineInput, 'spec' | 'model' | 'compiled'> {
+  readonly columns: NodeDataset
+}
 
 export async function openExample(example: string): Promise<Campaign> {
   const folder = getExampleDir(example)
@@ -35,30 +39,50 @@ export async function openExample(example: string): Promise<Campaign> {
   const described = EdgeModelSpec.parse(readSpec(join(folder, 'manifests/edge-model.yaml')))
   const [file, data] = [readFileSync(join(folder, 'model.onnx')), serializeDataSpec(described)]
   const model = data === '' ? file : applyDataSettings(file, data)
-  return await openCampaign(spec, model, buildNodeDataset(dataset, getModelDataConfig(described), datasets))
+  const columns = buildNodeDataset(dataset, getModelDataConfig(described), datasets)
+  return { spec, model, compiled: await compileCampaign(spec, model), columns }
 }
 
-export async function buildBaselines(
+export async function readSamples({ columns, compiled }: Campaign, path: string): Promise<Samples> {
+  return toSamples(await readColumns(path, columns), compiled.manifest)
+}
+
+export async function runBaselines(
   campaign: Campaign,
   data: PreparedData,
   seed: number,
-): Promise<Baseline[]> {
-  const files = new Map([...data.nodes].map(([node, { path }]) => [node, path]))
-  const parts = splitTrainingSamples(campaign, await readTables(files, campaign.columns), seed)
-  const alone = [...parts].map(([node, samples]) => ({ name: node, parts: new Map([[node, samples]]) }))
-  const pooled = new Map([['pooled', concatenate([...parts.values()])]])
-  return [...alone, { name: 'pooled', parts: pooled }, { name: 'federated', parts }]
+): Promise<BaselineResult[]> {
+  const spec = { ...campaign.spec, training: { ...campaign.spec.training, seed } }
+  const { spans: _unsplit, ...test } = await readColumns(data.test.path, campaign.columns)
+  const tables = new Map<string, Table>()
+  for (const [node, { path }] of data.nodes) tables.set(node, await readColumns(path, campaign.columns))
+  const nodes = [...tables.keys()]
+  tables.set('pooled', { ...test, ...poolTrainingRows([...tables.values()], spec) })
+  const baselines = [
+    ...nodes.map((name) => ({ name, devices: [name] })),
+    { name: 'pooled', devices: ['pooled'], evaluation: { split: 'Tail' as const, holdoutFraction: 1e-9 } },
+    { name: 'federated', devices: nodes },
+  ]
+  const { signal } = new AbortController()
+  const results: BaselineResult[] = []
+  for await (const one of simulateBaselines(baselines, { ...campaign, spec, tables, test, signal }))
+    results.push(one)
+  return results
 }
 
-function concatenate(parts: readonly Samples[]): Samples {
-  const x = new Float32Array(parts.reduce((sum, part) => sum + part.x.length, 0))
-  let filled = 0
-  for (const part of parts) {
-    x.set(part.x, filled)
-    filled += part.x.length
+/** Joins the rows that the nodes train on. A device must hold out at least one row, so the last row is repeated. */
+function poolTrainingRows(tables: readonly Table[], spec: FederatedRoundSpec) {
+  const split = { ...getHoldout(spec), seed: spec.training.seed }
+  const parts = tables.map(
+    ({ features: x, labels: y, rows: count, spans, path }) =>
+      splitSamples({ x, y, count }, { ...split, spans }, path).training,
+  )
+  const rows = parts.reduce((sum, { count }) => sum + count, 0)
+  const concatenate = (key: 'x' | 'y'): Float32Array => {
+    const values = parts.flatMap((part) => [...part[key]])
+    return Float32Array.from(values.concat(values.slice(-values.length / rows)))
   }
-  const y = Int32Array.from(parts.flatMap((part) => [...part.y]))
-  return { x, y, count: y.length }
+  return { features: concatenate('x'), labels: concatenate('y'), rows: rows + 1 }
 }
 
 function readSpec(path: string): unknown {

@@ -9,16 +9,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
-import {
-  type BaselineResult,
-  exportModel,
-  type Campaign,
-  readSamples,
-  runBaseline,
-} from '#cli/run/baselines.ts'
-import type { Samples } from '#training/index.ts'
+import type { BaselineResult } from '#simulation/baselines.ts'
+import { publishModel, type Samples } from '#training/index.ts'
 
-import { buildBaselines, openExample } from './campaign.ts'
+import { type Campaign, openExample, readSamples, runBaselines } from './campaign.ts'
 import { prepare as prepareCounts } from './counts/log.ts'
 import { prepare as prepareDigits } from './digits/samples.ts'
 import { alignRight, percent, plot, table } from './plot.ts'
@@ -74,13 +68,12 @@ export async function compare(example: string, seed: number, campaign: Campaign)
       name,
       ...computeScores(test, guess(test)),
     }))
-    const results: BaselineResult[] = []
-    for (const arm of await buildBaselines(campaign, data, seed)) {
-      const result = await runBaseline(campaign, arm, test, seed)
-      const shape = campaign.compiled.manifest.input.shape.slice(1)
-      const predicted = await predict(await exportModel(campaign, result.parameters), test, shape)
-      results.push(result)
-      lines.push({ name: formatRunName(arm.name), ...computeScores(test, predicted) })
+    const results = await runBaselines(campaign, data, seed)
+    const { manifest } = campaign.compiled
+    for (const { name, parameters } of results) {
+      const model = await publishModel(campaign.model, manifest, parameters)
+      const predicted = await predict(model, test, manifest.input.shape.slice(1))
+      lines.push({ name: formatRunName(name), ...computeScores(test, predicted) })
     }
     return { seed, results, lines }
   } finally {

@@ -1,10 +1,11 @@
 // Compiles a folder's model as the hub would, to get the shapes and classes that samples are validated against.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { type FolderManifests, type Manifest, readModelSources } from '#local/folder/campaign-folder.ts'
 import { loadModelBytes } from '#simulation/model-bytes.ts'
 import type { TrainingManifest } from '#training/manifest.ts'
-import { compileCampaign, getHoldout } from '../run/baselines.ts'
+import { compileCampaign, getHoldout } from '#simulation/compile.ts'
 
 export interface Training {
   readonly spec: FederatedRoundSpec
@@ -25,6 +26,6 @@ export async function compileForInspection(
     const { manifest } = await compileCampaign(spec, bytes)
     return { spec, manifest, holdout: getHoldout(spec) }
   } catch (error) {
-    return { problem: error instanceof Error ? error.message : String(error) }
+    return { problem: getErrorMessage(error) }
   }
 }

@@ -9,7 +9,7 @@ import { getTestFileName } from '#local/device-data.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { dropPandasIndex } from '#datasets/table/pandas-index.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
-import { readColumns } from './baselines.ts'
+import { readColumns } from '#simulation/fleet/tables.ts'
 import { qualifiedName } from '#federation/model-name.ts'
 import { argmax, predict, fetchServedModelInfo } from './inference.ts'
 

@@ -1,9 +1,8 @@
-// Trains a local-only baseline for each device on its own rows, to show how much federation gains.
+// Simulates a local-only baseline for each device on its own rows, to show how much federation gains.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 import type { Table } from '#datasets/read.ts'
-import { toSamples } from '#datasets/dataset.ts'
 import { raceAbort } from '#lib/sleep.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { resolveDataset } from '#local/folder/dataset.ts'
@@ -11,7 +10,9 @@ import { getCampaignModel } from '#local/folder/campaign-model.ts'
 import { getDiskDir } from '#local/pods/nodes.ts'
 import { getLossActivation } from '#training/configuration.ts'
 import { loadModelBytes } from '#simulation/model-bytes.ts'
-import { openCampaign, readTables, runBaseline, splitTrainingSamples } from './baselines.ts'
+import { simulateBaselines } from '#simulation/baselines.ts'
+import { compileCampaign } from '#simulation/compile.ts'
+import { readColumns } from '#simulation/fleet/tables.ts'
 import { applyGlobalScales } from './global-scales.ts'
 import { formatPercent } from './evaluation.ts'
 
@@ -19,6 +20,7 @@ export interface BaselineOptions {
   readonly test: Table
   /** Directory that contains each device's simulated disk. */
   readonly devices: string
+  readonly entry: URL
   readonly signal: AbortSignal
   readonly print: (line: string) => void
 }
@@ -26,7 +28,7 @@ export interface BaselineOptions {
 export async function printLocalBaselines(
   folder: CampaignFolder,
   round: Manifest<FederatedRoundSpec>,
-  { test, devices, signal, print }: BaselineOptions,
+  { test, devices, entry, signal, print }: BaselineOptions,
 ): Promise<void> {
   const { spec } = round
   const model = getCampaignModel(folder, round)
@@ -34,33 +36,26 @@ export async function printLocalBaselines(
   // Skip the baselines if the hub downloaded the model and there is no local copy.
   if (uri.startsWith('https://') && !folder.downloads.has(uri)) return
   const dataset = resolveDataset(folder, round)
-  const files = [...folder.data.keys()]
-    .filter((device) => existsSync(join(getDiskDir(devices, device), dataset.hostPath)))
-    .map(
-      (device) => [device, join(getDiskDir(devices, device), dataset.hostPath, dataset.files ?? '')] as const,
-    )
-  const tables = await raceAbort(readTables(new Map(files), dataset), signal)
-  const scaledModel = applyGlobalScales(
-    await loadModelBytes(folder, model),
-    model.spec,
-    tables.values(),
-    dataset,
-  )
-  const campaign = await openCampaign(spec, scaledModel, dataset)
-  const { seed } = spec.training
-  const parts = splitTrainingSamples(campaign, tables, seed)
-  const samples = toSamples(test, campaign.compiled.manifest)
-  print('\nBaseline, each device training only on its own rows:')
-  for (const [name, deviceSamples] of parts) {
-    signal.throwIfAborted()
-    const { metrics } = await runBaseline(
-      campaign,
-      { name, parts: new Map([[name, deviceSamples]]) },
-      samples,
-      seed,
-    )
-    print(`  ${name}: ${formatMetric(metrics.at(-1) ?? Number.NaN, spec)}`)
+  const tables = new Map<string, Table>()
+  for (const device of folder.data.keys()) {
+    const path = join(getDiskDir(devices, device), dataset.hostPath)
+    if (existsSync(path))
+      tables.set(device, await raceAbort(readColumns(join(path, dataset.files ?? ''), dataset), signal))
   }
+  const scaled = applyGlobalScales(await loadModelBytes(folder, model), model.spec, tables.values(), dataset)
+  const input = {
+    spec,
+    model: scaled,
+    compiled: await compileCampaign(spec, scaled),
+    tables,
+    test,
+    entry,
+    signal,
+  }
+  const baselines = [...tables.keys()].map((name) => ({ name, devices: [name] }))
+  print('\nBaseline, each device training only on its own rows:')
+  for await (const { name, metrics } of simulateBaselines(baselines, input))
+    print(`  ${name}: ${formatMetric(metrics.at(-1) ?? Number.NaN, spec)}`)
 }
 
 function formatMetric(value: number, { training: { loss } }: FederatedRoundSpec): string {

@@ -105,7 +105,7 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
   const allServeLatest = await printAgentResults(campaign, options)
   for (const [index, round] of folder.rounds.entries()) {
     const test = tests[index]
-    if (test) await printLocalBaselines(folder, round, { test, devices, print, signal })
+    if (test) await printLocalBaselines(folder, round, { test, devices, entry: machine.entry, print, signal })
   }
   print(`\n${CLUSTER_DIFFERENCES}\n${formatClusterCommands(folder)}`)
   if (serve) await serveUntilStopped(campaign, options)

@@ -5,9 +5,7 @@ import { join } from 'node:path'
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 
-import { readSamples } from '#cli/run/baselines.ts'
-
-import { openExample } from '../campaign.ts'
+import { openExample, readSamples } from '../campaign.ts'
 import { prepare as prepareTraffic } from '../traffic/samples.ts'
 import { prepare } from './log.ts'
 
@@ -37,6 +35,4 @@ it('yields the same samples and labels from the raw log as the traffic example',
   expect(density(own).map((value) => Math.round((1000 * value) / 60) / 1000)).toEqual(
     density(other).map((value) => Math.round(1000 * value) / 1000),
   )
-  await counts.trainer.close()
-  await traffic.trainer.close()
 })

@@ -29,7 +29,7 @@ export interface RunPlan {
   readonly round: Manifest<FederatedRoundSpec>
   readonly model: Manifest<EdgeModelSpec>
   readonly modelBytes: Uint8Array
-  readonly campaign: CampaignFolder
+  readonly campaign: Pick<CampaignFolder, 'profiles' | 'nodes'>
   readonly seed: number
   readonly devices: readonly DeviceParts[]
   readonly pool: TrainerPool

@@ -19,6 +19,13 @@ export interface DeviceRows {
 /** A device's data, or the error from reading it. */
 export type DeviceData = DeviceRows | { readonly reason: FailureReason; readonly message: string }
 
+export async function readColumns(
+  path: string,
+  { labelColumns, ...model }: Candidate['dataset'],
+): Promise<Table> {
+  return await readTable(path, labelColumns, { maximumBytes: 2 ** 30, maximumRows: 10_000_000, ...model })
+}
+
 /** @param key an extra column to collect; it is not a feature unless the model lists it */
 export async function readSharedTable(
   path: string,

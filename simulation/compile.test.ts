@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
-import { openCampaign } from './baselines.ts'
+import { compileCampaign } from './compile.ts'
 
-const MODEL = readFileSync(new URL('../../training/testdata/mlp.onnx', import.meta.url))
+const MODEL = readFileSync(new URL('../training/testdata/mlp.onnx', import.meta.url))
 
 it('compiles a campaign with balanced class weights without running the survey', async () => {
   const training = {
@@ -16,7 +16,6 @@ it('compiles a campaign with balanced class weights without running the survey',
     ...{ modelRef: { name: 'model' }, dataset: 'data', rounds: 1 },
     ...{ participants, training },
   })
-  const campaign = await openCampaign(spec, MODEL, { labelColumns: ['label'] })
-  await campaign.trainer.close()
-  expect(campaign.compiled.manifest.classWeights).toBeUndefined()
+  const { manifest } = await compileCampaign(spec, MODEL)
+  expect(manifest.classWeights).toBeUndefined()
 })

@@ -1,0 +1,36 @@
+// Compiles a campaign's model in this process, for baselines and for data inspection.
+import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
+import { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
+import { buildTrainingConfig } from '#operator/federated-round/plan.ts'
+import { BatchSizeError } from '#training/compiler/batch-size.ts'
+import {
+  type CompiledModel,
+  compileTraining,
+  readModel,
+  type TrainingConfigurationInput,
+} from '#training/index.ts'
+
+const EVALUATION_BATCH = 200
+
+export async function compileCampaign(spec: FederatedRoundSpec, model: Uint8Array): Promise<CompiledModel> {
+  // Baselines have no global model for a strategy's loss term to pull toward, and no survey to count classes.
+  const {
+    objective: _ofStrategy,
+    classWeights: _ofSurvey,
+    ...configuration
+  } = buildTrainingConfig(spec) as Record<string, unknown>
+  const compile = (evaluationBatchSize: number): Promise<CompiledModel> =>
+    compileTraining(readModel(model), {
+      ...(configuration as TrainingConfigurationInput),
+      evaluationBatchSize,
+    })
+  return await compile(EVALUATION_BATCH).catch((error: unknown) => {
+    if (error instanceof BatchSizeError) return compile(error.workingSize)
+    throw error
+  })
+}
+
+export function getHoldout({ evaluation }: FederatedRoundSpec): { fraction: number; kind: HoldoutSplit } {
+  const kind = evaluation.split === 'Tail' ? HoldoutSplit.TAIL : HoldoutSplit.RANDOM
+  return { fraction: evaluation.holdoutFraction, kind }
+}
