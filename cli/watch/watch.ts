@@ -4,7 +4,7 @@ import { Registry } from 'prom-client'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { createKubeClient } from '#operator/kube/client.ts'
 import { createClock } from '#operator/kube/clock.ts'
-import { errorMessage } from '#operator/kube/errors.ts'
+import { getErrorMessage } from '#lib/errors.ts'
 import { startInformer } from '#operator/kube/informer.ts'
 import { loadUserKubeConfig, getNamespace } from '#operator/kube/kube-config.ts'
 import { createKubeMetrics } from '#operator/kube/metrics.ts'
@@ -43,7 +43,7 @@ export async function watchAndExit(
       formatFailure(round, await client.listAll(events, { namespace: ref.namespace }), dependencies.now()),
     )
   } catch (error) {
-    process.stderr.write(`tributary: ${errorMessage(error)}\n`)
+    process.stderr.write(`tributary: ${getErrorMessage(error)}\n`)
   }
   process.exit(EXIT.failed)
 }
