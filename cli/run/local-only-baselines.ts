@@ -43,15 +43,8 @@ export async function printLocalBaselines(
       tables.set(device, await raceAbort(readColumns(join(path, dataset.files ?? ''), dataset), signal))
   }
   const scaled = applyGlobalScales(await loadModelBytes(folder, model), model.spec, tables.values(), dataset)
-  const input = {
-    spec,
-    model: scaled,
-    compiled: await compileCampaign(spec, scaled),
-    tables,
-    test,
-    entry,
-    signal,
-  }
+  const compiled = await compileCampaign(spec, scaled)
+  const input = { spec, model: scaled, compiled, tables, test, entry, signal }
   const baselines = [...tables.keys()].map((name) => ({ name, devices: [name] }))
   print('\nBaseline, each device training only on its own rows:')
   for await (const { name, metrics } of simulateBaselines(baselines, input))
