@@ -1,0 +1,105 @@
+// Runs the blocks of docs/tutorial.md verbatim. Without TUTORIAL_PYTHON (see CONTRIBUTING.md), the commands that need
+// PyTorch are skipped, and testdata/model.onnx replaces the export. It is export.py's output without stack traces.
+import { spawn, type ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { fromBinary } from '@bufbuild/protobuf'
+import { ModelProtoSchema } from 'onnx-buf'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { run } from '#build/common/run.ts'
+import { resolveEntry } from '#lib/process/testing/bundles.ts'
+
+const PAGE = readFileSync(new URL('../../docs/tutorial.md', import.meta.url), 'utf8')
+const PYTHON = process.env['TUTORIAL_PYTHON']
+const TOOL = fileURLToPath(resolveEntry(new URL('../../cli/main.ts', import.meta.url)))
+/** Shapes of `model.state_dict()` in the page's net.py. */
+const STATE_DICT = { '0.weight': [16, 2], '0.bias': [16], '2.weight': [2, 16], '2.bias': [2] }
+
+let directory: string
+let server: { child: ChildProcess; closed: Promise<unknown> } | undefined
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'tributary-tutorial-'))
+  writeFileSync(join(directory, 'tributary'), '#!/bin/sh\nexec "$NODE" "$TOOL" "$@"\n', { mode: 0o755 })
+  writeFileSync(join(directory, 'python'), '#!/bin/sh\nexec "$TUTORIAL_PYTHON" "$@"\n', { mode: 0o755 })
+})
+
+afterEach(async () => {
+  // Signal the whole process group, as Ctrl-C does.
+  if (server?.child.pid !== undefined && server.child.exitCode === null)
+    process.kill(-server.child.pid, 'SIGINT')
+  await server?.closed
+  rmSync(directory, { recursive: true })
+})
+
+function getEnvironment(): Record<string, string> {
+  return {
+    PATH: `${directory}:${process.env['PATH'] ?? ''}`,
+    NODE: process.execPath,
+    TOOL,
+    TMPDIR: directory,
+  }
+}
+
+/** Starts a command that keeps serving, and returns its output once both agents' URLs are printed. */
+async function startServing(script: string): Promise<string> {
+  const env = { ...process.env, ...getEnvironment() }
+  const child = spawn('bash', ['--norc', '-euc', script], { cwd: directory, env, detached: true })
+  server = { child, closed: once(child, 'close') }
+  let output = ''
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (text: string) => (output += text))
+  const isServing = () => /south: http:\S+\n/.test(output)
+  await expect.poll(() => isServing() || child.exitCode !== null).toBe(true)
+  expect(isServing(), output).toBe(true)
+  return output
+}
+
+/** @param earlier output of the previous commands, which has the agents' URLs */
+async function runCommands(script: string, earlier: string): Promise<string> {
+  if (script.includes('--serve')) return startServing(script)
+  if (script.startsWith('python ') && PYTHON === undefined) {
+    if (script.includes('export.py'))
+      copyFileSync(new URL('testdata/model.onnx', import.meta.url), join(directory, 'wear/model.onnx'))
+    return ''
+  }
+  const environment = { ...getEnvironment(), URL: /north: (http:\S+)/.exec(earlier)?.[1] ?? '' }
+  return run('bash', ['--norc', '-euc', script], { cwd: directory, environment })
+}
+
+/** Saves the page's files and runs its commands, in order. Returns their output. */
+async function followPage(): Promise<string> {
+  let output = ''
+  for (const [, language, text = ''] of PAGE.matchAll(/^```(\w+)\n(.*?)^```$/gms)) {
+    if (language === 'sh') output += await runCommands(text, output)
+    else if (language !== 'text') writeFileSync(join(directory, text.slice(2, text.indexOf('\n'))), text)
+  }
+  return output
+}
+
+function readTensors(file: string) {
+  return fromBinary(ModelProtoSchema, readFileSync(join(directory, file))).graph?.initializer ?? []
+}
+
+/** Masks the figures, ports and column widths, which vary between runs. */
+const mask = (text: string): string => text.replaceAll(/\d[\d.]*/g, '0').replaceAll(/ +/g, ' ')
+
+describe('docs/tutorial.md', () => {
+  it('trains the exported model, serves a prediction and saves the tensors of the state_dict', async () => {
+    const output = await followPage()
+
+    const [, shown = 'no output block'] = /^```text\n(.*?)^```$/ms.exec(PAGE) ?? []
+    for (const line of shown.split('\n')) expect(mask(output)).toContain(mask(line))
+    for (const result of ['"data":["ok","worn"]', ...(PYTHON === undefined ? [] : ['tensor([0, 1])'])]) {
+      expect(PAGE).toContain(result)
+      expect(output).toContain(result)
+    }
+    const trained = readTensors('trained/wear.onnx')
+    expect(Object.fromEntries(trained.map(({ name, dims }) => [name, dims.map(Number)]))).toEqual(STATE_DICT)
+    for (const { name, rawData } of readTensors('wear/model.onnx'))
+      expect(trained.find((tensor) => tensor.name === name)?.rawData, name).not.toEqual(rawData)
+  })
+})
