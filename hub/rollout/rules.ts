@@ -1,7 +1,7 @@
 // Parses spec.rollout into the planner's rules. Every gate becomes a limit on the rate of bad predictions.
-import { hashRollout } from '#crds/edge-model/rollout-digest.ts'
 import { Rollout, type Gate as WrittenGate } from '#crds/edge-model/rollout.ts'
 import type { RolloutPlan } from '#federation/wire/generated/tributary.ts'
+import { hashRollout } from '#federation/rollout-digest.ts'
 import { validateCronRule } from '#lib/cron/cron.ts'
 import type { Gate } from './gates/gates.ts'
 import type { RolloutSpec } from './planner/types.ts'

@@ -8,8 +8,8 @@ import {
   ModelVersion,
   RolloutState,
 } from '#federation/wire/generated/tributary.ts'
+import { hashRollout } from '#federation/rollout-digest.ts'
 import type { EdgeModel } from '../runtime/types.ts'
-import { hashRollout } from '#crds/edge-model/rollout-digest.ts'
 import { aNode, SECOND, T0 } from '#operator/testing/builders.ts'
 import { computeKstatus } from '#operator/testing/kstatus.ts'
 import { decide } from './decide.ts'

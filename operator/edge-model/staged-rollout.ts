@@ -3,9 +3,9 @@ import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { Reason } from '#crds/reasons.ts'
 import { ModelVersion } from '#federation/wire/generated/tributary.ts'
 import type { GateState, ModelState, RolloutState } from '#federation/wire/generated/tributary.ts'
+import { hashRollout } from '#federation/rollout-digest.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { formatTimestamp, truncate } from '../runtime/conditions.ts'
-import { hashRollout } from '#crds/edge-model/rollout-digest.ts'
 import type { Observation } from './types.ts'
 
 /** Hub reasons for which RolledOut is True; the next list has those for which it is False. */
