@@ -1,177 +1,233 @@
-// Who may import whom. The paths are resolved, so another spelling of an import does not get past. Every rule is tested
-// with an import that it must refuse: e2e/architecture/boundaries.test.ts.
+// Import rules. Paths are resolved first, so spelling an import differently does not bypass a rule, and type imports
+// count. e2e/architecture/boundaries.test.ts tests every rule with an import that it must reject.
 const TEST = '\\.test\\.ts$|/testing/|\\.case\\.ts$'
 const KUBERNETES_CLIENT = 'node_modules/@kubernetes/'
 const CDK8S = 'node_modules/(cdk8s|cdk8s-plus-[0-9]+|constructs)/'
 
-/** Strategies, codecs, losses, optimisers, personalisations and schedules, with what a table is made of. */
-const CHOICES =
-  '^federation/(aggregation/(configuration|preconditions)|tensors/configuration)\\.ts$|^training/(choice|configuration|runtime/schedule)\\.ts$'
+/** The tables of strategies, codecs, losses, optimizers, personalization methods and schedules. */
+const OPTION_TABLES =
+  '^federation/(aggregation/(configuration|preconditions)|codecs/configuration)\\.ts$|^training/(choice|configuration|runtime/schedule)\\.ts$'
+/** Code that reads the node's token or sends requests with it. */
+const TOKEN_HOLDERS = '^edge-agent/fetcher/|^federation/wire/((token|channel|stream)\\.ts$|transfer/)'
 
-const rule = (name, comment, from, to) => ({ name, comment, severity: 'error', from, to })
-const fromFolder = (folder) => ({ path: `^${folder}/`, pathNot: TEST })
+// Top-level directories, as regular expression alternatives.
+const PROGRAMS = 'operator|hub|edge-agent'
+const CLUSTER = `lib|crds|kernels|training|datasets|federation|${PROGRAMS}`
+const LOCAL = 'local|simulation|cli'
+const TOOLING = 'build|e2e|bench'
 
 const KINDS = ['federated-round', 'edge-model', 'device-profile']
-/** In the order in which one knows the other. */
-const COORDINATOR = [
-  '[a-z-]+\\.ts$',
-  ...[
-    'store/',
-    'server/',
-    'plan/',
-    'presence/',
-    'campaign/',
-    'updates/',
-    'merging/',
-    'nodes/',
-    'zones/',
-    'hub/',
-  ],
-]
-const otherKinds = (kind) => KINDS.filter((other) => other !== kind).join('|')
+const TOP_LEVEL_FILE = '[^/]+\\.ts$'
+
+const rule = (name, comment, from, to) => ({ name, comment, severity: 'error', from, to })
+const under = (directories) => ({ path: `^(${directories})/` })
+const sourcesUnder = (directories) => ({ ...under(directories), pathNot: TEST })
+
+/** @param layers patterns relative to `root`, lowest layer first */
+const layered = (name, root, layers) =>
+  layers
+    .slice(0, -1)
+    .map((layer, index) =>
+      rule(
+        name,
+        `Each part of ${root}/ imports only the parts listed before it.`,
+        { path: `^${root}/${layer}`, pathNot: TEST },
+        { path: `^${root}/(${layers.slice(index + 1).join('|')})` },
+      ),
+    )
 
 const rules = [
-  rule('no-cycles', 'A cycle has no first file to read.', {}, { circular: true }),
-  rule('no-unresolved', 'An import must lead somewhere.', {}, { couldNotResolve: true }),
+  rule('no-cycles', 'Imports must not form a cycle.', {}, { circular: true }),
+  rule('no-unresolved', 'Every import must resolve.', {}, { couldNotResolve: true }),
   rule(
     'no-undeclared-package',
-    'What is imported stands in package.json.',
+    'Imported packages must be listed in package.json.',
     { pathNot: '^e2e/|\\.(config|cruiser)\\.' },
     { dependencyTypes: ['npm-no-pkg', 'npm-unknown'] },
   ),
   rule(
     'no-development-package-in-product',
-    'What runs in a container is a dependency, not a development dependency.',
-    { path: '^(crds|kernels|training|operator|federation|edge-agent|local|simulation|cli)/', pathNot: TEST },
+    'Development dependencies are not shipped.',
+    sourcesUnder(`${CLUSTER}|${LOCAL}`),
     { dependencyTypes: ['npm-dev'], dependencyTypesNot: ['type-only'] },
   ),
-  rule('nothing-imports-main', 'An entry file wires and is not wired.', {}, { path: '(^|/)main\\.ts$' }),
-  rule('no-test-in-product', 'Product code imports no test.', { pathNot: TEST }, { path: '\\.test\\.ts$' }),
+  rule('no-import-of-main', 'Importing an entry point would run it.', {}, { path: '(^|/)main\\.ts$' }),
+  rule('no-test-in-product', 'Only tests import tests.', { pathNot: TEST }, { path: '\\.test\\.ts$' }),
   rule(
-    'nothing-imports-e2e',
-    'End-to-end code stands at the end.',
-    {
-      path: '^(crds|kernels|training|operator|federation|edge-agent|local|simulation|charts)/',
-      pathNot: TEST,
-    },
-    { path: '^(e2e|examples|bench)/' },
+    'no-tooling-in-product',
+    'Tooling is not shipped.',
+    sourcesUnder(`${CLUSTER}|${LOCAL}|charts`),
+    under(TOOLING),
   ),
   rule(
-    'tool-brings-examples-only',
-    'The command-line tool writes the examples into a folder; tests and benchmarks stand at the end.',
-    { path: '^cli/', pathNot: TEST },
-    { path: '^(e2e|bench)/' },
+    'examples-only-in-cli',
+    'Only the CLI ships the examples.',
+    sourcesUnder(`${CLUSTER}|local|simulation|charts`),
+    under('examples'),
   ),
   rule(
-    'nothing-imports-charts',
-    'Only the chart and what installs it know the chart.',
-    { path: '^(crds|kernels|training|operator|federation|edge-agent|local|simulation|cli)/' },
-    { path: '^charts/' },
+    'no-bench-in-tooling',
+    'Benchmarks use the tooling, not the reverse.',
+    under('e2e|build'),
+    under('bench'),
   ),
   rule(
-    'product-knows-no-local-run',
-    'The same product runs on a cluster: what stands in for Kubernetes is passed to it.',
-    { path: '^(crds|kernels|training|operator|federation|edge-agent|charts)/' },
-    { path: '^(local|simulation|cli)/' },
+    'no-charts-in-product',
+    'Only tooling uses the chart generator.',
+    under(`${CLUSTER}|${LOCAL}`),
+    under('charts'),
   ),
   rule(
-    'tool-is-imported-by-none',
-    'What the tool uses does not know the tool.',
-    { path: '^(local|simulation)/' },
-    { path: '^cli/' },
+    'no-local-code-in-cluster',
+    'Local runs inject their Kubernetes substitute into the code that runs on a cluster.',
+    under(`${CLUSTER}|charts`),
+    under(LOCAL),
   ),
-  rule(
-    'local-not-simulation',
-    'A simulation may use what stands in for Kubernetes, not the reverse.',
-    fromFolder('local'),
-    {
-      path: '^simulation/',
-    },
-  ),
-  rule(
-    'federation-knows-neither-side',
-    'Both sides share federation/; it knows neither, nor the kinds.',
-    { path: '^federation/' },
-    { path: '^(crds|operator|edge-agent|charts|e2e)/' },
-  ),
-  rule(
-    'training-knows-no-federation',
-    'The compiler and what runs its graphs can be used by themselves.',
-    { path: '^training/', pathNot: '^training/zoo/' },
-    { path: '^(crds|operator|federation|edge-agent|charts|e2e)/' },
-  ),
-  rule('kernels-stand-alone', 'Merging and training compute with them.', fromFolder('kernels'), {
-    path: '^(crds|training|operator|federation|edge-agent|charts|e2e)/',
-  }),
-  rule('operator-not-edge-agent', 'They meet on the wire.', fromFolder('operator'), { path: '^edge-agent/' }),
-  rule('local-not-edge-agent', 'Pods are processes of their own here, too.', fromFolder('local'), {
-    path: '^edge-agent/',
-  }),
-  rule('edge-agent-not-operator', 'They meet on the wire.', fromFolder('edge-agent'), {
-    path: '^(operator|crds)/',
+  rule('no-import-of-cli', 'The CLI is the top layer.', under('local|simulation'), under('cli')),
+  rule('no-simulation-in-local', 'Simulations build on local/.', sourcesUnder('local'), under('simulation')),
+  rule('lib-is-independent', 'lib/ is general code; it may use only the kernels.', sourcesUnder('lib'), {
+    pathNot: '^(lib|kernels)/|node_modules/',
+    dependencyTypesNot: ['core'],
   }),
   rule(
-    'crds-stand-alone',
-    'The kinds depend on their schema language, and on the tables of what can be chosen: a table lies where its choices are carried out.',
-    fromFolder('crds'),
+    'kernels-are-independent',
+    'The kernels are the lowest layer.',
+    sourcesUnder('kernels'),
+    under(`lib|crds|training|datasets|federation|${PROGRAMS}|charts|${TOOLING}`),
+  ),
+  rule(
+    'training-is-independent',
+    'The compiler and its runtime are usable without federation.',
+    { ...under('training'), pathNot: '^training/zoo/' },
+    under(`crds|datasets|federation|${PROGRAMS}|charts|build|e2e`),
+  ),
+  rule(
+    'federation-is-independent',
+    'Cloud and edge share federation/, so it imports neither. Its tests may use hub/campaigns/.',
+    under('federation'),
+    { ...under(`crds|datasets|${PROGRAMS}|charts|build|e2e`), pathNot: '^hub/campaigns/' },
+  ),
+  rule(
+    'no-hub-in-federation',
+    'Edge controllers run this code too.',
+    sourcesUnder('federation'),
+    under('hub'),
+  ),
+  rule(
+    'no-program-in-datasets',
+    'datasets/ is a library.',
+    sourcesUnder('datasets'),
+    under(`${PROGRAMS}|crds`),
+  ),
+  rule(
+    'no-edge-code-in-cloud',
+    'Cloud and edge share only the protocol, and local/ runs pods as separate processes.',
+    sourcesUnder('operator|hub|local'),
+    under('edge-agent|datasets'),
+  ),
+  rule(
+    'no-cloud-code-in-edge',
+    'Cloud and edge share only the protocol.',
+    sourcesUnder('edge-agent'),
+    under('operator|hub|crds'),
+  ),
+  rule('no-operator-in-hub', 'The hub is a separate program.', sourcesUnder('hub'), {
+    ...under('operator'),
+    pathNot: '^operator/kube/',
+  }),
+  rule(
+    'hub-uses-kube-only-at-startup',
+    'hub/start.ts injects Kubernetes access into the rest of the hub.',
+    { ...under('hub'), pathNot: `^hub/start\\.ts$|${TEST}` },
+    under('operator/kube'),
+  ),
+  rule(
+    'operator-uses-hub-only-at-startup',
+    'The two share an entry point; otherwise the operator calls the hub over gRPC.',
+    { ...under('operator'), pathNot: `^operator/main\\.ts$|${TEST}` },
+    under('hub'),
+  ),
+  rule(
+    'no-token-in-server',
+    'The server accepts requests from the network, so it must not even indirectly import token code.',
+    sourcesUnder('edge-agent/server'),
+    { path: TOKEN_HOLDERS, reachable: true },
+  ),
+  rule(
+    'crds-are-independent',
+    'The kinds import only schema libraries and the option tables, which are kept with their implementations.',
+    sourcesUnder('crds'),
     {
-      pathNot: `^crds/|${CHOICES}|node_modules/(zod|yaml|@marcbachmann/cel-js)/|^node:|^(fs|url|path)$`,
+      pathNot: `^crds/|${OPTION_TABLES}|node_modules/(zod|yaml|@marcbachmann/cel-js)/|^node:|^(fs|url|path)$`,
       dependencyTypesNot: ['core'],
     },
   ),
   rule(
-    'crds-touch-no-machine',
-    'Only the generator reads or writes.',
-    { path: '^crds/', pathNot: `^crds/generate\\.ts$|${TEST}` },
+    'no-io-in-crds',
+    'Only the generator uses Node.js modules.',
+    { ...under('crds'), pathNot: `^crds/generate\\.ts$|${TEST}` },
     { dependencyTypes: ['core'] },
   ),
   rule(
-    'kubernetes-client-in-one-place',
-    'operator/kube is the only one to know the Kubernetes client.',
+    'kubernetes-client-only-in-kube',
+    'operator/kube/ wraps the Kubernetes client.',
     { pathNot: `^(operator/kube|e2e)/|${TEST}|node_modules` },
     { path: KUBERNETES_CLIENT },
   ),
   rule(
-    'onnx-runtime-through-one-door',
-    'training/onnx/onnx-runtime.ts switches off its reports to its maker.',
-    { pathNot: '^training/runtime/onnx-runtime\\.ts$|node_modules' },
+    'onnx-runtime-only-through-wrapper',
+    'training/onnx/onnx-runtime.ts disables telemetry before it loads ONNX Runtime.',
+    { pathNot: '^training/onnx/onnx-runtime\\.ts$|node_modules' },
     { path: 'node_modules/onnxruntime-node/', dependencyTypesNot: ['type-only'] },
   ),
   rule(
-    'cdk8s-in-charts',
-    'Only the chart generator knows cdk8s.',
+    'cdk8s-only-in-charts',
+    'Only the chart generator uses cdk8s.',
     { pathNot: '^charts/|node_modules' },
     { path: CDK8S },
   ),
   rule(
-    'pure-files-touch-no-machine',
-    'Decisions and merging strategies are functions of their arguments; only readers and checks open files, and only two files build and load the add-on.',
+    'no-io-in-pure-code',
+    'Decisions, strategies and kernels are pure, except for reading updates and building and loading the add-on.',
     {
       path: '(^|/)decide\\.ts$|^(federation/aggregation|kernels)/',
       pathNot: `^(federation/aggregation/(float32-file|check-update)|kernels/(native-kernels|native/build))\\.ts$|${TEST}`,
     },
     { dependencyTypes: ['core'] },
   ),
-  ...COORDINATOR.map((folder, place) =>
-    rule(
-      'coordinator-one-way',
-      'Each folder of the coordinator knows those before it: placement.ts and the other files beside them come first.',
-      { path: `^federation/coordinator/${folder}`, pathNot: TEST },
-      { path: `^federation/coordinator/(${COORDINATOR.slice(place + 1).join('|') || '$none'})` },
-    ),
-  ),
   rule(
-    'placement-knows-nothing',
-    'The rules of what counts where are functions of plain values.',
+    'placement-imports-only-types',
+    'The rules for which round an update counts in are functions of plain values.',
     { path: '^federation/coordinator/placement\\.ts$' },
     { dependencyTypesNot: ['type-only'] },
   ),
+  ...layered('coordinator-layers', 'federation/coordinator', [
+    TOP_LEVEL_FILE,
+    ...['store/', 'server/', 'plan/', 'presence/', 'campaign/', 'updates/', 'merging/', 'nodes/'],
+  ]),
+  ...layered('hub-campaigns-layers', 'hub/campaigns', ['zones/', TOP_LEVEL_FILE]),
+  ...layered('training-layers', 'training', [
+    '(choice|configuration|errors|manifest|random)\\.ts$',
+    ...['graph/', 'onnx/', 'data/', 'operators/', 'compiler/', 'runtime/', 'index\\.ts$', 'zoo/'],
+  ]),
+  ...layered('datasets-layers', 'datasets', [
+    'time/',
+    'table/',
+    'files/',
+    'formats/',
+    'windows/',
+    TOP_LEVEL_FILE,
+  ]),
   ...KINDS.map((kind) =>
     rule(
-      `${kind}-stands-alone`,
-      'The kinds meet through the API server.',
-      { path: `^operator/${kind}/`, pathNot: TEST },
-      { path: `^operator/(${otherKinds(kind)})/` },
+      `${kind}-is-independent`,
+      'Reconcilers communicate only through the API server.',
+      sourcesUnder(`operator/${kind}`),
+      under(
+        KINDS.filter((other) => other !== kind)
+          .map((other) => `operator/${other}`)
+          .join('|'),
+      ),
     ),
   ),
 ]

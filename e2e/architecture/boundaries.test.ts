@@ -1,216 +1,240 @@
-// Every import boundary, shown by an import that must be refused; without this a typing error in a path pattern would
-// switch a rule off in silence. What the architecture allows is shown to pass.
+// Tests every import rule with an import that it must reject; otherwise a typo in a path pattern would silently disable
+// the rule. Also checks that the imports the architecture allows pass.
+import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Sandbox, type Violations } from './sandbox.ts'
 
-interface Import {
-  readonly file: string
-  readonly imports: string
-  readonly rule?: string
+/** The importer is a file, or a directory if the file's name does not matter. */
+type Import = readonly [importer: string, specifier: string]
+
+/** Keyed by the rule that must reject them. */
+const REJECTED: Record<string, readonly Import[]> = {
+  'no-cycles': [['hub/cycle-a.ts', './cycle-b.ts']],
+  'no-unresolved': [['hub', './nowhere.ts']],
+  'no-undeclared-package': [
+    ['hub', 'undici'],
+    ['build', 'undici'],
+  ],
+  'no-development-package-in-product': [
+    ['operator', 'esbuild'],
+    ['hub', 'esbuild'],
+    ['lib', 'esbuild'],
+    ['datasets', 'esbuild'],
+  ],
+  'no-import-of-main': [
+    ['operator/runtime', '#operator/main.ts'],
+    ['edge-agent/trainer', '../main.ts'],
+    ['e2e/cluster', '#operator/main.ts'],
+  ],
+  'no-test-in-product': [['hub', './hub.test.ts']],
+  'no-tooling-in-product': [
+    ['operator', '#build/common/run.ts'],
+    ['hub', '#e2e/cluster/wait.ts'],
+    ['charts', '#build/common/run.ts'],
+    ['local', '#e2e/cluster/wait.ts'],
+    ['cli', '#build/common/run.ts'],
+    ['cli', '#bench/fleet/steps.ts'],
+  ],
+  'examples-only-in-cli': [['simulation', '../examples/digits/samples.ts']],
+  'no-bench-in-tooling': [
+    ['e2e', '#bench/fleet/steps.ts'],
+    ['build', '#bench/fleet/steps.ts'],
+  ],
+  'no-charts-in-product': [
+    ['hub', '#charts/rbac.ts'],
+    ['cli', '#charts/rbac.ts'],
+  ],
+  'no-local-code-in-cluster': [
+    ['hub', '#local/kube/client.ts'],
+    ['operator', '#cli/model/inspect.ts'],
+    ['datasets', '#simulation/fleet/fleet.ts'],
+  ],
+  'no-import-of-cli': [['simulation', '#cli/model/inspect.ts']],
+  'no-simulation-in-local': [['local', '#simulation/fleet/fleet.ts']],
+  'lib-is-independent': [
+    ['lib', '#federation/wire/protocol.ts'],
+    ['lib', '#crds/common/names.ts'],
+  ],
+  'kernels-are-independent': [
+    ['kernels', '#training/runtime/local-trainer.ts'],
+    ['kernels', '#lib/clock.ts'],
+  ],
+  'training-is-independent': [
+    ['training/onnx', '#federation/wire/protocol.ts'],
+    ['training/data', '#datasets/read.ts'],
+  ],
+  'federation-is-independent': [
+    ['federation/wire', '#operator/kube/apply.ts'],
+    ['federation/wire', '../../operator/kube/apply.ts'],
+    ['federation/codecs', '#edge-agent/trainer/trainer.ts'],
+    ['federation/codecs', '#crds/common/names.ts'],
+    ['federation', '#datasets/read.ts'],
+    ['federation/hub.test.ts', '#hub/hub.ts'],
+  ],
+  'no-hub-in-federation': [['federation/coordinator', '#hub/campaigns/campaign-state.ts']],
+  'no-program-in-datasets': [
+    ['datasets', '#edge-agent/trainer/trainer.ts'],
+    ['datasets', '#hub/hub.ts'],
+    ['datasets', '#crds/common/names.ts'],
+  ],
+  'no-edge-code-in-cloud': [
+    ['operator', '#edge-agent/trainer/trainer.ts'],
+    ['hub', '#edge-agent/trainer/trainer.ts'],
+    ['hub', '#datasets/read.ts'],
+    ['local', '#edge-agent/trainer/trainer.ts'],
+  ],
+  'no-cloud-code-in-edge': [
+    ['edge-agent', '#hub/hub.ts'],
+    ['edge-agent', '../hub/hub.ts'],
+    ['edge-agent', '#operator/kube/apply.ts'],
+    ['edge-agent', '#crds/common/names.ts'],
+  ],
+  'no-operator-in-hub': [['hub', '#operator/edge-model/observe.ts']],
+  'hub-uses-kube-only-at-startup': [['hub', '#operator/kube/apply.ts']],
+  'operator-uses-hub-only-at-startup': [['operator/hub-client', '#hub/hub.ts']],
+  'no-token-in-server': [
+    ['edge-agent/server', '../fetcher/fetcher.ts'],
+    ['edge-agent/server', '#federation/wire/token.ts'],
+    ['edge-agent/server', '#federation/wire/channel.ts'],
+    ['edge-agent/server', '#federation/wire/stream.ts'],
+    ['edge-agent/server', '#federation/wire/transfer/http.ts'],
+    ['edge-agent/server', '../imports-token.ts'],
+  ],
+  'crds-are-independent': [
+    ['crds', '#hub/hub.ts'],
+    ['crds', '#federation/wire/protocol.ts'],
+    ['crds', 'pino'],
+    ['crds', '#training/runtime/local-trainer.ts'],
+  ],
+  'no-io-in-crds': [['crds', 'node:fs']],
+  'kubernetes-client-only-in-kube': [
+    ['federation/wire', '@kubernetes/client-node'],
+    ['hub', '@kubernetes/client-node'],
+    ['edge-agent', '@kubernetes/client-node'],
+    ['crds', '@kubernetes/client-node'],
+  ],
+  'onnx-runtime-only-through-wrapper': [['training', 'onnxruntime-node']],
+  'cdk8s-only-in-charts': [
+    ['hub', 'cdk8s'],
+    ['crds', 'constructs'],
+  ],
+  'no-io-in-pure-code': [
+    ['federation/coordinator/campaign/decide.ts', 'node:fs'],
+    ['operator/edge-model/decide.ts', 'crypto'],
+    ['federation/aggregation/strategies', 'node:fs/promises'],
+  ],
+  'placement-imports-only-types': [['federation/coordinator/placement.ts', '#lib/clock.ts']],
+  'coordinator-layers': [
+    ['federation/coordinator', './nodes/participation.ts'],
+    ['federation/coordinator/store', '../nodes/participation.ts'],
+  ],
+  'hub-campaigns-layers': [['hub/campaigns/zones', '../campaign-state.ts']],
+  'training-layers': [
+    ['training/onnx', '../compiler/compile.ts'],
+    ['training/operators', '../compiler/compile.ts'],
+    ['training/compiler', '../runtime/local-trainer.ts'],
+    ['training/manifest.ts', './compiler/compile.ts'],
+  ],
+  'datasets-layers': [
+    ['datasets/table', '../formats/read.ts'],
+    ['datasets/windows', '../read.ts'],
+  ],
+  'federated-round-is-independent': [
+    ['operator/federated-round', '../edge-model/observe.ts'],
+    ['operator/federated-round', '#operator/device-profile/observe.ts'],
+  ],
+  'edge-model-is-independent': [['operator/edge-model', '../federated-round/observe.ts']],
+  'device-profile-is-independent': [['operator/device-profile', '../edge-model/observe.ts']],
 }
 
-const FOLDERS = [
-  'crds',
-  'operator',
-  'federation',
-  'kernels',
-  'training',
-  'edge-agent',
-  'local',
-  'simulation',
-  'cli',
-  'charts',
-  'e2e',
-]
-
-/** What the imports below lead to. */
-const TARGETS = [
-  'crds/common/names.ts',
-  'crds/generate.ts',
-  'operator/main.ts',
-  'operator/kube/apply.ts',
-  'hub/hub.ts',
-  'operator/federated-round/observe.ts',
-  'operator/edge-model/observe.ts',
-  'operator/device-profile/observe.ts',
-  'operator/hub/hub.test.ts',
-  'federation/wire/protocol.ts',
-  'federation/aggregation/contract.ts',
-  'lib/clock.ts',
-  'hub/campaigns/zones/session.ts',
-  'hub/campaigns/campaign-state.ts',
-  'federation/codecs/configuration.ts',
-  'training/runtime/local-trainer.ts',
-  'edge-agent/main.ts',
-  'edge-agent/train/trainer.ts',
-  'local/kube/client.ts',
-  'simulation/fleet/fleet.ts',
-  'cli/model/inspect.ts',
-  'examples/digits/samples.ts',
-  'charts/rbac.ts',
-  'build/common/run.ts',
-]
-
-const REFUSED: readonly Required<Import>[] = [
-  { file: 'federation/wire/a.ts', imports: '#operator/kube/apply.ts', rule: 'federation-knows-neither-side' },
-  {
-    file: 'federation/wire/b.ts',
-    imports: '../../operator/kube/apply.ts',
-    rule: 'federation-knows-neither-side',
-  },
-  {
-    file: 'federation/tensors/a.ts',
-    imports: '#edge-agent/train/trainer.ts',
-    rule: 'federation-knows-neither-side',
-  },
-  {
-    file: 'federation/tensors/b.ts',
-    imports: '#crds/common/names.ts',
-    rule: 'federation-knows-neither-side',
-  },
-  { file: 'federation/coordinator/a.ts', imports: './hub/report.ts', rule: 'coordinator-one-way' },
-  { file: 'federation/coordinator/store/a.ts', imports: '../zones/session.ts', rule: 'coordinator-one-way' },
-  { file: 'federation/coordinator/zones/a.ts', imports: '../hub/report.ts', rule: 'coordinator-one-way' },
-  { file: 'federation/coordinator/placement.ts', imports: './clock.ts', rule: 'placement-knows-nothing' },
-  {
-    file: 'training/model/a.ts',
-    imports: '#federation/wire/protocol.ts',
-    rule: 'training-knows-no-federation',
-  },
-  { file: 'kernels/a.ts', imports: '#training/runtime/local-trainer.ts', rule: 'kernels-stand-alone' },
-  {
-    file: 'federation/wire/c.ts',
-    imports: '@kubernetes/client-node',
-    rule: 'kubernetes-client-in-one-place',
-  },
-  { file: 'operator/hub/a.ts', imports: '@kubernetes/client-node', rule: 'kubernetes-client-in-one-place' },
-  {
-    file: 'edge-agent/train/a.ts',
-    imports: '@kubernetes/client-node',
-    rule: 'kubernetes-client-in-one-place',
-  },
-  { file: 'crds/a.ts', imports: '@kubernetes/client-node', rule: 'kubernetes-client-in-one-place' },
-  { file: 'operator/hub/b.ts', imports: '#edge-agent/train/trainer.ts', rule: 'operator-not-edge-agent' },
-  { file: 'edge-agent/train/b.ts', imports: '#hub/hub.ts', rule: 'edge-agent-not-operator' },
-  { file: 'edge-agent/train/c.ts', imports: '../../hub/hub.ts', rule: 'edge-agent-not-operator' },
-  { file: 'edge-agent/train/d.ts', imports: '#crds/common/names.ts', rule: 'edge-agent-not-operator' },
-  { file: 'crds/b.ts', imports: '#hub/hub.ts', rule: 'crds-stand-alone' },
-  { file: 'crds/c.ts', imports: '#federation/wire/protocol.ts', rule: 'crds-stand-alone' },
-  { file: 'crds/d.ts', imports: 'pino', rule: 'crds-stand-alone' },
-  { file: 'crds/g.ts', imports: '#training/runtime/local-trainer.ts', rule: 'crds-stand-alone' },
-  { file: 'crds/e.ts', imports: 'node:fs', rule: 'crds-touch-no-machine' },
-  { file: 'training/c.ts', imports: 'onnxruntime-node', rule: 'onnx-runtime-through-one-door' },
-  { file: 'operator/hub/c.ts', imports: 'cdk8s', rule: 'cdk8s-in-charts' },
-  { file: 'crds/f.ts', imports: 'constructs', rule: 'cdk8s-in-charts' },
-  { file: 'operator/hub/d.ts', imports: '#charts/rbac.ts', rule: 'nothing-imports-charts' },
-  { file: 'operator/hub/e.ts', imports: '#build/common/run.ts', rule: 'nothing-imports-e2e' },
-  { file: 'charts/a.ts', imports: '#build/common/run.ts', rule: 'nothing-imports-e2e' },
-  { file: 'operator/hub/f.ts', imports: '#operator/main.ts', rule: 'nothing-imports-main' },
-  { file: 'edge-agent/train/e.ts', imports: '../main.ts', rule: 'nothing-imports-main' },
-  { file: 'e2e/cluster/a.ts', imports: '#operator/main.ts', rule: 'nothing-imports-main' },
-  { file: 'operator/hub/g.ts', imports: './server.test.ts', rule: 'no-test-in-product' },
-  {
-    file: 'federation/coordinator/campaign/decide.ts',
-    imports: 'node:fs',
-    rule: 'pure-files-touch-no-machine',
-  },
-  { file: 'operator/edge-model/decide.ts', imports: 'crypto', rule: 'pure-files-touch-no-machine' },
-  {
-    file: 'federation/aggregation/strategies/median.ts',
-    imports: 'node:fs/promises',
-    rule: 'pure-files-touch-no-machine',
-  },
-  {
-    file: 'operator/federated-round/a.ts',
-    imports: '../edge-model/observe.ts',
-    rule: 'federated-round-stands-alone',
-  },
-  {
-    file: 'operator/federated-round/b.ts',
-    imports: '#operator/device-profile/observe.ts',
-    rule: 'federated-round-stands-alone',
-  },
-  {
-    file: 'operator/edge-model/a.ts',
-    imports: '../federated-round/observe.ts',
-    rule: 'edge-model-stands-alone',
-  },
-  {
-    file: 'operator/device-profile/a.ts',
-    imports: '../edge-model/observe.ts',
-    rule: 'device-profile-stands-alone',
-  },
-  { file: 'operator/hub/o.ts', imports: '#local/kube/client.ts', rule: 'product-knows-no-local-run' },
-  { file: 'local/kube/a.ts', imports: '#edge-agent/train/trainer.ts', rule: 'local-not-edge-agent' },
-  { file: 'local/kube/b.ts', imports: '#build/common/run.ts', rule: 'nothing-imports-e2e' },
-  { file: 'local/kube/c.ts', imports: '#simulation/fleet/fleet.ts', rule: 'local-not-simulation' },
-  { file: 'simulation/a.ts', imports: '#cli/model/inspect.ts', rule: 'tool-is-imported-by-none' },
-  { file: 'operator/hub/p.ts', imports: '#cli/model/inspect.ts', rule: 'product-knows-no-local-run' },
-  { file: 'cli/a.ts', imports: '#build/common/run.ts', rule: 'tool-brings-examples-only' },
-  { file: 'cli/b.ts', imports: '#charts/rbac.ts', rule: 'nothing-imports-charts' },
-  { file: 'operator/hub/h.ts', imports: './cycle.ts', rule: 'no-cycles' },
-  { file: 'operator/hub/i.ts', imports: './nowhere.ts', rule: 'no-unresolved' },
-  { file: 'operator/hub/j.ts', imports: 'esbuild', rule: 'no-development-package-in-product' },
-  { file: 'operator/hub/k.ts', imports: 'undici', rule: 'no-undeclared-package' },
-]
-
 const ALLOWED: readonly Import[] = [
-  { file: 'operator/kube/l.ts', imports: '@kubernetes/client-node' },
-  { file: 'training/onnx/onnx-runtime.ts', imports: 'onnxruntime-node' },
-  { file: 'operator/hub/l.ts', imports: '#federation/wire/protocol.ts' },
-  { file: 'federation/coordinator/hub/l.ts', imports: '../zones/session.ts' },
-  { file: 'federation/coordinator/zones/l.ts', imports: '../clock.ts' },
-  { file: 'federation/tensors/l.ts', imports: '#training/runtime/local-trainer.ts' },
-  { file: 'operator/hub/m.ts', imports: '#crds/common/names.ts' },
-  { file: 'operator/hub/n.ts', imports: 'node:fs' },
-  { file: 'crds/l.ts', imports: '#federation/codecs/configuration.ts' },
-  { file: 'operator/federated-round/l.ts', imports: '#operator/kube/apply.ts' },
-  { file: 'operator/federated-round/m.ts', imports: './observe.ts' },
-  { file: 'operator/federated-round/decide.ts', imports: '#crds/common/names.ts' },
-  { file: 'federation/aggregation/float32-file.ts', imports: 'node:fs/promises' },
-  { file: 'kernels/native-kernels.ts', imports: 'node:module' },
-  { file: 'cli/l.ts', imports: '#hub/hub.ts' },
-  { file: 'cli/m.ts', imports: '#edge-agent/train/trainer.ts' },
-  { file: 'cli/n.ts', imports: '../examples/digits/samples.ts' },
-  { file: 'simulation/l.ts', imports: '#edge-agent/train/trainer.ts' },
-  { file: 'simulation/m.ts', imports: '#local/kube/client.ts' },
-  { file: 'edge-agent/train/l.ts', imports: '#federation/wire/protocol.ts' },
-  { file: 'local/kube/l.ts', imports: '#operator/kube/apply.ts' },
-  { file: 'crds/l.ts', imports: 'zod' },
-  { file: 'crds/m.ts', imports: '@marcbachmann/cel-js' },
-  { file: 'crds/generate.ts', imports: 'node:fs' },
-  { file: 'charts/l.ts', imports: 'cdk8s' },
-  { file: 'charts/m.ts', imports: '#crds/common/names.ts' },
-  { file: 'e2e/cluster/l.ts', imports: '@kubernetes/client-node' },
-  { file: 'operator/hub/l.test.ts', imports: '#build/common/run.ts' },
+  ['operator/kube', '@kubernetes/client-node'],
+  ['e2e/cluster', '@kubernetes/client-node'],
+  ['training/onnx/onnx-runtime.ts', 'onnxruntime-node'],
+  ['training/runtime', '../compiler/compile.ts'],
+  ['training/runtime', '#lib/clock.ts'],
+  ['datasets/windows', '../formats/read.ts'],
+  ['datasets', '#federation/wire/protocol.ts'],
+  ['lib', '#kernels/fallback.ts'],
+  ['lib', 'node:fs'],
+  ['lib', 'zod'],
+  ['hub', '#federation/wire/protocol.ts'],
+  ['hub', '#crds/common/names.ts'],
+  ['hub', 'node:fs'],
+  ['hub/start.ts', '#operator/kube/apply.ts'],
+  ['hub/api.test.ts', '#build/common/run.ts'],
+  ['hub/campaigns', './zones/session.ts'],
+  ['federation/coordinator/nodes', '../store/blobs.ts'],
+  ['federation/coordinator/state.test.ts', '#hub/campaigns/campaign-state.ts'],
+  ['federation/codecs', '#training/runtime/local-trainer.ts'],
+  ['federation/aggregation/float32-file.ts', 'node:fs/promises'],
+  ['kernels/native-kernels.ts', 'node:module'],
+  ['operator/main.ts', '#hub/hub.ts'],
+  ['operator/federated-round', '#operator/kube/apply.ts'],
+  ['operator/federated-round', './observe.ts'],
+  ['operator/federated-round/decide.ts', '#crds/common/names.ts'],
+  ['edge-agent/server', '#federation/wire/protocol.ts'],
+  ['edge-agent/fetcher', '#federation/wire/token.ts'],
+  ['edge-agent/trainer', '#datasets/read.ts'],
+  ['cli', '#hub/hub.ts'],
+  ['cli', '#edge-agent/trainer/trainer.ts'],
+  ['cli', '../examples/digits/samples.ts'],
+  ['simulation', '#edge-agent/trainer/trainer.ts'],
+  ['simulation', '#local/kube/client.ts'],
+  ['local', '#operator/kube/apply.ts'],
+  ['crds', '#federation/codecs/configuration.ts'],
+  ['crds', 'zod'],
+  ['crds', '@marcbachmann/cel-js'],
+  ['crds/generate.ts', 'node:fs'],
+  ['charts', 'cdk8s'],
+  ['charts', '#crds/common/names.ts'],
+  ['e2e', '#build/common/run.ts'],
+  ['bench', '#e2e/cluster/wait.ts'],
 ]
+
+/** Files that turn an import above into a cycle or an indirect import. */
+const INTERMEDIATE: readonly Import[] = [
+  ['hub/cycle-b.ts', './cycle-a.ts'],
+  ['edge-agent/imports-token.ts', '#federation/wire/token.ts'],
+]
+
+let fileCount = 0
+function toCase([importer, specifier]: Import): { file: string; specifier: string } {
+  return { file: importer.endsWith('.ts') ? importer : `${importer}/case-${++fileCount}.ts`, specifier }
+}
+
+const rejected = Object.entries(REJECTED).flatMap(([rule, imports]) =>
+  imports.map((each) => ({ ...toCase(each), rule })),
+)
+const allowed = ALLOWED.map(toCase)
 
 const sandbox = new Sandbox()
-let verdicts: Violations
+let violations: Violations
 
 beforeAll(async () => {
-  for (const target of TARGETS) sandbox.write(target, 'export const here = true\n')
-  sandbox.write('operator/hub/cycle.ts', "import './h.ts'\n")
-  for (const { file, imports } of [...REFUSED, ...ALLOWED]) sandbox.write(file, `import '${imports}'\n`)
-  verdicts = await sandbox.cruise(FOLDERS)
+  const cases = [...rejected, ...allowed, ...INTERMEDIATE.map(toCase)]
+  for (const { file, specifier } of cases) {
+    if (!specifier.endsWith('.ts') || specifier === './nowhere.ts') continue
+    const target = specifier.startsWith('#') ? specifier.slice(1) : join(dirname(file), specifier)
+    sandbox.write(target, 'export const exists = true\n')
+  }
+  for (const { file, specifier } of cases) sandbox.write(file, `import '${specifier}'\n`)
+  violations = await sandbox.cruise([...new Set(cases.map(({ file }) => file.replace(/\/.*/, '')))])
 }, 120_000)
 afterAll(() => sandbox.remove())
 
-describe('an import that is refused', () => {
-  it.each(REFUSED)('$file importing $imports: $rule', ({ file, rule }) => {
-    expect(verdicts.get(file) ?? []).toContain(rule)
+describe('import rules', () => {
+  it.each(rejected)('$rule rejects $specifier in $file', ({ file, rule }) => {
+    expect(violations.get(file) ?? []).toContain(rule)
   })
-})
 
-it('has a refused import for every rule', async () => {
-  const file = new URL('../../.dependency-cruiser.mjs', import.meta.url).href
-  const { default: configuration } = (await import(file)) as { default: { forbidden: { name: string }[] } }
-  const shown = new Set(REFUSED.map(({ rule }) => rule))
-  expect(configuration.forbidden.map(({ name }) => name).filter((name) => !shown.has(name))).toEqual([])
-})
+  it.each(allowed)('allow $specifier in $file', ({ file }) => {
+    expect(violations.get(file) ?? []).toEqual([])
+  })
 
-describe('an import that is allowed', () => {
-  it.each(ALLOWED)('$file importing $imports', ({ file }) => {
-    expect(verdicts.get(file) ?? []).toEqual([])
+  it('each have a rejected import in this file', async () => {
+    const file = new URL('../../.dependency-cruiser.mjs', import.meta.url).href
+    const { default: configuration } = (await import(file)) as { default: { forbidden: { name: string }[] } }
+    expect(configuration.forbidden.map(({ name }) => name).filter((name) => !(name in REJECTED))).toEqual([])
   })
 })
