@@ -46,5 +46,3 @@ export class ApiError extends Error {
 export function isConflict(error: unknown): boolean {
   return error instanceof ApiError && error.isConflict
 }
-
-export { getErrorMessage as errorMessage } from '#lib/errors.ts'
