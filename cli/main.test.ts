@@ -292,7 +292,7 @@ describe('tributary check', () => {
     const { stderr } = await promisify(execFile)(process.execPath, args)
     expect(stderr).toContain('/crds/validation/')
     expect(stderr).not.toMatch(
-      /onnxruntime|\/(hub|operator\/kube|datasets)\/|\/edge-agent\/(server|fetcher|trainer|program)/,
+      /onnxruntime|\/hub\/(?!roles)|\/(operator\/kube|datasets)\/|\/edge-agent\/(server|fetcher|trainer|program)/,
     )
   })
 

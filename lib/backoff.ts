@@ -64,5 +64,3 @@ export class Backoff {
     return milliseconds
   }
 }
-
-export { sleep }

@@ -7,7 +7,7 @@ import type { PodSettings } from '#operator/federated-round/training-pod/trainin
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import type { ReadonlyCache } from '#operator/kube/cache.ts'
-import type { Clock } from '#operator/kube/clock.ts'
+import type { Clock } from '#lib/clock.ts'
 import type { EventDraft } from '#operator/kube/events.ts'
 import { pods } from '#operator/kube/resources.ts'
 import type { Node, Pod } from '#operator/kube/resources.ts'

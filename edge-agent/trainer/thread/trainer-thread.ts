@@ -6,7 +6,7 @@ import '#training/onnx/no-telemetry.ts'
 import type { Summary } from '#federation/survey/summary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 
-import { sleep } from '#lib/backoff.ts'
+import { sleep } from '#lib/sleep.ts'
 
 import { redactError } from '#lib/redact-errors.ts'
 import { expectReply, type Failure, RequestWorker } from '#lib/worker-requests.ts'
