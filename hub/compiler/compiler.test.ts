@@ -214,7 +214,7 @@ describe('model compiler', () => {
     await expect(lowMemory.compile(model, { configuration })).rejects.toMatchObject({
       reason: 'TrainingNotPossible',
       message:
-        'compiling the model failed: it needs more memory than the 300 MiB that it may have: ' +
+        'compiling the model failed: it needs more memory than the 300 MiB limit: ' +
         'node "zeros" (ConstantOfShape) takes 1847 MiB at once; ' +
         'raise hub.resources.limits.memory, of which 300 MiB are available to the compiler, and recreate the FederatedRound',
     })
