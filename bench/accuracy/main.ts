@@ -90,14 +90,14 @@ function buildRows(setting: Setting, curves: readonly Curves[]): Row[] {
       value: mean(differences),
       unit: 'points',
       goal: -noise,
-      note: `${percent(ourEnd)} against ${percent(peerEnd)}, ${curves.length} seeds; the goal is the noise: the half width of the 95 % interval of the paired differences`,
+      note: `${percent(ourEnd)} against ${percent(peerEnd)}, ${curves.length} seeds; the goal allows for noise (half the width of the 95 % confidence interval of the paired differences)`,
     }),
     row({
       name: `rounds to ${percent(setting.target)} against Flower with PyTorch, ${name}`,
       value: ourRounds / peerRounds,
       goal: 1 + noiseOfRounds / peerRounds,
       direction: 'atMost',
-      note: `${ourRounds.toFixed(1)} against ${peerRounds.toFixed(1)} rounds; the goal is no more than within the noise, ${noiseOfRounds.toFixed(1)} rounds; ${PAPER[name] ?? ''}`,
+      note: `${ourRounds.toFixed(1)} against ${peerRounds.toFixed(1)} rounds; the goal allows for noise of ${noiseOfRounds.toFixed(1)} rounds; ${PAPER[name] ?? ''}`,
     }),
   ]
 }

@@ -100,14 +100,14 @@ async function runAndEvaluate(campaign: Parameters<typeof runCampaign>[1]): Prom
 function buildComparisonRows(name: string, own: CampaignScore, whole: CampaignScore): Row[] {
   return [
     row({
-      name: `accuracy of ${name} minus that of training the whole model`,
+      name: `accuracy of ${name} minus full fine-tuning`,
       value: own.percent - whole.percent,
       unit: 'points',
       goal: -2,
       note: `${own.percent.toFixed(1)} against ${whole.percent.toFixed(1)} % after ${ROUNDS} rounds, one seed`,
     }),
     row({
-      name: `peak memory of a training pod, the whole model's by that of ${name}`,
+      name: `peak pod memory against full fine-tuning, ${name}`,
       value: whole.podMegabytes / own.podMegabytes,
       goal: 1,
       note: `${own.podMegabytes.toFixed(0)} against ${whole.podMegabytes.toFixed(0)} MB`,
@@ -131,7 +131,7 @@ try {
   const bytes = compiled.initialParameters.length
   const rows = [
     row({
-      name: `largest distance from the loss of PEFT in ${STEPS} steps`,
+      name: `largest loss difference from PEFT over ${STEPS} steps`,
       value:
         1e6 * Math.max(...curves.PEFT.map((loss, step) => Math.abs(loss - (curves.Tributary[step] ?? NaN)))),
       unit: 'millionths',
@@ -139,13 +139,13 @@ try {
       direction: 'atMost',
     }),
     row({
-      name: "bytes of a round's parameters, the whole model's by the adapters'",
+      name: 'bytes per round, adapters against full fine-tuning',
       value: whole.bytes / bytes,
       goal: 100,
       note: `${bytes} against ${whole.bytes} bytes each way, without a codec`,
     }),
     ...buildComparisonRows('adapters', exact, whole),
-    ...buildComparisonRows('adapters on a base of 8 bits', rounded, whole),
+    ...buildComparisonRows('adapters on an 8-bit base', rounded, whole),
   ]
   const lines: Plot['lines'] = Object.entries(curves).map(([name, losses]) => ({
     name,

@@ -42,7 +42,7 @@ export async function latencyRows({ python, folder, rounds }: MergingOptions): P
     return [
       row({
         ...{ name: `${name} against Python gRPC`, value: theirs / ours, goal: 1.1 },
-        note: `${rate(BYTES, ours)} against ${rate(BYTES, theirs)}, both with TLS; ours waits for the hub's disk`,
+        note: `${rate(BYTES, ours)} against ${rate(BYTES, theirs)}, both with TLS; Tributary waits for the disk write`,
       }),
       row({
         ...{ name: `${name} against stock grpc-js`, value: BYTES / ours / (STOCK_BYTES / stock), goal: 100 },

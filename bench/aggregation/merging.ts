@@ -51,21 +51,21 @@ function averageRows(best: Readonly<Record<string, number>>, gigabytes: number):
   const against = (name: string, peer: string, goal: number): Row[] =>
     [
       { where: 'in memory', own: perGigabyte('ours') },
-      { where: 'from spooled files, the peer in memory', own: perGigabyte('files') },
+      { where: 'from disk', own: perGigabyte('files') },
     ].map(({ where, own }) =>
       row({
         name: `FedAvg of 25 × 40 MB, ${where}, against ${peer}`,
         value: perGigabyte(name) / own,
         // No implementation can beat the plain C sum, so the goal is capped at a fraction of its speed.
         goal: Math.min(goal, (SHARE_OF_LIMIT * perGigabyte(name)) / perGigabyte('fused')),
-        note: `${figure(own)} against ${figure(perGigabyte(name))} processor seconds a GB`,
+        note: `${figure(own)} against ${figure(perGigabyte(name))} CPU seconds per GB`,
       }),
     )
   return [
     ...against('flowerFit', 'Flower FedAvg.aggregate_fit (in place)', 15),
     ...against('flowerMessages', 'Flower aggregate_arrayrecords', 5),
     ...against('nvflare', 'NVFlare WeightedAggregationHelper', 3),
-    ...against('fused', 'a sum in C of 8 float32 updates a pass, built for this processor', SHARE_OF_LIMIT),
+    ...against('fused', 'a native C sum (8 updates per pass)', SHARE_OF_LIMIT),
   ]
 }
 
@@ -120,7 +120,7 @@ export async function robustRows({ python, folder, rounds }: MergingOptions): Pr
         name: `${name} of 50 × 10 MB against ${peerName}`,
         value: other / mine,
         goal,
-        note: `${figure(mine)} against ${figure(other)} processor seconds`,
+        note: `${figure(mine)} against ${figure(other)} CPU seconds`,
       })
     })
   } finally {

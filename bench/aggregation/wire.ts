@@ -25,13 +25,13 @@ export async function wireRows({ python, folder, rounds }: MergingOptions): Prom
   const perGigabyte = (name: string): number => (best[name] ?? Number.NaN) / GIGABYTES
   return [
     { peer: 'tls', name: 'both with TLS' },
-    { peer: 'plain', name: 'the peer without TLS' },
+    { peer: 'plain', name: 'Python without TLS' },
   ].map(({ peer, name }) =>
     row({
-      name: `wire to merged model against Python gRPC and Flower, ${name}`,
+      name: `receiving and merging against Python gRPC and Flower, ${name}`,
       value: perGigabyte(peer) / perGigabyte('hub'),
       goal: 3,
-      note: `${perGigabyte('hub').toFixed(2)} against ${perGigabyte(peer).toFixed(2)} processor seconds of the server a GB, in the second round of each; ours alone computes a SHA-256 of every update, which takes about 0.6 of its seconds, and writes it to the disk before it acknowledges; decrypting in Node.js takes another 0.7`,
+      note: `${perGigabyte('hub').toFixed(2)} against ${perGigabyte(peer).toFixed(2)} server CPU seconds per GB; second round of each; only Tributary hashes every update (SHA-256, about 0.6 s) and persists it before acknowledging; TLS decryption in Node.js takes another 0.7 s`,
     }),
   )
 }

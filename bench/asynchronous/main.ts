@@ -45,13 +45,13 @@ report({
       name: `simulated time to ${100 * TARGET} %, FedBuff against synchronous FedAvg, ${CLIENTS} clients with stragglers`,
       value: slow / fast,
       goal: 3,
-      note: `${fast.toFixed(1)} against ${slow.toFixed(1)} medians of a client's training, mean of ${seeds.length} seeds; the strategy's rule and the merging engine on a simulated clock, where, as in the paper, a fast client may be twice in a buffer`,
+      note: `${fast.toFixed(1)} against ${slow.toFixed(1)} median client training times, mean of ${seeds.length} seeds; the real strategy and merge engine run on a simulated clock; as in the paper, a fast client may appear twice in a buffer`,
     }),
   ],
   plots: [
     {
       title: 'Accuracy over simulated time, seed 1',
-      x: "time in medians of a client's training",
+      x: 'time, in median client training times',
       y: 'accuracy',
       lines: [
         { name: 'synchronous FedAvg', points: toPlotPoints(synchronously) },

@@ -98,11 +98,11 @@ async function measureUploads(
     const equal = error <= theirs.error
     found.push(
       row({
-        name: `bytes of an upload at equal or lower error, ${type} against NVFlare ${peer}, ${where}`,
+        name: `upload size, ${type} against NVFlare ${peer}, ${where}`,
         value: equal ? theirs.bytes / encoded.length : null,
         goal: 2,
         note:
-          `${encoded.length} bytes at relative error ${error.toFixed(4)}, ${theirs.bytes} bytes at ${theirs.error.toFixed(4)}` +
+          `${encoded.length} bytes at relative error ${error.toFixed(4)} against ${theirs.bytes} bytes at ${theirs.error.toFixed(4)}` +
           (equal ? '' : '; the error is higher, so the bytes cannot be compared'),
       }),
     )
@@ -137,18 +137,18 @@ async function measureDownloads(
   const quantization = getQuantization('Int4', RANK)
   const { published, delta } = await encodeQuantizedDelta({ base, next, layout, quantization, seed: 1 })
   assertBitIdentical(await applyQuantizedDelta(base, bytesSource(delta), layout), published)
-  const against = `against zstd -19 with the old version as dictionary, ${where}`
+  const against = `against zstd -19 (previous version as dictionary), ${where}`
   const same = base.reduce((count, value, i) => count + (value === next[i] ? 1 : 0), 0) / base.length
   const raw = `float32 ${4 * layout.length}; ${(100 * same).toFixed(0)} % of the values did not change, which zstd finds too`
   return [
     row({
-      name: `bytes of a download, lossless and bit-exact, ${against}`,
+      name: `download size, lossless delta, ${against}`,
       value: zstd / lossless.length,
       goal: 1.5,
       note: `${lossless.length} bytes, zstd ${zstd}, ${raw}`,
     }),
     row({
-      name: `bytes of a download, the Int4 change published, bit-exact on the node, ${against}`,
+      name: `download size, published Int4 delta, ${against}`,
       value: zstd / delta.length,
       goal: 15,
       note: `${delta.length} bytes, zstd ${zstd}, ${raw}`,
@@ -182,7 +182,7 @@ async function measureAccuracyLoss(file: string, seeds: number): Promise<Row[]> 
   return LOSSY.map(({ name }, index) => {
     const points = lost[index] ?? []
     return row({
-      name: `accuracy that ${name} loses against float32, same seed, 2NN, ${ACCURACY_ROUNDS} rounds, mean of ${seeds} seeds`,
+      name: `accuracy lost by ${name} against float32, same seed, 2NN, ${ACCURACY_ROUNDS} rounds, mean of ${seeds} seeds`,
       value: points.reduce((sum, each) => sum + each, 0) / points.length,
       unit: 'points',
       goal: 0,

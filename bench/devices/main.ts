@@ -56,12 +56,12 @@ try {
   report({
     rows: [
       row({
-        name: `sensor to actuator at ${RATE} messages a second, 99th percentile`,
+        name: `sensor to actuator at ${RATE} messages per second, 99th percentile`,
         value: latencies.length === 0 ? null : at(0.99),
         unit: 'ms',
         goal: GOAL_MS,
         direction: 'atMost',
-        note: `median, 90th percentile and maximum: ${shown}; ${latencies.length} of ${RATE * SECONDS} answered, each for ${processorMs.toFixed(1)} ms of a processor`,
+        note: `median, 90th percentile and maximum: ${shown}; ${latencies.length} of ${RATE * SECONDS} answered, ${processorMs.toFixed(1)} ms of CPU time each`,
       }),
       row({ name: 'memory of an idle collector', value: idle, unit: 'MB', goal: 110, direction: 'atMost' }),
     ],

@@ -22,35 +22,35 @@ const REST_SECONDS = 60
 const CAMPAIGN = 'thousand'
 
 const ROUND: readonly Goal[] = [
-  { name: 'hub, processor time of a round that asks 1,000 of 10,000 nodes', goal: 5, unit: 's' },
-  { name: 'operator, processor time of that round', goal: 1, unit: 's' },
-  { name: 'from the last update to the next round', goal: 4, unit: 's' },
-  { name: 'calls between operator and hub that failed in these rounds', goal: 0, unit: 'calls' },
-  { name: 'processor time of that round, by that of 1,000 of 1,000 nodes', goal: 1.5, unit: 'x' },
+  { name: 'hub CPU time per round, 1,000 of 10,000 nodes', goal: 5, unit: 's' },
+  { name: 'operator CPU time per round, 1,000 of 10,000 nodes', goal: 1, unit: 's' },
+  { name: 'time from the last update to the next round', goal: 4, unit: 's' },
+  { name: 'failed operator-to-hub calls in these rounds', goal: 0, unit: 'calls' },
+  { name: 'CPU time per round of 1,000 participants, 10,000 nodes relative to 1,000', goal: 1.5, unit: 'x' },
 ]
 const sampledRoundGoals = (nodes: string): Goal[] => [
   {
-    name: `hub, processor time of a round that draws 100 of ${nodes} nodes and makes their pods`,
+    name: `hub CPU time per round, 100 of ${nodes} nodes, new pods`,
     goal: 5,
     unit: 's',
   },
-  { name: `operator, processor time of that round of ${nodes} nodes`, goal: 5, unit: 's' },
+  { name: `operator CPU time per round, 100 of ${nodes} nodes, new pods`, goal: 5, unit: 's' },
 ]
-const REST: Goal = { name: 'hub, 10,000 agents at rest, share of a processor', goal: 15, unit: '%' }
+const REST: Goal = { name: 'hub CPU use, 10,000 idle agents', goal: 15, unit: '%' }
 const VERSION: Goal = {
-  name: 'hub, processor time of one new version to 10,000 agents, in steps with gates',
+  name: 'hub CPU time for a gated rollout to 10,000 agents',
   goal: 60,
   unit: 's',
 }
 const RETURN: readonly Goal[] = [
-  { name: 'until 10,000 agents are back after the hub was killed', goal: 180, unit: 's' },
-  { name: 'hub, processor time of their return', goal: 90, unit: 's' },
+  { name: 'time for 10,000 agents to reconnect after a hub crash', goal: 180, unit: 's' },
+  { name: 'hub CPU time for these reconnections', goal: 90, unit: 's' },
 ]
-const PODS: Goal = { name: 'hub killed with 10,000 agents and 2,000 training pods', goal: 0, unit: 'times' }
+const PODS: Goal = { name: 'hub crashes with 10,000 agents and 2,000 training pods', goal: 0, unit: 'times' }
 const FAILURE: Goal = {
   ...{ name: 'largest message between operator and hub when all 10,000 agents fail', goal: 512, unit: 'KiB' },
 }
-const LOW_MEMORY: Goal = { name: 'hub killed with a quarter of its memory', goal: 0, unit: 'times' }
+const LOW_MEMORY: Goal = { name: 'hub crashes with a quarter of its memory limit', goal: 0, unit: 'times' }
 
 export async function measureGoals(): Promise<Row[]> {
   const small = await withFleet(ASKED, async (lab) => {
@@ -69,7 +69,7 @@ export async function measureGoals(): Promise<Row[]> {
       await measureCleanup(lab)
       await agents.start()
       const cost = await agents.idle(REST_SECONDS)
-      const memory = `${agents.kilobytesEach().toFixed(0)} kB of the hub's memory each`
+      const memory = `${agents.kilobytesEach().toFixed(0)} kB of hub memory each`
       restShare = cost.cpu.hub / cost.seconds
       return [{ value: 100 * restShare, note: `${memory}; ${formatBriefCost(cost)}` }]
     })
@@ -79,7 +79,7 @@ export async function measureGoals(): Promise<Row[]> {
       return [
         {
           value: cost.cpu.hub,
-          note: `${formatBriefCost(cost)}, of which the agents would take ${anyway} s at rest`,
+          note: `${formatBriefCost(cost)}, including ${anyway} s of idle load`,
         },
       ]
     })
@@ -145,7 +145,7 @@ function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[])
     },
     {
       value: whole(rounds) / whole(small),
-      note: `${whole(rounds).toFixed(1)} s by ${whole(small).toFixed(1)} s`,
+      note: `${whole(rounds).toFixed(1)} s against ${whole(small).toFixed(1)} s`,
     },
   ]
 }
@@ -160,7 +160,7 @@ async function measureManyPods(lab: Testbed): Promise<Measurements> {
     asked: 2_000,
     rounds: 1,
   })
-  const peak = `at most ${peakMegabytes(lab.install.pidOf('hub')).toFixed(0)} MB`
+  const peak = `peak ${peakMegabytes(lab.install.pidOf('hub')).toFixed(0)} MB`
   const errors = lab.crowds.summarizeErrors(firstEvent).slice(0, 3)
   return [
     {
@@ -186,5 +186,5 @@ async function measureLowMemory({ install, limits }: Testbed): Promise<Measureme
 }
 
 function formatBriefCost({ seconds, cpu }: Cost): string {
-  return `${seconds.toFixed(0)} s by the clock, ${cpu.operator.toFixed(1)} s of the operator, ${cpu.hub.toFixed(1)} s of the hub`
+  return `${seconds.toFixed(0)} s elapsed, ${cpu.operator.toFixed(1)} s operator CPU, ${cpu.hub.toFixed(1)} s hub CPU`
 }

@@ -17,7 +17,7 @@ const LIMIT_SECONDS = 300
 /** With more than one thread, the comparison uses wall-clock time. */
 const THREADS = 2
 const CASES = ['cnn', 'resnet', 'transformer', 'adapters'].flatMap((model) => [
-  { name: `${model}, a step, against PyTorch on CUDA`, model, steps: 200 },
+  { name: `${model}, one step, against PyTorch on CUDA`, model, steps: 200 },
   { name: `${model}, a local epoch of 10 steps, against PyTorch on CUDA`, model, steps: 10 },
 ])
 

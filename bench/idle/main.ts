@@ -28,7 +28,7 @@ try {
     const bare = await bareMegabytes()
     report({
       rows: [
-        comparison('memory of a waiting training pod', pod, node, bare),
+        comparison('memory of an idle training pod', pod, node, bare),
         comparison('memory of an idle agent', agent, node, bare),
       ],
       versions: { flwr: '1.42.0' },
@@ -57,9 +57,9 @@ function comparison(what: string, ours: Memory, theirs: Memory, bare: number): R
     ({ resident, proportional }) => `${resident.toFixed(0)} MB (${proportional.toFixed(0)} MB proportional)`,
   )
   return row({
-    name: `${what}, against a Flower SuperNode with its SuperExec`,
+    name: `${what} against Flower SuperNode and SuperExec`,
     value: theirs.resident / ours.resident,
     goal: (SHARE_OF_LIMIT * theirs.resident) / bare,
-    note: `${own} against ${peer}; a Node.js process that has loaded TLS, HTTP and HTTP/2 and does nothing holds ${bare.toFixed(0)} MB`,
+    note: `${own} against ${peer}; an idle Node.js process with TLS, HTTP and HTTP/2 loaded uses ${bare.toFixed(0)} MB`,
   })
 }

@@ -42,11 +42,11 @@ try {
   report({
     rows: [
       row({
-        name: 'edge-agent image, compressed, as a share of the packages of a PyTorch client',
+        name: 'edge-agent image, compressed, relative to the PyTorch client packages',
         value: ours / total,
         goal: 0.1,
         direction: 'atMost',
-        note: `${ours.toFixed(1)} MB against ${total.toFixed(0)} MB; ${withoutCuda.toFixed(0)} MB without the CUDA packages that it depends on`,
+        note: `${ours.toFixed(1)} MB against ${total.toFixed(0)} MB; ${withoutCuda.toFixed(0)} MB without the CUDA packages`,
       }),
     ],
     versions: { torch: '2.15.0', flwr: '1.42.0' },

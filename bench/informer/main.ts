@@ -129,7 +129,7 @@ try {
   report({
     rows: [
       row({
-        name: `heap of the node cache at ${count} nodes, against whole objects`,
+        name: `memory of the node cache at ${count} nodes, against whole objects`,
         value: large / small,
         goal: 3,
         note: `${small.toFixed(1)} MB against ${large.toFixed(1)} MB`,

@@ -44,7 +44,7 @@ export function measureGrowth(folder: string): Row[] {
 function compare(format: string, along: keyof Size, size: Size, measure: (size: Size) => Reading[]): Row[] {
   const [small, large] = [measure(size), measure({ ...size, [along]: size[along] * FACTOR })]
   const figures = [
-    { name: 'processor time', unit: 'ms', of: ({ seconds }: Reading) => seconds * 1000 },
+    { name: 'CPU time', unit: 'ms', of: ({ seconds }: Reading) => seconds * 1000 },
     { name: 'memory', unit: 'MB', of: ({ memory }: Reading) => memory / 1e6 },
   ]
   return figures.map(({ name, unit, of }) => {

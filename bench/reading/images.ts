@@ -25,9 +25,9 @@ export function measureImages(folder: string, python: string): Row[] {
       throw new Error(`${kind}: Tributary and NumPy read different values`)
     const theirs = median(turns.map(({ numpy }) => numpy.seconds))
     return row({
-      name: `processor time for eight images of 224 × 224 × 3 from .npz, ${kind}`,
+      name: `CPU time for eight images of 224 × 224 × 3 from .npz, ${kind}`,
       ...{ value: median(turns.map(({ ours }) => ours.seconds)), unit: 's', goal: 0.2, direction: 'atMost' },
-      note: `numpy.load ${theirs.toFixed(3)} s; ours includes the names of 150,528 columns and their digest`,
+      note: `numpy.load ${theirs.toFixed(3)} s; Tributary also builds and hashes 150,528 column names`,
     })
   })
 }

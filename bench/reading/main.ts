@@ -85,19 +85,19 @@ function measureReaders(kind: string, { file, numbers, python }: ReaderInput): R
   const memory = (name: keyof (typeof turns)[0]) =>
     median(turns.map((turn) => turn[name].memory / (4 * numbers)))
   const note = PEERS.map(
-    (name) => `${name} ${rate(name).toFixed(0)} MB and ${memory(name).toFixed(1)} times`,
+    (name) => `${name} ${rate(name).toFixed(0)} MB (memory ${memory(name).toFixed(1)}× the data)`,
   ).join(', ')
   return [
-    row({ name: `a CPU second reads, ${kind}`, value: rate('ours'), unit: 'MB', goal: 150, note }),
+    row({ name: `CSV read per CPU second, ${kind}`, value: rate('ours'), unit: 'MB', goal: 150, note }),
     ...PEERS.map((name) =>
       row({
-        name: `processor time of ${name} for the same file, ${kind}`,
+        name: `CSV read time against ${name}, ${kind}`,
         value: median(turns.map((turn) => turn[name].seconds / turn.ours.seconds)),
         goal: 1,
       }),
     ),
     row({
-      name: `memory, as a multiple of the numbers, ${kind}`,
+      name: `memory relative to the float32 data, ${kind}`,
       value: memory('ours'),
       goal: 1.3,
       direction: 'atMost',

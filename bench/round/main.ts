@@ -33,16 +33,16 @@ try {
   report({
     rows: [
       row({
-        name: 'empty round, 2 clients, 10 MB, wall clock, against Flower',
+        name: 'elapsed time per round against Flower',
         value: wall[0] / wall[1],
         goal: 30,
         note: `${wall[1].toFixed(3)} s against ${wall[0].toFixed(2)} s, medians of ${ours.wall.length} and ${theirs.wall.length} rounds`,
       }),
       row({
-        name: 'empty round, 2 clients, 10 MB, processor time of all processes, against Flower',
+        name: 'CPU time per round against Flower',
         value: theirs.cpu / ours.cpu,
         goal: 30,
-        note: `${ours.cpu.toFixed(3)} s against ${theirs.cpu.toFixed(2)} s a round`,
+        note: `${ours.cpu.toFixed(3)} s against ${theirs.cpu.toFixed(2)} s, all processes`,
       }),
     ],
     versions: { flwr: '1.42.0' },

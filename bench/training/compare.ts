@@ -108,11 +108,11 @@ function buildRow(each: Case, rules: CompareOptions, results: Results): Row {
   }
   const time = threads === 1 ? 'cpu' : 'wall'
   const seconds = Math.min(...theirs.map((result) => result[time]))
-  const figures = `${milliseconds(ours[time])} against ${milliseconds(seconds)} ms a step`
+  const figures = `${milliseconds(ours[time])} against ${milliseconds(seconds)} ms per step`
   const processor = Math.min(...theirs.map(({ cpu }) => cpu))
   const how = [
     `${threads === 1 ? 'processor' : 'wall'} time, best of ${ours.rounds}`,
-    ...(threads === 1 ? [] : [`processor time ${milliseconds(ours.cpu)} against ${milliseconds(processor)}`]),
+    ...(threads === 1 ? [] : [`CPU time ${milliseconds(ours.cpu)} against ${milliseconds(processor)}`]),
     `load ${loadavg()[0]?.toFixed(1)}`,
   ]
   const note = [`${figures} (${how.join('; ')})`, ...failed].join('; ')
@@ -129,7 +129,7 @@ export async function compareMemory(pair: Pair, each: Case, rules: CompareOption
   }
   const [ours, peer] = [results.get(OURS), results.get('eager')]
   const subject = {
-    name: `peak memory, ${each.model}, ${each.optimizer}, batch ${each.batch}, PyTorch's by ours`,
+    name: `peak memory, ${each.model}, ${each.optimizer}, batch ${each.batch}, against PyTorch`,
     goal: 2,
   }
   if (!ours || !peer || ours instanceof Error || peer instanceof Error) {

@@ -23,17 +23,17 @@ const atMost = { direction: 'atMost' } as const
 report({
   rows: [
     row({
-      name: 'histories that end in the state that the model or the fail-safe demands',
+      name: 'device histories ending in the state required by the model or fail-safe',
       ...{ value: sumBy(({ state, demanded }) => Number(state === demanded)), goal: 200, unit: 'histories' },
     }),
     row({
-      name: 'time until a device has that state, at the most',
+      name: 'longest time to reach that state',
       value: Math.max(...histories.map(({ settleMs }) => settleMs)) / 1000,
       ...{ goal: REPEAT_SECONDS, unit: 's', ...atMost },
-      note: 'one repeat interval, from when device and collector are both connected again',
+      note: 'one repeat interval after device and collector reconnect',
     }),
     row({
-      name: `changes within the hold of ${HOLD_SECONDS} s, except to the fail-safe`,
+      name: `changes within the ${HOLD_SECONDS} s hold time, excluding fail-safes`,
       ...{ value: sumBy(({ early }) => early), goal: 0, unit: 'changes', ...atMost },
       note: `of ${sumBy(({ changes }) => changes)} changes`,
     }),

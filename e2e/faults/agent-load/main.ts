@@ -23,20 +23,20 @@ for (const [name, counts] of Object.entries(outcomes)) print(`${name}: ${formatC
 const none = { goal: 0, direction: 'atMost' } as const
 report({
   rows: [
-    row({ name: 'restarts of the agent', value: Number(!isRunning), unit: 'restarts', ...none }),
+    row({ name: 'agent restarts', value: Number(!isRunning), unit: 'restarts', ...none }),
     row({
-      name: 'reports that count against a version',
+      name: 'failures attributed to the model version',
       ...{ value: evidence.length, unit: 'reports', note: evidence.join('; '), ...none },
     }),
     row({
-      name: 'requests with a wrong status, or none',
+      name: 'requests with a wrong or missing status',
       ...{ value: wrongOutcomes.length, unit: 'requests', ...none },
       note: [`good requests: ${formatCounts(outcomes[GOOD_CLIENT.name])}`, ...new Set(wrongOutcomes)].join(
         '; ',
       ),
     }),
     row({
-      name: 'peak memory of the control group',
+      name: 'peak cgroup memory',
       ...{ value: peakMebibytes ?? null, goal: LIMIT_MIB, unit: 'MiB', direction: 'atMost' },
     }),
   ],

@@ -56,11 +56,11 @@ export async function measureHungPlc(): Promise<Row[]> {
   )
   const none = { goal: 0, direction: 'atMost' } as const
   return [
-    row({ name: 'steps in which a pulse of 400 ms is found', value: pulses, goal: PULSES, unit: 'steps' }),
-    row({ name: 'fail-safes while a PLC has a constant value', value: needless, unit: 'messages', ...none }),
-    row({ name: 'rows from the time in which a PLC is frozen', value: spurious, unit: 'rows', ...none }),
+    row({ name: '400 ms pulses detected', value: pulses, goal: PULSES, unit: 'steps' }),
+    row({ name: 'fail-safes triggered by a constant PLC value', value: needless, unit: 'messages', ...none }),
+    row({ name: 'rows stored while the PLC is frozen', value: spurious, unit: 'rows', ...none }),
     row({
-      name: 'delay of the fail-safe after a PLC is frozen, at the most',
+      name: 'longest fail-safe delay after the PLC freezes',
       ...{ value: Math.max(...delays), goal: 2, unit: 's', direction: 'atMost' },
       note: CASES.map(({ name }, index) => `${name} ${delays[index]?.toFixed(2)} s`).join(', '),
     }),

@@ -38,13 +38,13 @@ const atMost = { direction: 'atMost' } as const
 
 report({
   rows: [
-    row({ name: 'kills of a collector at random moments', value: kills.kills, goal: 200, unit: 'kills' }),
+    row({ name: 'collector kills', value: kills.kills, goal: 200, unit: 'kills' }),
     row({
-      name: 'rows lost from the disk, written twice, or missing between others',
+      name: 'rows lost, duplicated or skipped',
       ...{ value: kills.lost + kills.doubled + kills.gaps, goal: 0, unit: 'rows', ...atMost },
     }),
     row({
-      name: 'age of the newest row on the disk at a kill, at the most',
+      name: 'maximum age of the newest persisted row at a kill',
       ...{ value: kills.longestLossMs / 1000, goal: 2, unit: 's', ...atMost },
       note: 'rows are written each second',
     }),
@@ -54,21 +54,21 @@ report({
       note: `${sent} sent; without steps ${rows.lost} lost, ${rows.twice} twice; with steps ${sums.lost} lost, ${sums.twice} twice`,
     }),
     row({
-      name: 'QoS 1 readings lost in bursts of 1,000, with the default limits of Mosquitto',
+      name: 'QoS 1 readings lost in bursts of 1,000, with default Mosquitto limits',
       ...{ value: bursts.sent - bursts.stored, goal: 0, unit: 'readings', ...atMost },
-      note: `${bursts.sent} sent, ${bursts.perSecond.toFixed(0)} stored a second`,
+      note: `${bursts.sent} sent, ${bursts.perSecond.toFixed(0)} stored per second`,
     }),
     row({
-      name: `memory at ${PER_SECOND} messages a second for a minute`,
+      name: `memory at ${PER_SECOND} messages per second for a minute`,
       ...{ value: load.megabytes, goal: 268, unit: 'MB', ...atMost },
     }),
     row({
-      name: 'messages of that minute that are neither stored nor counted',
+      name: 'messages neither stored nor counted as dropped',
       ...{ value: Math.abs(load.sent - load.accounted), goal: 0, unit: 'messages', ...atMost },
       note: `${load.sent} sent, ${load.stored} stored, ${load.dropped} dropped`,
     }),
     row({
-      name: `rows of ${PER_SECOND} messages that are no readings`,
+      name: `rows stored from ${PER_SECOND} invalid messages`,
       ...{ value: wrong.stored, goal: 0, unit: 'rows', ...atMost },
       note: `${wrong.accounted} counted`,
     }),

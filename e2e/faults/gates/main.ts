@@ -12,16 +12,16 @@ const uneven = countFalseFailures({ ...SETTING, isUneven: true })
 
 report({
   rows: [
-    falseFailureRow('gates that failed, nodes alike', even.gates),
-    falseFailureRow('gates that failed, some nodes up to twice as bad as others', uneven.gates),
-    falseFailureRow('fleets of which a node was taken for a failed one, nodes alike', even.nodes),
+    falseFailureRow('false gate failures, identical nodes', even.gates),
+    falseFailureRow('false gate failures, node error rates from 0 to twice the threshold', uneven.gates),
+    falseFailureRow('fleets with a node wrongly marked failed, identical nodes', even.nodes),
   ],
 })
 
 function falseFailureRow(name: string, fleets: number) {
   const value = (100 * fleets) / SETTING.fleets
   return row({
-    name: `${SETTING.fleets} fleets at the limit, ${SETTING.looks} looks: ${name}`,
+    name: `${SETTING.fleets} fleets, ${SETTING.looks} evaluations: ${name}`,
     ...{ value, goal: 5, unit: '%', direction: 'atMost' },
   })
 }

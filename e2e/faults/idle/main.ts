@@ -75,7 +75,7 @@ async function watchIdle(api: ApiServer, running: Install): Promise<void> {
       row({
         ...{ name: `writes in ${minutes} idle minutes`, value: writes.length, goal: 0, unit: 'writes' },
         direction: 'atMost',
-        note: [`${before} writes until all was settled`, ...writes.slice(0, 5)].join('; '),
+        note: [`${before} writes before the installation settled`, ...writes.slice(0, 5)].join('; '),
       }),
     ],
   })

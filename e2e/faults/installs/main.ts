@@ -19,12 +19,12 @@ const old = points.filter(isOld).length
 report({
   rows: [
     row({
-      name: 'points of an installation at which an agent was killed',
+      name: 'agent kills',
       ...{ value: points.length, goal: 200, unit: 'points' },
-      note: `then the old version answered ${old} times, the new one ${points.length - old} times`,
+      note: `afterwards the old version served ${old} times, the new one ${points.length - old} times`,
     }),
     row({
-      name: 'no whole version after the start, or not the wanted one after another try',
+      name: 'no intact version after restart, or the wrong version after a retry',
       ...{ value: points.filter(describeFailure).length, goal: 0, unit: 'findings', direction: 'atMost' },
     }),
   ],

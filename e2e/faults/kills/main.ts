@@ -65,7 +65,7 @@ function resumeTimeRow(points: readonly KillPoint[], name: string): Row {
   const slowestEnd = Math.max(...points.map(({ endedMs }) => endedMs))
   return row({
     ...{ name, value: slowest / 1000, goal: 10, unit: 's', direction: 'atMost' },
-    note: `to the end of the round at most ${formatSeconds(slowestEnd)} s`,
+    note: `round completed within ${formatSeconds(slowestEnd)} s`,
   })
 }
 
@@ -76,25 +76,22 @@ const accepted = [...hubPoints, ...controllerPoints].reduce((sum, point) => sum 
 report({
   rows: [
     row({
-      name: 'points of a round at which the hub was killed',
+      name: 'hub kills',
       ...{ value: hubPoints.length, goal: 200, unit: 'points', note: formatPhases(hubPoints) },
     }),
     row({
-      name: 'points of a round at which an edge controller was killed',
+      name: 'edge controller kills',
       ...{ value: controllerPoints.length, goal: 100, unit: 'points', note: formatPhases(controllerPoints) },
     }),
-    resumeTimeRow(hubPoints, 'longest time from the hub being back to the next step of its round'),
-    resumeTimeRow(
-      controllerPoints,
-      'longest time from an edge controller being back to the next step of its round',
-    ),
+    resumeTimeRow(hubPoints, 'longest time for a restarted hub to resume its round'),
+    resumeTimeRow(controllerPoints, 'longest time for a restarted edge controller to resume its round'),
     row({
-      name: 'accepted updates that were trained again',
+      name: 'accepted updates retrained',
       ...{ value: retrained, goal: 0, unit: 'updates', direction: 'atMost' },
-      note: `${accepted} were accepted when the hub or the controller was killed`,
+      note: `${accepted} had been accepted before a kill`,
     }),
     row({
-      name: 'updates lost or counted twice, and sums that are not exact',
+      name: 'lost or double-counted updates, inexact sums',
       ...{ value: findings.length - retrained, goal: 0, unit: 'findings', direction: 'atMost' },
     }),
   ],

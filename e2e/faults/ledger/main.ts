@@ -73,30 +73,30 @@ const total = (name: keyof ChaosCounts): number => all.reduce((sum, { counts }) 
 report({
   rows: [
     row({
-      name: `updates that were sent into the storm, ${PARTICIPANTS} participants, ${controllers} edge controllers`,
+      name: `updates sent, ${PARTICIPANTS} participants, ${controllers} edge controllers`,
       ...{ value: total('updates'), goal: 10_000, unit: 'updates' },
       note: [
-        `${results.size} seeds, ${total('rounds')} rounds, ${total('acknowledged')} acknowledged, ${total('refused')} refused;`,
+        `${results.size} seeds, ${total('rounds')} rounds, ${total('acknowledged')} acknowledged, ${total('refused')} rejected;`,
         `the hub was killed ${total('hubKills')} times, controllers ${total('controllerKills')} times, and ${total('replacements')} were replaced;`,
         `${total('throughControllers')} updates count within the sum of a controller;`,
-        `${total('connections')} connections, of which ${total('resets')} were reset, ${total('mutes')} lost their answers,`,
-        `${total('holds')} were held back and ${total('delays')} slowed; ${total('unanswered')} sent without an acknowledgement,`,
+        `${total('connections')} connections, of which ${total('resets')} were reset, ${total('mutes')} lost their responses,`,
+        `${total('holds')} were delayed and ${total('delays')} slowed; ${total('unanswered')} sent without an acknowledgement,`,
         `of which ${total('unansweredCounted')} count; ${minutes.toFixed(1)} min`,
       ].join(' '),
     }),
     row({ name: 'seeds', value: results.size, goal: 100, unit: 'seeds' }),
     row({
-      name: 'acknowledged updates that were lost',
+      name: 'acknowledged updates lost',
       ...{ value: lost, goal: 0, unit: 'updates', direction: 'atMost' },
     }),
     row({
-      name: 'updates that counted twice',
+      name: 'updates counted twice',
       ...{ value: twice, goal: 0, unit: 'updates', direction: 'atMost' },
     }),
     row({
-      name: 'sums that are not exact, and answers that may not be',
+      name: 'inexact sums or invalid responses',
       ...{ value: found.length - lost - twice, goal: 0, unit: 'findings', direction: 'atMost' },
-      note: 'other bytes refused with both digests; the record of the commit agrees with the sum; every storm ended',
+      note: 'conflicting uploads rejected with both digests; commit record matches the sum; every run finished',
     }),
   ],
 })

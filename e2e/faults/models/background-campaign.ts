@@ -38,7 +38,7 @@ export class BackgroundCampaign {
     const pauses = times.slice(1).map((time, index) => time - (times[index] ?? time))
     const minutes = ((times.at(-1) ?? 0) - (times[0] ?? 0)) / MINUTE
     return row({
-      name: 'longest time from one round of the campaign that goes on to the next',
+      name: 'longest interval between rounds of the concurrent campaign',
       value: Math.max(...pauses) / 1000,
       goal: 60,
       direction: 'atMost',

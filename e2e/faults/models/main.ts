@@ -58,12 +58,12 @@ function toRows(verdicts: readonly Verdict[]): Row[] {
   const neither = verdicts.filter(({ outcome }) => outcome === 'neither')
   return [
     row({
-      name: 'models that were refused or trained',
+      name: 'models rejected or trained',
       value: count('refused') + count('trained'),
       goal: verdicts.length,
       unit: 'models',
       note: [
-        `${String(count('refused'))} refused by name, ${String(count('trained'))} trained`,
+        `${String(count('refused'))} rejected with a reason, ${String(count('trained'))} trained`,
         ...neither.map(({ name, message }) => `${name}: ${message}`),
       ].join('; '),
     }),

@@ -58,11 +58,11 @@ async function tryAll(): Promise<void> {
   report({
     rows: [
       row({
-        ...{ name: `wrong reconcilers killed, of ${mutants.length}`, value: mutants.length - alive.length },
+        ...{ name: `mutants detected, of ${mutants.length}`, value: mutants.length - alive.length },
         ...{ goal: mutants.length, unit: 'mutants', note: table.join('; ') },
       }),
       row({
-        ...{ name: 'the operator as it is, killed by the same plans', goal: 0, unit: 'times' },
+        ...{ name: 'false alarms on the unmodified operator', goal: 0, unit: 'times' },
         value: baseline.killedBy === undefined ? 0 : 1,
         direction: 'atMost',
         note:

@@ -46,14 +46,19 @@ await runOnCluster(
     return {
       rows: [
         row({
-          name: 'nodes with the new version after steps to 50%',
+          name: 'nodes on the new version at the 50% step',
           value: inSteps,
           goal: nodes.length / 2,
           unit: 'nodes',
         }),
-        row({ name: 'nodes with it once it was pinned', value: pinned, goal: nodes.length, unit: 'nodes' }),
         row({
-          name: 'nodes with the version before once that was pinned',
+          name: 'nodes on the new version after pinning it',
+          value: pinned,
+          goal: nodes.length,
+          unit: 'nodes',
+        }),
+        row({
+          name: 'nodes on the previous version after pinning it',
           value: back,
           goal: nodes.length,
           unit: 'nodes',

@@ -40,17 +40,17 @@ function partitionRows({ missed, late, served }: ZonePartitionResult): Row[] {
   const answered = served.asked - served.failures.length
   return [
     row({
-      name: 'updates of the round that a zone was cut off from, of a quorum of 2',
+      name: 'updates in the round during the partition (quorum 2)',
       ...{ value: missed.updates, goal: ALL - ZONE, unit: 'updates' },
-      note: `${String(missed.wanted)} were wanted`,
+      note: `${String(missed.wanted)} requested`,
     }),
     row({
-      name: 'updates of that zone that counted when it was back, as lateUpdates says',
+      name: 'late updates from that zone counted under lateUpdates',
       ...{ value: late.counted, goal: ZONE, unit: 'updates' },
       note: `${String(late.dropped)} were dropped`,
     }),
     row({
-      name: 'questions that its agents would have answered meanwhile',
+      name: 'availability of its agents during the partition',
       ...{ value: (100 * answered) / served.asked, goal: 100, unit: '%' },
       note: `${String(answered)} of ${String(served.asked)}`,
     }),
@@ -60,12 +60,12 @@ function partitionRows({ missed, late, served }: ZonePartitionResult): Row[] {
 function controllerLossRows({ before, after, without, surplus }: ControllerLossResult): Row[] {
   return [
     row({
-      name: 'updates of a round without the node of a controller, of 3 nodes that reach any parent',
+      name: 'updates after losing the controller node, from 3 connected nodes',
       ...{ value: without.updates, goal: ALL - 1, unit: 'updates' },
       note: `the controller of ${before.zone} moved from ${before.node} to ${after.node}, epoch ${String(before.epoch)} to ${String(after.epoch)}`,
     }),
     row({
-      name: 'updates that a round had beyond those that it wanted',
+      name: 'updates beyond the requested number',
       ...{ value: surplus, goal: 0, unit: 'updates', direction: 'atMost' },
     }),
   ]

@@ -95,18 +95,18 @@ function toRows(verdicts: readonly Verdict[], minutes: number): Row[] {
   const familyRow = (name: string, family: Family, goal: number): Row => {
     const some = byFamily(family)
     const missed = some.filter(({ hit, failure }) => !hit && failure === undefined).length
-    const note = `${some.length} run, ${missed} of them without meeting what they were aimed at`
+    const note = `${some.length} run, ${missed} never triggered`
     return row({ name, value: countPassed(some), goal, unit: 'plans', note })
   }
   const failed = verdicts.filter(({ failure }) => failure !== undefined)
   return [
-    familyRow('crash plans that end in the golden state', 'crash', 300),
-    familyRow('API-error plans that end in the golden state', 'apiError', 600),
-    familyRow('watch plans that end in the golden state', 'watch', 300),
-    familyRow('stale-read plans that end in the golden state', 'staleRead', 200),
-    familyRow('hub-error plans that end in the golden state', 'hub', 50),
+    familyRow('crash plans that converge', 'crash', 300),
+    familyRow('API-error plans that converge', 'apiError', 600),
+    familyRow('watch plans that converge', 'watch', 300),
+    familyRow('stale-read plans that converge', 'staleRead', 200),
+    familyRow('hub-error plans that converge', 'hub', 50),
     row({
-      ...{ name: 'plans that end in another state', value: failed.length, goal: 0, unit: 'plans' },
+      ...{ name: 'plans that diverge', value: failed.length, goal: 0, unit: 'plans' },
       direction: 'atMost',
       note: `${verdicts.length} plans in ${minutes.toFixed(0)} minutes${failed
         .slice(0, 5)

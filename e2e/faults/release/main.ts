@@ -40,7 +40,7 @@ await runOnCluster(
     return {
       rows: [
         ...rows,
-        row({ name: 'rounds that ended', value: status?.history?.length ?? 0, goal: ROUNDS, unit: 'rounds' }),
+        row({ name: 'rounds completed', value: status?.history?.length ?? 0, goal: ROUNDS, unit: 'rounds' }),
         row({ name: 'nodes that serve the merged model', value: serving, goal: nodes, unit: 'nodes' }),
       ],
     }
@@ -74,7 +74,7 @@ async function checkArm64Images(): Promise<Row> {
   )
   const processors = programs.flatMap((each) => [...each.values()])
   return row({
-    name: 'programs and libraries for ARM64 in the images for it',
+    name: 'ARM64 binaries in the ARM64 images',
     ...{
       value: processors.filter((name) => name === 'arm64').length,
       goal: processors.length,

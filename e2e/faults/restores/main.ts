@@ -35,13 +35,10 @@ function toRows({ name, downtime }: Scenario, counts: ResponseCounts): Row[] {
   const notes = [`${answered} responses`, ...(downtime ? [`${failed} requests failed: ${downtime}`] : [])]
   const wrong = row({
     ...none,
-    name: `${name}: requests answered by an older or different version`,
+    name: `${name}: wrong responses`,
     value: older + different,
     note: [...notes, ...(isWrong ? examples : [])].join('; '),
   })
   if (downtime) return [wrong]
-  return [
-    wrong,
-    row({ ...none, name: `${name}: requests that failed`, value: failed, note: examples.join('; ') }),
-  ]
+  return [wrong, row({ ...none, name: `${name}: failed requests`, value: failed, note: examples.join('; ') })]
 }

@@ -19,7 +19,7 @@ const GRACE_SECONDS = 20
 export const missingObject: Scenario = {
   name: 'model without an object',
   models: [ORPHAN, UNSERVED],
-  downtime: 'the model leaves the nodes until its object is back',
+  downtime: 'nodes unload the model until its object is restored',
   run: async (cluster, log) => {
     await installRelease(cluster, { chart: CHART, hubValues: { orphanGraceSeconds: GRACE_SECONDS } })
     await deployModel(cluster, UNSERVED.namespace)

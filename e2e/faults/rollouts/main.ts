@@ -35,22 +35,22 @@ try {
   report({
     rows: [
       row({
-        name: 'requests while two agents changed their version again and again',
+        name: 'requests during version switches',
         ...{ value: load.requests, goal: REQUESTS, unit: 'requests' },
-        note: `${switches} times`,
+        note: `${switches} switches`,
       }),
       row({
-        name: 'requests that failed meanwhile',
+        name: 'failed requests',
         ...{ value: load.failures.length, goal: 0, unit: 'requests', direction: 'atMost' },
         note: load.failures.slice(0, 3).join('; '),
       }),
       row({
-        name: `writes to the API server in ${minutes} minutes with a rollout that has ended and one that waits`,
+        name: `API server writes in ${minutes} minutes with one finished and one waiting rollout`,
         ...{ value: written.objects.length, goal: 0, unit: 'writes', direction: 'atMost' },
         note: written.objects.slice(0, 5).join('; '),
       }),
       row({
-        name: 'files that the hub wrote meanwhile',
+        name: 'files written by the hub in that time',
         ...{ value: written.files.length, goal: 0, unit: 'files', direction: 'atMost' },
         note: written.files.slice(0, 5).join('; '),
       }),

@@ -43,28 +43,28 @@ function toRows(one: Pair, more: Pair): Row[] {
   const { bytes, count } = zones.artifacts
   return [
     row({
-      name: `fewest updates that a round was merged of, ${NODES} nodes`,
+      name: `fewest updates merged in a round, ${NODES} nodes`,
       ...{ value: Math.min(...all.map(({ updates }) => updates)), goal: NODES, unit: 'updates' },
     }),
     row({
-      name: 'distance of the model in zones from the flat one after one merge',
+      name: 'difference between the zoned and flat models after one merge',
       ...{ value: distance(one), goal: 1e-6, unit: 'of its largest value', direction: 'atMost' },
-      note: `${distance(more).toExponential(1)} after ${MAX_ROUNDS} rounds, each of which trains on from the rounding of the one before`,
+      note: `${distance(more).toExponential(1)} after ${MAX_ROUNDS} rounds, as rounding differences accumulate`,
     }),
     row({
-      name: 'times that a zone downloaded an artefact',
+      name: 'downloads per artifact and zone',
       ...{ value: zones.traffic.sent / (ZONES.length * bytes), goal: 1, unit: 'times', direction: 'atMost' },
-      note: `the hub sent ${zones.traffic.sent} bytes to ${ZONES.length} zones, its ${count} artefacts are ${bytes} bytes`,
+      note: `the hub sent ${zones.traffic.sent} bytes to ${ZONES.length} zones; its ${count} artifacts total ${bytes} bytes`,
     }),
     row({
-      name: 'bytes that the hub sent, flat over in zones',
+      name: 'bytes sent by the hub, zoned against flat',
       ...{ value: flat.traffic.sent / zones.traffic.sent, goal: NODES_PER_ZONE },
-      note: `${flat.traffic.sent} and ${zones.traffic.sent} bytes`,
+      note: `${flat.traffic.sent} bytes flat, ${zones.traffic.sent} zoned`,
     }),
     row({
-      name: 'bytes of updates that the hub received, flat over in zones',
+      name: 'update bytes received by the hub, zoned against flat',
       ...{ value: flat.traffic.received / zones.traffic.received, goal: NODES_PER_ZONE },
-      note: `${flat.traffic.received} and ${zones.traffic.received} bytes`,
+      note: `${flat.traffic.received} bytes flat, ${zones.traffic.received} zoned`,
     }),
   ]
 }

@@ -22,7 +22,7 @@ report({
   rows: [
     ...cut.map(([direction, { crossed, cuts, intact }]) =>
       row({
-        name: `100 MiB ${NAMES[direction]}, the link cut every 5 MiB: bytes sent again`,
+        name: `100 MiB ${NAMES[direction]}, link cut every 5 MiB: bytes resent`,
         value: intact ? round(100 * (crossed / SIZE - 1)) : null,
         unit: '%',
         goal: 5,
@@ -34,7 +34,7 @@ report({
     ),
     ...silent.map(([direction, { longestPauseMs, crossed, intact }]) =>
       row({
-        name: `100 MiB ${NAMES[direction]}, the link silent in the middle: until bytes flow again`,
+        name: `100 MiB ${NAMES[direction]}, link stalled midway: time to resume`,
         value: intact ? round(longestPauseMs / 1000) : null,
         unit: 's',
         goal: 30,

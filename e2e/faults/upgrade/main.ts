@@ -57,9 +57,9 @@ function toRows(history: readonly CompletedRound[], nodes: number, updated: stri
   const fewest = Math.min(...history.map(({ updates }) => updates))
   const [serving = 0] = updated.split('/').map(Number)
   return [
-    row({ name: 'rounds that ended', value: history.length, goal: ROUNDS, unit: 'rounds' }),
+    row({ name: 'rounds completed', value: history.length, goal: ROUNDS, unit: 'rounds' }),
     row({
-      name: 'updates that counted in the round with the fewest',
+      name: 'fewest updates merged in a round',
       value: fewest,
       goal: nodes,
       unit: 'updates',
