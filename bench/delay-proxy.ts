@@ -1,10 +1,9 @@
-// Simulates link latency: a loopback TCP proxy that delays every byte by a fixed time in both directions, in order and
-// with no limit on bytes in flight. It runs as its own process so that it shares no event loop with the endpoints.
-// `delay-proxy.ts <target port> <round trip in ms>` prints its port as a line of JSON.
+// Loopback TCP proxy that adds a fixed delay each way, with no limit on bytes in flight. It is a separate process so
+// that it shares no event loop with the endpoints. Arguments: <target port> <round trip in ms>. Prints its port as
+// JSON.
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 
-/** Half of the round trip is spent in each direction; opening a connection costs one round trip, too. */
 async function startDelayProxy(targetPort: number, roundTripMs: number): Promise<number> {
   const configure = (socket: Socket): void => {
     socket.setNoDelay(true)

@@ -1,6 +1,5 @@
 /*
- * The 5,000 digits of examples/digits as a federated data set: a held-out test set, and the rest split across clients,
- * either IID or with two digits per client as in McMahan et al. 2017 (two of 200 shards sorted by label).
+ * Splits the 5,000 digits of examples/digits into a test set and clients: IID, or non-IID as in McMahan et al. 2017.
  */
 import { join } from 'node:path'
 

@@ -1,4 +1,4 @@
-// `make bench`: compares Tributary with other systems and writes docs/reference/performance.md. Options: build/report/measure.ts.
+// `make bench`: runs all benchmarks and writes docs/reference/performance.md. Options: build/report/measure.ts.
 import { PERFORMANCE } from './performance.ts'
 import { measurePage } from '#build/report/measure.ts'
 

@@ -1,7 +1,6 @@
 /*
- * Builds the benchmark models as ONNX files: dense and recurrent networks, and the 2NN and CNN (1,663,370 parameters)
- * of McMahan et al. 2017 (arXiv:1602.05629). Weights use the layout and initialization of torch.nn Linear and Conv2d,
- * uniform within ±1/√(inputs), so that Tributary and PyTorch can start from the same values.
+ * Builds the benchmark models as ONNX files, including the 2NN and CNN (1,663,370 parameters) of arXiv:1602.05629.
+ * Weight layout and initialization (uniform in ±1/√inputs) match torch.nn, so PyTorch can start from the same values.
  */
 import {
   type Attributes,
@@ -17,7 +16,7 @@ import { writeModel } from '#training/onnx/write.ts'
 
 const OPSET = 17
 
-/** @param sizes inputs, hidden layers, outputs; Relu between layers */
+/** `sizes` lists the widths of the input, hidden and output layers. Layers are separated by Relu. */
 export function denseModel(sizes: readonly number[], seed: number): Uint8Array {
   const draft = new ModelBuilder(seed)
   let value = 'x'
@@ -29,7 +28,6 @@ export function denseModel(sizes: readonly number[], seed: number): Uint8Array {
   return draft.write([sizes[0] ?? 0], value)
 }
 
-/** Layer sizes 784-200-200-10. */
 export function twoLayerNetwork(seed: number): Uint8Array {
   return denseModel([784, 200, 200, 10], seed)
 }

@@ -15,7 +15,7 @@ describe.each([PERFORMANCE, RELIABILITY])('docs: $title', (page) => {
   const read = (extension: string): string => readFileSync(join(DOCS, getPageName(page) + extension), 'utf8')
   const recorded = ResultsFile.parse(JSON.parse(read('.json')))
 
-  it('describes every recorded part and refers only to recorded rows', () => {
+  it('describes every recorded benchmark and selects only rows that exist', () => {
     expect(Object.keys(page.parts).toSorted()).toEqual(recorded.parts.map(({ name }) => name))
     const patterns = recorded.parts.flatMap(({ name, rows }) =>
       (page.parts[name]?.show?.source.split('|') ?? []).map((source) => ({ source, rows })),

@@ -40,7 +40,6 @@ export function readPeakMegabytes(root: number, word: string): number {
   return Math.max(0, ...found.map(({ pid }) => megabytes(read(`/proc/${pid}/status`), 'VmHWM')))
 }
 
-/** Kills a child process and all its descendants. */
 export async function killTree(child: ChildProcess): Promise<void> {
   if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return
   const exit = once(child, 'exit')

@@ -1,5 +1,4 @@
-// Tests TLS and tokens on the agent's port: the chart's mounts, and the Secret that the operator copies for collectors
-// under the chart's RBAC rules on a real API server.
+// Tests TLS and tokens on the agent's port: the chart's mounts, and the Secret that the operator copies for collectors.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Registry } from 'prom-client'
@@ -131,7 +130,7 @@ describe('agent access Secret managed by the operator', () => {
     await expect.poll(pod, pollOptions).toContain(`"mountPath":"/secrets/${COPY}"`)
   })
 
-  it('updates the copy shared by all profiles in a namespace', async () => {
+  it('updates the Secret copy that all profiles in a namespace share', async () => {
     writeFileSync(join(folder, 'inference'), 'one\ntwo\n')
     await apply('second')
     await expect
@@ -139,14 +138,14 @@ describe('agent access Secret managed by the operator', () => {
       .toMatchObject({ owners: ['first', 'second'], files: { inference: 'one\ntwo' } })
   })
 
-  it('deletes the copy when no profile has actuators', async () => {
+  it('deletes the Secret copy when no profile has actuators', async () => {
     await apply('first', { actuators: undefined })
     await expect.poll(copy, pollOptions).toMatchObject({ owners: ['second'] })
     await apply('second', { actuators: undefined })
     await expect.poll(copy, pollOptions).toBeUndefined()
   })
 
-  it("cannot create other Secrets in that namespace or read the agents' Secrets", async () => {
+  it("does not let the operator create other Secrets or read the agents' Secrets", async () => {
     const other = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'other' } }
     const as = `--as=${ACCOUNT}`
     for (const refusal of [

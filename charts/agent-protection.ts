@@ -32,7 +32,7 @@ export const agentProtection = {
   '/spec/template/spec/containers/0/args': each((part) => `--${part.name}-folder=${folder(part)}`),
 }
 
-/** Only the keys that collectors need. Optional, because some may be absent and the operator must start regardless. */
+/** Mounts only the keys that collectors need. The volume is optional so that missing keys cannot block the operator. */
 export const operatorProtection = {
   '/spec/template/spec/volumes': volumes(({ forCollectors }) => ({
     optional: true,

@@ -1,7 +1,6 @@
-// The two agent DaemonSets; neither needs a Service or cluster DNS. The server serves models from a host directory. It
-// has no token volume (only the API server can populate one), so platforms that cache pods on the node can start it
-// offline. The fetcher has the token and downloads models from the hub into that directory.
-// Both run as root without capabilities, because directories created by the kubelet belong to root.
+// The two agent DaemonSets; neither needs a Service or cluster DNS. The fetcher has the token and downloads models to a
+// host directory. The server has no token volume, which needs the API server, so platforms that cache pods can start it
+// offline. Both run as root without capabilities, because the kubelet creates directories owned by root.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { agentProtection, HAS_TLS } from './agent-protection.ts'
@@ -30,7 +29,6 @@ const fromTrustConfigMap = (name: string, key: string): k8s.EnvVar => ({
   valueFrom: { configMapKeyRef: { name: CREATED_BY_OPERATOR.trust, key } },
 })
 
-/** Fields shared by both DaemonSets. */
 const perNode = {
   '/spec/template/spec/hostNetwork': onlyIf('.Values.agent.hostNetwork', true),
   '/spec/updateStrategy': blockFrom('tributary.agentUpdateStrategy'),

@@ -68,23 +68,23 @@ describe('the committed chart', () => {
   })
 })
 
-describe('chart values', () => {
-  it('are all read by a template', () => {
+describe('chart values schema', () => {
+  it('has no value that is unused by the templates', () => {
     const inUse = pathsInUse()
     const unread = leaves.filter((leaf) => !inUse.some((path) => `${leaf}.`.startsWith(`${path}.`)))
     expect(unread).toEqual([])
   })
 
-  it('include every path that a template reads', () => {
+  it('declares every value that a template reads', () => {
     const declared = fields.map(({ path }) => path.slice(1))
     expect(pathsInUse().filter((path) => !declared.includes(path))).toEqual([])
   })
 
-  it('all have a description', () => {
+  it('has a description for every value', () => {
     expect(fields.filter(({ node }) => !node['description']).map(({ path }) => path)).toEqual([])
   })
 
-  it('reject unknown keys, except where the API server validates them', () => {
+  it('rejects unknown keys, except where the API server validates them', () => {
     const validatedByServer = /^\.global$|\.(resources|tolerations)/
     const open = [...walk(valuesSchema())].filter(
       ({ node, path }) =>
@@ -95,12 +95,12 @@ describe('chart values', () => {
     expect(open.map(({ path }) => path)).toEqual([])
   })
 
-  it('have the same defaults in values.yaml and in the zod schema', () => {
+  it('has the same defaults in values.yaml and in the zod schema', () => {
     expect(parse(files['values.yaml'] ?? '')).toEqual(Values.parse({}))
   })
 })
 
-describe('RBAC roles', () => {
+describe('chart RBAC', () => {
   interface Rule {
     apiGroups?: string[]
     resources?: string[]
@@ -129,14 +129,14 @@ describe('RBAC roles', () => {
     ),
   )
 
-  it('have no wildcard', () => {
+  it('uses no wildcards', () => {
     const everything = roles.flatMap(({ rules }) =>
       rules.flatMap((rule) => Object.values(rule).flat() as string[]),
     )
     expect(everything).not.toContain('*')
   })
 
-  it('limit reading and modifying Secrets to named ones', () => {
+  it('allows reading and modifying only specific Secrets, by name', () => {
     expect(granted.filter((grant) => grant.includes('secrets'))).toEqual([
       'ClusterRole tributary-operator secrets tributary-agent-access create patch delete',
       'Role tributary-operator secrets create',
@@ -144,14 +144,14 @@ describe('RBAC roles', () => {
     ])
   })
 
-  it('let the hub read the public keys of service account tokens', () => {
+  it('lets the hub read the public keys of service account tokens', () => {
     expect(granted.filter((grant) => grant.includes(' /'))).toEqual([
       'ClusterRole tributary-hub /.well-known/openid-configuration get',
       'ClusterRole tributary-hub /openid/v1/jwks get',
     ])
   })
 
-  it('let the operator write only finalizers, status and campaign copies of the custom resources', () => {
+  it("limits the operator's writes to custom resources to finalizers, status and retraining campaigns", () => {
     const kinds = /federatedrounds|edgemodels|deviceprofiles/
     const ofOperator = granted.filter((grant) => grant.includes('tributary-operator'))
     expect(ofOperator.filter((grant) => kinds.test(grant)).sort()).toEqual([
@@ -165,7 +165,7 @@ describe('RBAC roles', () => {
     ])
   })
 
-  it('grant agents no permissions', () => {
+  it('grants agents no permissions', () => {
     expect(granted.filter((grant) => grant.includes('Role tributary-agent'))).toEqual([])
   })
 })

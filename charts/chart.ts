@@ -45,7 +45,6 @@ function workloadTemplates(): Record<string, string> {
   }
 }
 
-/** All chart files, keyed by relative path. */
 export function chartFiles(): Record<string, string> {
   const templates = Object.entries({ ...workloadTemplates(), ...definitionTemplates() })
   return {

@@ -95,7 +95,6 @@ export const probe = (path: string, port: string): k8s.Probe => ({
   failureThreshold: 6,
 })
 
-/** Probes of the operator and the hub. */
 export const healthProbes: Pick<k8s.Container, 'livenessProbe' | 'readinessProbe'> = {
   livenessProbe: probe('/healthz', 'health'),
   readinessProbe: {
@@ -130,7 +129,7 @@ const projectedToken = (expirationSeconds: number): k8s.Volume => ({
 
 /** The token with which edge pods authenticate to the hub; the kubelet renews it. */
 export const tokenVolume = projectedToken(EDGE_TOKEN_SECONDS)
-/** Short-lived, because this token can submit any plan and the operator's kubelet can always renew it. */
+/** Short-lived, because this token authorizes any plan on the hub. The operator's kubelet can always renew it. */
 export const operatorTokenVolume = projectedToken(3600)
 
 export const tokenMount: k8s.VolumeMount = { name: 'token', mountPath: TOKEN_DIR, readOnly: true }

@@ -22,6 +22,5 @@ function renderCrdTemplate(kind: Kind): string {
   return `{{- if .Values.crds.install }}\n${renderTemplate({ ...definition, metadata })}{{- end }}\n`
 }
 
-/** The CRD templates, keyed by path relative to templates/. */
 export const definitionTemplates = (): Record<string, string> =>
   Object.fromEntries(KINDS.map((kind) => [`crds/${GROUP}_${kind.plural}.yaml`, renderCrdTemplate(kind)]))

@@ -1,4 +1,3 @@
-// Tests how placeholders are printed in a template.
 import { describe, expect, it } from 'vitest'
 import { action, block, onlyIf, plain, renderTemplate, text } from './helm.ts'
 
@@ -46,7 +45,7 @@ describe('renderTemplate', () => {
       want: lines('"a: b": 1', '"true": 2'),
     },
     {
-      name: 'leaves actions unquoted and pipes string values through quote',
+      name: 'leaves template actions unquoted and pipes string values through `quote`',
       manifest: { a: action('.Release.Name'), b: text('logLevel'), c: plain('operator.replicas') },
       want: lines(
         'a: {{ .Release.Name }}',
@@ -77,7 +76,7 @@ describe('renderTemplate', () => {
       want: lines('a:', '  - always', '  {{- if .Values.x }}', '  - c: {{ .y }}', '  {{- end }}'),
     },
     {
-      name: 'puts the dash on its own line before a condition',
+      name: 'puts a list dash on its own line when the item starts with a condition',
       manifest: { a: [{ b: onlyIf('.Values.x', 1), c: 2 }] },
       want: lines('a:', '  -', '    {{- if .Values.x }}', '    b: 1', '    {{- end }}', '    c: 2'),
     },

@@ -1,5 +1,4 @@
-// Converts cdk8s manifests to Helm templates. Install-time values are written into a manifest as placeholder strings,
-// which survive synthesis and become template actions when the manifest is printed as YAML.
+// Converts cdk8s manifests to Helm templates, using placeholder strings that are printed as template actions.
 import { stringify } from 'yaml'
 import type { ValuePath } from './values.ts'
 

@@ -1,5 +1,4 @@
-// The hub's StatefulSet (one pod with a volume) and the Service that edge nodes and the operator connect to. The pod
-// waits for the Secrets that the operator creates on first start.
+// The hub's StatefulSet and Service. The pod waits for the Secrets that the operator creates on first start.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import {
@@ -110,7 +109,7 @@ const authorities = {
   }),
 }
 
-/** Optional: without the Secret the hub starts and only exports wait. @param at unique index in the volume list */
+/** Mounts an optional Secret: without it the hub starts and only exports wait. `at` is a unique volume index. */
 const credentials = (name: string, path: ValuePath, at: number): Record<string, unknown> => ({
   [`/spec/template/spec/volumes/${at}`]: onlyIf(`.Values.${path}`, {
     name,

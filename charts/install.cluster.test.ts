@@ -1,5 +1,4 @@
-// Installs the chart on a real API server: all objects are accepted, Pod Security and RBAC match the docs, CRDs are
-// upgraded with the chart, and uninstalling leaves nothing behind.
+// Tests installing, upgrading and uninstalling the chart on a real API server, including Pod Security and RBAC.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -42,7 +41,7 @@ const install = (chart = CHART, values: object = VALUES): Promise<string> =>
 
 const uninstall = (): Promise<string> => helm(['uninstall', 'tributary', ...onCluster()])
 
-describe('chart objects', () => {
+describe('rendered chart', () => {
   it.each([
     { name: 'with default values', values: {} },
     { name: 'with a hostPath volume', values: { persistence: { type: 'HostPath' } } },
@@ -50,7 +49,7 @@ describe('chart objects', () => {
       name: 'behind a load balancer',
       values: { service: { type: 'LoadBalancer' }, persistence: { type: 'EmptyDir' } },
     },
-  ])('are all accepted $name', async ({ values }) => {
+  ])('is accepted by the API server $name', async ({ values }) => {
     for (const object of await renderChart({ hub: { address: ADDRESS, ...values } })) {
       const output = await kubectl(
         ['apply', '--server-side', '--dry-run=server', '--validate=strict', '--filename=-'],
@@ -60,7 +59,7 @@ describe('chart objects', () => {
     }
   })
 
-  it('include valid NetworkPolicies', async () => {
+  it('contains valid NetworkPolicies', async () => {
     const objects = await renderChart({ ...VALUES, networkPolicy: { enabled: true } })
     const items = objects.filter(({ kind }) => kind === 'NetworkPolicy')
     const apply = ['apply', '--dry-run=server', '--validate=strict', '--output=name', '--filename=-']
@@ -83,13 +82,13 @@ describe('chart objects', () => {
   }
 
   it.each(['operator', 'hub'] as const)(
-    'give the %s a pod that meets the restricted Pod Security level',
+    'runs the %s in a pod that meets the restricted Pod Security level',
     async (component) => {
       expect(await createPod(component, 'strict')).toBeUndefined()
     },
   )
 
-  it('give the agent a pod whose only Pod Security violations are those in NOTES', async () => {
+  it('runs the agent in a pod with only the Pod Security violations listed in NOTES.txt', async () => {
     for (const workload of ['agent', 'agent-fetcher'] as const)
       expect(await createPod(workload, NAMESPACE)).toBeUndefined()
     const refusal = (await createPod('agent', 'strict')) ?? ''
@@ -105,13 +104,13 @@ describe('chart objects', () => {
   })
 })
 
-describe('installation notes', () => {
+describe('NOTES.txt', () => {
   const notes = async (values: object): Promise<string> => {
     const output = await helm(['install', 'tributary', CHART, '--dry-run=client', ...onCluster()], values)
     return output.slice(output.indexOf('NOTES:'))
   }
 
-  it('give the hub address, the required Pod Security level and the uninstall commands', async () => {
+  it('shows the hub address, the required Pod Security level and the uninstall commands', async () => {
     const output = await notes(VALUES)
     expect(output).toContain(`Edge nodes reach the hub at ${ADDRESS} (outbound only).`)
     expect(output).toContain('It must forward to port 30843 of any node')
@@ -120,7 +119,7 @@ describe('installation notes', () => {
     expect(output).not.toContain('WARNING')
   })
 
-  it('omit disabled features and warn about an EmptyDir volume', async () => {
+  it('omits disabled features and warns about an EmptyDir volume', async () => {
     const values = {
       agent: { enabled: false },
       crds: { keep: false },
@@ -264,7 +263,7 @@ async function createBoundClaim(): Promise<void> {
   await kubectl(['patch', 'persistentvolumeclaim', name, `--namespace=${NAMESPACE}`, ...patch])
 }
 
-describe('CRDs', () => {
+describe('helm upgrade', () => {
   const phaseColumn = async (): Promise<string> =>
     kubectl([
       'get',
@@ -283,7 +282,7 @@ describe('CRDs', () => {
     return folder
   }
 
-  it('are upgraded with the chart, and keep their objects', async () => {
+  it('upgrades the CRDs and preserves existing custom resources', async () => {
     const older = otherVersion()
     await install(older)
     rmSync(older, { recursive: true })
@@ -340,7 +339,7 @@ describe('uninstalling', () => {
     expect(await kubectl(['get', 'fr', '--output=name'])).toContain('/digits')
   })
 
-  it('lets a release with another name adopt kept CRDs with --take-ownership', async () => {
+  it('lets a release with another name adopt leftover CRDs with --take-ownership', async () => {
     const release = (name: string, ...flags: string[]): Promise<string> =>
       helm(['install', name, CHART, ...flags, ...onCluster()], VALUES)
     expect(await captureRejection(release('other'))).toContain('cannot be imported into the current release')
@@ -351,7 +350,7 @@ describe('uninstalling', () => {
     expect(await kubectl(['get', 'fr', '--output=name'])).toContain('/digits')
   })
 
-  it('adopts kept CRDs, and leaves nothing behind when crds.keep is false', async () => {
+  it('removes every object, including adopted CRDs, when crds.keep is false', async () => {
     await install(CHART, { ...VALUES, crds: { keep: false } })
     await uninstall()
     await waitFor({ what: 'all objects to be deleted', timeoutMs: 60_000 }, async () =>

@@ -1,6 +1,5 @@
-// A template with the defaults of all values added after the first release. `helm upgrade --reuse-values` replaces
-// values.yaml with the installed chart's, so templates must apply these themselves. New values are included
-// automatically.
+// Generates a template with the defaults of all values added after the first release. Templates must apply these
+// themselves, because `helm upgrade --reuse-values` uses the installed chart's values.yaml.
 import { stringify } from 'yaml'
 import { Values } from './values.ts'
 
@@ -10,8 +9,7 @@ const IMAGE = ['repository', 'tag', 'digest', 'pullPolicy']
 const POD = ['resources', 'nodeSelector', 'tolerations', 'affinity', 'podAnnotations', 'serviceAccount']
 
 /**
- * The values of 0.1.0, by parent path. Never extend this list. Every installation has their defaults, so a missing one
- * was removed by the user with `null` and must stay missing.
+ * Values of 0.1.0 by parent path; never extend. If one is missing, the user set it to `null`, so it must stay unset.
  */
 const FIRST_RELEASE: Record<string, readonly string[] | undefined> = {
   '': ['imagePullSecrets', 'logLevel', 'global'],

@@ -10,7 +10,7 @@ const podPeers = (component: 'operator' | 'hub') => [
   { podSelector: { matchLabels: selectorLabels(component) } },
 ]
 
-/** A rule without peers would allow everyone. The kubelet's probes need no rule. */
+/** Omitted when metricsFrom is empty, because a rule without peers allows everyone. Kubelet probes need no rule. */
 const metrics = onlyIf('.Values.networkPolicy.metricsFrom', {
   from: block('networkPolicy.metricsFrom'),
   ports: [tcp(HEALTH_PORT)],

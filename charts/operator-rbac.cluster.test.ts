@@ -1,5 +1,4 @@
-// Runs the operator with the chart's RBAC rules on a real API server. Checks the objects that it creates on first
-// start, and that no request is forbidden.
+// Runs the operator with the chart's RBAC rules on a real API server and checks that no request is forbidden.
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import { Registry } from 'prom-client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -39,7 +38,7 @@ describe("operator with the chart's RBAC rules", () => {
     const provided = { POD_NAME: 'tributary-operator-0', POD_NAMESPACE: NAMESPACE }
     const environment = parseOperatorEnvironment({
       ...getEnvironment(getPodSpec(await renderChart(), 'operator'), provided),
-      // No hub runs here: the operator must start and report without one.
+      // No hub runs here: the operator must start and report status without a hub.
       TRIBUTARY_HUB_ADDRESS: '127.0.0.1:9',
       TRIBUTARY_HEALTH_PORT: '0',
       KUBECONFIG: await server.kubeconfigFor(ACCOUNT, ['system:authenticated', 'system:serviceaccounts']),

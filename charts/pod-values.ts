@@ -36,7 +36,6 @@ export const edge: Omit<PodDefaults, 'resources'> = {
   affinity: {},
 }
 
-/** The values that every component's pod accepts. */
 // eslint-disable-next-line @typescript-eslint/explicit-module-boundary-types -- the schema is the one source of its type
 export const pod = (defaults: PodDefaults) => ({
   resources: ResourceRequirements.default(defaults.resources).describe('Compute resources of the container.'),

@@ -1,5 +1,4 @@
-// RBAC: one service account per component, with exactly the verbs that it uses. Training pods have no role; they run
-// under their namespace's default account with a token that only the hub accepts.
+// One least-privilege service account per component. Training pods have no role; only the hub accepts their token.
 import { k8s } from 'cdk8s-plus-27'
 import type { Construct } from 'constructs'
 import { GROUP } from '#crds/common/names.ts'
@@ -34,7 +33,7 @@ const operatorClusterRules: Rule[] = [
   { apiGroups: ['apps'], resources: ['daemonsets'], verbs: ['list', 'watch', 'create', 'patch', 'delete'] },
   // get and patch manage finalizers; nothing else outside status is changed. DeviceProfiles have no finalizer.
   { apiGroups: [GROUP], resources: withFinalizers, verbs: ['get', 'list', 'watch', 'patch'] },
-  // Copies of campaigns, for spec.retraining of an EdgeModel.
+  // The operator creates copies of campaigns for an EdgeModel's spec.retraining.
   { apiGroups: [GROUP], resources: [CAMPAIGNS], verbs: ['create', 'delete'] },
   { apiGroups: [GROUP], resources: [PROFILES], verbs: ['list', 'watch'] },
   { apiGroups: [GROUP], resources: plurals.map((plural) => `${plural}/status`), verbs: ['patch'] },
@@ -88,7 +87,7 @@ const hubClusterRules: Rule[] = [
 const READ = ['get', 'list', 'watch']
 const WRITE = ['create', 'update', 'patch', 'delete', 'deletecollection']
 
-/** User-facing roles. None can write a status, because the operator and the hub act on it. */
+/** User-facing roles. None may write status, because the operator and the hub act on status fields. */
 const userRoles = [
   { name: 'view', aggregateTo: ['view', 'edit', 'admin'], resources: plurals, verbs: READ },
   {
@@ -97,7 +96,7 @@ const userRoles = [
     resources: [CAMPAIGNS, MODELS],
     verbs: [...READ, ...WRITE],
   },
-  // Not aggregated: a DeviceProfile can read any directory on the nodes and any Secret in its namespace.
+  // Not aggregated into edit or admin: a DeviceProfile can read any node directory and any Secret in its namespace.
   { name: 'deviceprofile-edit', aggregateTo: [], resources: [PROFILES], verbs: [...READ, ...WRITE] },
 ]
 

@@ -304,11 +304,11 @@ describe('NetworkPolicies', () => {
     return { operator, hub }
   }
 
-  it('are absent by default', async () => {
+  it('renders no policy by default', async () => {
     expect((await renderChart()).map(({ kind }) => kind)).not.toContain('NetworkPolicy')
   })
 
-  it('allow edge nodes, metrics, the API server and DNS', async () => {
+  it('allows edge nodes, metrics, the API server and DNS', async () => {
     const { operator, hub } = await policies({})
     const metrics = { from: [{ namespaceSelector: {} }], ports: tcp(8080) }
     const toHub = { to: [{ podSelector: hub?.['podSelector'] }], ports: tcp(8443) }
@@ -319,7 +319,7 @@ describe('NetworkPolicies', () => {
     expect(hub?.['egress']).toHaveLength(3)
   })
 
-  it('can be narrowed, and an empty metricsFrom allows no peer', async () => {
+  it('applies custom peers and ports, and blocks metrics when metricsFrom is empty', async () => {
     const hubFrom = [{ ipBlock: { cidr: '192.0.2.0/24' } }]
     const { operator, hub } = await policies({
       hubFrom,
@@ -333,10 +333,10 @@ describe('NetworkPolicies', () => {
   })
 })
 
-describe('rendered containers', () => {
+describe('container configuration', () => {
   const provided = { POD_NAME: 'tributary-operator-0', POD_NAMESPACE: 'tributary-system' }
 
-  it('get the environment variables that their programs read', async () => {
+  it('sets the environment variables that each program reads', async () => {
     const objects = await renderChart({ ...withAddress(), logLevel: 'debug', agent: { gpu: true } })
     const operator = getEnvironment(getPodSpec(objects, 'operator'), provided)
     const { TRIBUTARY_COLLECTOR: collector, ...settings } = parseOperatorEnvironment(operator)
@@ -362,7 +362,7 @@ describe('rendered containers', () => {
     expect(Object.keys(fetching)).toEqual([...Object.keys(HubSettings.shape), 'HTTPS_PROXY'])
   })
 
-  it.each([0, 5, 2_000_000])('get a grace period of %d s for orphaned models', async (seconds) => {
+  it.each([0, 5, 2_000_000])('passes a grace period of %d s for orphaned models to the hub', async (seconds) => {
     const objects = await renderChart(withAddress({ hub: { orphanGraceSeconds: seconds } }))
     const environment = getEnvironment(getPodSpec(objects, 'hub'), provided)
     expect(environment['TRIBUTARY_ORPHAN_GRACE_SECONDS']).toBe(String(seconds))
@@ -372,19 +372,19 @@ describe('rendered containers', () => {
   it.each([
     { allowedSources: [] },
     { allowedSources: ['https://*.example.com', 'https://a.example:8443/b,c'] },
-  ])('get the allowed sources $allowedSources', async (hub) => {
+  ])('passes the allowed sources $allowedSources to the hub', async (hub) => {
     const environment = getEnvironment(getPodSpec(await renderChart(withAddress({ hub })), 'hub'), provided)
     expect(parseHubEnvironment(environment).TRIBUTARY_ALLOWED_SOURCES).toEqual(hub.allowedSources)
   })
 
-  it('do not enable the GPU by default, and use the RuntimeClass only for serving', async () => {
+  it('applies runtimeClassName only to the serving pod, without enabling the GPU', async () => {
     const objects = await renderChart({ ...withAddress(), agent: { runtimeClassName: 'nvidia' } })
     expect(getPodSpec(objects, 'agent')).toMatchObject({ runtimeClassName: 'nvidia' })
     expect(getPodSpec(objects, 'agent-fetcher')).not.toHaveProperty('runtimeClassName')
     expect(getEnvironment(getPodSpec(objects, 'agent'), provided)).not.toHaveProperty('TRIBUTARY_GPU')
   })
 
-  it('get the configured proxies and certificate authorities', async () => {
+  it('passes the configured proxies and certificate authorities to the containers', async () => {
     const proxy = {
       edge: 'http://site:3128',
       hub: 'http://cloud:3128',
@@ -406,7 +406,7 @@ describe('rendered containers', () => {
     expect(containers[0]).toMatchObject({ volumeMounts: expect.arrayContaining([mount]) as unknown })
   })
 
-  it('mount export credentials as optional Secrets', async () => {
+  it('mounts export credentials as optional Secrets', async () => {
     const publish = { registrySecret: 'our-registry', s3Secret: 'our-bucket' }
     const { volumes, containers } = getPodSpec(await renderChart(withAddress({ hub: { publish } })), 'hub')
     const folder = getEnvironment({ containers, volumes }, provided)['TRIBUTARY_PUBLISHING_FOLDER'] ?? ''
@@ -419,7 +419,7 @@ describe('rendered containers', () => {
   })
 })
 
-describe('helm template rejects', () => {
+describe('helm template validation', () => {
   it.each([
     {
       name: 'a missing hub.address',
@@ -498,7 +498,7 @@ describe('helm template rejects', () => {
       values: { ...withAddress(), image: { operator: { digest: 'abc' } } },
       says: ['/image/operator/digest', "'abc'"],
     },
-  ])('$name', async ({ values, says }) => {
+  ])('rejects $name', async ({ values, says }) => {
     const refusal = await captureRejection(helm(['template', 'tributary', CHART], values))
     expect(refusal).toBeDefined()
     for (const words of says) expect(refusal).toContain(words)

@@ -1,5 +1,4 @@
-// A cdk8s chart that allows placeholders where cdk8s expects a number, map or list. Such fields are patched in after
-// synthesis, which would otherwise mangle the placeholder.
+// A cdk8s chart that patches placeholders into number, map and list fields after synthesis, which would mangle them.
 import { Chart, JsonPatch, type ApiObject } from 'cdk8s'
 import type { Construct } from 'constructs'
 import { renderTemplate } from './helm.ts'
@@ -12,12 +11,12 @@ export class TemplateChart extends Chart {
     super(scope, id, { disableResourceNameHashes: true })
   }
 
-  /** @param fields values by JSON pointer; the parent of each must exist */
+  /** Sets fields by JSON pointer. The parent of each field must exist. */
   protected fill(object: ApiObject, fields: Record<string, unknown>): void {
     this.#fields.set(object, fields)
   }
 
-  /** @param lists items to append after `fill`, by the JSON pointer of their list */
+  /** Appends items to lists, identified by JSON pointer. Applied after `fill`. */
   protected append(object: ApiObject, lists: Record<string, unknown[]>): void {
     this.#items.set(object, lists)
   }

@@ -1,5 +1,4 @@
-// Runs `helm upgrade --reuse-values` from every released chart on a real API server. Helm then ignores this chart's
-// values.yaml, but the result must equal a fresh installation with the same values.
+// Checks that `helm upgrade --reuse-values` from every released chart gives the same result as a fresh installation.
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
@@ -53,13 +52,13 @@ describe.skipIf(!hasReleases).each(RELEASES)('helm upgrade --reuse-values from %
     await helm(['uninstall', 'tributary', ...onCluster()])
   })
 
-  it('keeps the values of the installation and applies the defaults of newer ones', async () => {
+  it('preserves the installed values and applies defaults for values added since', async () => {
     const values = { hub, logLevel: 'debug', agent: { port: 9000 } }
     await installRelease(commit, values)
     expect(await upgrade()).toEqual(await renderChart(values))
   })
 
-  it('accepts a partially set group of newer values, and keeps it in the next upgrade', async () => {
+  it('merges partially set new values with their defaults, also in the next upgrade', async () => {
     const added = {
       operator: { leaderElection: { leaseDurationSeconds: 90 } },
       agent: { tls: { secretName: 'agent-tls' }, fetcher: { resources: { limits: { memory: '99Mi' } } } },

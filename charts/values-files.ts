@@ -27,10 +27,7 @@ function withoutKubernetes(node: unknown): unknown {
   return Object.fromEntries(kept.map(([keyword, value]) => [keyword, withoutKubernetes(value)]))
 }
 
-/**
- * Makes a field nullable. Users remove a default with `null`, and Helm normally drops both before validation. With
- * --reuse-values the default is already gone, so the `null` reaches the schema.
- */
+/** Users remove a default with `null`. Helm normally drops the key, but with --reuse-values the `null` is validated. */
 function makeNullable(schema: JsonSchema, defaults: unknown): JsonSchema {
   const { type, anyOf, enum: choices } = schema as { type?: string; anyOf?: object[]; enum?: unknown[] }
   return {

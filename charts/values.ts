@@ -1,5 +1,4 @@
-// The schema of the chart's values: the single source of values.yaml, values.schema.json and the paths that templates
-// may read. Unknown values are rejected rather than silently ignored.
+// The schema of the chart's values: the single source of values.yaml, values.schema.json and template value paths.
 import { z } from 'zod'
 import { HOST_PATH, ResourceRequirements } from '#crds/common/kubernetes.ts'
 import { CollectorSettings } from '#operator/pods/collector-settings.ts'

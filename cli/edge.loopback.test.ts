@@ -1,4 +1,4 @@
-// Runs the CLI entry file in its edge roles as a local campaign does: as the child of a process that may be killed.
+// Runs `tributary edge` as a local campaign does: as a child process whose parent may be killed.
 import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -32,7 +32,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true })
 })
 
-it('loads ONNX Runtime only to train, and exits during multithreaded training when its parent is killed', async () => {
+it('defers loading ONNX Runtime until training, then exits mid-training when its parent is killed', async () => {
   const campaign = await ScriptedCampaign.start({ type: 'Plain' }, undefined, undefined, 2)
   try {
     await writeFile(join(folder, 'rows.csv'), rowsAsCsv(40))

@@ -1,4 +1,3 @@
-// Error handling for CLI commands.
 import { getErrorMessage } from '#lib/errors.ts'
 
 /** Runs a command. On error, prints one line to stderr and sets exit status 1. */

@@ -1,6 +1,5 @@
 #!/usr/bin/env node
-// Entry point of the `tributary` CLI. Worker roles and the edge program (first argument `edge`) also start here, so
-// that one bundle contains them all.
+// CLI entry point. Worker roles and the edge program (`tributary edge`) also start here, to share one bundle.
 import { EDGE_ROLES } from '#edge-agent/roles.ts'
 import { runOwnRole } from '#lib/process/role.ts'
 import { HUB_ROLES } from '#hub/roles.ts'

@@ -33,7 +33,7 @@ const examples = globSync('examples/*/{manifests,sensors}/*.yaml', { cwd: ROOT }
 
 const now = '2026-01-02T03:04:05Z'
 
-describe('CRDs on an API server', () => {
+describe('the CRDs on an API server', () => {
   let server: ApiServer
   let kubectl: Kubectl
 
@@ -142,12 +142,12 @@ describe('CRDs on an API server', () => {
     ) as Manifest
   }
 
-  describe('enforce immutability of', () => {
-    it.each(INVALID_CHANGES)('$name', async (change) => {
+  describe('on update', () => {
+    it.each(INVALID_CHANGES)('reject a change to $name', async (change) => {
       expect(await captureRejection(patchSpec(change).then(String))).toContain(change.says)
     })
 
-    it.each(VALID_CHANGES)('everything except $name', async (change) => {
+    it.each(VALID_CHANGES)('accept a change to $name', async (change) => {
       expect((await patchSpec(change)).spec).toMatchObject(change.change)
     })
   })
@@ -161,14 +161,14 @@ describe('CRDs on an API server', () => {
     expect(profile.replace(/\s+/g, ' ')).toContain('Absolute path on every node of the profile')
   })
 
-  describe('make kubectl show', () => {
+  describe('kubectl output', () => {
     const status = async (kind: string, name: string, fields: unknown): Promise<string> => {
       const patch = JSON.stringify({ status: fields })
       await kubectl(['patch', kind, name, '--subresource=status', '--type=merge', `--patch=${patch}`])
       return kubectl(['get', kind, name])
     }
 
-    it('a FederatedRound in one line', async () => {
+    it('shows a FederatedRound in one line', async () => {
       await applyManifest(minimalRound({}, 'shown'))
       const line = await status('fr', 'shown', {
         phase: 'Training',
@@ -181,7 +181,7 @@ describe('CRDs on an API server', () => {
       expect(line).toMatch(/\nshown +Training +3\/20 +7\/10 +0\.942 +v4 +\S+\n$/)
     })
 
-    it('the controller and state of each of fifty zones', async () => {
+    it('shows the controller and state of each of fifty zones', async () => {
       await applyManifest(minimalRound({ hierarchy: { type: 'Zones' } }, 'fifty'))
       const tiers = Array.from({ length: 50 }, (_, k) => ({
         ...{
@@ -214,7 +214,7 @@ describe('CRDs on an API server', () => {
       expect(described.slice(from).findIndex((line) => line.startsWith('Zones Progress:'))).toBe(402)
     })
 
-    it('the reason for waiting with --output=wide', async () => {
+    it('shows why a campaign is waiting with --output=wide', async () => {
       await applyManifest(minimalRound({}, 'waiting'))
       const condition = {
         type: 'Progressing',
@@ -226,7 +226,7 @@ describe('CRDs on an API server', () => {
       expect(await kubectl(['get', 'fr', 'waiting', '--output=wide'])).toMatch(/REASON\n.*WaitingForNodes/s)
     })
 
-    it('an EdgeModel and a DeviceProfile in one line', async () => {
+    it('shows an EdgeModel and a DeviceProfile in one line each', async () => {
       await applyManifest(minimalModel({}, 'shown'))
       const line = await status('em', 'shown', {
         latestVersion: 'v4',
@@ -243,7 +243,7 @@ describe('CRDs on an API server', () => {
       expect(profile).toMatch(/^NAME +NODES +READY +DEVICES +AGE\nshown +4 +3 +12 +\S+\n$/)
     })
 
-    it('all three kinds under the tributary category', async () => {
+    it('lists all three kinds under the tributary category', async () => {
       const everything = await kubectl(['get', 'tributary', '--output=name'])
       for (const { plural, kind } of KINDS)
         expect([plural, everything]).toEqual([

@@ -145,9 +145,7 @@ function toStructural(node: unknown): unknown {
   return Object.fromEntries(kept.map(([key, value]) => toKubernetesKeyword(key, toStructural(value))))
 }
 
-/**
- * Maps `uniqueItems` and our `cel` keyword (training/choice.ts), used by schemas shared with plans, to x-kubernetes-*.
- */
+/** Maps `uniqueItems` and our `cel` keyword (see training/choice.ts) to their x-kubernetes-* forms. */
 function toKubernetesKeyword(key: string, value: unknown): [string, unknown] {
   if (key === 'uniqueItems') return ['x-kubernetes-list-type', 'set']
   return [key === 'cel' ? 'x-kubernetes-validations' : key, value]

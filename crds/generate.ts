@@ -1,5 +1,4 @@
-// Generates the CRD YAML of every kind and the tables in docs/reference/api.md. Run by `make generate`; definition.test.ts checks
-// that the committed YAML is up to date.
+// Generates the CRD YAML and the tables in docs/reference/api.md. Run by `make generate`.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { stringify } from 'yaml'

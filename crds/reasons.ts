@@ -1,11 +1,10 @@
-// Every condition reason, with the conditions that use it and its meaning. The reason tables in docs/reference/api.md are
-// generated from this list, and the operator cannot set any other reason.
+// Every condition reason that the operator may set. The tables in docs/reference/api.md are generated from it.
 
 import { MODEL_REASONS } from './edge-model/reasons.ts'
 import { PROFILE_REASONS } from './device-profile/reasons.ts'
 
 export interface Row {
-  /** Excludes `Ready`, which can have the reason of any other condition. */
+  /** The conditions that use this reason, except `Ready`, which can have the reason of any other. */
   readonly conditions: readonly string[]
   /** The meaning and the remedy. Absent for healthy states. */
   readonly meaning?: string
@@ -153,7 +152,6 @@ export const REASONS = {
 type Reasons = typeof REASONS
 export type Reason = { [Kind in keyof Reasons]: keyof Reasons[Kind] }[keyof Reasons]
 
-/** Whether the reason is valid for this FederatedRound condition. */
 export function isValidReason(condition: string, reason: Reason): boolean {
   const rows: Partial<Record<Reason, Row>> = REASONS.FederatedRound
   return rows[reason]?.conditions.includes(condition) ?? false

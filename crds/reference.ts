@@ -1,5 +1,4 @@
-// Generates the tables in docs/reference/api.md: every CRD field (type, limits, default, description) and every condition reason.
-// The text around the tables is maintained separately.
+// Generates the field and reason tables in docs/reference/api.md, leaving the text around them unchanged.
 import { openApiSchema, type Kind } from './definition.ts'
 import type { Row } from './reasons.ts'
 import type { Rule } from './common/rules.ts'
@@ -130,7 +129,7 @@ function formatLimits({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: 
   return `, ${least} ${formatNumber(minimum)}, ${exclusiveMaximum ? 'below' : 'at most'} ${formatNumber(maximum)}`
 }
 
-/** 1e9 instead of 1000000000. */
+/** Formats round millions in exponent notation: 1e9 instead of 1000000000. */
 function formatNumber(value: number): string {
   const isRound = Math.abs(value) >= 1e6 && value % 1e6 === 0
   return isRound ? value.toExponential().replace('+', '') : String(value)
@@ -143,7 +142,7 @@ function formatDefault({ default: value }: Field): string {
 
 /** Strips the default, which has its own column, and references to docs/reference/api.md itself. */
 function formatDescription({ description = '', default: value }: Field): string {
-  const text = description.replace(` Default: ${String(value)}.`, '').replace(/; docs\/api\.md [^.]*\./, '.')
+  const text = description.replace(` Default: ${String(value)}.`, '').replace(/; docs\/reference\/api\.md [^.]*\./, '.')
   return escapeCell(text).replaceAll('*', '\\*')
 }
 

@@ -1,5 +1,4 @@
-// Schema of TRIBUTARY_DATASET, a training pod's data set configuration. The location comes from the DeviceProfile, the
-// column selection from the EdgeModel.
+// Schema of TRIBUTARY_DATASET. The DeviceProfile supplies the location, the EdgeModel the column selection.
 import { isAbsolute, normalize, relative } from 'node:path'
 
 import { z } from 'zod'
@@ -46,7 +45,6 @@ export const DatasetConfiguration = z.strictObject({
       maximumGapSeconds: z.number().gt(0).optional(),
     })
     .optional(),
-  /** The timestamp column. */
   time: z
     .strictObject({
       column: ColumnName,
@@ -78,7 +76,7 @@ export const DatasetConfiguration = z.strictObject({
   collected: z.literal(true).optional(),
   /** For collected rows: the interval that each row covers, starting at its timestamp. */
   stepSeconds: z.int().min(1).optional(),
-  /** Delayed labels in a sibling file. A sample takes the first row of its group within `withinSeconds`. */
+  /** Delayed labels in a sibling file. A sample gets its group's first label within `withinSeconds`. */
   labelsFrom: z
     .strictObject({
       file: z.string().regex(/^[^/]+$/, 'expected the name of a file'),
@@ -98,7 +96,7 @@ export const DatasetConfiguration = z.strictObject({
 })
 export type DatasetConfiguration = z.infer<typeof DatasetConfiguration>
 
-/** @param json the value of TRIBUTARY_DATASET  @param dataFolder the directory that must contain the data */
+/** Parses the value of TRIBUTARY_DATASET. The data path must be inside `dataDir`. */
 export function readDatasetConfiguration(json: string, dataFolder: string): DatasetConfiguration {
   let value: unknown
   try {

@@ -247,14 +247,14 @@ describe('splitSamples', () => {
     const spans = Float64Array.from({ length: 20 }, (_, at) => Math.floor(at / 2) + (at % 2) * 3)
     const tail = { fraction: 0.2, kind: HoldoutSplit.TAIL, seed: 1, spans }
 
-    it('holds out the newest windows and drops those that span the border', () => {
+    it('holds out the newest windows and drops windows that straddle the split time', () => {
       const { training, heldOut, border } = splitSamples(createSamples(10), tail, 'rows.csv')
       expect([...training.y]).toEqual([0, 1, 2, 3, 4])
       expect([...heldOut.y]).toEqual([8, 9])
       expect(border).toBe(8)
     })
 
-    it('never moves an earlier border back in time', () => {
+    it('never moves the split time backward', () => {
       const { training, heldOut } = splitSamples(createSamples(10), { ...tail, border: 9 }, 'rows.csv')
       expect([training.count, [...heldOut.y]]).toEqual([6, [9]])
     })

@@ -22,7 +22,7 @@ export interface Dataset extends Table {
   readonly collected?: boolean | undefined
 }
 
-/** @param again the extent of an earlier read; reproduces its rows and ignores rows appended since */
+/** @param previous the extent of an earlier read to reproduce; rows appended since are ignored */
 export async function readDataset(
   configuration: DatasetConfiguration & Pick<TableOptions, 'onRows'>,
   again?: Extent,
@@ -47,7 +47,7 @@ export function toDataReport({ rowsRead, rows, skipped = {}, notes = [] }: Table
   return { rows: rowsRead, samples: rows, skipped, notes: [...notes] }
 }
 
-/** Sensor readings cannot be corrected, so samples with an invalid label are dropped, unless all samples have one. */
+/** Drops collected samples with invalid labels, which users cannot fix. Drops none if all are invalid. */
 export function dropInvalidLabels(data: Dataset, manifest: TrainingManifest): Dataset {
   const { collected, rows, labels, features, spans } = data
   if (!collected) return data

@@ -150,7 +150,7 @@ it('never quotes the contents of a malformed typed file', async () => {
   expect(rejected).toBeGreaterThan(150)
 })
 
-/** The keys of `rename` also contain the marker, but they come from a manifest. */
+/** False for notes that quote a `rename` key, which has the marker but comes from a manifest. */
 function isAboutFile(note: string): boolean {
   return !note.includes(`is read as "Zoë ${MARKER}"`) && !note.includes(`is read as "${MARKER}"`)
 }

@@ -35,7 +35,7 @@ const NO_ROWS: Rows = {
   lastRow: 0,
 }
 
-/** @param path the samples file @param settings apply to both files @param read the table reader */
+/** `path` is the samples file. `settings` apply to both files. */
 export async function readDelayedLabels(
   { file, withinSeconds, otherwise }: LabelsFrom,
   path: string,

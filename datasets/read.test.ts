@@ -199,7 +199,7 @@ describe('readTable', () => {
     expect([...(await read('a;b;y\n1,250;0,5;0\n')).features]).toEqual([1.25, 0.5])
   })
 
-  it('reports all problems and their counts in one error', async () => {
+  it('reports all problems in one error, with their counts', async () => {
     const rows = ['1,2,3', ',2,3', '1,2,x', '1,2', ',2,3', '1,"2,3', '2026-03-02,2,3', '1,2 °C,3', 'U,V,W']
     expect((await readError(['a,b,y', ...rows, ''].join('\n'))).message).toBe(
       `data set ${join(folder, 'rows.csv')}: line 3, column 1 is empty (and 1 more line like it); ` +
@@ -235,7 +235,7 @@ describe('readTable', () => {
     { name: 'a number beyond float32', cell: '1e39', want: 'is not a number' },
     { name: 'a hexadecimal number', cell: '0x10', want: 'is not a number' },
     { name: 'two numbers', cell: '1 2', want: 'is not a plain number' },
-  ])('rejects a cell containing $name and reports its location and a remedy', async ({ cell, want }) => {
+  ])('rejects a cell containing $name, with its location and a remedy', async ({ cell, want }) => {
     const error = await readError(`speed,y\n1,2\n${cell},4\n`)
     expect(error.reason).toBe('DatasetUnreadable')
     expect(error.message).toContain(want)

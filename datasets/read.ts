@@ -15,7 +15,7 @@ import { type SampleRows, type SampleSettings, buildSamples } from './windows/sa
 import { readSeries } from './windows/series.ts'
 import { DataSource, type SourceSettings } from './windows/data-source.ts'
 
-/** The last row numbers that a read saw. */
+/** The last row numbers seen by a read. */
 export interface LastRows {
   readonly rows: number
   /** Last row of the delayed-labels file. */
@@ -29,7 +29,7 @@ export interface TableOptions
     Limits {
   /** The file with the label columns, if it is a separate one. */
   readonly labelsFrom?: LabelsFrom | undefined
-  /** The `ends` of an earlier read. Reproduces its rows and ignores rows appended since. */
+  /** The `ends` of an earlier read to reproduce. Rows appended since are ignored. */
   readonly ends?: LastRows | undefined
   /** Called with the rows before they become samples. */
   readonly onRows?: ((rows: Rows) => void) | undefined

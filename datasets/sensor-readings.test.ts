@@ -89,7 +89,7 @@ describe('sensor readings', () => {
     expect((await read({ window })).features).toEqual([10, 20, 40, 50])
   })
 
-  it('does not take a label from across a missing step', async () => {
+  it('does not take a forecast label from beyond a gap in the readings', async () => {
     storeRows('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 1], [9, 'a', 30, 2])
     expect(await read({ ahead: 1, stepSeconds: 3600 })).toMatchObject({ features: [10], labels: [1] })
   })
@@ -102,7 +102,7 @@ describe('sensor readings', () => {
     expect([...spans]).toEqual([HOUR, HOUR, 3 * HOUR, 3 * HOUR])
   })
 
-  it('drops rows with an undeclared class and fails only if no label is valid', async () => {
+  it('drops rows with an undeclared class, and fails if no row is left', async () => {
     storeRows('presses', ['heat', 'fault'], [1, 'a', 10, 0], [2, 'a', 20, 7], [3, 'a', 30, 1])
     expect((await read({ labelClasses: ['0', '1'] })).labels).toEqual([0, 1])
     expect(await readError({ labelClasses: ['good', 'bad'] })).toContain(

@@ -12,7 +12,7 @@ export interface Split {
   readonly seed: number
   /** Start and end time of each sample. Absent if samples are plain rows in file order. */
   readonly spans?: Float64Array | undefined
-  /** The previous split time. It never moves back, so samples that were trained on are not held out later. */
+  /** The previous split time. The split never moves backward, so trained samples are never held out later. */
   readonly border?: number | undefined
 }
 
@@ -26,7 +26,6 @@ export interface SplitSamples {
 
 const HOLDOUT_STREAM = 0x686f6c64
 
-/** At least 1 if the fraction is above 0. */
 export function countHeldOut(count: number, fraction: number): number {
   return fraction > 0 ? Math.max(1, Math.floor(count * fraction)) : 0
 }

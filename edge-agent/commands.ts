@@ -175,7 +175,7 @@ function addCollectCommand(edge: Command, { collect }: Actions): void {
     .action(collect)
 }
 
-/** Users run these next to `serve`, so they must not write the pod's termination log. */
+/** Users run these commands in the pod that runs `serve`, so they must not write its termination log. */
 function addOverrideCommands(edge: Command, { override }: Actions): void {
   const descriptions: Record<OverrideCommand, string> = {
     hold: 'keep the loaded version of a model on this node, overriding the hub',

@@ -1,5 +1,4 @@
-// Reads each command's settings from environment variables. All missing or invalid variables are reported together,
-// each with its expected format.
+// Reads each command's settings from environment variables, and reports all invalid or missing ones together.
 import { type KeyObject, X509Certificate, createPublicKey } from 'node:crypto'
 import { isIP } from 'node:net'
 
@@ -149,7 +148,6 @@ export function readProxy(hub: { host: string; port: number }, environment: Envi
 
 const PUBLIC_KEY = /-----BEGIN PUBLIC KEY-----[^-]+-----END PUBLIC KEY-----/g
 
-/** Parses the Ed25519 public keys in a PEM string. */
 export function readPublicKeys(pem: string): KeyObject[] {
   const keys = (pem.match(PUBLIC_KEY) ?? []).map(readKey)
   const good = keys.filter((key) => key?.asymmetricKeyType === 'ed25519') as KeyObject[]

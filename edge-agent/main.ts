@@ -1,6 +1,5 @@
-// Entry point of the edge program and of its worker threads and child processes. Injects the environment, clock and
-// random source. Modules load lazily, so a pod that is waiting for its round holds neither ONNX Runtime nor the model
-// server in memory.
+// Entry point of the edge program, its worker threads and its child processes. Modules load lazily, so a pod that is
+// waiting for its round keeps neither ONNX Runtime nor the model server in memory.
 import { runOwnRole } from '#lib/process/role.ts'
 
 import { EDGE_ROLES } from './roles.ts'

@@ -40,7 +40,6 @@ import {
 import type { TrainOptions } from './trainer/trainer.ts'
 import { SettingsError } from './settings-error.ts'
 
-/** Process-level dependencies that the entry file injects. */
 export interface Dependencies {
   /** The entry file. Worker threads and child processes start from it and run one of EDGE_ROLES. */
   readonly entry: URL
@@ -235,7 +234,6 @@ async function collect(flags: CollectFlags, context: Context): Promise<never> {
   return await withExclusiveDir(readingsFolder, { log, signal, now }, async () => await runCollector(options))
 }
 
-/** Applies a local override and prints the resulting state or the error. */
 async function runOverrideCommand(
   [command, path, { stateFolder }]: Parameters<Actions['override']>,
   { now }: Dependencies,

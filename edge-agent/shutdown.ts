@@ -84,7 +84,7 @@ function checkTerminationLog(path: string): void {
   }
 }
 
-/** The message leaves the node. That is safe because this thread never reads the data set. */
+/** The message leaves the node, but cannot contain user data: this thread never reads the data set. */
 function writeTerminationMessage(error: unknown, path: string): void {
   try {
     writeFileSync(path, describeDataFreeError(error).slice(0, MAX_MESSAGE_LENGTH), { flag: 'r+' })

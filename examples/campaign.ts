@@ -70,7 +70,7 @@ export async function runBaselines(
   return results
 }
 
-/** Joins the rows that the nodes train on. A device must hold out at least one row, so the last row is repeated. */
+/** Concatenates the nodes' training rows. Repeats the last row, because a device must hold out at least one row. */
 function poolTrainingRows(tables: readonly Table[], spec: FederatedRoundSpec) {
   const split = { ...getHoldout(spec), seed: spec.training.seed }
   const parts = tables.map(

@@ -7,7 +7,7 @@ const SERIES = [
   { name: 'edge-1 alone', values: [0.5, 0.6] },
 ]
 
-describe('table', () => {
+describe('formatTable', () => {
   it('prints one line per round and leaves missing values blank', () => {
     expect(table(SERIES).split('\n')).toEqual([
       'round  federated  edge-1 alone',
@@ -18,7 +18,7 @@ describe('table', () => {
   })
 })
 
-describe('plot', () => {
+describe('renderPlot', () => {
   it('puts the lowest value at the bottom, the highest at the top, and the first series in front', () => {
     expect(plot(SERIES, { height: 3, width: 5 }).split('\n')).toEqual([
       '100.0 % ┤    ●',

@@ -6,18 +6,17 @@ export interface Series {
 }
 
 export interface PlotOptions {
-  /** Height of the plot area, in lines. */
+  /** In lines. */
   readonly height?: number
-  /** Width of the plot area, in characters. */
+  /** In characters. */
   readonly width?: number
-  /** Formats a value. */
   readonly format?: (value: number) => string
 }
 
 const MARKS = ['●', '○', '+', 'x', '*', '▲', '■', '◆'] as const
 const COLUMN_GAP = 2
 
-/** A column for each series, a line for each round. */
+/** Formats a table with one column per series and one line per round. */
 export function table(series: readonly Series[], format: (value: number) => string = percent): string {
   const rounds = Math.max(0, ...series.map(({ values }) => values.length))
   const cells = [['round', ...series.map(({ name }) => name)]]
@@ -27,7 +26,6 @@ export function table(series: readonly Series[], format: (value: number) => stri
   return alignRight(cells)
 }
 
-/** Right-aligns each column to the width of its widest cell. */
 export function alignRight(cells: readonly (readonly string[])[]): string {
   const widths = (cells[0] ?? []).map((_, column) =>
     Math.max(...cells.map((line) => line[column]?.length ?? 0)),

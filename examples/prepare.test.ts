@@ -1,7 +1,4 @@
-/*
- * Tests the guarantees of each example's `prepare`: output is deterministic, every sample is in exactly one file, and
- * no test sample is on a node.
- */
+/* Tests that each example's `prepare` is deterministic and writes every sample to exactly one node or the test set. */
 import { createHash } from 'node:crypto'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,7 +15,7 @@ import { prepare as prepareTraffic } from './traffic/samples.ts'
 const ROWS_PER_DAY = 80 * 35
 const NODES = ['edge-a', 'edge-b', 'edge-c', 'edge-d']
 
-/** Allows for a machine that is busy with other tests; on an idle machine this takes a second. */
+/** Generous, for a machine busy with other tests. `prepare` takes about a second on an idle machine. */
 const TIMEOUT_MS = 60_000
 
 let folder: string

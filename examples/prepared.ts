@@ -1,7 +1,4 @@
-/*
- * Shared code for the examples' `prepare` functions, which write one directory of samples per node and a held-out test
- * set. The same request always produces the same bytes.
- */
+/* Helpers for the examples' `prepare` functions, which deterministically write per-node samples and a test set. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -9,7 +6,6 @@ import { gunzipSync } from 'node:zlib'
 import type { Random } from '#training/random.ts'
 
 export interface PrepareRequest {
-  /** Names of the edge nodes; each gets a directory. */
   readonly nodes: readonly string[]
   readonly outDir: string
   /** Selects the test set and, for digits, the split across nodes. */
@@ -33,12 +29,10 @@ export function getExampleDir(name: string): string {
   return join(existsSync(below) ? below : here, name)
 }
 
-/** Name of the data file in a node's directory. */
 export const SAMPLES_FILE = 'samples.csv'
 
 const MAXIMUM_BYTES = 64 * 1024 * 1024
 
-/** Reads the lines of a plain or gzipped text file, skipping the header line if there is one. */
 export function readLines(path: string, header: 'with header' | 'no header'): string[] {
   const bytes = readFileSync(path)
   const text = path.endsWith('.gz') ? gunzipSync(bytes, { maxOutputLength: MAXIMUM_BYTES }) : bytes
@@ -63,7 +57,6 @@ export function writePrepared(
   return { nodes: new Map(nodes), test: write(join(request.outDir, 'test.csv'), rows.test) }
 }
 
-/** Returns a shuffled copy. */
 export function toShuffled<T>(items: readonly T[], random: Random): T[] {
   const order = Uint32Array.from(items.keys())
   random.shuffle(order)

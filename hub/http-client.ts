@@ -47,7 +47,7 @@ const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 /** A server may need this long to process a large upload before it responds. */
 const PACE = { windowMs: 5 * 60_000, minimumBytes: 1 }
 
-/** @param resolve DNS lookup for the server's name; unused when a proxy is configured */
+/** `resolve` looks up the server's host name. It is not used when a proxy is configured. */
 export function createFetch(environment: Environment, resolve = denyLinkLocal(lookup)): Fetch {
   return async (url, { signal }) => {
     const outgoing = openRequest(environment, url, { signal }, resolve)

@@ -82,7 +82,7 @@ describe('campaign', () => {
     stream.cancel()
   })
 
-  it('notifies pods when it finishes, with the reason', async () => {
+  it('tells its pods the reason when it finishes', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
     const a = scenario.participant('a')
@@ -161,7 +161,7 @@ describe('campaign', () => {
     expect((await scenario.blob(done.current?.parametersDigest ?? '')).body).toEqual(floats(3, 3, 3, 3))
   })
 
-  it('accepts an update between two attempts and counts it in the next attempt', async () => {
+  it('accepts an update that arrives between two attempts and counts it in the second', async () => {
     await scenario.modelReady()
     await scenario.applyCampaign()
     const [a, b] = [scenario.participant('a'), scenario.participant('b')]
@@ -347,7 +347,7 @@ describe('campaign', () => {
     await call(remove, { uid: CAMPAIGN }, operatorToken)
   })
 
-  it('notifies the operator only when it changes', async () => {
+  it('triggers an operator notification only when its state changes', async () => {
     const changes: Change[] = []
     const watch = scenario.clients.control.watch({}, bearer(operatorToken))
     watch.on('data', (change: Change) => changes.push(change))

@@ -7,9 +7,7 @@ const MIB = 1024 * 1024
 const HUB_BYTES = 192 * MIB
 /** Measured cost of one idle agent or training pod: TLS, HTTP/2 and the hub's state for its node. */
 const CONNECTION_BYTES = 112 * 1024
-/**
- * The job limit changes in steps of this size, so that a few nodes more or fewer do not trigger a retry of failed jobs.
- */
+/** The job limit moves in steps of this size, so that small fleet changes do not make failed jobs retry. */
 const STEP_BYTES = 64 * MIB
 
 export class HubMemory {
@@ -20,7 +18,6 @@ export class HubMemory {
     this.#limitBytes = limitBytes
   }
 
-  /** @param nodes returns the expected number of connections */
   setExpected(nodes: () => number): void {
     this.#nodes = nodes
   }

@@ -21,7 +21,7 @@ export interface HubOptions {
   readonly instance: string
   /** Root directory of all persistent state, on the hub's volume. */
   readonly directory: string
-  /** PEM. */
+  /** PEM-encoded. */
   readonly tls: { readonly key: string; readonly certificate: string }
   /** Ed25519 private key that signs published versions. */
   readonly signingKey: KeyObject
@@ -49,11 +49,11 @@ export interface HubOptions {
   readonly healthPort: number
   /** Address to listen on; all by default. */
   readonly host?: string
-  /** Keepalive ping interval, and also the ping timeout after which the connection is closed. Default 14 s. */
+  /** Keepalive ping interval and ping timeout. Default 14 s. */
   readonly keepaliveMs?: number
   /** Idle timeout of uploads and downloads. Default 30 s. */
   readonly idleMs?: number
-  /** How long nodes keep a model that has no EdgeModel, if the hub saw no deletion. Default 1 h. */
+  /** How long nodes keep serving a model whose EdgeModel vanished without a recorded deletion. Default 1 h. */
   readonly orphanGraceMs?: number
 }
 

@@ -1,4 +1,3 @@
-// Roles of the child processes that the hub starts.
 import type { Roles } from '#lib/process/role.ts'
 
 export const HUB_ROLES: Roles = { compiler: async () => import('./compiler/worker.ts') }

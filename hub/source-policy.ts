@@ -1,5 +1,5 @@
-// Decides which https addresses the hub may fetch a model from. Any user who can create an EdgeModel chooses the address,
-// and link-local addresses reach the metadata services of cloud providers. Nothing here opens a connection.
+// Decides which HTTPS URLs the hub may fetch a model from. Anyone who can create an EdgeModel chooses the URL, and
+// link-local addresses reach cloud metadata services. Opens no connections.
 import { BlockList, isIP, type LookupFunction } from 'node:net'
 
 /** `*`, or https://host[:port][/path], where the host may start with `*.`. */
@@ -27,7 +27,7 @@ function isLinkLocal(host: string): boolean {
   return family !== 0 && LINK_LOCAL.check(address, family === 4 ? 'ipv4' : 'ipv6')
 }
 
-/** Throws SourceDeniedError. Host names are checked again when they are resolved: `denyLinkLocal`. */
+/** Throws SourceDeniedError. `denyLinkLocal` checks host names again when they are resolved. */
 export function assertSourceAllowed(url: URL, allowed: readonly string[]): void {
   // The URL parser has already normalized forms such as 0xa9fe0001.
   if (isLinkLocal(url.hostname))

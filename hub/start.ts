@@ -34,7 +34,6 @@ export interface HubProcess {
   log: Pino
   /** Entry module of the compiler's child processes. */
   compilerEntry: URL
-  /** Downloads models from HTTPS servers. */
   fetch: Fetch
   /** Sends requests to the registries and buckets that versions are exported to. */
   send: Send

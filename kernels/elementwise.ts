@@ -17,10 +17,7 @@ export interface ElementwiseProgram {
   /** Number of intermediate results that are live at the same time. */
   readonly registers: number
   readonly scalars: number
-  /**
-   * Four words per instruction. Non-negative operands index the vectors, then the registers. Scalar i is encoded as -1
-   * - i and cannot be a result. Unary operations repeat their operand.
-   */
+  /** Operands index the vectors, then the registers; scalar i is -1 - i. Unary operations repeat their operand. */
   readonly code: Int32Array
 }
 

@@ -44,10 +44,7 @@ export interface Kernels {
     vectors: readonly Float32Array[],
     threads: number,
   ): void
-  /**
-   * `out[i] = base[i] + sums[i] / divisor`, the quotient and the sum rounded to float64, then the sum to float32. `base` and `sums`
-   * are at least as long as `out`.
-   */
+  /** `out[i] = base[i] + sums[i] / divisor` in float64, rounded to float32. Inputs are at least as long as `out`. */
   addMean(out: Float32Array, base: Float32Array, mean: WeightedMean): void
   /**
    * Like `accumulate`, but reads float32 values from open files, starting at byte `offset`, in native code. `buffer` is
@@ -65,10 +62,7 @@ export interface Kernels {
    * invalid or a value is not finite. Do not touch the arrays until the promise settles.
    */
   decodeValues?(into: Float32Array, update: CodedUpdate, blocks: CodedBlocks): Promise<boolean>
-  /**
-   * Like `decodeValues`, but for one block of integers that share a magnitude class. `bytes` must have SPARE_BYTES of
-   * padding after the block.
-   */
+  /** Like `decodeValues`, for one block of integers of one magnitude class. `bytes` needs SPARE_BYTES of padding. */
   decodeIntegers?(
     into: Int32Array,
     frequencies: Uint16Array,
@@ -106,7 +100,6 @@ export interface CodedBlocks {
 /** Padding after a block that kernels may over-read. Its content is irrelevant. */
 export const SPARE_BYTES = 512
 
-/** A mean, represented as sums and a common divisor. */
 export interface WeightedMean {
   readonly sums: Float64Array
   readonly divisor: number

@@ -1,5 +1,4 @@
-// Loads the native kernels (native/) if they are available on this machine, and otherwise falls back to the
-// bit-identical TypeScript kernels in reference-kernels.ts.
+// Loads the native kernels, or falls back to the bit-identical TypeScript kernels in reference-kernels.ts.
 import { createRequire } from 'node:module'
 import type { Kernels } from './kernels.ts'
 import { referenceKernels } from './reference-kernels.ts'

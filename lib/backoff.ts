@@ -1,5 +1,4 @@
-// Capped exponential backoff with jitter, so that clients that lost the same link do not reconnect in lockstep. The
-// caller supplies the randomness.
+// Capped exponential backoff with jitter, so that clients that lost the same link do not reconnect in lockstep.
 import { sleep } from './sleep.ts'
 
 export interface BackoffOptions {
@@ -18,11 +17,7 @@ export const RECONNECT_BACKOFF: BackoffOptions = {
 
 type Steps = Pick<BackoffOptions, 'initialMs' | 'maximumMs'>
 
-/**
- * Returns a delay between 50% and 100% of a step that doubles up to the maximum.
- * @param failures consecutive failures before this one
- * @param random uniform in [0, 1)
- */
+/** Returns 50-100% of a step that doubles with each earlier failure. `random` is uniform in [0, 1). */
 export function backoffMs({ initialMs, maximumMs }: Steps, failures: number, random: number): number {
   const step = Math.min(initialMs * 2 ** Math.min(failures, 30), maximumMs)
   return Math.ceil(step * (0.5 + random / 2))

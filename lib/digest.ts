@@ -23,7 +23,6 @@ export function computeDigest(bytes: Uint8Array): string {
   return `sha256:${createHash('sha256').update(bytes).digest('hex')}`
 }
 
-/** Computes a digest incrementally. */
 export class RunningDigest {
   readonly #hash = createHash('sha256')
   #size = 0

@@ -1,10 +1,5 @@
-// Processes items with bounded concurrency.
 
-/**
- * Returns whether every item was started.
- * @param work must handle its own errors
- * @param shouldStop once it returns true, no more items are started
- */
+/** Returns false if `shouldStop` kept any item from starting. `work` must handle its own errors. */
 export async function forEachConcurrent<Item>(
   items: readonly Item[],
   work: (item: Item) => Promise<void>,

@@ -1,6 +1,5 @@
 // Memoization by object identity. Keys must be immutable; a result is cached until its key is garbage-collected.
 
-/** Calls `compute` at most once per key. */
 export function memoize<Key extends object, Result>(compute: (key: Key) => Result): (key: Key) => Result {
   const cache = new WeakMap<Key, { readonly result: Result }>()
   return (key) => {

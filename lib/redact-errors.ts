@@ -35,10 +35,7 @@ function formatLocation({ message, stack = '' }: Error): string {
 const OPERATOR = /^[^']*\bnode\. Name:'[^']*'/
 const NUMBER = /[+-]?\d[\d.]*(?:[eE][+-]?\d+)?/g
 
-/**
- * For errors from running a graph, which may quote sample values: replaces every number, except those in the operator's
- * name, which comes from the model.
- */
+/** ONNX Runtime errors may quote sample values, so this masks all numbers outside the operator's name. */
 export function redactGraphError(error: unknown): string {
   const text = getErrorMessage(error)
   const operator = OPERATOR.exec(text)?.[0] ?? ''

@@ -1,4 +1,4 @@
-// Environment variables common to the operator and the hub. Errors name the variable, its value and what was expected.
+// Environment variables common to the operator and the hub, and their parser.
 import { z } from 'zod'
 
 const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error'] as const

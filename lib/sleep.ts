@@ -1,4 +1,3 @@
-// Abortable waits.
 import { type WallClock, wakeAfter } from './clock.ts'
 
 /** Resolves after the delay, or early if the signal aborts. Never rejects, so the caller must check the signal. */

@@ -1,4 +1,3 @@
-// Canonical JSON for digests and comparisons.
 
 /** Sorts object keys and omits undefined fields, so that equal values give equal text. */
 export function toSortedJson(value: unknown): string {

@@ -29,7 +29,6 @@ import { ObjectStore } from './kube/store.ts'
 export interface ControlPlaneOptions {
   /** Directory that stands in for the hub's volume. */
   readonly directory: string
-  /** Entry module of the compiler's child processes. */
   readonly compilerEntry: URL
   readonly onCompilerWarning?: ((warning: string) => void) | undefined
   readonly fetch: Fetch

@@ -7,7 +7,6 @@ import type { FileDataset } from '#crds/device-profile/readings.ts'
 
 type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files'>
 
-/** Finds the file or directory in the device's data directory that corresponds to the hostPath. */
 function findLocalPath(folder: string, { hostPath, files }: DatasetLocation): string | undefined {
   const parts = hostPath.split('/').filter((part) => part !== '')
   const candidates = parts.map((_, index) => join(folder, ...parts.slice(index)))

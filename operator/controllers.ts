@@ -103,7 +103,7 @@ export async function startControllers(
     orphans: orphans.queue,
   }
   const unsubscribe = wakeOnChanges(caches, queues)
-  // Aborted before leadership ends: the lease is released only after all work has stopped.
+  // Aborts before leadership ends, because the lease is released only after all work has stopped.
   const stopping = new AbortController()
   const watching = options.hub.watch(
     wakeOnHubChanges(caches, queues),

@@ -1,5 +1,4 @@
-// Entry point of the cloud image, with the commands `operator` and `hub`. It injects the environment, clock and
-// randomness, and is the only file here that exits the process.
+// Entry point of the cloud image (`operator` and `hub`). Injects the environment, clock and randomness.
 import { Command } from 'commander'
 import { pino } from 'pino'
 import { collectDefaultMetrics, Registry } from 'prom-client'

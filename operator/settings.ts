@@ -8,7 +8,7 @@ const address = z
   .string()
   .regex(/^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):\d{1,5}$/, 'expected host:port, such as 192.0.2.10:30843')
 
-/** Values from an older chart lack this setting and yield `null`, which is treated as `{}`. */
+/** An older chart renders this setting as `null`, which is treated as `{}`. */
 function parseJson(text: string, context: z.RefinementCtx): unknown {
   try {
     return (JSON.parse(text) as unknown) ?? {}
@@ -38,9 +38,9 @@ const OperatorSettings = z.object({
     .default('/var/lib/tributary-campaigns'),
   /** Port on which the agents listen on their nodes. */
   TRIBUTARY_AGENT_PORT: port.default(8000),
-  /** Set if the agents use TLS. Contains their tls.crt and ca.crt, for collectors. */
+  /** Set if the agents use TLS. The directory with their tls.crt and ca.crt, which collectors need. */
   TRIBUTARY_AGENT_TLS_FOLDER: z.string().min(1).optional(),
-  /** Set if the agents require tokens. Contains the token file `inference`, for collectors. */
+  /** Set if the agents require tokens. The directory with the token file `inference`, for collectors. */
   TRIBUTARY_AGENT_TOKENS_FOLDER: z.string().min(1).optional(),
   /** The chart's `collector` values, as JSON. */
   TRIBUTARY_COLLECTOR: z.string().default('{}').transform(parseJson).pipe(CollectorSettings),

@@ -1,5 +1,5 @@
-// Simulates baselines: a campaign's rounds, epochs, loss and optimizer on other samples. Every baseline trains on the
-// CPU with plain FedAvg, a constant learning rate and equal class weights, on instant devices that are always online.
+// Simulates baselines, which reuse a campaign's rounds, epochs, loss and optimizer on other samples. They train on the
+// CPU with plain FedAvg, a constant learning rate and equal class weights, and have no delays or outages.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -47,7 +47,7 @@ export interface BaselineInput {
 }
 
 const NAME = 'baseline'
-/** Each thread holds a copy of all tables. */
+/** Limits memory use: each thread has its own copy of all tables. */
 const MAX_THREADS = 4
 const INSTANT = { secondsPerStep: 0, bytesPerSecond: Infinity, rows: 0, absences: () => NO_OUTAGE }
 

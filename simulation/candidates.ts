@@ -1,5 +1,4 @@
-// Uses the operator's selection logic to find a campaign's eligible devices, their data paths and their bandwidth
-// limits.
+// Uses the operator's selection logic to find a campaign's eligible devices, data paths and bandwidth limits.
 import type { FederatedRoundSpec, FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { CampaignFolder, Manifest } from '#local/folder/campaign-folder.ts'
 import { getCampaignModel } from '#local/folder/campaign-model.ts'

@@ -13,7 +13,7 @@ import {
 const EVALUATION_BATCH = 200
 
 export async function compileCampaign(spec: FederatedRoundSpec, model: Uint8Array): Promise<CompiledModel> {
-  // Baselines have no global model for a strategy's loss term to pull toward, and no survey to count classes.
+  // Drop two settings: baselines need no strategy loss term (no global model) and no class weights (no survey).
   const {
     objective: _ofStrategy,
     classWeights: _ofSurvey,

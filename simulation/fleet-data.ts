@@ -1,5 +1,4 @@
-// Builds a fleet's devices and their data. Campaigns that use the same data set get the same devices with the same
-// rows.
+// Builds a fleet's devices and their data. Campaigns on the same data set get the same devices and rows.
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { TrainingFailure } from '#federation/wire/training-failures.ts'
@@ -22,7 +21,7 @@ import {
   type DeviceData,
 } from './fleet/tables.ts'
 
-/** The test set is evaluated after every round, and more rows would add little precision. */
+/** Capped because the test set is evaluated after every round, and more rows would add little precision. */
 const MAX_TEST_ROWS = 5000
 const SPLIT_STREAM = 0x73_70_6c_69
 
@@ -36,7 +35,7 @@ export async function listVirtualDevices(folder: string, fleet: Fleet): Promise<
   return Array.from({ length: devices }, (_, index) => `device-${String(index + 1).padStart(digits, '0')}`)
 }
 
-/** The manifests define how to read the file but need a device to resolve, so a placeholder device is used first. */
+/** Reading the file needs the data set configuration, which is resolved per device, so use a placeholder device. */
 async function readDeviceNames(folder: string, path: string, column: string): Promise<string[]> {
   const placeholder = await choosePlaceholderName(folder)
   const campaign = await readCampaignFolder(folder, { virtual: [placeholder] })
@@ -69,7 +68,6 @@ async function choosePlaceholderName(folder: string): Promise<string> {
 
 type Candidates = ReadonlyMap<string, Candidate>
 
-/** Loads each device's share of a campaign's data set. */
 export async function loadDeviceData(
   prepared: SimulationInput,
   candidates: Candidates,
@@ -123,7 +121,6 @@ async function rethrowAsFleetError<Result>(reading: Promise<Result>): Promise<Re
   }
 }
 
-/** Reads the folder's test set, if it has one. */
 export async function loadTestSet(
   { folder }: SimulationInput,
   candidates: Candidates,
@@ -136,10 +133,7 @@ export async function loadTestSet(
   return { table, rows: Uint32Array.from({ length: Math.min(MAX_TEST_ROWS, table.rows) }, (_, row) => row) }
 }
 
-/**
- * Returns the devices that have data, sorted by name. A device's speed and outages do not depend on which others
- * participate.
- */
+/** Returns the devices that have data, sorted by name. Speeds and outages do not depend on who else participates. */
 export function buildDevices(
   { fleet, campaign }: SimulationInput,
   candidates: Candidates,

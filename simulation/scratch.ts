@@ -1,12 +1,11 @@
-// Chooses the scratch directory for the hub's volume and the devices' disks. Writes are fsynced as on a cluster, so a
-// RAM disk is preferred.
+// Chooses the scratch directory for hub and device files. Prefers a RAM disk, because every write is fsynced.
 import { existsSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
 
 const RAM_DISK = '/dev/shm'
-/** Larger simulations use the disk. */
+/** Simulations that need more space than this use the regular disk. */
 const MAX_RAM_DISK_BYTES = 128 * 1024 * 1024
 /** Number of model-sized files that the hub keeps at once: merged parameters and strategy state. */
 const HUB_MODEL_COPIES = 40

@@ -21,7 +21,7 @@ import type { DeviceData } from './fleet/tables.ts'
 
 export interface SimulationOptions {
   readonly pool: TrainerPoolOptions
-  /** @param folder directory for the compiler's output */
+  /** `folder` receives the compiler's output. */
   readonly startCompiler: (folder: string) => ModelCompiler
   readonly log: Logger
   readonly onRound: (campaign: string, round: FinishedRound) => void
@@ -78,7 +78,7 @@ interface LoadedPool {
   readonly pool: TrainerPool
 }
 
-/** Reuses the trainer pool, whose threads hold the data, for consecutive campaigns on the same data set. */
+/** Reuses the trainer pool and its loaded data for consecutive campaigns on the same data set. */
 class TrainerPoolCache {
   readonly #prepared: SimulationInput
   readonly #options: SimulationOptions

@@ -36,10 +36,7 @@ type Input<T extends Table, Common> = {
   [Type in TypeIn<T>]: z.input<Fields<T, Type, Common>>
 }[TypeIn<T>]
 
-/**
- * Builds the schema used in configurations and plans, where the parameters are siblings of `type`.
- * @param common parameters shared by all types
- */
+/** Builds the plan schema, with each type's parameters and the `common` parameters as siblings of `type`. */
 export function choiceSchema<T extends Table, Common = unknown>(
   table: T,
   common?: Common & Shape,

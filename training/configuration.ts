@@ -36,7 +36,6 @@ interface LossRow extends Row {
 export const Loss = choiceSchema(LOSSES)
 export type Loss = z.infer<typeof Loss>
 
-/** Returns undefined for regression losses. */
 export const getLossActivation = ({ type }: Pick<Loss, 'type'>): LossRow['activation'] =>
   (LOSSES[type] as LossRow).activation
 
@@ -152,12 +151,11 @@ export type Personalization = z.infer<typeof Personalization>
 export const Device = z.enum(['CPU', 'GPU', 'Auto'])
 export type Device = z.infer<typeof Device>
 
-/** Thread count for one training run. */
 export const Threads = z.int().min(1).max(64)
 
 /**
- * Where the optimizer step runs. Graph: in the training graph, which outputs new parameters. Host: in the runtime
- * (host-step.ts), from the gradients that the graph outputs. Host makes a single memory pass but needs a call per step.
+ * Where the optimizer step runs: in the training graph, or in the runtime (host-step.ts) from the graph's gradients.
+ * Host makes a single memory pass but needs one call per step.
  */
 export const Update = z.enum(['Graph', 'Host'])
 
@@ -190,7 +188,6 @@ export const Privacy = z.strictObject({
 })
 export type Privacy = z.infer<typeof Privacy>
 
-/** The loss weight of each class. */
 export const ClassWeights = z.array(z.number().positive()).min(2).max(1024)
 
 const patterns = z.array(z.string().min(1).max(256)).min(1).max(256).meta({ 'x-kubernetes-list-type': 'set' })
@@ -248,10 +245,7 @@ const fields = z.strictObject({
   update: Update.optional(),
   /** Maximum CPU threads for training. The compiler decides how to split the work. */
   threads: Threads.default(1),
-  /**
-   * Memory budget for training, excluding the samples, the process and the runtime's code. The compiler picks a plan
-   * whose estimate fits (memory-plan.ts) or rejects the model.
-   */
+  /** Memory budget, excluding samples, process and runtime code. A model is rejected if no memory plan fits. */
   memoryLimitBytes: z.int().min(1).optional(),
   /** The model output to train. Optional if the model has only one. */
   output: z.string().min(1).max(512).optional(),

@@ -1,7 +1,6 @@
 /*
- * Errors thrown by training/. ModelError means that the model file or the configuration is invalid. Its message names
- * the field or operator, the value and the remedy, and can be shown to the user as is. TrainingDiverged means that
- * training failed numerically on valid input.
+ * ModelError: the model file or configuration is invalid; the message gives field, value and remedy for the user.
+ * TrainingDiverged: training failed numerically on valid input.
  */
 
 export class ModelError extends Error {

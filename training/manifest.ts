@@ -33,10 +33,7 @@ export const Parameter = z.strictObject({
   output: name,
   /** The initializer in the user's model that stores this parameter. */
   initializer: name,
-  /**
-   * Set if the exporter deduplicated equal initializers and the compiler split them again. Lists the uses (node index
-   * and input index in the user's graph) that get their own initializer when the model is published.
-   */
+  /** The uses (node and input index) of a deduplicated initializer that get their own copy when published. */
   uses: z.array(z.strictObject({ node: z.int().min(0), input: z.int().min(0) })).optional(),
   /** The values never leave the node that trained them (see personalization.ts). */
   local: z.literal(true).optional(),
@@ -53,9 +50,7 @@ const AdaptedWeight = Parameter.pick({ name: true, initializer: true, uses: true
 })
 export type AdaptedWeight = z.infer<typeof AdaptedWeight>
 
-/**
- * Layout of the file of frozen weights used with adapters. Each tensor is an input of all graphs. Offsets are in bytes.
- */
+/** Layout of the frozen weights file used with adapters. Each tensor is a graph input; offsets are in bytes. */
 const Base = z.strictObject({
   bytes: z.int().min(0),
   tensors: z.array(
@@ -74,10 +69,7 @@ export const StateTensor = z.strictObject({
 })
 export type StateTensor = z.infer<typeof StateTensor>
 
-/**
- * The meaning of a constant in the local objective: the parameters at the start of the round, SCAFFOLD's control
- * variates, or FedDyn's client gradient.
- */
+/** The round's starting parameters, SCAFFOLD's two control variates, or FedDyn's client gradient. */
 export const ConstantRole = z.enum(['reference', 'serverControl', 'clientControl', 'dynamicGradient'])
 export type ConstantRole = z.infer<typeof ConstantRole>
 
@@ -96,8 +88,8 @@ export const Label = z.strictObject({
 export type Label = z.infer<typeof Label>
 
 /**
- * The sample input. `shape` starts with the training batch size. The evaluation graph differs only in that axis; the
- * training graph takes all samples and labels there. A model with several inputs reads them concatenated from one row.
+ * The model input; several inputs are concatenated into one row. `shape[0]` is the training batch size, but the
+ * evaluation graph takes its own batch size on that axis and the training graph takes all samples.
  */
 const Input = z.strictObject({
   name,
@@ -128,37 +120,27 @@ const Common = z.strictObject({
   privacy: Privacy.optional(),
   metrics: z.array(Metric).min(1),
   batchSize: z.int().min(1),
-  /** Number of CPU threads. */
   threads: Threads.default(1),
-  /**
-   * Number of batch shards whose gradients are computed in parallel. Above 1, the training graph takes ceil(batchSize /
-   * shards) rows and the host applies the update.
-   */
+  /** Parallel batch shards. Above 1, the graph takes ceil(batchSize / shards) rows and `update` is Host. */
   shards: Threads.default(1),
   /** Maximum steps per run of the training graph. With 1, the graph has no loop. */
   stepsPerCall: z.int().min(1),
   evaluationBatchSize: z.int().min(1),
   input: Input,
   label: Label,
-  /** Used only in training; evaluation weights all samples equally. If absent, training does too. */
+  /** Applied only to the training loss; evaluation weights all samples equally. */
   classWeights: ClassWeights.optional(),
   /** Training graph input [stepsPerCall, batch], int32: the sample indices of each step's batch. */
   rows: name,
   /** Training graph input [], int64: the number of steps to run. Absent if stepsPerCall is 1. */
   steps: name.optional(),
-  /**
-   * Graph input [batch], or [stepsPerCall, batch] in training: each sample's loss weight. Weight 0 marks a padding row,
-   * which may repeat any sample.
-   */
+  /** Input [batch], or [stepsPerCall, batch] in training: loss weights. 0 marks a padding row (any sample). */
   sampleWeight: name,
   /** Graph input [stepsPerCall]. Absent if `update` is Host. */
   learningRate: name.optional(),
   /** Adam and AdamW: graph inputs [stepsPerCall], 1/(1 - beta1^t) and 1/(1 - beta2^t) for step t = 1, 2, … */
   corrections: z.strictObject({ first: name, second: name }).optional(),
-  /**
-   * Graph inputs [stepsPerCall, …shape] to fill, in step order, with uniform random numbers in [0, 1). Each Dropout has
-   * one.
-   */
+  /** One graph input [stepsPerCall, …shape] per Dropout, filled in step order with uniforms in [0, 1). */
   uniforms: z.array(z.strictObject({ name, shape })),
   /** DP-SGD noise: graph inputs [stepsPerCall, …shape] to fill, in step order, with standard normal numbers. */
   normals: z.array(z.strictObject({ name, shape })),
@@ -186,10 +168,7 @@ const Common = z.strictObject({
   }),
 })
 
-/**
- * The GPU training step. It takes a single batch, so its inputs have no step axis, and it includes the optimizer step.
- * `outputs` names the new parameters, in parameter order.
- */
+/** One GPU step, optimizer included. Inputs have no step axis; `outputs` lists the new parameters in order. */
 const GpuStep = Common.pick({
   input: true,
   label: true,

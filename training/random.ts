@@ -49,7 +49,7 @@ export class Random {
     }
   }
 
-  /** Fisher-Yates. */
+  /** Shuffles in place (Fisher-Yates). */
   shuffle(items: Uint32Array): void {
     for (let i = items.length - 1; i > 0; i--) {
       const j = this.below(i + 1)

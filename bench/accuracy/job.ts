@@ -1,7 +1,4 @@
-/*
- * A federated training job that both Tributary and Flower run with the same split, participants per round and initial
- * parameters. The job is passed to the Python side as files.
- */
+/* A training job that Tributary and Flower both run, with the same split, participants and initial parameters. */
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,7 +19,7 @@ export interface Setting {
   readonly epochs: number
   readonly batchSize: number
   readonly learningRate: number
-  /** The benchmark compares the first round that reaches this accuracy. */
+  /** Target accuracy. The benchmark compares how many rounds each side needs to reach it. */
   readonly target: number
 }
 
@@ -51,7 +48,7 @@ interface PeerResult {
   readonly versions: Record<string, string>
 }
 
-/** Runs the job with PyTorch and Flower. @param folder directory for the job and result files */
+/** Runs the job with PyTorch and Flower, exchanging the job and its result as files in `folder`. */
 export async function runPeer(
   { setting, seed, digits, participants }: Job,
   parameters: Float32Array,

@@ -1,7 +1,5 @@
 /*
- * Compares accuracy by round with PyTorch clients and Flower's FedAvg, in the settings of McMahan et al. 2017, on the
- * 5,000 example digits and over several seeds. Both use the same split, participants and initial parameters; only the
- * sample order within an epoch differs.
+ * Compares accuracy by round with PyTorch and Flower's FedAvg; only the sample order within an epoch differs.
  * node bench/accuracy/main.ts [--seeds 5] [--out FILE]
  */
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -14,7 +14,7 @@ const TOOL = join(import.meta.dirname, '../../cli/main.ts')
 export const ROUNDS = 4
 
 export interface Outcome {
-  /** Path of the version that the agents serve. */
+  /** Path of the published model file. */
   readonly published: string
   readonly podMegabytes: number
 }

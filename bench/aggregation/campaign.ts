@@ -79,7 +79,7 @@ export class BenchHub {
     return this.#driver.seconds('seconds')
   }
 
-  /** Uploads a node's update as its training pod would. @param port port of the hub, or of a proxy in front of it */
+  /** Uploads a node's update as its training pod would. `port` is that of the hub or of a proxy in front of it. */
   async send(node: string, port = this.port): Promise<void> {
     const key = { campaign: CAMPAIGN, round: this.#round, participant: node }
     const facts = { ...key, samples: 10, steps: 10, loss: 0.5 }

@@ -1,7 +1,6 @@
-// Measures wall-clock upload time over a link with a 50 ms round trip: Tributary with TLS and all checks, Python gRPC
-// with TLS, and default grpc-js, whose server keeps the 64 KB HTTP/2 window. Client, link and server are separate
-// processes. The Tributary and Python clients reuse their connection, as a training pod does after fetching the
-// parameters. The hub is warmed up with one round.
+// Times uploads at a 50 ms round trip: Tributary (warmed-up hub, all checks) and Python gRPC, both over a reused TLS
+// connection as in a training pod, and default grpc-js (64 KB HTTP/2 window). Client, link and server are separate
+// processes.
 import { credentials, type ClientWritableStream } from '@grpc/grpc-js'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -17,7 +16,7 @@ const ROUND_TRIP_MS = 50
 const VALUES = 10_000_000
 const BYTES = 4 * VALUES
 const CHUNK = 1024 * 1024
-/** Default grpc-js would take almost a minute for the full size. */
+/** A tenth of the size, because default grpc-js would take almost a minute for the full upload. */
 const STOCK_BYTES = BYTES / 10
 const PEERS = join(import.meta.dirname, 'peers')
 

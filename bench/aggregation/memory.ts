@@ -1,6 +1,5 @@
-// Measures the peak RSS of a process that merges spooled files, for every strategy with 25 and 200 updates. The process
-// first merges small updates, as a long-running hub has, to exclude one-time runtime costs (JIT, young generation).
-// Flower holds all updates in memory, so it runs only if the machine has enough.
+// Measures peak RSS while merging 25 and 200 spooled updates with each strategy. Small warm-up merges exclude one-time
+// costs (JIT, young generation). Flower keeps all updates in memory, so it runs only if enough is free.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { STRATEGIES } from '#hub/testing/formulas.ts'

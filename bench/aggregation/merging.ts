@@ -1,5 +1,5 @@
-// Measures single-threaded merge CPU time: FedAvg against Flower, NVFlare and a fused sum in C, and the robust
-// strategies against Flower and ByzFL. The implementations run alternately, and the best run of each counts.
+// Compares single-threaded merge CPU time with Flower, NVFlare, ByzFL and a fused sum in C. The implementations run
+// alternately, and the fastest run of each is reported.
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -111,7 +111,7 @@ export async function robustRows({ python, folder, rounds }: MergingOptions): Pr
       own[contest.ours] = async () => ours.seconds(contest.ours)
       others[contest.peer] = async () => peers.seconds(contest.peer)
     }
-    // The Python implementations run fewer rounds, because their Krum takes many seconds.
+    // The Python implementations get fewer repetitions, because their Krum takes many seconds.
     const best = await measureBest(rounds, own)
     const theirs = await measureBest(Math.max(1, Math.floor(rounds / 3)), others)
     return COMPARISONS.map(({ name, ours: job, peer, peerName, goal }) => {

@@ -1,6 +1,5 @@
-// Tributary's side of the merge benchmarks: `ours <updates> <values> [directory]`. Reads one strategy configuration per
-// stdin line, merges, and prints the CPU seconds used. With a directory, updates are read from files in it. A line that
-// starts with `warm` runs many small merges to warm up the process like a long-running hub.
+// `ours <updates> <values> [directory of update files]` merges once per strategy configuration on stdin and prints the
+// CPU seconds. A line prefixed with `warm` runs many small merges instead, to warm up the process.
 import { createInterface } from 'node:readline'
 import { readStrategyConfiguration } from '#federation/aggregation/configuration.ts'
 import { float32File } from '#federation/aggregation/float32-file.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { bundle } from '#build/images/bundle.ts'
 import { addonName, buildAddon } from '#kernels/native/build.ts'
 
-/** Builds the bundle in `folder` and returns its path. */
+/** Returns the path of the bundle. */
 export async function buildOurProgram(folder: string): Promise<string> {
   const program = join(folder, 'ours.mjs')
   await bundle(join(import.meta.dirname, 'ours.ts'), program)

@@ -1,6 +1,5 @@
-// Measures server CPU seconds per GB of updates, from the socket to the merged model. The hub runs as deployed: it uses
-// TLS, validates identity, digest and values, and persists each update before acknowledging it. The peer receives into
-// memory over gRPC, with and without TLS, and merges with Flower. Only the second round is measured.
+// Measures server CPU seconds per GB of updates, from socket to merged model, in the second round. The hub runs as
+// deployed (TLS, validation, persistence); the peer receives into memory over gRPC and merges with Flower.
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { HUB_SERVER_NAME } from '#federation/wire/protocol.ts'

@@ -1,7 +1,5 @@
 /*
- * Compares buffered asynchronous rounds (FedBuff) with synchronous rounds by the simulated time to reach a target
- * accuracy. Training and merging of the 2NN on the digits are real. Client training times are log-normal, and a tenth
- * of the clients are ten times slower. Both modes keep the same number of clients busy.
+ * Compares FedBuff with synchronous rounds, at equal concurrency, by simulated time to a target accuracy.
  * node bench/asynchronous/main.ts [--seeds 5] [--out FILE]
  */
 import { parseArgs } from 'node:util'

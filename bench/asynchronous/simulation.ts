@@ -1,7 +1,4 @@
-/*
- * Runs synchronous and asynchronous rounds over the same clients. Training and merging are real; the clock is
- * simulated.
- */
+/* Runs synchronous and asynchronous rounds over the same clients: real training and merging on a simulated clock. */
 import { Random } from '#training/random.ts'
 import type { LocalTrainer } from '#training/index.ts'
 
@@ -75,7 +72,7 @@ interface Running {
   readonly parameters: Float32Array
 }
 
-/** When a client finishes, it submits its update and another client starts. Merges after every `bufferSize` updates. */
+/** Starts another client whenever a client finishes, and merges after every `bufferSize` updates. */
 export async function runAsynchronous(
   fleet: Fleet,
   rule: StopCondition & { busy: number; bufferSize: number },
@@ -97,8 +94,7 @@ export async function runAsynchronous(
     time = done.endsAt
     const update = await train(fleet, done)
     const staleness = version - done.version
-    // A client may submit twice before a merge, and each submission counts separately. Overly stale updates are
-    // dropped.
+    // A client may submit twice before a merge, so each update gets a unique participant name.
     const participant = `${update.participant} ${buffer.length}`
     if (staleness <= MAX_STALENESS) buffer.push({ ...update, participant, staleness })
     if (buffer.length === rule.bufferSize) {
@@ -127,7 +123,6 @@ async function train(
   return { participant, samples: samples.count, difference: subtract(trained.parameters, parameters) }
 }
 
-/** Evaluates the model after each merge and reports when the target or the time limit is reached. */
 class AccuracyTracker implements RunResult {
   readonly accuracies: { time: number; accuracy: number }[] = []
   reachedAt: number | undefined

@@ -37,13 +37,11 @@ export interface TrainingSettings {
   readonly rounds: number
   readonly learningRate: number
   readonly seed: number
-  /** Continue from the result of an earlier campaign with this many rounds. Default: a new model. */
+  /** Round count and parameters of an earlier campaign to resume from. Default: a new model. */
   readonly after?: { readonly rounds: number; readonly parameters: Float32Array }
   /** Upload codec, used with error feedback. Default: exact updates. */
   readonly codec?: UploadCodec
-  /**
-   * Quantization of merged parameters; the last round is quantized relative to the starting parameters. Default: none.
-   */
+  /** Quantizes merged parameters; the last round's delta is relative to the starting parameters. */
   readonly download?: 'Int8' | 'Int4'
 }
 
@@ -159,7 +157,6 @@ function deriveSeed(seed: number, round: number, node: number): number {
   return (seed * 1000 + round) * 100 + node
 }
 
-/** Shuffles the digits by seed, holds out the first 1,000 for testing, and splits the rest across the nodes. */
 function splitDigits(seed: number): { test: Samples; nodes: Samples[] } {
   const lines = gunzipSync(readFileSync(DATA)).toString().trim().split('\n')
   const order = Uint32Array.from(lines.keys())

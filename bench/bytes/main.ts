@@ -1,6 +1,5 @@
-// Measures transfer sizes on real training runs (McMahan's CNN and 2NN, 4,000 digits, six nodes): updates against
-// NVFlare's quantizers at equal or lower error, a new version against zstd with the old version as dictionary, and the
-// accuracy lost by quantizing updates and merged parameters.
+// Compares update sizes with NVFlare's quantizers and download sizes with zstd, on real training runs. Also measures
+// the accuracy lost to quantization.
 // node bench/bytes/main.ts [--models CNN,2NN] [--seeds 5] [--out FILE]
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,6 +1,4 @@
-// Measures the download size of a new version on a node that has the previous one, for the table in docs/guides/rollouts.md.
-// Uses the published .onnx files of three model families trained on digits, and verifies each file rebuilt from its
-// delta.
+// Measures and verifies the delta between two versions of three model families, for docs/guides/rollouts.md.
 // node bench/bytes/versions.ts
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,6 +1,5 @@
 /*
- * Measures latency from a sensor message to the actuator message. Broker, collector and agent run as separate
- * processes, with the traffic example's model (ten rows of nine columns).
+ * Measures latency from sensor message to actuator message, with broker, collector and agent as separate processes.
  * node bench/devices/main.ts [--out FILE]
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'

@@ -25,7 +25,6 @@ export class Agents {
   readonly #count: number
   #megabytesBefore = 0
   readonly #served = new Set<string>()
-  /** Number of events already processed. */
   #read = 0
 
   constructor(lab: Testbed, count: number) {

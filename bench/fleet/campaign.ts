@@ -18,7 +18,6 @@ export interface RoundCost {
   readonly accepted: number
 }
 
-/** Runs the campaign to completion and returns the cost of each round. */
 export async function runCampaign(
   lab: Testbed,
   options: CampaignOptions,

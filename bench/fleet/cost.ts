@@ -56,7 +56,6 @@ export function diffSnapshots(before: Snapshot, after: Snapshot): Cost {
   }
 }
 
-/** Peak RSS of the process, in MB. */
 export function peakMegabytes(pid: number): number {
   return readMegabytes(pid, 'VmHWM')
 }

@@ -45,7 +45,6 @@ export class CpuProfiler {
     return (await Promise.all(texts)).join('\n')
   }
 
-  /** Toggles profiling in both processes. */
   #signal(): void {
     for (const part of PARTS) process.kill(this.#install.pidOf(part), 'SIGUSR2')
   }

@@ -12,7 +12,6 @@ import { CpuProfiler } from './cpu-profiles.ts'
 
 const CAMPAIGN = 'campaign'
 const REST_SECONDS = 30
-/** Number of most frequent errors to print per step. */
 const MAX_ERRORS_SHOWN = 5
 
 export interface Exploration {
@@ -72,7 +71,6 @@ class Reporter {
     this.printErrors()
   }
 
-  /** Runs, profiles and prints one step of the agent scenario. */
   async step(what: string, work: () => Promise<Cost>): Promise<void> {
     this.profiles?.begin()
     print(`agents ${what}: ${formatCost(await work())}`)

@@ -20,7 +20,7 @@ afterAll(async () => {
   await lab.stop()
 })
 
-it('accepts an update from every selected node while agents start, with no failed operator-to-hub calls', async () => {
+it('completes rounds without lost updates or failed hub calls while the agents start', async () => {
   const campaign = { name: 'small', profile: 'selected', asked: ASKED, rounds: 2 } as const
   const [rounds, coming] = await Promise.all([runCampaign(lab, campaign), agents.start()])
   expect(rounds.map(({ accepted }) => accepted)).toEqual([ASKED, ASKED])
@@ -34,7 +34,7 @@ it('reconnects all agents after the hub is killed', async () => {
 
 it('keeps operator-to-hub messages small when all agents fail', async () => {
   const { largestMessage, failures } = await agents.fail(512)
-  // Only fifty failed agents are listed with their messages.
+  // The hub lists at most 50 failed agents with their messages.
   expect(largestMessage.bytes).toBeLessThan(50 * 1024)
   expect(failures).toEqual({})
 })

@@ -1,5 +1,4 @@
-// Measures all goals for a fleet of 10,000 nodes. There is no comparison with another system: the goals are resource
-// budgets for one hub and one operator.
+// Measures one hub and one operator against their resource budgets for a fleet of 10,000 nodes.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { waitFor } from '#e2e/cluster/wait.ts'
 import type { Row } from '#build/report/rows.ts'

@@ -1,9 +1,8 @@
 /*
- * Measures the load that thousands of nodes, simulated on one machine, put on the operator and the hub.
+ * Measures operator and hub under simulated nodes. `selected` nodes are eligible and `asked` are sampled per round
+ * (default: all). CPU profiles skip the first round.
  * node bench/fleet/main.ts [--out FILE] (all goals, 10,000 nodes, about 15 minutes)
  * node bench/fleet/main.ts --nodes 1000 [--selected N] [--asked N] [--rounds 4] [--agents N] [--profile DIR]
- * `selected` nodes are eligible to train, and `asked` of them are sampled per round; both default to all. CPU profiles
- * of operator and hub cover all rounds after the first.
  */
 import { parseArgs } from 'node:util'
 import { report } from '#build/report/rows.ts'

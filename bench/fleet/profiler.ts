@@ -1,5 +1,4 @@
-// Preload with --import to profile a program. SIGUSR2 starts profiling; the next SIGUSR2 stops it and writes the
-// profile to the path in FLEET_PROFILE.
+// Preload with --import. SIGUSR2 toggles CPU profiling; on stop, the profile is written to $FLEET_PROFILE.
 import { writeFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
 

@@ -1,4 +1,3 @@
-// Tests how the recorder counts successful, rejected and unanswered calls.
 import { status } from '@grpc/grpc-js'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startMuxServer } from '#federation/coordinator/server/server.ts'

@@ -1,5 +1,4 @@
-// A transparent proxy between operator and hub that counts calls and failures and records the largest message. It
-// presents the hub's own certificate and forwards every frame unchanged.
+// Transparent proxy between operator and hub that counts calls and failures and records the largest message.
 import { connect, constants, createSecureServer } from 'node:http2'
 import type {
   ClientHttp2Session,

@@ -1,12 +1,11 @@
-// Runs measurement steps in sequence. A failed step records its rows as unmeasured, with the reason. A hub or operator
-// that has exited is restarted before the next step.
+// Runs measurement steps in order. A failed step yields unmeasured rows; a crashed hub or operator is restarted.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Install } from '#e2e/faults/idle/install.ts'
 import { formatRow, row } from '#build/report/rows.ts'
 import type { Row } from '#build/report/rows.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 
-/** An upper bound. */
+/** An upper bound on a measured value. */
 export interface Goal {
   readonly name: string
   readonly goal: number

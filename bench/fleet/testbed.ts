@@ -1,5 +1,4 @@
-// A fleet on one machine: a real API server with the chart's objects and many nodes, and the real operator and hub as
-// processes with a recording proxy between them. The scheduler, kubelets and edge workloads are simulated.
+// A fleet on one machine: a real API server, operator and hub, with simulated scheduler, kubelets and edge workloads.
 import { createHash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -23,7 +22,6 @@ import { CITY, MODEL, modelObjects, profileObject } from './objects.ts'
 import { withProfiler } from './cpu-profiles.ts'
 import { Recorder } from './recorder.ts'
 
-/** Parameter count of the model. */
 const PARAMETERS = 5_994
 
 export interface Testbed {

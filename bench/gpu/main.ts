@@ -23,7 +23,7 @@ const CASES = ['cnn', 'resnet', 'transformer', 'adapters'].flatMap((model) => [
 
 async function getSkipReason(): Promise<string | undefined> {
   if ((await tryRun('nvidia-smi', ['--list-gpus'])) === undefined) return 'this machine has no GPU with CUDA'
-  // The variable might select a software Vulkan driver.
+  // VK_ICD_FILENAMES might select a software Vulkan driver.
   if (process.env['VK_ICD_FILENAMES'] !== undefined) return 'VK_ICD_FILENAMES is set'
   return await findGpuProblem()
 }

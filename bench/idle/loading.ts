@@ -36,7 +36,7 @@ function measure(sizes: number[]): void {
 
 function denseModel(layers: number): Uint8Array {
   const names = Array.from({ length: layers }, (_, layer) => (layer === layers - 1 ? 'y' : `h${layer}`))
-  // Identical layers would be deduplicated.
+  // Each layer gets different weights, because identical layers would be deduplicated.
   const weights = (layer: number) =>
     floatTensor(new Float32Array(WIDTH * WIDTH).fill(layer / 1000), [WIDTH, WIDTH])
   return modelBytes({

@@ -1,7 +1,6 @@
 /*
- * Compares the idle memory of a training pod (waiting for its first round) and of an agent with a Flower SuperNode and
- * its SuperExec. On a real node neither side would share pages, so the comparison uses RSS. The note also gives the
- * proportional sizes, in which the six Python processes here share their libraries.
+ * Compares the idle memory of a training pod and an agent with a Flower SuperNode and its SuperExec. Uses RSS, because
+ * on a real node neither side would share pages; the report's note also gives the proportional sizes.
  * node bench/idle/main.ts [--out FILE]
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'

@@ -1,7 +1,6 @@
 /*
- * Compares the compressed edge-agent image with the download size of a PyTorch and Flower client. The latter is a lower
- * bound: only the compressed PyPI packages, without Python or an operating system. PyPI's x86-64 PyTorch includes CUDA,
- * so the note also gives the size without the CUDA packages.
+ * Compares the compressed edge-agent image with a lower bound for a PyTorch and Flower client: its PyPI wheels alone.
+ * PyPI's x86-64 PyTorch includes CUDA, so the size without CUDA is reported too.
  * node bench/image/main.ts [--out FILE]
  */
 import { execFileSync } from 'node:child_process'

@@ -1,5 +1,4 @@
-// Measures the time and memory of the node cache by listing and watching many realistic nodes on a real API server,
-// once with only the fields that the operator uses and once with whole objects.
+// Measures the node cache's time and memory against a real API server, with trimmed and with whole objects.
 // node --expose-gc bench/informer/main.ts [--nodes 10000] [--out FILE]
 import { parseArgs } from 'node:util'
 

@@ -1,7 +1,6 @@
 /*
- * Compares reading a numeric CSV file as float32 with pandas and polars, by memory and by CPU time (a node's cores have
- * other work). The readers run alternately, each in its own process. Also measures .npz images and scaling in every
- * format.
+ * Compares memory and CPU time (a node's cores are shared) of reading CSV with pandas and polars, alternating in
+ * separate processes. Also measures .npz images and scaling in every format.
  * node bench/reading/main.ts [--out FILE]
  */
 import { appendFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'

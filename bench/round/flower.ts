@@ -1,7 +1,4 @@
-/*
- * Flower's side of the empty-round benchmark: a SuperLink and two SuperNodes as processes, with an app that does not
- * train.
- */
+/* Flower's side of the empty-round benchmark: a SuperLink and two SuperNodes running an app that does not train. */
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -33,7 +30,7 @@ export class Flower {
     this.#folder = folder
   }
 
-  /** Starts a SuperLink and two SuperNodes and waits until they are ready. @param folder an empty working directory */
+  /** Starts a SuperLink and two SuperNodes in the empty directory `folder` and waits until they are ready. */
   static async begin(folder: string): Promise<Flower> {
     const python = await getBenchmarkPython(await readRequirements(REQUIREMENTS))
     const flower = new Flower(dirname(python), folder)
@@ -62,7 +59,7 @@ export class Flower {
     return readMemoryUsage([this.#processes[1]?.pid ?? 0])
   }
 
-  /** Runs the rounds. The wall-clock times exclude the first round. */
+  /** The returned wall-clock times exclude the first round; the CPU time includes it. */
   async run(rounds: number, values: number): Promise<RoundTimes> {
     const out = join(this.#folder, 'rounds.json')
     const pids = this.#processes.map(({ pid }) => pid ?? 0)

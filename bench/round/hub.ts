@@ -1,7 +1,4 @@
-/*
- * Runs a hub with the real compiler as a separate process on loopback. Takes its settings as one JSON argument and
- * prints its port. Authentication uses the fake tokens of hub/testing; everything else is production code.
- */
+/* Runs a hub on loopback with production code, except for fake tokens. Takes JSON settings and prints its port. */
 import { createPrivateKey } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 

@@ -1,7 +1,6 @@
 /*
- * Measures the overhead of a round without training: two clients and a 10 MB model, as processes on one machine.
- * Tributary uses TLS and persists every update before accepting it; Flower runs without TLS and keeps its state in
- * memory.
+ * Measures the overhead of a round without training, with two clients and a 10 MB model. Tributary uses TLS and
+ * persists every update; Flower does neither.
  * node bench/round/main.ts [--rounds 6] [--out FILE]
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'

@@ -1,7 +1,7 @@
 /*
- * Tributary's side of the empty-round benchmark: a hub and two training pods as processes over TLS, with this file
- * acting as the operator. The pods run the same bundle as the image. Training cannot be skipped, so they take one step
- * on eight samples and evaluate two; Tributary therefore does more work than Flower here.
+ * Tributary's side of the empty-round benchmark: a hub and two bundled training pods over TLS; this file acts as the
+ * operator. Unlike Flower's clients, the pods cannot skip training: they take one step on eight samples and evaluate
+ * two.
  */
 import type { ChildProcess } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
@@ -48,7 +48,7 @@ export class Tributary {
     this.#folder = folder
   }
 
-  /** Starts a hub with the model admitted and two pods waiting for round 1. @param folder an empty working directory */
+  /** Starts a hub and two pods in the empty directory `folder`, and returns once the pods are waiting for round 1. */
   static async begin(folder: string): Promise<Tributary> {
     const tributary = new Tributary(folder)
     try {

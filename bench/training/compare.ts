@@ -1,5 +1,5 @@
-// Measures one training case with Tributary and each PyTorch mode, alternating so that they see the same load, until
-// the rounds or the time run out. A failure is reported in the row and does not stop the other modes.
+// Measures one case with Tributary and each PyTorch mode, alternating so that all see the same machine load. A mode
+// that fails is noted in the row and does not stop the other modes.
 import { loadavg } from 'node:os'
 
 import { type Row, row } from '#build/report/rows.ts'
@@ -18,11 +18,10 @@ export interface Pair {
 }
 
 export interface CompareOptions {
-  /** Path of the model file. */
   file: string
   /** Steps in the measured epoch. */
   steps: number
-  /** The PyTorch modes to try; the fastest counts. */
+  /** The PyTorch modes to try. The fastest is reported. */
   ways: readonly string[]
   /** Name of the compared system in the report. */
   peer: string

@@ -1,8 +1,7 @@
-// Compares LocalTrainer's CPU training steps with PyTorch: eager with its fastest optimizer variant, and compiled where
-// that finishes in time. Both run as separate processes and alternate so that they see the same load; the best round
-// counts. One thread is measured in CPU time, two threads in wall-clock time, and peak memory in fresh processes.
-// node bench/training/main.ts [--models 2nn,cnn] [--rounds 9] [--seconds 330] [--threads 1,2] [--no-compile]
-// [--out FILE]
+// Compares LocalTrainer with PyTorch (fastest eager variant, and torch.compile if it finishes in time). One thread is
+// measured in CPU time, two in wall-clock time, peak memory in fresh processes.
+// node bench/training/main.ts [--models 2nn,cnn] [--rounds 9] [--seconds 330] [--threads 1,2] [--no-compile] [--out
+// FILE]
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

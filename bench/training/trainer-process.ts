@@ -1,5 +1,4 @@
-// Drives a Tributary or PyTorch process that runs training steps on request, using JSON lines. A process that exits, or
-// is killed after a timeout, is restarted for the next request.
+// Drives a Tributary or PyTorch training process over JSON lines, restarting it after an exit or a timeout.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
@@ -39,7 +38,6 @@ export class TrainerProcess {
     this.commandLine = commandLine
   }
 
-  /** Returns the PyTorch version that the process reports. */
   async version(): Promise<string> {
     return (await this.ensureStarted()).torch
   }

@@ -18,7 +18,6 @@ interface MeasureRequest {
   steps: number
 }
 
-/** Runs one epoch. */
 type Epoch = () => Promise<void>
 
 const threads = Number(process.argv[2])

@@ -50,7 +50,7 @@ describe('withLock', () => {
     }
   })
 
-  it('removes the lock file when the work fails', async () => {
+  it('removes the lock file when the callback throws', async () => {
     await expect(withLock(file, 'x', () => Promise.reject(new Error('no')))).rejects.toThrow('no')
     expect(await readdir(folder)).toEqual([])
   })

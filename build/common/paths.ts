@@ -1,5 +1,4 @@
-// Paths of local state. Clusters and builds write to one git-ignored directory in the checkout, so deleting the
-// checkout deletes their state too.
+// All cluster and build state is in one git-ignored directory, so deleting the checkout deletes the state too.
 import { createHash } from 'node:crypto'
 import path from 'node:path'
 

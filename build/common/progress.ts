@@ -1,5 +1,4 @@
-// Reports the progress and elapsed time of long steps. Rewrites one line on a terminal; otherwise prints a line every
-// ten seconds.
+// Reports the progress of long steps: rewrites one line on a terminal, otherwise prints a line every ten seconds.
 
 export interface Step {
   update(detail: string): void

@@ -1,5 +1,4 @@
-// Runs a command to completion without a shell, with a timeout and bounded output. Errors include the command line and
-// the tail of stderr.
+// Runs a command without a shell, with a timeout and bounded output. Errors include the tail of stderr.
 import { spawn } from 'node:child_process'
 
 export interface RunOptions {
@@ -8,7 +7,6 @@ export interface RunOptions {
   readonly cwd?: string
   /** Added to the inherited environment. */
   readonly environment?: Readonly<Record<string, string>>
-  /** Called with each chunk of stderr as it arrives. */
   readonly onStderr?: (text: string) => void
 }
 

@@ -1,5 +1,4 @@
-// Ensures that required system packages are present. Installs missing ones with apt-get if possible; otherwise throws
-// an error that lists them.
+// Installs missing system packages with apt-get, or throws an error that lists them if it cannot.
 import { access } from 'node:fs/promises'
 import path from 'node:path'
 import { withLockWaiting } from './lock.ts'

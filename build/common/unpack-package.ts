@@ -1,5 +1,4 @@
-// Unpacks a Debian package, and the dependencies that the host lacks, into the state directory. Nothing is installed,
-// so no service starts.
+// Unpacks a Debian package and its missing dependencies without installing them, so that no service starts.
 import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { withLockWaiting } from './lock.ts'

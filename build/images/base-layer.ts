@@ -1,5 +1,4 @@
-// Builds the distroless base layer of both images: Node.js, its C and C++ libraries, public CA certificates, an
-// unprivileged user and /tmp.
+// Builds the images' distroless base: Node.js, C and C++ libraries, CA certificates, a non-root user and /tmp.
 import { chmod, copyFile, mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { checkoutFolder, stateFolder } from '../common/paths.ts'

@@ -1,5 +1,4 @@
-// Builds a Containerfile into an OCI archive with a fully qualified image name, without a registry or daemon. Builds
-// are reproducible, and skipped if the inputs are unchanged.
+// Builds a Containerfile into a reproducible OCI archive, without a registry or daemon.
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import {
@@ -23,7 +22,6 @@ export interface ImageBuild {
   /** Fully qualified, e.g. docker.io/tributary/operator:dev. */
   readonly reference: string
   readonly containerfile: string
-  /** Build context directory. */
   readonly context: string
   readonly archive: string
   /** E.g. linux/amd64. */
@@ -86,10 +84,7 @@ export async function buildImage(build: ImageBuild): Promise<boolean> {
 
 const storeFolder = path.join(stateFolder, 'buildah')
 
-/**
- * Runs `work` with exclusive access to the image build directories. Deletes the buildah store afterwards, because it
- * would accumulate every old image uncompressed.
- */
+/** Runs `work` under the image build lock, then deletes the buildah store, which would accumulate old images. */
 export async function withImageStore<T>(work: () => Promise<T>): Promise<T> {
   const lock = { file: `${storeFolder}.lock`, what: 'building images', limitMs: LOCK_TIMEOUT_MS }
   return await withLockWaiting(lock, async () => {

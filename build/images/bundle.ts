@@ -13,10 +13,7 @@ const requireBanner =
   "import { createRequire as __createRequire } from 'node:module';" +
   'const require = __createRequire(import.meta.url);'
 
-/**
- * Loads ONNX Runtime (20 MB) through `require`, so that it is loaded on first use. A static import would be hoisted and
- * loaded in every process, even if only a dynamically imported module needs it.
- */
+/** Loads ONNX Runtime (20 MB) lazily with `require`. A static import would be hoisted and run in every process. */
 const lazyOnnxRuntime: Plugin = {
   name: 'lazy-onnxruntime',
   setup: (bundling) => {
@@ -33,12 +30,12 @@ export function bundlePath(image: ImageName): string {
   return path.join(checkoutFolder, 'dist', image, 'main.mjs')
 }
 
-/** @param output path of the .mjs entry file; chunks are written to the same directory */
+/** `output` is the path of the .mjs entry file. Chunks are written to the same directory. */
 export async function bundle(entry: string, output: string): Promise<void> {
   await bundleTogether({ [path.basename(output, '.mjs')]: entry }, path.dirname(output))
 }
 
-/** Bundles several programs with shared chunks. @param entries entry points, keyed by output name without .mjs */
+/** Bundles several programs with shared chunks. `entries` maps output names, without .mjs, to entry points. */
 export async function bundleTogether(
   entries: Readonly<Record<string, string>>,
   folder: string,
@@ -55,7 +52,7 @@ export async function bundleTogether(
     target: 'node24',
     banner: { js: requireBanner },
     plugins: [lazyOnnxRuntime],
-    // An optional file-locking backend of a node-opcua dependency, which uses its other backend.
+    // An unused, optional file-locking backend of a node-opcua dependency.
     external: ['proper-lockfile'],
     legalComments: 'none',
     // Node.js keeps the source in memory, so strip whitespace. Keep identifiers for readable stack traces.

@@ -1,5 +1,4 @@
-// Downloads Debian packages for any architecture from the host's apt sources and unpacks them into the state directory.
-// Nothing is installed, and the host's package state is unchanged.
+// Downloads and unpacks Debian packages of any architecture without changing the host's package state.
 import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { stateFolder } from '../common/paths.ts'
@@ -48,7 +47,6 @@ export async function unpackPackages(
 }
 
 interface Stamp extends Pick<UnpackedPackages, 'packages'> {
-  /** The Debian release. */
   readonly release: string
 }
 

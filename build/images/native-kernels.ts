@@ -1,5 +1,4 @@
-// Compiles the native kernels for an image's architecture, cross-compiling if necessary. Both images include them (a
-// few dozen kB): the hub for merging, training pods for optimizer steps.
+// Compiles or cross-compiles the native kernels for an image. The hub uses them to merge, training pods to optimize.
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { ensurePackages } from '../common/system-packages.ts'

@@ -30,7 +30,7 @@ beforeAll(async () => {
 })
 afterAll(async () => rm(home, { recursive: true, force: true }))
 
-it('creates, checks and inspects an example', async () => {
+it('creates an example, validates its manifest and inspects its model', async () => {
   expect(await tributary('new', 'traffic', 'looked-into')).toContain('on 4 devices')
   expect(await tributary('check', 'looked-into/manifests/federated-round.yaml')).toContain('1 valid')
   expect(await tributary('model', 'inspect', 'looked-into/model.onnx')).toContain('learns')
@@ -59,7 +59,6 @@ it('simulates a campaign from sources under node_modules, as installed from git'
   expect(text).toContain('8 virtual devices')
 })
 
-/** Creates a campaign directory for `tributary simulate` and returns its path. */
 async function createSimulationDir(): Promise<string> {
   const folder = await mkdtemp(path.join(home, 'simulated-'))
   await chown(folder, NOBODY, NOBODY)

@@ -1,5 +1,4 @@
-// Builds the self-contained `tributary` npm package: the CLI, ONNX Runtime and the native kernels for both
-// architectures, and the examples for `tributary new`.
+// Builds the self-contained npm package: the CLI, the examples, and ONNX Runtime and kernels for both architectures.
 import { cp, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { checkoutFolder } from '../common/paths.ts'
@@ -13,7 +12,7 @@ import packageDescription from '../../package.json' with { type: 'json' }
 
 const MAX_PACKAGE_BYTES = 35_000_000
 
-/** @returns the tarball's path in `folder` */
+/** Builds the tarball in `folder` and returns its path. */
 export async function buildNpmPackage(folder: string, progress: Progress): Promise<string> {
   const step = progress.begin('npm package')
   const staged = path.join(folder, 'package')

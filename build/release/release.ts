@@ -1,5 +1,4 @@
-// Builds all release artifacts into one directory, without a registry. Builds of the same commit are byte-identical,
-// given the same compiler and Debian packages.
+// Builds all release artifacts. The same commit, compiler and Debian packages give byte-identical output.
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { copyFile, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises'
@@ -19,7 +18,6 @@ import { buildNpmPackage } from './npm-package.ts'
 const { version } = packageDescription
 const architectures = ['amd64', 'arm64'] as const
 
-/** File names of the release artifacts. */
 export const releaseFiles = {
   chart: `tributary-chart-${version}.tgz`,
   definitions: 'crds.yaml',

@@ -1,5 +1,4 @@
-// Generates a release's CycloneDX SBOM: the npm packages, plus Node.js and the Debian packages in the images. The
-// serial number and timestamp are derived from the commit, so the output is reproducible.
+// Generates a reproducible CycloneDX SBOM of the npm packages, Node.js and the images' Debian packages.
 import { createHash } from 'node:crypto'
 import { checkoutFolder } from '../common/paths.ts'
 import { run } from '../common/run.ts'
@@ -36,7 +35,7 @@ export async function generateSbom(commit: Commit): Promise<string> {
     metadata: {
       ...metadata,
       timestamp: commit.time,
-      // npm would use the directory name.
+      // By default npm names the component after the checkout directory.
       component: { ...metadata.component, name: packageDescription.name },
     },
     components: [...components, nodeJs(), ...(await debianPackages())],

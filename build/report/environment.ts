@@ -4,7 +4,6 @@ import { availableParallelism, cpus, totalmem } from 'node:os'
 
 const MANIFEST = new URL('../../package.json', import.meta.url)
 
-/** Returns the CPU model, CPU count and memory size. */
 export function describeMachine(): string {
   const processor = cpus()[0]?.model ?? 'unknown processor'
   return `${processor}, ${availableParallelism()} processors, ${Math.round(totalmem() / 2 ** 30)} GiB, shared with other work`

@@ -1,6 +1,5 @@
 /*
- * Runs a report page's programs in sequence, each in its own process, and writes the page, its JSON and its plots. A
- * program that fails keeps its previously recorded rows.
+ * Runs each program (part) of a report page and writes the Markdown, JSON and plots. A failed part keeps its old rows.
  * `main.ts [<directory>/<part> …]` runs the given parts (default: all).
  * `main.ts --collect DIR` runs nothing and reads DIR/<part>.json, as written with --out.
  * `main.ts --page` runs nothing and regenerates the page from its JSON.
@@ -20,7 +19,7 @@ import { renderLineChart } from './svg.ts'
 const ROOT = join(import.meta.dirname, '../..')
 const DOCS = join(ROOT, 'docs', 'reference')
 
-/** @param packages the packages whose versions the page lists */
+/** The page lists the versions of the npm packages in `packages`. */
 export function measurePage(page: Page, packages: readonly string[]): void {
   const { positionals, values } = parseArgs({
     allowPositionals: true,

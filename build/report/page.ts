@@ -1,4 +1,4 @@
-/* Renders recorded results as a Markdown page with one table of measurements per part. Goals stay in the JSON. */
+/* Renders recorded results as Markdown, with one table per part (benchmark program). Goals appear only in the JSON. */
 import { type Row, formatWithUnit } from './rows.ts'
 import type { Part, ResultsFile } from './record.ts'
 
@@ -20,7 +20,7 @@ export interface Page {
 export interface PartDescription {
   /** What is measured, how, and with which caveats. */
   readonly text: string
-  /** Selects rows by name (default: all). The part's worst comparison is always shown if Tributary loses it. */
+  /** Selects rows by name (default: all). The comparison that Tributary loses by the most is always shown. */
   readonly show?: RegExp
   readonly hideNotes?: boolean
 }
@@ -78,7 +78,7 @@ function renderSection(page: Page, { name, date, machine, rows, plots }: Part): 
   ]
 }
 
-/** A ratio with a lower bound is a comparison, in which a value above 1 favors Tributary. */
+/** A comparison is a ratio to another system whose goal is a lower bound; above 1, Tributary is better. */
 function isComparison({ value, unit, direction }: Row): boolean {
   return unit === 'x' && direction === 'atLeast' && value !== null
 }
@@ -87,7 +87,7 @@ function isWorse(row: Row): boolean {
   return isComparison(row) && Number(row.value) < 1
 }
 
-/** States a ratio's direction in words. A ratio compares speed unless the row's name mentions memory, size or bytes. */
+/** Words a ratio as smaller/larger if the row's name mentions memory, size or bytes, otherwise as faster/slower. */
 function formatResult(row: Row): string {
   const { name, value, unit, direction } = row
   if (value === null) return 'not measured'

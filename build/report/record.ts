@@ -1,6 +1,5 @@
 /*
- * The JSON file next to a report page: every row, with the machine and versions used. Measuring a part again replaces
- * only that part's rows.
+ * The JSON results file behind a report page. Rerunning one part (benchmark program) replaces only that part's rows.
  */
 import { z } from 'zod'
 

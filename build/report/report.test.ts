@@ -34,7 +34,7 @@ describe('result rows', () => {
     { given: fast, reached: true },
     { given: heavy, reached: false },
     { given: unknown, reached: false },
-  ])('evaluates $given.name by the direction of its goal', ({ given, reached }) => {
+  ])('checks the row "$given.name" against its upper or lower bound', ({ given, reached }) => {
     expect(given.reached).toBe(reached)
   })
 
@@ -65,7 +65,7 @@ describe('results file', () => {
   const first = mergeResults(undefined, [{ name: 'one', result }], where)
   const second = mergeResults(first, [{ name: 'two', result: { ...result, rows: [fast] } }], where)
 
-  it('replaces a remeasured part and keeps the other parts', () => {
+  it('replaces only the results of the benchmark that was rerun', () => {
     const third = mergeResults(second, [{ name: 'one', result: { ...result, rows: [heavy] } }], where)
     expect(third.parts.map(({ name, rows }) => [name, rows.map((one) => one.name)])).toEqual([
       ['one', ['memory']],
@@ -78,7 +78,7 @@ describe('results file', () => {
     expect(third.versions).toEqual({ node: '24', peer: '1' })
   })
 
-  it('records the machine of a part that was measured on a different machine', () => {
+  it('records the machine for a benchmark that ran on a different machine', () => {
     const elsewhere = mergeResults(second, [{ name: 'two', result }], { ...where, machine: 'n' })
     expect(elsewhere.machine).toBe('m')
     expect(elsewhere.parts.map(({ machine }) => machine)).toEqual([undefined, 'n'])
@@ -122,7 +122,7 @@ describe('Markdown page', () => {
     expect(render([row({ name, value, goal: 30 })])).toContain(`| ${name} | ${words} |`)
   })
 
-  it('shows only the selected rows and the worst comparison, and counts all lost comparisons', () => {
+  it('shows the selected rows plus the worst comparison, with the number of comparisons lost', () => {
     const lost = [0.9, 0.5].map((value) => row({ name: `slow ${value}`, value, goal: 0.1 }))
     const text = render([fast, heavy, ...lost], { show: /memory/ })
     expect(text).toContain('behind in 2 of 3 comparisons')

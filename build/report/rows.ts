@@ -1,7 +1,4 @@
-/*
- * The result format of benchmarks and fault suites: one row per measurement, with its goal.
- * Each `<name>/main.ts` prints its rows and writes them to `--out FILE`.
- */
+/* Result format of benchmarks and fault suites: one row per measurement, with its goal. */
 import { writeFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -19,7 +16,6 @@ export const Row = z.strictObject({
   /** `x` for a ratio to the compared system; otherwise the unit of value and goal: `points`, `MB`, `rounds`. */
   unit: z.string().default('x'),
   goal: z.number(),
-  /** Whether the goal is a lower or an upper bound. */
   direction: z.enum(['atLeast', 'atMost']).default('atLeast'),
   reached: z.boolean(),
   /** Raw figures of both systems, Tributary's first. Further details follow a semicolon. */
@@ -27,7 +23,6 @@ export const Row = z.strictObject({
 })
 export type Row = z.output<typeof Row>
 
-/** A line chart, such as accuracy by round. */
 export const Plot = z.strictObject({
   title: z.string().min(1),
   x: z.string(),

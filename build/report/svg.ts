@@ -16,7 +16,6 @@ const COLORS = [
 const WIDTH = 860
 const LINE_HEIGHT = 22
 
-/** Draws all series on shared axes. */
 export function renderLineChart({ title, x, y, lines: series }: Plot): string {
   const area = { left: 70, right: WIDTH - 230, top: 40, bottom: 300 }
   const points = series.flatMap(({ points: all }) => all)

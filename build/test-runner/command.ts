@@ -3,7 +3,6 @@ import { spawn } from 'node:child_process'
 
 export interface CommandOptions {
   readonly limitMinutes: number
-  /** Whether to run at a lower CPU priority. */
   readonly lowPriority: boolean
   /** Receives stdout and stderr. If unset, the command inherits them. */
   readonly onOutput?: ((text: Buffer) => void) | undefined

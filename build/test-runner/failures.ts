@@ -1,5 +1,5 @@
-// A vitest reporter that records every failure, so that a run can end with them: often only the tail of a long log is
-// kept. Unlike vitest's JSON report, it includes assertion diffs, failed hooks and unhandled errors.
+// Vitest reporter that records all failures for printing at the end of a run, since often only a log's tail survives.
+// Unlike vitest's JSON report, it includes assertion diffs, failed hooks and unhandled errors.
 import { writeFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 import type { Reporter, TestModule, Vitest } from 'vitest/node'
@@ -52,7 +52,6 @@ function toFailures(test: string, errors: readonly ReportedError[]): Failure[] {
   })
 }
 
-/** Formats each failure with its error indented below it. */
 export function formatFailures(failures: readonly Failure[]): string {
   return failures.map(({ test, reason }) => `${test}\n${reason.replace(/^/gm, '    ')}\n`).join('')
 }

@@ -27,7 +27,7 @@ it.each([
   { there: { hono: '4.0.0' }, flags: ['--omit=dev'], lacks: '' },
   { there: { typescript: '5.0.0' }, flags: ['--omit=dev'], lacks: 'hono' },
   { there: { hono: '3.0.0' }, flags: ['--omit=dev'], lacks: 'hono' },
-])('reports "$lacks" as missing, given packages $there and flags $flags', ({ there, flags, lacks }) => {
+])('finds the missing or outdated packages ("$lacks") when $there is installed, with flags $flags', ({ there, flags, lacks }) => {
   const packages = Object.fromEntries(
     Object.entries(there).map(([name, version]) => [`node_modules/${name}`, { version }]),
   )

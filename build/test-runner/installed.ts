@@ -1,5 +1,5 @@
-// Exits with 0 if node_modules matches package-lock.json and provides the required Node.js version. Reads npm's hidden
-// lockfile, so both `npm install` and `npm ci` count. With --omit=dev, dev dependencies may be missing.
+// Exits with 0 if node_modules matches package-lock.json and has the required Node.js version. Reads npm's hidden
+// lockfile, which both `npm install` and `npm ci` write. With --omit=dev, dev dependencies may be missing.
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
 
@@ -31,7 +31,7 @@ if (stale.length > 0) {
   process.stderr.write(`node_modules lacks ${stale.map(([path]) => path).join(', ')}\n`)
   process.exitCode = 1
 }
-// The demo also accepts a newer system Node.js.
+// With --omit=dev (used by the demo), a newer system Node.js is accepted too.
 const major = Number.parseInt(process.versions.node)
 if (withoutDevelopment ? major < 24 : major !== 24) {
   process.stderr.write(

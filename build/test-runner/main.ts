@@ -1,5 +1,4 @@
-// Runs the selected suites, continuing after failures, and prints a one-line total at the end.
-// Exits with 0 only if at least one test passed and none failed.
+// Runs the selected suites, continuing after failures. Exits with 0 only if some test passed and none failed.
 import { globSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -29,7 +28,6 @@ interface Outcome {
 
 type SuiteResult = Omit<Outcome, 'suite' | 'seconds'>
 
-/** A suite's output destination and CPU priority. */
 interface RunMode {
   readonly lowPriority: boolean
   readonly onOutput: ((text: Buffer) => void) | undefined

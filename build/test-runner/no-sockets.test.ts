@@ -1,5 +1,4 @@
-// Checks that unit tests cannot use the network. Each case swallows the error but must still fail in afterEach; if the
-// socket could be opened, the case would pass and `it.fails` would report it.
+// Checks that unit tests cannot use the network: each case swallows the error but must still fail in afterEach.
 import { spawnSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { request } from 'node:http'

@@ -8,7 +8,6 @@ export interface TimedTest {
 
 const MAX_SHOWN = 10
 
-/** The fields of vitest's JSON report that hold durations. */
 const Report = z.object({
   testResults: z.array(
     z.object({
@@ -31,7 +30,6 @@ export function extractDurations(report: unknown, folder: string): TimedTest[] {
   )
 }
 
-/** Formats the slowest tests, slowest first. */
 export function formatSlowest(tests: readonly TimedTest[]): string {
   return tests
     .toSorted((a, b) => b.seconds - a.seconds)

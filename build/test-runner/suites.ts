@@ -1,5 +1,5 @@
-// Defines the suites, their setup scripts and their order. Suite names match the vitest projects; "checks" are make
-// targets, each counted as one test.
+// The test suites and their order. Names match the vitest projects; "checks" are make targets, tallied as one test
+// each.
 
 export const CHECKS = 'checks'
 
@@ -42,10 +42,7 @@ interface Stage {
   readonly background: readonly SuiteName[]
 }
 
-/**
- * Cluster and e2e tests mostly wait for timeouts, so the CPU-bound checks and unit tests run alongside them. Loopback
- * tests need CPU and are timing-sensitive, so they run alone.
- */
+/** Cluster and e2e tests mostly wait, so CPU-bound suites run alongside. Timing-sensitive loopback tests run alone. */
 export const STAGES: readonly Stage[] = [
   { suites: ['cluster', 'e2e'], background: [CHECKS, 'unit'] },
   { suites: ['loopback'], background: [] },

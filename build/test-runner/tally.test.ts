@@ -8,7 +8,7 @@ const file = (status: string, ...tests: string[]): object => ({
 
 describe('tallyReport', () => {
   it.each([
-    { name: 'counts tests', files: [file('passed', 'passed', 'passed')], code: 0, want: [2, 0, 0] },
+    { name: 'counts passed tests', files: [file('passed', 'passed', 'passed')], code: 0, want: [2, 0, 0] },
     { name: 'counts failures', files: [file('failed', 'passed', 'failed')], code: 1, want: [1, 1, 0] },
     {
       name: 'counts skipped, pending and todo tests as skipped',
@@ -23,13 +23,13 @@ describe('tallyReport', () => {
       want: [0, 1, 0],
     },
     {
-      name: 'counts a file whose hook failed after its tests had passed',
+      name: 'counts a hook that fails after passing tests as a failure',
       files: [file('failed', 'passed')],
       code: 1,
       want: [1, 1, 0],
     },
-    { name: 'counts an error outside any file', files: [file('passed', 'passed')], code: 1, want: [1, 1, 0] },
-    { name: 'is empty when nothing ran', files: [], code: 0, want: [0, 0, 0] },
+    { name: 'counts an error outside any file as a failure', files: [file('passed', 'passed')], code: 1, want: [1, 1, 0] },
+    { name: 'returns zero counts when no test ran', files: [], code: 0, want: [0, 0, 0] },
   ])('$name', ({ files, code, want: [passed, failed, skipped] }) => {
     expect(tallyReport({ testResults: files }, code)).toEqual({ passed, failed, skipped })
   })
@@ -45,7 +45,7 @@ describe('summary line', () => {
     { tally: { passed: 12, failed: 1, skipped: 0 }, line: '12 passed, 1 failed', code: 1 },
     { tally: { passed: 12, failed: 0, skipped: 3 }, line: '12 passed, 0 failed, 3 skipped', code: 0 },
     { tally: EMPTY_TALLY, line: '0 passed, 0 failed', code: 1 },
-  ])('$line: exit code $code', ({ tally, line, code }) => {
+  ])('prints "$line" and exits with $code', ({ tally, line, code }) => {
     expect(formatTally(tally)).toBe(line)
     expect(exitCode(tally)).toBe(code)
   })

@@ -1,5 +1,4 @@
-// Counts test results. A file that fails to load, an error outside any test, a crash and an empty run all count as
-// failures, so the summary never hides a problem.
+// Counts test results. Load failures, errors outside a test, crashes and empty runs all fail the run.
 import { z } from 'zod'
 
 export interface Tally {
@@ -11,7 +10,6 @@ export interface Tally {
 export const EMPTY_TALLY: Tally = { passed: 0, failed: 0, skipped: 0 }
 export const ONE_FAILURE: Tally = { ...EMPTY_TALLY, failed: 1 }
 
-/** The fields of vitest's JSON report that hold statuses. */
 const Report = z.object({
   testResults: z.array(
     z.object({ status: z.string(), assertionResults: z.array(z.object({ status: z.string() })) }),

@@ -1,5 +1,4 @@
-// `verify.ts <name>` runs `make generate-<name>` in a copy of the checkout and fails if any file changes. This detects
-// stale generated files without modifying the working tree.
+// `verify.ts <name>` runs `make generate-<name>` in a copy of the checkout and fails if any generated file changes.
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'

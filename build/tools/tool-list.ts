@@ -1,5 +1,4 @@
-// The cluster tools, in build order. Cluster tests need only apiServerTools. Versions are pinned only in each module's
-// go.mod. Changing an entry changes its cache key and forces a rebuild.
+// The cluster tools, in build order. Each module's go.mod pins the version. Editing an entry forces a rebuild.
 
 export interface Tool {
   readonly name: string

@@ -1,5 +1,4 @@
-// Locates the cluster tools and builds any that are missing or outdated. Binaries are cached machine-wide by the digest
-// of their inputs, so a second checkout links them instead of rebuilding.
+// Builds missing or outdated cluster tools. Binaries are cached machine-wide by input digest and shared by checkouts.
 import { createHash } from 'node:crypto'
 import { copyFile, link, mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -38,7 +37,7 @@ async function ensureTool(tool: Tool, settings: ToolSettings, position: string):
   if (!(await exists(cached))) {
     const lock = { file: `${cached}.lock`, what: `building ${tool.name}`, limitMs: BUILD_LOCK_TIMEOUT_MS }
     await withLockWaiting(lock, async () => {
-      // The previous lock holder may have built it.
+      // The previous lock holder may have built the tool.
       if (await exists(cached)) return
       await build(tool, cached, settings.progress.begin(`${position} building ${tool.name}`))
     })

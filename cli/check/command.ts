@@ -1,4 +1,3 @@
-// Defines the arguments of `tributary check`.
 import { Command } from 'commander'
 import { runAndReportErrors } from '../errors.ts'
 

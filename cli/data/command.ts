@@ -1,4 +1,3 @@
-// Defines the arguments of `tributary data`.
 import { Command, InvalidArgumentError } from 'commander'
 import type { InspectFlags } from './inspect-folder.ts'
 

@@ -1,5 +1,4 @@
-// Reads one device's data with the training pod's reader. The result contains cell values and must stay on this
-// machine.
+// Reads one device's data as a training pod would. The result contains cell values and must stay on this machine.
 import { resolve } from 'node:path'
 import { divideSamples } from '#edge-agent/trainer/data/campaign-samples.ts'
 import { type Dataset, fitToModel, readDataset } from '#datasets/dataset.ts'
@@ -32,11 +31,11 @@ export interface Inspection {
   readonly timeZone: string | null
   /** Timestamps of the oldest and newest rows. */
   readonly timeRange: readonly [string, string] | null
-  /** Row count after skipping. For long-format data, the number of timestamps that have a value. */
+  /** Row count, excluding skipped rows. For long-format data, the number of timestamps that have a value. */
   readonly rows: number
   readonly columns: readonly Column[]
   readonly samples: number
-  /** Null unless the folder has both a FederatedRound and a model. */
+  /** Number of held-out samples. Null unless the folder has both a FederatedRound and a model. */
   readonly heldOut: number | null
   /** Null if the labels are not classes. */
   readonly classes: readonly ClassCount[] | null
@@ -64,10 +63,7 @@ const EMPTY_INSPECTION = {
   },
 } as const
 
-/**
- * If the data is rejected, the result still includes everything read so far. @param examples number of samples to
- * include
- */
+/** Includes up to `examples` samples. If the data is rejected, the result still contains everything read so far. */
 export async function inspectDevice(target: Target, examples: number): Promise<Inspection> {
   const { device: name, datasetName: dataset, model } = target
   let inspection: Inspection = { name, dataset, model: model?.metadata.name ?? null, ...EMPTY_INSPECTION }
@@ -87,7 +83,7 @@ export async function inspectDevice(target: Target, examples: number): Promise<I
     inspection = {
       ...inspection,
       ...describeReading(data),
-      // The pandas index column may have been dropped.
+      // Omit the pandas index column if the reader dropped it.
       columns: inspection.columns.slice(
         Number(inspection.columns[0]?.name === '' && !data.window && data.featureColumns[0] !== ''),
       ),

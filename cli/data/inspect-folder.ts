@@ -1,5 +1,3 @@
-// `tributary data inspect`. Exit status 0: all data was read; 1: a device's data was rejected; 2: the folder is
-// invalid.
 import { FileError } from '#lib/files/bounded.ts'
 import { escapeControlChars } from '#local/folder/escape.ts'
 import { InvalidFolderError } from '#local/folder/errors.ts'
@@ -13,7 +11,7 @@ export interface InspectFlags {
   readonly json?: true
 }
 
-/** Returns the exit status. */
+/** Returns the exit status: 0 if all data was read, 1 if a device's data was rejected, 2 if the folder is invalid. */
 export async function inspectFolder(folder: string, flags: InspectFlags): Promise<number> {
   // Ignore EPIPE: `| head` closes the pipe early.
   process.stdout.on('error', () => {})

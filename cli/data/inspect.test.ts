@@ -34,7 +34,7 @@ async function inspectAsJson(flags: Partial<InspectFlags> = {}) {
   return { status, ...(JSON.parse(stdout) as { devices: Inspection[]; notes: string[] }) }
 }
 
-/** Writes a folder without a model file or FederatedRound. @param model EdgeModel spec; omit for no EdgeModel */
+/** Writes a folder with no model file or FederatedRound. Writes an EdgeModel only if its spec `model` is given. */
 function writeFolder(files: Record<string, string>, dataset: object, model?: object): void {
   const write = (kind: string, spec: object): void => {
     const manifest = { apiVersion: API_VERSION, kind, metadata: { name: 'plant' }, spec }

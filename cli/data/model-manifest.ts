@@ -13,9 +13,7 @@ export interface Training {
   readonly holdout: ReturnType<typeof getHoldout>
 }
 
-/**
- * Returns a `problem` instead of throwing for a missing or untrainable model, since the data can still be inspected.
- */
+/** Returns a `problem` for a missing or untrainable model instead of throwing: the data can still be inspected. */
 export async function compileForInspection(
   { path, place, others }: FolderManifests & { readonly path: string },
   model: Manifest<EdgeModelSpec>,

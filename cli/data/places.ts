@@ -1,4 +1,4 @@
-// Reader errors leave the node, so they identify files, lines and columns by number. This resolves the numbers locally.
+// Reader errors are sent to the hub, so they cite files, lines and columns only by number. This looks them up locally.
 import { readRows } from '#datasets/formats/read.ts'
 import type { DatasetConfiguration } from '#datasets/configuration.ts'
 import { readTextChunks } from '#datasets/formats/text-chunks.ts'
@@ -8,7 +8,7 @@ const FILE = /(?=file \d+ of \d+ by name)/
 const MAX_LOCATIONS = 5
 const MAX_LINE_LENGTH = 200
 
-/** Resolves the numbers in an error to their content, such as `line 7: 21.5,I/O Timeout`. Omits unreadable ones. */
+/** Returns the content of each location in an error, such as `line 7: 21.5,I/O Timeout`. Skips unreadable locations. */
 export async function resolveErrorLocations(
   message: string,
   dataset: DatasetConfiguration,

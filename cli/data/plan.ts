@@ -48,7 +48,7 @@ interface Folder extends FolderManifests {
 
 const UNCHECKED = "the samples are not checked against the model's shapes and classes"
 
-/** Throws InvalidFolderError or FileError. @param device omit to inspect all devices */
+/** Plans for `device`, or for all devices if it is omitted. Throws InvalidFolderError or FileError. */
 export async function planInspection(path: string, device?: string): Promise<Plan> {
   const manifests = await readFolderManifests(path)
   const { found, duplicates } = manifests

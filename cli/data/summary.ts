@@ -27,9 +27,8 @@ export interface Example {
   readonly times?: readonly [string, string]
 }
 
-/** Integer labels with more distinct values are treated as numeric targets, unless the loss implies classes. */
+/** Integer labels with more distinct values than this are treated as numeric, unless the loss implies classes. */
 const MAX_GUESSED_CLASSES = 32
-/** Largest timestamp that a Date can represent. */
 const MAX_TIME_MS = 8.64e15
 
 export function describeColumns(table: Rows, { labelColumns }: Pick<NodeDataset, 'labelColumns'>): Column[] {
@@ -109,9 +108,7 @@ function toTimeRange(firstMs: number, lastMs: number): Pick<Example, 'times'> {
   return { times: [new Date(firstMs).toISOString(), new Date(lastMs).toISOString()] }
 }
 
-/**
- * Returns the shortest decimal that round-trips as float32 (0.1, not 0.10000000149), or null for NaN and infinities.
- */
+/** Shortest decimal that round-trips as float32 (0.1, not 0.10000000149); null for NaN and infinities. */
 function toShortestDecimal(value: number): number | null {
   if (!Number.isFinite(value)) return null
   if (Number.isInteger(value) && Math.abs(value) <= 2 ** 24) return value

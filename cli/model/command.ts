@@ -1,4 +1,3 @@
-// Defines the subcommands and flags of `tributary model`. Their implementations are loaded lazily.
 import { Command } from 'commander'
 import { listTypes } from '#training/choice.ts'
 import { LOSSES, OPTIMIZERS } from '#training/configuration.ts'

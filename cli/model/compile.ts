@@ -1,7 +1,3 @@
-/*
- * `tributary model compile`: builds the compiler configuration and writes the compiled training files. Flags override
- * the configuration file.
- */
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
@@ -31,7 +27,6 @@ export interface CompileFlags {
 
 const MAX_CONFIGURATION_BYTES = 2 ** 20
 
-/** Compiles the model, writes the output files and returns the report. */
 export async function compileInto(folder: string, model: Model, flags: CompileFlags): Promise<CompileReport> {
   const compiled = await compileTraining(model, await buildConfiguration(flags))
   await withFileErrors(folder, 'write', () => mkdir(folder, { recursive: true }))
@@ -54,7 +49,7 @@ function getOutputFiles(compiled: CompiledModel): Record<string, Uint8Array | st
   }
 }
 
-/** Merges the configuration file and the flags. The compiler's schema validates the result. */
+/** Merges the configuration file and the flags, which take precedence. The compiler validates the result. */
 async function buildConfiguration(flags: CompileFlags): Promise<TrainingConfigurationInput> {
   const { loss, optimizer, batchSize, evaluationBatchSize, frozen, output, memoryLimit, threads } = flags
   const configuration = {

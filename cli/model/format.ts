@@ -1,4 +1,3 @@
-/* Formats model inspections and compile reports as plain text with aligned columns and no colors. */
 import type { Fusion } from '#training/graph/builder.ts'
 import { quote, type ValueInfo } from '#training/graph/graph.ts'
 import type { FrozenSummary } from '#training/compiler/hints.ts'

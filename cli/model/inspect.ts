@@ -1,7 +1,4 @@
-/*
- * Inspects a model without a training configuration: its inputs and outputs, operators, trainable parameters, and any
- * problems that prevent training.
- */
+/* Lists a model's inputs, outputs, operators, parameters and training problems. Needs no training configuration. */
 import type { ValueInfo } from '#training/graph/graph.ts'
 import { checkTrainability } from '#training/compiler/trainability.ts'
 import { summarizeFrozen, collectHints, type FrozenSummary } from '#training/compiler/hints.ts'
@@ -16,7 +13,7 @@ import {
 import { listParameters, selectOutput } from '#training/compiler/frontend/prepare.ts'
 import { countOperators } from '#training/compiler/report.ts'
 
-/** yes: differentiable. constants: allowed only where it depends on neither the input nor a parameter. */
+/** Gradient support of an operator. 'constants': allowed only if it depends on neither the input nor a parameter. */
 export type Gradient = 'yes' | 'constants' | 'no'
 
 /** learns: updated by gradient. state: updated without a gradient. constant: never updated. */
@@ -24,12 +21,10 @@ export type ParameterRole = 'learns' | 'state' | 'constant'
 
 export interface Inspection {
   trainable: boolean
-  /** Problems that prevent training, one sentence each. */
   problems: string[]
   opset: number
   nodes: number
   inputs: ValueInfo[]
-  /** An output's type and shape may be unspecified. */
   outputs: (ValueInfo | { name: string })[]
   operators: { operator: string; count: number; gradient: Gradient }[]
   /** Float32 initializers, and parameters that were split out of them. */
@@ -41,7 +36,6 @@ export interface Inspection {
   hints: string[]
 }
 
-/** Training settings that affect the inspection. */
 interface InspectOptions {
   readonly frozen?: readonly string[]
   readonly output?: string

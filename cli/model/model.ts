@@ -1,4 +1,3 @@
-// Implements `tributary model inspect`, `compile` and `pack`.
 import { writeFile } from 'node:fs/promises'
 
 import { compileInto, type CompileFlags } from './compile.ts'

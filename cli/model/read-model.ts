@@ -1,4 +1,3 @@
-/* Reads an ONNX model named on the command line, including its external data files. */
 import { createReadStream } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,4 +1,3 @@
-// Defines the arguments of `tributary new`.
 import { Argument, Command } from 'commander'
 import { DEVICES, EXAMPLES, type Example } from './examples.ts'
 import { runAndReportErrors } from '../errors.ts'

@@ -13,7 +13,6 @@ const PREPARE: Readonly<Record<Example, (request: PrepareRequest) => PreparedDat
 
 export interface NewRequest {
   readonly example: Example
-  /** Created if missing. */
   readonly folder: string
   readonly devices: readonly string[]
   readonly seed: number
@@ -35,7 +34,7 @@ function writeManifests(example: string, folder: string): void {
   mkdirSync(join(folder, 'manifests'), { recursive: true })
   for (const name of readdirSync(from)) {
     const text = readFileSync(join(from, name), 'utf8')
-      // Comments in the manifests mention the model's path.
+      // Rewrite the model's path, which comments in the manifests mention.
       .replaceAll(`examples/${example}/`, `${folder}/`)
       // Drop the digest so that users can swap in their own model.
       .replace(/^ *digest: .*\n/m, '')

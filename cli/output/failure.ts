@@ -1,4 +1,4 @@
-// Formats a failed object: its `kubectl describe` output, followed by each affected node and its reason.
+// Formats a failed object as `kubectl describe` would, followed by each affected node and its failure reason.
 import type { Event } from '#operator/kube/resources.ts'
 import type { EdgeModelResource, FederatedRoundResource } from '#operator/runtime/custom-resources.ts'
 import { describeObject } from './describe.ts'

@@ -1,5 +1,4 @@
-// Prints a campaign's progress: one line whenever a column of `kubectl get federatedrounds` changes, followed by the
-// nodes that report a problem.
+// Prints a line whenever a column of `kubectl get federatedrounds` changes, and appends nodes that report a problem.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { getCells } from './columns.ts'
@@ -15,7 +14,6 @@ export class ProgressPrinter {
   readonly #widths: readonly number[]
   readonly #last = new Map<string, string>()
 
-  /** @param names names of the campaigns to display */
   constructor(print: (line: string) => void, names: readonly string[]) {
     this.#print = print
     this.#widths = [Math.max(MIN_WIDTH, ...names.map((name) => name.length + 2))]

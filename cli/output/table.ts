@@ -10,7 +10,6 @@ export function formatTable(objects: readonly KubeObject[], now: number): string
   return alignColumns([header, ...rows.map((row) => row.map(({ text }) => text))])
 }
 
-/** Pads each column to its widest cell. */
 export function alignColumns(lines: readonly (readonly string[])[]): string {
   const widths = (lines[0] ?? []).map((_, column) =>
     Math.max(...lines.map((cells) => cells[column]?.length ?? 0)),

@@ -11,7 +11,6 @@ const INTRO = `# Command line
 [\`tributary\`](#tributary) is the command-line tool. [\`tributary-edge\`](#tributary-edge) is the program in the pods on edge nodes.
 Both accept \`--version\`, and every command accepts \`--help\`. \`<value>\` is required, \`[value]\` is optional, and \`...\` accepts several values.`
 
-/** Returns the paragraphs for a command and its subcommands. */
 function renderCommand(command: Command, path: readonly string[] = []): string[] {
   const help = command.createHelp()
   const names = [...path, command.name()]

@@ -1,5 +1,4 @@
-// Turns a rollout command into a merge patch of spec.rollout. Pure. Throws if the rollout's state does not allow the
-// command.
+// Turns a rollout command into a merge patch of spec.rollout. Pure. Throws if the current state forbids the command.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { Rollout } from '#crds/edge-model/rollout.ts'
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
@@ -71,10 +70,7 @@ function requireVersion({ status = {} }: EdgeModelResource, version: number): vo
   )
 }
 
-/**
- * During a recovery the status is frozen, and the hub discards any retry or promotion in the spec when it restores the
- * rollout.
- */
+/** During recovery the status is frozen, and the hub discards any retry or promotion when it restores the rollout. */
 function requireNoRecovery({ status }: EdgeModelResource): void {
   const found = status?.conditions?.find(({ reason }) => RECOVERY_REASONS.some((each) => each === reason))
   if (found)
@@ -93,7 +89,7 @@ function requireNoPin({ spec }: RolloutState, remedy: string): void {
     throw new Error(`spec.rollout.version pins version ${spec.version}; ${remedy}`)
 }
 
-/** Removes the fields that would roll the version out. */
+/** Returns a patch that clears any retry or promotion of the version. */
 function clearRolloutRequests(spec: Rollout, version: number): object {
   return {
     ...(spec.retry?.version === version && { retry: null }),
@@ -101,7 +97,7 @@ function clearRolloutRequests(spec: Rollout, version: number): object {
   }
 }
 
-/** Removes the fields that would reject the version. */
+/** Returns a patch that clears any abort or rejection of the version. */
 function clearRejections(spec: Rollout | undefined, version: number): object {
   const versions = spec?.reject?.versions.filter((each) => each !== version) ?? []
   return {
@@ -126,7 +122,7 @@ function reject(current: RolloutState, { revision: version = 0 }: ActionFlags): 
     throw new Error(
       `no stable version before ${version} is known; pin one with \`rollout undo --to-revision\``,
     )
-  // Truncating is safe: the hub remembers rejected versions after they leave the list.
+  // Truncating is safe: the hub persists rejections, even of versions that are removed from this list.
   const versions = [...new Set([...(spec.reject?.versions ?? []), version])].slice(-MAX_REJECTED)
   return {
     patch: { ...clearRolloutRequests(spec, version), reject: { versions } },

@@ -1,5 +1,4 @@
-// Watches and controls the rollout of an EdgeModel. Commands edit only spec.rollout, so they need no write permission
-// other than patch.
+// Watches and controls an EdgeModel rollout. Commands edit only spec.rollout, so the only write verb needed is patch.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Registry } from 'prom-client'
 import { createKubeClient } from '#operator/kube/client.ts'

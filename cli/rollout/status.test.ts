@@ -34,7 +34,7 @@ it.each([
   },
 )
 
-it('labels the value of a latency gate as a share of requests, not as seconds', () => {
+it('shows the value of a latency gate as a fraction of requests, not as seconds', () => {
   const gate = { metric: 'latencyP95Seconds', verdict: 'Failed', value: 0, low: 0.7, high: 1, count: 8 }
   expect(getDetailLines('', { gates: [gate] })[0]).toContain(
     'measured a share of 0 within the limit over 8 predictions',

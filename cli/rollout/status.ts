@@ -1,4 +1,3 @@
-// Describes the rollout of an EdgeModel and reports whether it has finished. Pure.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { describeGateValue } from '#crds/edge-model/gate-value.ts'
 import type { EdgeModelResource } from '#operator/runtime/custom-resources.ts'
@@ -43,7 +42,7 @@ function describeDetails(rollout: EdgeModelStatus['rollout']): string[] {
 }
 
 function describeGate({ metric, verdict, value, count = 0, limit = 'unknown', low, high }: Gate): string {
-  // `low` and `high` bound the fraction of bad predictions.
+  // `low` and `high` are the confidence interval of the fraction of bad predictions.
   const range = metric === 'errorRate' ? [low, high] : [1 - high, 1 - low]
   const [lower, upper] = range.map((share) => Number(share.toFixed(6)))
   const interval = verdict === 'Undecided' && count > 0 ? ` (the true value may be ${lower} to ${upper})` : ''

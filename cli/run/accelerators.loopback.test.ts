@@ -48,7 +48,7 @@ async function waitForFinalStatus({ run, folder }: ReturnType<typeof start>): Pr
 }
 
 it.skipIf(LACKS_GPU_PROVIDER)(
-  'trains adapters to the same loss on a GPU as on the CPU fallback of device Auto',
+  'trains adapters to the same loss on a GPU as when device Auto falls back to the CPU',
   async () => {
     const gpu = await waitForFinalStatus(start('GPU'))
     const cpu = await waitForFinalStatus(start('Auto', NO_DRIVER))
@@ -60,7 +60,7 @@ it.skipIf(LACKS_GPU_PROVIDER)(
   },
 )
 
-it('fails with a remedy if the campaign requires a GPU and none is available', async () => {
+it('fails and suggests a fix if the campaign requires a GPU and none is available', async () => {
   const { run } = start('GPU', NO_DRIVER, { completion: { minUpdates: 2, maxAttempts: 1 } })
   expect(await run.ended, run.errors).toBe(1)
   expect(run.output).toMatch(

@@ -1,4 +1,3 @@
-// Defines the arguments of `tributary run`.
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,7 +1,7 @@
 // Fills the Node.js compile cache with the modules that a campaign's child processes need, so that they start faster.
 import { constants, enableCompileCache, flushCompileCache } from 'node:module'
 
-/** Call before those modules are imported. Returns the cache directory, or '' if the cache is unavailable. */
+/** Call before importing the cached modules. Returns the cache directory, or '' if the cache is unavailable. */
 export async function warmCompileCache(folder: string): Promise<string> {
   const { status, directory } = enableCompileCache(folder)
   const { ENABLED, ALREADY_ENABLED } = constants.compileCacheStatus

@@ -1,5 +1,4 @@
-// Extracts data warnings from the training pods' logs. Unlike the status, the logs cover every device and contain a
-// report even if no round was evaluated.
+// Reads data warnings from training pod logs, which (unlike the status) cover every device, even before evaluation.
 import { createReadStream, globSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -13,7 +12,7 @@ interface LogLine {
   readonly detail?: string
 }
 
-/** Returns the warning lines, sorted by device. @param devices directory with one subdirectory per device */
+/** Returns the warning lines, sorted by device. `devices` is a directory with one subdirectory per device. */
 export async function readDataReports(devices: string): Promise<string[]> {
   const lines = new Set<string>()
   for (const log of globSync('*/pods/*/log', { cwd: devices }).sort()) {
@@ -25,8 +24,7 @@ export async function readDataReports(devices: string): Promise<string[]> {
 }
 
 /**
- * Returns the last data report and the last data error. If the campaign completes without the device, the status omits
- * that error.
+ * Returns the last data report and data error. The status omits the error if the campaign completes without the device.
  */
 async function describeLog(log: string): Promise<string[]> {
   let report: readonly string[] = []

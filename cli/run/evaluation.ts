@@ -43,13 +43,11 @@ export async function readTestSet(
 }
 
 export interface AgentEvaluation {
-  /** Version of the model that served the predictions. */
   readonly version: number
-  /** Human-readable result. */
   readonly text: string
 }
 
-/** @param test if undefined, only the served version is queried */
+/** Scores the agent on `test`. Without a test set, only queries the served version. */
 export async function evaluateAgent(
   agent: string,
   { metadata, spec }: Manifest<FederatedRoundSpec>,
@@ -78,7 +76,6 @@ export async function evaluateAgent(
   return { version, text: formatScore(predictions, labels, spec) }
 }
 
-/** Formats the accuracy of a classifier, or the mean absolute error of any other model. */
 function formatScore(
   predictions: readonly (readonly number[])[],
   labels: Float32Array,

@@ -1,5 +1,4 @@
-// Sets the model's learned input scales from the statistics of all devices together, so that the local-only baselines
-// are compared fairly.
+// Computes input scales from the pooled statistics of all devices, so that local-only baselines are compared fairly.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { Table } from '#datasets/read.ts'
 import { summarize } from '#federation/survey/summary.ts'

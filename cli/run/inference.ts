@@ -38,10 +38,7 @@ export async function fetchServedModelInfo(
   }
 }
 
-/**
- * @param agent base URL, such as http://127.0.0.1:8000
- * @param samples one row of features per sample; reshaped to match the model's input
- */
+/** `agent` is a base URL. Each sample is a flat row of features and is reshaped to match the model's input. */
 export async function predict(
   agent: string,
   model: string,

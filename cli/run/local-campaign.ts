@@ -1,5 +1,4 @@
-// Starts a campaign folder locally. The hub and operator run in this process; each training pod and agent is a child
-// process.
+// Starts a local campaign. The hub and operator run in this process; training pods and agents are child processes.
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from 'pino'
@@ -29,7 +28,6 @@ export interface LocalRuntime {
   readonly entry: URL
   /** Executable and arguments of the edge program. */
   readonly program: readonly string[]
-  /** Environment variables passed to every child process. */
   readonly environment: Readonly<Record<string, string>>
 }
 
@@ -43,7 +41,7 @@ export interface LocalCampaign extends Pick<ControlPlane, 'client' | 'caches'> {
   stop(): Promise<void>
 }
 
-/** @param root empty directory for the campaign's state  @param onWarning receives the compiler's warnings */
+/** `root` is an empty directory for the campaign's state. `onWarning` receives compiler warnings. */
 export async function startLocalCampaign(
   folder: CampaignFolder,
   root: string,

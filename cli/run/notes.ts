@@ -1,13 +1,11 @@
-// Notes printed by `tributary run`: memory use, differences from a cluster, and the commands to deploy to one.
 import { parseConfigMapUri } from '#crds/edge-model/edge-model.ts'
 import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 
 export const CLUSTER_DIFFERENCES = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.
 Not tested locally: scheduling, image pulls, memory limits, Pod Security, leader election, network links (docs/guides/local.md).`
 
-/** Above this number of devices, the estimated memory use is printed. */
 const MANY_DEVICES = 16
-/** Measured memory use of the hub and operator together, one training process and one agent. */
+/** Measured memory use: the hub plus the operator (`cloud`), one training process, and one agent. */
 const MEBIBYTES = { cloud: 290, training: 115, agent: 125 }
 
 export function formatMemoryNote(nodes: number, withData: number): string[] {

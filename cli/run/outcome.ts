@@ -10,7 +10,7 @@ const NODE_WAIT_TIMEOUT_MS = 60_000
 const POLL_INTERVAL_MS = 1000
 const LOAD_FAILURES = ['ModelUnusable', 'ModelSetAside']
 
-/** Rejects with the signal's reason if aborted. @param onPoll called every second and once at the end */
+/** Rejects with the signal's reason if aborted. Calls `onPoll` every second and once at the end. */
 export async function waitForOutcome(
   { campaigns, models }: Pick<Caches, 'campaigns' | 'models'>,
   { signal, now, onPoll }: { signal: AbortSignal; now: () => number; onPoll: () => void },

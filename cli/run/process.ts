@@ -20,7 +20,7 @@ export interface RunFlags {
 const EXIT = { completed: 0, failed: 1, refused: 2, interrupted: 130 }
 const STANDARD_ERROR = 2
 
-/** Runs the folder and exits the process. @param root empty directory, removed on exit */
+/** `root` is an empty state directory, which is removed on exit. */
 export async function runAndExit(
   folder: string,
   { serve, out }: RunFlags,
@@ -52,10 +52,7 @@ export async function runAndExit(
   }
 }
 
-/**
- * Like containers, child processes do not inherit the environment, except for these variables that locate programs and
- * files.
- */
+/** As in a container, child processes inherit no environment variables except these search paths. */
 const INHERITED = ['PATH', 'HOME', 'TMPDIR', 'NODE_COMPILE_CACHE', 'LD_LIBRARY_PATH', 'VK_ICD_FILENAMES']
 
 function createLocalRuntime({ entry, environment, now, random }: Dependencies): LocalRuntime {
@@ -64,7 +61,7 @@ function createLocalRuntime({ entry, environment, now, random }: Dependencies): 
   return {
     clock: createClock({ now, monotonic: () => performance.now() }),
     random,
-    // Logging is quiet by default, because conditions report everything that users need.
+    // Logging is quiet by default, because status conditions report everything that users need.
     log: pino({ ...LOG_FORMAT, level }, pino.destination(STANDARD_ERROR)),
     fetch: createFetch(environment),
     entry,

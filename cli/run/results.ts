@@ -1,5 +1,4 @@
-// Saves the results of a local run: each published model with its signed manifest, the public key that verifies it, and
-// all Kubernetes objects.
+// Saves a local run's published models, their signed manifests, the public signing key and all Kubernetes objects.
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { stringify } from 'yaml'

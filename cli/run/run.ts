@@ -25,7 +25,6 @@ export interface RunOptions {
   readonly folder: string
   /** Empty directory for the campaign's state. */
   readonly root: string
-  /** Directory to save the results in. */
   readonly out?: string | undefined
   /** Keep the agents serving until the signal aborts. */
   readonly serve?: boolean | undefined
@@ -34,10 +33,7 @@ export interface RunOptions {
   readonly print: (text: string) => void
 }
 
-/**
- * Returns true if every campaign completes and every agent responds. Throws InvalidFolderError before starting
- * anything.
- */
+/** Returns true if all campaigns complete and all agents respond. An invalid folder throws before anything starts. */
 export async function runFolder(options: RunOptions): Promise<boolean> {
   const { folder: path, machine, print } = options
   const folder = await readCampaignFolder(path, { serve: options.serve })
@@ -145,7 +141,7 @@ async function printAgentResults(
   return allServeLatest
 }
 
-/** Returns the devices that serve the model, each with its agent's URL. */
+/** Returns [device, agent URL] for each device that serves the model. */
 function getServingAgents(
   { agents }: LocalCampaign,
   { nodes }: CampaignFolder,

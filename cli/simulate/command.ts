@@ -1,4 +1,3 @@
-// Defines the arguments of `tributary simulate`.
 import { Command } from 'commander'
 import type { SimulateFlags } from './simulate.ts'
 import type { Dependencies } from '../dependencies.ts'

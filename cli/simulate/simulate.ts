@@ -1,5 +1,3 @@
-// Simulates a campaign folder and prints the results. Exit status 0: all FederatedRounds completed; 1: at least one
-// failed; 2: the folder is invalid and nothing was started; 130: interrupted.
 import { writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { pino } from 'pino'
@@ -31,7 +29,7 @@ const MAX_THREADS = 16
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/** Returns the exit status. */
+/** Exit status: 0 if all FederatedRounds completed, 1 if any failed, 2 if the folder is invalid, 130 if interrupted. */
 export async function simulateFolder(folder: string, options: Options): Promise<number> {
   const stop = new AbortController()
   const interrupt = (): void => stop.abort(new Error('interrupted'))

@@ -1,5 +1,4 @@
-// Writes a small campaign folder: a model with four features and two labels, and two devices. The second device has its
-// columns in reverse order plus an extra column.
+// Writes a small campaign folder (4 features, 2 labels, 2 devices). Device b has reversed columns and an extra one.
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

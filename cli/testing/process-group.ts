@@ -45,7 +45,6 @@ export class ProcessGroup {
     return this.#listPids().map((pid) => readProcFile(`/proc/${pid}/cmdline`).replaceAll('\0', ' '))
   }
 
-  /** Kills the whole group, to clean up after a failed test. */
   killAll(): void {
     for (const pid of this.#listPids()) process.kill(Number(pid), 'SIGKILL')
   }
@@ -75,7 +74,7 @@ export class ProcessGroup {
 const LISTENING = '0A'
 const DRAIN_TIMEOUT_MS = 1000
 
-/** Output can still arrive after 'exit'. But 'close' never fires while a grandchild holds a pipe, hence the timeout. */
+/** Output can arrive after 'exit', but 'close' never fires while a grandchild keeps a pipe open, so time out. */
 async function waitForEnd(child: ChildProcess): Promise<number | string> {
   const closed = new Promise((resolve) => child.once('close', resolve))
   const [code, signal] = (await once(child, 'exit')) as [number | null, string]

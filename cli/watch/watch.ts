@@ -23,7 +23,6 @@ export interface WatchFlags {
 
 const EXIT = { completed: 0, failed: 1, interrupted: 130 }
 
-/** Exits the process when the campaign finishes. */
 export async function watchAndExit(
   name: string,
   flags: WatchFlags,
@@ -48,7 +47,6 @@ export async function watchAndExit(
   process.exit(EXIT.failed)
 }
 
-/** Prints progress until the campaign completes or fails, and returns its final state. */
 async function watchUntilFinished(
   client: KubeClient,
   ref: ObjectRef,

@@ -5,9 +5,7 @@ import { patternString } from './rules.ts'
 const inAnyCase = (names: string): string =>
   names.replaceAll(/[A-Z]/g, (letter) => `[${letter}${letter.toLowerCase()}]`)
 
-/**
- * Values, ranges and steps, such as 5, 1-5, 8-18/2 or 5/15. The pattern is unambiguous, so it matches in linear time.
- */
+/** Matches values, ranges and steps (5, 1-5, 8-18/2, 5/15) in linear time: the pattern is unambiguous. */
 function cronField(numbers: string, names?: string): string {
   const value = `(0*(${numbers})${names === undefined ? '' : `|${inAnyCase(names)}`})`
   const part = `([*?]|${value}(-${value})?)(/0*[1-9][0-9]*)?`

@@ -34,7 +34,6 @@ export const LabelSelectorRequirement = z
     ),
   )
 
-/** metav1.LabelSelector. */
 export const LabelSelector = z.object({
   matchLabels: z
     .record(z.string().max(317), LabelValue)
@@ -57,7 +56,6 @@ export const LabelSelector = z.object({
 })
 export type LabelSelector = z.infer<typeof LabelSelector>
 
-/** metav1.Condition. */
 export const Condition = z.object({
   type: z.string().max(316).describe('Type of the condition, in CamelCase.'),
   status: z.enum(['True', 'False', 'Unknown']).describe('Status of the condition.'),
@@ -76,7 +74,6 @@ export const Condition = z.object({
 })
 export type Condition = z.infer<typeof Condition>
 
-/** metav1.Condition list, keyed by type. */
 export const Conditions = z
   .array(Condition)
   .max(16)
@@ -88,7 +85,6 @@ export const ObservedGeneration = z
   .optional()
   .describe('metadata.generation that this status was computed for; -1 until first reconciled.')
 
-/** corev1.Toleration. */
 export const Toleration = z
   .object({
     key: z
@@ -175,7 +171,6 @@ export type ResourceRequirements = z.infer<typeof ResourceRequirements>
 /** An absolute host path without hidden or parent directory segments. */
 export const HOST_PATH = /^(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)+$/
 
-/** A Kubernetes object name. */
 export const ObjectName = patternString(
   /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/,
   253,

@@ -31,7 +31,6 @@ export const validations = (...rules: Rule[]): { 'x-kubernetes-validations': Rul
   'x-kubernetes-validations': rules,
 })
 
-/** A rule that makes a spec field immutable. */
 export function immutable(kind: string, field: string, presence: 'Always' | 'Optional' = 'Always'): Rule {
   const same = `self.${field} == oldSelf.${field}`
   return rule(
@@ -43,7 +42,6 @@ export function immutable(kind: string, field: string, presence: 'Always' | 'Opt
   )
 }
 
-/** Formats strings as a CEL list literal. */
 export const celList = (texts: readonly string[]): string =>
   `[${texts.map((text) => `'${text}'`).join(', ')}]`
 
@@ -56,5 +54,4 @@ export function patternString(pattern: RegExp, maxLength: number, what: string):
     .meta(validations(rule(`self.matches(r'${pattern.source}')`, `must be ${what}`, { value: 'self' })))
 }
 
-/** A duration, in a field whose name ends in Seconds. */
 export const seconds = (minimum: number, maximum: number): z.ZodInt => z.int().min(minimum).max(maximum)

@@ -8,7 +8,6 @@ import { rule, type Rule } from './rules.ts'
 export const memberName = (type: string): string =>
   type.replace(/^([A-Z]+(?=[A-Z][a-z]|$)|[A-Z])/, (start) => start.toLowerCase())
 
-/** The schema of the `type` field, without default or description. */
 export const typeEnum = <T extends Table>(table: T): z.ZodEnum<{ [Type in TypeIn<T>]: Type }> =>
   z.enum(listTypes(table))
 

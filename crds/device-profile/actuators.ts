@@ -117,7 +117,6 @@ export type Actuator = z.output<typeof Actuator>
 const HAS_TOPIC_PER_DEVICE = "(has(a.mqtt) && a.mqtt.topic.contains('{device}'))"
 const HAS_SEVERAL_DEVICES = "has(s.mqtt) && (has(s.device) || s.mqtt.topic.contains('{device}'))"
 
-/** Spec-level rules that relate actuators to sensors. */
 export const actuatorRules = [
   rule(
     '!has(self.actuators) || self.actuators.all(a, self.datasets.exists(d, d.name == a.dataset && has(d.sensor)))',

@@ -13,7 +13,6 @@ export const SecretRef = z
   )
   .optional()
 
-/** Applies to sensors and actuators. */
 export const oneConnection = rule(
   'has(self.mqtt) != has(self.opcua)',
   'must set exactly one of mqtt and opcua',

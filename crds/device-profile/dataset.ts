@@ -7,7 +7,6 @@ import { type Rule, patternString, rule, validations } from '../common/rules.ts'
 import { ShortName } from './sensors.ts'
 import { SqliteSettings } from './sqlite.ts'
 
-/** Supported file extensions. */
 const [CSV, SQLITE] = [
   ['csv', 'tsv', 'txt'],
   ['sqlite', 'sqlite3', 'db'],

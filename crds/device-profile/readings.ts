@@ -3,7 +3,7 @@
 import type { Dataset } from './dataset.ts'
 import type { DeviceProfileSpec } from './device-profile.ts'
 
-/** The default; the chart can override it. */
+/** Default root directory for readings on a node; the Helm chart can override it. */
 export const READINGS_DIR = '/var/lib/tributary-readings'
 export const READINGS_TABLE = 'readings'
 
@@ -21,7 +21,7 @@ export type FileDataset = Omit<Dataset, 'sensor' | 'hostPath'> & {
   stepSeconds?: number
 }
 
-/** Keyed by name, so a recreated profile finds its rows again. Unambiguous, because neither name can contain `_`. */
+/** Uses names, not the UID, so a recreated profile finds its rows. Neither name can contain `_`. */
 export const getProfileDir = (root: string, { namespace, name }: ProfileName): string =>
   `${root}/${namespace}_${name}`
 

@@ -41,7 +41,7 @@ it.each([
   ['plant/values', 'plant/{device}', false],
   ['#', '$aws/set', false],
 ])(
-  'warns of a feedback loop between sensor topic %s and actuator topic %s: %s',
+  'checks sensor topic %s and actuator topic %s for a feedback loop (warns: %s)',
   (subscription, topic, isWarned) => {
     const fields = getWarnedFields({ mqtt: { address, topic: subscription } }, { mqtt: { address, topic } })
     expect(fields).toEqual(isWarned ? ['spec.actuators[0].mqtt.topic'] : [])

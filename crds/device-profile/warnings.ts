@@ -139,7 +139,7 @@ function switchWarnings({ switchOn, switchOff, failSafe }: Actuator, sensor: Sen
   return warnings
 }
 
-/** Different payloads on one topic may address different things, such as a lamp's state and its brightness. */
+/** Warns if two actuators send the same commands to one topic. Different payloads may be intended. */
 function conflictWarnings(actuator: Actuator, earlier: readonly Actuator[]): string[] {
   const commandKey = ({ mqtt, dataset, switchOn, setPoint }: Actuator) =>
     mqtt &&

@@ -12,7 +12,6 @@ export const Categories = z
     'Allowed values of a categorical column. The model takes either a one-hot encoding in this order, or a single input with the 0-based index in this list, as for embeddings. Rows with other values are rejected on the node.',
   )
 
-/** Column-level rules. */
 export const categoriesRules = [
   rule(
     "!has(self.categories) || !has(self.scale) || !has(self.scale.type) || self.scale.type == 'None'",

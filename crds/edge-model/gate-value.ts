@@ -1,4 +1,3 @@
-// Formats a gate's measured value for messages.
 
 /** The latency gate measures a fraction of requests; a bare number would read as seconds. */
 export function describeGateValue(metric: string, value: number): string {

@@ -81,7 +81,6 @@ export const Inputs = z
 /** CEL compares sets and map-type lists ignoring order, but compares the result of map() in order. */
 const names = (object: string): string => `${object}.inputs.map(i, i.columns.map(c, c.name))`
 
-/** Spec-level rules. */
 export const inputsRules = [
   rule(
     `has(self.inputs) == has(oldSelf.inputs) && (!has(self.inputs) || (self.inputs == oldSelf.inputs && ${names('self')} == ${names('oldSelf')}))`,

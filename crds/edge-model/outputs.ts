@@ -87,7 +87,6 @@ export const Outputs = z
 const classes = (object: string): string =>
   `${object}.outputs.map(o, has(o.classes) ? o.classes.map(c, c) : [])`
 
-/** Spec-level rules. */
 export const outputsRules = [
   rule(
     `has(self.outputs) == has(oldSelf.outputs) && (!has(self.outputs) || (self.outputs == oldSelf.outputs && ${classes('self')} == ${classes('oldSelf')}))`,

@@ -1,5 +1,4 @@
-// spec.publishTo of an EdgeModel: where rolled-out versions are exported. Credentials come from the installation, never
-// from the manifest.
+// spec.publishTo of an EdgeModel: export destinations. Credentials come only from the installation.
 import { z } from 'zod'
 import { patternString } from '../common/rules.ts'
 

@@ -1,5 +1,4 @@
-// spec.recovery (user decisions when the hub cannot recover an EdgeModel itself) and status.history (detects data
-// loss).
+// spec.recovery (the user's decisions after data loss) and status.history (detects the loss) of an EdgeModel.
 import { z } from 'zod'
 import { patternString, rule, validations } from '../common/rules.ts'
 

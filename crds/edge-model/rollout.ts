@@ -1,5 +1,4 @@
-// spec.rollout and status.rollout of an EdgeModel: steps, gates and maintenance windows for new versions. The hub
-// parses the operator's requests with the same schema.
+// spec.rollout and status.rollout of an EdgeModel. The hub parses the operator's requests with this schema too.
 import { z } from 'zod'
 import { CronSchedule } from '../common/cron.ts'
 import { TimeZone } from '../device-profile/data-time.ts'

@@ -29,10 +29,9 @@ export const Window = z
     "Builds each sample from consecutive rows of one group, in time order, as defined by the DeviceProfile's data set. If unset, each row is a sample.",
   )
 
-/** The scales of all values must fit in one message. */
+/** The scaling parameters for all values of a window must fit in one message. */
 const MAX_VALUES = 32_768
 
-/** Input-level rules. */
 export const windowRules = [
   rule(
     `!has(self.window) || self.window.rows * self.columns.size() <= ${MAX_VALUES}`,

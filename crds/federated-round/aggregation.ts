@@ -58,7 +58,7 @@ const summable = rows.flatMap(([type, { allowsTiers }]) => (allowsTiers ? [type]
 /** A CEL test for strategies that accept sums, and their names for messages. */
 export const acceptsSums = { cel: `${strategyType} in ${celList(summable)}`, types: summable.join(', ') }
 
-/** Spec-level rules which ensure that every round that reaches its quorum can be merged. */
+/** Ensures that the strategy can merge every round that reaches its quorum. */
 export const aggregationRules: Rule[] = [
   ...rows.flatMap(([type, { minUpdates: fewest = [] }]) => fewest.map((bound) => quorumRule(type, bound))),
   rule(

@@ -1,5 +1,4 @@
-// FederatedRound: one federated campaign for one EdgeModel. The single source of its type, schema, defaults,
-// descriptions and CEL rules.
+// FederatedRound: a training campaign for one EdgeModel. Defines its type, defaults and CEL rules.
 import { z } from 'zod'
 import { listLosses } from '#training/configuration.ts'
 import { Aggregation, aggregationRules } from './aggregation.ts'

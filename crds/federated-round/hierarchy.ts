@@ -1,5 +1,4 @@
-// spec.hierarchy of a FederatedRound: nodes send updates either to the hub, or to an edge controller in their zone,
-// which merges them and forwards one intermediate update.
+// spec.hierarchy of a FederatedRound: whether updates go to the hub directly or through a zone's controller.
 import { z } from 'zod'
 import { strategyType, acceptsSums } from './aggregation.ts'
 import { LabelKey, LabelSelector, ObjectName, ResourceRequirements } from '../common/kubernetes.ts'
@@ -96,7 +95,6 @@ const deadline = 'self.hierarchy.zones.deadlineSeconds'
 const label = (self: string): string =>
   `(has(${self}.hierarchy.zones) ? ${self}.hierarchy.zones.nodeLabel : '${DEFAULT_LABEL}')`
 
-/** Spec-level rules. */
 export const hierarchyRules: Rule[] = [
   rule(
     `self.hierarchy.type == oldSelf.hierarchy.type && ${label('self')} == ${label('oldSelf')}`,

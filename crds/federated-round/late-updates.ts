@@ -10,7 +10,7 @@ export const LateUpdates = z
     'Handling of updates that arrive after their round closed. Drop: discard them; nodes abandon training for a closed round. Carry: count them in the next open round, up to 9 rounds later; nodes keep training. Discount: like Carry, with the weight divided by sqrt(1 + rounds late). Immutable.',
   )
 
-/** Spec-level rules. Weighted sums can include stale updates; strategies that track nodes or compare updates cannot. */
+/** Only strategies that sum updates can use late ones; those that track or compare nodes cannot. */
 export const lateUpdatesRules: Rule[] = [
   immutable('FederatedRound', 'lateUpdates'),
   rule(

@@ -1,5 +1,4 @@
-// Manifests with one mistake each, and the errors expected from the API server and the offline validator: the field,
-// the value where it can be shown, and the remedy.
+// Manifests with one mistake each, and the errors expected from the API server and the offline validator.
 import {
   minimalModel,
   minimalProfile,

@@ -60,7 +60,6 @@ export const modelWithRollout = (name = 'staged'): Manifest =>
     name,
   )
 
-/** An EdgeModel with automatic retraining. */
 export const modelWithRetraining = (name = 'retrained'): Manifest =>
   minimalModel(
     {

@@ -1,5 +1,4 @@
-// Recursively applies a CRD's x-kubernetes-validations rules to an object. A rule that cannot be evaluated is reported
-// as an error that quotes the rule.
+// Recursively applies a CRD's CEL rules to an object. A rule that cannot be evaluated is reported as an error.
 import type { Rule } from '../common/rules.ts'
 import { evaluate } from './cel.ts'
 import { joinPath, isFields, getFieldSchema, type FieldError, type Fields, type Schema } from './schema.ts'
@@ -29,7 +28,7 @@ export function* validateRules(
   }
 }
 
-/** Rule errors write map keys in brackets. */
+/** The API server writes map keys in brackets in the paths of CEL errors. */
 const childPath = ({ properties }: Schema, name: string, path: string): string =>
   properties ? joinPath(path, name) : `${path}[${name}]`
 
@@ -62,9 +61,7 @@ function* checkRule(rule: Rule, values: Values, path: string): Generator<FieldEr
   yield { path: place, text: `Invalid value: ${formatMessage(rule, values)}` }
 }
 
-/**
- * A messageExpression includes the value itself. If it fails, falls back to the plain message, as the API server does.
- */
+/** Falls back to the plain message if the messageExpression fails, as the API server does. */
 function formatMessage({ message, messageExpression }: Rule, values: Values): string {
   const plain = `${formatValue(values.self)}${message}`
   if (messageExpression === undefined) return plain
@@ -75,7 +72,7 @@ function formatMessage({ message, messageExpression }: Rule, values: Values): st
   }
 }
 
-/** Objects and lists are omitted. */
+/** Returns the value as a message prefix, or '' for an object or list. */
 function formatValue(value: unknown): string {
   switch (typeof value) {
     case 'string':

@@ -27,7 +27,6 @@ export interface Schema {
 
 export type Fields = Record<string, unknown>
 
-/** A validation error on one field. */
 export interface FieldError {
   readonly path: string
   readonly text: string

@@ -43,7 +43,7 @@ describe('validate rejects', () => {
       spec: { evaluation: { holdoutFraction: 0 } },
       says: 'spec.evaluation.holdoutFraction: Invalid value: 0: ',
     },
-  ])('$spec, and shows the value once in the error', ({ spec, says }) => {
+  ])('the spec $spec with an error that shows the value once', ({ spec, says }) => {
     const [line = ''] = validateCopy(minimalRound(spec)).errors
     expect(line.slice(0, says.length)).toBe(says)
   })
@@ -94,7 +94,7 @@ describe('validate accepts', () => {
     { manifest: minimalProfile(), spec: DeviceProfileSpec },
     { manifest: profileWithSensor(), spec: DeviceProfileSpec },
   ])(
-    '$manifest.kind $manifest.metadata.name, and applies the same defaults as the zod schema',
+    '$manifest.kind $manifest.metadata.name with the same defaults as the zod schema',
     ({ manifest, spec }) => {
       const { object, errors: refusals } = validateCopy(manifest)
       expect(refusals).toEqual([])

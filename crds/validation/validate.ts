@@ -15,7 +15,6 @@ export interface ValidationResult {
   readonly errors: readonly string[]
 }
 
-/** True for manifests in the tributary.dev group, the only ones validated here. */
 export const isTributaryManifest = ({ apiVersion }: Fields): boolean =>
   typeof apiVersion === 'string' && apiVersion.split('/')[0] === GROUP
 

@@ -1,6 +1,5 @@
-// Finds the files below a directory that match a glob pattern; `**` matches any number of directories. If no file
-// matches the last segment, the search descends into key=value partitions. Each directory is visited once, even through
-// symlinks.
+// Finds files that match a glob pattern, descending into key=value partitions if no file matches the last segment. Each
+// directory is visited once, even through symlinks.
 import type { Dirent } from 'node:fs'
 import { readdir, realpath, stat } from 'node:fs/promises'
 import { basename, join, matchesGlob, sep } from 'node:path'
@@ -31,7 +30,7 @@ interface Directory {
 
 export class DirectoryWalk {
   readonly matches: Match[] = []
-  /** Entries that match the pattern but are not data. */
+  /** Number of entries that match the pattern but are not data. */
   auxiliary = 0
   entries = 0
   unreadFolders = 0
@@ -127,7 +126,7 @@ export class DirectoryWalk {
     if (parent.steps.some((step) => matchesSegment(name, this.#pattern[step] ?? ''))) this.auxiliary += 1
   }
 
-  /** Wildcards skip hidden directories and those such as _temporary. */
+  /** Wildcards skip directories that start with `.` or `_`, such as _temporary. */
   #stepInto(name: string, step: number): number[] {
     const part = this.#pattern[step] ?? ''
     const isAuxiliary =

@@ -1,4 +1,4 @@
-// Collects per-file read errors into one data set error. A few files without any usable row are skipped instead.
+// Collects per-file read errors into one error. Files without usable rows are skipped if there are only a few.
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { DataFile, DataFiles } from './list-files.ts'

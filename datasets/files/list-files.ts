@@ -29,10 +29,7 @@ export interface DataFiles {
   readonly notes: readonly string[]
 }
 
-/**
- * Returns undefined if the path names a single file.
- * @param path a directory with a glob pattern, such as /data/counts-*.csv
- */
+/** Expands a glob path such as /data/counts-*.csv. Returns undefined if the path names a single file. */
 export async function listFiles(path: string): Promise<DataFiles | undefined> {
   const dir = await findBaseDirectory(path)
   const pattern = relative(dir, path).split(sep)
@@ -59,7 +56,7 @@ export async function listFiles(path: string): Promise<DataFiles | undefined> {
 /** Returns the base directory. A hostPath has no `=`, so key=value directories are part of the pattern. */
 async function findBaseDirectory(path: string): Promise<string> {
   let dir = dirname(path)
-  // In the path of a local campaign, a wildcard character may be literal.
+  // In a local campaign, a directory name may contain a literal `*` or `?`.
   while (isPartition(basename(dir)) || (/[*?]/.test(dir) && !(await exists(dir)))) dir = dirname(dir)
   return dir
 }

@@ -34,7 +34,7 @@ const readError = async (...given: Parameters<typeof read>): Promise<string> =>
   )
 
 describe('multi-file data sets', () => {
-  it("reads files in name order and detects each file's dialect", async () => {
+  it('reads files with different dialects in name order', async () => {
     const table = await read({
       'day-10.csv': 'a;b;y\n7,5;8;9\n',
       'day-2.csv.gz': gzipSync('y,b,a\n6,5,4\n'),

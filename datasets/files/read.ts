@@ -1,5 +1,4 @@
-// Reads the files of a data set into one table. Files may differ in format and column order. Errors from all files are
-// reported in one message.
+// Reads files of any format and column order into one table. Errors from all files are reported together.
 import { sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { GroupNumbers, type RowKeys } from '../table/row-keys.ts'
@@ -58,7 +57,7 @@ function getPartitionValues(
   return { partitionValues: new Map([...values.values()].map((value, place) => [names[place] ?? '', value])) }
 }
 
-/** A null partition loses all its rows, so the bad-row limit is applied to the whole data set, not per file. */
+/** Applies the bad-row limit to the whole data set, because a null partition loses all its rows. */
 function checkMissingValues(parts: readonly Part[]): void {
   let [rows, lost] = [0, 0]
   for (const { file, table } of parts) {
@@ -98,7 +97,7 @@ function mergeNotes(parts: readonly Part[]): string[] {
   })
 }
 
-/** Truncates the table to `lastRow`, since files only grow at the end, unless the reader already did. */
+/** Drops the rows after `lastRow` unless the reader already did. Assumes that files are append-only. */
 function limitRows(table: Rows, { lastRow = Infinity }: TableSettings): Rows {
   if (table.lastRow !== undefined) return table
   const { times, groups, features, labels } = table

@@ -81,7 +81,7 @@ describe('glob patterns', () => {
     expect(await read('*')).toMatchObject({ rows: 1, skipped: { auxiliaryFile: 5, emptyFile: 1 } })
   })
 
-  it('ignores partitions next to matching files and adds a note', async () => {
+  it('skips partitions next to matching files, with a note', async () => {
     await write({ 'p.csv': row(1), 'site=a/p.csv': row(2) })
     expect(await read('*.csv')).toMatchObject({
       rows: 1,
@@ -134,7 +134,7 @@ describe('partition values', () => {
     expect([spans[0], spans[2]]).toEqual([Date.parse('2026-03-01T08:30Z'), Date.parse('2026-03-02T07:00Z')])
   })
 
-  it('overrides a file column of the same name', async () => {
+  it('prefers a partition value to a file column of the same name', async () => {
     await write({ 'y=1/p.csv': 'x,y\n5,1\n' })
     expect(await read('*.csv')).toMatchObject({ features: Float32Array.of(5), labels: Float32Array.of(1) })
   })
@@ -155,7 +155,7 @@ describe('partition values', () => {
       skipped: { invalidTime: 1 },
     },
   ])(
-    'skips a few rows of a null partition as $skipped and rejects many',
+    'counts null-partition rows as $skipped up to the bad-row limit',
     async ({ label, options, skipped }) => {
       await write({ 'n=1/p.csv': row(1), [`n=${NULL}/p.csv`]: row(2) })
       expect(await read('*.csv', options, label)).toMatchObject({ rows: 1, skipped })

@@ -63,7 +63,7 @@ describe.each(Object.entries(FORMATS))('%s', (name, write) => {
     return await readTable(path, ['y'], OPTIONS)
   }
 
-  it('reads or counts every row and keeps times and labels aligned with features', async () => {
+  it('accounts for every row as read or skipped, keeping columns aligned', async () => {
     const property = fc.asyncProperty(files, async (faults) => {
       const { rows, skipped = {}, features, labels, spans = [] } = await read(createColumns(faults))
       const kept = [...faults.keys()].filter((row) => !faults[row])

@@ -83,7 +83,7 @@ function diagnoseValue(text: string, { key, classes }: ColumnRole): Diagnosis {
   return classes && !isMissing(text) ? diagnoseUnknownClass(classes) : diagnoseCell(text)
 }
 
-/** @param constants one per output column; undefined takes the next value from `own` */
+/** @param constants one per output column; undefined takes the next value from `fileValues` */
 function interleave(
   own: Float32Array,
   constants: readonly (number | undefined)[],

@@ -13,7 +13,6 @@ export type BinaryFormat = (typeof SIGNATURES)[number][1]
 export const SIGNATURE_BYTES = 16
 const CONTROL = /[^\t\n\r -\u00FF]/
 
-/** Returns undefined for text files. */
 export function detectBinaryFormat(bytes: Buffer): BinaryFormat | undefined {
   if (isArrowStream(bytes)) return 'Arrow'
   const start = bytes.toString('latin1', 0, SIGNATURE_BYTES)

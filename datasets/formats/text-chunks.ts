@@ -1,6 +1,5 @@
-// Streams a text file in chunks, decompressing and transcoding it. Detects gzip and zstd by magic bytes, and UTF-16 by
-// its byte-order mark or NUL pattern. Yields UTF-8, or the file's own ASCII-compatible code page. The byte limit
-// applies after decompression.
+// Streams a text file, detecting gzip, zstd and UTF-16. Yields UTF-8 or the file's own ASCII-compatible code page. The
+// byte limit applies after decompression.
 import { type FileHandle, open } from 'node:fs/promises'
 import { type Transform, pipeline } from 'node:stream'
 import { type Zlib, createGunzip, createZstdDecompress } from 'node:zlib'
@@ -70,7 +69,7 @@ async function detectCompression(file: FileHandle): Promise<TextChunk['compressi
   return undefined
 }
 
-/** Resumes after NUL bytes between members, left by a power failure, where Node.js would silently stop. */
+/** Resumes after NUL bytes that a power failure left between gzip members. Node.js would silently stop there. */
 async function* readGzip(file: FileHandle): AsyncGenerator<Buffer> {
   for (let start: number | undefined = 0; start !== undefined;) {
     // Emit NUL bytes so that readers count the damage. UTF-16 needs two.
@@ -100,7 +99,7 @@ async function* readZstd(file: FileHandle): AsyncGenerator<Buffer> {
   if (unpack.bytesWritten < size) throw new UnreadableError(fault)
 }
 
-/** Ends once the decompressor leaves input unused. The pipeline requests a chunk only after processing the last. */
+/** Stops once the decompressor leaves input unused. The pipeline finishes a chunk before requesting the next. */
 async function* feedChunks(unpack: Zlib, file: FileHandle, start: number): AsyncGenerator<Buffer> {
   let written = 0
   for await (const chunk of plain(file, start)) {

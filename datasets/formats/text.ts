@@ -16,7 +16,6 @@ const RETURNS_AS_SPACES = 'carriage returns inside lines are read as spaces'
 interface Attempt extends Leniency {
   readonly hasReturnsAsSpaces?: boolean
   readonly isJson?: boolean
-  /** Called with the first chunk. */
   readonly onStart?: (chunk: Buffer) => void
 }
 
@@ -93,7 +92,7 @@ function hasObjectInSecondLine(text: string): boolean {
   return !looksLikeJson(Buffer.from(first, 'latin1')) && /^\{\s*".*\}$/.test(second.trim())
 }
 
-/** `paste` leaves a CR before the comma when it joins CRLF files. Only LF ends a line in that case. */
+/** `paste` leaves a CR before the comma when it joins CRLF files. In such files only LF ends a line. */
 function hasReturnsInLines(text: string): boolean {
   return text.includes('\n') && /\r[^\n]/.test(text)
 }

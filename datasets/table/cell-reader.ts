@@ -20,9 +20,8 @@ import {
 } from './diagnosis.ts'
 
 /**
- * How to read an ambiguous point, as in 1.234, in a file without decimal commas. `decimal`: as a decimal point, with a
- * warning if it may separate thousands. `usual`: as a decimal point, but fail in that case. `unknown`: fail unless
- * other numbers confirm it.
+ * How to read an ambiguous 1.234 in a file without decimal commas. If it may mean 1234, `decimal` warns and `usual`
+ * fails; otherwise both read a decimal. `unknown` fails unless other numbers confirm the decimal point.
  */
 export type PointMeaning = 'decimal' | 'usual' | 'unknown'
 
@@ -64,12 +63,11 @@ export class CellReader {
     return Object.keys(this.#skipped).length > 0
   }
 
-  /** Returns undefined if the cell is invalid for its role. */
   read(cell: string, role: ColumnRole): ParsedCell | undefined {
     return readCell(cell, role, this.form)
   }
 
-  /** Records a fatal problem with a cell. @param place line or row number */
+  /** Records a fatal problem with a cell. `place` is the line or row number. */
   addCellError(cell: string, role: ColumnRole, place: number): void {
     this.addError(this.#diagnose(cell, role), place, role)
   }
@@ -85,10 +83,7 @@ export class CellReader {
     return isLabel && (isMissing(cell) || this.form.missing.has(cell)) ? 'missingLabel' : undefined
   }
 
-  /**
-   * Counts the row as skipped if this invalid cell allows it. The caller must then report nothing else for the row.
-   * @returns false if the row was not skipped
-   */
+  /** Skips the row if this invalid cell allows it. After true, report no other problem for the row. */
   skipRow(cell: string, role: ColumnRole, place: number): boolean {
     const reason = this.skipReason(cell, role)
     if (!reason) return false
@@ -101,7 +96,6 @@ export class CellReader {
     return true
   }
 
-  /** Counts a truncated or malformed line. */
   skipBrokenLine(diagnosis: Diagnosis, place: number): void {
     countSkipped(this.#skipped, 'brokenLine')
     this.#tolerate(diagnosis, place)
@@ -112,10 +106,8 @@ export class CellReader {
   }
 
   /**
-   * Throws if a problem was fatal or too many rows were skipped. Otherwise returns the skip counts and notes about
-   * values that may have been misread. Like errors, notes never quote a cell.
-   * @param remedy advice for ambiguous numbers
-   * @param rows number of rows read, excluding skipped ones
+   * Throws on a fatal problem or too many skipped rows. Otherwise returns skip counts and notes, which never quote a
+   * cell. `remedy` is the advice for ambiguous numbers; `rows` excludes skipped rows.
    */
   check(point: PointMeaning, remedy: string, rows = 0): CheckResult {
     const notes = this.precision

@@ -1,7 +1,6 @@
 // Maps a cell to its class index, accepting equivalent spellings: True for true, 1.0 for 1.
 import { parseNumber } from './parse-cell.ts'
 
-/** Class name to index. */
 export class Classes extends Map<string, number> {
   /** Keyed by normalized name. The value is undefined if several classes normalize to that name. */
   readonly #byNormalizedName = new Map<string, number | undefined>()

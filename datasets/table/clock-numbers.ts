@@ -5,7 +5,7 @@ import { UnreadableError } from './errors.ts'
 const MINUTE_MS = 60_000
 /** Added to the code to flag a number of three or four digits. */
 const LONG = 10_000
-/** A smaller share of long numbers may be outliers in a column of hours. */
+/** Minimum share of 3- and 4-digit numbers in an hhmm column. Fewer may be outliers in a column of hours. */
 const MIN_LONG_SHARE = 0.1
 
 /** Returns undefined if the number is neither a valid hour nor valid hhmm. */

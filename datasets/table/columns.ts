@@ -29,7 +29,7 @@ export interface KeyRole extends ColumnRole {
 /** A column that the model uses. A column can be both a feature and a label. */
 export interface ColumnRole {
   readonly column: number
-  /** For messages: contains the column's name only if a manifest has it. */
+  /** Identifies the column in messages. Includes its name only if a manifest mentions that name. */
   readonly title: string
   /** Maps class or category names to indices. Absent for numeric columns. */
   readonly classes: ReadonlyMap<string, number> | undefined
@@ -44,7 +44,6 @@ export interface Roles {
   readonly keys: readonly KeyRole[]
 }
 
-/** The declared decimal mark and missing-value markers of a file. */
 export interface CellFormat {
   readonly decimal: DecimalMark | undefined
   readonly missing: DeclaredMissing

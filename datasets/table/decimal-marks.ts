@@ -5,7 +5,7 @@
 export const CERTAIN = 1
 export const AMBIGUOUS = 2
 
-/** @param mantissa all digits as an integer  @param fraction number of digits after the mark */
+/** `mantissa` is all digits as an integer; `fraction` is the number of digits after the mark. */
 export function classifyMarkUse(mantissa: number, fraction: number): number {
   if (fraction === 0) return 0
   return fraction === 3 && mantissa >= 1000 && mantissa < 1_000_000 ? AMBIGUOUS : CERTAIN
@@ -16,16 +16,15 @@ export type DecimalMark = '.' | ','
 /** A column with thousands separators should show a value below 1000 within this many rows. */
 const MAX_SAMPLE_ROWS = 1000
 
-/** The first number that has two possible values. */
 export interface Ambiguity {
   readonly line: number
   readonly what: string
 }
 
 export class DecimalMarks {
-  /** The line of the first number for each combination of mark and use. */
+  /** For each mark and usage flag, the line where it first occurred. */
   readonly #first = new Map<string, number>()
-  /** Columns with numbers like 1.234, and columns with numbers like 987. */
+  /** Columns with numbers like 1.234 (#grouped), and with numbers like 987 (#short). */
   readonly #grouped = new Set<number>()
   readonly #short = new Set<number>()
   #rows = 0
@@ -65,10 +64,7 @@ export class DecimalMarks {
       .reduce((all, use) => all | use, 0)
   }
 
-  /**
-   * Returns the first unresolved ambiguous number, if any.
-   * @param isPointUsual whether a point is a decimal mark unless other numbers suggest otherwise
-   */
+  /** Returns the first unresolved number. With `isPointUsual`, a point is assumed decimal by default. */
   findAmbiguity(isPointUsual: boolean): Ambiguity | undefined {
     const [point, comma] = [this.#first.get(`.${AMBIGUOUS}`), this.#first.get(`,${AMBIGUOUS}`)]
     const { '.': points, ',': commas } = { '.': this.#isDecimal('.'), ',': this.#isDecimal(',') }

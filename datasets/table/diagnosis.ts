@@ -1,11 +1,10 @@
-// Error texts for invalid cells. They leave the node, so they quote no cell and only names from the manifests.
+// Error texts for invalid cells. They leave the node, so they may quote manifest names but never a cell.
 import { MISSING_MARKER } from './missing.ts'
 
 /** In all messages, "the data set" is the data set entry of the DeviceProfile. */
 const NUMBER = 'expected a finite decimal number within float32, such as 12.5 or -3e-4'
 const MISSING =
   "fill in the missing values, remove their rows, or set missing for the column in the EdgeModel's inputs"
-/** Describes a whole line, not a cell. */
 export const NO_NUMBERS: Diagnosis = {
   what: 'has no numbers',
   remedies: ["remove lines of units, totals and comments, or list them in the data set's csv.skipLines"],
@@ -41,7 +40,6 @@ const KINDS: readonly (readonly [form: RegExp, trouble: Diagnosis])[] = [
 ]
 const TEXT: Diagnosis = { what: 'is not a number', remedies: [NUMBER, WORD, NAME_COLUMNS] }
 
-/** @param other the diagnosis if no pattern matches */
 export function diagnoseCell(cell: string, other = TEXT): Diagnosis {
   const text = cell.trim()
   return KINDS.find(([form]) => form.test(text))?.[1] ?? other

@@ -7,7 +7,7 @@ export class UnreadableError extends Error {
 
 /** The file ends before its first usable row, as after a power failure. Skipped if other files have rows. */
 export class NoRowsError extends UnreadableError {
-  /** Counts at most one row. */
+  /** The file's single skipped row, if any, by reason. */
   readonly skipped: Skipped
 
   constructor(message: string, skipped: Skipped = {}) {

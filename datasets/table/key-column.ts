@@ -37,7 +37,6 @@ export class KeyColumn {
     return true
   }
 
-  /** Returns the values of the first `rows` rows. */
   values(rows: number): Float64Array {
     if (rows > this.#values.length) this.#resize(rows)
     return this.#values.subarray(0, rows)

@@ -4,7 +4,6 @@ import type { ModelColumns } from './columns.ts'
 import type { TableSettings } from './settings.ts'
 import { quote } from './diagnosis.ts'
 
-/** Maximum number of names listed in a message. */
 const MAX_NAMES = 10
 const SEARCHES_WITHOUT_INDEX = 8
 
@@ -12,11 +11,10 @@ export interface ColumnMatches {
   readonly positions: ReadonlyMap<string, number>
   /** Names that match no column. */
   readonly missing: readonly string[]
-  /** One for each name that matched only approximately. */
+  /** One note for each name that matched only approximately. */
   readonly notes: readonly string[]
 }
 
-/** Returns all column names that the manifests refer to. */
 export function listNamedColumns(model: ModelColumns): string[] {
   return [...new Set([...model.labelColumns, ...(model.featureColumns ?? []), ...listKeyColumns(model)])]
 }
@@ -73,7 +71,6 @@ type Normalizer = (name: string) => string
 /** Finds each name in constant time: an image has 150,000 columns. */
 class ColumnIndex {
   readonly #columns: readonly string[]
-  /** Built lazily. */
   readonly #byNormalizer = new Map<Normalizer, ReadonlyMap<string, number>>()
   #searches = 0
 

@@ -1,6 +1,5 @@
-// A growable float32 buffer for a table being read. If the file size predicts the row count, one oversized block
-// becomes the table; the OS commits only the pages that are written. Otherwise the blocks are concatenated at the end,
-// and each is freed as soon as it is copied.
+// A growable float32 table. If the row count can be estimated, uses one oversized block, of which the OS commits only
+// written pages. Otherwise concatenates blocks at the end, freeing each once copied.
 import { setImmediate } from 'node:timers/promises'
 
 /** Small enough to copy cheaply once the row count can be estimated. */
@@ -37,7 +36,6 @@ export interface Shape {
   readonly maximumRows: number
 }
 
-/** Each block stores the features of all its rows, followed by their labels. */
 export class Matrix {
   readonly #shape: Shape
   readonly #blocks: MatrixBlock[] = []
@@ -53,10 +51,7 @@ export class Matrix {
     return this.#rowsBefore + this.#last.row
   }
 
-  /**
-   * Returns the block for the next rows, or undefined at the row limit.
-   * @param share fraction of the file read so far, if known
-   */
+  /** Returns the block for the next rows, or undefined at the row limit. `fractionRead` is the file progress. */
   getWriteBlock(share: number | undefined): MatrixBlock | undefined {
     const { row, rows } = this.#last
     if (row < rows) return this.#last
@@ -130,7 +125,6 @@ export class Matrix {
   #allocateBlock(rows: number): MatrixBlock {
     const { features, labels } = this.#shape
     const firstLabel = rows * features
-    // One extra slot, where the scanner discards unused columns.
     const values = new Float32Array(firstLabel + rows * labels + 1)
     const block = { values, firstLabel, features, labels, row: 0, rows }
     this.#blocks.push(block)

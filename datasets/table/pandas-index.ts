@@ -14,7 +14,6 @@ export function notePandasIndex(featureColumns: readonly string[]): string[] {
   ]
 }
 
-/** @param wanted number of features that the model expects */
 export function dropPandasIndex<Table extends Features>(table: Table, wanted: number): Table {
   const { featureColumns, features, rows } = table
   const width = featureColumns.length

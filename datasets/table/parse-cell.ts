@@ -7,8 +7,8 @@ export type Delimiter = ',' | ';' | '\t' | '|' | ' '
 const QUOTED = / *"((?:[^"]|"")*)" */y
 
 /**
- * Cells may be double-quoted, with "" as the escape and optional surrounding spaces. Returns undefined if an opening
- * quote does not enclose the whole cell. A quote inside an unquoted cell is literal: 5" pipe.
+ * Splits a line; undefined if an opening quote does not enclose a whole cell. Quoted cells use "" as the escape and may
+ * be padded with spaces. A quote inside an unquoted cell is literal: 5" pipe.
  */
 export function splitCells(line: string, delimiter: Delimiter = ','): string[] | undefined {
   if (delimiter === ' ') return splitAtSpaces(line)
@@ -62,10 +62,7 @@ const BOOLEANS: ReadonlyMap<string, ParsedCell> = new Map([
   ['true', { value: 1, use: 0 }],
 ])
 
-/**
- * Returns undefined unless the cell is a finite number within float32 range.
- * @param mark the file's decimal mark, if known
- */
+/** Returns undefined unless the cell is finite in float32. `mark` is the file's decimal mark, if known. */
 export function parseNumber(cell: string, mark?: DecimalMark): ParsedCell | undefined {
   const text = cell.trim()
   return parseAscii(text, mark) ?? parseAscii(normalizeNumber(text), mark) ?? BOOLEANS.get(text.toLowerCase())

@@ -12,7 +12,7 @@ export const LOST_IN_FLOAT32: Diagnosis = {
 
 /** Smaller values are not checked, which also exempts geographic coordinates. */
 const MIN_MAGNITUDE = 1000
-/** Minimum fractions of steps that must go in one direction, and that must be lost, to trigger a warning. */
+/** A warning needs this share of steps in one direction, and this share of steps lost. */
 const [MIN_MONOTONIC_SHARE, MIN_LOST_SHARE] = [0.9, 0.05]
 
 interface Steps {

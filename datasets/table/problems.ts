@@ -19,10 +19,9 @@ interface Problem {
   lines: number
 }
 
-/** Whether messages refer to lines or rows. */
 export type Unit = 'line' | 'row'
 
-/** Returns how many of `all` rows may be bad. None may be if no row is usable. */
+/** Returns the number of bad rows allowed among `all` rows: 0 if no row is usable. */
 export function getBadRowLimit(all: number, usable: number): number {
   return usable === 0 ? 0 : Math.ceil((all * TOLERATED_PERCENT) / 100)
 }
@@ -38,10 +37,7 @@ export class Problems {
     this.#unit = unit
   }
 
-  /**
-   * Records a problem that rejects the file.
-   * @param kind problems with the same kind are counted together
-   */
+  /** Records a problem that rejects the file. Problems of the same `kind` are counted together. */
   add(kind: string, text: string, remedies: readonly string[]): void {
     this.#isFatal = true
     this.#record(kind, text, remedies)
@@ -60,11 +56,7 @@ export class Problems {
       throw new UnreadableError(`${this.#formatMessage()} (read up to ${this.#unit} ${line})`)
   }
 
-  /**
-   * @param rows number of rows read
-   * @param excused number of skipped rows that are exempt from the limit
-   * @param skipped counts of all skipped rows by reason
-   */
+  /** `rows` is the number of rows read; `exempt` is the number of skipped rows exempt from the limit. */
   check(rows: number, excused: number, skipped: Skipped): void {
     if (this.#isFatal) throw new UnreadableError(this.#formatMessage())
     const all = rows + excused + this.#tolerated

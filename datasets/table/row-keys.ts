@@ -1,5 +1,4 @@
-// Reads each row's timestamp and group. They are stored apart from the features because float32 cannot hold a
-// timestamp. Group names are replaced by numbers.
+// Reads each row's timestamp and group number, stored apart from features because float32 cannot hold a time.
 import { KeyColumn } from './key-column.ts'
 import { TimeColumns, type TimeKeys } from './time-columns.ts'
 import type { TimeSettings } from '../time/parse-time.ts'
@@ -19,7 +18,6 @@ export interface RowKeySettings {
 }
 
 export interface RowKeys extends Partial<TimeKeys> {
-  /** Group number of each row. */
   readonly groups?: Uint32Array
 }
 

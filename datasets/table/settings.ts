@@ -29,7 +29,7 @@ export interface TableSettings extends ModelColumns {
   readonly grows?: boolean | undefined
   /** Ignore rows after this one. Pass the `lastRow` of an earlier read to reproduce it. */
   readonly lastRow?: number | undefined
-  /** Called with the names of a typed file's columns. They must stay on the node. */
+  /** Called with a typed file's column names, which must not leave the node. */
   readonly onColumns?: ((names: readonly string[]) => void) | undefined
   /** Maps column names in the file to names in the manifests. */
   readonly rename?: Readonly<Record<string, string>> | undefined

@@ -1,4 +1,4 @@
-// Reads a file's timestamps from one column, or from date and time-of-day columns, and flags rows in a clock change.
+// Reads timestamps from one column, or from date and time-of-day columns. Flags rows in a daylight saving change.
 import { UnreadableError } from './errors.ts'
 import { type Diagnosis, quote } from './diagnosis.ts'
 import { decodeClockNumbers, encodeClockNumber } from './clock-numbers.ts'

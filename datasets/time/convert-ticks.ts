@@ -20,10 +20,7 @@ export const NANOSECONDS = {
 /** fastparquet stores pandas' NaT as a value. */
 const NOT_A_TIME = -(2n ** 63n)
 
-/**
- * Converts timestamps to ISO 8601 strings and durations to seconds.
- * @param form another unit for durations, or `Clock` for a string such as 13:00:00
- */
+/** Converts timestamps to ISO 8601, and durations to the unit `form` (`Clock` gives a string like 13:00:00). */
 export function convertTime(
   count: unknown,
   { kind, nanoseconds: unit }: TimeType,

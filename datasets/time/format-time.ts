@@ -2,10 +2,7 @@
 
 const NANOSECONDS_PER_MS = 1_000_000n
 
-/**
- * The result has no offset; append `Z` for an instant. Returns undefined outside the range of Date.
- * @param nanoseconds since the Unix epoch
- */
+/** Formats Unix nanoseconds without a UTC offset. Returns undefined outside the range of Date. */
 export function formatTime(nanoseconds: bigint): string | undefined {
   const rest = ((nanoseconds % NANOSECONDS_PER_MS) + NANOSECONDS_PER_MS) % NANOSECONDS_PER_MS
   const time = new Date(Number((nanoseconds - rest) / NANOSECONDS_PER_MS))

@@ -29,7 +29,6 @@ export interface ParsedTime extends LocalTime {
 export const UNIX_SECONDS = 'Unix seconds'
 
 const SETTING = "time.format of the DeviceProfile's data set"
-/** Converts a numeric string in each unit to milliseconds. */
 const UNITS: Readonly<Record<string, (text: string) => number>> = {
   Nanoseconds: (text) => scaleDown(text, 6),
   Microseconds: (text) => scaleDown(text, 3),
@@ -46,7 +45,7 @@ const UNIX_UNITS: Readonly<Record<number, string>> = {
   16: 'Microseconds',
   19: 'Nanoseconds',
 }
-/** The patterns below are slow on long runs of spaces. */
+/** Limits the input, because the patterns below are slow on long runs of spaces. */
 const MAX_LENGTH = 200
 const COMPACT = /^(?:1[89]|20)\d{6}(?:\d\d){1,3}$/
 

@@ -22,7 +22,7 @@ export class TimeZone {
     this.#format = new Intl.DateTimeFormat('en', { timeZone: name, timeZoneName: 'longOffset' })
   }
 
-  /** @param shown wall-clock time, expressed as if it were UTC */
+  /** @param wallClock local time, expressed as if it were UTC */
   toUtc(shown: number): LocalTime {
     const [before, after] = [this.#offsetAt(shown - DAY_MS), this.#offsetAt(shown + DAY_MS)]
     if (before === after) return { time: shown - before }

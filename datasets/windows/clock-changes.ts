@@ -20,7 +20,7 @@ interface Options {
 }
 
 const DAY_MS = 86_400_000
-/** Maximum step ratio of a regular series. Interleaving two passes of the hour at least halves some steps. */
+/** Maximum ratio between steps in a regular series. Interleaving both repeated hours halves some steps. */
 const MAX_STEP_RATIO = 1.5
 const OFFSETS = 'check time.timeZone, or write times with their UTC offset'
 
@@ -122,7 +122,7 @@ function findSecondPass(written: Run, times: Float64Array, isOnly: boolean): num
   const own = rows.map((row) => times[row] as number)
   const steps = diff(own)
   const isRising = steps.every((step) => step > 0)
-  // Skipped times are harmless if the clock was merely set forward late.
+  // Nonexistent local times are harmless if the device merely set its clock forward late.
   if (shift < 0) return isOnly && diff([before, ...own, after]).every((step) => step > 0) ? [] : undefined
   if (isRising) return isOnly ? resolveSinglePass(run, own) : undefined
   const turn = findTurn(steps, (own[0] as number) - before > shift / MAX_STEP_RATIO)
@@ -136,7 +136,7 @@ function findTurn(steps: readonly number[], isHourly: boolean): number | undefin
   return first >= 0 && first === steps.findLastIndex((step) => step < 0) ? first + 1 : undefined
 }
 
-/** For times that never jump back: the data starts or ends here, has the hour once, or is sorted by local time. */
+/** Handles times that never jump back: the data starts or ends here, covers the hour once, or is sorted. */
 function resolveSinglePass(
   { rows, shift, before, after }: Run,
   own: readonly number[],

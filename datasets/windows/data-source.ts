@@ -22,7 +22,6 @@ interface FilePart {
 
 export interface RawTable {
   readonly table: Rows
-  /** The settings that the table was read with. */
   readonly settings: SourceSettings & { readonly groupNumbers: GroupNumbers }
   readonly files: readonly FilePart[]
   readonly clockChanges: readonly ClockChange[]

@@ -1,6 +1,5 @@
-// Matches delayed labels to samples: a sample takes its device's first label within the deadline after the sample ends.
-// Expiry is measured against the newest row, not the wall clock, so labels missed while a node was off can still arrive
-// and a restarted pod computes the same result.
+// Gives each sample its device's first label between the sample's end and the deadline. Expiry uses the newest row, not
+// the wall clock, so labels can still arrive after an outage and a restarted pod gets the same result.
 import type { Rows } from '../table/table.ts'
 import { sortRows } from './row-order.ts'
 
@@ -38,10 +37,7 @@ export class DelayedLabels {
     })
   }
 
-  /**
-   * Returns each sample's label, or NaN if it has none yet.
-   * @param groups per sample  @param ends end time per sample  @param newest timestamp of the newest row
-   */
+  /** Returns each sample's label (NaN if none yet), given its group and end time and the newest row's time. */
   match(groups: Uint32Array, ends: Float64Array, newest: number): Float32Array {
     const { withinMs, otherwise = NaN } = this.#settings
     const now = Math.max(newest, this.#newest)

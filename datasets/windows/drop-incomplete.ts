@@ -1,5 +1,4 @@
-// Drops samples that lack a required value or a label, since missing sensor readings cannot be recovered. Agents
-// likewise make no prediction for a sample with a missing value.
+// Drops samples that lack a required value or a label. Agents likewise skip samples with a missing value.
 import type { Rows } from '../table/table.ts'
 import { MismatchError } from '../table/errors.ts'
 import { quote } from '../table/diagnosis.ts'

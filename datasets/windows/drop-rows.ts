@@ -4,7 +4,7 @@ import type { SkipReason } from '#federation/wire/reports/skipped.ts'
 import type { Rows } from '../table/table.ts'
 import { withReport } from '../table/report.ts'
 
-/** Works in place, as a copy may not fit into memory. @param dropped 1 for each row to remove */
+/** Removes the rows flagged 1 in `dropped`. Works in place, because a copy may not fit in memory. */
 export function dropRows(table: Rows, dropped: Uint8Array, reason: SkipReason): Rows {
   const count = dropped.reduce((sum, one) => sum + one, 0)
   if (count === 0) return table

@@ -108,7 +108,7 @@ function looksCompact({ table: { times }, files }: RawTable): boolean {
   return compact > 0 && compact >= all * COMPACT_SHARE
 }
 
-/** Whether some rows of a group share a timestamp and the rest are whole days apart. A local day may have 23 hours. */
+/** Whether the times look like bare dates: some repeat, and the rest are at least 23 hours (a short day) apart. */
 function repeatsDates(table: Rows): boolean {
   const { times } = table
   if (!times?.every((time) => time % (HOUR_MS / 4) === 0)) return false

@@ -1,6 +1,5 @@
-// Reads one file in long form, where each row holds one value of one tag. A value may be read before its tag, and
-// unused tags may hold any text, so tags and values are stored as key columns and interpreted after the file is read.
-// Messages quote only tags that the manifests name.
+// Reads a long-form file (one tag value per row). Cells are interpreted after the read, because a value may precede its
+// tag and unused tags may contain any text. Messages quote only tags named in the manifests.
 import { parseNumber } from '../table/parse-cell.ts'
 import { Classes } from '../table/classes.ts'
 import { type CellFormat, type ColumnRole, readCell } from '../table/columns.ts'

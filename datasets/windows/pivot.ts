@@ -31,7 +31,7 @@ const ALIGN =
   'if tags are recorded at different moments, set longForm.stepSeconds to the interval in which each has a value'
 const GROUP = 'name the device id column in groupBy'
 
-/** @param long must not contain unused tags. Has labels only if they are separate columns. */
+/** `long` must have no unused tags. Its `labels` are set only if the labels are separate columns. */
 export function pivot(long: Rows, settings: PivotSettings): Rows {
   const { featureColumns = [], labelColumns, longForm, maximumBytes } = settings
   checkTags(long, settings)
@@ -146,7 +146,7 @@ function noteOtherLabels({ labels, rows, times }: Rows, { sources, targets }: Pl
     : []
 }
 
-/** Counts values overwritten by a later one of the same tag, and those among them that differ at an identical time. */
+/** Counts values overwritten by a later value of the same tag, and conflicts (different values at one time). */
 function countReplaced(
   long: Rows,
   { sources, targets }: Placement,
@@ -195,7 +195,6 @@ function checkAlignment(
     : []
 }
 
-/** Counts a row's present inputs and its missing required inputs. */
 function countValues(
   features: Float32Array,
   row: number,

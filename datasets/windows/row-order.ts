@@ -2,7 +2,6 @@
 import type { RowKeys } from '../table/row-keys.ts'
 
 export interface RowOrder {
-  /** Row indices. */
   readonly rows: Uint32Array
   /** Timestamps of `rows` in milliseconds. Without a time column, a group's rows are one second apart. */
   readonly times: Float64Array

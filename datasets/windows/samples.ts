@@ -1,5 +1,4 @@
-// Builds labeled samples from a table's rows, oldest first: windows of several rows, or single rows. Copies only the
-// values that the samples contain.
+// Builds labeled samples (windows or single rows) from a table, oldest first. Copies only the values they use.
 import { type WindowShape, formatValueName, listWindowValues } from '#training/data/windows.ts'
 
 import type { Rows } from '../table/table.ts'
@@ -44,7 +43,6 @@ export interface SampleRows extends Omit<Rows, 'times' | 'groups' | 'lastRow' | 
 
 const SECOND_MS = 1000
 
-/** @param later delayed labels from a separate file */
 export function buildSamples(table: Rows, settings: SampleSettings, later?: DelayedLabels): SampleRows {
   const { times, groups, lastRow: _lastRow, ...content } = table
   const { window, ahead = 0, labelLimits } = settings

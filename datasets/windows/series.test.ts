@@ -155,7 +155,7 @@ describe('ten-digit times', () => {
   )
   const forecast = { ahead: 1, window: createWindow(3, { maximumGapSeconds: 3600 }) }
 
-  it('reads them as yyyymmddhh if the column fits that format', async () => {
+  it('reads the times as yyyymmddhh if the column fits that format', async () => {
     const table = await read(forecast, lines)
     expect(table).toMatchObject({ rows: 54, timeFormat: 'yyyymmddhh', skipped: { gap: 3 } })
     expect(table.notes).toContain('is read as yyyymmddhh')
@@ -170,7 +170,7 @@ describe('ten-digit times', () => {
 
   it.each([
     { name: 'current values', first: 1_772_625_600 },
-    { name: 'values of which only the first look like dates', first: 2_026_030_100 },
+    { name: 'values of which only the first few look like dates', first: 2_026_030_100 },
   ])('reads $name as Unix seconds', async ({ first }) => {
     const { spans, timeFormat, notes } = await read({}, toCsvLines(range(60).map((second) => first + second)))
     expect([spans?.[0], timeFormat, notes]).toEqual([first * 1000, 'Unix seconds', ''])
@@ -343,7 +343,7 @@ it('rejects windows that exceed memory and reports their size', () => {
   )
 })
 
-it('notes the rows of groups that are too short for a sample', async () => {
+it('adds a note about groups that are too short for a sample', async () => {
   const rows = ['a', 'a', 'a', 'b', 'b', 'c'].map((id, x) => `2026-03-01 00:0${x},${id},${x},0`)
   const settings = { groupBy: ['id'], window: createWindow(2), ahead: 1 }
   const { x, notes } = await read(settings, ['time,id,x,y', ...rows])

@@ -1,5 +1,4 @@
-// Reads and cleans the time series that samples are built from. If each row is its own sample, order hardly matters, so
-// no row is dropped and no group is merged.
+// Reads and cleans the time series that samples are built from. Single-row samples need no cleaning.
 import type { Rows } from '../table/table.ts'
 import { MismatchError } from '../table/errors.ts'
 import { resolveClockChanges } from './clock-changes.ts'

@@ -6,8 +6,8 @@ import { memoryLimit } from '#lib/process/memory.ts'
 import { UnreadableError } from '../table/errors.ts'
 
 /**
- * The container's memory limit applies, so that a user can raise it. Without a limit, `maximumBytes` applies.
- * @param values number of float32 values to allocate  @param describe builds the message from "7.4 GB, more than …"
+ * Throws if `values` float32 numbers exceed the container's memory limit, or `maximumBytes` if it has none. `describe`
+ * builds the message from a size text such as "7.4 GB, more than …".
  */
 export function checkSize(values: number, maximumBytes: number, describe: (size: string) => string): void {
   const bytes = values * Float32Array.BYTES_PER_ELEMENT

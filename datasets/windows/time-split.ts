@@ -9,8 +9,8 @@ export interface TimeSplit {
 }
 
 /**
- * @param spans start and end time of each sample  @param earliest lower bound for the border
- * @param newest number of samples to hold out; samples with the same start time are held out too
+ * `spans` has each sample's start and end time. Holds out the `newest` samples, plus any with the same start time. The
+ * border is never before `earliest`.
  */
 export function splitAtTime(spans: Float64Array, newest: number, earliest = -Infinity): TimeSplit {
   const count = spans.length / 2

@@ -32,10 +32,7 @@ export function createBreaks(): Breaks {
   return { gaps: 0, sameTimes: 0, lostWindows: 0 }
 }
 
-/**
- * Returns the windows' start rows, oldest first.
- * @param times sorted, in the same unit as `form`  @param breaks counters to increment
- */
+/** Returns the windows' start rows and updates `breaks`. `times` are sorted, in the same unit as `form`. */
 export function cutWindows(times: Float64Array, form: WindowSpec, breaks = createBreaks()): Uint32Array {
   const { rows, ahead, maximumGap = Infinity, every } = form
   const begins = new Uint32Array(times.length)
@@ -43,7 +40,7 @@ export function cutWindows(times: Float64Array, form: WindowSpec, breaks = creat
   let unbroken = 0
   for (let row = 0; row < times.length; row++) {
     const gap = row > 0 ? at(times, row) - at(times, row - 1) : 1
-    // Current timestamps have a float64 resolution of about 0.25 µs, so regular steps can differ by that much.
+    // Present-day timestamps have a float64 resolution of about 0.25 µs, so regular steps can differ by that much.
     if (gap > maximumGap + 2 * Number.EPSILON * Math.abs(at(times, row)) || gap <= 0) {
       unbroken = row
       breaks[gap > 0 ? 'gaps' : 'sameTimes'] += 1

@@ -10,7 +10,6 @@ import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { ensureUnpackedPackage } from '#build/common/unpack-package.ts'
 
 export interface BrokerOptions {
-  /** If set, clients must log in with these credentials. */
   readonly user?: { readonly name: string; readonly password: string }
   /** PEM-encoded. If clientAuthority is set, clients must present a certificate. */
   readonly tls?: { readonly certificate: string; readonly key: string; readonly clientAuthority?: string }
@@ -61,7 +60,6 @@ export class Mosquitto {
     child.stderr.resume()
   }
 
-  /** Kills the broker without disconnecting its clients cleanly. */
   async kill(): Promise<void> {
     const child = this.#process
     if (child?.exitCode !== null || child.signalCode !== null) return

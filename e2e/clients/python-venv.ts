@@ -1,6 +1,5 @@
-// Provides a Python interpreter with pinned packages for benchmarks and tests: one cached virtual environment per set
-// of requirements, under .tributary/bench-venv. Benchmarks use TRIBUTARY_BENCH_PYTHON instead if it is set; its
-// packages are not checked.
+// Creates one cached Python venv per set of pinned requirements, under .tributary/bench-venv.
+// Benchmarks use TRIBUTARY_BENCH_PYTHON instead if it is set; its packages are not checked.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { access, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
@@ -19,16 +18,13 @@ export const NO_TELEMETRY = {
   FLWR_DISABLE_UPDATE_CHECK: '1',
 }
 
-/**
- * Returns the path of a Python interpreter that has `requirements` (pip lines such as "torch==2.15.0"). The first
- * install takes minutes. Also disables telemetry for all child processes started afterwards.
- */
+/** Returns a Python interpreter's path; the first install takes minutes. Disables telemetry in child processes. */
 export async function getBenchmarkPython(requirements: readonly string[]): Promise<string> {
   Object.assign(process.env, NO_TELEMETRY)
   return process.env['TRIBUTARY_BENCH_PYTHON'] ?? (await ensureVenv(requirements))
 }
 
-/** @param requirements as for getBenchmarkPython; may include `pip install` options */
+/** @param requirements pip lines such as "torch==2.15.0", or `pip install` options */
 export async function ensureVenv(requirements: readonly string[]): Promise<string> {
   Object.assign(process.env, NO_TELEMETRY)
   const venv = join(VENVS, hashRequirements(requirements))
@@ -39,7 +35,6 @@ export async function ensureVenv(requirements: readonly string[]): Promise<strin
   return python
 }
 
-/** Reads a pip requirements file, skipping comments and empty lines. */
 export async function readRequirements(file: string | URL): Promise<string[]> {
   const lines = (await readFile(file, 'utf8')).split('\n')
   return lines.map((line) => line.replace(/#.*/, '').trim()).filter((line) => line !== '')

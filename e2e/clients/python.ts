@@ -1,5 +1,5 @@
-// Python environment for the third-party tools used in tests: inference clients, the ONNX checker and an OPC UA server.
-// `make test` installs it once, with `node e2e/clients/main.ts`, before the tests that need it.
+// Python environment for third-party test tools: inference clients, the ONNX checker and an OPC UA server.
+// `make test` installs it first, with `node e2e/clients/main.ts`.
 import { ensureVenv, readRequirements } from './python-venv.ts'
 import { ensurePackages } from '#build/common/system-packages.ts'
 import { silentProgress } from '#build/common/progress.ts'

@@ -14,7 +14,6 @@ import { BoundProcess } from './bound-process.ts'
 /** Handle to etcd or kube-apiserver, for crash tests. */
 export interface ServerProcess {
   readonly running: () => boolean
-  /** Kills the process with SIGKILL. */
   kill(): Promise<void>
   /** Restarts the process with the same port and data, and waits until the API server is ready. */
   restart(): Promise<void>
@@ -41,7 +40,6 @@ export interface ApiServer {
 }
 
 export interface ApiServerOptions {
-  /** Extra kube-apiserver flags. */
   readonly extra?: readonly string[]
 }
 

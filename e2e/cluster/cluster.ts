@@ -13,7 +13,6 @@ export interface Cluster {
   /** Path of the administrator's kubeconfig. */
   readonly kubeconfig: string
   readonly nodes: readonly NodeTopology[]
-  /** Whether the cluster provisions volumes dynamically. */
   readonly provisionsVolumes: boolean
 
   /** Returns the API server's audit log: JSON lines, at level Metadata. */

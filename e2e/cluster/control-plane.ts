@@ -1,5 +1,4 @@
-// Command lines and credential files for etcd and kube-apiserver, shared by the full cluster and the standalone API
-// server. The callers start and stop the processes.
+// Command lines and credentials for etcd and kube-apiserver, shared by the cluster and the standalone API server.
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { stringify } from 'yaml'

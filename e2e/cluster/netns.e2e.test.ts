@@ -147,7 +147,7 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
     await waitForReadyStatus('edge-b1', 'True')
   })
 
-  it('restarts crashed components on the next up without recreating pods', async () => {
+  it('restarts crashed components on the next `up` without recreating pods', async () => {
     const before = await cluster.kubectl(['get', 'pods', '--output=jsonpath={.items[*].metadata.uid}'])
     for (const process of ['kube-apiserver', 'edge-a1.containerd', 'edge-b1.kubelet']) {
       await killProcess(layout.recordsFolder, process)
@@ -159,21 +159,21 @@ describe.skipIf(unavailable !== undefined)(`netns cluster (${unavailable ?? 'ava
     expect(await netnsProvider.attach(name)).toBeDefined()
   })
 
-  it('rejects up with a different topology', async () => {
+  it('rejects `up` with a different topology', async () => {
     const other = { ...topology, nodes: topology.nodes.slice(0, 2) }
     await expect(netnsProvider.up({ ...settings, topology: other })).rejects.toThrow(
       /a different topology; take it down/,
     )
   })
 
-  it('leaves no process, link, namespace, control group, mount or file when it is taken down', async () => {
+  it('leaves no process, link, namespace, cgroup, mount or file after `down`', async () => {
     const before = await listClusterResources(layout)
     for (const [kind, found] of Object.entries(before)) expect([kind, found]).not.toEqual([kind, []])
     await netnsProvider.down(settings)
     expect(await listClusterResources(layout)).toEqual(nothing)
   })
 
-  it('cleans up completely after up was killed midway', async () => {
+  it('cleans up completely after `up` was killed midway', async () => {
     const main = path.join(import.meta.dirname, 'main.ts')
     const up = spawn(process.execPath, [main, 'up', '--provider=netns', `--name=${name}`], {
       stdio: 'ignore',

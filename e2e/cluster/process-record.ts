@@ -1,6 +1,5 @@
-// Manages daemons that outlive the command that started them. Each process writes its own record (boot ID, pid, start
-// time) before it execs the program, so a crash cannot leave an untracked process. A reused pid is detected by its
-// start time and never signaled.
+// Manages daemons that outlive their launcher. Each writes its record (boot ID, pid, start time) before exec, so a
+// crash leaves no untracked process. A reused pid is detected by its start time and never signaled.
 import { spawn } from 'node:child_process'
 import { mkdir, open, readFile, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,12 +1,10 @@
-// Selects the cluster provider: netns on Linux as root, otherwise kind if Docker is running. The CLUSTER environment
-// variable overrides the choice: `CLUSTER=kind make demo-cluster`.
+// Selects netns on Linux as root, otherwise kind if Docker is running. Set CLUSTER=kind or CLUSTER=netns to override.
 import type { Cluster, ClusterProvider, ProviderName } from './cluster.ts'
 import { kindProvider } from './kind/provider.ts'
 import { netnsProvider } from './netns/provider.ts'
 
 export const providers: readonly ClusterProvider[] = [netnsProvider, kindProvider]
 
-/** Returns the provider named by CLUSTER, or undefined if it is unset or empty. */
 export function getRequestedProvider(
   environment: Readonly<Record<string, string | undefined>>,
 ): ProviderName | undefined {
@@ -17,7 +15,7 @@ export function getRequestedProvider(
   throw new Error(`CLUSTER=${requested}: expected ${providers.map(({ name }) => name).join(' or ')}`)
 }
 
-/** Returns the requested provider, or else the first available one. Throws with each provider's reason if none is. */
+/** Returns the requested or first available provider. If none is available, throws with each provider's reason. */
 export async function chooseProvider(
   requested = getRequestedProvider(process.env),
   from = providers,
@@ -32,7 +30,6 @@ export async function chooseProvider(
   throw new Error(`no cluster provider is available on this machine; ${reasons.join('; ')}`)
 }
 
-/** Returns the running cluster with this name from any provider. */
 export async function attachCluster(name: string): Promise<Cluster | undefined> {
   for (const provider of providers) {
     if ((await provider.unavailable()) !== undefined) continue

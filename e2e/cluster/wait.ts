@@ -8,9 +8,7 @@ export interface WaitOptions {
   readonly intervalMs?: number
 }
 
-/**
- * Polls until `attempt` returns a value other than undefined. Errors are retried; the last one is reported on timeout.
- */
+/** Polls until `attempt` returns a value other than undefined. Retries if `attempt` throws. */
 export async function waitFor<T>(options: WaitOptions, attempt: () => Promise<T | undefined>): Promise<T> {
   const deadline = AbortSignal.timeout(options.timeoutMs)
   let lastError = ''

@@ -1,5 +1,4 @@
-// The programs of any commit, to be run beside today's: its sources in a folder of their own, with the packages that its
-// package-lock.json names.
+// Extracts and builds any commit with its locked packages, so that its programs can run next to the current ones.
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -8,14 +7,13 @@ import { isDeepStrictEqual } from 'node:util'
 import { checkoutFolder, stateFolder } from '#build/common/paths.ts'
 import { run } from '#build/common/run.ts'
 
-/** The first release, 0.1.0: the longest way that an upgrade can take. */
+/** The first release (0.1.0), which is the oldest version to upgrade from. */
 export const RELEASED = '9a42cf6'
 
-/** Every release whose promises hold, oldest first. The second is 0.2.0. */
+/** Every release that must stay compatible, oldest first: 0.1.0 and 0.2.0. */
 export const RELEASES = [RELEASED, '4c8f96b'] as const
 export type Release = (typeof RELEASES)[number]
 
-/** The release that a recording script was given. */
 export function parseRelease(argument: string | undefined): Release {
   const release = RELEASES.find((each) => each === argument)
   if (!release)
@@ -23,15 +21,15 @@ export function parseRelease(argument: string | undefined): Release {
   return release
 }
 
-/** The sources of this checkout. */
+/** Root directory of the current sources. */
 export const PRESENT = checkoutFolder
 
-/** Has a folder for each recorded release. */
+/** Contains one directory per recorded release. */
 export const RECORDED = join(import.meta.dirname, 'recorded')
 
 const INSTALL_TIMEOUT_MS = 600_000
 
-/** Whether this clone has the commit: one that was made with a limited depth may not. */
+/** A shallow clone may lack the commit. */
 export async function hasCommit(commit: string): Promise<boolean> {
   return await git('cat-file', '-e', `${commit}^{commit}`).then(
     () => true,
@@ -39,7 +37,7 @@ export async function hasCommit(commit: string): Promise<boolean> {
   )
 }
 
-/** The folder with the commit's sources and its programs as its images have them, ready to run. Made once, and kept with the checkout's other local state. */
+/** Returns a cached directory with the commit's sources and its programs, bundled as for the images. */
 export async function sourcesOf(commit: string): Promise<string> {
   const folder = join(stateFolder, 'releases', commit)
   if (existsSync(folder)) return folder
@@ -53,7 +51,7 @@ export async function sourcesOf(commit: string): Promise<string> {
   await run(process.execPath, [findPath(making, 'build/images/bundle.ts', 'e2e/images/bundle.ts')], {
     cwd: making,
   })
-  // Another test may have made it meanwhile, which is as good.
+  // A concurrent test may have created the same directory first.
   await rename(making, folder).catch(async (error: unknown) => {
     if (!existsSync(folder)) throw error
     await rm(making, { recursive: true, force: true })
@@ -61,17 +59,16 @@ export async function sourcesOf(commit: string): Promise<string> {
   return folder
 }
 
-/** Returns the path of a file that has moved since 0.2.0, whichever of the two `sources` has. */
+/** For a file that has moved since 0.2.0, returns whichever of the two paths exists in `sources`. */
 export function findPath(sources: string, current: string, released: string): string {
   return existsSync(join(sources, current)) ? current : released
 }
 
-/** A module of a release, or of this checkout. The caller states which part of its interface it relies on. */
+/** Imports a module from `sources`. The type parameter is not checked. */
 export async function importFrom<Module>(sources: string, path: string): Promise<Module> {
   return (await import(join(sources, path))) as Module
 }
 
-/** A file of the commit, as text. */
 export async function fileOf(commit: string, path: string): Promise<string> {
   return await git('show', `${commit}:${path}`)
 }
@@ -82,7 +79,7 @@ async function installPackages(folder: string): Promise<void> {
     await symlink(join(checkoutFolder, 'node_modules'), join(folder, 'node_modules'))
     return
   }
-  // npm reads .npmrc of the folder that it runs in; the commit's own is there.
+  // Run npm in the extracted directory, so that it reads the commit's own .npmrc.
   await run('npm', ['ci', '--loglevel=error', '--prefix', folder], {
     cwd: folder,
     environment: { ONNXRUNTIME_NODE_INSTALL: 'skip' },
@@ -90,7 +87,7 @@ async function installPackages(folder: string): Promise<void> {
   })
 }
 
-/** Without the entry of the checkout itself, whose version differs between releases. */
+/** Omits the lock file's root entry, whose version differs between releases. */
 async function packagesOf(folder: string): Promise<Record<string, unknown>> {
   const lock = await readFile(join(folder, 'package-lock.json'), 'utf8')
   const { packages } = JSON.parse(lock) as { packages: Record<string, unknown> }

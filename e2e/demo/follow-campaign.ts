@@ -12,7 +12,6 @@ interface Campaign {
   status?: FederatedRoundStatus
 }
 
-/** @param ref an existing FederatedRound */
 export async function followCampaign(
   cluster: Cluster,
   ref: Ref,

@@ -1,5 +1,4 @@
-// `make demo-cluster`: starts a real cluster with edge nodes, installs Tributary with Helm, applies the three kinds,
-// trains on each node's data and queries the merged model on every node.
+// `make demo-cluster`: installs Tributary on a real cluster, trains an example and queries the model on every node.
 // Exits with 1 if a step fails. The cluster keeps running until `make down`.
 import { dirname } from 'node:path'
 import { Command, Option } from 'commander'
@@ -79,10 +78,7 @@ async function deployExample(
   return test
 }
 
-/**
- * Prints a line whenever a column changes, like `kubectl get fr -w`. Returns the accuracy of every round, collected
- * while watching because the status keeps only the latest rounds.
- */
+/** Prints like `kubectl get fr -w`. Returns every round's accuracy, as the status keeps only the latest rounds. */
 async function watchCampaign(cluster: Cluster, example: ExampleName): Promise<number[]> {
   print(`\n$ kubectl get federatedrounds --namespace=${example} --watch`)
   print(formatColumns(['NAME', 'PHASE', 'ROUND', 'UPDATES', 'METRIC', 'MODEL']))

@@ -1,7 +1,6 @@
 /*
- * Runs a fault suite on a dedicated cluster with Tributary and the digits data installed, then deletes the cluster.
+ * Runs a fault suite on a temporary cluster with Tributary and the digits data. --keep leaves the cluster running.
  * Usage: node e2e/faults/<suite>/main.ts [--keep] [--out FILE]
- * --keep leaves the cluster running.
  */
 import { Command } from 'commander'
 import { report, type Row } from '#build/report/rows.ts'

@@ -1,4 +1,4 @@
-// Keeps `node e2e/images/build.ts [ARCH]` working, which the README of 0.1.0 documents.
+// Forwards to build/images/build.ts, because the README of 0.1.0 documents this path.
 import { fileURLToPath } from 'node:url'
 
 const script = fileURLToPath(import.meta.resolve('#build/images/build.ts'))

@@ -64,7 +64,7 @@ async function runReferenceRound(
 }
 
 describe('a campaign on one machine', () => {
-  it('matches reference FedAvg exactly in every round and serves the published model on a node', async () => {
+  it('matches reference FedAvg in every round, through to serving the published model', async () => {
     const pods = NODES.map(async (node) => await campaign.startPod(node))
     const compiled = await campaign.compileReference()
     let parameters: Float32Array = new Float32Array(compiled.initialParameters.slice().buffer)

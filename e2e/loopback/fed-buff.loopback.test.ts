@@ -1,6 +1,5 @@
-// Runs FedBuff with three pods and a buffer of two, restarting the hub and one pod during every round. Arrival order
-// and staleness are nondeterministic (hub/campaigns/fed-buff.loopback.test.ts forces stale updates), but every accepted
-// update must count exactly once, discounted by its staleness.
+// Runs FedBuff with three pods and a buffer of two, restarting the hub and a pod in every round. Arrival order is
+// nondeterministic; hub/campaigns/fed-buff.loopback.test.ts forces stale updates.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -60,7 +59,7 @@ async function readCommittedUpdates(round: number): Promise<Committed[]> {
   return (JSON.parse(await readFile(path, 'utf8')) as { updates: Committed[] }).updates
 }
 
-/** Reference implementation of the FedBuff paper's merge. Each node trains from the parameters it started with. */
+/** Reference implementation of the FedBuff paper's merge. A stale update is trained from its own round's parameters. */
 class ReferenceFedBuff {
   readonly #trainer: LocalTrainer
   readonly #channel: CodecChannel

@@ -1,5 +1,4 @@
-// Tests personalization on nodes whose labels have different offsets. Per-node parameters must lower the holdout loss,
-// never leave the node, and stay bit-identical when the hub and a pod restart in every round.
+// Tests personalization on nodes whose labels have different offsets.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 

@@ -1,5 +1,4 @@
-// Runs a campaign for each family of strategies, restarting the hub and a pod during every round. The results, which
-// depend on server and client state, must match reference implementations of the papers' formulas.
+// Compares each strategy with a reference implementation of its paper, restarting the hub and a pod in every round.
 import { afterEach, describe, expect, it } from 'vitest'
 
 import type { StrategyConfigurationInput } from '#federation/aggregation/configuration.ts'
@@ -11,7 +10,6 @@ import { LOCAL, LocalCampaign, NODES, localRequest } from './testing/local-campa
 
 const ROUNDS = 3
 
-/** One node's training result for a round. */
 interface NodeResult {
   readonly node: string
   readonly samples: number

@@ -63,7 +63,7 @@ const received = async (): Promise<unknown> => {
 const phase = async (): Promise<unknown> => (await zones.campaign.state()).current?.phase
 
 describe('a second attempt at a round', () => {
-  it('trains the nodes that their zone committed without, and counts each update once', async () => {
+  it('collects the updates missing from a committed zone sum without merging any update twice', async () => {
     await attempt(1)
     await zones.startPods(A, C)
     await expect.poll(received).toEqual({ east: 1, hub: 1 })
@@ -90,7 +90,7 @@ it('closes a round without waiting for a zone that missed its quorum', async () 
   await failToTrain(B)
   await expect.poll(phase).toBe(RoundState_Phase.EVALUATING)
   expect(await received()).toMatchObject({ hub: 1 })
-  // The update that the zone accepted never counts, because this campaign drops late updates.
+  // The update that the zone accepted is never merged, because this campaign drops late updates.
   const dropped = async (): Promise<unknown> => (await campaign.state()).current?.late?.dropped
   await expect.poll(dropped).toBe(1)
 })

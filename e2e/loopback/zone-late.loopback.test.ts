@@ -44,7 +44,7 @@ async function plan(
   const { campaign } = zones
   const planned = campaign.buildPlan(number, { tiers: [east.node, west.node] })
   const round = { ...planned.round!, minimumUpdates: 2, deadlineSeconds: DEADLINE_SECONDS, ...changes }
-  // The evaluation deadline is short because the slow node has no pod to evaluate.
+  // The evaluation deadline is short, because the slow node has no pod and never reports an evaluation.
   await campaign.apply({ ...planned, round, evaluationDeadlineSeconds })
 }
 
@@ -103,7 +103,7 @@ async function listStoredUpdates(): Promise<string[]> {
 }
 
 describe('an update that arrives after its zone has closed the round', () => {
-  it('counts once in the next round with carry-over enabled, even if the controller is killed', async () => {
+  it('is merged once in the next round with carry-over enabled, even if the controller is killed', async () => {
     await startZones({ lateUpdates: LateUpdates.CARRY })
     // The deadline is long enough for the other two nodes on a busy machine. The slow node has no pod.
     east = zones.zone('east', [FAST, SLOW], { minimumUpdates: 1, deadlineSeconds: 30 })
@@ -117,14 +117,14 @@ describe('an update that arrives after its zone has closed the round', () => {
     await east.startProcess()
     await plan(2)
     expect(await waitForRound(2)).toMatchObject({ received: 3, late: { counted: 1, dropped: 0 } })
-    // The files must be deleted well before the hub settles the rounds, or carried updates would fill the disk.
+    // Forwarded updates must be deleted without waiting for the hub to finalize their rounds, or they fill the disk.
     await expect.poll(listStoredUpdates).toEqual([])
     expect(await uploadLate()).toEqual({ kind: 'accepted' })
     await plan(3, { participants: [FAST, OTHER] })
     expect(await waitForRound(3)).toMatchObject({ received: 2, late: { counted: 0, dropped: 0 } })
   })
 
-  it('is reported to the hub when dropped, and so is a conflicting second upload', async () => {
+  it('is reported to the hub as dropped, along with any conflicting upload', async () => {
     await startZones()
     east = zones.zone('east', [FAST, SLOW], { minimumUpdates: 1, deadlineSeconds: 30 })
     west = zones.zone('west', [OTHER])
@@ -147,8 +147,8 @@ describe('an update that arrives after its zone has closed the round', () => {
   })
 })
 
-describe('an update held by a lost controller when the round closes', () => {
-  it("is resent to the hub and counts once, in addition to the node's update for the next controller", async () => {
+describe('an update that is only on a lost controller when the round closes', () => {
+  it("is resent to the hub and merged once, in addition to the node's next update", async () => {
     await startZones({ lateUpdates: LateUpdates.CARRY })
     east = zones.zone('east', [FAST, SLOW], { minimumUpdates: 2, deadlineSeconds: DEADLINE_SECONDS })
     west = zones.zone('west', [OTHER])
@@ -157,7 +157,7 @@ describe('an update held by a lost controller when the round closes', () => {
     await zones.startPods(FAST, OTHER)
     const accepted = async (): Promise<unknown> => (await zones.campaign.state()).tiers[0]?.received
     await expect.poll(accepted).toBe(1)
-    // Stop the pods' clock: if the node failed over before round 2 opens, the old update would be its round 2 update.
+    // Stop the pods' clock. A node that failed over before round 2 opens would reuse its old update for round 2.
     zones.campaign.clock.stop()
     await east.kill()
     await closeFirstRound(1, { minimumUpdates: 1 })

@@ -49,7 +49,7 @@ async function expectFlatModel(): Promise<void> {
   expectClose(await zones.model(), await flatModel())
 }
 
-it('assigns work directly from the hub and reports the controller as unreachable', async () => {
+it('trains nodes directly through the hub when their controller is unreachable', async () => {
   await beginRound()
   east.clockAheadMs = YEAR_MS
   zones.campaign.clock.accelerate()

@@ -81,7 +81,7 @@ describe('a campaign in zones', () => {
     })
   })
 
-  it('matches a flat campaign with LoRA, Float16 uploads and Ditto, and downloads the base model once', async () => {
+  it('matches a flat campaign in model and blob traffic with LoRA, Float16 uploads and Ditto', async () => {
     const settings = {
       training: { ...SETTINGS.training, adapters: { type: 'LoRA', rank: 1 } },
       strategy: { type: 'FedAvgM' },

@@ -1,5 +1,4 @@
-// Minimal fake API server on loopback for the operator and hub: token reviews, token keys, model ConfigMaps, and a
-// store for the objects that the operator writes. Watches never emit events.
+// Fake API server with token reviews, token keys and an in-memory object store. Watches never emit events.
 import { once } from 'node:events'
 import { type IncomingMessage, type ServerResponse, createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'

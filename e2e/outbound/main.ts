@@ -1,5 +1,4 @@
-// Runs a full campaign in an isolated network namespace, with the operator, hub, edge controller, training pod, agent
-// and CLI each under strace. Prints each program's traces as JSON.
+// Runs a full campaign in an isolated network namespace with every program under strace. Prints the traces as JSON.
 import { once } from 'node:events'
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'

@@ -1,5 +1,5 @@
-// Runs a program under strace and records its connections, the files it creates and whether it loads ONNX Runtime. It
-// gets an empty home directory and no CI variables, because libraries often disable telemetry in CI.
+// Runs a program under strace to record its connections, created files and ONNX Runtime use. The program gets an empty
+// home directory and no CI variables, because libraries often disable telemetry in CI.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { openSync, closeSync } from 'node:fs'
@@ -20,7 +20,6 @@ const CALLS = 'connect,sendto,sendmsg,sendmmsg,open,openat,creat'
 
 export class TracedProgram {
   readonly #child: ChildProcess
-  /** Whether the program was sent a signal. */
   signaled = false
   /** Resolves to the exit code, or null if a signal killed the program. */
   readonly exited: Promise<number | null>
@@ -63,7 +62,6 @@ export class TracedProgram {
     return await readFile(this.#log, 'utf8')
   }
 
-  /** Returns the traces recorded so far. */
   async traces(): Promise<Traces> {
     return parseTraces(await readFile(this.#file, 'utf8').catch(() => ''))
   }

@@ -1,5 +1,4 @@
-// Deploys the digits example into its own namespace, so that campaigns are independent of each other and all start from
-// the same version 1.
+// Deploys the digits example into its own namespace, so that campaigns are independent and all start from version 1.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { applyManifests, applyModelFile } from './example.ts'
 import type { Manifest } from './example.ts'

@@ -1,5 +1,4 @@
-// Deploys an example as its README describes: data on each node, the model as a ConfigMap, then the manifests. Copying
-// data to the nodes is the user's job, not the product's.
+// Deploys an example as its README tells the user to: data on each node, the model ConfigMap, then the manifests.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -69,7 +68,6 @@ export interface Manifest {
   spec: Record<string, unknown>
 }
 
-/** Reads one of the example's manifests from the repository. */
 export async function readManifest(name: ExampleName, file: string): Promise<Manifest> {
   return parse(
     await readFile(path.join(exampleFolder(name), 'manifests', `${file}.yaml`), 'utf8'),

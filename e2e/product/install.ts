@@ -23,13 +23,11 @@ export interface Release {
   readonly tag?: string
   /** If true, running agents are not upgraded. */
   readonly keepAgents?: boolean
-  /** Additional chart values. */
   readonly values?: Readonly<Record<string, unknown>>
   /** Additional values under `hub`, merged with its address and volume. */
   readonly hubValues?: Readonly<Record<string, unknown>>
 }
 
-/** The chart in this checkout. */
 export const CHART = path.join(checkoutFolder, 'charts', 'tributary')
 
 /** Creates the privileged namespace that agents need, then runs `helm upgrade --install`. Idempotent. */
@@ -129,7 +127,9 @@ export function cloudNode(cluster: Cluster): string {
   return cloud.name
 }
 
-/** Uses the privileged level, because agents need hostPath and host networking and training pods need hostPath. */
+/**
+ * Uses the privileged Pod Security level: agents need hostPath and host networking, and training pods need hostPath.
+ */
 export function namespaceManifest(name: string): object {
   return {
     apiVersion: 'v1',

@@ -1,5 +1,4 @@
-// Crashes a component by sending SIGKILL to the processes of one of its containers. Kubernetes then restarts the
-// container.
+// Crashes a component by sending SIGKILL to one of its containers, which Kubernetes then restarts.
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { listObjects, NAMESPACE } from './install.ts'
 
@@ -17,7 +16,9 @@ interface Pod {
   status?: { containerStatuses?: { containerID?: string; restartCount: number }[] }
 }
 
-/** Kills one running container of the component, selected by `pick` in [0, 1). Returns its name, if there was one. */
+/**
+ * `pick` in [0, 1) selects which running container to kill. Returns the pod's name, or undefined if none is running.
+ */
 export async function killContainer(
   cluster: Cluster,
   part: Component,

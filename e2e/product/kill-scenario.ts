@@ -1,5 +1,4 @@
-// Runs the same short campaign with and without random kills. The published models must be bit-identical. The quorum is
-// all nodes, so both runs merge the same updates.
+// Runs a campaign with and without random kills. The quorum is all nodes, so the models must be bit-identical.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { Random } from '#training/random.ts'

@@ -11,7 +11,7 @@ import { EXAMPLE, withSpec } from './campaign-namespace.ts'
 import { readManifest } from './example.ts'
 import { edgeNodes } from './install.ts'
 
-/** Returns the digest of the published model. @param spec see startCampaign */
+/** Returns the digest of the published model. `spec` is as for startCampaign. */
 export async function runLocally(cluster: Cluster, spec: Record<string, unknown>): Promise<string> {
   const folder = await mkdtemp(path.join(tmpdir(), 'tributary-same-'))
   try {

@@ -157,7 +157,7 @@ describe('nodes with sensors and actuators', () => {
 })
 
 describe('a campaign in zones', () => {
-  it("replaces a controller whose node is lost, keeps that node's agent serving and counts no update twice", () =>
+  it('recovers from the loss of an edge controller node without duplicate updates or serving downtime', () =>
     withNamespace('e2e-controller', async (ref) => {
       const result = await loseControllerNode(cluster, ref, 'zone-a')
       expect(result.without).toMatchObject({ updates: 3 })
@@ -169,10 +169,10 @@ describe('a campaign in zones', () => {
       expect(result.described).toContain('ControllerReplaced')
     }))
 
-  it('continues without a partitioned zone, keeps its agents serving and counts its updates later', () =>
+  it('continues during a zone partition and merges the late updates afterwards', () =>
     withNamespace('e2e-zone', async (ref) => {
       const result = await partitionZone(cluster, ref, 'zone-b')
-      // Do not check `wanted`: if the other zone misses the deadline, the second attempt uses only Ready nodes.
+      // Do not check the expected update count: a second attempt, if one is needed, includes only Ready nodes.
       expect(result.missed.updates).toBe(2)
       expect(result.late).toEqual({ counted: 2, dropped: 0 })
       expect(result.served.failures).toEqual([])

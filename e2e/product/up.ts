@@ -46,7 +46,6 @@ export async function productUp(cluster: Cluster, progress: Progress): Promise<v
   await step(progress, 'helm upgrade --install tributary', () => installRelease(cluster, { chart: CHART }))
 }
 
-/** Builds both images and loads them onto every node. */
 export async function imagesUp(cluster: Cluster, progress: Progress): Promise<void> {
   const architecture = toImageArchitecture(process.arch)
   await buildImages(architecture, progress)

@@ -1,5 +1,4 @@
-// Zone failure scenarios: loss of an edge controller's node, and loss of a zone's uplink. Each returns its
-// observations; the assertions are in main.e2e.test.ts.
+// Scenarios that lose an edge controller's node or a zone's uplink. The assertions are in main.e2e.test.ts.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { fetchOnNode } from '../cluster/fetch-on-node.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -26,7 +25,7 @@ export interface ControllerLossResult {
   serving: boolean
   /** The first round in which the node participated again. */
   again: RoundSummary
-  /** The largest excess of received over wanted updates in any round. */
+  /** The largest number of updates that any round received beyond those it expected. */
   surplus: number
   /** Output of `kubectl describe` after the node returned. */
   described: string
@@ -100,7 +99,7 @@ export async function loseControllerNode(
 export interface ZonePartitionResult {
   /** The round that ran during the partition. */
   missed: RoundSummary
-  /** Late update counts of the first later round that has any. On a slow machine, later rounds may have more. */
+  /** Counts from the first round after the partition that reports late updates. Slow machines may report more later. */
   late: { counted: number; dropped: number }
   /** The number of readiness probes sent to the zone's agents during the partition, and the failed ones. */
   served: { asked: number; failures: string[] }

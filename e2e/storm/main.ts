@@ -13,7 +13,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 
 const IDLE_MINUTES = 5
 
-/** Time for statuses to settle after a restart, before idle writes are counted. */
+/** Time for status updates to finish after a restart, before idle writes are counted. */
 const SETTLE_MS = 20_000
 
 const program = new Command('storm')

@@ -1,6 +1,5 @@
-// Entry point of the edge controller. It collects its zone's updates with the same coordinator code as the hub and
-// sends the hub one sum per round. It serves the zone's nodes from its own disk, even while the hub is unreachable, and
-// exits when the campaign finishes or another controller replaces it.
+// Entry point of the edge controller, which collects its zone's updates with the hub's coordinator code and sends the
+// hub one sum per round. It serves the zone's nodes from its own disk, even while the hub is unreachable.
 import { join } from 'node:path'
 
 import { Registry, collectDefaultMetrics } from 'prom-client'
@@ -19,7 +18,7 @@ import type { AggregateOptions } from './options.ts'
 import { loadOrCreateCertificate } from './certificate.ts'
 import { PlanStore } from './plan-store.ts'
 
-/** Resolves with the reason once the campaign finishes or this controller is fenced. Rejects on abort. */
+/** Resolves with the reason once the campaign finishes or another controller takes over. Rejects on abort. */
 export async function runAggregation(options: AggregateOptions): Promise<string> {
   const { stateFolder, log, clock, signal } = options
   await makeDirectory(stateFolder)

@@ -39,7 +39,7 @@ export async function loadOrCreateBatches(campaign: Campaign, round: Round, nowM
   })
 }
 
-/** Moves these nodes' updates to the next batch. Returns false, changing nothing, if this batch would be empty. */
+/** Moves these nodes' updates to the next batch. Does nothing and returns false if no update would remain. */
 export async function deferToNextBatch(
   { directory, commit }: Batch,
   nodes: readonly string[],
@@ -51,7 +51,7 @@ export async function deferToNextBatch(
   return true
 }
 
-/** The members to offer, minus those already counted. Keeps the record's order, so the offer's digest is stable. */
+/** Lists the updates that the hub has not counted yet, in record order so that the offer's digest is stable. */
 export function toMembers(
   { updates }: Pick<CommitRecord, 'updates'>,
   counted: ReadonlySet<string>,

@@ -1,4 +1,4 @@
-// Blob authorization at an edge controller: training pods may read the campaign's blobs, agents published models.
+// Blob authorization at an edge controller: training pods may read campaign blobs; agents may read published models.
 import { isParticipant } from '#federation/coordinator/campaign/authorization.ts'
 import type { ReviewedIdentity } from '#federation/coordinator/server/identity.ts'
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
@@ -31,7 +31,7 @@ export function listPlanBlobs({ start, basis, merged }: TierPlan): Blob[] {
   return [...getGraphBlobs(start), ...offers].filter((blob) => blob !== undefined)
 }
 
-/** Blobs worth prefetching. Most pods hold the previous parameters, so they need only the newest delta, if any. */
+/** Most pods already have the previous parameters, so the newest delta, if any, replaces the full parameters. */
 export function listPrefetchBlobs({ start, basis, merged }: TierPlan): Blob[] {
   const offers = [basis, merged].map((offer) => getDeltaBlobs(offer)[0] ?? offer?.parameters)
   return [...getGraphBlobs(start), ...offers].filter((blob) => blob !== undefined)

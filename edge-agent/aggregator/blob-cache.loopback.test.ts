@@ -114,7 +114,7 @@ describe('BlobCache', () => {
     expect(body.equals(bytes.subarray(2_999_000))).toBe(true)
   })
 
-  it('always retains models, and retains campaign blobs only while they are referenced', async () => {
+  it('protects published models from garbage collection, and campaign blobs only while referenced', async () => {
     const [named, model] = [hub.addBlob(bytes), hub.addBlob(Buffer.from('model'))]
     referenced.set(named.digest, named.size)
     await getBlob(named.digest)

@@ -1,6 +1,5 @@
-// The edge controller's blob cache. Concurrent requests share one download from the hub, which is streamed to clients
-// as it arrives. Blobs are retained while the campaign references them; published models are retained up to a size
-// limit, with LRU eviction. Clients can only get blobs that the hub lets this controller read.
+// Caches blobs that this controller may read from the hub. Concurrent clients share one download, streamed as it
+// arrives. Campaign blobs stay while referenced; published models are evicted (LRU) above a size limit.
 import { open, readdir, rm, stat } from 'node:fs/promises'
 import type { ServerResponse } from 'node:http'
 import { dirname, join } from 'node:path'
@@ -40,7 +39,6 @@ export interface BlobCacheOptions {
 /** Size limit for cached published models. The campaign's own blobs do not count toward it. */
 const MAX_MODEL_BYTES = 4 * 1024 * 1024 * 1024
 const MAX_FETCHES = 64
-/** Interval at which a partial download is polled for new bytes. */
 const POLL_MS = 20
 /** How long a failed lookup at the hub is cached. */
 const NEGATIVE_CACHE_MS = 5_000
@@ -80,7 +78,7 @@ export class BlobCache {
     registerReclaimer(async () => this.#evictModels())
   }
 
-  /** Evicts cached models to free disk space. They are downloaded again on demand. */
+  /** Evicted models are downloaded again on demand. */
   async #evictModels(): Promise<void> {
     const referenced = this.#options.referenced()
     // A blob that is still downloading stays indexed, so the next eviction removes it.
@@ -108,7 +106,6 @@ export class BlobCache {
     return kept
   }
 
-  /** Starts downloading these blobs in the background. */
   prefetch(wanted: readonly BlobReference[]): void {
     for (const { digest, size } of wanted) {
       this.#getOrFetch({ digest, size }).catch((error: unknown) => {
@@ -127,7 +124,6 @@ export class BlobCache {
     if (start !== undefined) await this.#send(fetch, start, exchange.response)
   }
 
-  /** Returns the cached blob or its download in progress, starting the download if necessary. */
   async #getOrFetch(wanted: { digest: string; size: number | undefined }): Promise<Fetch> {
     const { digest } = wanted
     const known = this.#fetches.get(digest)
@@ -213,7 +209,7 @@ export class BlobCache {
     }
   }
 
-  /** Streams the blob to the client, following the download if it is still in progress. */
+  /** If the download is still in progress, its bytes are streamed as they arrive. */
   async #send(fetch: Fetch, start: number, response: ServerResponse): Promise<void> {
     const idle = new IdleTimer(this.#options.idleMs, () => response.destroy())
     const onSent = (bytes: number): void => {

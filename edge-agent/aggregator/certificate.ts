@@ -1,5 +1,5 @@
-// The edge controller's self-signed TLS certificate and key. They are created once per state directory, so the
-// certificate that the nodes were given stays valid after a restart and in a later epoch on the same node.
+// The controller's self-signed TLS certificate is created once per state directory, so the copy that nodes were given
+// stays valid across restarts and epochs.
 import { chmod, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 

@@ -61,7 +61,7 @@ export class ControllerStages implements Stages {
     return true
   }
 
-  /** Closes rounds that the hub has moved past. Updates that they already hold are still forwarded. */
+  /** Closes rounds that the hub has moved past. Their accepted updates are still forwarded. */
   async #closeOvertaken(campaign: Campaign, { basis, merged }: TierPlan): Promise<boolean> {
     const now = this.#context.clock.now()
     const open = basis?.round ?? 0

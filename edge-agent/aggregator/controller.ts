@@ -49,7 +49,7 @@ export interface ControllerParts extends AggregateOptions {
 
 const KEEPALIVE_MS = 14_000
 const IDLE_MS = 30_000
-/** A late update never counts in a later round here. It is forwarded, and the hub applies `lateUpdates`. */
+/** The controller never counts a late update in a later round. It forwards it, and the hub applies `lateUpdates`. */
 const PLAN_OVERRIDES = { lateUpdates: 'DROP' } as const
 
 /** Components that are created once the first plan is available. */
@@ -188,7 +188,7 @@ export class Controller {
     this.#sweep()
   }
 
-  /** Applies the plan to the campaign. The campaign's runner then acts on the change. */
+  /** The campaign's runner observes the change and acts on it. */
   async #applyPlan({ plan, settledRound }: TierPlan): Promise<void> {
     if (plan?.uid !== this.#parts.campaign)
       throw new Error(`the hub's plan is for campaign ${plan?.uid ?? '(none)'}`)

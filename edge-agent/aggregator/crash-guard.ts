@@ -1,4 +1,4 @@
-// Guards work that may get the edge controller OOM-killed. Work that has crashed the process twice is not retried with
+// Guards tasks that may get the edge controller OOM-killed. A task that crashed the process twice is not retried with
 // the same memory limit: the zone's updates stay on disk, and the remedy is reported to the hub.
 import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'
 import { memoryLimit } from '#lib/process/memory.ts'
@@ -8,7 +8,7 @@ export const CONTROLLER_KILLED = 'ControllerKilled'
 
 const MIB = 1024 * 1024
 
-/** Throws a RequestError if the work is quarantined. @param name identifies the work, including its size */
+/** Throws a RequestError if the task is quarantined. `name` identifies the task and must include its size. */
 export type CrashGuard = <Result>(name: string, work: () => Promise<Result>) => Promise<Result>
 
 interface Fingerprint {
@@ -19,7 +19,7 @@ interface Fingerprint {
 
 export function createCrashGuard(
   journal: Pick<CrashJournal, 'run'>,
-  /** If any of these changes, quarantined work is retried. */
+  /** If any of these values changes, quarantined tasks are retried. */
   { softwareVersion, pod, memoryBytes = memoryLimit() }: Fingerprint,
 ): CrashGuard {
   return async (name, work) => {

@@ -181,14 +181,14 @@ describe('delivery of a round sum', () => {
     expect(hub.offers).toHaveLength(1)
   })
 
-  it('excludes members that are already counted before uploading', async () => {
+  it('omits updates that the hub has already counted from the sum', async () => {
     hub.offerAnswers = [{ counted: ['a'] }]
     await deliver()
     expect(hub.offers).toEqual([['a', 'b'], ['b']])
     expect(hub.bodies).toEqual([[30, 60]])
   })
 
-  it('offers again without the members that were counted during the upload', async () => {
+  it('repeats the offer without updates that the hub counted during the upload', async () => {
     hub.replies = [{ status: 409, title: 'MembersCounted' }]
     hub.offerAnswers = [{}, { counted: ['b'] }]
     const outgoing = await deliver()
@@ -200,7 +200,7 @@ describe('delivery of a round sum', () => {
     expect((await outgoing.readDelivered())?.outcome).toBe('accepted')
   })
 
-  it('uploads nothing if all members are already counted', async () => {
+  it('uploads nothing if the hub has already counted every update', async () => {
     hub.offerAnswers = [{ counted: ['a', 'b'] }]
     const outgoing = await deliver()
     expect(hub.bodies).toEqual([])
@@ -237,7 +237,7 @@ describe('delivery of a round sum', () => {
     ])
   })
 
-  it('keeps the updates of a late sum for another attempt until the round is settled', async () => {
+  it('keeps the update files of a late sum until the round is final at the hub', async () => {
     hub.offerAnswers = [rejection('RoundClosed')]
     await deliver()
     expect(await listUpdateFiles()).toHaveLength(2)
@@ -246,7 +246,7 @@ describe('delivery of a round sum', () => {
     expect(await listUpdateFiles()).toEqual([])
   })
 
-  it('deletes the bytes but keeps the update records once the hub accepts the sum', async () => {
+  it('deletes the update files but keeps their records once the hub accepts the sum', async () => {
     const outgoing = await deliver()
     expect(await outgoing.readSum()).toBeUndefined()
     expect(await listUpdateFiles()).toEqual([])
@@ -255,7 +255,7 @@ describe('delivery of a round sum', () => {
     expect(hub.offers).toHaveLength(1)
   })
 
-  it('sends members that count in another round as a separate sum', async () => {
+  it('sends a separate sum for updates that the hub assigns to another round', async () => {
     await accept('c', 2, [5, 6])
     await round.save('commit', buildCommit(campaign.counted.get(1).values(), 0))
     hub.offerAnswers = [{ counted: ['a', 'c'], apart: ['c'] }, { counted: ['a'] }]
@@ -268,7 +268,7 @@ describe('delivery of a round sum', () => {
     expect(await listUpdateFiles()).toEqual([])
   })
 
-  it('does not send the sum if its round is already settled', async () => {
+  it('does not send the sum if its round is already final at the hub', async () => {
     settled = 1
     const outgoing = await deliver()
     expect(hub.offers).toEqual([])
@@ -309,7 +309,7 @@ describe('failures while summing', () => {
     expect(delivery.problem).toBeUndefined()
   })
 
-  it('does not retry a sum that crashed the controller twice until the memory limit is raised', async () => {
+  it('retries a sum that crashed the controller twice only after the memory limit is raised', async () => {
     for (let death = 1; death <= 2; death++) {
       const process = await startCrashGuard()
       await new Promise<void>((resolve, reject) => {
@@ -427,7 +427,7 @@ describe('updates that arrive after their round has closed', () => {
     expect((await late().readDelivered())?.outcome).toBe('late')
   })
 
-  it('deletes the bytes of late updates when the round is settled', async () => {
+  it('deletes the files of late updates once the round is final at the hub', async () => {
     hub.replies = [{ status: 403, title: 'NotThisController' }]
     await deliver()
     settled = 1
@@ -437,7 +437,7 @@ describe('updates that arrive after their round has closed', () => {
     expect([...round.dropped.keys()]).toEqual([])
   })
 
-  it('sends on-time and late updates of a round below quorum together once the next round opens', async () => {
+  it('sends all updates of a round that missed its quorum as one sum once the next round opens', async () => {
     const second = await Round.create(campaign.roundDirectory(2), { ...round.attempt, round: 2 })
     campaign.add(second)
     round = second

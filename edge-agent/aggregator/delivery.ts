@@ -26,7 +26,6 @@ import { CONTROLLER_KILLED, type CrashGuard } from './crash-guard.ts'
 import { type Delivered, isFinal, type Offer, type Sum } from './outgoing-sum.ts'
 import type { Problem } from './zone-report.ts'
 
-/** The part of the hub client that delivery needs. */
 export interface Hub extends Sender {
   offer(offer: IntermediateOffer, signal: AbortSignal): Promise<OfferAnswer>
 }
@@ -40,7 +39,7 @@ export interface DeliveryContext {
   readonly crashGuard: CrashGuard
   readonly clock: WallClock
   readonly logger: Logger
-  /** The last round that the hub has settled. No sum is needed for it or for earlier rounds. */
+  /** The newest round whose result is final at the hub. No sum is needed for it or for earlier rounds. */
   readonly settledRound: () => number
   /** Uniform in [0, 1). */
   readonly random: () => number
@@ -57,7 +56,6 @@ interface PendingUpload {
   readonly path: string
 }
 
-/** Rejection reasons after which delivery restarts with a new offer. */
 const REOFFER_REASONS = new Set(['MembersCounted', 'OfferUnknown'])
 
 export class Delivery {
@@ -65,7 +63,6 @@ export class Delivery {
   readonly #context: DeliveryContext
   #running: Promise<void> | undefined
   #isDirty = false
-  /** The problem that currently blocks delivery, if any. */
   problem: Problem | undefined
 
   constructor(campaign: Campaign, context: DeliveryContext) {
@@ -73,7 +70,7 @@ export class Delivery {
     this.#context = context
   }
 
-  /** Triggers a delivery pass. Calls made during a pass are coalesced into one more pass. */
+  /** Starts a delivery run. Calls made during a run are coalesced into one follow-up run. */
   trigger(): void {
     this.#isDirty = true
     this.#running ??= this.#run().finally(() => {
@@ -168,7 +165,7 @@ export class Delivery {
     const { spares, logger } = this.#context
     const delivered = { ...result, attempt: attempt.attempt }
     await outgoing.saveDelivered(delivered)
-    // Bytes left behind by a crash here are removed when the round is settled.
+    // If the process crashes here, the leftover files are deleted once the round is final at the hub.
     if (isFinal(delivered)) {
       await dropCommittedBytes(this.#campaign, batch, spares)
       await outgoing.dropBytes()
@@ -198,7 +195,7 @@ export class Delivery {
     return undefined
   }
 
-  /** Offers until no member is already counted. Returns undefined if some members were deferred to the next batch. */
+  /** Repeats the offer without already counted updates. Returns undefined if some moved to the next batch. */
   async #offer(batch: Batch): Promise<Offer | DeliveryResult | undefined> {
     const { number: round, commit, outgoing } = batch
     const { zone: tier, hub } = this.#context
@@ -269,7 +266,7 @@ export class Delivery {
   }
 }
 
-/** A diverged sum is reported until a later sum succeeds. */
+/** Divergence is reported until a later sum succeeds. */
 function toProblem(newest: Delivered | undefined): Problem | undefined {
   return newest?.outcome === 'diverged' ? { reason: 'SumDiverged', message: newest.detail } : undefined
 }
@@ -285,7 +282,7 @@ function shouldReoffer(before: Delivered, { attempt }: Batch): boolean {
   return before.outcome === 'late' && before.attempt < attempt.attempt
 }
 
-/** Maps RoundClosed to the outcome `late`. Other errors are rethrown and retried. */
+/** Other errors are rethrown, so the delivery is retried. */
 function handleRoundClosed(error: unknown): DeliveryResult {
   if (getErrorReason(error) === 'RoundClosed') {
     return { outcome: 'late', detail: getErrorMessage(error) }

@@ -1,5 +1,4 @@
-// The edge controller's hub client: one gRPC stream for the whole campaign, which sends a hello after every reconnect,
-// and HTTP requests for blobs and sums.
+// The edge controller's hub client: one gRPC stream for plans and reports, and HTTP requests for blobs and sums.
 import type { Logger } from 'pino'
 
 import type { BackoffOptions } from '#lib/backoff.ts'

@@ -1,4 +1,4 @@
-// Persists the listening port. The zone's nodes already know it, so a restarted controller reuses it if it is free.
+// Persists the listening port, so that a restarted controller can reuse the port that the zone's nodes know.
 import { join } from 'node:path'
 
 import { z } from 'zod'

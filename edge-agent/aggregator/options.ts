@@ -1,4 +1,3 @@
-// The edge controller's options. Environment, clock and randomness are injected here, never read directly.
 import type { Logger } from 'pino'
 
 import type { Kernels } from '#kernels/kernels.ts'
@@ -23,7 +22,6 @@ export interface AggregateOptions {
   readonly healthPort?: number | undefined
   /** Rate limit for all uploads to the hub together, and for each download. Unlimited if undefined. */
   readonly bytesPerSecond?: number | undefined
-  /** Root directory of all persistent state. */
   readonly stateFolder: string
   readonly softwareVersion: string
   readonly kernels: Kernels
@@ -31,7 +29,6 @@ export interface AggregateOptions {
   readonly clock: WallClock
   /** Uniform in [0, 1). */
   readonly random: () => number
-  /** Overrides the default backoff between attempts to reach the hub. */
   readonly backoff?: BackoffOptions | undefined
   readonly signal: AbortSignal
 }

@@ -38,7 +38,7 @@ export function isFinal({ outcome }: Pick<Delivered, 'outcome'>): boolean {
 export class OutgoingSum {
   readonly #dir: string
 
-  /** @param dir used only by this sum */
+  /** `dir` must not be shared with another sum. */
   constructor(dir: string) {
     this.#dir = dir
   }
@@ -68,7 +68,6 @@ export class OutgoingSum {
     await writeRecord(join(this.#dir, 'delivered.json'), { ...delivered, to: 'hub' })
   }
 
-  /** Opens the blob store that holds the sum. */
   async openStore(): Promise<BlobStore> {
     const store = new BlobStore(this.#dir)
     await store.open()

@@ -57,7 +57,7 @@ describe('persistent state of an edge controller', () => {
     expect(await readLastPort(folder)).toBe(30_001)
   })
 
-  it('persists the delivery state of a sum, and keeps the outcome after deleting the bytes', async () => {
+  it('keeps only the outcome of a delivery after dropBytes()', async () => {
     const outgoing = new OutgoingSum(folder)
     const member = { node: 'a', digest: 'sha256:a', samples: 1, steps: 1, loss: 0.5 }
     await outgoing.saveOffer({ members: [member], digest: 'sha256:offer' })

@@ -1,12 +1,11 @@
-// Applies the hub's plans one at a time, and retries after a delay on failure (a full disk, for example). Each plan is
-// a full snapshot, so only the newest one is kept.
+// Applies the hub's plans serially and retries on failure. Each plan is a full snapshot, so only the newest is kept.
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { TierPlan } from '#federation/wire/generated/tributary.ts'
 
 const RETRY_MS = 5_000
 
 export interface PlanInboxOptions {
-  /** Applies a plan. Must be idempotent. */
+  /** Must be idempotent. */
   readonly apply: (plan: TierPlan) => Promise<void>
   readonly onProblem: (error: unknown) => void
 }

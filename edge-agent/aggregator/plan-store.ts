@@ -31,7 +31,7 @@ export class PlanStore {
     return this.#plan
   }
 
-  /** Persists the plan, unless it is stale: a plan of an earlier epoch than the stored one is ignored. */
+  /** Ignores a plan whose epoch is older than the stored plan's. */
   async save(plan: TierPlan): Promise<void> {
     await this.#writes.run(async () => {
       if (plan.epoch < (this.#plan?.epoch ?? 0)) return

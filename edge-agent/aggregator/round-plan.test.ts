@@ -80,7 +80,7 @@ describe('decideAttempt', () => {
     })
   })
 
-  it('skips ahead to any later round, as a new or reconnected controller must', () => {
+  it('skips ahead when the hub is several rounds further', () => {
     const far = decideAttempt(
       tierPlan({ round: 40 }),
       campaign({ round: { round: 40 }, current: current()! }),
@@ -96,7 +96,7 @@ describe('decideAttempt', () => {
     expect(shrunk).toEqual({ ...attempt, participants: ['a', 'c'], minimumUpdates: 1 })
   })
 
-  it('lets a node whose late update counted finish its training if late updates are accepted', () => {
+  it('lets a node finish training after its late update was counted', () => {
     const known = campaign({ current: current()!, parent: { settledRound: 0, takesLate: true } })
     const shrunk = decideAttempt(tierPlan({ counted: ['b'] }), known, NOW + 5)
     expect(shrunk).toMatchObject({ participants: ['a', 'c'], askedBefore: ['b'] })
@@ -110,7 +110,7 @@ describe('decideAttempt', () => {
   })
 
   it.each(['counted', 'failed'])(
-    'keeps a node whose update it holds even if the hub lists it as %s',
+    'keeps a node whose update is stored locally even if the hub lists the node as %s',
     (how) => {
       const updates = new Map([['b', {}]]) as unknown as Round['updates']
       const known = campaign({ current: current({ updates })! })

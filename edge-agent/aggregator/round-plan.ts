@@ -1,4 +1,5 @@
-// Pure functions that derive from the hub's plan which round to open, with which nodes, and how earlier rounds end.
+// Pure functions that turn the hub's plan into decisions: which round to open, with which nodes, and how old rounds
+// end.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import type {
@@ -18,7 +19,6 @@ import type {
 } from '#federation/wire/generated/tributary.ts'
 import { listGraphBlobs } from '#federation/wire/graphs.ts'
 
-/** Throws an error that names the field if a required one is missing. */
 export function toStartRecord(start: CampaignStart): StartRecord {
   return {
     baseVersion: start.baseVersion,
@@ -46,10 +46,7 @@ function requireField<T>(value: T | undefined, field: string): T {
   return value
 }
 
-/**
- * Returns the attempt that the hub wants open, or undefined if nothing changes. Nodes that the hub lists as counted
- * or failed are excluded. If it lists more later, the open attempt is returned with fewer participants.
- */
+/** Returns the new or updated attempt, if any. Excludes nodes that the hub lists as counted or failed. */
 export function decideAttempt(
   tier: TierPlan | undefined,
   { plan, start, current, hubRules }: Pick<Campaign, 'plan' | 'start' | 'current' | 'hubRules'>,
@@ -70,16 +67,13 @@ export function decideAttempt(
   return createAttempt(wanted, basis, { ...roster, nowMs })
 }
 
-/**
- * Returns the local round with this number, if any, or `over` if it is merged or a later round exists. A local commit
- * does not end the round: the hub opens another attempt if it needs more updates.
- */
+/** A round is `over` once it is merged or superseded. A local commit is not final: the hub may reopen it. */
 function findLocalRound(current: Round | undefined, wanted: number): Round | undefined | 'over' {
   if (!current || current.number < wanted) return undefined
   return current.number > wanted || current.result ? 'over' : current
 }
 
-/** Records the nodes whose late update counts in this round. Their training in progress counts in the next round. */
+/** Lists nodes whose late update was counted in this round. Their running job goes toward the next round. */
 function trackCountedNodes(
   { participants, askedBefore = [] }: AttemptRecord,
   { counted }: Pick<RoundBasis, 'counted'>,
@@ -99,7 +93,7 @@ function selectRoster(
   const left = participants.filter((node) => !counted.has(node) || known?.updates.has(node))
   return {
     participants: left.filter((node) => !failed.has(node) || known?.updates.has(node)),
-    // Counted nodes lower the quorum. Failed nodes do not, whether they reported to the hub or here.
+    // Nodes that the hub has already counted lower the quorum; failed nodes never do.
     minimumUpdates: Math.max(1, minimumUpdates - (participants.length - left.length)),
   }
 }
@@ -123,7 +117,7 @@ function createAttempt(
   }
 }
 
-/** A placeholder attempt for a round that this controller did not collect but whose result its pods evaluate. */
+/** A placeholder, so that the zone's pods can evaluate a round that this controller did not collect. */
 export function createEvalOnlyAttempt(
   { round, parameters }: MergedRound,
   nowMs: number,
@@ -162,7 +156,7 @@ function toDeltas(deltas: readonly ParameterDelta[]): Deltas {
   return whole.length === deltas.length ? whole : []
 }
 
-/** How to close a round that the hub has moved past. Accepted updates are committed, because they may count late. */
+/** How to close a round that the hub has moved past. Its updates are committed, as they may be accepted late. */
 export function decideOvertakenEnd(
   round: Pick<Round, 'updates' | 'commit' | 'isCollecting'>,
 ): 'commit' | 'short' | undefined {

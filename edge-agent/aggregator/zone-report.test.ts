@@ -149,7 +149,7 @@ describe('givenUp in the zone report', () => {
     expect(buildZoneReport(zone, undefined)).toMatchObject({ givenUp: [], problemReason: '' })
   })
 
-  it('omits failed nodes, and the report explains the missed quorum', async () => {
+  it('omits nodes that reported a failure', async () => {
     const zone = await createCampaign('zone')
     const round = zone.current!
     const failure = { attempt: 1, during: 'training', reason: 'DatasetUnreadable', message: '' } as const

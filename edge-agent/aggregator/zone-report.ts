@@ -27,7 +27,7 @@ export function buildZoneReport(campaign: Campaign, problem: Problem | undefined
   }
 }
 
-/** Whether the round missed its quorum. It has no sum until the hub opens another attempt. */
+/** A round that missed its quorum has no sum until the hub opens another attempt. */
 function hasMissedQuorum(round: Round): boolean {
   return round.isShort() && !round.commit && !round.result
 }
@@ -51,13 +51,12 @@ function listAbandonedNodes({ current, hubRules }: Pick<Campaign, 'current' | 'h
   return current.attempt.participants.filter((node) => !current.getFailure(node) && !handedOn.has(node))
 }
 
-/** A report that carries only a problem, for use before any plan has been applied. */
 export function reportWithoutPlan({ reason, message }: Problem): AggregatorMessage {
   const nothing = { round: 0, attempt: 0, participants: [], givenUp: [] }
   return { kind: { $case: 'report', value: { ...nothing, problemReason: reason, problemMessage: message } } }
 }
 
-/** Describes why a plan could not be applied. @param tier the controller's name, for the message */
+/** `tier` is the controller's name as it should appear in the message. */
 export function toPlanProblem(error: unknown, tier: string): Problem {
   const { kind, reason, message } = toRequestError(error, tier)
   return kind === 'diskFull' ? { reason, message } : { reason: 'PlanNotFollowed', message: String(error) }
@@ -92,7 +91,6 @@ function listNodeResults(round: Round): KeyedMessage[] {
   return [...evaluations, ...failures]
 }
 
-/** Messages for dropped late updates and for updates that conflict with an accepted one. */
 function listRejections({ number: round, dropped, conflicts }: Round): KeyedMessage[] {
   const late = [...dropped.keys()].map((node): KeyedMessage => {
     return [`${round}/${node}/dropped`, { kind: { $case: 'dropped', value: { node, round } } }]

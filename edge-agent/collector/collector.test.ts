@@ -73,7 +73,7 @@ it.each([
   },
   { edit: { aggregate: 'Last' }, carried: 20, logged: [{ properties: [], steps: true }] },
 ])(
-  'warns about the sensor edit $edit, and carries forward only values that still apply',
+  'warns about the sensor edit $edit and drops carried-forward values that it invalidates',
   async ({ edit, carried, logged }) => {
     const lines: unknown[] = []
     const rows: unknown[] = []

@@ -20,14 +20,13 @@ import { Store } from './store/store.ts'
 
 export interface CollectorOptions {
   readonly sensors: readonly Sensor[]
-  /** Kubernetes node name. */
   readonly node: string
   /** The DeviceProfile's directory on the node. Must exist. */
   readonly folder: string
   /** Worker entry module that dispatches to EDGE_ROLES. */
   readonly threadEntry: URL
   readonly log: Logger
-  /** Called for each new row, up to a second before it is persisted. Not called when late readings revise it. */
+  /** Called for each new row, up to a second before it is persisted. Not called for rows revised by late readings. */
   readonly onRow?: (row: Row) => void
 }
 
@@ -72,12 +71,10 @@ export class Collector {
     }
   }
 
-  /** @param sensor index into `sensors` */
   getState(sensor: number): SensorState {
     return this.#store.getState(sensor)
   }
 
-  /** Whether the last write of the sensor's rows failed. */
   isFailing(sensor: number): boolean {
     return this.#failures.has(sensor)
   }
@@ -184,7 +181,6 @@ export class Collector {
   }
 }
 
-/** @param dir the DeviceProfile's directory on the node */
 export function getDatabasePath({ name }: Sensor, dir: string): string {
   return join(dir, `${name}.sqlite`)
 }

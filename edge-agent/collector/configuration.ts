@@ -1,5 +1,4 @@
-// Schema of TRIBUTARY_COLLECTION, the collector's configuration: the DeviceProfile's sensors and actuators, plus the
-// input columns of the EdgeModels that the actuators use.
+// Schema of TRIBUTARY_COLLECTION: the DeviceProfile's sensors and actuators, plus their models' input columns.
 import { z } from 'zod'
 
 import { Actuator } from './actuators/settings.ts'

@@ -25,7 +25,6 @@ export const PROBLEMS = [
 ] as const
 export type ProblemReason = (typeof PROBLEMS)[number]
 
-/** Why a sensor or an actuator does not work. */
 export interface Problem {
   readonly reason: ProblemReason
   readonly message: string

@@ -8,7 +8,7 @@ export interface Row {
   readonly timeMs: number
   /** In the order of the sensor's properties; null is a missing value. */
   readonly values: readonly (number | null)[]
-  /** Built from undated queued or retained readings. Their age is unknown, so the row drives no actuator. */
+  /** Set if built from queued or retained messages without a timestamp. Such rows never drive an actuator. */
   readonly isQueued?: boolean
   /** Steps only: Unix time at which the newest reading arrived. Not stored with the row. */
   readonly heardMs?: number
@@ -24,7 +24,7 @@ export interface StepOrigin {
 
 export type RowListener = (row: Row, origin?: StepOrigin) => void
 
-/** When the row was complete. For OPC UA, its last reading: a hung server leaves the step unfinished. */
+/** When the row was complete. For OPC UA, the time of its last reading, since a hung server cuts a step short. */
 export function getRowEndMs({ timeMs, heardMs }: Row, { opcua, stepSeconds = 0 }: Sensor): number {
   return opcua && heardMs !== undefined ? heardMs : timeMs + stepSeconds * 1000
 }

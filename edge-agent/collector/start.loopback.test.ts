@@ -15,7 +15,7 @@ afterEach(async () => {
   await stage.dispose()
 })
 
-/** Publishes increasing numbers until the collector has stored one. @returns the next number */
+/** Publishes increasing numbers until the collector has stored one. Returns the next unused number. */
 async function publishUntilStored(next: number): Promise<number> {
   const first = next
   await expect
@@ -27,7 +27,7 @@ async function publishUntilStored(next: number): Promise<number> {
   return next
 }
 
-it('stores each reading once across repeated kills, and reports its sensors to the hub', async () => {
+it('stores each reading exactly once across repeated kills', async () => {
   let next = 0
   for (const signal of ['SIGKILL', 'SIGTERM', 'SIGKILL'] as const) {
     const collector = await stage.startCollector()

@@ -24,9 +24,7 @@ export interface CollectOptions {
   readonly configuration: CollectionConfiguration
   /** UID of the DeviceProfile. */
   readonly profile: string
-  /** Kubernetes node name. */
   readonly node: string
-  /** Directory of the sensor databases. */
   readonly readingsFolder: string
   /** Contains one directory per mounted Secret. */
   readonly secretsFolder: string

@@ -22,7 +22,6 @@ export function parseTopicTemplate(text: string, node: string): Topic {
   }
 }
 
-/** Whether a subscription to the filter receives messages of the topic. */
 export function matchesFilter(filter: string, topic: string): boolean {
   const [filterLevels, levels] = [stripShareGroup(filter.split('/')), topic.split('/')]
   const isOpenEnded = filterLevels.at(-1) === '#'

@@ -38,7 +38,7 @@ beforeEach(async () => {
   source = startSource()
 })
 
-/** @param baseMs timeout for the edge controller  @param hubMs timeout for the hub */
+/** `baseMs` is the timeout for the edge controller, `hubMs` for the hub. */
 function startSource(baseMs = 60_000, hubMs = 60_000): BlobSource {
   return new BlobSource({
     hub: hub.endpoint,

@@ -1,6 +1,5 @@
-// Downloads the blobs of published models. Tries the mirror (an edge controller named by the hub) first, so that a
-// model crosses a zone's uplink only once, and falls back to the hub after a timeout. Size and digest are verified for
-// both sources, and partial downloads resume.
+// Downloads and verifies the blobs of published models, resuming partial downloads. Tries the mirror (an edge
+// controller) first, so that a model crosses a zone's uplink only once, and falls back to the hub after a timeout.
 import type { Logger } from 'pino'
 
 import { downloadBlob } from '#federation/wire/transfer/download.ts'
@@ -13,19 +12,13 @@ import { getErrorMessage } from '#lib/errors.ts'
 
 /** Few retries per download, because the whole sync is retried later. */
 const HUB_ATTEMPTS = 3
-/**
- * Generous, because a mirror may first have to download the blob itself over a rate-limited link. A shorter timeout
- * would send the blob over the zone's uplink a second time.
- */
+/** Generous: the mirror may still be downloading over a slow uplink, and a fallback would cross it again. */
 export const MIRROR_TIMEOUTS: MirrorTimeouts = {
   baseMs: 60_000,
   bytesPerSecond: 16 * 1024,
   pauseMs: 120_000,
 }
-/**
- * Without a deadline, a server that trickles bytes could stall a transfer forever. The next sync resumes the partial
- * download.
- */
+/** Stops a server that trickles bytes from stalling a transfer forever. The next sync resumes the download. */
 const HUB_TIMEOUTS = { baseMs: 600_000, bytesPerSecond: MIN_BYTES_PER_SECOND }
 /** Maximum cached mirror connections. Edge controllers of several campaigns may have models for this node. */
 const MAXIMUM_MIRRORS = 8
@@ -53,7 +46,7 @@ export interface BlobSourceOptions {
   readonly hubTimeouts?: Omit<MirrorTimeouts, 'pauseMs'>
 }
 
-/** Creates a source with real HTTP clients. The caller must destroy it. */
+/** The caller must call destroy(). */
 export function createBlobSource(
   agent: Pick<BlobSourceOptions, 'hub' | 'log' | 'random'>,
   folder: string,
@@ -80,7 +73,7 @@ export class BlobSource {
     this.#hub = options.connect(options.hub)
   }
 
-  /** Must not be called concurrently for the same blob. @returns the path of the verified file */
+  /** Returns the path of the verified file. Must not be called concurrently for the same blob. */
   async fetch(blob: BlobReference, mirror: Parent | undefined, signal: AbortSignal): Promise<string> {
     const connection = mirror && this.#connectTo(mirror)
     if (connection && connection.notBeforeMs <= this.#options.now()) {

@@ -39,7 +39,7 @@ it('refreshes counts once a minute or on a version change, and passes other fiel
   expect(report(served(2, 2))).toEqual(details(1, 2, 2))
 })
 
-it('passes through a model without details, as an older server reports it', () => {
+it('leaves a report from an older server, which has no details, unchanged', () => {
   const { details: _, ...older } = served(1, 0)
   expect(new CountThrottle(() => 0).apply([older])).toEqual([older])
 })

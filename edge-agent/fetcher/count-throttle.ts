@@ -13,16 +13,13 @@ export class CountThrottle {
   #loaded = ''
   #lastReported: readonly ServedModel[] = []
 
-  /**
-   * @param random uniform in [0, 1)
-   * @param now monotonic clock, in milliseconds
-   */
+  /** `random` is uniform in [0, 1); `now` is a monotonic clock in milliseconds. */
   constructor(random: () => number, now: () => number = () => performance.now()) {
     this.#random = random
     this.#now = now
   }
 
-  /** Returns the models with the counts to report now. */
+  /** Returns the models with their counts replaced by the last reported ones, unless a refresh is due. */
   apply(models: readonly ServedModel[], isMeasuring = false): ServedModel[] {
     const loaded = JSON.stringify(models.map((model) => [modelKey(model), model.version, model.digest]))
     if (isMeasuring || loaded !== this.#loaded || this.#now() >= this.#due) {

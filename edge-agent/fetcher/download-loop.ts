@@ -14,10 +14,7 @@ const POLL_INTERVAL_MS = 30_000
 type Missing = SyncResult['missing'][number]
 type Failures = DesiredState['failures']
 
-/**
- * Resolves to true if every desired version is active or staged. Rejects with the signal's reason.
- * @param pass installs from the downloaded blobs and returns the missing ones
- */
+/** Calls `sync` after each download. True if every desired version is active or staged; rejects on abort. */
 export async function installWhileFetching(
   pass: (failures: Failures) => Promise<SyncResult>,
   download: InstallerContext['download'],
@@ -52,7 +49,7 @@ export async function installWhileFetching(
   }
 }
 
-/** Waits for any transfer or the poll interval, because a staged version's activation window may open meanwhile. */
+/** Also returns after the poll interval, because a staged version's activation window may have opened. */
 async function waitForAnyTransfer(transfers: readonly Promise<void>[], signal: AbortSignal): Promise<void> {
   const cancelSleep = new AbortController()
   const pause = sleep(POLL_INTERVAL_MS, AbortSignal.any([signal, cancelSleep.signal])).catch(() => undefined)

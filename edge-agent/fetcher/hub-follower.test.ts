@@ -62,7 +62,7 @@ it('still reports when each poll takes longer than the poll interval', async () 
   await expect(running).rejects.toBe(told)
 })
 
-it('continues an install when the hub repeats the desired state, and aborts it when the state changes', async () => {
+it('aborts a running install only when the desired state changes', async () => {
   const started: AbortSignal[] = []
   const install: ModelServer['install'] = async (_wanted, signal) => {
     started.push(signal)
@@ -84,7 +84,7 @@ it('continues an install when the hub repeats the desired state, and aborts it w
   await expect(running).rejects.toBe(told)
 })
 
-it('counts down the activation window and does not abort an install when only the window changes', async () => {
+it('counts down the activation window without aborting the running install', async () => {
   const started: { window: unknown; signal: AbortSignal }[] = []
   let finish = (): void => undefined
   const install: ModelServer['install'] = async (wanted, signal) => {
@@ -111,7 +111,7 @@ it('counts down the activation window and does not abort an install when only th
   await expect(running).rejects.toBe(told)
 })
 
-it('passes the time since the last hub contact to the server after the first contact', async () => {
+it('tells the server how long ago the hub was last seen', async () => {
   const told: (number | undefined)[] = []
   const report: ModelServer['report'] = async (hubSeenSecondsAgo) => {
     told.push(hubSeenSecondsAgo)

@@ -32,12 +32,9 @@ const RETRY_BACKOFF = { initialMs: 2_000, maximumMs: 300_000 }
 
 /** The fetcher's interface to the server, in the same process or another. */
 export interface ModelServer {
-  /**
-   * Resolves to true if every desired version is active or staged. Rejects with the signal's reason.
-   * @param desired returns the desired models as of the time of the call
-   */
+  /** Resolves to true if every version from `desired()` is active or staged. Rejects on abort. */
   readonly install: (desired: () => readonly InstallTarget[], signal: AbortSignal) => Promise<boolean>
-  /** Returns the loaded models. @param hubSeenSecondsAgo time since the last hub contact; undefined before the first */
+  /** Returns the loaded models. `hubSeenSecondsAgo` is undefined before the first contact with the hub. */
   readonly report: (hubSeenSecondsAgo: number | undefined) => Promise<readonly ServedModel[]>
 }
 
@@ -71,10 +68,9 @@ export class HubFollower {
   #send: (report: AgentReport) => void = () => {}
   /** The last report sent on this stream. Cleared periodically to force a resend. */
   #reported = ''
-  /** The versions that were loaded when the list of stored versions was last sent on this stream. */
+  /** The loaded versions at the time this stream last sent the list of stored versions. */
   #listedFor: string | undefined
   #pollsStarted = 0
-  /** Sequence number of the newest completed poll. */
   #lastCompletedPoll = 0
   #current: SyncTarget | undefined
   readonly #passes = new SerialQueue()
@@ -148,7 +144,8 @@ export class HubFollower {
     const isMeasuring = this.#current?.desired.some(({ rules }) => rules?.candidate) ?? false
     const models = this.#counts.apply(served, isMeasuring)
     const report = JSON.stringify(models)
-    // A stream that opened during this poll needs the stored versions in its first report; its own poll sends them.
+    // If a new stream opened during this poll, its first report must list the stored versions. Leave that to its own
+    // poll.
     if (!envelopes && this.#options.uploads && loaded !== this.#listedFor) return
     if (report === this.#reported && !envelopes) return
     this.#reported = report
@@ -165,8 +162,8 @@ export class HubFollower {
   }
 
   /**
-   * A new desired state aborts the running install. The hub repeats the same state on each reconnect, and that must not
-   * abort it: on a link that drops more often than a model takes to load, the install would never finish.
+   * A changed state aborts the running install. The same state, resent on reconnect, must not, or an install over a
+   * flaky link would never finish.
    */
   #setDesiredState(models: readonly DesiredModel[]): void {
     const { log, random, signal } = this.#options

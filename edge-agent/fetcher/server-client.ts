@@ -1,5 +1,4 @@
-// The fetcher's client for the server process. Relays the server's reports; if the server does not respond, no model is
-// reported as loaded.
+// The fetcher's client for the server process. If the server does not respond, no model is reported as loaded.
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 
@@ -43,7 +42,6 @@ export class ServerClient implements ModelServer {
     this.#options = options
   }
 
-  /** Resolves once the server responds. */
   async ready(signal: AbortSignal): Promise<void> {
     for (let attempts = 0; ; attempts++) {
       try {

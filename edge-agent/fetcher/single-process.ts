@@ -1,5 +1,4 @@
-// Runs the server and the fetcher in one process: serves the installed models first, then follows the hub. Losing the
-// hub connection does not affect inference.
+// Runs the server and the fetcher in one process. Losing the hub connection does not affect inference.
 import type { HubEndpoint } from '#federation/wire/endpoint.ts'
 
 import { type BlobSource, createBlobSource } from './blob-source.ts'

@@ -21,7 +21,6 @@ export interface FetcherOptions {
   readonly signal: AbortSignal
 }
 
-/** Rejects with the signal's reason. */
 export async function runFetcher(options: FetcherOptions): Promise<never> {
   const { stateFolder, log, signal } = options
   const source = createBlobSource(options, getDownloadDir(stateFolder))

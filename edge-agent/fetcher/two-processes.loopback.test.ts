@@ -113,7 +113,7 @@ describe('server and fetcher as separate processes', () => {
     }
   })
 
-  it('does not count server restarts against a new version', async () => {
+  it('does not blame a new version for server restarts', async () => {
     distribution.rollOut({ version: 1 })
     const fetching = await fetchModels()
     let serving = serve()
@@ -159,7 +159,7 @@ describe('server and fetcher as separate processes', () => {
     expect(await servedVersion()).toBe(2)
   })
 
-  it("reports the previous version's counts as soon as a new version is loaded", async () => {
+  it("reports the previous version's request counts as soon as a new version is loaded", async () => {
     distribution.rollOut({ version: 1 })
     await fetchModels()
     serve()

@@ -30,7 +30,7 @@ export interface VersionUploadsOptions {
 export class VersionUploads {
   readonly #options: VersionUploadsOptions
   readonly #store: ModelStore
-  /** Serial of the last request on this stream. The hub repeats a request in every message until the upload ends. */
+  /** Serial number of the last upload request, which the hub repeats in every message until the upload ends. */
   #serial: number | undefined
 
   constructor(options: VersionUploadsOptions) {
@@ -48,7 +48,7 @@ export class VersionUploads {
     this.#serial = undefined
   }
 
-  /** Uploads in the background. After a failure, the hub retries with this or another node. */
+  /** Starts the upload in the background. If it fails, the hub asks this or another node again. */
   handle(request: UploadRequest | undefined): void {
     if (!request || request.serial === this.#serial) return
     this.#serial = request.serial

@@ -35,7 +35,6 @@ export interface ServerOptions {
   readonly pod?: string | undefined
   /** Whether to use a GPU if a working one is available. */
   readonly gpu?: boolean
-  /** Directory for models and downloads. */
   readonly stateFolder: string
   /** Address to listen on; defaults to all interfaces. */
   readonly host?: string | undefined
@@ -44,7 +43,6 @@ export interface ServerOptions {
   readonly tlsFolder?: string | undefined
   /** Directory with the token files `inference`, `feedback` or both. If unset, authentication is disabled. */
   readonly tokensFolder?: string | undefined
-  /** Called once the port is open. */
   readonly onListening?: (port: number) => void
   /** Module that imports worker.ts. */
   readonly threadEntry: URL
@@ -68,16 +66,13 @@ interface ProcessContext extends ServerContext {
   readonly budget: RequestBudget
 }
 
-/**
- * Restores the installed models, then serves until `work` settles. Rejects if the port or the state directory is
- * unusable.
- */
+/** Restores the installed models and serves until `work` ends. Rejects if the port or directory is unusable. */
 export async function withServer<Outcome>(
   options: ServerOptions,
   work: (context: ServerContext) => Promise<Outcome>,
 ): Promise<Outcome> {
   const { stateFolder, log, signal } = options
-  // Only an out-of-memory kill counts against the model being loaded; an ordinary restart does not.
+  // Only an out-of-memory kill is blamed on the model being loaded; an ordinary restart is not.
   const journal = await CrashJournal.open(join(stateFolder, 'journal'), Date.now, memoryKills)
   const drift = new PredictionDrift({ file: join(stateFolder, 'answer-drift.json') })
   await drift.load(log)
@@ -94,7 +89,7 @@ export async function withServer<Outcome>(
     close().catch((error: unknown) => log.error({ error: String(error) }, 'failed to close the journal'))
   }
   signal.addEventListener('abort', onAbort, { once: true })
-  // Keep the counts of installed models that failed to load, because they may load later.
+  // Keep the drift counts of installed models that failed to load, because they may load later.
   const saveDrift = async () => await drift.save(await store.models())
   const serialized = (task: typeof reloadDeadModels) => async () =>
     await passes.run(async () => await task(context))
@@ -129,7 +124,7 @@ function getProfileDir({ stateFolder }: ServerOptions): string {
   return join(stateFolder, 'profiles')
 }
 
-/** A crash during loading leaves a profile behind. */
+/** A crash while a model is loading leaves an ONNX Runtime profile behind. */
 async function resetProfileDir(options: ServerOptions): Promise<void> {
   try {
     await rm(getProfileDir(options), { recursive: true, force: true })

@@ -1,5 +1,4 @@
-// The server process: serves the node's models, with no hub connection and no hub token. The fetcher process supplies
-// new versions.
+// The server process. It has no hub connection and no hub token; the fetcher process supplies new versions.
 import { once } from 'node:events'
 
 import { startSyncServer } from './sync-server.ts'

@@ -27,7 +27,7 @@ it.each([
   { formatVersion: 1, want: 0.5 },
   { formatVersion: 2, want: undefined },
 ])(
-  'reads answer-drift.json with formatVersion $formatVersion as index $want',
+  'loads answer-drift.json with formatVersion $formatVersion and reports drift index $want',
   async ({ formatVersion, want }) => {
     const file = join(folder, 'answer-drift.json')
     const counts = { sinceMs: 0, total: 0, sample: [], reference: [], counts: [], index: 0.5 }

@@ -1,5 +1,4 @@
-// The protocol between fetcher and server, and their paths in the shared state directory. The two may run different
-// releases during an upgrade, so new fields must be optional.
+// The protocol between fetcher and server. They may run different releases, so new fields must be optional.
 import { join } from 'node:path'
 
 import { z } from 'zod'
@@ -58,7 +57,7 @@ export type DesiredState = z.infer<typeof DesiredState>
 export const SyncResult = z.object({
   /** Whether every desired version is active or staged. */
   complete: z.boolean(),
-  /** Blobs that the fetcher must download before the next pass. */
+  /** Blobs that the fetcher must download before the next sync. */
   missing: z.array(Blob.extend({ mirror: Mirror.optional() })),
 })
 export type SyncResult = z.infer<typeof SyncResult>
@@ -72,7 +71,6 @@ const Details = z.object({
   drift: z.number().optional(),
 })
 
-/** The server's report of its loaded models. */
 export const Report = z.object({
   models: z.array(
     z.object({

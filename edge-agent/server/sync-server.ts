@@ -1,6 +1,5 @@
-// The server's API for the fetcher: HTTP on a Unix socket in the shared state directory. The fetcher posts the desired
-// state; the server verifies and loads models itself, and returns the blobs it is missing. Requests are stateless, so
-// either process can restart at any time.
+// The server's API for the fetcher: HTTP on a Unix socket. The server verifies and loads the desired models itself, and
+// returns the missing blobs. Requests are stateless, so either process can restart at any time.
 import { rm } from 'node:fs/promises'
 
 import { createAdaptorServer } from '@hono/node-server'
@@ -23,10 +22,7 @@ import { type ServerContext, installAndCompare } from './install/shadow-models.t
 
 const RETRY_MS = 10_000
 
-/**
- * Listens until the returned function is called. If the socket cannot be created (full or read-only disk), retries
- * while the installed models keep serving. Rejects with the signal's reason.
- */
+/** Retries until aborted if the disk is full or read-only. Returns a function that stops listening. */
 export async function startSyncServer(
   context: ServerContext,
   { stateFolder, signal }: { stateFolder: string; signal: AbortSignal },
@@ -61,7 +57,7 @@ function createSyncApp(context: ServerContext): Hono {
   })
   app.post(PATHS.wish, bodyLimit({ maxSize: MAXIMUM_MESSAGE_BYTES }), async (c) => {
     const desired = DesiredState.parse(await c.req.json())
-    // The fetcher cancels a pass by disconnecting. The next pass waits until this one has stopped.
+    // The fetcher cancels a sync by disconnecting. The next sync waits until this one has stopped.
     return c.json(await syncOnce(context, desired, c.req.raw.signal))
   })
   app.onError((error, c) => c.text(error.message, 500))

@@ -19,7 +19,7 @@ export interface ExclusiveDirOptions {
 const WAIT_MS = 60_000
 const POLL_MS = 500
 
-/** Runs `work` with the existing directory locked. Empties the directory on success and preserves it on failure. */
+/** Runs `work` with the directory locked. Empties the directory on success and preserves it on failure. */
 export async function withExclusiveDir<Outcome>(
   folder: string,
   options: ExclusiveDirOptions,

@@ -1,5 +1,5 @@
-// An exclusive directory lock across the processes, containers and pods of a node. It is a POSIX lock, taken through
-// SQLite, so the kernel releases it however its holder exits and no stale-lock detection is needed.
+// An exclusive directory lock across a node's pods. It is a POSIX lock taken through SQLite, so the kernel releases it
+// when its owner exits, and locks never go stale.
 import { utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -14,7 +14,7 @@ export class DirectoryLock {
   readonly #database: DatabaseSync
   readonly #touchTimer: NodeJS.Timeout
 
-  /** Returns undefined if the lock is already held. @param now Unix milliseconds */
+  /** Returns undefined if the directory is already locked. `now` returns Unix milliseconds. */
   static tryAcquire(dir: string, now: () => number): DirectoryLock | undefined {
     const path = join(dir, LOCK_FILE)
     const database = new DatabaseSync(path, { timeout: 0 })

@@ -1,6 +1,5 @@
-// Prepares a campaign's directory on the node before its pod starts, because the kubelet creates directories owned by
-// root. Rejects a path with an unexpected owner or type. Also removes the directories of deleted or long-unused
-// campaigns, unless they are locked.
+// Hands a campaign's directory to the training user, because the kubelet creates it owned by root. Rejects an
+// unexpected owner or file type. Also removes unlocked directories of deleted or long-unused campaigns.
 import type { Stats } from 'node:fs'
 import { chmod, chown, lstat, mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -18,7 +17,6 @@ export interface PrepareOptions {
   readonly owner: number
   /** UIDs of deleted campaigns, whose directories are removed. */
   readonly deleted: readonly string[]
-  /** Directories unused for this many days are removed. */
   readonly keepDays: number
   /** Unix milliseconds. */
   readonly now: number
@@ -45,7 +43,7 @@ export async function prepareCampaignDir(options: PrepareOptions): Promise<strin
   return folder
 }
 
-/** Creates the directory if needed and transfers a new one to `owner`. Returns its path. */
+/** Creates the directory if needed and makes `owner` its owner. Returns its path. */
 export async function ensureOwnedDir(folder: string, owner: number): Promise<string> {
   await mkdir(folder, { recursive: true, mode: MODE })
   const stats = await lstat(folder)
@@ -58,14 +56,13 @@ export async function ensureOwnedDir(folder: string, owner: number): Promise<str
   return folder
 }
 
-/** Lists the edge controllers' per-zone directories. A controller's own init container sees none. */
+/** Lists the per-zone directories of edge controllers. Empty in a controller's own init container. */
 async function listZoneDirs(campaignsFolder: string): Promise<string[]> {
   const controllers = join(campaignsFolder, CONTROLLERS)
   const entries = await readdir(controllers, { withFileTypes: true }).catch(() => [])
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(controllers, name))
 }
 
-/** Returns the reason that the directory cannot be used, or undefined if it can. */
 export function findDirProblem(
   stats: Pick<Stats, 'uid' | 'isDirectory'>,
   entries: readonly string[],
@@ -79,7 +76,7 @@ export function findDirProblem(
   return `belongs to root and holds ${entries.length} files; expected user ${owner}, or an empty directory`
 }
 
-/** Removes stale campaign directories. A failed removal is only logged, because it does not prevent training. */
+/** A failed removal is only logged, because it does not prevent training. */
 async function removeStaleDirs(parentDir: string, options: PrepareOptions): Promise<void> {
   const { campaign, log } = options
   for (const name of await readdir(parentDir)) {

@@ -1,5 +1,5 @@
-// A test clock for training pods that runs in real time until it is accelerated, to shorten the 30 s failover timeout.
-// If it always ran fast, pods would also fail over from parents that are merely slow.
+// A test clock that runs in real time until accelerated, to shorten the 30 s failover timeout. If it always ran fast,
+// pods would also fail over from a hub or controller that is merely slow.
 export class AcceleratedClock {
   readonly #fastSpeed: number
   #speed = 1

@@ -39,7 +39,7 @@ export class CollectorFixture {
     ;[this.#hub, this.#reports] = hub
   }
 
-  /** @param settings Mosquitto options. The default lifts the queue limit, beyond which it silently drops messages. */
+  /** `settings` are Mosquitto options. The default removes the queue limit, which silently drops messages. */
   static async create(settings: readonly string[] = ['max_queued_messages 0']): Promise<CollectorFixture> {
     const folder = await mkdtemp(join(tmpdir(), 'collector-'))
     const broker = await Mosquitto.start({ settings })
@@ -59,7 +59,6 @@ export class CollectorFixture {
     return new CollectorFixture(folder, broker, device, [hub, reports])
   }
 
-  /** The latest report that the hub has received. */
   get report(): CollectorReport | undefined {
     return this.#reports.at(-1)
   }

@@ -1,4 +1,4 @@
-// Restarts a collector while devices send timestamped readings with QoS 1, and compares what is stored with what was sent.
+// Restarts a collector while devices send readings with QoS 1, and compares the stored and the sent readings.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { readReadings } from './collector-process.ts'
@@ -69,7 +69,7 @@ export async function restartUnderTraffic(
 
 class Traffic {
   readonly #stage: CollectorFixture
-  /** How many readings were sent, by id and by device and step. */
+  /** The number of sent readings per ID, and per device and step. */
   readonly #ids = new Map<string, number>()
   readonly #steps = new Map<string, number>()
 

@@ -31,7 +31,7 @@ export interface EdgeProcessSettings {
   readonly program?: readonly string[]
 }
 
-/** @param dir where the token file is written @param args the command and its flags */
+/** `args` are the command and its flags. The token file is written to `dir`. */
 export async function startEdgeProcess(
   dir: string,
   args: readonly string[],

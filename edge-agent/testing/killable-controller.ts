@@ -6,7 +6,7 @@ import { KillableProcess } from '#federation/coordinator/testing/killable-proces
 import type { ControllerProcessSettings } from './controller-process.ts'
 
 const SERVING = 'edge controller is serving'
-/** Starts are retried because another connection may briefly hold the port as its ephemeral port. */
+/** Starting is retried, because an outgoing connection may briefly use the port as its ephemeral port. */
 const MAX_STARTS = 10
 const RETRY_DELAY_MS = 300
 

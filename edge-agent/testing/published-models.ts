@@ -35,7 +35,7 @@ export function slowModel(size: number): Uint8Array {
   })
 }
 
-/** The first output is factor · the first input. Most of the file is weights that differ slightly between versions. */
+/** A scaling model padded with weights that differ slightly between versions, for delta tests. */
 export function largeModel(factor: number): Uint8Array {
   const shape = [3, 1000]
   const changes = someNumbers(3000, factor + 1)

@@ -1,5 +1,5 @@
-// A node's local state advances with exactly the updates that the hub accepts: never with late or rejected ones, and
-// even if the pod is killed before the response. The tests observe the state through evaluations and updates.
+// A node's local state advances exactly when the hub accepts an update, even if the pod is killed before the response
+// arrives. The tests observe that state through evaluations and updates.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -76,7 +76,7 @@ async function waitForAccepted(round: number): Promise<Buffer> {
   return upload(round)!.received
 }
 
-/** Has the node evaluate the initial parameters, combined with its local ones, and returns the result. */
+/** Returns the node's evaluation of the initial parameters combined with its local parameters. */
 async function evaluate(): Promise<unknown> {
   campaign.messages.length = 0
   campaign.assignEvaluation()

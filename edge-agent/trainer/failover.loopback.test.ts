@@ -114,7 +114,7 @@ describe('a training pod with an edge controller', () => {
     ])
   })
 
-  it('continues a training in progress when its parent changes', async () => {
+  it('keeps training when it switches from the hub to the controller', async () => {
     const training = { ...LOCAL, epochs: 12_000, learningRate: 1e-6 }
     hub.assignTraining({ training })
     startPod()
@@ -220,7 +220,7 @@ describe('a training pod with an edge controller', () => {
 })
 
 describe('an update accepted by an edge controller', () => {
-  /** Runs two rounds at the controller without settling the first. */
+  /** Runs two rounds at the controller while the hub has not yet finalized the first. */
   async function twoRounds(): Promise<[Buffer, Buffer]> {
     hub.introduce(controller)
     controller.assignTraining()
@@ -230,7 +230,7 @@ describe('an update accepted by an edge controller', () => {
     return [first, await waitForAccepted(controller, 2)]
   }
 
-  it('is kept until its round is settled, and can be resent after a later round was trained', async () => {
+  it('can be resent to the hub after a later round was trained', async () => {
     const [first, second] = await twoRounds()
     expect(await unsettled()).toEqual(['1.json', '1.update'])
     hub.assignTraining()
@@ -244,7 +244,7 @@ describe('an update accepted by an edge controller', () => {
     expect(hub.received('progress')).toEqual([])
   })
 
-  it('is reported to the hub with the accepting controller, even after a pod restart', async () => {
+  it('is listed in the hello with the controller that accepted it, even after a pod restart', async () => {
     await twoRounds()
     await killPods()
     startPod()
@@ -267,7 +267,7 @@ describe('an update accepted by an edge controller', () => {
     next.hub.close()
   })
 
-  it('is deleted once its round is settled', async () => {
+  it('is deleted once the hub has finalized its round', async () => {
     await twoRounds()
     expect(await unsettled()).toHaveLength(2)
     controller.assign({ kind: { $case: 'idle', value: { reason: 'RoundDone' } }, settledRound: 1 })

@@ -1,5 +1,4 @@
-// The messages between the main thread and the training thread. Files are passed by path to keep messages small; their
-// digests were verified on download.
+// Messages between the main thread and the training thread. Files, verified on download, are passed by path.
 import type { Summary } from '#federation/survey/summary.ts'
 import type { HoldoutSplit } from '#federation/wire/generated/tributary.ts'
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
@@ -23,7 +22,7 @@ export interface GraphFiles extends StepFiles {
 }
 
 export interface DataJob {
-  /** The device whose samples to use, if one thread trains for several. */
+  /** The simulated node whose samples to use, if one thread trains for several. */
   readonly device?: string
   readonly holdoutFraction: number
   readonly holdoutSplit: HoldoutSplit
@@ -62,11 +61,10 @@ export interface TrainJob extends GraphJob {
 
 export interface EvaluateJob extends GraphJob {
   readonly kind: 'evaluate'
-  /** Used for the CPU/GPU trial steps if this is the pod's first job. */
+  /** Learning rate for the CPU/GPU benchmark steps, which run if this is the pod's first job. */
   readonly learningRate?: number
 }
 
-/** Computes summary statistics of the samples. */
 export interface SurveyJob extends DataJob {
   readonly kind: 'survey'
   /** No statistics are reported for fewer samples than this. */
@@ -87,7 +85,6 @@ export interface TrainJobResult {
   readonly initialLoss?: number
   /** The state vectors to commit once the update is accepted. */
   readonly state: StateVector[]
-  /** Digest of the update file. */
   readonly digest: string
   readonly size: number
 }
@@ -132,7 +129,6 @@ export interface ReadNotice {
   readonly data: DataReport
 }
 
-/** The training thread's `workerData`. */
 export interface ThreadSettings {
   readonly role: 'trainer'
   /** The value of TRIBUTARY_DATASET. */

@@ -3,10 +3,7 @@ import { z } from 'zod'
 
 const Epoch = z.int().min(0)
 
-/**
- * The last introduced edge controller, for reconnecting while the hub is unreachable, and the highest epoch per zone,
- * so that a replaced controller is never followed again.
- */
+/** The last edge controller (used while the hub is down) and each zone's highest epoch, to fence old ones. */
 export const ParentRecord = z.strictObject({
   parent: z
     .strictObject({ tier: z.string(), epoch: Epoch, address: z.string(), certificate: z.string() })
@@ -15,7 +12,7 @@ export const ParentRecord = z.strictObject({
 })
 export type ParentRecord = z.infer<typeof ParentRecord>
 
-/** The edge controller that accepted each round's update. The hub requests an update only if its controller is lost. */
+/** The edge controller that accepted each round's update. The hub asks again only if that controller is lost. */
 export const AcceptancesRecord = z.array(
   z.tuple([z.int().min(0), z.strictObject({ tier: z.string(), epoch: Epoch })]),
 )

@@ -238,7 +238,7 @@ describe('a training pod', () => {
     await pod
   })
 
-  it('keeps the parameters that the hub names as the base of a later delta', async () => {
+  it('caches the parameters that the hub names as the base of a later delta', async () => {
     campaign.assignTraining()
     const pod = startPod()
     await expect.poll(() => upload()?.accepted).toBe(true)
@@ -325,7 +325,7 @@ describe('a training pod', () => {
     await second
   })
 
-  it('continues from the state of an accepted update whose response was lost', async () => {
+  it("commits an accepted update's client state even if the response was lost", async () => {
     campaign.hub.close()
     campaign = await ScriptedCampaign.start({ type: 'FedDyn', alpha: 0.5 })
     const runTwoRounds = async (disturb: () => Promise<void>): Promise<Buffer> => {

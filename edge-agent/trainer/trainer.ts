@@ -1,5 +1,4 @@
-// Entry point of the training pod: wires together the stream to its parent, the participant and the training thread.
-// Network errors are retried indefinitely; the pod stops only when the campaign finishes or on abort.
+// Entry point of the training pod. Network errors are retried until the campaign finishes or the pod is stopped.
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -51,7 +50,7 @@ export interface TrainOptions {
   readonly signal: AbortSignal
 }
 
-/** Resolves with the parent's reason once the campaign has finished. Rejects with the signal's reason on abort. */
+/** Resolves with the reason once the campaign has finished. Rejects on abort. */
 export async function runTraining(options: TrainOptions): Promise<string> {
   const { campaign, node, dataset, dataFolder, log, random } = options
   const { outbox, state, unsettled, memories, blobFolder, journal } = await openStores(options)
@@ -104,7 +103,7 @@ export async function runTraining(options: TrainOptions): Promise<string> {
     shutdown.abort(new Error('the campaign is over'))
     participant.stop('the process is stopping')
     await trainer.close()
-    // Wait for pending writes: another pod may take over the directory next, and they would corrupt its state.
+    // Wait for pending writes, which would otherwise corrupt the state of the next pod in this directory.
     await Promise.all([participant.idle(), resender.idle()])
     await Promise.all([memories.parent.flush(), memories.acceptances.flush()])
   }
@@ -161,7 +160,7 @@ function createListener(
     settled: (round) => {
       resender.markSettled(round)
       unsettled.settle(round).catch((error: unknown) => {
-        log.warn({ round, error: String(error) }, 'failed to remove settled updates')
+        log.warn({ round, error: String(error) }, 'failed to delete updates of finalized rounds')
       })
     },
     wanted: (rounds) => resender.resend(rounds),

@@ -10,7 +10,6 @@ export interface BridgeOptions {
   readonly broker: string
   /** Resource URLs by name, such as coap://192.0.2.31/pressure. */
   readonly resources: ReadonlyMap<string, URL>
-  /** Polling interval. */
   readonly everyMs: number
   readonly signal: AbortSignal
 }

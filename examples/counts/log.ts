@@ -1,6 +1,6 @@
 /*
- * Generates the raw station logs of the simulated city: one row per minute and road segment, in everyday units and
- * without preprocessing. Each node gets three days of its district's log; the fourth day is the test set.
+ * Generates raw station logs, one row per minute and road segment, in everyday units and without preprocessing. Each
+ * node gets three days of its district; the fourth day is the test set.
  */
 import { join } from 'node:path'
 
@@ -89,7 +89,6 @@ function updateServiceLevel({ minutes, limit }: Station, speed: number, density:
   return vehicles > 0 ? minutes.reduce((sum, minute) => sum + minute.density * minute.speed, 0) / vehicles : 1
 }
 
-/** Formats a time such as 2026-03-02 07:00. */
 function formatTime(day: number, minute: number): string {
   const time = new Date(FIRST_MINUTE + (day * 24 * 60 + minute) * 60_000)
   return time.toISOString().slice(0, 16).replace('T', ' ')

@@ -1,7 +1,6 @@
 /*
- * Splits handwritten digits across nodes with label skew: each digit's shares are drawn from Dirichlet(0.5), so some
- * nodes have almost no samples of some digits. 1,000 of the 5,000 samples are held out first; each remaining sample
- * goes to exactly one node.
+ * Holds out 1,000 of 5,000 handwritten digits and splits the rest across nodes with label skew: each digit's shares are
+ * drawn from Dirichlet(0.5), so some nodes have almost no samples of some digits.
  */
 import { join } from 'node:path'
 
@@ -47,7 +46,7 @@ export function prepare(request: PrepareRequest): PreparedData {
   })
 }
 
-/** Scales pixels from 0 (paper) to 1 (ink). Three decimals suffice, as one gray level is 0.004. */
+/** Scales pixels to the range 0 (paper) to 1 (ink). Three decimals suffice, since one gray level is 0.004. */
 function readDigits(): Digit[] {
   const texts = Array.from({ length: MAX_PIXEL + 1 }, (_, grey) =>
     String(Number((grey / MAX_PIXEL).toFixed(3))),
@@ -73,9 +72,7 @@ function splitByLabel(digits: readonly Digit[], nodes: number, random: Random): 
   }
 }
 
-/**
- * Samples Dirichlet(0.5, …, 0.5) by normalizing squared normal variables, which are Gamma-distributed with shape 0.5.
- */
+/** Samples Dirichlet(0.5) by normalizing squared normal variates, which are Gamma-distributed with shape 0.5. */
 function dirichlet(count: number, random: Random): number[] {
   const weights = Array.from({ length: count }, () => normal(random) ** 2)
   const sum = weights.reduce((total, weight) => total + weight, 0)

@@ -6,11 +6,7 @@ export const HISTORY_MINUTES = 10
 const FREE_FROM = 0.67
 const JAMMED_BELOW = 0.4
 
-/**
- * Returns the mean vehicle speed, weighting each minute by its traffic density. An empty road counts as free-flowing.
- * @param speed per minute, as a fraction of the limit
- * @param density for the same minutes, in any unit
- */
+/** Density-weighted mean of per-minute speeds (fractions of the limit). Returns 1, free flow, for an empty road. */
 export function computeServiceLevel(speed: ArrayLike<number>, density: ArrayLike<number>): number {
   let [vehicles, weighted] = [0, 0]
   for (let minute = 0; minute < speed.length; minute++) {

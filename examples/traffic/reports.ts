@@ -15,7 +15,7 @@ export interface Report {
 
 const MINUTE_MS = 60_000
 
-/** @param beginMs Unix time at which the day starts; must be a multiple of 20 minutes to match the example's samples */
+/** `beginMs` is the Unix time at which the day starts. It must be a multiple of 20 minutes to match the samples. */
 export function* generateReports(day: number, beginMs: number): Generator<Report> {
   const segments = readSegments()
   const measurements = readDay(day, segments)

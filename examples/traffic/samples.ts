@@ -18,9 +18,7 @@ import {
 import { HISTORY_MINUTES, classifyCongestion, computeServiceLevel } from './level.ts'
 
 const AHEAD_MINUTES = 10
-/**
- * The label averages five minutes around the forecast time; a single minute mostly reflects the traffic light phase.
- */
+/** The label is a five-minute average, because a single minute mostly reflects the traffic light phase. */
 const AROUND_MINUTES = 2
 /** Sampling interval, long enough that consecutive samples of a segment barely overlap. */
 const EVERY_MINUTES = 20

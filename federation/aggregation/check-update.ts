@@ -1,5 +1,4 @@
-// Validates an update's size and digest and checks that all values are finite. Works in a single streaming pass over
-// chunks of any length, in constant memory.
+// Validates an update's size, digest and values (all finite) in one streaming pass, in constant memory.
 import { createHash } from 'node:crypto'
 import { GRAM_LANES, sumLanes, type Kernels } from '#kernels/kernels.ts'
 
@@ -11,16 +10,13 @@ export interface ExpectedUpdate {
 }
 
 export type UpdateVerdict =
-  /** `squaredNorm`: the sum of the squares of all values. */
   { readonly ok: true; readonly squaredNorm: number } | { readonly ok: false; readonly detail: string }
 
 /** Validates an update's values as they stream in. Each codec has an implementation. */
 export interface ValueScan {
   /** Consumes the next chunk, which may end in the middle of a value. */
   push(bytes: Uint8Array): void
-  /** The validation error for the values seen so far, if any. */
   readonly problem: string | undefined
-  /** The sum of the squares of the values seen so far. */
   readonly squaredNorm: number
 }
 
@@ -35,7 +31,6 @@ export class UpdateCheck {
     this.#scan = scan
   }
 
-  /** Bytes consumed so far. */
   get size(): number {
     return this.#size
   }

@@ -1,5 +1,4 @@
-// Combines one slice of the updates into a float64 aggregate, as the strategy specifies. Skips updates with zero
-// weight. Weighted sums are accumulated in update order.
+// Combines one slice of the updates in float64. Weighted sums add in update order and skip zero weights.
 import type { Kernels } from '#kernels/kernels.ts'
 import type { RowReader } from './row-reader.ts'
 import { UPDATES_PER_PASS, type Slice } from './slices.ts'

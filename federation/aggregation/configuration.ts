@@ -1,5 +1,4 @@
-// The table of aggregation strategies, from which plan and manifest schemas, validation and `kubectl explain` text are
-// derived. Each strategy's own file describes the algorithm and cites its paper.
+// The strategy table, from which plan and manifest schemas, validation and `kubectl explain` text are derived.
 import { z } from 'zod'
 import { choiceSchema, type Row, type TypeIn } from '#training/choice.ts'
 import type { Objective } from '#training/configuration.ts'
@@ -220,10 +219,8 @@ export const STRATEGIES = {
 
 export const StrategyConfiguration = choiceSchema(STRATEGIES)
 export type StrategyConfiguration = z.infer<typeof StrategyConfiguration>
-/** The input form, in which fields with defaults are optional. */
 export type StrategyConfigurationInput = z.input<typeof StrategyConfiguration>
 export type StrategyType = TypeIn<typeof STRATEGIES>
-/** The configuration of one strategy. */
 export type Configured<Type extends StrategyType> = Extract<StrategyConfiguration, { type: Type }>
 
 /** Parses a plan's strategy. The error lists each invalid field, its value and the expected value. */

@@ -15,7 +15,6 @@ import { mergeInMemory, type MergeResult, type TestUpdate } from './testing/merg
 
 export interface ContractCase {
   readonly configuration: StrategyConfigurationInput
-  /** Minimum number of updates. */
   readonly minUpdates: number
   /** Expected parameter value after rounds 1 and 2, starting from 0, when every update value is 1. */
   readonly rounds: readonly [number, number]
@@ -134,7 +133,7 @@ function testSet(strategy: Strategy, { minUpdates }: ContractCase): void {
     expect(strategy.precondition(minUpdates)).toBeUndefined()
   })
 
-  it('gives a different result on per-zone means if it does not support zones', async () => {
+  it('gives a different result on per-zone means unless the strategy supports zones', async () => {
     if (strategy.allowsTiers || strategy.precondition(2) !== undefined) return
     const updates = variedUpdates(strategy, minUpdates + 4, 20)
     const means = [updates.slice(0, 2), updates.slice(2)].map((group, k): TestUpdate => {

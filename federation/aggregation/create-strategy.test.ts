@@ -7,7 +7,7 @@ import { mergeInMemory } from './testing/merging.ts'
 for (const contract of contractCases) testStrategy(contract)
 
 describe('aggregation strategies', () => {
-  it.each(Object.keys(STRATEGIES))('%s is in the contract table', (type) => {
+  it.each(Object.keys(STRATEGIES))('has a contract test case for %s', (type) => {
     expect(contractCases.map(({ configuration }) => configuration.type)).toContain(type)
   })
 

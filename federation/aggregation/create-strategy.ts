@@ -1,4 +1,3 @@
-// Builds the aggregation strategy and the local training objective from a strategy configuration.
 import type { Objective } from '#training/configuration.ts'
 import { STRATEGIES, type StrategyConfiguration, type StrategyRow } from './configuration.ts'
 import { validateUpdateCount } from './preconditions.ts'
@@ -17,10 +16,7 @@ export function createStrategy(configuration: StrategyConfiguration): Strategy {
   }
 }
 
-/**
- * The part of a strategy that is compiled into the training step. The operator adds it to the plan; the hub verifies
- * it.
- */
+/** The strategy's term in the training step. The operator adds it to the plan and the hub verifies it. */
 export function getLocalObjective(configuration: StrategyConfiguration): Objective {
   return getRow(configuration).objective?.(configuration as never) ?? { type: 'Plain' }
 }

@@ -1,12 +1,11 @@
-// Reads files of little-endian float32 values (parameters, server state, raw updates). A truncated file is an error and
-// is never padded with zeros.
+// Reads files of little-endian float32 values. A truncated file is an error, never padded with zeros.
 import { close, fstat, open, read } from 'node:fs'
 import { promisify } from 'node:util'
 import type { OpenReader } from './reader.ts'
 
 const BYTES_PER_VALUE = Float32Array.BYTES_PER_ELEMENT
 
-// Uses raw file descriptors rather than FileHandles, because a merge holds one per update.
+// Raw file descriptors, not FileHandles: a merge keeps one file open per update.
 const files = {
   close: promisify(close),
   open: promisify(open),

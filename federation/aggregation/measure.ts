@@ -1,5 +1,4 @@
-// The first pass for strategies that need norms or inner products. Accumulates slice by slice in float64, so the result
-// does not depend on the slice length or the memory budget.
+// First merge pass: norms or inner products, in float64. The result is independent of the slice length.
 import type { Kernels } from '#kernels/kernels.ts'
 import type { RowReader } from './row-reader.ts'
 import { measuringSlice, iterateSlices } from './slices.ts'

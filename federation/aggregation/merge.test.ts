@@ -49,7 +49,7 @@ async function merge(
   return new Float32Array(Uint8Array.from(Buffer.concat(pieces)).buffer)
 }
 
-it('shortens the step for a discounted update or partial sum without reweighting the others', async () => {
+it('scales down a discounted update or partial sum without reweighting the other updates', async () => {
   const [own, late] = [await writeUpdate('a', 3, [8]), await writeUpdate('b', 1, [16])]
   const summed = { ...(await writeUpdate('b', 2, [32])), summed: true, discount: 0.5 }
   expect(await merge([own, late], 1)).toEqual(Float32Array.of(10))

@@ -1,7 +1,6 @@
-// The merging engine. Reads a round's updates slice by slice, combines them according to the strategy, applies the
-// server step, and streams the new parameters and server state to sinks.
-// Updates are sorted by participant name, so the result is independent of arrival order. Memory and open files are
-// bounded for any number of updates. The engine yields to the event loop between slices and writes only finite values.
+// Merges a round's updates slice by slice and streams the new parameters and server state to sinks. The result is
+// finite and independent of arrival order. Memory and open files are bounded for any number of updates, and the event
+// loop runs between slices.
 import { Combiner } from './combine.ts'
 import { GRAM_LANES, type Kernels } from '#kernels/kernels.ts'
 import { measureGeometry } from './measure.ts'
@@ -19,16 +18,10 @@ import type {
   UpdateDescription,
 } from './strategy.ts'
 
-/**
- * An accepted update: the trained parameters minus the starting parameters. The layout is trainable values, running
- * state, then any extra sections that the strategy requires.
- */
+/** Trained minus starting parameters: trainable values, running state, then the strategy's extra sections. */
 export interface AcceptedUpdate extends UpdateDescription {
   readonly open: OpenReader
-  /**
-   * True for a zone's partial sum (Σ samples · update, see `sumUpdates`); `samples` is then the zone's total. Valid
-   * only if the strategy supports zones.
-   */
+  /** True for a zone's Σ samples · update; `samples` is then the zone's total. Requires `allowsTiers`. */
   readonly summed?: boolean
 }
 
@@ -57,7 +50,7 @@ export interface MergeOptions {
 
 const DEFAULT_MEMORY_BYTES = 8 * 1024 * 1024
 
-/** Merges the updates. Rejects if the strategy's preconditions fail or a reader has the wrong length. */
+/** Rejects if the strategy's preconditions fail or a reader has the wrong length. */
 export async function mergeUpdates(options: MergeOptions): Promise<void> {
   const updates = sortByParticipant(options.updates)
   assertMergeable(options, updates)
@@ -191,9 +184,7 @@ class Merge {
     for (let i = 0; i < into.length; i++) into[i] = (into[i] as number) / divisor
   }
 
-  /**
-   * New parameters = base + mean. Used for running state, and for trainable values if the strategy has no custom step.
-   */
+  /** New parameters = base + mean. For running state, and for trainable values without a custom step. */
   async #addMean(combination: Combination, slice: Slice, buffers: SliceBuffers): Promise<void> {
     const { kernels = referenceKernels, write } = this.#options
     const { base, aggregate, out } = buffers.view(slice.length)

@@ -141,7 +141,7 @@ describe('sumUpdates', () => {
     await expect(sum).rejects.toThrow('participant node-00 has two updates; each counts once')
   })
 
-  it('cannot be merged by a strategy that needs individual updates', async () => {
+  it('produces a sum that is rejected by strategies that need individual updates', async () => {
     const strategy = createStrategy(readStrategyConfiguration({ type: 'Median' }))
     const sums = [{ ...updates[0]!, summed: true }]
     await expect(mergeInMemory({ strategy, updates: sums })).rejects.toThrow(

@@ -1,6 +1,5 @@
-// Computes the partial sum Σ samples · update that an edge controller sends for its zone. Merging partial sums equals a
-// flat merge: exactly for integers below 2²⁴, otherwise up to float32 rounding. As in merge.ts, the result is
-// independent of arrival order, memory is bounded, and all output is finite.
+// Computes a zone's partial sum Σ samples · update, with the same guarantees as merge.ts. Merging partial sums equals a
+// flat merge: exactly for integers below 2²⁴, otherwise up to float32 rounding.
 import { Combiner } from './combine.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import { forAllParameters, meanBySamples } from './strategies/mean.ts'

@@ -1,5 +1,4 @@
-// Limits on the number of updates that a strategy can merge. Checked when a manifest is applied, when a round is
-// planned, and again at merge time against the actual count.
+// Limits on a strategy's update count. Checked when a manifest is applied, a round is planned, and at merge time.
 import { type CountBound, STRATEGIES, type StrategyConfiguration, type StrategyRow } from './configuration.ts'
 
 /** Pairwise strategies store a float64 per pair, which is 8 MiB at this limit. */
@@ -26,7 +25,7 @@ export function validateUpdateCount(
   return undefined
 }
 
-/** "2 * byzantine + 3" */
+/** For example "2 * byzantine + 3". */
 export function formatBound({ factors, plus }: CountBound, formatName = (name: string) => name): string {
   const terms = Object.entries(factors).map(([name, factor]) =>
     factor === 1 ? formatName(name) : `${factor} * ${formatName(name)}`,
@@ -49,7 +48,7 @@ function formatCount(updates: number): string {
   return updates === 1 ? '1 update' : `${updates} updates`
 }
 
-/** "Krum with byzantine 2" */
+/** For example "Krum with byzantine 2". */
 function describeStrategy(configuration: StrategyConfiguration, { factors }: CountBound): string {
   const parameters = Object.keys(factors).map((name) => `${name} ${getParameter(configuration, name)}`)
   return [configuration.type, ...(parameters.length > 0 ? ['with', parameters.join(' and ')] : [])].join(' ')

@@ -2,7 +2,6 @@
 
 /** Float32 values with random access. One read at a time. */
 export interface UpdateReader {
-  /** Number of values. */
   readonly length: number
   /** Fills `into` with the values starting at index `start`. */
   read(start: number, into: Float32Array): Promise<void>
@@ -31,7 +30,6 @@ export function zeros(length: number): OpenReader {
   return async () => Promise.resolve({ length, read, close: async () => Promise.resolve() })
 }
 
-/** A vector that is in memory. */
 export function inMemory(values: Float32Array): OpenReader {
   const read = async (start: number, into: Float32Array): Promise<void> => {
     into.set(values.subarray(start, start + into.length))
@@ -41,7 +39,7 @@ export function inMemory(values: Float32Array): OpenReader {
   return async () => Promise.resolve({ length: values.length, read, close, values })
 }
 
-/** A vector to read, with its name for error messages and its expected length. */
+/** `name` appears in error messages; `length` is the expected number of values. */
 export interface Source {
   readonly name: string
   readonly length: number
@@ -57,7 +55,6 @@ export type ValueLocation =
 /** With more sources than this, each source is reopened for every slice. */
 const MAX_OPEN_READERS = 256
 
-/** Reads slices of many sources with a bounded number of open readers. */
 export class Sources {
   readonly #sources: readonly Source[]
   readonly #open = new Map<number, UpdateReader>()

@@ -1,6 +1,5 @@
-// Gathers the same slice of several updates for the kernels. In-memory values are used in place, kernels read raw files
-// directly, and other updates are read sequentially. One buffer is reused for the whole merge, so memory does not grow
-// with the number of slices or updates.
+// Gathers the same slice of several updates for the kernels, in place if they are in memory. One buffer is reused for
+// the whole merge, so memory does not grow with the number of slices or updates.
 import type { Kernels } from '#kernels/kernels.ts'
 import type { ValueLocation, Sources } from './reader.ts'
 import type { Slice } from './slices.ts'
@@ -44,7 +43,6 @@ export class RowReader {
     return rows
   }
 
-  /** Returns the cached location of the members' values. */
   async locate(members: Members): Promise<ValueLocation> {
     const known = this.#locations.get(members)
     if (known) return known
@@ -53,12 +51,11 @@ export class RowReader {
     return found
   }
 
-  /** Size of the buffer. */
   get bytes(): number {
     return this.#buffer.byteLength
   }
 
-  /** The buffer that `read` also uses. */
+  /** Returns the scratch buffer shared with `read`, growing it if needed. */
   buffer(length: number): Float32Array {
     if (this.#buffer.length < length) {
       this.#buffer = new Float32Array(length)

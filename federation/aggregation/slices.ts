@@ -1,12 +1,8 @@
-// Chooses a slice length that keeps a merge's buffers within the memory budget for any number of updates. The slice
-// length never affects the result.
+// Chooses slice lengths that keep a merge within its memory budget. The slice length never affects the result.
 import { GRAM_BLOCK } from '#kernels/kernels.ts'
 import type { Combination, Combinations } from './strategy.ts'
 
-/**
- * Updates read per pass of a weighted sum. This value and MAX_SLICE were the fastest for files: larger reads save
- * system calls but evict data from the L2 cache.
- */
+/** This and MAX_SLICE measured fastest for files: larger reads save system calls but overflow the L2 cache. */
 export const UPDATES_PER_PASS = 5
 
 const MAX_SLICE = 128 * 1024
@@ -23,12 +19,10 @@ export function* iterateSlices(start: number, end: number, maxSlice: number): Ge
   for (let at = start; at < end; at += maxSlice) yield { start: at, length: Math.min(maxSlice, end - at) }
 }
 
-/** Number of updates whose slices are in memory at once. */
 export function updatesInMemory(combination: Combination): number {
   return combination.how === 'WeightedSum' ? UPDATES_PER_PASS : combination.members.length
 }
 
-/** The vector length to slice and the memory available for it. */
 export interface Budget {
   /** Number of values per vector. */
   readonly length: number

@@ -1,8 +1,6 @@
-// The interface between a strategy and the merging engine (merge.ts). Strategies are pure: they choose how to combine
-// updates from their metadata and, optionally, their inner products, then apply the server step slice by slice. Updates
-// are sorted by participant name, so results are deterministic.
+// The interface between a strategy and merge.ts. Strategies are pure: they choose how to combine updates from their
+// metadata and, optionally, inner products, then apply the server step slice by slice.
 
-/** Metadata of an accepted update. */
 export interface UpdateDescription {
   readonly participant: string
   /** Number of training samples. */
@@ -17,7 +15,6 @@ export interface UpdateDescription {
   readonly discount?: number
 }
 
-/** Round-level inputs to a strategy. */
 export interface RoundContext {
   /** 1-based. */
   readonly round: number
@@ -30,10 +27,7 @@ export interface RoundContext {
 /** Extra data after the parameters in an update. `control` is the control variate's delta, one per trainable value. */
 export type Section = 'control'
 
-/**
- * What a strategy needs measured first. `Norms`: squared norms of the trainable values (n numbers). `Pairs`: the Gram
- * matrix over all parameters (n × n numbers).
- */
+/** `Norms`: n squared norms of the trainable values. `Pairs`: the n × n Gram matrix over all parameters. */
 export type Geometry = 'None' | 'Norms' | 'Pairs'
 
 /** Specifies how to reduce the updates to one vector. Indices refer to the list of updates. */
@@ -50,7 +44,6 @@ export type Combination =
   /** Per coordinate, the mean of the `count` values closest to the median. */
   | { readonly how: 'MeanAroundMedian'; readonly members: readonly number[]; readonly count: number }
 
-/** How each part of the updates is combined. */
 export interface Combinations {
   readonly trainable: Combination
   /** Running state, such as BatchNormalization statistics. It bypasses the server optimizer. */

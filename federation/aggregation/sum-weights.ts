@@ -1,5 +1,4 @@
-// Adjusts weights so that partial sums (partial-sum.ts) can be merged with individual updates. A partial sum is already scaled
-// by its samples, so its weight is divided by them. In a sample-weighted mean the result is exactly 1.
+// A partial sum is already scaled by its sample count, so its merge weight is divided by that count.
 import type { Combination, Combinations } from './strategy.ts'
 
 interface SampleCount {
@@ -8,7 +7,6 @@ interface SampleCount {
   readonly summed?: boolean
 }
 
-/** Divides the weight of each partial sum by its sample count. */
 export function adjustForSums(combination: Combination, updates: readonly SampleCount[]): Combination {
   if (combination.how !== 'WeightedSum' || !updates.some(({ summed }) => summed)) return combination
   const weights = combination.weights.map((weight, k) => {

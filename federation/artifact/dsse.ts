@@ -25,7 +25,7 @@ export class EnvelopeError extends Error {
   override name = 'EnvelopeError'
 }
 
-/** Returns the bytes to sign: DSSE's pre-authentication encoding (PAE) of type and payload. */
+/** Returns the bytes that DSSE signs. */
 export function preAuthenticationEncoding(payloadType: string, payload: Uint8Array): Buffer {
   const type = Buffer.from(payloadType, 'utf8')
   return Buffer.concat([
@@ -36,10 +36,7 @@ export function preAuthenticationEncoding(payloadType: string, payload: Uint8Arr
   ])
 }
 
-/**
- * Returns the OpenSSH SHA-256 fingerprint of a public or private key. Go verifiers skip signatures whose key ID does
- * not match; our verifier ignores key IDs.
- */
+/** The key's OpenSSH SHA-256 fingerprint. Go verifiers skip signatures with another key ID; ours ignores IDs. */
 export function keyId(key: KeyObject): string {
   const publicKey = key.type === 'public' ? key : createPublicKey(key)
   const { x = '' } = publicKey.export({ format: 'jwk' })
@@ -110,7 +107,6 @@ function parseEnvelope(bytes: Uint8Array): z.infer<typeof Envelope> {
   return result.data
 }
 
-/** Formats the first validation issue as `path: message`. */
 export function formatFirstIssue(error: z.ZodError): string {
   const issue = error.issues[0]
   return issue ? `${issue.path.join('.') || 'the document'}: ${issue.message}` : 'unknown'

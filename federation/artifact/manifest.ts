@@ -1,5 +1,4 @@
-// The version manifest: a signed record of a published model version. It binds the model's identity to the file's
-// digest, provenance and metrics.
+// The signed version manifest binds a model version's identity to its file digest, provenance and metrics.
 import type { KeyObject } from 'node:crypto'
 import { z } from 'zod'
 import { EnvelopeError, formatFirstIssue, signEnvelope, verifyEnvelope } from './dsse.ts'
@@ -13,13 +12,12 @@ export const ModelVersionManifest = z.object({
   namespace: z.string().min(1).max(253),
   name: z.string().min(1).max(253),
   version: z.int().min(1),
-  /** The EdgeModel's UID, because a recreated EdgeModel restarts at version 1. Absent in releases up to 9a42cf6. */
+  /** The EdgeModel's UID: a recreated EdgeModel restarts at version 1. Absent in releases up to commit 9a42cf6. */
   uid: z.string().min(1).max(64).optional(),
   /** The self-contained .onnx file. */
   model: z.object({ digest, size: z.int().min(1) }),
   /** Digest of the version that training started from. Absent for a user-supplied version. */
   parent: digest.optional(),
-  /** RFC 3339. */
   created: z.iso.datetime(),
   /** Sample-weighted mean over the participants' held-out samples. */
   metrics: z.record(z.string().max(128), z.number()),

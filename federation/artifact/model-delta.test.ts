@@ -114,7 +114,7 @@ describe('model deltas with quantized parameters', () => {
     ['Int4', 1, 0.2],
     ['Int4', 2, 0.4],
   ] as const)(
-    'reconstructs the exact file with %s in %i steps from less than %f of its size',
+    'reconstructs the exact file from %s deltas (%i steps) totaling less than %f of the file size',
     async (type, steps, share) => {
       const { deltas, next } = await quantizeSteps(type, steps)
       const delta = (await encodeModelDelta(base, next, { parameters, deltas }))!

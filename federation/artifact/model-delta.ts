@@ -146,7 +146,6 @@ function readLocations(head: ByteReader, baseSize: number, size: number): Weight
   })
 }
 
-/** The byte ranges of the new file that are not weights. */
 function nonWeightRanges(locations: readonly WeightLocation[], size: number): [number, number][] {
   const starts = [0, ...locations.map((location) => location.inNext + weightBytes(location))]
   return starts.map((start, index) => [start, locations[index]?.inNext ?? size])

@@ -10,10 +10,7 @@ export interface StoredWeight {
   readonly offset: number
 }
 
-/**
- * Returns the float32 tensors that are stored as contiguous raw bytes, in file order.
- * @throws ModelError if the file is not an ONNX model
- */
+/** Returns the float32 tensors stored as raw bytes, in file order. Throws ModelError for a non-ONNX file. */
 export function locateWeights(file: Uint8Array): StoredWeight[] {
   const { graph } = decodeModel(file)
   if (!graph) return []

@@ -48,10 +48,7 @@ export function writeQuantized(head: ByteWriter, { tensors, deltas }: QuantizedW
   for (const { weight, trainable } of tensors) head.varint(2 * weight + (trainable ? 1 : 0))
 }
 
-/**
- * @param weights the number of weights common to both files
- * @param nextDelta returns the next delta on each call
- */
+/** `weights` is the number of weights common to both files. */
 export function readQuantized(
   head: ByteReader,
   weights: number,

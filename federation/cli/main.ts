@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Release 0.1.0 documented this path as the command-line tool, so scripts may still use it. It replaces its own process with
-// cli/main.ts: federation/ may not import the tool, and signals and the exit status pass through unchanged.
+// The CLI path documented in release 0.1.0, kept for old scripts. It execs cli/main.ts, because federation/ may not
+// import the CLI; signals and the exit status pass through unchanged.
 import { fileURLToPath } from 'node:url'
 
 const tool = fileURLToPath(new URL('../../cli/main.ts', import.meta.url))

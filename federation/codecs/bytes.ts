@@ -1,5 +1,4 @@
-// Little-endian byte writer and bounds-checked reader. Missing or trailing bytes throw an EncodingError with the
-// offset.
+// Little-endian byte writer and bounds-checked reader. Missing or trailing bytes throw an EncodingError.
 import { EncodingError } from './errors.ts'
 
 export class ByteWriter {
@@ -49,7 +48,6 @@ export class ByteReader {
   readonly #label: string
   #at = 0
 
-  /** @param what names the input in error messages */
   constructor(bytes: Uint8Array, what: string) {
     // Convert to a plain Uint8Array, because Buffer.slice returns a view instead of a copy.
     this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)

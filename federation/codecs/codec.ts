@@ -1,6 +1,5 @@
-// Encodes and decodes updates with the upload codecs, and implements error feedback. Encoding is deterministic given
-// the values, layout, configuration and seed. Decoding fully validates untrusted input and returns only finite values
-// (except for Float32; see float32Reader).
+// Encodes and decodes updates. Encoding is deterministic for a given seed. Decoding fully validates untrusted input and
+// returns only finite values (except for Float32; see float32Reader).
 import type { UpdateReader } from '../aggregation/reader.ts'
 import type { UploadCodec } from './configuration.ts'
 import type { Decoders } from './container/container-reader.ts'
@@ -16,7 +15,7 @@ const INT8_STEP = 0.0505
 /** Expected relative error 0.094: NF4 with a scale for every 64 values reaches 0.095 to 0.099 on real updates. */
 const INT4_STEP = 0.325
 
-/** Quantization settings for Int8 and Int4, shared by uploads and downloads. */
+/** Shared by uploads and downloads. */
 export function getQuantization(type: 'Int8' | 'Int4', rank: number): Quantization {
   return { step: type === 'Int8' ? INT8_STEP : INT4_STEP, rank }
 }
@@ -79,10 +78,7 @@ export function updateSizeBound(layout: Layout, codec: UploadCodec): number {
   return getCodec(codec).sizeBound(layout, codec)
 }
 
-/**
- * Opens an update. Takes ownership of the source and closes it on failure.
- * @param kernels optional native decoders for Int8 and Int4; results are bit-identical without them
- */
+/** Takes ownership of `source` and closes it on failure. Results are bit-identical with or without `kernels`. */
 export async function openUpdate(
   source: ByteSource,
   layout: Layout,
@@ -103,10 +99,7 @@ export interface Feedback {
   readonly residual: Float32Array
 }
 
-/**
- * Error feedback (Seide et al. 2014; Karimireddy et al. 2019): encodes the update plus the previous encoding error.
- * @param residual the previous round's residual, if any, with the same length as the update
- */
+/** Encodes the update plus the last round's encoding error (Seide et al. 2014; Karimireddy et al. 2019). */
 export async function encodeWithFeedback(
   values: Float32Array,
   residual: Float32Array | undefined,

@@ -1,7 +1,4 @@
-/*
- * The schema for encoding uploaded updates and downloaded parameters. It lists only implemented codecs, so every valid
- * configuration is supported.
- */
+/* The schema of the upload and download codec settings. It lists only implemented codecs. */
 import { z } from 'zod'
 import { choiceSchema, type Row, withRule } from '#training/choice.ts'
 import { EncodingError } from './errors.ts'
@@ -81,10 +78,8 @@ export const TransferConfiguration = z.strictObject({
   download: Download.prefault({}),
 })
 export type TransferConfiguration = z.infer<typeof TransferConfiguration>
-/** The input form, in which fields with defaults are optional. */
 export type TransferConfigurationInput = z.input<typeof TransferConfiguration>
 
-/** Validates a transfer configuration. The error names the invalid field. */
 export function readTransferConfiguration(value: unknown): TransferConfiguration {
   const result = TransferConfiguration.safeParse(value)
   if (result.success) return result.data

@@ -1,4 +1,4 @@
-/** The input is not a valid encoding. The message states what was found and what was expected. */
+/** The input is not a valid encoding. */
 export class EncodingError extends Error {
   override name = 'EncodingError'
 }

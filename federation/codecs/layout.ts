@@ -1,6 +1,5 @@
-// Describes how a flat vector splits into tensors. Codecs use the matrix structure because row and column magnitudes
-// vary by orders of magnitude, and modeling that saves over a bit per value. Both sides know the layout, so it is never
-// sent.
+// Describes how a flat vector splits into tensors. Both sides know the layout, so it is never sent. Modeling row and
+// column magnitudes, which vary by orders of magnitude, saves codecs over a bit per value.
 
 export interface Tensor {
   readonly shape: readonly number[]
@@ -21,7 +20,6 @@ export interface Matrix {
 }
 
 export interface Layout {
-  /** Total number of values. */
   readonly length: number
   readonly matrices: readonly Matrix[]
   readonly groups: number
@@ -55,7 +53,6 @@ export function updateLayout(
   return buildLayout(tensors)
 }
 
-/** Builds the layout of consecutive tensors. */
 export function buildLayout(tensors: readonly Tensor[]): Layout {
   let offset = 0
   const matrices = tensors.map(({ shape, group }): Matrix => {

@@ -18,20 +18,14 @@ import { blockReader, checkFinite } from './reader.ts'
 import type { ByteSource } from './source.ts'
 
 export interface Quantization {
-  /**
-   * Step size relative to the group's RMS, excluding all-zero rows and columns. The expected relative L2 error is 0.289
-   * × step for any input.
-   */
+  /** Step size relative to the group's RMS over nonzero rows and columns. Relative L2 error is about 0.289 × step. */
   readonly step: number
   /** Maximum rank of the low-rank part, from 0 (disabled) to 32. */
   readonly rank: number
 }
 
 export const QUANTIZED_KIND = 1
-/**
- * @param seed 32 random bits, fresh for each update
- * @throws RangeError if a value is not finite or the length does not match the layout
- */
+/** `seed` must be 32 fresh random bits. Throws RangeError for a non-finite value or a wrong length. */
 export function encodeQuantized(
   values: Float32Array,
   layout: Layout,
@@ -61,7 +55,6 @@ export function encodeQuantized(
   })
 }
 
-/** Upper bound on the encoded size in bytes. */
 export function quantizedSizeBound(layout: Layout): number {
   return containerSizeBound(layout, fieldsSize(layout))
 }
@@ -120,7 +113,6 @@ async function decodeValues(
   checkFinite(into, start)
 }
 
-/** Builds the descriptor that the native decoder needs. */
 function toCodedUpdate(container: Container, { seed, steps, exact }: Fields): CodedUpdate {
   const { layout, lowRanks, levels, factors, tables } = container
   const at = { levels: 0, factors: 0, exact: 0 }

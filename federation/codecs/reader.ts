@@ -1,16 +1,11 @@
-// Readers that present any encoded update as a float32 vector with random access. Sizes are validated on open and
-// values on read. Corrupt input rejects with EncodingError.
+// Random-access readers for encoded updates. Corrupt sizes (on open) or values (on read) throw EncodingError.
 import type { UpdateReader } from '../aggregation/reader.ts'
 import { EncodingError } from './errors.ts'
 import type { ByteSource } from './source.ts'
 
 const BYTES_PER_VALUE = Float32Array.BYTES_PER_ELEMENT
 
-/**
- * Reads a Float32 update (raw little-endian values). Closing the reader closes the source. Non-finite values are passed
- * through, because the upload check has already rejected them.
- * @param length the required number of values
- */
+/** Takes ownership of `source`. Does not check for non-finite values: the upload check already rejected them. */
 export function float32Reader(source: ByteSource, length: number): UpdateReader {
   const want = length * BYTES_PER_VALUE
   if (source.size !== want) {

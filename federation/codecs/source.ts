@@ -1,16 +1,14 @@
-// Random access to an encoded update or delta, on disk or in memory. A read either fills its buffer or rejects. There
-// is no read-ahead or buffering.
+// Unbuffered random access to an encoded update or delta, on disk or in memory.
 import { open, type FileHandle } from 'node:fs/promises'
 
 export interface ByteSource {
-  /** Total size in bytes. */
   readonly size: number
   /** Fills `into` with the bytes at `offset`. Rejects on a short read. */
   read(offset: number, into: Uint8Array): Promise<void>
   close(): Promise<void>
 }
 
-/** Opens a file for reading. The size is captured once, at open. */
+/** The size is captured once, when the file is opened. */
 export async function openFile(path: string): Promise<ByteSource> {
   const file = await open(path, 'r')
   try {
@@ -26,7 +24,6 @@ export async function openFile(path: string): Promise<ByteSource> {
   }
 }
 
-/** Wraps bytes that are already in memory. */
 export function bytesSource(bytes: Uint8Array): ByteSource {
   return {
     size: bytes.length,

@@ -43,7 +43,6 @@ export function encodeSparse(values: Float32Array, layout: Layout, sparsity: Spa
   return new Uint8Array(Buffer.concat([head.finish(), ...blocks]))
 }
 
-/** Upper bound on the encoded size in bytes. */
 export function sparseSizeBound(layout: Layout, { type, fraction }: Sparsity): number {
   const kept = Math.min(layout.length, Math.ceil(layout.length * fraction) + layout.groups)
   const bits = kept * (VALUE_BITS[type] + riceBits(fraction) + 1) + (layout.length >> riceBits(fraction))
@@ -150,7 +149,7 @@ function decodeBlock(block: Block, count: number, bytes: Uint8Array): void {
   bits.end()
 }
 
-/** Per group. TopK: the power of two that maps the largest value to [1, 2). SparseTernary: the mean magnitude. */
+/** Per-group scale. TopK: the power of two that maps the maximum to [1, 2). SparseTernary: the mean magnitude. */
 function computeScales(
   values: Float32Array,
   layout: Layout,

@@ -1,5 +1,4 @@
-// The hub's interface to the training compiler, which runs in a separate process and is faked in tests. Model-sized
-// data is passed as files, so the hub never holds it in memory.
+// The hub's interface to the compiler process. Model-sized data is passed as files, never in the hub's memory.
 import type { ColumnStatistics } from '#training/data/learned-scales.ts'
 import type { Range } from '#training/compiler/personalization.ts'
 
@@ -58,10 +57,7 @@ export interface AdmissionResult {
 export interface ModelCompiler {
   /** Current memory limit of one job. */
   readonly memoryBytes: number
-  /**
-   * Reads a model and checks that it can be served. Rejects with ModelRejectedError.
-   * @param data JSON data description from the model plan; empty if there is none
-   */
+  /** Checks that a model can be served, or throws ModelRejectedError. `data` is the JSON data description, if any. */
   admit(model: string, signal?: AbortSignal, data?: string): Promise<AdmissionResult>
   /** Compiles a campaign's graphs. Rejects with ModelRejectedError. */
   compile(model: string, settings: CompileSettings, signal?: AbortSignal): Promise<CompiledTraining>

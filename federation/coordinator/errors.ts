@@ -1,5 +1,4 @@
-// Errors that are safe to return to clients. Each kind maps to a gRPC code and an HTTP status. Any other error is
-// logged, and the client gets a generic message.
+// Errors that are safe to return to clients. Any other error is logged, and the client gets a generic message.
 import { status } from '@grpc/grpc-js'
 import { isDiskFull } from '#lib/files/disk-errors.ts'
 import { ModelRejectedError } from './compiler.ts'
@@ -26,7 +25,6 @@ export class RequestError extends Error {
   readonly kind: ErrorKind
   /** Machine-readable, in CamelCase. */
   readonly reason: string
-  /** Extra HTTP response headers. */
   readonly headers: Readonly<Record<string, string>>
 
   constructor(kind: ErrorKind, reason: string, detail: string, headers: Record<string, string> = {}) {
@@ -47,10 +45,7 @@ export class RequestError extends Error {
 
 export const HUB = 'the hub'
 
-/**
- * Converts any error into the one returned to the client.
- * @param self this server's name in messages, such as "the edge controller of zone-a"
- */
+/** @param self this server's name in messages, such as "the edge controller of zone-a" */
 export function toRequestError(error: unknown, self: string = HUB): RequestError {
   if (error instanceof RequestError) return error
   if (error instanceof ModelRejectedError) return new RequestError('refused', error.reason, error.message)

@@ -27,7 +27,7 @@ interface Situation {
   readonly current?: number
   readonly is?: 'collecting' | 'short' | 'committed'
   readonly lastRound?: number
-  /** By round, the nodes whose update counts there. */
+  /** By round, the nodes whose update is merged in that round. */
   readonly counted?: Readonly<Record<number, readonly string[]>>
   /** Nodes selected in the newest round. Earlier rounds selected all nodes. */
   readonly asked?: readonly string[]
@@ -35,7 +35,7 @@ interface Situation {
   readonly hub?: CampaignView['hubRules']
   /** The zone of all nodes, and whether its edge controller is available. */
   readonly zone?: { readonly epoch: number; readonly isThere: boolean }
-  /** For each round whose update the nodes retain, the controller epoch that accepted it. */
+  /** For each round whose update the nodes still store, the controller epoch that accepted the update. */
   readonly kept?: Readonly<Record<number, number>>
 }
 
@@ -84,7 +84,7 @@ interface Case extends Situation {
   readonly name: string
   /** The round that the update was trained from. */
   readonly from: number
-  /** The round in which the update counts, or the rejection message. */
+  /** The round that merges the update, or the rejection message. */
   readonly want: number | string
 }
 
@@ -93,21 +93,21 @@ const noPlace = (from: number, last: number, limit: string): string =>
 const closed = (round: number): string => `round ${round} no longer accepts updates`
 
 const CASES: readonly Case[] = [
-  { name: 'counts an update in its own round while that round is collecting', from: 5, want: 5 },
-  { name: 'counts an update in its own round between two attempts', is: 'short', from: 5, want: 5 },
+  { name: 'places an update in its own round while that round is collecting', from: 5, want: 5 },
+  { name: 'places an update in its own round between two attempts', is: 'short', from: 5, want: 5 },
   { name: 'Drop: rejects an update to an earlier round', from: 4, want: closed(4) },
   { name: 'Drop: rejects an update once its round is committed', is: 'committed', from: 5, want: closed(5) },
 
-  { name: 'Carry: counts a late update in the current round', rule: CARRY, from: 4, want: 5 },
+  { name: 'Carry: places a late update in the current round', rule: CARRY, from: 4, want: 5 },
   {
-    name: 'Carry: counts a late update however many updates the current round has',
+    name: 'Carry: places a late update in the current round regardless of its update count',
     rule: CARRY,
     counted: { 5: ['b', 'c', 'd'] },
     from: 4,
     want: 5,
   },
   {
-    name: 'Carry: counts a late update as long as its round is retained',
+    name: 'Carry: accepts a late update until its original round is pruned',
     rule: CARRY,
     current: 15,
     lastRound: 19,
@@ -122,14 +122,14 @@ const CASES: readonly Case[] = [
     want: 6,
   },
   {
-    name: 'Carry: uses the next round if the node already counts in the current round',
+    name: 'Carry: uses the next round if the current round already has an update from the node',
     rule: CARRY,
     counted: { 5: ['a'] },
     from: 4,
     want: 6,
   },
   {
-    name: 'Carry: defers an on-time update if an older update of the node counts in its round',
+    name: "Carry: defers an on-time update if the node's older update was placed in the same round",
     rule: CARRY,
     counted: { 5: ['a'] },
     from: 5,
@@ -145,7 +145,7 @@ const CASES: readonly Case[] = [
   },
   {
     ...{
-      name: 'Carry: rejects an update if the node already counts in the last round',
+      name: 'Carry: rejects an update if the last round already has an update from the node',
       rule: CARRY,
       current: 9,
       counted: { 9: ['a'] },
@@ -153,9 +153,9 @@ const CASES: readonly Case[] = [
     ...{ from: 8, want: noPlace(8, 9, 'the last round') },
   },
 
-  { name: 'FedBuff: counts an update in its own round', rule: FED_BUFF, from: 5, want: 5 },
+  { name: 'FedBuff: places an on-time update in its own round', rule: FED_BUFF, from: 5, want: 5 },
   {
-    name: 'FedBuff: counts an update of maximum staleness in the current round',
+    name: 'FedBuff: places an update of maximum staleness in the current round',
     rule: FED_BUFF,
     from: 3,
     want: 5,
@@ -186,10 +186,10 @@ const CASES: readonly Case[] = [
     ...{ counted: { 5: ['b', 'c'], 6: ['a'] }, from: 5, want: 7 },
   },
   { name: 'FedBuff: uses the next round after a commit', rule: FED_BUFF, is: 'committed', from: 5, want: 6 },
-  { name: 'FedBuff: can use the last round', rule: FED_BUFF, current: 8, is: 'committed', from: 8, want: 9 },
+  { name: 'FedBuff: places an update in the last round once the previous round is committed', rule: FED_BUFF, current: 8, is: 'committed', from: 8, want: 9 },
   {
     ...{
-      name: 'FedBuff: counts an update in its own round when maxStaleness is 0',
+      name: 'FedBuff: places an update in its own round when maxStaleness is 0',
       rule: { ...FED_BUFF, maxStaleness: 0 },
     },
     ...{ counted: { 5: ['b'] }, from: 5, want: 5 },
@@ -216,7 +216,7 @@ const CASES: readonly Case[] = [
   },
 
   {
-    name: 'lost controller: counts a late update in the current round',
+    name: 'lost controller: places a late update in the current round',
     rule: CARRY,
     zone: { epoch: 2, isThere: true },
     asked: ['b'],
@@ -238,7 +238,7 @@ const CASES: readonly Case[] = [
     want: 6,
   },
   {
-    name: 'lost controller: counts an update in its own round while that round is collecting',
+    name: 'lost controller: places an update in its own round while that round is collecting',
     rule: CARRY,
     zone: { epoch: 2, isThere: true },
     from: 5,
@@ -252,7 +252,7 @@ const CASES: readonly Case[] = [
     want: 4,
   },
   {
-    name: 'edge controller: rejects an update to a settled round',
+    name: 'edge controller: rejects an update to a round that the hub has finalized',
     hub: { settledRound: 4, takesLate: true },
     from: 4,
     want: closed(4),
@@ -264,7 +264,7 @@ const CASES: readonly Case[] = [
     want: closed(4),
   },
   {
-    name: 'edge controller: rejects an update after a short attempt if the hub drops late updates',
+    name: 'edge controller: rejects an update after a missed quorum if the hub drops late updates',
     hub: { settledRound: 3, takesLate: false },
     is: 'short',
     from: 5,
@@ -284,20 +284,20 @@ describe('findExcludedMembers', () => {
   it.each([
     { name: 'excludes no member when all fit in one round', counted: {}, want: { counted: [], apart: [] } },
     {
-      name: 'defers a member that already counts in the target round',
+      name: 'defers a member that already has an update in the target round',
       counted: { 5: ['a'] },
       want: { counted: ['a'], apart: ['a'] },
     },
     {
       ...{
-        name: 'drops a member that already counts in every round',
+        name: 'drops a member that already has an update in every round',
         counted: { 5: ['a'], 6: ['a'] },
         lastRound: 6,
       },
       want: { counted: ['a'], apart: [] },
     },
     {
-      name: 'returns undefined when no member can count',
+      name: 'returns undefined when no member fits into any round',
       counted: { 5: NODES },
       lastRound: 5,
       want: undefined,

@@ -16,7 +16,7 @@ import type { ControllerReference, KeptUpdate, LateUpdates } from '#federation/w
 /** Minimum number of finished rounds to retain, besides the current one. */
 export const RETAINED_ROUNDS = 10
 
-/** Allows an update to count in a later round than the one it was trained from. */
+/** Allows a late update to be merged in a later round than the one it was trained from. */
 export interface LateRule {
   /** Number of updates that closes a round early. Undefined: wait for all selected participants. */
   readonly bufferSize: number | undefined
@@ -61,7 +61,7 @@ export interface CampaignView<R extends RoundView = RoundView> {
   readonly plan: { readonly round?: { readonly rounds: number } | undefined }
   readonly rounds: ReadonlyMap<number, R>
   readonly current: R | undefined
-  /** The nodes whose update counts in a round. */
+  /** The nodes whose update is merged in a given round. */
   readonly counted: { get(round: number): Pick<ReadonlyMap<string, unknown>, 'size' | 'has'> }
   /** Undefined if late updates are dropped. */
   readonly lateRule: LateRule | undefined
@@ -82,7 +82,7 @@ export function toLateRule(strategy: StrategyConfiguration, late: LateUpdates): 
   return { bufferSize: undefined, maxStaleness: RETAINED_ROUNDS - 1, isDiscounted: late === 'DISCOUNT' }
 }
 
-/** Finds the round in which a node's update to `round`, or a sum of several nodes' updates, would count. */
+/** Finds the round that would merge a node's update to `round`, or a sum of several nodes' updates. */
 export function placeUpdate(
   campaign: CampaignView,
   round: RoundView,
@@ -91,7 +91,7 @@ export function placeUpdate(
   return place(campaign, round, { nodes, skipsCurrent: false })
 }
 
-/** Places an update uploaded directly. If the node is training with its zone, its current slot stays reserved. */
+/** Places a direct upload. If the node is training with its zone, the current round is kept for that update. */
 export function placeDirectUpload(campaign: CampaignView, round: RoundView, node: string): Placement {
   const { current, presence } = campaign
   const takesPart = current !== undefined && current.isChosen(node) && !current.getFailure(node)
@@ -101,7 +101,6 @@ export function placeDirectUpload(campaign: CampaignView, round: RoundView, node
 
 interface PlacementRequest {
   readonly nodes: readonly string[]
-  /** Whether to skip the current round. */
   readonly skipsCurrent: boolean
 }
 
@@ -112,7 +111,6 @@ function place(campaign: CampaignView, round: RoundView, request: PlacementReque
   return { refusal: `round ${round.number} no longer accepts updates` }
 }
 
-/** View of a campaign that carries late updates over to later rounds. */
 type CarryOverView = Pick<CampaignView, 'plan' | 'counted'> & {
   readonly lateRule: LateRule
   readonly current: RoundView
@@ -150,7 +148,7 @@ function stillAcceptsUpdates(campaign: CampaignView, round: RoundView): boolean 
   return hubRules.takesLate && round.number > hubRules.settledRound
 }
 
-/** An attempt that ended short is retried, unless a later round has begun (an edge controller can fall behind). */
+/** A round is over once it is committed or a later round has begun. An attempt below quorum is only retried. */
 export function isOver({ current }: Pick<CampaignView, 'current'>, round: RoundView): boolean {
   return Boolean(round.commit) || round !== current
 }
@@ -160,21 +158,21 @@ export function mayReopen(campaign: CampaignView, round: RoundView): boolean {
   return campaign.hubRules !== undefined && !isOver(campaign, round) && !round.result
 }
 
-/** Whether the update requested from a node can no longer count in any round. */
+/** Whether the update requested from a node is too late to be merged in any round. */
 export function isLate(campaign: CampaignView, round: RoundView, node: string): boolean {
   if (!isOver(campaign, round) || !round.wasAsked(node)) return false
   if (round.updates.has(node) || round.getFailure(node)) return false
   return 'refusal' in placeDirectUpload(campaign, round, node)
 }
 
-/** Members of a sum that cannot count in the same round as the others. */
+/** Members of a zone sum that cannot be merged in the same round as the other members. */
 export interface ExcludedMembers {
   readonly counted: string[]
-  /** The subset that can count in a later round and is offered separately. */
+  /** The excluded members that fit into a later round and are offered separately. */
   readonly apart: string[]
 }
 
-/** Returns the members that cannot count in the earliest round open to any member. Undefined if none can count. */
+/** Returns the members that do not fit into the earliest round open to any member. Undefined if no member fits. */
 export function findExcludedMembers(
   campaign: CampaignView,
   round: RoundView,
@@ -198,7 +196,7 @@ export function hasContributed({ lateRule, counted }: CampaignView, round: Round
   )
 }
 
-/** Returns the round if the node was asked to train in it and its missing update could still count. */
+/** Returns the round if the node was selected for it and its missing update could still be merged. */
 export function findAwaitedRound<R extends RoundView>(
   campaign: CampaignView<R>,
   node: string,
@@ -218,10 +216,7 @@ export function findTrainingRound<R extends RoundView>(
   return findAwaitedRound(campaign, node, campaign.presence.trainsFrom(node))
 }
 
-/**
- * Rounds, ascending, whose update the node must re-upload to the hub because the edge controller that accepted it was
- * lost before forwarding it. Excludes updates held by the current controller.
- */
+/** Rounds, ascending, whose update the node must re-upload because its edge controller never forwarded it. */
 export function findLostUpdates(campaign: CampaignView, node: string): number[] {
   if (campaign.hubRules) return []
   const { kept } = campaign.presence.get(node)
@@ -231,16 +226,13 @@ export function findLostUpdates(campaign: CampaignView, node: string): number[] 
 function isLost(campaign: CampaignView, node: string, { round: number, acceptedBy }: KeptUpdate): boolean {
   const round = findAwaitedRound(campaign, node, number)
   if (!round || isWithController(campaign, node, acceptedBy)) return false
-  // A collecting round requests its own updates, except from nodes that changed zones or are not in this attempt.
+  // A collecting round requests the update anyway, unless the node changed zones or is not in this attempt.
   const isAsked = round.isCollecting() && round.isChosen(node)
   if (isAsked && !hasChangedZones(campaign, node, acceptedBy)) return false
   return 'round' in placeDirectUpload(campaign, round, node)
 }
 
-/**
- * On an edge controller: a closed round for which the pod retains an update that this controller lacks. An earlier
- * controller may have accepted that update.
- */
+/** Edge controller only: a closed round whose update the pod still stores but this controller never received. */
 export function findRetainedUpdateRound<R extends RoundView>(
   campaign: CampaignView<R>,
   node: string,
@@ -251,8 +243,8 @@ export function findRetainedUpdateRound<R extends RoundView>(
 }
 
 /**
- * Whether the node must wait before connecting to its edge controller: it retains an update to the current round, which
- * the controller does not know yet. If the round closes first, only the hub would request that update.
+ * Whether the node stores an update to the current round, which its controller has not opened yet. The node must then
+ * wait before connecting: if the round closed first, only the hub would request that update.
  */
 export function isAheadOfController(campaign: CampaignView, node: string): boolean {
   const { current, lateRule, presence } = campaign
@@ -282,10 +274,7 @@ function isWithController(
   return zone?.name === by?.tier && zone?.epoch === by?.epoch && presence.hasController(node)
 }
 
-/**
- * The last round whose updates are final, so that nodes may delete them. On the hub this is the newest merged round
- * minus `maxStaleness`.
- */
+/** The last round whose updates nodes may delete. On the hub: the newest merged round minus `maxStaleness`. */
 export function getSettledRound({ hubRules, rounds, lateRule }: CampaignView): number {
   if (hubRules) return hubRules.settledRound
   const merged = [...rounds.values()].filter(({ result }) => result).map(({ number }) => number)

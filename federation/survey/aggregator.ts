@@ -20,7 +20,6 @@ interface Sums {
   missing: number
 }
 
-/** An upper bound on float32 magnitudes. */
 const MAX_FLOAT32 = 3.5e38
 
 export class SurveyAggregator {

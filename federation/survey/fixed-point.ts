@@ -6,7 +6,7 @@ export const SCALE_BITS = 1074n
 const FRACTION = (1n << 52n) - 1n
 const view = new DataView(new ArrayBuffer(8))
 
-/** @param value finite */
+/** `value` must be finite. */
 export function toFixedPoint(value: number): bigint {
   view.setFloat64(0, value)
   const bits = view.getBigUint64(0)

@@ -8,7 +8,6 @@ import type { VerifiedFiles } from './verified-files.ts'
 
 export interface BlobReference {
   readonly digest: string
-  /** Bytes. */
   readonly size: number
 }
 
@@ -34,7 +33,6 @@ export function blobFile(folder: string, blob: BlobReference): string {
   return join(folder, digestHex(blob.digest))
 }
 
-/** The path of the incomplete download for `path`. */
 export function partialFile(path: string): string {
   return `${path}.partial`
 }

@@ -22,7 +22,6 @@ type ClientConstructor<Client> = new (
   options: Partial<ClientOptions>,
 ) => Client
 
-/** The interval and timeout of keepalive pings during a call. */
 export interface Keepalive {
   readonly timeMs: number
   readonly timeoutMs: number
@@ -31,7 +30,7 @@ export interface Keepalive {
 /** A silently dropped connection is detected within timeMs + timeoutMs. */
 export const KEEPALIVE: Keepalive = { timeMs: 20_000, timeoutMs: 8_000 }
 
-/** @param Client a generated client class, such as ParticipationClient. The caller must close the result. */
+/** The caller must close the returned client. */
 export function createHubClient<Client>(
   Client: ClientConstructor<Client>,
   hub: HubEndpoint,

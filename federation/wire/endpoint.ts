@@ -1,5 +1,4 @@
-// The connection settings that every client of the hub or an edge controller needs: address, server trust and client
-// token.
+// Client connection settings for the hub or an edge controller: address, server trust and token.
 import { X509Certificate } from 'node:crypto'
 import { type PeerCertificate, checkServerIdentity } from 'node:tls'
 
@@ -21,7 +20,6 @@ export interface HubEndpoint {
   readonly readToken: () => Promise<string>
   /** Called when the server rejects the token. */
   readonly onTokenRejected?: () => void
-  /** An optional HTTP proxy. */
   readonly proxy?: URL | undefined
 }
 

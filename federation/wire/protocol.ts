@@ -2,10 +2,7 @@
 
 /** Audience of the projected service-account tokens that identify pods to the hub. */
 export const TOKEN_AUDIENCE = 'tributary-hub'
-/**
- * Token lifetime on edge nodes. The kubelet renews tokens daily; a week allows for platforms that miss renewals, as
- * KubeEdge does after its edge component restarts.
- */
+/** A week, although the kubelet renews daily: KubeEdge misses renewals after its edge component restarts. */
 export const EDGE_TOKEN_SECONDS = 7 * 86_400
 
 /** The name in the hub's certificate. Clients verify it instead of the address, which NAT may change. */
@@ -14,10 +11,7 @@ export const HUB_SERVER_NAME = 'tributary-hub'
 /** The name in an edge controller's certificate. Clients pin the certificate that the controller's parent supplies. */
 export const CONTROLLER_SERVER_NAME = 'tributary-controller'
 
-/**
- * Idle reasons that do not cancel work: training continues, and the update waits until the parent requests it. Any
- * other reason makes the training pod abandon its current task.
- */
+/** Idle reasons under which training continues and its update waits. Any other reason cancels the pod's task. */
 export const WAITING_IDLE_REASONS: ReadonlySet<string> = new Set([
   'WaitingForRound',
   'CompilingTraining',
@@ -71,7 +65,7 @@ export const UPLOAD_HEADERS = {
   members: 'update-members',
 } as const
 
-/** Path of a content-addressed blob. @param digest `sha256:<64 hex>` */
+/** `digest` has the form `sha256:<64 hex>`. */
 export function blobPath(digest: string): string {
   return `/v1alpha1/blobs/${digest.replace(':', '/')}`
 }

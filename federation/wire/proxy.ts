@@ -1,5 +1,4 @@
-// Selects an HTTP proxy from HTTPS_PROXY and NO_PROXY, in upper or lower case. Connections are tunneled with CONNECT,
-// so the proxy sees only TLS traffic.
+// Selects a proxy from HTTPS_PROXY and NO_PROXY, in either case. It tunnels with CONNECT and sees only TLS.
 import { BlockList, isIP } from 'node:net'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -21,7 +20,6 @@ export function proxyFor(target: Target, environment: Environment): URL | undefi
   throw new Error(`${name}: expected the address of an HTTP proxy, such as http://192.0.2.1:3128`)
 }
 
-/** `host:port` of the proxy. */
 export function proxyAddress({ hostname, port }: URL): string {
   return `${hostname}:${port === '' ? '80' : port}`
 }

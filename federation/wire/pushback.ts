@@ -3,7 +3,6 @@ import type { IncomingMessage } from 'node:http'
 
 import { PUSHBACK_TRAILER } from './protocol.ts'
 
-/** Caps the delay that a server can request. */
 const MAX_PUSHBACK_MS = 10 * 60_000
 
 /** An HTTP error response with a Retry-After header. */
@@ -17,7 +16,6 @@ export class RetryAfterError extends Error {
   }
 }
 
-/** Builds the error for a retryable response. */
 export function toRetryableError(message: string, { headers }: Pick<IncomingMessage, 'headers'>): Error {
   const seconds = headers['retry-after']
   return seconds !== undefined && /^\d{1,6}$/.test(seconds)

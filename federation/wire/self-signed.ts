@@ -1,5 +1,4 @@
-// Generates a server key and a self-signed certificate. Clients must receive the certificate over a trusted channel and
-// pin it.
+// Generates a key and a self-signed certificate, which clients must receive over a trusted channel and pin.
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 

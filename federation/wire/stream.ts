@@ -7,7 +7,6 @@ import { sleep } from '#lib/sleep.ts'
 import { addTlsHint } from './tls-hint.ts'
 import { pushbackMs } from './pushback.ts'
 
-/** A newly opened call and its cleanup function. */
 export interface OpenCall<Request, Response> {
   readonly call: ClientDuplexStream<Request, Response>
   readonly close: () => void

@@ -99,7 +99,7 @@ describe('PodToken', () => {
     { name: "another pod's token", next: createToken({ pod: 'other', issued: 10 }), replaces: false },
     { name: 'an expired token', next: createToken({ issued: -2 * HOUR }), replaces: false },
     { name: 'a non-JWT token', next: 'a-word', replaces: false },
-  ])('decides whether $name replaces a valid token: $replaces', async ({ next, replaces }) => {
+  ])('replaces a valid cached token with $name: $replaces', async ({ next, replaces }) => {
     await writeFile(path, good)
     expect(await token.read()).toBe(good)
     await writeFile(path, next)

@@ -1,6 +1,6 @@
-// Reads the pod's hub token from the kubelet-managed file on every call. Edge platforms sometimes write a wrong token
-// there (OpenYurt one without our audience while offline, KubeEdge another pod's), which never replaces a valid cached
-// token. KubeEdge may also stop renewing the file until the container restarts, in which case the process must exit.
+// Reads the pod's hub token from the kubelet-managed file on every call. A wrong token never replaces a valid cached
+// one: OpenYurt writes tokens without our audience while offline, and KubeEdge another pod's token. KubeEdge may also
+// stop renewing the file until the container restarts, so the process must then exit.
 import { open } from 'node:fs/promises'
 import { decodeJwt } from 'jose'
 import { z } from 'zod'
@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { TOKEN_AUDIENCE } from './protocol.ts'
 
 const MAXIMUM_TOKEN_BYTES = 64 * 1024
-/** If the process started without a valid token, restarting did not help, so wait this long before restarting again. */
+/** Delay before exiting if the process already started without a valid token, since a restart did not help. */
 const RESTART_DELAY_MS = 3_600_000
 
 const Claims = z.object({
@@ -63,10 +63,7 @@ export class PodToken {
     return (this.#cached ?? found).text
   }
 
-  /**
-   * Call this after the hub rejects the token. Returns a reason to exit if the token is expired or belongs to another
-   * pod and the file offers no replacement.
-   */
+  /** Call after the hub rejects the token. Returns a reason to exit if only a restart can supply a valid token. */
   async reasonToExit(): Promise<string | undefined> {
     await this.read()
     const fault = this.#fault()
@@ -111,7 +108,6 @@ export class PodToken {
   }
 }
 
-/** Returns a function that reads the current token from `path`. */
 export function tokenFromFile(path: string): () => Promise<string> {
   const token = new PodToken(path)
   return async () => await token.read()

@@ -1,5 +1,4 @@
-// The complete list of failure reasons that a training pod reports, with their meanings. docs/reference/api.md shows the same
-// list.
+// All failure reasons that a training pod reports. docs/reference/api.md shows the same list.
 import { isDiskUnusable } from '#lib/files/disk-errors.ts'
 
 export const FAILURE_REASONS = {
@@ -41,7 +40,6 @@ export function toTrainingFailure(error: unknown, describe: (error: unknown) => 
   return new TrainingFailure(isDiskUnusable(error) ? 'DiskUnusable' : 'InternalError', describe(error))
 }
 
-/** Returns a mandatory assignment field, or throws if it is missing. */
 export function requireField<Value>(value: Value | undefined, field: string): Value {
   if (value !== undefined) return value
   throw new TrainingFailure('InternalError', `the hub's assignment has no ${field}`)

@@ -18,7 +18,7 @@ beforeEach(async () => {
 afterEach(async () => rm(folder, { recursive: true }))
 
 describe('VerifiedFiles', () => {
-  it('remembers an unmodified file', async () => {
+  it('reports an unmodified file as verified', async () => {
     expect(await files.has(path)).toBe(false)
     await files.add(path)
     expect(await files.has(path)).toBe(true)

@@ -1,5 +1,4 @@
-// A cache of files whose digest this process has verified, so that they need not be hashed again. An entry is valid
-// only while the file's metadata is unchanged.
+// Caches files whose digest this process has verified. An entry is valid until the file's metadata changes.
 import { stat } from 'node:fs/promises'
 import { LruMap } from '#lib/lru-map.ts'
 

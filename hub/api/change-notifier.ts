@@ -1,6 +1,5 @@
-// Notifies the operator's watch of changed objects, coalesced into one batch per second. Each notification makes the
-// operator reconcile the whole object, so objects with thousands of nodes are throttled further. A stage change
-// bypasses both delays.
+// Notifies the operator of changed objects, in one batch per second. Objects with thousands of nodes are throttled
+// further, because each notification causes a full reconcile. Stage changes bypass both delays.
 import type { Change } from '#federation/wire/generated/tributary.ts'
 
 const BATCH_INTERVAL_MS = 1_000
@@ -26,10 +25,7 @@ export class ChangeNotifier {
     this.#onSubscribe = onSubscribe
   }
 
-  /**
-   * @param stage coarse state of the object, such as a round's phase; a new stage is sent immediately
-   * @param throttleMs minimum interval between notifications for the object within one stage
-   */
+  /** A new `stage`, such as a round's phase, is sent at once. Within a stage, sends are `throttleMs` apart. */
   notify(change: Change, stage: string, throttleMs = 0): void {
     const key = `${change.kind}/${change.uid}`
     const isNewStage = stage !== (this.#stages.get(key) ?? '')

@@ -46,7 +46,7 @@ async function openCollectorStream(token: string, first: CollectorReport) {
   return stream
 }
 
-it("lets the operator read a profile's collector state and notifies it of changes", async () => {
+it('notifies the operator of collector changes and serves the new state', async () => {
   const changes: Change[] = []
   const watch = scenario.clients.control.watch({}, bearer(operatorToken))
   watch.on('error', () => undefined).on('data', (change: Change) => changes.push(change))

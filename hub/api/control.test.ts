@@ -27,7 +27,6 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true }))
 
-/** Creates a campaign whose first round is done. */
 async function createDoneCampaign(): Promise<Campaign> {
   const campaign = await Campaign.create(directory, validateCampaignPlan(campaignPlan()))
   const graphs = { manifest: blob, trainingStep: blob, evaluation: blob }

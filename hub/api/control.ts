@@ -48,7 +48,6 @@ export interface ControlContext extends CallContext {
   readonly changes: ChangeNotifier
   readonly metrics: HubMetrics
   readonly operatorUsername: string
-  /** Unique ID of this hub process. */
   readonly instance: string
 }
 
@@ -162,7 +161,7 @@ export function toProfileChange({ namespace, uid }: ProfileKey): Change {
   return { kind: Change_Kind.PROFILE, namespace, name: '', uid }
 }
 
-/** Records a failure in the campaign's state, where the operator reads it before retrying. */
+/** Records a publish failure in the campaign's state, where the operator reads it before retrying. */
 async function publishRound(
   { models, campaigns }: ControlContext,
   request: PublishRequest,

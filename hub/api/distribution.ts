@@ -1,6 +1,5 @@
-// The gRPC Distribution service. An agent, identified by its token, reports its loaded models; the hub sends the
-// desired models after the first report and after each change. Sending earlier could remove or replace a version that
-// the hub has lost.
+// The gRPC Distribution service: agents report their loaded models and receive their desired models. Nothing is sent
+// before the first report, because that could remove or replace a version that the hub has lost.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type {
   AgentReport,
@@ -73,7 +72,7 @@ class AgentSession implements Listener<AgentReport>, AgentStream {
   update(): boolean {
     if (this.#closed || isCancelled(this.#call)) return false
     const { fleet } = this.#context
-    // Repeat the connection state and the report: a model may have been assigned to the node since they arrived.
+    // Reapply the connection state and last report, in case a model was assigned to the node in the meantime.
     fleet.setConnected(this.#node, true)
     if (!this.#loaded) return false
     fleet.report(this.#node, this.#loaded)

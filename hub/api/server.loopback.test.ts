@@ -120,7 +120,7 @@ describe('unresponsive peer', () => {
     link.close()
   })
 
-  it('does not affect a newer stream of the same pod when its old connection closes', async () => {
+  it("keeps its newer stream when its old connection closes", async () => {
     const link = await Link.open({ port: scenario.endpoint.port })
     const clients = createClients({ ...scenario.endpoint, port: link.port })
     await new TestParticipant(clients.participation, podToken('node-0'), CAMPAIGN).waitFor('train')

@@ -30,7 +30,7 @@ describe('StateDiffer', () => {
     expect(second.gone).toEqual(gone)
   })
 
-  it('reports a node whose state lost a field, as when a hold ends', () => {
+  it('reports a node as changed when a field is removed from its state', () => {
     const differ = new StateDiffer('hub')
     const first = differ.diff(MODEL, '', { states: [{ ...state('a'), heldSinceUnixMs: 1 }] })
     expect(differ.diff(MODEL, first.version, { states: [state('a')] }).changed).toEqual([state('a')])

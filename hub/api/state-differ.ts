@@ -22,16 +22,14 @@ export class StateDiffer {
   readonly #last = new WeakMap<object, Snapshot>()
   #sequence = 0
 
-  /** @param instance unique ID of this hub process */
+  /** `instance` is the unique ID of this hub process. */
   constructor(instance: string) {
     this.#instance = instance
   }
 
   /**
-   * Returns the changes since `version`, the version that the operator has.
-   * @param subject the model or campaign
-   * @param states the states of all its nodes; must not be mutated afterwards
-   * @param asked the nodes of the current attempt; must be the same array throughout an attempt
+   * Returns the changes to a model or campaign since the operator's `version`. `states` must not be mutated afterwards.
+   * `asked`, the nodes of the current attempt, must be the same array throughout an attempt.
    */
   diff<State extends NodeState>(
     subject: object,

@@ -26,7 +26,6 @@ import { StateDiffer } from './state-differ.ts'
 interface Context {
   readonly models: Models
   readonly campaigns: Campaigns
-  /** Unique ID of this hub process. */
   readonly instance: string
   readonly getState: (campaign: Campaign) => CampaignState
 }
@@ -51,8 +50,7 @@ export class StateSync {
       case Change_Kind.CAMPAIGN: {
         const changes = this.#diffCampaign(uid, version)
         if (!identity || !changes.campaign) return changes
-        // Without a record this is empty, not absent, which shows the operator that this hub supports completion
-        // records.
+        // Empty rather than absent without a record, so the operator can tell that this hub supports completions.
         const completion = this.#context.campaigns.completions.find(identity)
         return { ...changes, campaign: { ...changes.campaign, completion } }
       }

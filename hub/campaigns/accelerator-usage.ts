@@ -1,11 +1,11 @@
-// Groups nodes by the accelerator they last reported. The result's size is independent of the fleet's. Pure.
+// Groups nodes by the accelerator they last reported. Pure; the result does not grow with the fleet.
 import type { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 import type { DeviceGroup, TrainedOn } from '#federation/wire/generated/tributary.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 
 const MAX_NAMED = 50
 
-/** Returns undefined if no node has reported one, as in CPU-only campaigns. */
+/** Returns undefined if no node has reported an accelerator, as in CPU-only campaigns. */
 export function groupByAccelerator(
   rounds: Iterable<Pick<Round, 'number' | 'evaluations'>>,
 ): TrainedOn | undefined {

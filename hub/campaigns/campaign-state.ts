@@ -1,4 +1,4 @@
-// Builds the campaign state reported to the operator, from the records on every request.
+// Builds the campaign state for the operator. It is recomputed from the records on every request.
 import {
   RoundState_Phase,
   type CampaignState,
@@ -70,7 +70,7 @@ function withIdleRounds({ rounds }: Campaign, states: readonly ParticipantState[
   })
 }
 
-/** Maximum number of conflicts reported. Each node has at most one per round. */
+/** Each node has at most one conflict per round. */
 const MAXIMUM_CONFLICTS = 10
 
 function listConflicts({ rounds }: Campaign): Conflict[] {
@@ -175,10 +175,7 @@ function closedMs(round: Round): number {
   return round.isShort() ? (round.short?.closedMs ?? 0) : 0
 }
 
-/**
- * Sample-weighted mean of each metric over the nodes that reported it, summed in node name order. Omits means that are
- * not finite.
- */
+/** Sample-weighted mean of each metric, summed in node name order. Omits non-finite means. */
 export function meanMetrics(evaluations: readonly EvaluationRecord[]): Record<string, number> {
   const sums = new Map<string, { weighted: number; samples: number }>()
   for (const { samples, metrics } of evaluations.toSorted((a, b) =>

@@ -94,7 +94,7 @@ export class Campaigns {
     }
   }
 
-  /** Runs a pass of the campaign and resolves when all due work is done. */
+  /** Reconciles the campaign and resolves when no step is due. */
   async settle(uid: string): Promise<void> {
     await this.#entries.get(uid)?.runner.settle()
   }

@@ -30,7 +30,7 @@ it.each([
   { asked: { namespace: 'village' }, found: '' },
   { asked: { name: 'b' }, found: '' },
   { asked: { specDigest: `sha256:${'b'.repeat(64)}` }, found: '' },
-])('finds "$found" after a restart for an identity that differs by $asked', async ({ asked, found }) => {
+])('returns "$found" after a restart when the lookup overrides $asked', async ({ asked, found }) => {
   await (await open()).save(plan('a'))
   expect((await open()).find({ ...plan('a'), ...asked })).toBe(found)
 })

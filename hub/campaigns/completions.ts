@@ -1,5 +1,5 @@
-// Persists the progress of the last campaign of each namespace and name, so that a FederatedRound restored with a new
-// UID does not train again. A record outlives its campaign's data. Its text is opaque here; the operator owns it.
+// Persists the last campaign's progress per namespace and name, so that a FederatedRound restored with a new UID does
+// not train again. A record outlives the campaign's data; only the operator interprets its text.
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -9,7 +9,7 @@ import type { CampaignIdentity } from '#federation/wire/generated/tributary.ts'
 import { CompletionPlanSchema, type CheckedCompletionPlan } from '#federation/coordinator/plan/completion.ts'
 import { listDirectory, readRecord, removeTree, writeRecord } from '#lib/files/records.ts'
 
-/** Beyond this the oldest record is dropped. Records of deleted campaigns do not count: they are removed at once. */
+/** The oldest record is evicted beyond this limit. Deleting a campaign removes its record immediately. */
 const MAX_RECORDS = 4096
 
 const CompletionRecord = CompletionPlanSchema.extend({ formatVersion, recordedMs: z.number() })
@@ -24,7 +24,7 @@ interface Options {
 export class Completions {
   readonly #directory: string
   readonly #options: Options
-  /** By file name, the oldest first. */
+  /** Keyed by file name, oldest first. */
   readonly #records = new Map<string, CompletionRecord>()
   readonly #writes = new SerialQueue()
 
@@ -43,7 +43,7 @@ export class Completions {
       this.#records.set(toFileName(record), record)
   }
 
-  /** Empty if there is no record of this name and spec. */
+  /** Returns '' unless a record matches the namespace, name and spec digest. */
   find(identity: CampaignIdentity): string {
     const record = this.#records.get(toFileName(identity))
     return record?.specDigest === identity.specDigest ? record.completion : ''
@@ -66,7 +66,7 @@ export class Completions {
     })
   }
 
-  /** The FederatedRound was deleted: the next one of its name starts from round 1. */
+  /** Call when a FederatedRound is deleted, so that a new one with the same name starts from round 1. */
   async forget(uid: string): Promise<void> {
     await this.#writes.run(async () => {
       for (const record of this.#records.values()) if (record.uid === uid) await this.#remove(record)
@@ -79,7 +79,7 @@ export class Completions {
   }
 }
 
-/** A digest, because namespace and name together may be too long for a file name. */
+/** Hashed, because namespace and name together may be too long for a file name. */
 function toFileName({ namespace, name }: Pick<CampaignIdentity, 'namespace' | 'name'>): string {
   return `${hash('sha256', `${namespace}/${name}`)}.json`
 }

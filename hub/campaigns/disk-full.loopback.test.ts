@@ -52,7 +52,7 @@ async function waitForMerge(): Promise<Float32Array> {
 }
 
 describe('full disk', () => {
-  it('rejects updates but still writes records, and reports free and required space', async () => {
+  it('rejects an update with the free and required space, while records can still be written', async () => {
     await scenario.applyCampaign(plan())
     const [a, b] = [await buildUpdate('a', 1), await buildUpdate('b', 3)]
     expect((await send(a)).status).toBe(201)

@@ -105,7 +105,7 @@ describe('round with two zones', () => {
     expect(received.settledRound).toBe(1)
   })
 
-  it("sends each controller its zone's plan and all it needs to run the round autonomously", async () => {
+  it("sends each controller the zone plan, start record and token keys to run the round on its own", async () => {
     const { west } = await startZones({ minimumUpdates: 2, deadlineSeconds: 20 })
     const received = await west.waitFor(({ tokenKeys }) => tokenKeys !== undefined)
     expect(received).toMatchObject({
@@ -289,7 +289,7 @@ describe('training pod that cannot reach its controller', () => {
     for (const controller of [east, again]) controller.cancel()
   })
 
-  it('counts once even if the controller accepted its update before becoming unreachable', async () => {
+  it('has its update counted once even if the controller had already accepted it', async () => {
     const { east } = await startZones()
     const sum = sumUpdates(updatesFrom('a', 'b'))
     const { offerDigest } = await east.offer(sum.members)
@@ -438,7 +438,7 @@ describe('zone sum that arrives after its round has closed', () => {
     { what: 'offered after the close', late: LateUpdates.DROP, rounds: 3, offers: true },
     { what: 'offered before the close', late: LateUpdates.DROP, rounds: 3, offers: false },
     { what: 'last round', late: LateUpdates.CARRY, rounds: 1, offers: true },
-  ])('is dropped, and each member is reported once: $what', async ({ late, rounds, offers }) => {
+  ])('is dropped, with each member reported once ($what)', async ({ late, rounds, offers }) => {
     const { east, offered } = await closeWithoutEast(late, rounds)
     for (let turn = 0; turn < 2; turn++) {
       if (offers)
@@ -462,7 +462,7 @@ describe('zone sum that arrives after its round has closed', () => {
     expect((await scenario.campaign()).current).toMatchObject({ late: { dropped: 1 } })
   })
 
-  it('counts in the last round, dropping members that already have an update in that round', async () => {
+  it('is carried into the last round, except for members that already have an update there', async () => {
     const { east } = await closeWithoutEast(LateUpdates.CARRY, 2)
     const round = { ...plan([]).round!, round: 2, rounds: 2 }
     await scenario.applyCampaign(plan(zones(), { lateUpdates: LateUpdates.CARRY, round }))

@@ -1,6 +1,5 @@
-// Selects the nodes that evaluate the merged parameters: all participants that did not fail in training. Nodes that are
-// still training are skipped: with FedBuff those whose update is not merged yet, otherwise those that were too slow for
-// this round.
+// Selects the nodes that evaluate the merged parameters: participants that neither failed in training nor are still
+// training (with FedBuff: update not merged yet; otherwise: too slow for this round).
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
 import { findTrainingRound } from '#federation/coordinator/placement.ts'

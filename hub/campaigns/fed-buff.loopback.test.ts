@@ -60,7 +60,6 @@ afterEach(async () => scenario.stop())
 const waitForTrain = (pod: TestParticipant, round: number): Promise<TrainAssignment> =>
   pod.waitFor('train', round)
 
-/** Uploads a node's update for the given assignment. */
 async function deliver(
   node: string,
   { round, parameters }: TrainAssignment,

@@ -1,4 +1,4 @@
-// Aggregates each node's latest data set report. The result's size is independent of the fleet's. Pure.
+// Aggregates each node's latest data set report. Pure; the result does not grow with the fleet.
 import { type DataReport, MAX_NOTES, describeLoss, sumCounts } from '#federation/wire/reports/data-report.ts'
 import type { DataNote, FleetData } from '#federation/wire/generated/tributary.ts'
 import type { Round } from '#federation/coordinator/campaign/round.ts'
@@ -7,7 +7,6 @@ const MAX_NAMED = 50
 
 type NodeReports = readonly (readonly [node: string, report: DataReport])[]
 
-/** Undefined if no node has reported. */
 export function sumFleetData(rounds: Iterable<Pick<Round, 'number' | 'evaluations'>>): FleetData | undefined {
   const newest = new Map<string, DataReport>()
   for (const { evaluations } of [...rounds].sort((a, b) => a.number - b.number))

@@ -23,7 +23,6 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-/** Creates hub stages whose compiler fails with `error`. */
 function failingWith(error: Error): HubStages {
   const compiler = { compile: async () => Promise.reject(error) } as Partial<ModelCompiler> as ModelCompiler
   return new HubStages({

@@ -40,7 +40,7 @@ export interface HubStagesContext {
   readonly clock: WallClock
   readonly logger: Logger
   readonly metrics: HubMetrics
-  /** The newest version of a model once it is admitted. */
+  /** Returns a model's newest version, or undefined until the model is admitted. */
   readonly baseVersion: (modelUid: string) => BaseVersion | undefined
   /** The newest version published by a campaign. */
   readonly published: (campaign: Campaign) => Published
@@ -158,7 +158,7 @@ export class HubStages implements Stages {
   }
 }
 
-/** Whether this is a transient OS error, such as a full disk or too many processes. */
+/** Matches transient OS errors, such as a full disk or too many processes. */
 function isSystemError(error: unknown): boolean {
   return error instanceof Error && 'code' in error && /^E[A-Z0-9]+$/.test(String(error.code))
 }

@@ -153,7 +153,7 @@ describe.each([
   { late: LateUpdates.CARRY, weight: 1 },
   { late: LateUpdates.DISCOUNT, weight: Math.SQRT1_2 },
 ])('lateUpdates $late', ({ late, weight }) => {
-  it('requests the late update of a reconnecting pod and counts it once in the next round, across restarts', async () => {
+  it("counts a reconnecting pod's late update once in the next round, across restarts", async () => {
     const { old } = await firstRoundWithoutC(late)
     await scenario.applyCampaign(plan(late, 2))
     const c = scenario.participant('c', 1)
@@ -176,7 +176,7 @@ describe.each([
     expect(existsSync(spoolPath('c', 8))).toBe(false)
   })
 
-  it('requests the uncounted updates that a pod had uploaded to a lost controller', async () => {
+  it('asks a pod to re-upload the unmerged updates that it had sent to a lost controller', async () => {
     const { old } = await firstRoundWithoutC(late)
     await scenario.applyCampaign(plan(late, 2))
     await until(async () => (await scenario.campaign()).current?.round === 2)

@@ -20,7 +20,6 @@ import { STRATEGIES } from '../testing/formulas.ts'
 import { Scenario, until } from '../testing/scenario.ts'
 
 const ZONES: Readonly<Record<string, readonly string[]>> = { east: ['a', 'b', 'c'], west: ['d', 'e'] }
-/** A node that belongs to no zone. */
 const UNZONED_NODE = 'f'
 const NODES = [...Object.values(ZONES).flat(), UNZONED_NODE]
 const ROUNDS = 2

@@ -1,4 +1,4 @@
-// A comparable key for a campaign's progress. The operator reacts immediately when it changes.
+// Summarizes a campaign's progress as a string. The operator is notified immediately when the string changes.
 import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 
 export function getProgressKey({ current, failure }: Campaign): string {

@@ -1,5 +1,5 @@
-// With quantized downloads, the published version must be bit-identical to what the nodes evaluated, and a small delta
-// from the agents' version. Quantization is real; a fake model file holds only its parameters.
+// With quantized downloads, the published version must be bit-identical to the model that the nodes evaluated, and
+// agents must need only a small delta. Quantization is real; the model file is a fake.
 import { readFile } from 'node:fs/promises'
 import { afterEach, expect, it } from 'vitest'
 import type { ModelCompiler, ModelDeltaParts } from '#federation/coordinator/compiler.ts'
@@ -98,7 +98,7 @@ it.each([
   { name: 'that ends early', rounds: 9, published: [2], steps: 2 },
   { name: 'that publishes every round', rounds: 2, published: [1, 2], steps: 1 },
 ])(
-  'lets agents rebuild the evaluated model from the quantized deltas of a campaign $name',
+  'yields deltas that rebuild the evaluated model, for a campaign $name',
   async (campaign) => {
     const made = await runCampaign(campaign)
     const base = (await scenario.model()).versions.at(-1)!

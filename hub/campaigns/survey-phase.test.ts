@@ -106,7 +106,7 @@ describe('survey phase', () => {
     expect(state().current).toMatchObject({ phase: 'COLLECTING', deadlineUnixMs: 91_000 })
   })
 
-  it('ends short without a quorum, and starts training at the deadline once an attempt has one', async () => {
+  it('ends an attempt that misses the quorum, and trains at the deadline of an attempt that meets it', async () => {
     await recordSummary(campaign(), 'a', summary(2))
     now = 61_000
     await hub.settle()
@@ -149,7 +149,7 @@ describe('survey phase', () => {
     expect([assignmentKind('a'), assignmentKind('b')]).toEqual(['survey', 'survey'])
   })
 
-  it('rejects invalid statistics and fails when no node has enough samples', async () => {
+  it('rejects invalid statistics, and fails the campaign when no node has enough samples', async () => {
     await recordSummary(campaign(), 'a', summary(NaN))
     expect(state().participants[0]).toMatchObject({ failureReason: 'SummaryRefused' })
     await hub.campaigns.delete(plan.uid)

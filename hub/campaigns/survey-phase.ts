@@ -1,5 +1,4 @@
-// The survey phase before training, in which nodes report data statistics: when it is needed, when it ends, and how the
-// first round then continues.
+// Decides when the survey phase (nodes report data statistics before training) starts and ends.
 import type { Statistics } from '#federation/survey/aggregator.ts'
 import { balancedWeights } from '#training/compiler/class-weights.ts'
 import { listSurveyedColumns } from '#training/data/learned-scales.ts'
@@ -12,7 +11,7 @@ import type { WallClock } from '#lib/clock.ts'
 
 export interface BaseVersion extends BlobReference {
   readonly version: number
-  /** The EdgeModel's data description. Present only while a survey still has to set the scales. */
+  /** The EdgeModel's data description. Set only while the column scales still have to be computed by a survey. */
   readonly unlearnt?: string | undefined
 }
 
@@ -33,12 +32,10 @@ export function awaitsSurvey(
   return !survey.isOver(current, campaign.getDeadline(current), clock.now())
 }
 
-/** Whether class weights are to be balanced from the survey's class counts. */
 function isBalanced({ plan }: Campaign): boolean {
   return parseTraining(plan.training).classWeights === 'Balanced'
 }
 
-/** Returns the training configuration with class weights computed from the survey. */
 export function resolveConfiguration({ plan }: Campaign, survey: Statistics | undefined): string {
   const { training } = plan.training
   const configuration = parseTraining(plan.training)
@@ -46,7 +43,6 @@ export function resolveConfiguration({ plan }: Campaign, survey: Statistics | un
   return JSON.stringify({ ...configuration, classWeights: balancedWeights(survey.classes) })
 }
 
-/** Returns a campaign failure if the survey result is unusable. */
 export function validateSurvey(
   campaign: Campaign,
   { samples, columns, classes }: Statistics,

@@ -48,7 +48,7 @@ it('treats a quiet controller as last seen when it disconnected', async () => {
   expect(buildZoneStates(campaign)[0]?.lastSeenUnixMs).toBe(90_000)
 })
 
-it('names the nodes that cannot reach their controller while they are in the zone', async () => {
+it('names the nodes that cannot reach their controller, until they leave the zone', async () => {
   const problem = () => buildZoneStates(campaign)[0]?.problemMessage
   await connect()
   for (const node of ['a', 'b'])

@@ -4,7 +4,6 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
 
-/** Maximum number of nodes named in a message. */
 const MAX_NAMED = 5
 
 export function buildZoneStates(campaign: Campaign): TierState[] {

@@ -71,7 +71,7 @@ describe('model compiler', () => {
     expect(await compiler.admit(getPath(published))).toEqual({ parameterCount })
   })
 
-  it('embeds column scales in the model, and reports the expected column count on a mismatch', async () => {
+  it('embeds column scales in the model and reports a wrong column count', async () => {
     const data = (count: number): string =>
       JSON.stringify({ columns: Array.from({ length: count }, () => ({ name: 'x', center: 1, width: 2 })) })
     const rejection: unknown = await compiler.admit(mlp, undefined, data(1)).catch((error: unknown) => error)

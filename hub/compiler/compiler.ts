@@ -1,6 +1,5 @@
-// Runs compiler jobs one at a time, each in a new child process, so that they never block the hub's event loop. A job
-// that exceeds its time or memory limit is killed. A job that crashes the hub itself twice is quarantined and not
-// retried.
+// Runs compiler jobs one at a time in child processes, so they never block the hub's event loop. A job is killed at its
+// time or memory limit, and quarantined after it has crashed the hub twice.
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
@@ -23,7 +22,6 @@ export interface ModelCompilerOptions {
   /** Directory for job outputs. Should be on the same volume as the blobs. */
   readonly folder?: string
   readonly journal?: Pick<CrashJournal, 'run'>
-  /** Receives the warnings of each compilation. */
   readonly onWarning?: ((warning: string) => void) | undefined
 }
 
@@ -88,7 +86,6 @@ class JobRunner {
     return this.#options.memoryBytes()
   }
 
-  /** @param queueTimeoutMs how long the job may wait in the queue */
   async run<K extends CompilerJob['kind']>(
     job: CompilerJob & { kind: K },
     callerSignal: AbortSignal | undefined,
@@ -157,7 +154,7 @@ class JobRunner {
     return error
   }
 
-  /** The hub retries every kind of job once it has more memory, except a compilation, which fails its campaign. */
+  /** The hub retries a job once it has more memory, unless the job is a compilation: that fails the campaign. */
   #outOfMemoryError(kind: CompilerJob['kind'], message: string): ModelRejectedError {
     const { memoryBytes } = this
     const share = `${Math.floor(memoryBytes / MIB)} MiB are available to the compiler`

@@ -1,5 +1,4 @@
-// The compiler worker: a child process that runs one job and writes its results to files. Importing this module in any
-// other process has no effect.
+// The compiler's child process: runs one job and writes the results to files. Does nothing in other processes.
 import { readFile, writeFile } from 'node:fs/promises'
 import {
   assertLoadable,
@@ -35,7 +34,6 @@ import type {
 import { temporaryPath } from '#lib/files/records.ts'
 import type { CompilerJob, CompilerResults, CompilerWork } from './jobs.ts'
 
-/** Writes bytes to a new output file. */
 type WriteOutput = (bytes: Uint8Array) => Promise<OutputFile>
 
 async function runJob({ job, results }: CompilerWork): Promise<CompilerResults[keyof CompilerResults]> {
@@ -97,7 +95,7 @@ function toBytes({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
   return new Uint8Array(buffer, byteOffset, byteLength)
 }
 
-/** Same as the default rank of uploads. A higher rank costs time, not bytes. */
+/** Same low-rank approximation rank as the upload default. A higher rank costs time, not bytes. */
 const PUBLICATION_RANK = 16
 
 async function readFloats(path: string): Promise<Float32Array> {
@@ -138,16 +136,13 @@ async function validateFile(path: string): Promise<number> {
   return countParameters(bytes)
 }
 
-/** Only a failed system call, such as a write to a full disk, is worth a retry. The same bytes would repeat any other error. */
+/** Only system errors, such as a full disk, are retryable. Any other error would recur, so reject the model. */
 function rejectModel(error: unknown): never {
   if (!(error instanceof Error) || 'syscall' in error || error instanceof ModelError) throw error
   throw new ModelError(`the model cannot be read: ${error.message}`)
 }
 
-/**
- * A separate function, so that the caller can garbage-collect the file's bytes. V8 does not notice native memory
- * pressure.
- */
+/** Separate function, so the caller can garbage-collect the file's bytes; V8 ignores native memory pressure. */
 async function loadModel(path: string): Promise<Model> {
   return readModel(await readFile(path))
 }

@@ -1,5 +1,5 @@
-// Export destinations and their credentials, from two Secrets that the chart mounts. They are reread for each version,
-// so changes apply immediately. Error messages never quote their contents, except host names.
+// Reads export destinations and credentials from two mounted Secrets, again for every version, so that changes apply
+// immediately. Errors quote nothing from the Secrets except host names.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -24,7 +24,7 @@ export interface Bucket {
 }
 
 export interface Credentials {
-  /** @param host includes the port @param repository the repository path on that host */
+  /** Looks up the credentials for a repository path on `host`, which includes the port. */
   registry(host: string, repository: string): Promise<Registry>
   bucket(): Promise<Bucket>
 }
@@ -43,7 +43,7 @@ const DockerConfig = z.object({
   ),
 })
 
-/** @param dir contains the subdirectories `registries` and `s3`; either may be missing */
+/** `dir` contains the subdirectories `registries` and `s3`; either may be missing. */
 export function mountedCredentials(dir: string): Credentials {
   const read = async (...names: string[]): Promise<string | undefined> =>
     readFile(join(dir, ...names), 'utf8').catch(ignoreMissing)

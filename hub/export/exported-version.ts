@@ -1,4 +1,4 @@
-// Types shared by the exporters: the exported version, its content and export errors. Files are streamed from disk.
+// Types shared by the exporters. Files are streamed from disk.
 import { open } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
 import type { Reason } from '#crds/reasons.ts'

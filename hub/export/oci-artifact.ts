@@ -66,7 +66,6 @@ export function buildSignatureArtifact(
   return { manifest, blobs: [signed, config] }
 }
 
-/** The signature's entry in a referrers index. */
 export function signatureDescriptor({ manifest }: Artifact): Descriptor {
   return { ...toDescriptor(manifest, IMAGE_MANIFEST), artifactType: MANIFEST_PAYLOAD_TYPE }
 }

@@ -46,7 +46,7 @@ export class OciRepository {
     if (sent.status !== 201) throw this.#toError('PUT', sent)
   }
 
-  /** Returns undefined if the manifest does not exist. @param reference a tag or a digest */
+  /** `reference` is a tag or a digest. Returns undefined if the manifest does not exist. */
   async getManifest(reference: string): Promise<Buffer | undefined> {
     const headers = { accept: `${IMAGE_MANIFEST}, ${IMAGE_INDEX}` }
     const response = await this.#requestWithAuth(`manifests/${reference}`, { method: 'GET', headers })
@@ -78,7 +78,7 @@ export class OciRepository {
     return `${this.#registry.origin}/v2/${this.#name}/${path}`
   }
 
-  /** @param path a path relative to the repository, or an absolute URL from the registry */
+  /** `path` is relative to the repository, or an absolute URL returned by the registry. */
   async #requestWithAuth(path: string, request: Request): Promise<HttpResponse> {
     const url = path.includes('://') ? path : this.#toUrl(path)
     // Never send the registry's credentials to another origin, such as its storage backend.

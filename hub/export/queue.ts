@@ -32,7 +32,6 @@ export interface ExportContext {
   readonly onChange: () => void
 }
 
-/** The part of Model that ExportQueue uses. */
 export interface ExportedModel {
   readonly directory: string
   readonly plan: CheckedModelPlan
@@ -93,9 +92,7 @@ export class ExportQueue {
     })
   }
 
-  /**
-   * Returns the state of each destination in the plan, with the rolled-out version queued if it is not exported yet.
-   */
+  /** Returns the plan's destinations, each with the rolled-out version queued unless it is already exported. */
   #getDesired(): Destination[] {
     const { storageUris = [], rolledOut = 0 } = this.#model.plan.publishing ?? {}
     const version = this.#model.versions.find((each) => each.version === rolledOut)
@@ -132,7 +129,7 @@ export class ExportQueue {
     return this.#isDirty
   }
 
-  /** @returns true if no export is pending */
+  /** Returns true if no export remains pending. */
   async #exportAll(): Promise<boolean> {
     try {
       await this.#save(this.#getDesired())
@@ -162,7 +159,7 @@ export class ExportQueue {
         }),
       )
       logger.info({ address }, 'exported version')
-      // A delayed older version replaces the newest in `copied`, so the newest must be queued again.
+      // A late export of an older version overwrites `copied`, so the newest version must be queued again.
       this.poke()
     } catch (error) {
       if (isDeleted()) return
@@ -209,8 +206,8 @@ export class ExportQueue {
 }
 
 /**
- * Keeps the previous `rolledOut` if the new plan has none. In a large fleet some agent is always briefly behind, and
- * the plan would otherwise be rewritten each time.
+ * Keeps the previous `rolledOut` if the new plan has none. In a large fleet some agent is always briefly behind, which
+ * would otherwise cause a plan rewrite each time.
  */
 export function withLastRolledOut(plan: CheckedModelPlan, before: CheckedModelPlan): CheckedModelPlan {
   const { publishing } = plan

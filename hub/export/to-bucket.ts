@@ -18,7 +18,7 @@ export interface BucketContext {
 const DIGEST_HEADER = 'x-amz-meta-sha256'
 const EMPTY_SHA256 = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'
 
-/** @param prefix the bucket name and the key prefix */
+/** `prefix` is the bucket name followed by the key prefix. */
 export async function exportToBucket(
   context: BucketContext,
   prefix: string,

@@ -51,7 +51,7 @@ async function pull(path: string): Promise<string> {
 const firstDigest = (text: string, list: 'layers' | 'manifests'): string =>
   (JSON.parse(text) as Record<string, { digest: string }[]>)[list]?.[0]?.digest ?? ''
 
-it('exports a model that a client can pull by tag with its signed manifest, and never overwrites it', async () => {
+it('exports a tagged model with its signed manifest and never overwrites the tag', async () => {
   await expect.poll(async () => (await fetch(`http://${host}/v2/`)).status).toBe(200)
   expect(await exportModel('the model')).toBe(`${host}/models/city/digits:v5`)
   await exportModel('the model')

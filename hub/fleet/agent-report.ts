@@ -52,7 +52,6 @@ const Report = z.object({
 })
 type ValidAgentReport = z.infer<typeof Report>
 
-/** Throws a RequestError that names the first invalid field. */
 export function validateAgentReport(report: AgentReport): ValidAgentReport {
   const result = Report.safeParse(report)
   if (result.success) return result.data

@@ -14,7 +14,7 @@ const AgentRecord = ReportedRecord.extend({
 })
 type AgentRecord = z.infer<typeof AgentRecord>
 
-/** Failure reasons reported by agents that blame the version itself rather than the node. */
+/** Agent failure reasons that indicate a faulty version rather than a faulty node. */
 const VERSION_FAILURES = ['ModelUnusable', 'ModelSetAside', 'ModelFailing']
 
 export const isVersionFailure = (reason: string): boolean => VERSION_FAILURES.includes(reason)
@@ -22,7 +22,6 @@ export const isVersionFailure = (reason: string): boolean => VERSION_FAILURES.in
 /** Stays below the size limit of a record file. Thousands of agents with long failure messages can exceed it. */
 const MAX_FILE_BYTES = 15 * 1024 * 1024
 
-/** The hub's view of the agent on one serving node. */
 export interface AgentView {
   readonly record: AgentRecord | undefined
   readonly isConnected: boolean
@@ -30,7 +29,7 @@ export interface AgentView {
   readonly isReportStale?: boolean
   /** The record was loaded from disk, and the agent has not connected to this hub process yet. */
   readonly isUnseen?: boolean
-  /** When a disconnected agent was last seen. Undefined if it never was. */
+  /** When a disconnected agent was last seen. Undefined if the agent has never been seen. */
   readonly silentSinceMs?: number | undefined
   /** Undefined if the agent has not reported to this hub process yet, or runs an older release. */
   readonly details: ServedDetails | undefined
@@ -60,7 +59,7 @@ export class AgentStates {
     this.#legacyDir = join(modelDirectory, 'agents')
   }
 
-  /** @param nowMs the time from which the loaded agents count as disconnected */
+  /** The loaded agents are treated as disconnected since `nowMs`. */
   async load(nowMs: number, servingNodes: ReadonlySet<string>): Promise<void> {
     const records = (await readRecord(this.#file, z.array(AgentRecord))) ?? []
     for (const name of await listDirectory(this.#legacyDir)) {
@@ -93,7 +92,7 @@ export class AgentStates {
     }
   }
 
-  /** Records a report and returns what changed. Agents resend identical reports, and only rollouts use the counts. */
+  /** Records a report. Returns 'news' for a state change, 'counts' if only a rollout is affected, or 'nothing'. */
   report(record: AgentRecord, details?: ServedDetails): 'news' | 'counts' | 'nothing' {
     const known = this.#records.get(record.node)
     const isSame = known?.version === record.version && known.digest === record.digest
@@ -106,7 +105,7 @@ export class AgentStates {
     const hasChanged = !known || !COMPARED_FIELDS.every((field) => known[field] === record[field])
     if (hasChanged) this.#isSaved = false
     if (hasChanged || getWaitKey(before) !== getWaitKey(details)) return 'news'
-    // A retried rollout waits for the first report of a connection, even if it repeats the last one.
+    // A retried rollout waits for each connection's first report, so pass it on even if it is a duplicate.
     return wasStale || JSON.stringify(before?.counts) !== JSON.stringify(details?.counts)
       ? 'counts'
       : 'nothing'
@@ -160,7 +159,7 @@ export class AgentStates {
     })
   }
 
-  /** Counts the nodes that report drift for a version, and how many have drifted from the version's first day. */
+  /** Counts the nodes that measure drift for a version, and those above the threshold (baseline: its first day). */
   drift(digest: string): Pick<DriftState, 'judged' | 'drifted'> {
     const indexes = [...this.#details].flatMap(([node, { drift }]) =>
       drift !== undefined && this.#records.get(node)?.digest === digest ? [drift] : [],
@@ -204,7 +203,7 @@ function serializeRecords(records: Iterable<AgentRecord>): string {
   return `[${texts.join(',')}]\n`
 }
 
-/** Changes when a version starts or stops waiting on a node for a local override or a rollout window. */
+/** Changes when a node starts or stops deferring a version because of a local override or a rollout window. */
 function getWaitKey(details: ServedDetails | undefined): string {
   return `${details?.heldSinceUnixMs ?? 0} ${details?.preparedVersion ?? 0}`
 }

@@ -12,7 +12,6 @@ const MESSAGE_COST = 20
 export class AgentStreams {
   readonly #streams = new Map<string, AgentStream>()
   readonly #pending = new Set<string>()
-  /** Budget remaining in the current second. */
   #budget = BUDGET_PER_SECOND
   #refillTimer: NodeJS.Timeout | undefined
 

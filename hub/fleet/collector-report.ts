@@ -46,7 +46,6 @@ const Report = z.object({
 })
 export type ValidCollectorReport = z.infer<typeof Report>
 
-/** Throws a RequestError that names the first invalid field. */
 export function validateCollectorReport(report: CollectorReport): ValidCollectorReport {
   const result = Report.safeParse(report)
   if (result.success) return result.data

@@ -15,7 +15,7 @@ type Outcome = (typeof OUTCOMES)[number]
 type ByReason = Pick<CollectionState, 'skipped' | 'guessed' | 'ignored'>
 
 interface ReportSummary {
-  /** The stream that sent the report. A newer connection from the same node replaces an older one. */
+  /** The stream that sent the report. A node's newer connection replaces its older connection. */
   readonly connection: object
   readonly devices: number
   readonly failSafeDevices: number
@@ -130,10 +130,7 @@ function sumReasons(all: readonly Partial<ByReason>[]): ByReason {
   return { skipped: sum('skipped'), guessed: sum('guessed'), ignored: sum('ignored') }
 }
 
-/**
- * Changes when the operator should be notified: not for message text, and for a count only when it doubles, to bound
- * status writes.
- */
+/** Triggers operator notifications. To limit status writes, ignores message text and counts until they double. */
 function getChangeKey({ devices, failSafeDevices, problems, reasons }: ReportSummary): string {
   const magnitudes = Object.values(reasons).map((counts) =>
     Object.entries(counts).map(([reason, count]) => [reason, Math.floor(Math.log2(count))]),

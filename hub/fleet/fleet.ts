@@ -18,7 +18,7 @@ export interface FleetContext {
   readonly logger: Logger
   /** Called when an agent connects, disconnects or reports a change. The desired models are unaffected. */
   readonly onAgentChange: (model: Model) => void
-  /** Called when an agent rejects its desired version because it already has one that was signed later. */
+  /** Called when an agent rejects its desired version because its current manifest was signed later. */
   readonly onStaleManifest: (model: Model, node: string) => void
   /** Returns the edge controller from which the node can also download the model, if any. */
   readonly findMirror: (modelUid: string, node: string) => Parent | undefined
@@ -45,10 +45,7 @@ export class Fleet {
     return this.#modelsByNode.size
   }
 
-  /**
-   * Replaces the serving nodes of a model.
-   * @returns the nodes that were added or removed
-   */
+  /** Replaces a model's serving nodes and returns the nodes that were added or removed. */
   setServingNodes(model: Model, before: readonly string[], now: readonly string[]): string[] {
     const [old, current] = [new Set(before), new Set(now)]
     const added = now.filter((node) => !old.has(node))
@@ -65,7 +62,6 @@ export class Fleet {
     return [...added, ...removed]
   }
 
-  /** Returns the models that a node should serve now, with their mirrors and deltas. */
   getDesired(node: string): Desired[] {
     return [...this.#getModels(node)].flatMap((model) => {
       const target = model.isActive ? model.getTarget(node) : undefined

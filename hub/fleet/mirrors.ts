@@ -14,7 +14,6 @@ export class Mirrors {
     this.#campaigns = campaigns
   }
 
-  /** Returns the edge controller of the node's zone, if one is available. */
   find(modelUid: string, node: string): Parent | undefined {
     for (const { plan, presence } of this.#campaigns()) {
       const zone = presence.getZone(node)
@@ -25,9 +24,7 @@ export class Mirrors {
     return undefined
   }
 
-  /**
-   * Returns the nodes whose zone controller changed since the last call. Campaigns change often, controllers rarely.
-   */
+  /** Returns the nodes whose edge controller changed since the last call; most campaign changes affect none. */
   takeChangedNodes({ uid, plan, presence }: Campaign): string[] {
     const exists = this.#campaigns().some((campaign) => campaign.uid === uid)
     const zones = exists && hasControllers(plan) ? plan.tiers : []

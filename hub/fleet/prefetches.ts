@@ -1,5 +1,5 @@
-// Edge controllers stop ten minutes after a campaign, but rollouts take longer. Agents therefore prefetch a new version
-// while their controller runs. Nodes that started a prefetch are asked to keep the files after it stops.
+// Agents prefetch a new version from their edge controller, which stops ten minutes after the campaign, often before
+// the rollout ends. Nodes that started a prefetch keep the files after the controller stops.
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { ModelDelta, UpcomingVersion } from '#federation/wire/generated/tributary.ts'
 

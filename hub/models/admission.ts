@@ -1,5 +1,5 @@
-// Downloads a model's source file and checks that it can be served. Failures appear in the status and are retried,
-// unless the model itself is invalid. recovery/ decides whether the file becomes version 1.
+// Downloads a model's source file and checks that it can be served. Failures appear in the status and are retried
+// unless the model is invalid. recovery/ decides whether the file becomes version 1.
 import type { Logger } from 'pino'
 import { ModelRejectedError, type ModelCompiler } from '#federation/coordinator/compiler.ts'
 import { toRequestError } from '#federation/coordinator/errors.ts'
@@ -20,7 +20,7 @@ export interface AdmissionContext extends ManifestsContext {
   readonly onChange: (model: Model) => void
   /** Persists a result, unless the model has been deleted in the meantime. */
   readonly commit: (change: () => Promise<void>) => Promise<void>
-  /** Publishes the file, or compares it with the source of an earlier model. Call it inside `commit`. */
+  /** Publishes the file as version 1, or compares it with an earlier model's source. Call inside `commit`. */
   readonly useSource: (file: BlobReference) => Promise<void>
 }
 
@@ -34,7 +34,7 @@ type Origin = Pick<VersionRecord, 'metrics' | 'participants' | 'samples' | 'roun
 
 const FIRST_RETRY_MS = 1_000
 const MAX_RETRY_MS = 60_000
-/** How far the unverified report of an agent can raise the next version number. */
+/** Limits how far an unverified agent report can raise the next version number. */
 const MAX_VERSION_GAP = 10_000
 
 /** Retries with backoff until the model is admitted, rejected or deleted. */
@@ -77,7 +77,7 @@ export async function addVersion(
   return record
 }
 
-/** Downloading and validating can be slow, so the blob store is not held during either. */
+/** Download and validation can be slow, so they run without pausing blob garbage collection. */
 async function admitOnce(model: Model, context: AdmissionContext): Promise<void> {
   const { signal } = model.deleted
   const { blobs, compiler } = context
@@ -140,8 +140,8 @@ async function recordAdmissionError(
 }
 
 /**
- * True if the model was rejected for lack of memory and more is available now, or by release 0.2.0, which rejected
- * untrainable models.
+ * True if a rejection may no longer apply: the compiler has more memory now, or the rejection dates from release 0.2.0,
+ * which also rejected untrainable models.
  */
 export function shouldRetryAdmission({ admission, history }: Model, { memoryBytes }: ModelCompiler): boolean {
   if (admission?.outcome !== 'Refused') return false

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { agentToken, tinyCompiler } from '../testing/fakes.ts'
 import { modelPlan, Scenario, until } from '../testing/scenario.ts'
 
-it('sends an agent a new version immediately, its delta when ready, and nothing when the delta is withdrawn', async () => {
+it('sends an agent a new version immediately and its delta later, but no message to withdraw the delta', async () => {
   const computing = Promise.withResolvers<Buffer>()
   const scenario = await Scenario.start({
     compiler: { ...tinyCompiler, modelDelta: async () => computing.promise },

@@ -107,7 +107,7 @@ it('caches a delta for later nodes until another version is rolled out', async (
   expect(deltas.referencedBlobs()).toHaveLength(1)
 })
 
-it("uses a version's quantized deltas only from the base version that they start at", async () => {
+it("reuses a version's quantized deltas only for nodes on their base version", async () => {
   const [first, second, third] = versions as [VersionRecord, VersionRecord, VersionRecord]
   const rounding = { baseDigest: second.digest, manifest: third.manifest, deltas: [first.manifest] }
   const followed: (string[] | undefined)[] = []

@@ -1,6 +1,5 @@
-// Deltas between versions of one model, for nodes on an older version. A delta is computed on first use and cached
-// until another version is rolled out, even while no node needs it. Nodes learn of a version immediately, and of its
-// delta once it is ready. The cache is not persisted: recomputing gives the same bytes.
+// Computes deltas between a model's versions on first use, and caches them in memory until another version is rolled
+// out (recomputing gives the same bytes). Nodes get a new version at once, and its delta when ready.
 import type { Logger } from 'pino'
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { ModelCompiler } from '#federation/coordinator/compiler.ts'
@@ -18,7 +17,6 @@ export interface ModelDeltasContext {
   readonly onChange: (nodes: readonly string[]) => void
 }
 
-/** The part of Model that ModelDeltas uses. */
 export interface VersionedModel {
   readonly versions: readonly VersionRecord[]
   readonly agents: Pick<AgentStates, 'of'>
@@ -26,17 +24,14 @@ export interface VersionedModel {
   getTarget(node: string): NodeTarget | undefined
 }
 
-/**
- * Cache limit per model; each delta is about half the size of a version. Nodes without a delta download the full file.
- */
+/** Per model; a delta is about half the size of a version. Nodes without a delta download the full file. */
 const MAX_DELTAS = 8
 
 interface CachedDelta extends Pick<VersionRecord, 'rounding'> {
   readonly base: string
   readonly next: string
-  /** The nodes that need this delta. */
   readonly nodes: Set<string>
-  /** Undefined until computed, and if a delta would not save enough bytes. */
+  /** Undefined until computed. Stays undefined if the delta would not save enough bytes. */
   blob?: BlobReference
 }
 
@@ -71,7 +66,6 @@ export class ModelDeltas {
     if (isOffered && this.#neededBy.get(node) !== before) this.#context.onChange([node])
   }
 
-  /** Marks the node as no longer needing a delta. */
   forget(node: string): void {
     const delta = this.#neededBy.get(node)
     this.#neededBy.delete(node)

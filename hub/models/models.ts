@@ -39,7 +39,7 @@ export interface ModelsContext {
   readonly logger: Logger
   /** Called when a model changes, with the nodes whose desired version may have changed. */
   readonly onChange: (model: Model, nodes: readonly string[]) => void
-  /** Refreshes what these nodes should serve or upload. Undefined means all nodes. */
+  /** Resends the desired models and upload requests of these nodes, or of all nodes if undefined. */
   readonly updateNodes: (nodes?: readonly string[]) => void
   readonly fleet: Fleet
   readonly sweep: () => void
@@ -148,8 +148,8 @@ export class Models {
         this.#context.updateNodes()
         return
       }
-      // Also delete earlier models of this name, or the next EdgeModel would adopt them. Keep them if this model was
-      // still waiting to adopt them.
+      // Also delete earlier models with this name, or the next EdgeModel would adopt their versions. Exception: this
+      // model was itself still waiting to adopt them.
       const hasReplaced = model.planSerial > 0 && model.history.record.uid !== ''
       const replaced = this.all().filter(
         (other) => hasReplaced && other !== model && other.key === model.key && !other.isActive,
@@ -159,7 +159,6 @@ export class Models {
     })
   }
 
-  /** Publishes a round's parameters as the next version. */
   async publish(uid: string, publication: Publication): Promise<VersionRecord> {
     const model = this.#models.get(uid)
     if (!model) throw new RequestError('missing', 'ModelUnknown', `no plan was applied for model ${uid}`)
@@ -167,8 +166,8 @@ export class Models {
   }
 
   /**
-   * Re-signs a node's desired version with a time later than its agent's newest manifest. That manifest may belong to a
-   * deleted EdgeModel, for example, and date from when the hub's clock was ahead.
+   * Re-signs a node's desired version so that it is newer than the agent's current manifest, which may come from a
+   * deleted EdgeModel or from a time when the hub's clock was ahead.
    */
   renewManifestFor(model: Model, node: string): void {
     const { logger, onChange } = this.#context
@@ -273,10 +272,7 @@ export class Models {
     if (!isRecorded) await this.deletions.save()
   }
 
-  /**
-   * Writing the later plan into the earlier directory is the commit point; loadModels() finishes the rest after a
-   * crash.
-   */
+  /** Commits by writing the later plan into the earlier directory. After a crash, loadModels() finishes the rest. */
   async #adopt(earlier: Model, later: Model): Promise<void> {
     const { clock, onChange, updateNodes, sweep } = this.#context
     earlier.history.update({ uid: earlier.signedUid, orphanedAtMs: undefined, isRetired: undefined })

@@ -16,7 +16,7 @@ export interface SourceRequest {
 }
 
 export interface ModelSource {
-  /** Streams the file. Rejects the model on a permanent failure; throws SourceUnreachableError on a retryable one. */
+  /** Streams the file. Throws ModelRejectedError if the failure is permanent, otherwise SourceUnreachableError. */
   load(request: SourceRequest): AsyncIterable<Uint8Array>
 }
 
@@ -101,7 +101,7 @@ async function* loadFromHttps(
     yield* limitSize(response, options.maximumBytes ?? DEFAULT_LIMITS.bytes)
   } catch (error) {
     if (error instanceof ModelRejectedError) throw error
-    // A denial is not final: the model is admitted once the chart allows its source, or its name resolves differently.
+    // A denied source is retried, because the chart's allowlist or the DNS record may change.
     const reason = error instanceof SourceDeniedError ? 'SourceNotAllowed' : 'DownloadFailed'
     throw new SourceUnreachableError(reason, `${request.storageUri}: ${formatError(error)}`)
   }

@@ -46,13 +46,13 @@ export class Model {
   isFrozen = false
   /** Why the model is frozen; shown in the status. */
   pending: PendingRecovery | undefined
-  /** False while another model holds the name, and after an orphan's grace period. Inactive models go to no node. */
+  /** False if another model owns the name, or this orphan's grace period is over. Only active models are served. */
   isActive = true
   /** Sequence number of the model's latest plan in this process; 0 if none has been received. */
   planSerial = 0
-  /** This process has compared the volume with the EdgeModel's status. */
+  /** True once this process has compared the volume with the EdgeModel's status. */
   isConfirmed = false
-  /** The revision to compare with the status. Excludes changes before the confirmation, which may build on a backup. */
+  /** The revision to compare with the status. Ignores unconfirmed changes, which may be based on an old backup. */
   confirmedRevision = 0
   /** The operator has confirmed to this process that the EdgeModel does not exist. */
   isOrphanConfirmed = false
@@ -60,7 +60,7 @@ export class Model {
   restores = 0
   /** The versions that were already rejected when the model was loaded. */
   rejectedAtStart: readonly number[] = []
-  /** Nodes that keep a version which the hub lacks and their agent cannot upload. */
+  /** Nodes that serve a version which the hub has lost, but whose agent cannot upload it. */
   readonly strandedNodes = new Set<string>()
   /** Serializes manifest renewals. */
   readonly renewals = new SerialQueue()
@@ -81,7 +81,7 @@ export class Model {
     return model
   }
 
-  /** @param nowMs when this process started accepting agent connections */
+  /** `nowMs` is when this process started accepting agent connections. */
   static async load(directory: string, nowMs: number): Promise<Model | undefined> {
     const plan = await readRecord(join(directory, 'plan.json'), ModelPlanSchema)
     if (!plan) return undefined
@@ -103,9 +103,7 @@ export class Model {
     return modelKey(this.plan)
   }
 
-  /**
-   * The UID in the signed manifests: the EdgeModel's own, or that of an earlier EdgeModel whose versions it adopted.
-   */
+  /** The UID in the signed manifests. After an adoption, this is the earlier EdgeModel's UID. */
   get signedUid(): string {
     return this.history.record.uid || this.plan.uid
   }
@@ -118,9 +116,7 @@ export class Model {
     return { record: this.history.record, versions: this.versions, reported: this.#reported }
   }
 
-  /**
-   * True while the volume could be a restored backup. False if the operator sends no history, since it cannot confirm.
-   */
+  /** True while the volume could be a restored backup. Always false if the operator is too old to send a history. */
   get mayBeOutdated(): boolean {
     return !this.isConfirmed && this.plan.history !== undefined
   }
@@ -147,11 +143,11 @@ export class Model {
       : latest && { version: latest, manifest: latest.manifest }
     const { createdMs = 0, renewed } = target?.version ?? {}
     const floorMs = this.agents.of(node).details?.floorUnixMs ?? 0
-    // The agent would reject the original manifest, because it already has one that was signed later.
+    // The agent would reject the original manifest, because its current manifest was signed later.
     return target && renewed && floorMs > createdMs ? { ...target, manifest: renewed.manifest } : target
   }
 
-  /** Returns the newest version published by a campaign, searching all versions. */
+  /** Searches all versions, including those too old to appear in the state. */
   findNewestVersion(campaign: string): VersionRecord | undefined {
     return this.versions.findLast((version) => version.campaign === campaign)
   }
@@ -176,7 +172,6 @@ export class Model {
     this.versions.sort((a, b) => a.version - b.version)
   }
 
-  /** Replaces the record of an existing version. */
   async replaceVersion(record: VersionRecord): Promise<void> {
     await this.#saveVersion(record)
     const index = this.versions.findIndex(({ version }) => version === record.version)
@@ -269,8 +264,8 @@ export function toModelVersion(record: VersionRecord): ModelVersion {
 }
 
 /**
- * Changes on admission, rejection, source errors, new versions and exports, but not on agent reports. Gates are
- * included: they change only in a rollout pass, which is already throttled by `throttleMs`.
+ * Changes on admission, source errors, new versions, exports and gate counts, but not on agent reports. Gate counts
+ * change only when the rollout reconciles, which `throttleMs` already limits.
  */
 export function getModelStage(model: Model): string {
   const { admission, admissionError, latest, rollout, exportQueue, pending, isConfirmed, isFrozen } = model

@@ -1,6 +1,5 @@
-// Signs version manifests, and re-signs them after a key rotation so that agents still trust them. Agents roll back to
-// a lower version only if it was signed later than their current one, so signing times always increase, even if the
-// hub's clock goes backwards.
+// Signs version manifests and re-signs them after a key rotation. Signing times always increase, even if the clock goes
+// backwards: agents roll back only to a manifest signed later than their current manifest.
 import { createPublicKey, type KeyObject } from 'node:crypto'
 import type { Logger } from 'pino'
 import { EnvelopeError } from '#federation/artifact/dsse.ts'
@@ -11,7 +10,7 @@ import type { BlobReference, BlobStore } from '#federation/coordinator/store/blo
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { WallClock } from '#lib/clock.ts'
 
-/** Ten years. The hub never signs further ahead, so an agent with an even later manifest rejects lower versions. */
+/** The hub signs at most ten years ahead. An agent whose manifest is later than that cannot roll back. */
 const MAX_AHEAD_MS = 10 * 365 * 86_400_000
 
 export interface ManifestsContext {
@@ -19,7 +18,6 @@ export interface ManifestsContext {
   readonly signingKey: KeyObject
 }
 
-/** Signs a version manifest and stores it as a blob. */
 export async function putManifest(
   { blobs, signingKey }: ManifestsContext,
   { namespace, name, uid }: Pick<CheckedModelPlan, 'namespace' | 'name' | 'uid'>,
@@ -53,9 +51,8 @@ export function nextSigningTime({ versions }: Pick<Model, 'versions'>, nowMs: nu
 }
 
 /**
- * Re-signs a version for agents that reject its manifest because they have one signed at `floorMs`. Only those agents
+ * Re-signs a version for agents whose current manifest was signed at `floorMs`, unless it is already newer. Only they
  * get `renewed.manifest`, because older agents reload a model whenever its manifest changes.
- * @returns the version's record, unchanged if one of its manifests is already newer than `floorMs`
  */
 export async function renewManifest(
   context: ManifestsContext & { readonly clock: WallClock },

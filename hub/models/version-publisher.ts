@@ -10,7 +10,6 @@ import type { Model } from './stored-model.ts'
 import type { ModelRegistry } from '../recovery/adoption.ts'
 import type { Deletions } from '../recovery/deletions.ts'
 
-/** A round whose parameters become a version. */
 export interface Publication extends Pick<VersionRecord, 'rounding'> {
   readonly campaign: string
   readonly round: number
@@ -32,7 +31,7 @@ interface PublisherContext extends ManifestsContext {
   readonly deletions: Deletions
 }
 
-/** After a restart of the hub, the operator sends the model's plan at about the same time as the request to publish. */
+/** After a hub restart, a publish request may arrive just before the model's plan, so wait briefly for the plan. */
 const CONFIRMATION_POLLS = 50
 const CONFIRMATION_POLL_MS = 100
 
@@ -89,9 +88,7 @@ export class VersionPublisher {
     })
   }
 
-  /**
-   * Version numbers that agents report above the hub's latest, excluding versions of deleted EdgeModels of this name.
-   */
+  /** Returns the versions that agents report above the hub's latest, except those of deleted EdgeModels. */
   #unknownVersions(model: Model): number[] {
     const latest = model.latest?.version ?? 0
     return model.agents

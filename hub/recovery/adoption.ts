@@ -1,4 +1,4 @@
-// Applies the decision of lineage.ts to one model.
+// Applies the lineage decision (adopt, discard or start a version history; see lineage.ts) to one model.
 import { putManifest } from '../models/version-manifests.ts'
 import type { Model } from '../models/stored-model.ts'
 import type { Deletions } from './deletions.ts'
@@ -12,11 +12,11 @@ export interface ModelRegistry {
   all(): Model[]
   /** Serializes changes to the models. */
   run<T>(change: () => Promise<T>): Promise<T>
-  /** Merges both into one model that has the versions of `earlier` and the plan of `later`. */
+  /** Merges two models, keeping the versions of `earlier` and the plan of `later`. */
   adopt(earlier: Model, later: Model): Promise<void>
   /** Removes a model from the nodes and the volume, and records its deletion. */
   remove(model: Model): Promise<void>
-  /** Replaces a model with an empty one that has the same plan. */
+  /** Deletes a model's data and recreates the model from its plan. */
   reset(model: Model): Promise<void>
   /** Signals that the model's state, or the desired state of these nodes, may have changed. */
   notify(model: Model, nodes: readonly string[]): void
@@ -58,7 +58,7 @@ export async function advanceLineage(
   return decision
 }
 
-/** Persists an ownership dispute, so that it remains open after the nodes disconnect. */
+/** Persists a dispute (nodes serve another EdgeModel's versions), so it stays open after the nodes disconnect. */
 function recordDispute(model: Model, onNodes: readonly StoredVersion[], deletions: Deletions): void {
   const { uid, disputedUid } = model.history.record
   if (uid === '' || disputedUid !== undefined) return
@@ -113,7 +113,7 @@ async function adoptFromNodes(
   onNodes: readonly StoredVersion[],
 ): Promise<void> {
   const served = onNodes.filter(({ manifest, currentOn }) => manifest.uid === uid && currentOn.size > 0)
-  // Without a status, only the lowest served version is known to be stable. Higher ones are rolled out again.
+  // Without a status, only the lowest served version is known to be stable. Higher versions are rolled out again.
   const lowest = Math.min(...served.map(({ manifest }) => manifest.version))
   const awaited = model.history.record.awaited ?? lowest
   model.isFrozen = true
@@ -124,7 +124,7 @@ async function adoptFromNodes(
       await model.replaceVersion({ ...record, manifest, renewed: undefined })
     })
   }
-  // The revision counter was lost with the volume and status. A timestamp exceeds the counter of any backup.
+  // The revision counter was lost with the volume and status. Use a timestamp, which exceeds any backup's counter.
   const revision = Math.max(model.history.record.revision, Math.floor(context.clock.now() / 1000))
   model.history.update({ uid, awaited, revision, disputedUid: undefined })
   context.logger.info({ ...model.identity, awaited }, 'adopting model versions stored on nodes')

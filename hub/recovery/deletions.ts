@@ -1,12 +1,9 @@
-// deleted-models.json lists deliberately deleted EdgeModels. The hub uses it to distinguish obsolete versions on a node
-// from versions that the hub has lost.
+// Persists deliberate EdgeModel deletions, so the hub can tell obsolete versions on a node from lost versions.
 import { join } from 'node:path'
 import { z } from 'zod'
 import { readRecord, writeRecord } from '#lib/files/records.ts'
 
-/**
- * The oldest entries are evicted first. A node that reconnects with such a model keeps it for at most the grace period.
- */
+/** Oldest evicted first. A node that reconnects with an evicted model keeps it until the grace period ends. */
 const MAX_DELETIONS = 1_000
 const MAX_DIGESTS = 50
 
@@ -39,7 +36,7 @@ export class Deletions {
     return this.#byUid.has(uid)
   }
 
-  /** @param digest empty matches any version of a deleted model with this name */
+  /** An empty `digest` matches any version of a deleted model with this name. */
   hasVersion(key: string, digest: string): boolean {
     for (const deletion of this.#byUid.values()) {
       if (deletion.key === key && (digest === '' || deletion.digests.includes(digest))) return true

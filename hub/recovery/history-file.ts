@@ -7,9 +7,7 @@ const HistoryRecord = z.object({
   formatVersion: z.literal(1),
   /** The UID that versions are signed for; unchanged when a restored object adopts them. Empty until assigned. */
   uid: z.string(),
-  /**
-   * Increases when `fingerprint` changes. A higher revision in the EdgeModel's status proves that this volume is stale.
-   */
+  /** Increases when `fingerprint` changes. A higher revision in the status proves that this volume is stale. */
   revision: z.int(),
   fingerprint: z.string(),
   /** The highest version that was ever published, even if it is lost. */
@@ -18,7 +16,7 @@ const HistoryRecord = z.object({
   lost: z.array(z.object({ version: z.int(), digest: z.string(), createdMs: z.number() })),
   /** The lost version that the fleet serves. The model is frozen until it is recovered. */
   awaited: z.int().optional(),
-  /** Rejected versions from an adopted record that no status confirms. They may have been retried since. */
+  /** Rejections inherited by adoption that no status confirms. The user may have retried these versions since. */
   doubtfulRejections: z.array(z.int()).optional(),
   /** The last 20 versions recovered from nodes. */
   recovered: z.array(z.int()).optional(),

@@ -17,7 +17,7 @@ const list = (inventory: Inventory): unknown[] =>
     .listByModel('city/traffic')
     .map(({ manifest, nodes, currentOn }) => [manifest.version, [...nodes], [...currentOn]])
 
-it('indexes only manifests signed with the hub key and counts the others as ignored', () => {
+it('ignores and counts manifests that are not signed with the hub key', () => {
   const inventory = new Inventory(keys.publicKey)
   const foreign = sign(9, generateKeyPairSync('ed25519').privateKey)
   expect(inventory.set('a', [foreign, Buffer.from('{'), sign(2)])).toBe(2)
@@ -36,7 +36,7 @@ it('removes a version once no node stores it', () => {
   ])
 })
 
-it('requests an upload from one node at a time, moves on after a timeout, and starts over after a delay', () => {
+it('asks one node at a time to upload, moving to the next node after a timeout', () => {
   let nowMs = 0
   const inventory = new Inventory(keys.publicKey)
   const requests = new UploadRequests({ now: () => nowMs })

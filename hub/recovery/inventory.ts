@@ -14,7 +14,7 @@ export interface StoredVersion {
   readonly envelope: Uint8Array
   readonly envelopeDigest: string
   readonly nodes: Set<string>
-  /** The nodes on which it is the current version. */
+  /** The nodes that use this version as their current version. */
   readonly currentOn: Set<string>
 }
 
@@ -34,9 +34,8 @@ export class Inventory {
   }
 
   /**
-   * Replaces the list of versions stored on a node.
-   * @param envelopes each model's current version must precede its other versions
-   * @returns the number of envelopes ignored because they fail verification or exceed the limit
+   * Replaces a node's stored versions. Each model's current version must come first in `envelopes`. Returns the number
+   * of envelopes ignored as invalid or over the limit.
    */
   set(node: string, envelopes: readonly Uint8Array[]): number {
     const versions = envelopes.slice(0, MAX_ENVELOPES).flatMap((envelope) => this.#verify(envelope) ?? [])

@@ -34,14 +34,13 @@ export interface LineageInput extends Spec {
   readonly earlier: EarlierRecord | undefined
   /** UIDs of the versions that connected nodes serve under this name. */
   readonly uidsOnNodes: readonly string[]
-  /** UID of trained versions on nodes that belong to neither this object nor a deleted one. */
+  /** UID of trained versions on nodes that belong to neither this EdgeModel nor a deleted EdgeModel. */
   readonly disputedUid: string | undefined
   readonly isDeleted: (uid: string) => boolean
 }
 
 export type LineageDecision =
   | { readonly kind: 'settled' }
-  /** More information is needed before deciding. */
   | { readonly kind: 'wait' }
   | { readonly kind: 'assign'; readonly uid: string }
   | { readonly kind: 'adoptRecord' }
@@ -62,7 +61,7 @@ export function decideLineage(input: LineageInput): LineageDecision {
 function decideAdopt(input: LineageInput): LineageDecision | undefined {
   const { reported, uid, objectUid, isDeleted } = input
   const { adopt } = reported
-  // Ignore a leftover `adopt` field if it was already applied, its versions were deleted, or the model has its own.
+  // Ignore a leftover `adopt` if it was already applied, names a deleted model, or would replace trained versions.
   if (adopt === undefined || [uid, objectUid].includes(adopt) || isDeleted(adopt)) return undefined
   if (hasOwnHistory(input, adopt)) return adopt === input.disputedUid ? { kind: 'dropRecord' } : undefined
   return findAdoptable(input, adopt)

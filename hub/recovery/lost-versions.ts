@@ -15,7 +15,7 @@ export interface KnownHistory {
   readonly reported: ModelHistory
 }
 
-/** @param text ModelPlan.history; operators up to 0.2.0 send none */
+/** Parses ModelPlan.history, which operators up to 0.2.0 do not send. */
 export function parseHistory(text = '{}'): ModelHistory {
   try {
     return ModelHistory.parse(JSON.parse(text))
@@ -37,8 +37,8 @@ export function hasTrainedVersions({ versions }: Pick<KnownHistory, 'versions'>)
 }
 
 /**
- * Returns the changes that update a stale record from the status, or undefined if the status is not ahead.
- * @param revision the record's revision, excluding changes by this process that the operator has not seen yet
+ * Returns the changes that bring a stale record up to date with the status, or undefined if it is not stale. `revision`
+ * is the record's revision without the changes that the operator has not seen yet.
  */
 export function mergeStatus(
   known: KnownHistory,
@@ -89,8 +89,8 @@ export function listVersionsOnNodes({ record }: KnownHistory, onNodes: readonly 
 }
 
 /**
- * Returns a replacement for the awaited version if the status comes from a backup and the nodes are ahead of it. Picks
- * the oldest newer version on the nodes, because later ones may have been canaries.
+ * If a restored status awaits a version that the nodes have moved past, returns the version to await instead: the
+ * oldest newer version on the nodes, because later versions may have been canaries.
  */
 export function findAwaitedReplacement(
   known: KnownHistory,

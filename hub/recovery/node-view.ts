@@ -29,7 +29,7 @@ export class NodeView {
     this.#node = node
   }
 
-  /** @returns whether the node's versions may have changed */
+  /** Returns true if the node's versions may have changed. */
   report(loaded: readonly ServedModel[], envelopes: readonly Uint8Array[] | undefined): boolean {
     const { recovery, logger } = this.#context
     const before = this.#summary

@@ -1,4 +1,4 @@
-// Recovery after the hub loses data or objects get new UIDs. Nodes install anything, so `served` exposes hub errors.
+// Recovery after the hub loses data or EdgeModels get new UIDs. The fake nodes install whatever the hub sends.
 import { afterEach, describe, expect, it } from 'vitest'
 import { MODEL } from '#federation/coordinator/testing/plans.ts'
 import { computeDigest } from '#lib/digest.ts'
@@ -150,7 +150,7 @@ describe('recovery from an older backup', () => {
 describe('recovery from a backup that predates an adoption', () => {
   const progress = async () => (await fleet.state()).rollout
 
-  it('applies a rejection from the status over decisions made before the operator connected', async () => {
+  it('lets a rejection in the status override decisions made before the operator connected', async () => {
     fleet = await TestFleet.start({}, SINGLE_STEP)
     const backup = await fleet.backUp()
     fleet.recreateObject()
@@ -167,7 +167,7 @@ describe('recovery from a backup that predates an adoption', () => {
     await expect.poll(progress).toMatchObject({ stable: 2, refused: [3] })
   })
 
-  it('prefers a status written after versions were adopted from the nodes', async () => {
+  it('prefers the status over the backup when versions were adopted from the nodes in between', async () => {
     fleet = await TestFleet.start({}, SINGLE_STEP)
     for (let campaigns = 0; campaigns < 3; campaigns++) await fleet.waitUntilServing(await fleet.train())
     const backup = await fleet.backUp()
@@ -266,7 +266,7 @@ describe('recovery when both the volume and the object come from a backup', () =
     expect(served()).toEqual(before)
   })
 
-  it('continues the most recent model of that name, not a deleted one with higher versions', async () => {
+  it('adopts the most recent model with its name, even if a deleted model had higher versions', async () => {
     fleet = await TestFleet.start()
     await fleet.waitUntilServing(await fleet.train())
     const withDeleted = await fleet.backUp()
@@ -293,7 +293,7 @@ describe('recovery when both the volume and the object come from a backup', () =
     expect(served().map((each) => each.slice(-2))).toEqual(onBoth(1, 2))
   })
 
-  it('starts campaigns from the version that nodes serve while it is rolled out again', async () => {
+  it('bases new campaigns on the version that nodes serve while its rollout is repeated', async () => {
     fleet = await TestFleet.start({}, SINGLE_STEP)
     const backup = await fleet.backUp()
     await fleet.waitUntilServing(await fleet.train())
@@ -330,7 +330,7 @@ describe('recovery when both the volume and the object come from a backup', () =
     expect(served()).toEqual(onBoth(1, 2, 3, 4))
   })
 
-  it('drops a pin that has since been removed and does not reuse a rolled-back version number', async () => {
+  it('ignores an outdated pin in the backup and does not reuse a rolled-back version number', async () => {
     fleet = await TestFleet.start({}, SINGLE_STEP)
     const pin = async (version: number): Promise<void> => {
       fleet.spec = rollout({ version })
@@ -365,7 +365,7 @@ describe('spec.recovery', () => {
     expect(served().map((each) => each.slice(-2))).toEqual(onBoth(1, 3))
   })
 
-  it('skips a version only after the nodes have had a chance to upload the previous one', async () => {
+  it('skips a version only after the nodes have had a chance to upload its predecessor', async () => {
     fleet = await TestFleet.start()
     await fleet.waitUntilServing(await fleet.train())
     await fleet.restore(undefined, { connect: false })

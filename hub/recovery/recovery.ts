@@ -1,5 +1,5 @@
-// Prevents the hub from acting on stale state after data loss. For each model name it compares three sources: the hub's
-// volume, the EdgeModel's status, and the signed versions on the nodes. A model is frozen until they agree.
+// Keeps the hub from acting on stale state after data loss. A model is frozen until three sources agree: the hub's
+// volume, the EdgeModel's status, and the signed versions on the nodes.
 import { createPublicKey } from 'node:crypto'
 import { toRequestError } from '#federation/coordinator/errors.ts'
 import type { Model, PendingRecovery } from '../models/stored-model.ts'
@@ -103,7 +103,6 @@ export class Recovery {
     await model.history.save()
   }
 
-  /** Queues a reconcile. */
   queueReconcile(key: string): void {
     if (this.#queued.has(key) || this.#isStopped || !this.#active.has(key)) return
     this.#queued.add(key)
@@ -189,7 +188,7 @@ export class Recovery {
     await this.#finish(model, { isFrozen: pending !== undefined, pending })
   }
 
-  /** Waits for nodes to upload their older versions before skipping, because one of those is the rollback target. */
+  /** Skips a lost version only after nodes have uploaded their older versions, which include the rollback target. */
   #canSkip(model: Model, awaited: number): boolean {
     if (!model.known.reported.skipVersions.includes(awaited)) return false
     const hasReports =
@@ -268,7 +267,7 @@ export class Recovery {
     }
     for (const model of registry.all()) {
       const { orphanedAtMs, isRetired } = model.history.record
-      // Retire only orphans that the operator confirmed to this process: the object may have been restored since.
+      // Retire an orphan only if the operator confirmed it since the hub started: its EdgeModel may be back.
       if (isRetired || !model.isOrphanConfirmed || !isOver(orphanedAtMs)) continue
       logger.warn(model.identity, 'grace period expired; removing orphaned model from nodes')
       model.history.update({ isRetired: true })

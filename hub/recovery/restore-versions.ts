@@ -57,7 +57,7 @@ export async function applyNodes(model: Model, onNodes: readonly StoredVersion[]
   if (model.latest) model.history.update({ highest })
 }
 
-/** Finds a recovered version that is being rolled out again although all connected nodes serve it or a newer one. */
+/** Returns the recovered version, if any, that all connected nodes have reached while its rollout is repeated. */
 export function findServedAhead(model: Model, onNodes: readonly StoredVersion[]): VersionRecord | undefined {
   const { known, base, rollout } = model
   const [lowest = 0] = listVersionsOnNodes(
@@ -79,7 +79,7 @@ export async function setStable(model: Model, stable: number, refused: readonly 
   await model.rollout?.restore({ stable, refused, previous, skipped: reported.skipVersions })
 }
 
-/** Restarts the rollout if no status confirms the adopted record, whose pin may have been removed long ago. */
+/** Restarts the rollout of an adopted model that has no status, because its stored pin may be long outdated. */
 export async function restartRollout(model: Model): Promise<void> {
   const outcome = model.rollout?.outcome
   if (!outcome || model.known.reported.uid !== undefined) return
@@ -87,7 +87,7 @@ export async function restartRollout(model: Model): Promise<void> {
   model.history.update({ doubtfulRejections: outcome.refused.filter((version) => version > outcome.stable) })
 }
 
-/** Clears unconfirmed rejections of versions that nodes serve, so that they are rolled out again, not rolled back. */
+/** Clears unconfirmed rejections of versions that nodes serve, so these versions are not rolled back. */
 async function clearUnconfirmedRejections(model: Model, onNodes: readonly StoredVersion[]): Promise<void> {
   const { doubtfulRejections = [] } = model.history.record
   const served = onNodes.filter(({ currentOn }) => currentOn.size > 0).map(({ manifest }) => manifest.version)

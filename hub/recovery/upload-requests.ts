@@ -12,7 +12,7 @@ const RETRY_DELAY_MS = 30_000
 interface Request {
   readonly version: StoredVersion
   readonly serial: number
-  /** Infinity once the upload has started; it has its own timeout. */
+  /** Infinity once the upload has started, because a running upload has an idle timeout instead. */
   deadlineMs: number
 }
 
@@ -35,10 +35,7 @@ export class UploadRequests {
     this.#clock = clock
   }
 
-  /**
-   * @param wanted the versions to upload, most urgent first
-   * @returns the nodes that have a new request
-   */
+  /** `wanted` lists the versions to upload, most urgent first. Returns the nodes that have a new request. */
   schedule(wanted: readonly StoredVersion[]): string[] {
     this.#expire(wanted)
     const requested: string[] = []

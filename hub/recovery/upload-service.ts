@@ -14,7 +14,6 @@ export interface UploadContext extends CallContext {
   readonly agentUsername: string
   readonly blobs: BlobStore
   readonly recovery: Recovery
-  /** Idle timeout of an upload. */
   readonly idleMs: number
 }
 

@@ -1,5 +1,5 @@
-// Decides which nodes are sent a higher version now, within the concurrency limit. Older agents switch immediately, so
-// they are sent the version only during a window, and never if confirmation is required. Pure.
+// Decides which nodes are sent a higher version now, within the concurrency limit. Older agents cannot defer a switch,
+// so they get the version only during a window, and never if confirmation is required. Pure.
 import {
   getInstalledVersion,
   resolveCount,
@@ -9,7 +9,6 @@ import {
 
 export interface NotifyOptions {
   readonly version: number
-  /** Maximum number of concurrent downloads. */
   readonly maxConcurrent: number
   /** Whether the node can be sent the version without switching earlier than allowed. */
   readonly canNotify: (node: string) => boolean
@@ -23,7 +22,7 @@ export function getMaxConcurrent(concurrency: CountOrPercent, nodes: number): nu
   return Math.max(1, resolveCount(concurrency, nodes, Math.ceil))
 }
 
-/** @param nodes the nodes that should have the version */
+/** `nodes` are all nodes that should eventually have the version. */
 export function selectNodesToNotify(
   nodes: readonly FleetNode[],
   options: NotifyOptions,
@@ -43,7 +42,7 @@ export function selectNodesToNotify(
   return notified
 }
 
-/** Returns the nodes that may have the candidate without reporting it. Held, connected nodes report reliably. */
+/** Returns the nodes that may have the candidate without reporting it. Connected nodes on hold are excluded. */
 export function listEverNotified(nodes: readonly FleetNode[], notified: ReadonlySet<string>): string[] {
   const mayHave = (node: FleetNode): boolean =>
     (notified.has(node.name) || node.wasNotified) && !(node.isHeld && node.isConnected)

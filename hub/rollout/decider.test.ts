@@ -39,7 +39,7 @@ describe('canary failures', () => {
       (reason) => ({ reason, refused: [] }),
     ),
   ])(
-    'rejects versions $refused when the canary reports $reason, and names node and reason',
+    'sets the rejected versions to $refused when the canary reports $reason',
     async ({ reason, refused }) => {
       const { hub, canary } = await start()
       hub.report(canary, { version: 1, failure: { reason, version: 2 } })
@@ -138,7 +138,7 @@ describe('spec.rollout requests', () => {
     { stable: 1, warnings: [expect.stringContaining('not repeated after the hub was restored')] },
     { stable: 2, warnings: [] },
   ])(
-    'warns about a promote of version 2 only if a restore (to version $stable) left it unfulfilled',
+    'warns about an unapplied promote of version 2 only if it is not stable after a restore (stable: $stable)',
     async ({ stable, warnings }) => {
       const { hub, edit } = await start()
       edit({ promote: { version: 2 } })
@@ -157,7 +157,7 @@ describe('spec.rollout requests', () => {
     expect(await syncAgents(hub)).toMatchObject({ candidate: 3, reason: 'Soaking', warnings: [] })
   })
 
-  it('rolls back to the previous stable version on reject, not to a skipped one', async () => {
+  it('rolls back to the previous stable version on reject, not to a skipped version', async () => {
     const { hub, edit } = await start({ steps: [ALL] })
     for (const version of [3, 4]) hub.publish(version)
     await syncAgents(hub)
@@ -200,7 +200,7 @@ describe('spec.rollout requests', () => {
     { agent: 'keeps its counts', counts: errors(100, 1100), refused: [] },
     { agent: 'resets its counts', counts: errors(0, 1000), refused: [] },
     { agent: 'reports new errors', counts: errors(200, 200), refused: [2] },
-  ])('rejects versions $refused after a retry on an agent that $agent', async ({ counts, refused }) => {
+  ])('sets the rejected versions to $refused after a retry when the agent $agent', async ({ counts, refused }) => {
     const { hub, edit, canary } = await start({ gates: ERROR_GATE })
     hub.report(canary, { version: 2, counts: errors(100, 100) })
     expect((await hub.decide()).refused).toEqual([2])
@@ -215,7 +215,7 @@ describe('spec.rollout requests', () => {
     ])
   })
 
-  it('promotes a single step only once, or all steps if no step is given', async () => {
+  it('applies a promote of one step only once, and completes the rollout if no step is given', async () => {
     const { hub, edit } = await start()
     const promote = { version: 2, step: 1 }
     edit({ promote })

@@ -1,4 +1,4 @@
-// Runs the planner for one model, persists the decision, and returns each node's target. Persists before notifying.
+// Runs one model's planner, persists the decision before notifying nodes, and returns each node's target.
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { RolloutPlan, RolloutState } from '#federation/wire/generated/tributary.ts'
 import type { WallClock } from '#lib/clock.ts'
@@ -116,7 +116,7 @@ export class Decider {
     const { stable, candidate } = progress
     const isNotified = candidate !== undefined && this.#decision?.notified.has(node) === true
     const wanted = this.#resolveVersion(node, isNotified ? candidate.version : stable, progress)
-    // If the hub has lost the node's version, prefer the stable one: the newest may not have passed its steps.
+    // If the hub has lost the node's version, fall back to stable: the newest version may not have passed its steps.
     const find = (number: number) => versions.find((each) => each.version === number)
     const version = find(wanted) ?? find(stable) ?? latest
     if (!version) return undefined
@@ -128,7 +128,7 @@ export class Decider {
     return { version, manifest, handling, upcoming }
   }
 
-  /** Until progress is persisted, the first version handed out stays stable, even if newer ones are published. */
+  /** Until progress is persisted, the first version sent to nodes stays stable, even if newer versions appear. */
   get #progress(): Progress | undefined {
     if (this.#file.progress) return this.#file.progress
     this.#initialStable ??= this.#model.latest?.version
@@ -149,7 +149,7 @@ export class Decider {
     return installed > planned && !isRolledBack(progress, installed) ? installed : planned
   }
 
-  /** @returns the time at which to decide again even without new reports */
+  /** Returns the time at which to decide again even without new reports. */
   async decide(): Promise<number> {
     const { clock, onDecided } = this.#context
     const { plan: modelPlan, versions } = this.#model

@@ -68,8 +68,8 @@ export function buildDecision(
 }
 
 /**
- * Returns the chosen nodes that can be sent the candidate. Disconnected nodes wait until they reconnect, because the
- * hub persists the notified nodes first. A node with a stale failure first gets the stable version, which clears it.
+ * Returns the chosen nodes that can be sent the candidate. Disconnected nodes wait, because notified nodes are
+ * persisted first. A node that still reports an old failure first gets the stable version, which clears it.
  */
 function listReachable({ chosen, progress: { candidate } }: Plan, nodes: readonly FleetNode[]): FleetNode[] {
   const isReachable = (node: FleetNode): boolean => {
@@ -81,7 +81,7 @@ function listReachable({ chosen, progress: { candidate } }: Plan, nodes: readonl
   return nodes.filter((node) => chosen.has(node.name) && isReachable(node))
 }
 
-/** Nodes with no version or a rejected one do not count as behind: they switch immediately. */
+/** A node with no version or a rejected version is not behind: it switches immediately. */
 function isBehind(node: FleetNode, { progress }: Plan): boolean {
   const version = getInstalledVersion(node)
   return version > 0 && version < progress.stable && !isRejected(progress, version)

@@ -11,7 +11,6 @@ import type { FleetNode } from './planner/step-nodes.ts'
 const RECONNECT_GRACE_MS = 180_000
 
 export interface NodeContext {
-  /** Nodes with the hold label. */
   readonly held: ReadonlySet<string>
   /** Nodes that were sent the candidate. */
   readonly notified: ReadonlySet<string>

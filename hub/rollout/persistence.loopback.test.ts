@@ -23,7 +23,7 @@ beforeEach(async () => {
 })
 afterEach(async () => rm(directory, { recursive: true, force: true }))
 
-/** Publishes a version. Node a serves it; node b is offline and has the previous one. */
+/** Publishes a version. Node a serves it; node b is offline with the previous version. */
 async function publish(version: number): Promise<void> {
   const fakeDigest = (number: number): string => `sha256:${String(number).padStart(64, '0')}`
   const metadata = { parentDigest: '', createdMs: 0, campaign: '', round: 0, metrics: {}, participants: 1 }

@@ -1,4 +1,4 @@
-// Prepares a rollback. Agents accept a lower version only if it was signed later than their current one.
+// Prepares a rollback. Agents accept a lower version only if it was signed later than their current version.
 import type { VersionRecord } from '#federation/coordinator/store/records.ts'
 import type { RollbackRecord } from './rollout-file.ts'
 import type { FleetNode } from './planner/step-nodes.ts'
@@ -6,7 +6,7 @@ import type { FleetNode } from './planner/step-nodes.ts'
 export interface RollbackInput {
   readonly stable: number
   readonly versions: readonly VersionRecord[]
-  /** Nodes that have a rolled-back version or were sent a rejected one. */
+  /** Nodes that have a rolled-back version or were sent a rejected version. */
   readonly nodes: readonly FleetNode[]
   /** Signing time of the node's current version, as reported by its agent. */
   readonly getSignedAtMs: (node: string) => number
@@ -14,7 +14,7 @@ export interface RollbackInput {
   readonly renew: (version: VersionRecord, floorMs: number) => Promise<unknown>
 }
 
-/** Re-signs the stable version if needed and adds the nodes to the record. Returns the same record if none is new. */
+/** Re-signs the stable version if needed and adds the nodes to the record. Without new nodes, the record is reused. */
 export async function prepareRollback(
   before: RollbackRecord | undefined,
   input: RollbackInput,

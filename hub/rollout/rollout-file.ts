@@ -37,7 +37,6 @@ export class RolloutFile {
     this.#rolledBackNodes = new Set(record?.back?.nodes)
   }
 
-  /** @param directory the model's directory */
   static async open(directory: string): Promise<RolloutFile> {
     const path = join(directory, 'rollout.json')
     const storage: Storage = { write: (record) => writeRecord(path, record), remove: () => removeTree(path) }

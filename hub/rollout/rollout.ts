@@ -27,7 +27,7 @@ const MAX_SLEEP_MS = 60_000
 
 interface ReconcileFailure {
   readonly cause: string
-  /** Reason and message for the status. `cause` only deduplicates log lines. */
+  /** Shown in the status, unlike `cause`, which only deduplicates log lines. */
   readonly reason: string
   readonly message: string
 }
@@ -37,7 +37,6 @@ export class Rollout implements ModelRollout {
   readonly #context: RolloutContext
   readonly #decider: Decider
   readonly #stopping = new AbortController()
-  /** Why the last reconcile failed. */
   #failure: ReconcileFailure | undefined
   #loop: Promise<void> | undefined
   #deciding: Promise<number> | undefined

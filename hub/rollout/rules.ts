@@ -14,7 +14,6 @@ const ABOVE_P95 = 0.05
 const COMPARED_PERCENT = 10
 
 export interface Rules {
-  /** Digest of the spec that these rules were parsed from. */
   readonly specDigest: string
   readonly spec: RolloutSpec
   /** How many of the target nodes may download the version concurrently. */

@@ -1,17 +1,16 @@
-// The order in which nodes are selected for a rollout. It differs per version, so that no node is always the canary,
-// and is deterministic, so that it survives a hub restart.
+// Orders nodes for a rollout. The order differs per version, so no node is always the canary, and is deterministic, so
+// it survives a hub restart.
 import { createHash } from 'node:crypto'
 
 export class SelectionOrder {
   readonly #model: string
   #cache: { version: number; of: readonly string[]; nodes: readonly string[] } | undefined
 
-  /** @param model the model's UID */
   constructor(model: string) {
     this.#model = model
   }
 
-  /** @param nodes cached by identity: pass the same array while it is unchanged */
+  /** Cached by array identity: pass the same `nodes` array while it is unchanged. */
   of(version: number, nodes: readonly string[]): readonly string[] {
     if (this.#cache?.version !== version || this.#cache.of !== nodes) {
       const ranked = nodes.map((node) => ({ node, rank: this.#rank(version, node) }))

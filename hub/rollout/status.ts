@@ -78,7 +78,7 @@ function listStepNodes({ plan: { chosen, progress }, nodes }: StatusInput): Step
 
 type Explanation = Pick<RolloutState, 'reason' | 'message'>
 
-/** Refines `RollingOut` with waits that the planner does not know about: windows, confirmations and shadow trials. */
+/** Refines the reason `RollingOut` if nodes are waiting for a window, a confirmation or a shadow trial. */
 function explainState(input: StatusInput): Explanation {
   const { rules, plan } = input
   const { reason, message } = plan

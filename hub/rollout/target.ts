@@ -19,7 +19,6 @@ export interface SwitchPolicy {
   readonly shadowPercent: number
   readonly switchTime: SwitchWindow | undefined
   readonly confirm: boolean
-  /** True if the version is a rollout candidate. */
   readonly candidate?: boolean
   /** Increases with each retry. */
   readonly attempt?: number | undefined
@@ -38,16 +37,15 @@ export interface RestoredOutcome extends RolloutOutcome {
   readonly skipped?: readonly number[]
 }
 
-/** The staged rollout of one model's versions. */
 export interface ModelRollout {
   /** The version that campaigns start from. */
   readonly base: VersionRecord | undefined
   readonly state: RolloutState | undefined
-  /** As persisted; undefined without a rollout. */
+  /** The persisted outcome; undefined without a rollout. */
   readonly outcome: RolloutOutcome | undefined
   /** Replaces the persisted progress after the hub lost data. Newer versions are rolled out again. */
   restore(outcome: RestoredOutcome): Promise<void>
-  /** Whether a pin or a rejection moves nodes off a version, even one that the hub has lost. */
+  /** Whether a pin or a rejection moves nodes off this version. Also works for versions that the hub has lost. */
   isPinnedOrRejected(version: number): boolean
   /** Returns undefined until the first version is published. */
   getTarget(node: string): NodeTarget | undefined

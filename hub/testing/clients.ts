@@ -92,7 +92,7 @@ export class TestParticipant {
   readonly #stream
   #waiting: (() => void)[] = []
 
-  /** @param overrides fields of the hello message: current round, retained updates, previous controller */
+  /** `overrides` sets fields of the hello message, such as the current round or the previous controller. */
   constructor(
     client: ParticipationClient,
     token: string,
@@ -130,7 +130,7 @@ export class TestParticipant {
     }
   }
 
-  /** Waits until the hub requests retained updates, and returns their rounds. */
+  /** Waits until the hub asks the pod to re-upload updates, and returns their rounds. */
   async waitForRequests(): Promise<readonly number[]> {
     for (;;) {
       const wanted = this.assignments.at(-1)?.wanted

@@ -19,7 +19,6 @@ export interface Sum {
   readonly bytes: Buffer
 }
 
-/** One node's update, with its sample count. */
 export interface SentUpdate {
   readonly node: string
   readonly samples: number

@@ -89,7 +89,6 @@ function extractParameters(model: Uint8Array): Buffer {
   throw new ModelRejectedError('OperatorNotSupported', 'operator Scan has no gradient')
 }
 
-/** A model source backed by a map. */
 export function memorySource(files: Map<string, Uint8Array>): ModelSource {
   return {
     load: async function* ({ storageUri }) {

@@ -70,7 +70,6 @@ const stateless =
     return (parameters, sent, context) => plus(parameters, aggregate(sent, context))
   }
 
-/** Builds a coordinate-wise strategy. */
 const coordinateWise = (choose: (sorted: Vector) => number) =>
   stateless((sent) => {
     const [first = []] = changes(sent)

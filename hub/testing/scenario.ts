@@ -119,13 +119,12 @@ export class Scenario {
     return call<PublishRequest, ModelVersion>(publish, request, operatorToken)
   }
 
-  /** Waits until the campaign's current round is in this phase. */
   async waitForPhase(phase: NonNullable<CampaignState['current']>['phase']): Promise<CampaignState> {
     await until(async () => (await this.campaign()).current?.phase === phase)
     return this.campaign()
   }
 
-  /** @param kept rounds whose updates the pod retains because its controller may have been lost */
+  /** `kept` lists the rounds whose updates the pod still stores in case its edge controller is lost. */
   participant(node: string, round = 0, kept: number[] = []): TestParticipant {
     const hello = { round, kept: { updates: kept.map((number) => ({ round: number })) } }
     return new TestParticipant(this.#clients.participation, podToken(node), CAMPAIGN, hello)

@@ -28,8 +28,7 @@ typedef struct {
   uint32_t count;
 } row_list;
 
-// Reads an array of updates with at least `length` values each. The caller frees `rows`. Throws and returns false on
-// error.
+// Reads updates of at least `length` values each. The caller frees `rows`. Throws and returns false on error.
 static bool get_rows(napi_env env, napi_value list, size_t length, row_list *taken) {
   *taken = (row_list){NULL, 0};
   if (napi_get_array_length(env, list, &taken->count) != napi_ok) {

@@ -10,7 +10,6 @@
 
 #include "kernels.h"
 
-// Throws a RangeError.
 napi_value throw_range(napi_env env, const char *message);
 
 // Gets the data and length of a typed array of type `wanted`. Throws and returns false for any other value.

@@ -1,5 +1,4 @@
-// Builds the native add-on. When run as a script, it builds for this machine if the add-on is out of date. Only Linux
-// is supported; other systems use the TypeScript kernels.
+// Builds the native add-on (Linux only). Run as a script, it rebuilds for this machine if out of date.
 import { execFile } from 'node:child_process'
 import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'

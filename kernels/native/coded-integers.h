@@ -84,7 +84,6 @@ typedef struct {
   uint64_t position, end;
 } bit_stream;
 
-// Opens block `index`.
 static bool open_block(const coded_blocks *blocks, size_t index, token_stream *tokens, bit_stream *bits) {
   if (index >= blocks->count) return false;
   double first = index ? blocks->ends[index - 1] : 0, last = blocks->ends[index];

@@ -54,7 +54,7 @@ INLINE double sum_lanes(const double *lanes) {
   return ((lanes[0] + lanes[4]) + (lanes[2] + lanes[6])) + ((lanes[1] + lanes[5]) + (lanes[3] + lanes[7]));
 }
 
-// Computes TILE x TILE inner products at once, so each value is loaded and widen once per TILE products.
+// Computes TILE x TILE inner products at once, so each value is loaded and widened once per TILE products.
 INLINE void gram_tile(double lanes[TILE][TILE][LANES], const float *const *a, const float *const *b) {
   for (size_t half = 0; half < LANES; half += WIDTH) {
     doubles sums[TILE][TILE] = {0};

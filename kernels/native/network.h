@@ -18,8 +18,7 @@ typedef struct {
   size_t length;
 } network;
 
-// Builds a network that sorts rows [lo, hi) into place. Returns 0, or -1 if out of memory. The caller frees
-// `comparators`.
+// Builds a network that sorts rows [lo, hi). Returns -1 if out of memory. The caller frees `comparators`.
 int make_network(network *made, size_t inputs, size_t lo, size_t hi);
 
 #endif

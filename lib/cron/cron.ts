@@ -23,7 +23,7 @@ export function nextRunAfter({ schedule, timeZone }: CronRule, unixMs: number): 
   return cron.nextRun(new Date(unixMs))?.getTime()
 }
 
-/** Unlike a CronJob, there is no last run to count from, so count from Monday 2024-01-01 00:00 local time. */
+/** `@every` counts from Monday 2024-01-01 00:00 local time: unlike a CronJob, we have no last run. */
 function nextIntervalAfter({ schedule, timeZone }: CronRule, unixMs: number): number {
   const intervalMs = parseSeconds(schedule.slice(EVERY.length)) * 1000
   const originMs = nextRunAfter({ schedule: '@yearly', timeZone }, Date.UTC(2023, 6)) ?? 0
@@ -36,7 +36,7 @@ function parseSeconds(duration: string): number {
   for (const [, count, unit] of duration.matchAll(/([\d.]+)([^\d.]+)/g))
     seconds += Number(count) * UNIT_SECONDS[unit as keyof typeof UNIT_SECONDS]
   if (!(seconds <= MAX_SECONDS)) throw new Error('expected a duration such as 1h30m, of at most 292 years')
-  // 4.1 * 60 is slightly less than 246.
+  // Removes floating-point error before rounding down: 4.1 * 60 is slightly less than 246.
   return Math.max(1, Math.floor(Number(seconds.toFixed(6))))
 }
 

@@ -1,4 +1,3 @@
-// Classifies errors from the local file system.
 
 /** Full, read-only, faulty or inaccessible storage. Retrying does not help. */
 const UNUSABLE = new Set(['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'EPERM', 'EIO', 'EISDIR', 'ENOTDIR'])

@@ -1,6 +1,5 @@
-// Crash-safe JSON records and directories. A write goes to a temporary file, which is fsynced and renamed before the
-// directory is fsynced, so a file is either absent or complete. Temporary files have a reserved suffix and are removed
-// at the next startup.
+// Crash-safe JSON records and directories. Writes go through an fsynced temporary file, so a file is either absent or
+// complete. Leftover temporary files are removed at the next startup.
 import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { z } from 'zod'
@@ -57,7 +56,7 @@ export async function readRecord<T>(
   if (bytes === undefined) return undefined
   const result = schema.safeParse(parseJson(bytes.toString(), path))
   if (result.success) return result.data
-  // Do not report a record from a newer release as damaged, even if other fields fail to parse.
+  // Report a record from a newer release as such, not as damaged, even if other fields fail to parse.
   const newer = result.error.issues.find(
     (each) => each.code === 'too_big' && each.path.at(-1) === 'formatVersion',
   )

@@ -13,7 +13,6 @@ export interface ChildOptions {
   /** Limit on private memory; file-backed pages do not count. */
   readonly memoryBytes: number
   readonly timeoutMs: number
-  /** Aborts the task. */
   readonly signal?: AbortSignal
 }
 

@@ -1,6 +1,5 @@
-// A crash journal that protects a process from crash loops. It persists an entry before each risky task and removes it
-// when the task settles or the process shuts down cleanly. An entry found at startup counts as a crash. A task that
-// crashes the process twice within a day is quarantined so that other work can continue.
+// Prevents crash loops. An entry is persisted before each risky task and removed when the task settles; an entry found
+// at startup counts as a crash. A task that crashes the process twice within a day is quarantined.
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -60,9 +59,8 @@ export class CrashJournal {
   }
 
   /**
-   * @param folder a dedicated directory, used by one process at a time
-   * @param memoryKills returns the OOM kill count. Pass it if tasks can crash the process only by exhausting memory:
-   * crashes without an OOM kill are then not blamed on the task.
+   * @param dir a dedicated directory, used by one process at a time
+   * @param memoryKills returns the OOM kill count. If given, only crashes with an OOM kill are blamed on a task.
    */
   static async open(
     folder: string,
@@ -92,7 +90,7 @@ export class CrashJournal {
     return this.#interrupted.has(key)
   }
 
-  /** Lifts the task's quarantine. */
+  /** Lifts the task's quarantine and clears its crash count. */
   async forget(key: string): Promise<void> {
     const entry = this.#entries.get(key)
     if (entry && !entry.isRunning) await this.#end({ ...entry, deaths: 0 })

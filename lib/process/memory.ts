@@ -1,4 +1,3 @@
-// Process memory: limit, usage, garbage collection and OOM kill count.
 import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { totalmem } from 'node:os'
@@ -24,9 +23,7 @@ export function privateMemory(): number {
 
 let collect: (() => void) | undefined
 
-/**
- * Forces garbage collection on this thread. V8 does not see how close buffers and native allocations are to the limit.
- */
+/** Forces GC on this thread, because V8 does not see how close native allocations are to the limit. */
 export function collectGarbage(): void {
   if (!collect) {
     setFlagsFromString('--expose-gc')

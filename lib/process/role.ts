@@ -1,5 +1,4 @@
-// Role dispatch for worker threads and child processes. They all start from the program's own entry file, which
-// dispatches on the role, so that the program can ship as a single bundle.
+// Workers and child processes start from the program's entry file and dispatch on a role, so one bundle suffices.
 import { isMainThread, workerData } from 'node:worker_threads'
 
 /** The marker argument that precedes the role on a child's command line. */

@@ -44,10 +44,7 @@ function exitWithParent(parent: number): void {
   new Worker(watch, { eval: true, resourceLimits }).unref()
 }
 
-/**
- * Needs the native add-on, which the images include; without it only the JavaScript heap is limited. Also makes this
- * process the OOM killer's first choice.
- */
+/** Also makes this process the OOM killer's first choice. Without the add-on, only the JS heap is limited. */
 function limitMemory(bytes: number): void {
   try {
     writeFileSync('/proc/self/oom_score_adj', '1000')
@@ -57,6 +54,6 @@ function limitMemory(bytes: number): void {
     // The limit applies to reserved memory, and V8 reserves much more at startup than it uses.
     limitData(field('VmData') - field('RssAnon') + bytes)
   } catch {
-    // Not on Linux.
+    // Limits are available only on Linux.
   }
 }

@@ -83,7 +83,7 @@ export async function readCampaignFolder(
   }
 }
 
-/** @param others the folder's non-Tributary manifests  @param places directories to search for ONNX files */
+/** `others` are the folder's non-Tributary manifests. `searchDirs` are searched for ONNX files. */
 export async function readModelSources(
   models: CampaignFolder['models'],
   others: readonly Fields[],

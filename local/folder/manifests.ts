@@ -9,7 +9,6 @@ import { getErrorMessage } from '#lib/errors.ts'
 import { escapeControlChars } from './escape.ts'
 
 export interface ValidatedFile {
-  /** One message per validation error. */
   readonly errors: readonly string[]
   /** One message per setting that is valid but cannot work. */
   readonly warnings: readonly string[]
@@ -49,7 +48,6 @@ function getWarnings({ kind, spec }: Fields): string[] {
   return kind === 'DeviceProfile' && spec ? profileWarnings(spec as DeviceProfileSpec) : []
 }
 
-/** Formats the object's kind and, if it has one, its name. */
 export function formatKindAndName({ kind, metadata }: Fields): string {
   const { name } = (metadata ?? {}) as Fields
   return `${String(kind)}${typeof name === 'string' ? ` ${JSON.stringify(name)}` : ''}`

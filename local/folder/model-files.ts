@@ -12,10 +12,8 @@ import { InvalidFolderError } from './errors.ts'
 
 type Model = KubeObject & { spec: EdgeModelSpec }
 
-/** The API server's size limit for a ConfigMap. */
 const MAX_CONFIG_MAP_BYTES = 2 ** 20
 
-/** @param places directories to search, in order */
 export async function buildModelConfigMaps(
   models: readonly Model[],
   given: readonly ConfigMap[],

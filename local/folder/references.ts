@@ -1,7 +1,4 @@
-/*
- * Validates references between a folder's manifests. On a cluster a campaign waits for a missing object; locally it
- * would never appear, so it is an error.
- */
+/* Validates references between manifests. A cluster would wait for a missing object; locally it can never appear. */
 import type { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'
@@ -15,7 +12,7 @@ interface Parts {
   readonly rounds: readonly (KubeObject & { spec: FederatedRoundSpec })[]
 }
 
-/** @param serve accept a folder that only serves models and has no campaign */
+/** With `serve`, accepts a folder that only serves models and has no campaign. */
 export function validateReferences(
   folder: string,
   { profiles, models, rounds }: Parts,

@@ -72,7 +72,7 @@ function createWriteMethods(
   }
 }
 
-/** Runs synchronous work and turns an exception into a rejected promise, like a remote call. */
+/** Runs a synchronous function and turns an exception into a rejected promise, like a remote call. */
 function toPromise<T>(work: () => T): Promise<T> {
   return new Promise((resolve) => {
     resolve(work())
@@ -83,10 +83,7 @@ function throwUnsupported(what: string): never {
   throw unsupported(what)
 }
 
-/**
- * Each page resumes after the previous page's last path. All pages report the first page's resourceVersion, so a watch
- * misses nothing.
- */
+/** Pages resume after the last path. All report the first page's resourceVersion, so a later watch misses nothing. */
 function listPage(store: ObjectStore, type: Type, options: ListOptions): ListPage<KubeObject> {
   const [version = '', last = ''] = options.continueToken?.split(' ') ?? [String(store.history.version)]
   const filter = createFilter(options)

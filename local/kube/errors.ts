@@ -30,7 +30,6 @@ export function expired(requested: number, oldest: number): ApiError {
   return createApiError(410, 'Expired', `too old resource version: ${requested} (${oldest})`)
 }
 
-/** Error for a Kubernetes API feature that the operator does not use and the store does not implement. */
 export function unsupported(feature: string): Error {
   return new Error(`${feature}: not supported by the in-memory API server`)
 }

@@ -1,5 +1,5 @@
-// Tracks field ownership for server-side apply. An apply removes the fields that it set earlier and now omits, unless
-// another write also set them. Lists are atomic.
+// Tracks field ownership for server-side apply. An apply removes a field that an earlier apply set and this one omits,
+// unless another write also set that field. Lists are atomic.
 import { toSortedJson } from '#lib/sorted-json.ts'
 
 export type Fields = Readonly<Record<string, unknown>>
@@ -32,7 +32,7 @@ export function merge(target: Fields, patch: Fields): Fields {
   return Object.fromEntries(merged)
 }
 
-/** Records a write other than an apply. It takes ownership of every field that it changes. */
+/** Records a write other than server-side apply. The write takes ownership of every field that it changes. */
 export function recordWrite(fields: Fields, before?: Owned): Owned {
   const old = flattenFields(before?.fields ?? {})
   const values = flattenFields(fields)

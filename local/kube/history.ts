@@ -32,7 +32,6 @@ export class History {
     return this.#version
   }
 
-  /** The version of the next change. */
   get next(): number {
     return this.#version + 1
   }

@@ -1,4 +1,3 @@
-// Filters objects by namespace and label selector for list and watch calls.
 import type { Selection } from '#operator/kube/api.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { unsupported } from './errors.ts'

@@ -29,7 +29,6 @@ export type Target = Pick<ObjectMeta, 'name' | 'namespace' | 'uid' | 'resourceVe
 
 export interface StoreOptions {
   clock: Clock
-  /** Generates the `metadata.uid` of a new object. */
   newUid: (type: Type, ref: ObjectRef) => string
   /** Number of changes kept for resuming watches. Defaults to 1000. */
   history?: number | undefined
@@ -140,7 +139,7 @@ export class ObjectStore {
 
 const MODIFIED = 'the object has been modified; please apply your changes to the latest version and try again'
 
-/** Only Tributary's kinds have a generation here, because the operator reads no others. */
+/** Only Tributary's kinds get a generation here, because the operator never reads the generation of other kinds. */
 function hasGeneration({ apiVersion }: Type): boolean {
   return apiVersion === API_VERSION
 }
@@ -155,7 +154,6 @@ function buildObject({ apiVersion, kind }: Type, metadata: ObjectMeta, fields: F
   return structuredClone({ ...fields, apiVersion, kind, metadata: { ...given, ...metadata } })
 }
 
-/** Returns the metadata that only the server sets. */
 function getServerMetadata({ metadata }: StoredObject): ObjectMeta {
   const { labels: _l, annotations: _a, finalizers: _f, ownerReferences: _o, ...rest } = metadata
   return rest
@@ -181,9 +179,7 @@ function canRemove({
 
 const POD_GRACE_SECONDS = 30
 
-/**
- * Only a pod that runs on a node gets a grace period. The node stops it and then deletes it with a grace period of 0.
- */
+/** Only a pod running on a node gets a grace period. The node stops it, then deletes it with a grace period of 0. */
 function getGracePeriod(object: KubeObject, { gracePeriodSeconds }: DeleteOptions): number {
   const { kind, spec, status } = object as KubeObject & {
     spec?: { nodeName?: string; terminationGracePeriodSeconds?: number }

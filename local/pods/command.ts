@@ -8,7 +8,6 @@ import { DATA_DIR } from '#operator/federated-round/training-pod/profile-config.
 import type { Container, Pod, Volume } from '#operator/kube/resources.ts'
 
 export interface PodLocation {
-  /** Node name. */
   readonly node: string
   /** Directory that stands in for the node's disk. */
   readonly disk: string
@@ -40,10 +39,7 @@ const FLAGS: Readonly<Record<string, (folder: string) => string>> = {
 
 const ADDRESS = '127.0.0.1'
 
-/**
- * Builds the command of the pod's only container. Init containers only prepare directories as root, so they are
- * skipped.
- */
+/** Builds the command of the pod's only container. Skips init containers, which only prepare directories as root. */
 export function buildPodCommand(pod: Pod, location: PodLocation): Command {
   const [container] = pod.spec?.containers ?? []
   if (!container) throw new Error(`Pod ${pod.metadata.name} has no container`)
@@ -90,10 +86,7 @@ function buildEnvironment(
   )
 }
 
-/**
- * Rewrites each path in a JSON string by its innermost mount, and only once: the result may itself start with a mount
- * path.
- */
+/** Rewrites each path in the JSON by its innermost mount, only once: the result may itself start with a mount path. */
 function rewritePaths(json: string, mounts: readonly Mount[]): string {
   const innermostFirst = mounts.toSorted((a, b) => b.mountPath.length - a.mountPath.length)
   return json.replaceAll(/"((?:[^"\\]|\\.)*)"/g, (string, text: string) => {

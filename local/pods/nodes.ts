@@ -1,5 +1,4 @@
-// Replaces the scheduler and kubelets for local nodes: binds each pod to its target node, runs it as a process, and
-// stops it when the pod is deleted.
+// Acts as scheduler and kubelet: binds each pod to its node, runs it as a process, and stops it on deletion.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { TokenIssuer } from '#federation/coordinator/server/token-issuer.ts'
@@ -50,7 +49,6 @@ export class LocalNodes {
     })
   }
 
-  /** Stops all pod processes. */
   async stop(): Promise<void> {
     this.#isStopping = true
     this.#unsubscribe()

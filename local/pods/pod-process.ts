@@ -13,16 +13,14 @@ export interface PodProcessOptions {
   readonly command: Command
   /** Executable and arguments of the edge program. */
   readonly program: readonly string[]
-  /** Environment variables passed to every process. */
   readonly environment: Readonly<Record<string, string>>
-  /** The pod's private directory. */
   readonly own: string
   readonly clock: Clock
   readonly updateStatus: (status: NonNullable<Pod['status']>) => Promise<void>
 }
 
 const RESTART_DELAYS_MS = [0, 10_000, 20_000, 40_000, 80_000, 160_000, 300_000]
-/** Exit code for a process killed by a signal (128 + SIGKILL). */
+/** 128 + SIGKILL. */
 const KILLED = 137
 const DEFAULT_GRACE_SECONDS = 30
 const LOG = 'log'

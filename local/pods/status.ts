@@ -21,7 +21,7 @@ export interface ContainerRun {
   readonly delayMs?: number | undefined
 }
 
-/** @param isFinal true if the pod will not be restarted */
+/** `isFinal` means that the pod will not be restarted. */
 export function buildPodStatus(
   { container, restarts, state, ended, delayMs = 0 }: ContainerRun,
   isFinal: boolean,

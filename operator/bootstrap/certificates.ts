@@ -1,5 +1,4 @@
-// Generates the hub's CA and TLS certificate at install time. The certificate has a fixed server name, so it stays
-// valid at any hub address.
+// Generates the hub's CA and TLS certificate. The server name is fixed, so it is valid at any hub address.
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
@@ -14,7 +13,7 @@ export interface HubCertificates {
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 const TEN_YEARS_MS = 3650 * 24 * 3600 * 1000
-/** Clocks of edge nodes may be behind. */
+/** Certificates are backdated because the clocks of edge nodes may be behind. */
 const BACKDATED_MS = 24 * 3600 * 1000
 
 /** Creates a CA, signs the hub's certificate with it, and discards the CA's private key. */

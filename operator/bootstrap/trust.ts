@@ -1,6 +1,5 @@
-// Creates the installation's trust material once: the hub's certificate, the key that signs model versions, and a
-// ConfigMap with the public parts of both for agents. The operator's Deployment owns all three objects, so an uninstall
-// removes them.
+// Creates the hub's certificate, the model signing key, and a ConfigMap with their public parts for agents. The
+// operator's Deployment owns all three, so an uninstall removes them.
 import { generateKeyPairSync } from 'node:crypto'
 import type { KubeClient } from '../kube/api.ts'
 import { isConflict } from '../kube/errors.ts'
@@ -24,7 +23,6 @@ export interface Trust {
 
 export interface TrustOptions {
   client: KubeClient
-  /** Namespace of the installation. */
   namespace: string
   /** Name of the Deployment that owns the created objects. */
   deployment: string

@@ -1,6 +1,5 @@
-// Gives collectors the credentials for a protected agent. A pod can mount only Secrets in its own namespace, so the
-// operator copies the certificates and inference tokens there. Only those keys are mounted into the operator: it has no
-// permission to read the agents' Secrets, and never sees the private key or the feedback tokens.
+// Copies the agents' certificates and inference tokens into each collector namespace, because a pod can mount only
+// local Secrets. The operator has only these keys mounted and never sees the private key or feedback tokens.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'

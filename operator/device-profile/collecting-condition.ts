@@ -104,7 +104,7 @@ function checkPods(nodes: readonly NodeView[], { pods }: CollectionView): Condit
   return falseVerdict('CollectorsFailing', formatList(details, '; '))
 }
 
-/** Uses the most frequently reported reason as the condition's reason. */
+/** The condition gets the most frequently reported reason. */
 function checkReportedProblems({
   problems,
   troubled,

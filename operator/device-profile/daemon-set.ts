@@ -22,7 +22,6 @@ import type { AgentProtection } from './agent-access.ts'
 export interface CollectorPodSettings {
   readonly pods: EdgePodSettings
   readonly collector: CollectorSettings
-  /** The port on which the agent listens on each node. */
   readonly agentPort: number
   /** Absent if the agents' port uses neither TLS nor tokens. */
   readonly agentProtection?: AgentProtection | undefined

@@ -213,7 +213,7 @@ describe('with a protected agent', () => {
     { protection: { tlsFolder: '/tls' }, tls: true },
     { protection: { tokensFolder: '/tokens' }, tls: false },
   ])(
-    'syncs the access Secret before the DaemonSet and polls for rotation: $protection',
+    'syncs the access Secret before the DaemonSet, and polls for rotation, with $protection',
     ({ protection, tls }) => {
       const { pod, ...decision } = decideWith(protection)
       const secret = 'tributary-agent-access'

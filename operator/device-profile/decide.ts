@@ -26,7 +26,7 @@ export interface Decision {
   requeueAfterMs?: number
 }
 
-/** Polled because no event fires when the kubelet updates the agents' Secrets mounted in the operator's pod. */
+/** Polling interval for rotated agent Secrets: no event fires when the kubelet updates the mounted files. */
 const ROTATION_POLL_MS = 30_000
 
 export function decide(observed: Observation): Decision {

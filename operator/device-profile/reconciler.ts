@@ -1,4 +1,3 @@
-// Wires the DeviceProfile's observe, decide and act steps into the shared reconcile loop.
 import type { DeviceProfileStatus } from '#crds/device-profile/device-profile.ts'
 import type { KubeClient } from '#operator/kube/api.ts'
 import { ensureObject } from '#operator/kube/apply.ts'

@@ -56,7 +56,7 @@ function summarize(agents: AgentState[], changes: Partial<Observation> = {}) {
 }
 
 describe('disconnected agent', () => {
-  it('stops counting as serving after the grace period, even if its node is Ready', () => {
+  it('no longer counts as serving after the grace period, even if its node is Ready', () => {
     expect(summarize([connectedAgent('a'), disconnectedAgent('b')])).toEqual({
       row: 'NotConnected 1/2 Unknown AgentsNotConnected',
       message: '1 of 2 agents serve version 2; the others are not connected to the hub, see status.agents',
@@ -67,7 +67,7 @@ describe('disconnected agent', () => {
     })
   })
 
-  it('is reported as NotConnected with the disconnect time, rather than with its earlier failure reason', () => {
+  it('is reported as NotConnected, not with its earlier failure reason', () => {
     const failure = { failureReason: 'DownloadFailed', failureMessage: '401', failedVersion: 2 }
     const { row, agents } = summarize([
       connectedAgent('a'),
@@ -136,7 +136,7 @@ describe('offline node', () => {
 })
 
 describe('agent pod that is not running', () => {
-  it("is reported as failing with the pod's reason, even while the fetcher is connected", () => {
+  it("is reported with the pod's failure reason, even while the node's fetcher is connected", () => {
     const pod = aPod('b', { name: 'tributary-agent-x', reason: 'CrashLoopBackOff', message: 'exit code 137' })
     expect(
       summarize([connectedAgent('a'), connectedAgent('b')], {
@@ -150,7 +150,7 @@ describe('agent pod that is not running', () => {
 })
 
 describe('fetcher pod that is not running', () => {
-  it('is reported only as the cause of a disconnected agent', () => {
+  it('is reported only if the agent is also disconnected', () => {
     const pod = aPod('b', { name: 'tributary-agent-fetcher-x', reason: 'ImagePullBackOff' })
     const agentPods = { ...NONE, fetching: new Map([['b', pod]]) }
     expect(summarize([connectedAgent('a'), connectedAgent('b')], { agentPods }).row).toBe(

@@ -1,5 +1,5 @@
-// Determines which agents serve the target version and why the others do not. Pure. Only the digest that an agent
-// reports as loaded counts. Agents keep serving without the cloud, so a disconnected agent may or may not be serving.
+// Determines which agents serve the target version, judged by the digest they report, and why the others do not. Agents
+// keep serving without the cloud, so a disconnected agent may or may not be serving.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { HOLD_LABEL } from '#crds/common/names.ts'
 import type { AgentState, ModelState, ModelVersion } from '#federation/wire/generated/tributary.ts'
@@ -20,7 +20,7 @@ export interface AgentSummary {
   behind: AgentIssue[]
   /** Agents that have loaded the target version but are disconnected or not running. */
   disconnected: AgentIssue[]
-  /** Number of nodes held at their current version by the hold label or a local override. */
+  /** Number of nodes frozen at their current version by the hold label or a local override. */
   held: number
 }
 
@@ -33,7 +33,6 @@ export interface RolloutTarget {
   /** Versions that a node may serve; the first is the target version. */
   versions: readonly ModelVersion[]
   serving: readonly NodeView[]
-  /** Names of the nodes with the hold label. */
   heldByLabel: readonly string[]
 }
 

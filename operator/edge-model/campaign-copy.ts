@@ -1,5 +1,4 @@
-// Builds the manifest that copies a finished campaign for retraining. Pure. The name includes the due time, so retries
-// cannot create a second copy.
+// Copies a finished campaign for retraining. The name includes the due time, so retries create no duplicate.
 import { hash } from 'node:crypto'
 import { API_VERSION, COPY_OF_LABEL, REASON_ANNOTATION } from '#crds/common/names.ts'
 import type { Applied } from '#operator/kube/types.ts'

@@ -1,5 +1,4 @@
-// Computes an EdgeModel's conditions and phase from the hub's state, plus Kubernetes' view of agents that are not
-// running. Pure.
+// Computes an EdgeModel's conditions and phase from the hub's state and the state of the agent pods.
 import { ModelState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
@@ -15,7 +14,6 @@ import {
   getStagedRollout,
 } from './staged-rollout.ts'
 
-/** Maximum number of entries in status.agents. */
 export const MAX_AGENTS = 50
 
 const OFFLINE_REASONS = ['NodeNotReady', 'NodeUnreachable']
@@ -115,7 +113,7 @@ const HUB_OUTDATED: ConditionState = {
 
 const NOT_CONNECTED_HINT = 'the others are not connected to the hub, see status.agents'
 
-/** Agents keep serving offline. A disconnected agent on a Ready node may have crashed, though, so report Unknown. */
+/** Offline nodes keep the model Ready. A disconnected agent on a Ready node may have crashed: Unknown. */
 function evaluateReady(fact: ConditionState, rollout: AgentSummary | undefined): ConditionState {
   // After a rollback the fleet serves the previous version, so the model is Ready.
   const rolledOut: ConditionState = fact.reason === 'RolledBack' ? { ...fact, status: 'True' } : fact
@@ -138,7 +136,6 @@ function evaluateReady(fact: ConditionState, rollout: AgentSummary | undefined):
   return { ...rolledOut, message: `${count}; ${offline} have loaded it and are offline` }
 }
 
-/** Summarizes the Ready condition as status.phase. */
 export function derivePhase(facts: ConditionInput[]): string {
   const ready = facts.find((fact) => fact.type === 'Ready')
   if (ready?.status === 'True') return ready.reason === 'RolledBack' ? 'RolledBack' : 'Ready'

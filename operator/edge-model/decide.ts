@@ -1,5 +1,4 @@
-// Decides an EdgeModel's actions and status as a pure function of one observation. The hub admits the model file,
-// stores versions and tracks agents; this module builds the plan sent to the hub and the status shown to users.
+// Decides an EdgeModel's plan for the hub, other actions and status, as a pure function of one observation.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import { FINALIZER } from '#crds/common/names.ts'
 import type { ModelPlan } from '#federation/wire/generated/tributary.ts'

@@ -1,5 +1,4 @@
-// Computes the Drifted condition: whether predictions have drifted from the version's first day on at least
-// spec.retraining.drift.nodesPercent of the nodes. The hub counts the drifted nodes. Pure.
+// Computes the Drifted condition from the hub's count of drifted nodes and spec.retraining.drift.nodesPercent.
 import type { DriftState } from '#federation/wire/generated/tributary.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { hubUnreachable } from '../runtime/conditions.ts'
@@ -11,7 +10,7 @@ export interface Drift {
   nodes: number | undefined
 }
 
-/** Returns undefined without spec.retraining.drift. @param serving number of nodes that should serve the model */
+/** Returns undefined without spec.retraining.drift. */
 export function evaluateDrift({ model, hub }: Observation, serving: number): Drift | undefined {
   const driftSpec = model.spec.retraining?.drift
   if (!driftSpec) return undefined

@@ -11,7 +11,7 @@ import {
 import type { EdgeModel } from '../runtime/types.ts'
 import type { Observation } from './types.ts'
 
-/** @param status provides the RolledOut condition and the version that it refers to */
+/** The version to export is the status's latest version, once RolledOut is True. */
 export function buildExportPlan(
   { spec }: EdgeModel,
   { conditions, latestVersion }: EdgeModelStatus,
@@ -32,7 +32,6 @@ export function isExportUnacknowledged({ model, hub }: Observation): boolean {
 const hasDestination = (places: readonly PlaceState[], uri: string): boolean =>
   places.some(({ storageUri }) => storageUri === uri)
 
-/** Returns no condition without spec.publishTo. */
 export function buildPublishedConditions(observed: Observation): ConditionInput[] {
   return observed.model.spec.publishTo ? [{ type: 'Published', ...evaluatePublished(observed) }] : []
 }

@@ -1,4 +1,3 @@
-// Wires the EdgeModel's observe, decide, act and event steps into the shared reconcile loop.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 import type { KubeClient } from '#operator/kube/api.ts'

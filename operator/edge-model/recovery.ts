@@ -55,7 +55,7 @@ export function evaluateRecovery({ hub, model }: Observation): ConditionState | 
   return { status: 'False', reason: 'HubDataLost', message }
 }
 
-/** Only needed until the hub receives the plan; from then on the hub reports missing data itself. */
+/** Compares the hub with the status. Once the hub has received the plan, it reports missing data itself. */
 function isHubBehind({ phase, history }: ModelState, status: EdgeModelStatus | undefined): boolean {
   if (phase === Phase.UNKNOWN) return true
   if (!history?.awaitsPlan) return false

@@ -244,7 +244,7 @@ describe('drift-triggered retraining', () => {
     },
     { drift: { version: 5, judged: 0, drifted: 0 }, want: 'Unknown NotEnoughData: no node has', copies: 0 },
     { drift: undefined, want: 'Unknown NotEnoughData: no node has', copies: 0 },
-    { drift: 'silent' as const, want: 'Unknown HubUnreachable: the hub is unrea', copies: 0 },
+    { drift: 'silent' as const, want: 'Unknown HubUnreachable: the hub is unreachable', copies: 0 },
   ])('sets the Drifted condition to $want', ({ drift, want, copies }) => {
     const { actions, status } = decide(drifting(drift))
     const condition = status?.conditions?.find(({ type }) => type === 'Drifted')

@@ -1,6 +1,5 @@
-// Decides whether an EdgeModel is due for retraining, which copies a finished campaign. Pure. All state is in the
-// cluster: a copy is named after its due time, and the status keeps that time until the copy is observed. So no copy is
-// created twice, and several missed schedule times produce only one copy.
+// Decides when to retrain an EdgeModel by copying a finished campaign. A copy is named after its due time, which the
+// status keeps until the copy exists, so neither retries nor missed runs create extra copies.
 import type { EdgeModelSpec } from '#crds/edge-model/edge-model.ts'
 import type { RetrainingStatus } from '#crds/edge-model/retraining.ts'
 import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
@@ -12,18 +11,16 @@ import { getCopyName, buildCampaignCopy } from './campaign-copy.ts'
 import type { Action, CampaignView, Observation } from './types.ts'
 import { evaluateDrift } from './drift.ts'
 
-/** Number of finished copies kept for inspection. */
 const KEPT_COPIES = 3
 
 const DAY_MS = 86_400_000
-/** The minimum lets a new copy reach the cache. The maximum covers clock jumps and drift, which sends no event. */
+/** The minimum lets a new copy reach the cache. The maximum polls for clock jumps and prediction drift. */
 const REQUEUE_MS = { least: 1_000, most: 3_600_000 }
 
 export interface Retraining {
   status: RetrainingStatus
   facts: ConditionInput[]
   actions: Action[]
-  /** Delay until the next reconcile. */
   requeueMs: number
 }
 
@@ -31,15 +28,13 @@ type Spec = NonNullable<EdgeModelSpec['retraining']>
 type Last = NonNullable<RetrainingStatus['last']>
 
 interface ScheduleState {
-  /** The next scheduled time. */
   nextMs?: number | undefined
   /** A copy that is due and does not exist yet. */
   due?: { timeMs: number; reason: string }
-  /** A scheduled copy that was skipped. */
   skipped?: Last
 }
 
-/** Returns undefined without spec.retraining. @param serving number of nodes that should serve the model */
+/** Returns undefined without spec.retraining. */
 export function planRetraining(observed: Observation, serving: number): Retraining | undefined {
   const { model, campaigns, now } = observed
   const spec = model.spec.retraining

@@ -1,5 +1,4 @@
-// Builds the hub's plan for spec.rollout. Only the operator knows node labels, so it resolves which nodes each step
-// selects and which nodes are held. Pure.
+// Builds the hub's plan for spec.rollout. The operator resolves node selectors, because the hub has no labels.
 import { HOLD_LABEL } from '#crds/common/names.ts'
 import type { RolloutPlan } from '#federation/wire/generated/tributary.ts'
 import { selectNodes } from '../runtime/nodes.ts'

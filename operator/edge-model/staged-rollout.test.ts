@@ -151,7 +151,7 @@ describe('staged rollout status', () => {
     })
   })
 
-  it('lists held nodes with the cause, and counts them', () => {
+  it('lists and counts the nodes that are on hold, with the cause', () => {
     const observed = anObservation(MEASURING, {
       nodes: ['a', 'b', 'c', 'd'].map((name) => aNode(name, { labels: name === 'd' ? HELD : EDGE })),
     })
@@ -168,7 +168,7 @@ describe('staged rollout status', () => {
     expect(decide(observed).status?.rollout?.heldNodes).toBe(3)
   })
 
-  it('lists agents that fail to load the candidate or have neither the candidate nor the stable version', () => {
+  it('lists agents that fail to load the candidate or serve an unexpected version', () => {
     const observed = anObservation(MEASURING)
     if (observed.hub.kind === 'known') {
       const failure = { failureReason: 'ModelNotLoadable', failureMessage: 'x', failedVersion: 5 }

@@ -8,7 +8,7 @@ import type { ConditionInput, ConditionState } from '../runtime/conditions.ts'
 import { formatTimestamp, truncate } from '../runtime/conditions.ts'
 import type { Observation } from './types.ts'
 
-/** Hub reasons for which RolledOut is True; the next list has those for which it is False. */
+/** Rollout reasons from the hub that make RolledOut True. PENDING_REASONS make it False. */
 const DONE_REASONS: readonly Reason[] = ['AllAgentsUpdated', 'Pinned', 'NotServed']
 const PENDING_REASONS: readonly Reason[] = [
   ...(['RollingOut', 'Soaking', 'Measuring', 'WaitingForWindow', 'AwaitingConfirmation'] as const),
@@ -21,7 +21,7 @@ const PENDING_REASONS: readonly Reason[] = [
 const REQUEST_FIELDS = ['abort', 'reject', 'retry', 'promote'] as const
 
 interface StagedRollout extends RolloutState {
-  /** The state reflects an earlier spec.rollout. */
+  /** True if the hub has not evaluated the current spec.rollout yet. */
   isSpecPending?: boolean
 }
 
@@ -60,10 +60,7 @@ export function isHubOutdated(observed: Observation): boolean {
   )
 }
 
-/**
- * Lists the versions that agents may serve, in order: the candidate, the stable version (for nodes that no step has
- * reached), and the versions of nodes that are ahead.
- */
+/** The versions that agents may serve: the candidate, the stable one, then those of nodes that are ahead. */
 export function listAllowedVersions(
   { versions }: ModelState,
   staged: RolloutState | undefined,

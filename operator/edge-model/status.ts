@@ -140,7 +140,7 @@ function adoptionEvents(before: EdgeModelStatus | undefined, after: EdgeModelSta
   ]
 }
 
-/** Needed because no condition shows a rejection if the next rollout starts immediately. */
+/** Warns of a rejected version. No condition shows it if the next rollout starts immediately. */
 function rejectionEvents(before: EdgeModelStatus | undefined, { rollout }: EdgeModelStatus): StatusEvent[] {
   const { lastRejection, candidateVersion, refusedVersions = [] } = rollout ?? {}
   const isNew = refusedVersions.some((version) => !before?.rollout?.refusedVersions?.includes(version))

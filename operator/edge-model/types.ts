@@ -1,4 +1,3 @@
-// Types shared by the EdgeModel's observe, decide and act steps.
 import type { EdgeModelStatus } from '#crds/edge-model/edge-model.ts'
 import type { ModelPlan, ModelState } from '#federation/wire/generated/tributary.ts'
 import type { HubResult } from '../hub-client/hub-result.ts'

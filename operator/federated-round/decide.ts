@@ -41,7 +41,7 @@ export function decide(rawObservation: Observation): Decision {
   const zoneState = { placed, controllersStay: retainUntil !== undefined }
   const requeueMs = getRequeueDelay(observation, situation, retainUntil)
   const actions = [...finalizer, ...planActions(observation, situation, zoneState)]
-  // No pods are created between attempts or rounds, so keep the rejection that the status already shows.
+  // No pods are created between attempts or rounds, so keep any PodsRejected message from the status.
   const isBetweenRounds = situation.kind === 'backingOff' || situation.kind === 'publishing'
   const rejection = isBetweenRounds
     ? getReportedRejection(observation)
@@ -111,8 +111,8 @@ function withdrawFirstRound(observation: Observation, placed: Placement[]): Acti
 }
 
 /**
- * Sends the plan before creating missing pods, so that running pods start at once. If no participant has a running pod,
- * creates the pods first, because the round's deadline starts when the hub receives the plan.
+ * Sends the plan first, so that running pods start at once. If no participant has a running pod, creates the pods first
+ * instead, because the plan starts the round's deadline.
  */
 function planRoundActions(observation: Observation, placed: Placement[], round: RoundPlan): Action[] {
   const matching = getPoolByName(observation)
@@ -145,7 +145,7 @@ function planRoundActions(observation: Observation, placed: Placement[], round: 
   ]
 }
 
-/** A node that rejected a pod (out of memory, say) will likely reject the next, so replace it once a minute. */
+/** A pod that its node rejected (out of memory, say) is replaced only once a minute, as that will recur. */
 function isReplaceable({ phase, reason, createdAt }: PodView, now: number): boolean {
   const isFresh = now >= createdAt && now - createdAt < REJECTED_POD_RETRY_MS
   return phase === 'Succeeded' || (phase === 'Failed' && (reason === '' || !isFresh))
@@ -167,8 +167,8 @@ function createPods(observation: Observation, wanted: readonly Candidate[]): Act
 }
 
 /**
- * Notifies the hub first, so that it tells the pods to clean up their directories. Pods are deleted even if the hub is
- * unreachable. Edge controllers stay while they distribute the final version.
+ * Notifies the hub first, so that pods clean up their directories, but deletes them even if the hub is down. Edge
+ * controllers keep running while they distribute the final version.
  */
 function planShutdown(
   observation: Observation,
@@ -216,7 +216,7 @@ function getRequeueDelay(
   situation: Situation,
   retainUntil: number | undefined,
 ): number | undefined {
-  // Retry while the hub is unreachable, so that its record of the finished campaign is eventually checked.
+  // Poll while the hub is unreachable, so that the completion record is eventually stored there.
   if (situation.kind === 'ended' && retainUntil === undefined)
     return observation.hub.kind === 'unreachable' ? RECORD_RETRY_MS : undefined
   const active = situation.kind === 'ended' ? undefined : observation.campaign.spec.activeDeadlineSeconds

@@ -74,7 +74,7 @@ describe('FederatedRound deletion', () => {
     expect(kinds(observe({ pods, ...changes }))).toEqual(want)
   })
 
-  it('reports the remaining pods, their nodes, since when those are unreachable, and the deadline', () => {
+  it('reports the remaining pods, the state of their nodes, and the deadline', () => {
     const given = observe({ pods: [aPod('b'), aPod('a')] })
     const [a, b] = ['a', 'b'].map((node) => aPod(node).name)
     expect(decide(given).status?.phase).toBe('Deleting')

@@ -1,6 +1,5 @@
-// Deletes a FederatedRound: first its hub data and pods, then the object. A pod on an unreachable node may still be
-// running, so the finalizer waits for it for up to maxOfflineSeconds. It waits only briefly for an unreachable hub,
-// because orphan cleanup removes campaigns without an object once the hub is back.
+// Deletes a FederatedRound's hub data and pods, then the object. Waits up to maxOfflineSeconds for pods on unreachable
+// nodes, but only briefly for the hub, because orphan cleanup deletes leftover hub data later.
 import { FINALIZER } from '#crds/common/names.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { buildCommonStatus, formatTimestamp } from '../runtime/conditions.ts'
@@ -9,11 +8,9 @@ import type { PodView } from '../runtime/types.ts'
 import type { Action, Decision, Observation } from './types.ts'
 import { findNode } from './participants/pool.ts'
 
-/** Maximum interval between reconciles. */
 const REQUEUE_MS = 15_000
 /** How long after the deletion to wait for an unreachable hub. Longer than a hub restart takes. */
 const HUB_TIMEOUT_MS = 60_000
-/** Maximum number of pods listed in a message. */
 const MAX_LISTED_PODS = 10
 
 export function decideDeletion(observed: Observation): Decision {

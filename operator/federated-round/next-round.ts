@@ -12,7 +12,7 @@ export function planNextRound(observed: Observation): RoundPlan {
   const attempt = (short?.attempt ?? 0) + 1
   const { minUpdates, deadlineSeconds } = observed.campaign.spec.completion
   const usable = getUsableNodes(observed)
-  // Nodes still training for a failed attempt continue, but do not keep their slots in the retry.
+  // Nodes still training for a failed attempt keep training, but are not guaranteed a place in the retry.
   const isRepeated = short !== undefined && !isBuffered(observed.campaign.spec)
   const training = isRepeated ? [] : listTrainingNodes(usable, getParticipantStates(observed))
   const keep = [...new Set([...listKeptNodes(observed), ...training])]
@@ -28,7 +28,7 @@ export function planNextRound(observed: Observation): RoundPlan {
   }
 }
 
-/** @param kept nodes that count toward the quorum even if they cannot train */
+/** Checks whether enough nodes can train. Nodes in `kept` count toward the quorum even if they cannot. */
 export function countNodes(
   observed: Observation,
   kept: string[] = [],
@@ -43,7 +43,7 @@ export function countNodes(
   }
 }
 
-/** Lists nodes whose update already counts in the next attempt or, with FedBuff, in the next round. */
+/** Lists nodes whose update carries over to the next attempt or, with FedBuff, to the next round. */
 export function listKeptNodes(observed: Observation): string[] {
   const short = findRoundBelowQuorum(observed)
   const counts = ({ round, updateAccepted, countsNext }: ParticipantState): boolean =>

@@ -1,5 +1,4 @@
-// Gathers the input for a FederatedRound decision from the caches and the hub into one value. Missing objects are
-// undefined, and an unreachable hub is reported as a value instead of an exception.
+// Gathers the input for a FederatedRound decision. An unreachable hub is reported as a value, not thrown.
 import { RECOVERY_REASONS } from '#crds/edge-model/recovery.ts'
 import { tryHubCall } from '../hub-client/hub-result.ts'
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
@@ -91,10 +90,7 @@ async function fetchCampaignRecord(
   return { recorded: { text, record: wasDeleted ? undefined : record } }
 }
 
-/**
- * Fetches edge controller pods that the status lists but the cache lacks. The pod watch can lag behind the
- * FederatedRound watch, and without this lookup a running controller would be replaced as deleted.
- */
+/** Fetches controller pods missing from a lagging cache, so that they are not replaced as deleted. */
 async function fetchUncachedControllers(
   { listPods }: Sources,
   { namespace, uid, status }: FederatedRound,
@@ -124,7 +120,7 @@ async function fetchModelView(hub: HubClient, model: EdgeModelResource): Promise
   }
 }
 
-/** A campaign must not start from a version or publish one while the model's history is unverified. */
+/** Explains why the model's history is unverified, in which case a campaign must not start or publish. */
 function describeRecovery({ status }: EdgeModelResource, { history }: ModelState): string | undefined {
   if (history?.reason) return `${history.reason}: ${history.message}`
   const stalled = status?.conditions?.find(

@@ -19,7 +19,7 @@ export interface PlanParts {
   round: RoundPlan | undefined
   /** Nodes whose training pod may connect. */
   nodes: string[]
-  /** Edge controllers. */
+  /** The edge controller of each zone. */
   tiers: TierNode[]
   /** Why the campaign ended, which lets training pods exit; absent while it is running. */
   finished?: string
@@ -65,7 +65,7 @@ export function rebuildRoundPlan(observed: Observation, round: RoundState, pool:
   }
 }
 
-/** Whether the strategy is FedBuff, where a round closes on the first updates and other nodes keep training. */
+/** With FedBuff, a round closes on the first updates while the other nodes keep training. */
 export function isBuffered({ aggregation }: FederatedRoundSpec): boolean {
   return aggregation.strategy.type === 'FedBuff'
 }

@@ -1,4 +1,3 @@
-// Wires the FederatedRound's observe, decide, act and event steps into the shared reconcile loop.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { toKey } from '#operator/kube/types.ts'
 import type { Reconciler } from '../runtime/reconcile.ts'

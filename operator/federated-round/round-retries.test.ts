@@ -20,7 +20,7 @@ function plan(observed: Observation) {
 }
 
 describe('round retry', () => {
-  it('keeps nodes whose update was accepted', () => {
+  it('selects the nodes whose update was already accepted', () => {
     const current = aRoundState({ phase: Phase.SHORT, received: 1, participants: ['a', 'b'] })
     const observed = anObservation({
       campaign: aCampaign({ participants: { profiles: ['gateway'], perRound: 2 } }),
@@ -58,7 +58,7 @@ describe('round retry', () => {
     { attempt: 3, received: 2, want: 'Training' },
     { attempt: 4, received: 2, want: 'Failed' },
   ])(
-    'allows one extra attempt if late updates reach the quorum: $want with $received updates after attempt $attempt',
+    'sets phase $want when attempt $attempt of 3 has $received of 2 updates, including late ones',
     (row) => {
       const { attempt, received, want } = row
       const current = aRoundState({ phase: Phase.SHORT, attempt, received })

@@ -106,7 +106,7 @@ function checkHubUnreachable({ hub }: Observation): Situation | undefined {
   return hub.kind === 'unreachable' ? { kind: 'hubUnreachable', message: hub.message } : undefined
 }
 
-/** Fails the campaign, because the hub would repeat rounds for which nodes still hold updates and state. */
+/** Fails the campaign: otherwise the hub would repeat rounds that the nodes have already trained. */
 function checkHubDataLost(observed: Observation): Situation | undefined {
   const lost = findLostProgress(observed)
   return lost === undefined ? undefined : toFailed('HubDataLost', lost)
@@ -222,7 +222,6 @@ function formatNodeFailure(observed: Observation): string {
   return cause === undefined ? '' : `; ${cause}`
 }
 
-/** Formats the hub's explanation of why the round is blocked as a message suffix. */
 export function formatBlocker(round: RoundState): string {
   return round.message === '' ? '' : `: ${round.message}`
 }

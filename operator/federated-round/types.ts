@@ -1,4 +1,3 @@
-// Types shared by the FederatedRound's observe, decide and act steps.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type {
   AgentState,
@@ -37,7 +36,7 @@ export interface Observation {
   /** Edge controller pods, including those of earlier epochs. */
   edgeControllers: EdgeControllerView[]
   hub: HubResult<CampaignState>
-  /** The hub's record for this namespace, name and spec; absent if the hub is unreachable or keeps no records. */
+  /** The hub's completion record for this namespace, name and spec; absent if unreachable or unsupported. */
   recorded?: {
     text: string
     /** Undefined if no record exists, or if its FederatedRound was deleted. */
@@ -54,7 +53,7 @@ export type Action =
   | { kind: 'createEdgeController'; edgeController: EdgeControllerPod }
   | { kind: 'deletePod'; name: string; uid: string }
   | { kind: 'applyCampaign'; plan: CampaignPlan }
-  /** Updates only the hub's record of the campaign. */
+  /** Updates only the hub's completion record (see restore/record.ts). */
   | { kind: 'recordCampaign'; plan: CampaignPlan }
   /** Fails while the API server still lists pods of the campaign. */
   | { kind: 'expectNoPods' }
@@ -63,7 +62,6 @@ export type Action =
   | { kind: 'rememberDeletion'; uid: string }
   | { kind: 'publishVersion'; request: PublishRequest }
 
-/** Input from which training-pod.ts builds a pod manifest. */
 export interface TrainingPod {
   name: string
   node: string
@@ -72,7 +70,6 @@ export interface TrainingPod {
   bytesPerSecond?: number
 }
 
-/** Input from which edge-controllers/manifest.ts builds a pod manifest. */
 export interface EdgeControllerPod {
   name: string
   node: string

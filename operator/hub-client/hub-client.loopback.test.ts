@@ -13,7 +13,7 @@ let test: TestHub | undefined
 afterEach(async () => test?.close())
 
 describe('change stream', () => {
-  it('reports a reconnect, even to an empty hub, but not the first connection', async () => {
+  it('calls onReconnect after a hub restart, but not for the first connection', async () => {
     const options: Partial<HubOptions> = {}
     test = await startTestHub(options)
     const { port } = test.hub

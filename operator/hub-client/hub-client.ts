@@ -19,7 +19,6 @@ import type {
 import { HubRpc, type CallOptions } from './rpc.ts'
 import { StateCache } from './state-cache.ts'
 
-/** Receives notifications from the hub's change stream. */
 export interface HubListener {
   onChange(change: Change): void
   /** Called when the stream reconnects after an interruption. */
@@ -38,7 +37,7 @@ export interface HubClient {
   getCampaign(uid: string): Promise<CampaignState>
   /** The hub's completion record: empty if none, undefined if unsupported (older release, simulation). */
   getCompletion(identity: CampaignIdentity): Promise<string | undefined>
-  /** @param options.orphaned the FederatedRound vanished without a deletion, so the hub keeps the completion record */
+  /** If `orphaned` (the FederatedRound vanished without being finalized), the hub keeps its completion record. */
   deleteCampaign(uid: string, options: { orphaned: boolean }): Promise<void>
   publishVersion(request: PublishRequest): Promise<ModelVersion>
   /** Returns the state of a DeviceProfile's collectors, or undefined if the hub's release predates collectors. */
@@ -59,7 +58,7 @@ export interface HubClientOptions extends CallOptions {
 
 export function createControlClient(options: HubClientOptions, now: () => number): HubClient {
   let client = createHubClient(ControlClient, options.endpoint)
-  // gRPC has no connect timeout, so an attempt to reach a replaced pod would block all later calls.
+  // Replaces the channel: gRPC has no connect timeout, so one hanging attempt would block all later calls.
   const reconnect = (): ControlClient => {
     client.close()
     client = createHubClient(ControlClient, options.endpoint)

@@ -1,7 +1,6 @@
 // Turns a failed hub call into a value, so that reconcilers can observe an unreachable hub.
 import { getErrorMessage } from '#lib/errors.ts'
 
-/** The hub's response, or the error message if the call failed. */
 export type HubResult<T> = { kind: 'known'; state: T } | { kind: 'unreachable'; message: string }
 
 export async function tryHubCall<T>(call: () => Promise<T>): Promise<HubResult<T>> {

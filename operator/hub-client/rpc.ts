@@ -76,7 +76,7 @@ export class HubRpc {
     )
   }
 
-  /** An older hub lacks this RPC and keeps the model on the nodes. */
+  /** No-op on an older hub, which lacks this RPC and leaves the model on the nodes. */
   async orphanModel(uid: string): Promise<void> {
     await withFallback<unknown>(
       () => this.call((client, ...rest) => client.orphanModel({ uid }, ...rest)),
@@ -134,7 +134,6 @@ function isServiceError(error: unknown): error is ServiceError {
 
 const GRPC_TIMESTAMP = / \(\d{4}-\d\d-\d\dT[\d:.]+Z\)/g
 
-/** A hub call timed out or failed. */
 export class HubError extends Error {
   override readonly name = 'HubError'
   readonly code: Code

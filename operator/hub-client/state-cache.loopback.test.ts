@@ -44,7 +44,7 @@ async function startHub(): Promise<{ test: TestHub; client: HubClient }> {
 const identity = { namespace: 'city', name: 'digits', specDigest: computeDigest(Buffer.from('spec')) }
 
 describe('hub client against a real hub', () => {
-  it('keeps a completion record across orphaning and a hub restart, until the campaign is deleted', async () => {
+  it('keeps a completion record until the campaign is deleted, even if it is orphaned or the hub restarts', async () => {
     const { test, client } = await startHub()
     expect(await client.getCompletion(identity)).toBe('')
     await client.applyCampaign(CampaignPlan.fromPartial({ uid: CAMPAIGN, ...identity, completion: '{}' }))
@@ -105,7 +105,7 @@ async function startStub(calls: Partial<ControlServer>): Promise<{ client: HubCl
 }
 
 describe('plan deduplication', () => {
-  it('sends a plan until the hub confirms it, and again after a plan change or a hub restart', async () => {
+  it('resends a plan only if it has changed or the hub has restarted', async () => {
     let plan = ''
     const { client, called } = await startStub({
       readState: (call) => {

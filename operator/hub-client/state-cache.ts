@@ -1,5 +1,4 @@
-// Caches the hub's model and campaign states. The hub sends only the nodes that changed; callers get the full state. At
-// most one request per object is in flight.
+// Caches the hub's model and campaign states, applying incremental changes. One request per object at a time.
 import { SerialQueue } from '#lib/serial-queue.ts'
 import {
   Change_Kind as Kind,
@@ -9,7 +8,6 @@ import {
   type StateRequest,
 } from '#federation/wire/generated/tributary.ts'
 
-/** Cached state of one model or campaign. */
 type CachedState = Pick<StateChanges, 'version' | 'plan' | 'model' | 'campaign'>
 
 const EMPTY_STATE: CachedState = { version: '', plan: '', model: undefined, campaign: undefined }
@@ -24,7 +22,7 @@ class Entry {
     this.#read = read
   }
 
-  /** Callers that arrive during a request share the next one, because a response must be newer than the call. */
+  /** Callers that arrive during a request share the next request, so that no caller gets an older state. */
   latest(): Promise<CachedState> {
     this.#next ??= this.#requests.run(async () => {
       this.#next = undefined
@@ -58,7 +56,6 @@ export class StateCache {
     return this.#entries.get(uid)?.known.plan
   }
 
-  /** Invalidates the cached digest before a new plan is sent. */
   invalidatePlan(uid: string): void {
     const entry = this.#entries.get(uid)
     if (entry) entry.known = { ...entry.known, plan: '' }

@@ -1,5 +1,4 @@
-// The Kubernetes client interface that reconcilers and tests depend on. A missing object is a return value
-// (`undefined`, `false`); every failure is an ApiError.
+// The Kubernetes client interface. A missing object is `undefined` or `false`; every failure is an ApiError.
 
 import type { Applied, KubeObject, ObjectRef, ResourceType } from './types.ts'
 import type { WatchStream } from './watch-stream.ts'
@@ -75,9 +74,7 @@ export interface WriteGuard {
 
 export interface KubeClient {
   get<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef): Promise<T | undefined>
-  /** Returns one page. */
   list<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<ListPage<T>>
-  /** Returns the items of all pages. */
   listAll<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<T[]>
   create<T extends KubeObject>(type: ResourceType<T>, object: Applied<T>): Promise<T>
   /** PUT. With metadata.resourceVersion set, a concurrent write causes a 409. */
@@ -100,7 +97,6 @@ export interface KubeClient {
   reviewToken(token: string, audiences: string[]): Promise<TokenReviewStatus>
   /** Returns a client that rejects new writes and aborts running ones once the guard is lost. */
   guardedBy(guard: WriteGuard): KubeClient
-  /** Returns a client with a different request timeout. */
   withTimeout(timeoutMs: number): KubeClient
   /** Closes idle connections. */
   close(): void

@@ -195,7 +195,7 @@ describe('idempotent writes', () => {
     await expect(written).rejects.toMatchObject({ status: 409 })
   })
 
-  it('adds and removes its finalizer, and keeps those of others', async () => {
+  it("adds and removes its own finalizer without touching other controllers' finalizers", async () => {
     await cluster.direct.create(things, aThing(1))
     await cluster.direct.mergePatch(
       things,

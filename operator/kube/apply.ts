@@ -62,9 +62,8 @@ export async function ensureCreated<T extends KubeObject>(
 type WithStatus = KubeObject & { status?: object | undefined }
 
 /**
- * Applies the full status unless it equals the observed one, and returns the resulting object. Omitted fields that we
- * own are removed. Fails with 409 if the object changed since it was observed, so a status derived from a stale object,
- * or from an earlier object with the same name, is never written. (The server ignores the UID here.)
+ * Applies the full status if it differs, removing omitted fields. Fails with 409 if the object has changed or was
+ * recreated since it was observed; this needs resourceVersion, as the server ignores the UID here.
  */
 export async function ensureStatus<T extends WithStatus>(
   client: KubeClient,

@@ -1,7 +1,6 @@
-// In-memory cache of one resource, keyed by namespace/name and fed by a watch. Subscribers see only real changes:
-// duplicate events are dropped, objects that disappeared during a disconnect are reported as deleted, and an object
-// recreated under the same name is reported as a deletion followed by an addition.
-// Subscribers run synchronously and should only enqueue work. An exception in one does not affect the others.
+// In-memory cache of one resource, fed by a watch. Duplicate events are dropped, deletions missed during a disconnect
+// are reported, and a recreated object is reported as a deletion and an addition. Subscribers run synchronously and
+// should only enqueue work; an exception in one does not affect the rest.
 
 import { toKey } from './types.ts'
 import type { Key, KubeObject, ObjectRef } from './types.ts'
@@ -26,10 +25,7 @@ export interface ReadonlyCache<T extends KubeObject> {
   whenSynced(signal: AbortSignal): Promise<void>
 }
 
-/**
- * Converts a received object to its cached form. Return undefined to exclude it, or the cached object to signal that
- * nothing changed.
- */
+/** Returns the form to cache: undefined to exclude the object, or `cached` if nothing relevant changed. */
 export type Transform<T> = (object: T, cached: T | undefined) => T | undefined
 
 export class Cache<T extends KubeObject> implements ReadonlyCache<T> {

@@ -32,7 +32,6 @@ const MERGE_TYPE = 'application/merge-patch+json'
 
 export interface KubeClientOptions {
   metrics: KubeMetrics
-  /** Sent as the HTTP user agent. */
   userAgent?: string | undefined
   /** Timeout per request, including the response body. */
   timeoutMs?: number | undefined
@@ -246,7 +245,6 @@ function read<T extends KubeObject>(context: Context, type: ResourceType<T>, req
   return withMetrics(context, 'get', type.plural, () => requestJson(context, request)) as Promise<T>
 }
 
-/** Writes only while the guard is held, and aborts the request if the guard is lost. */
 async function write<T extends KubeObject>(
   context: Context,
   verb: string,

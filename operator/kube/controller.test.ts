@@ -52,7 +52,7 @@ describe('runController', () => {
     expect(at).toEqual(wantAt)
   })
 
-  it('backs off, logs and counts when a reconcile throws, and continues with other keys', async () => {
+  it('retries a failing key with backoff, and records the error, without blocking other keys', async () => {
     const at: number[] = []
     const others: string[] = []
     const { queue, clock, lines, registry } = run(async (key) => {
@@ -172,7 +172,7 @@ describe('runController', () => {
     expect(clock.timers).toBe(0)
   })
 
-  it('aborts a reconcile that outlasts the grace period of stop', async () => {
+  it('aborts a reconcile that is still running when the shutdown grace period ends', async () => {
     let aborted = false
     const { queue, clock, controller } = run(
       (_key, signal) =>

@@ -1,5 +1,4 @@
-// Workers that take keys from a queue and reconcile them. A reconcile that throws is logged, counted and retried with
-// backoff. Report persistent problems in a condition instead of throwing.
+// Workers that reconcile keys from a queue, retrying errors with backoff. Report lasting problems in conditions.
 
 import { sleepUnlessAborted } from '#lib/sleep.ts'
 import type { Clock } from '#lib/clock.ts'

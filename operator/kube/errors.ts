@@ -1,5 +1,4 @@
-// The one error type for API server failures. Callers can distinguish conflicts (409), transient failures (429, 5xx, no
-// response) and permanent ones (other 4xx).
+// The error type for all API server failures: conflicts (409), transient (429, 5xx, no response) or permanent.
 
 /** Reasons for client-side failures, which have `status` 0. */
 export type LocalReason =

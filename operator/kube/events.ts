@@ -1,6 +1,5 @@
-// Records Kubernetes Events (events.k8s.io/v1). An Event's name is a hash of its content, so a repeat increments the
-// same series, even across restarts. Recording never throws or blocks, and its buffer is bounded. Failed writes are
-// retried a limited number of times, then counted and dropped.
+// Records Kubernetes Events without blocking or throwing; an Event that cannot be written is eventually dropped. An
+// Event's name is a hash of its content, so a repeat increments the same series, even across restarts.
 
 import { SerialQueue } from '#lib/serial-queue.ts'
 import { getErrorMessage } from '#lib/errors.ts'
@@ -61,7 +60,6 @@ interface Occurrence {
   /** Occurrences not yet written. */
   count: number
   lastAtMs: number
-  /** Number of failed writes. */
   failures: number
 }
 
@@ -72,7 +70,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
 class Recorder implements EventRecorder {
   readonly #options: EventRecorderOptions
   readonly #pending = new Map<string, Occurrence>()
-  /** Timer cancel functions of Events in flight or just written. Repeats wait for the interval to end. */
+  /** Events in flight or just written, with their timer's cancel function. Repeats wait for the timer. */
   readonly #cooldowns = new Map<string, () => void>()
   readonly #maxPending: number
   readonly #writes = new SerialQueue()
@@ -135,7 +133,6 @@ class Recorder implements EventRecorder {
     return error instanceof ApiError && isTransient(error)
   }
 
-  /** Requeues a failed write, to be retried after the cooldown. */
   #requeue(key: string, occurrence: Occurrence): void {
     const since = this.#pending.get(key)
     const { event, count, lastAtMs, failures } = occurrence

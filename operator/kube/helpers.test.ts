@@ -81,7 +81,7 @@ describe('lease records', () => {
   const ref = { namespace: 'n', name: 'l' }
   const claim = { identity: 'me', nowMs: 0, durationMs: 15_000 }
 
-  it('counts a change of holder and keeps the resourceVersion', () => {
+  it('increments leaseTransitions for a new holder and keeps the resourceVersion', () => {
     const theirs = toAcquiredLease(ref, undefined, { ...claim, identity: 'them' })
     theirs.metadata.resourceVersion = '7'
     const mine = toAcquiredLease(ref, theirs, claim)

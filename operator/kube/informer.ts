@@ -14,10 +14,7 @@ import type { WatchSource, WatchTiming } from './watch.ts'
 export interface InformerOptions<T extends KubeObject> extends Selection {
   client: KubeClient
   type: ResourceType<T>
-  /**
-   * Trims an object before it is cached; must preserve name, namespace, uid and resourceVersion. The default removes
-   * only `managedFields`.
-   */
+  /** Trims an object for the cache; must keep its name, namespace, uid and resourceVersion. */
   transform?: Transform<T> | undefined
   clock: Clock
   random: Random

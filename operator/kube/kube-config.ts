@@ -1,7 +1,6 @@
-// Loads the API server's address and credentials from a kubeconfig or from the pod's service account.
 import { KubeConfig } from '@kubernetes/client-node'
 
-/** @param file path of a kubeconfig; if absent, the pod's service account is used. Throws if it cannot be read. */
+/** Loads a kubeconfig file or, without one, the pod's service account. Throws if it cannot be read. */
 export function loadKubeConfig(file?: string): KubeConfig {
   const config = new KubeConfig()
   if (file) config.loadFromFile(file)

@@ -1,4 +1,3 @@
-// Pure helpers that read a Lease and build its next version.
 
 import type { Lease } from './resources.ts'
 import type { ObjectRef, OwnerReference } from './types.ts'

@@ -197,7 +197,7 @@ describe('leader election', () => {
     }).toThrow(/suspended/)
   })
 
-  it('does not trust the wall clock of the other holder', async () => {
+  it("ignores the other holder's timestamps when deciding whether its lease has expired", async () => {
     const server = new LeaseServer()
     const clock = new ManualClock()
     const line = server.line()

@@ -1,9 +1,7 @@
-// Leader election on a coordination.k8s.io/v1 Lease. Identities must be unique per process.
-// Leadership ends `renewDeadline` after the last successful renewal was sent, by this process's own clocks, even if the
-// API server is unreachable. No other candidate acquires the lease before `leaseDuration`; the gap lets in-flight
-// writes finish. Another holder's timestamps are never compared with our clock: its lease expires once we have seen it
-// unchanged for its duration. The write guard also checks the clocks, so a suspended process notices the loss at its
-// next write, before any timer fires.
+// Leader election on a Lease. Leadership ends `renewDeadline` after the last successful renewal was sent, even if the
+// API server is unreachable. Candidates wait until they have seen the lease unchanged for `leaseDuration` (clocks of
+// different machines are never compared); the gap lets in-flight writes finish. The write guard also checks the
+// deadline, so a suspended process notices the loss before its next write.
 
 import { getErrorMessage } from '#lib/errors.ts'
 import { sleepUnlessAborted } from '#lib/sleep.ts'
@@ -63,7 +61,6 @@ export function startLeaderElection(options: LeaderElectionOptions): LeaderElect
   }
 }
 
-/** A point in time on both clocks. */
 interface Instant {
   wall: number
   monotonic: number

@@ -49,7 +49,7 @@ describe('WorkQueue', () => {
 
   it.each([
     { name: 'ignores a later request for a waiting key', delays: [100, 500], wantAt: 100 },
-    { name: 'moves a waiting key up for an earlier request', delays: [500, 100], wantAt: 100 },
+    { name: 'reschedules a waiting key for an earlier request', delays: [500, 100], wantAt: 100 },
     { name: 'makes a waiting key ready for an immediate request', delays: [500, 0], wantAt: 0 },
   ])('$name', async ({ delays, wantAt }) => {
     const { queue, clock } = aQueue()
@@ -189,7 +189,7 @@ describe('WorkQueue', () => {
     }).toThrow('"a" is not in flight')
   })
 
-  it('never loses a request or runs a key twice at once, and drains, under random operations', async () => {
+  it('neither loses a request nor runs a key twice at once under random operations', async () => {
     const action = fc.record({
       key: fc.constantFrom('a', 'b', 'c'),
       act: fc.constantFrom('add', 'addAfter', 'take', 'done', 'fail', 'wait'),

@@ -118,7 +118,7 @@ class KeyQueue implements WorkQueue {
     const { failures, againAt } = this.#finishRun(key)
     const now = this.#clock.monotonic()
     const delayMs = Math.max(atLeastMs, backoffMs(this.#backoff, failures, this.#random()))
-    // A change during the run may fix the failure, or be caused by the run itself, so retry soon but not immediately.
+    // A change during the run may fix the failure, so retry soon. Not at once: the run may have caused it.
     const soonest = now + Math.max(atLeastMs, this.#backoff.initialMs)
     const dueAt = Math.min(now + delayMs, Math.max(againAt ?? Infinity, soonest))
     this.#schedule(key, dueAt, failures + 1)

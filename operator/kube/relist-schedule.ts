@@ -1,6 +1,5 @@
-// Decides when to relist although the watch is healthy. An API server restored from a backup accepts our
-// resourceVersion but never reports what was rolled back; only a list reveals that. A restore implies an outage, so
-// relist soon after one, and periodically in any case. Both are infrequent, because a list of 10,000 nodes is 100 MB.
+// Decides when to relist although the watch is healthy: a restored API server never reports what was rolled back.
+// Relists soon after an outage, and otherwise rarely, because a list of 10,000 nodes is 100 MB.
 
 import type { Clock } from '#lib/clock.ts'
 import type { Random } from './types.ts'

@@ -1,6 +1,5 @@
-// Sends HTTPS requests to the API server with a timeout and a size limit. client-node supplies the kubeconfig, TLS
-// material and refreshed tokens; we own the socket, because watches must detect an idle connection.
-// Every failure is an ApiError, and no request stays open after a failure, timeout or abort.
+// Sends HTTPS requests to the API server; client-node only supplies credentials, because watches must detect an idle
+// socket. Every failure is an ApiError, and no request stays open after a failure, timeout or abort.
 
 import * as http from 'node:http'
 import * as https from 'node:https'
@@ -64,10 +63,7 @@ export function createTransport(kubeConfig: KubeConfig, userAgent: string): Tran
   }
 }
 
-/**
- * Runs `work` with a signal that aborts on timeout or with the caller's signal; the error says which. After success,
- * the caller's signal can still abort the open response until `release` is called.
- */
+/** Runs `work` with a timeout. The caller's signal can abort the open response until `release` is called. */
 async function runWithTimeout<T>(
   request: TransportRequest,
   work: (signal: AbortSignal) => Promise<T>,

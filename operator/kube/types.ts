@@ -1,5 +1,4 @@
-// Types shared by the Kubernetes layer: plain API objects (timestamps stay strings), resource descriptors, and the
-// logger and random source that main.ts injects.
+// Types shared by the Kubernetes layer. API objects are plain JSON, so timestamps stay strings.
 
 export interface OwnerReference {
   apiVersion: string

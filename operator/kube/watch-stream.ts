@@ -1,6 +1,5 @@
-// Reads one watch response as newline-delimited JSON, with a line size limit and an idle timeout. `next` returns events
-// in order, `undefined` at a normal end of stream, and throws an ApiError otherwise. The idle timer runs only inside
-// `next`, so a slow reader does not trigger it.
+// Reads a watch response as newline-delimited JSON. `next` returns `undefined` at a normal end of stream and throws an
+// ApiError on failure. The idle timer runs only inside `next`, so a slow reader does not trigger it.
 
 import type { IncomingMessage } from 'node:http'
 import { getErrorMessage } from '#lib/errors.ts'

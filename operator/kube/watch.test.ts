@@ -55,7 +55,7 @@ const watching = (
 })
 
 describe('watch step', () => {
-  it('starts by announcing a new list', async () => {
+  it('emits `restarted` before it lists', async () => {
     const { state, output } = await step(empty, aSource({}))
     expect(state).toEqual({ phase: 'Listing', pageSize: 500 })
     expect(output).toEqual({ type: 'restarted' })

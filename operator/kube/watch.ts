@@ -21,7 +21,6 @@ import type { KubeObject, Random } from './types.ts'
 import type { WatchEvent, WatchStream } from './watch-stream.ts'
 
 export interface WatchTiming extends RelistIntervals {
-  /** List page size. */
   pageSize: number
   /** The server closes each stream after this long, sending a bookmark just before, and we reopen it. */
   serverTimeoutSeconds: number
@@ -145,10 +144,7 @@ export function fallBack<T extends KubeObject>(state: WatchState<T>, failure: Ap
 const MAX_SERVER_ERRORS = 3
 const RELIST_STATUSES = new Set([400, 404, 410, 422])
 
-/**
- * Retrying cannot fix an expired (410) or invalid resourceVersion, or an unreadable event, which would be sent again. A
- * server restored from a backup may reject our resourceVersion with 504 indefinitely.
- */
+/** Retrying cannot fix a bad resourceVersion or event. A restored server may answer 504 forever. */
 function mustRelist(failure: ApiError, serverErrors: number): boolean {
   if (RELIST_STATUSES.has(failure.status)) return true
   if (failure.reason === 'ResponseTooLarge' || failure.reason === 'MalformedResponse') return true
@@ -186,7 +182,6 @@ function asApiError(error: unknown): ApiError {
 export interface WatchInterruption {
   reason: string
   message: string
-  /** Delay before the retry. */
   delayMs: number
 }
 

@@ -1,5 +1,4 @@
-// Shared parts of the pods that the operator creates on edge nodes: security contexts, the token for the hub, and an
-// init container that prepares a host directory as root.
+// Shared parts of the operator's edge pods: security contexts, the hub token and the init container.
 import { EDGE_TOKEN_SECONDS, TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import type { Container, EnvironmentVariable, Volume } from '../kube/resources.ts'
 
@@ -63,7 +62,7 @@ export function buildTokenVolume(expirationSeconds = EDGE_TOKEN_SECONDS): Volume
   return { name: 'token', projected: { sources: [{ serviceAccountToken: token }] } }
 }
 
-/** Variables with the hub's address and the pod's identity. @param subject names the object that the pod works for */
+/** Variables with the hub's address and the pod's identity. `subject` names its campaign or profile. */
 export function buildHubEnv(subject: EnvironmentVariable, settings: EdgePodSettings): EnvironmentVariable[] {
   return [
     { name: 'TRIBUTARY_HUB_ADDRESS', value: settings.hubAddress },

@@ -41,7 +41,6 @@ export function listCaches(caches: Caches): ReadonlyCache<never>[] {
   return Object.values(caches) as ReadonlyCache<never>[]
 }
 
-/** Starts the informers. Reading does not require leadership. */
 export function startCaches(options: CacheOptions): OperatorCaches {
   const started: Informer<never>[] = []
   const startCache = <T extends KubeObject>(

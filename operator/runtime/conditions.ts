@@ -10,7 +10,6 @@ export interface ConditionInput {
   message: string
 }
 
-/** A condition without its type. */
 export type ConditionState = Omit<ConditionInput, 'type'>
 
 export function hubUnreachable(message: string): ConditionState {
@@ -53,11 +52,7 @@ export function buildConditions(
   })
 }
 
-/**
- * Builds the kstatus conditions that Flux, Helm and others use to decide whether to wait for an object that is not
- * Ready. kstatus requires both to be absent unless True.
- * @param isStalled no progress is possible until the user changes something
- */
+/** Returns Stalled (the user must act) or Reconciling for Flux and Helm. kstatus requires absence unless True. */
 export function buildKstatusConditions(ready: ConditionState, isStalled: boolean): ConditionInput[] {
   const { status, reason, message } = ready
   return status === 'True'

@@ -1,6 +1,5 @@
-// Persists the UIDs of recently deleted campaigns in a ConfigMap. A node that had no pod at deletion time still has the
-// campaign's directory; the next pod on that node receives these UIDs and removes it. Directories with other UIDs are
-// kept, because they may hold accepted updates that the hub does not have yet.
+// Persists the UIDs of deleted campaigns in a ConfigMap, so that the next pod on each node removes their directories.
+// Other directories are kept, because they may contain updates that the hub does not have yet.
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { configMaps } from '../kube/resources.ts'
@@ -8,7 +7,7 @@ import type { OwnerReference } from '../kube/types.ts'
 import { formatTimestamp } from './conditions.ts'
 
 export const DELETED_CAMPAIGNS = 'tributary-deleted-campaigns'
-/** Every new pod receives the full list. Pods remove the directories of older campaigns after a long idle period. */
+/** Bounded because every new pod gets the full list. Older directories are removed after a long idle period. */
 const MAX_ENTRIES = 100
 
 export interface Installation {

@@ -1,6 +1,5 @@
-// Adds and removes our finalizer. Rereads the object first, because the cached copy predates the status write. A
-// lagging API server may return an even older object, or none; that is treated as a conflict, so the reconcile is
-// retried.
+// Adds and removes our finalizer. Rereads the object, because the cached copy predates the status write. If a lagging
+// API server returns an older object or none, throws a conflict so that the reconcile is retried.
 import { FINALIZER } from '#crds/common/names.ts'
 import type { KubeClient } from '../kube/api.ts'
 import { addFinalizer, removeFinalizer } from '../kube/apply.ts'

@@ -1,4 +1,4 @@
-// Memoized node lists shared by the reconcilers. Each keeps its identity until a node changes.
+// Memoized node lists: the same array or map is returned until a node changes.
 import type { LabelSelector } from '#crds/common/kubernetes.ts'
 import type { NodeView } from './types.ts'
 import { memoize, memoizeLast } from '#lib/memoize.ts'

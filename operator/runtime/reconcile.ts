@@ -42,7 +42,6 @@ const MAX_CONCURRENT_ACTIONS = 16
 /** After this many actions the key is requeued, so that new changes do not wait for thousands of pods to be created. */
 const MAX_ACTIONS = 256
 
-/** Reconciles one key once. */
 export async function reconcile<Observation, Status extends object, Action>(
   reconciler: Reconciler<Observation, Status, Action>,
   context: ReconcileContext,

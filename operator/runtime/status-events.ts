@@ -8,11 +8,8 @@ export interface StatusEvent {
 }
 
 export interface ConditionEventRules {
-  /** Condition types that emit a Warning event when they become False. */
   warnWhenFalse?: string[]
-  /** Condition types that emit a Normal event when they become True. */
   normalWhenTrue?: string[]
-  /** Condition types that emit a Warning event when they become True. */
   warnWhenTrue?: string[]
   /** Reasons, by condition type, that emit a Warning event when they appear. */
   warnReasons?: Record<string, string[]>
@@ -26,10 +23,9 @@ interface NodeIssue {
   message: string
 }
 
-/** Maximum number of node events per status change. */
 const MAX_NODE_EVENTS = 10
 
-/** Returns a Warning for each node with a new reason. @param ignoredReasons transient reasons that emit no event */
+/** Returns a Warning for each node with a new reason, unless that reason is ignored. */
 export function nodeEvents(
   before: readonly NodeIssue[] | undefined,
   after: readonly NodeIssue[] | undefined,

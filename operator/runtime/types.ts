@@ -15,7 +15,6 @@ export interface ObjectIdentity {
   generation: number
   createdAt: number
   deleting: boolean
-  /** Deletion timestamp; undefined unless the object is being deleted. */
   deletedAt?: number | undefined
   finalizers: string[]
 }

@@ -96,7 +96,6 @@ function isSameNode(a: Node, b: Node): boolean {
   return JSON.stringify(toNodeView(a)) === JSON.stringify(toNodeView(b))
 }
 
-/** Trims a Pod for the cache. */
 export function trimPod(pod: Pod): Pod {
   const { name, namespace, uid, resourceVersion, labels, ownerReferences } = pod.metadata
   const { creationTimestamp, deletionTimestamp } = pod.metadata
@@ -172,7 +171,6 @@ interface PodProblem {
 /** Waiting reasons of a normal startup. */
 const STARTING = new Set(['ContainerCreating', 'PodInitializing'])
 
-/** Returns the first container problem, checking init containers first. */
 function findContainerProblem({ status }: Pod): PodProblem | undefined {
   const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
   return all.map(toProblem).find((problem) => problem !== undefined)

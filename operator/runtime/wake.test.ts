@@ -117,7 +117,7 @@ describe('enqueueing on changes', () => {
       want: ['campaign city/south-zoned'],
     },
     { name: 'nothing for an unselected node', labels: { site: 'east' }, want: [] },
-  ])('on a node change, enqueues $name and skips finished campaigns', ({ labels, want }) => {
+  ])('enqueues $name on a node change, but no finished campaign', ({ labels, want }) => {
     expect(put('nodes', 'a', label(labels))).toEqual(want)
   })
 
@@ -213,7 +213,7 @@ describe('enqueueing on changes', () => {
     expect(put('models', 'digits', { metadata: { name: 'digits', generation: 2 } })).not.toContain(own)
   })
 
-  it('on an agent report, enqueues the model and the campaigns that await its admission or are publishing', () => {
+  it('enqueues the model, and campaigns that await admission or are publishing, on an agent report', () => {
     const listener = wakeOnHubChanges(caches as unknown as Caches, queues)
     const change = { kind: ChangeKind.MODEL, namespace: 'city', name: 'digits', uid: 'digits' }
     const notify = () => wokenBy(() => listener.onChange(change))

@@ -1,5 +1,4 @@
-// Maps each change to the objects whose reconcile depends on it, and enqueues them. Finished campaigns ignore node and
-// model changes.
+// Enqueues the objects whose reconcile depends on a change. Finished campaigns ignore node and model changes.
 import { getZoneSettings } from '#crds/federated-round/hierarchy.ts'
 import { LABELS } from '#crds/common/names.ts'
 import { Change_Kind as ChangeKind } from '#federation/wire/generated/tributary.ts'
@@ -68,7 +67,7 @@ export function wakeOnChanges(caches: Caches, queues: Queues): () => void {
       wakeOnNode(caches, queues, change)
     }),
     caches.ownPods.subscribe(({ type }) => {
-      // An agent pod became unhealthy or recovered. Many tend to do so at once, so the reconciles are batched.
+      // An agent pod became unhealthy or recovered. Many often change at once, so batch the reconciles.
       if (type === 'modified') return
       for (const { metadata } of caches.models.values())
         queues.models.addAfter(toKey(metadata), BATCH_DELAY_MS)
@@ -96,8 +95,7 @@ function wakeOnPod(caches: Caches, queues: Queues, { type, object }: Change<Pod>
     return
   }
   const key = toKey({ namespace: object.metadata.namespace, name: owner.name })
-  // A deleted pod may free a slot for another, so reconcile at once. Pods start in large numbers, so batch those
-  // changes.
+  // A deleted pod may need replacing, so reconcile at once. Other changes come in bursts, so batch them.
   queues.campaigns.addAfter(key, type === 'deleted' ? 0 : POD_BATCH_DELAY_MS)
 }
 

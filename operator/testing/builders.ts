@@ -1,4 +1,4 @@
-// Builders for table tests of decide. Every field has a sensible default, so a test sets only what matters to it.
+// Builders with defaults for table tests of `decide`, so that a test sets only the fields that matter.
 import { withFiles } from '#crds/device-profile/readings.ts'
 import { DeviceProfileSpec } from '#crds/device-profile/device-profile.ts'
 import { FederatedRoundSpec } from '#crds/federated-round/federated-round.ts'

@@ -229,7 +229,7 @@ export async function waitForRound(running: RunningOperator, number = 1): Promis
 
 const CAMPAIGNS: Scenario[] = [
   {
-    name: 'run a campaign from manifests to a published version, then delete it',
+    name: 'run a campaign from creation through publishing to deletion',
     run: (cluster) =>
       withCampaign(cluster, {}, async (running) => {
         const { client, hub, namespace } = running
@@ -290,7 +290,7 @@ const CAMPAIGNS: Scenario[] = [
       }),
   },
   {
-    name: "retry a round below quorum, fail after the last attempt, and report a node's last failure",
+    name: "fail a campaign after its last attempt misses the quorum, and report a node's failure",
     run: (cluster) =>
       withCampaign(cluster, { completion: { minUpdates: 2, maxAttempts: 2 } }, async (running) => {
         const { hub, namespace } = running
@@ -364,7 +364,7 @@ const CAMPAIGNS: Scenario[] = [
 
 const NODES: Scenario[] = [
   {
-    name: "place a zone's edge controller, record it in the status, and replace it when its node is deleted",
+    name: "replace a zone's edge controller when its node is deleted",
     run: (cluster) =>
       withOperator(cluster, async (running) => {
         const { apply, client, namespace } = running
@@ -465,7 +465,7 @@ const NODES: Scenario[] = [
 
 const SENSORS: Scenario[] = [
   {
-    name: 'create collectors for a profile with sensors, report their devices, and delete them with the sensors',
+    name: 'create, repair and delete the collectors of a profile with sensors',
     run: (cluster) =>
       withOperator(cluster, async (running) => {
         const { apply, client, hub, namespace } = running
@@ -545,7 +545,7 @@ const OUTAGES: Scenario[] = [
       }),
   },
   {
-    name: 'report an unreachable hub, create no pods, and continue when it is back',
+    name: 'create no pods while the hub is unreachable, and continue when it is back',
     run: (cluster) =>
       withOperator(cluster, async (running) => {
         const { client, hub, namespace } = running
@@ -562,7 +562,7 @@ const OUTAGES: Scenario[] = [
       }),
   },
   {
-    name: 'finalize a model that was created and deleted during a hub outage as soon as the hub is back',
+    name: 'finalize a model that was deleted during a hub outage as soon as the hub is back',
     run: (cluster) => {
       /** Timers longer than 3 s never fire on this clock, so only an explicit requeue ends the fourth backoff. */
       const dropLongTimers = (clock: Clock): Clock => ({

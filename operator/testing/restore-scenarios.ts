@@ -117,7 +117,7 @@ export const RESTORE_SCENARIOS: readonly Scenario[] = [
       ),
   },
   {
-    name: "train a new campaign although the hub's backup has the record of a deleted one",
+    name: 'train a recreated campaign even if a restored hub has the completion record of the deleted one',
     run: (cluster) =>
       withCompleted(cluster, async (running) => {
         const backup = [...running.hub.completions]

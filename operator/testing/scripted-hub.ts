@@ -1,5 +1,4 @@
-// A fake hub for reconciler tests. It stores plans, returns the states that a test sets, and can simulate an outage.
-// The e2e tests cover the real hub with the real operator.
+// A fake hub for reconciler tests: stores plans, returns the states that a test sets, and simulates outages.
 import {
   CampaignState,
   Change_Kind as ChangeKind,

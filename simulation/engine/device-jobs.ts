@@ -15,7 +15,7 @@ export interface WorkContext {
   readonly blobs: BlobStore
   /** Client state that persists across rounds. */
   readonly state: ClientState
-  /** Holds finished updates until they are sent. */
+  /** Directory of finished updates that have not been sent yet. */
   readonly updateFolder: string
 }
 
@@ -68,7 +68,6 @@ async function runGraphs(
   return pool.train(job, signal)
 }
 
-/** File name of an update, unique across devices and rounds. */
 export function getUpdateFileName(device: string, round: number): string {
   return `${device}.${round}.update`
 }

@@ -1,5 +1,4 @@
-// A virtual device. It executes the hub's assignments like a training pod; its speed and bandwidth determine the
-// virtual time taken.
+// A virtual device that runs assignments like a training pod. Its speed and bandwidth set the virtual duration.
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type WorkOutcome, decideReaction, type Work } from '#edge-agent/trainer/participant/assignments.ts'
@@ -24,7 +23,7 @@ export interface DeviceContext {
   readonly destination: () => Destination
   /** Contains one state directory per device. */
   readonly stateFolder: string
-  /** Holds finished updates until they are sent. */
+  /** Directory of finished updates that have not been sent yet. */
   readonly updateFolder: string
   readonly uid: string
   readonly batchSize: number
@@ -36,7 +35,7 @@ export interface DeviceContext {
 export interface Traffic {
   sentBytes: number
   fetchedBytes: number
-  /** Training jobs that were canceled or finished too late to count. */
+  /** Training jobs that were canceled or finished too late to be aggregated. */
   dropped: number
 }
 
@@ -63,10 +62,7 @@ export class Device {
   #cachedBlobs: ReadonlySet<string> = new Set()
   #running: Running | undefined
   #answered: WorkOutcome | undefined
-  /**
-   * A finished update that the hub has not acknowledged. If the assignment is repeated, it is resent instead of
-   * retrained.
-   */
+  /** A finished but unacknowledged update. If the assignment is repeated, it is resent without retraining. */
   #unsent: (Upload & { readonly key: string }) | undefined
   /** Round of the most recent finished update. */
   #trainedRound = 0
@@ -217,9 +213,7 @@ export class Device {
 
 type Outcome<Result = WorkAnswer> = { readonly answer: Result } | { readonly failure: TrainingFailure }
 
-/**
- * Captures a TrainingFailure, which a node would report. Any other error is a bug in the simulation and is rethrown.
- */
+/** Catches a TrainingFailure, which a node would report. Any other error is a simulation bug and is rethrown. */
 async function catchTrainingFailure<Result>(work: Promise<Result>): Promise<Outcome<Result>> {
   try {
     return { answer: await work }

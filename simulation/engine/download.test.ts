@@ -24,7 +24,7 @@ it.each([
   expect([...fetched.held].sort()).toEqual(['c', 'e', 'm', 'p3', 't'])
 })
 
-it('a device retains the blob named in keptParameters only if it is already cached', () => {
+it('a device keeps the blob named in keptParameters cached, but does not download it', () => {
   const value = { ...assignment, keptParameters: 'p0' }
   expect(planDownload({ kind: 'train', value }, new Set(['p0'])).held).toContain('p0')
   expect(planDownload({ kind: 'train', value }, new Set(['p1'])).held).not.toContain('p0')

@@ -25,9 +25,7 @@ export function planDownload({ kind, value: assignment }: Work, held: ReadonlySe
   }
 }
 
-/**
- * @param deltas newest first: the first produces the parameters, and each later one produces the previous delta's base
- */
+/** `deltas` are newest first: the first produces the parameters, each later one the base of the delta before it. */
 function countParameterBytes(
   { digest, size }: Blob,
   deltas: TrainAssignment['deltas'],

@@ -44,7 +44,6 @@ export interface RunPlan {
 
 export interface RunResult {
   readonly name: string
-  /** The FederatedRound in its final state. */
   readonly round: FederatedRoundResource
   readonly endedMs: number
   readonly rounds: readonly FinishedRound[]
@@ -53,7 +52,7 @@ export interface RunResult {
 
 /** Virtual start time of every campaign. */
 const START_TIME_MS = Date.parse('2000-01-01T00:00:00Z')
-/** Number of upcoming events per thread whose computation is started early. */
+/** Number of upcoming events per thread to compute ahead of their virtual time. */
 const LOOKAHEAD_PER_THREAD = 4
 
 export async function simulateCampaign(plan: RunPlan): Promise<RunResult> {

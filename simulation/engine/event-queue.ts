@@ -43,7 +43,6 @@ export class EventQueue implements Clock {
     }
   }
 
-  /** Returns the next `count` events without removing them. */
   peek(count: number): readonly Event[] {
     return this.#events.slice(0, count)
   }

@@ -1,5 +1,4 @@
-// Runs the hub's campaign logic in-process, with direct calls instead of gRPC. Models are neither admitted nor
-// published; a simulation trains from the local file.
+// Runs the hub's campaign logic in-process, without gRPC. Trains from the local file: no admission or publishing.
 import { join } from 'node:path'
 import type { Logger } from 'pino'
 import { Registry } from 'prom-client'
@@ -20,12 +19,11 @@ import { ModelState, ModelState_Phase as Phase } from '#federation/wire/generate
 import type { HubClient } from '#operator/hub-client/hub-client.ts'
 
 export interface SimulatedHub {
-  /** The client that the operator uses. */
   readonly client: HubClient
   readonly blobs: BlobStore
   /** Returns undefined until the operator has applied the campaign. */
   campaign(): Campaign | undefined
-  /** Resolves when all pending work is done. */
+  /** Lets the hub process all pending campaign changes, and resolves when it is idle. */
   settle(): Promise<void>
   close(): Promise<void>
 }
@@ -75,10 +73,7 @@ export async function openHub(parts: HubParts): Promise<SimulatedHub> {
   }
 }
 
-/**
- * The hub normally processes a campaign at a machine-dependent time after each change. Gating that on `settle` makes
- * the devices' assignments deterministic.
- */
+/** Blocks campaign processing until `settle` is called, so that assignments do not depend on machine timing. */
 function gateStages(stages: Stages, gate: Latch): Stages {
   return {
     prepare: async (campaign) => {

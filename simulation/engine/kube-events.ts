@@ -9,7 +9,7 @@ export class EventList {
   readonly #now: () => number
   readonly #events = new Map<string, Event>()
 
-  /** @param uid UID of the FederatedRound that the events refer to */
+  /** `uid` identifies the FederatedRound that the events refer to. */
   constructor(uid: string, now: () => number) {
     this.#uid = uid
     this.#now = now

@@ -1,5 +1,4 @@
-// Runs the operator's FederatedRound reconciler against in-memory objects. Pods count as running as soon as they are
-// created.
+// Runs the FederatedRound reconciler against in-memory objects. Pods are treated as running once created.
 import { toPodView } from '#operator/runtime/views.ts'
 import { DeletedCampaigns } from '#operator/runtime/deleted-campaigns.ts'
 import { federatedRoundReconciler } from '#operator/federated-round/reconciler.ts'

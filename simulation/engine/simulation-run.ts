@@ -20,7 +20,7 @@ export interface FinishedRound {
   readonly sentBytes: number
   readonly fetchedBytes: number
   readonly updates: number
-  /** Updates that counted in a later round than the one they were trained for. */
+  /** Updates that were aggregated in a later round than the one they were trained for. */
   readonly late: number
   readonly dropped: number
   /** Digest of the merged parameters. */
@@ -35,9 +35,8 @@ export interface SimulationRunParts {
   readonly devices: ReadonlyMap<string, Device>
   readonly absences: ReadonlyMap<string, OutageSchedule>
   readonly traffic: Traffic
-  /** Number of upcoming events whose computation is started early. */
+  /** Number of upcoming events to compute ahead of their virtual time. */
   readonly lookahead: number
-  /** Evaluates merged parameters on the test set. */
   readonly evaluateOnTestSet: (parameters: string) => Promise<FinishedRound['test']>
   readonly onRound: (round: FinishedRound) => void
   readonly signal: AbortSignal
@@ -79,7 +78,7 @@ export class SimulationRun {
     await hub.settle()
     const campaign = hub.campaign()
     const blocker = campaign?.blockers.current
-    // On a cluster a blocker may clear over time. In virtual time it would be retried forever, so fail instead.
+    // On a cluster, a blocker may clear over time. In virtual time the hub would retry forever, so fail instead.
     if (blocker) throw new Error(`simulation cannot continue: ${blocker.message}`)
     if (this.#isReconcileDue || (campaign && getProgressKey(campaign) !== this.#stage)) {
       await this.#reconcile()

@@ -38,7 +38,6 @@ export class TrainerPool {
   readonly #hasTestSet: boolean
   readonly #workers: readonly PoolWorker[]
 
-  /** @param test the test set, which no device trains on */
   constructor(
     { entry, shardEntry, threads }: TrainerPoolOptions,
     devices: ReadonlyMap<string, DeviceData>,
@@ -66,7 +65,6 @@ export class TrainerPool {
     return this.#dispatch((trainer) => trainer.survey(job, signal))
   }
 
-  /** Evaluates a model on the test set. Returns undefined if there is no test set. */
   async evaluateOnTestSet(model: Pick<EvaluateJob, 'graphs' | 'parameters'>): Promise<Metrics | undefined> {
     if (!this.#hasTestSet) return undefined
     const all = { holdoutFraction: 1, holdoutSplit: HoldoutSplit.TAIL, campaignSeed: 0, state: {} }

@@ -1,5 +1,4 @@
-// Derives UIDs from the seed and object name. They must be deterministic because participant sampling uses the
-// campaign's UID.
+// Derives UIDs from the seed and name. They must be deterministic: participant sampling uses the campaign's UID.
 import { createHash } from 'node:crypto'
 import type { KubeObject, ObjectRef, ResourceType } from '#operator/kube/types.ts'
 

@@ -27,7 +27,7 @@ export interface Destination {
   readonly clock: Clock
 }
 
-/** Returns false if the update arrived too late to count. Throws a TrainingFailure if the hub rejects it. */
+/** Returns false if the update is too late to be aggregated. Throws a TrainingFailure if the hub rejects it. */
 export async function submitUpdate(
   { campaign, kernels, clock }: Destination,
   { node, path, ...update }: Upload,

@@ -1,4 +1,3 @@
-// Samplers for the probability distributions that a fleet uses.
 import type { Random } from '#training/random.ts'
 
 /** Draws from the open interval (0, 1). */

@@ -106,13 +106,13 @@ export type Speed = Fleet['secondsPerStep']
 export class FleetError extends Error {
   override readonly name = 'FleetError'
 
-  /** @param value the field's value, or undefined if it is missing */
+  /** Pass undefined as `value` if the field is missing. */
   static of(field: string, value: unknown, message: string): FleetError {
     return new FleetError(formatFieldError(field, value, message))
   }
 }
 
-/** @param source file contents, or undefined if there is no fleet.yaml (each directory under data/ is then a device) */
+/** `source` is undefined if there is no fleet.yaml; each directory under data/ is then one device. */
 export function readFleet(source: string | undefined): Fleet {
   const value = source === undefined ? {} : (parseYaml(source) ?? {})
   const result = Fleet.safeParse(value)

@@ -8,8 +8,8 @@ import {
 } from './speeds-and-outages.ts'
 import { readFleet } from './fleet.ts'
 
-describe('device speeds', () => {
-  it('match the configured median and spread', () => {
+describe('drawSpeeds', () => {
+  it('draws speeds that match the configured median and spread', () => {
     const fleet = readFleet('secondsPerStep: { median: 0.1, spread: 4 }')
     const speeds = drawSpeeds(fleet, 4001).map(({ secondsPerStep }) => secondsPerStep)
     const sorted = speeds.toSorted((a, b) => a - b)
@@ -18,7 +18,7 @@ describe('device speeds', () => {
     expect(near.length / speeds.length).toBeCloseTo(0.9, 1)
   })
 
-  it('are identical if no spread is configured', () => {
+  it('gives all devices the same speed if no spread is configured', () => {
     expect(
       new Set(drawSpeeds(readFleet(undefined), 5).map(({ bytesPerSecond }) => bytesPerSecond)).size,
     ).toBe(1)
@@ -28,7 +28,7 @@ describe('device speeds', () => {
 describe('device outages', () => {
   const fleet = readFleet('offline: { share: 0.2, seconds: 60 }')
 
-  it('match the configured offline share and duration', () => {
+  it('keeps a device offline for the configured share of time and outage duration', () => {
     const absences = createOutageSchedule(fleet, 3)
     let away = 0
     for (let second = 0; second < 30_000; second++) {
@@ -39,11 +39,11 @@ describe('device outages', () => {
     expect(away / 30_000).toBeCloseTo(0.2, 2)
   })
 
-  it('differ between devices', () => {
+  it('schedules different outages for different devices', () => {
     expect(createOutageSchedule(fleet, 1)(0)).not.toEqual(createOutageSchedule(fleet, 2)(0))
   })
 
-  it('pause transfers', () => {
+  it('pauses a transfer during an outage', () => {
     const all = [{ from: 10, until: 30 }, { from: 100, until: 200 }, NO_OUTAGE]
     const absences: OutageSchedule = (ms) => all.find(({ until }) => ms < until) ?? NO_OUTAGE
     expect(getTransferEnd(0, 10, absences)).toBe(10)

@@ -1,5 +1,4 @@
-// Derives each virtual device's compute speed, bandwidth and outages deterministically from the fleet and the device's
-// index.
+// Derives each virtual device's speed, bandwidth and outages deterministically from the fleet and device index.
 import { Random } from '#training/random.ts'
 import type { Fleet, Speed } from './fleet.ts'
 import { sampleNormal } from './distributions.ts'

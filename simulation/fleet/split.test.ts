@@ -27,7 +27,7 @@ describe('partitionRows', () => {
     expect(parts(split, devices, 2)).not.toEqual(all)
   })
 
-  it('creates equal parts with Even', () => {
+  it('gives every device the same number of rows with the Even split', () => {
     expect(new Set(parts({ type: 'Even' }, 8).map(({ length }) => length))).toEqual(new Set([125]))
   })
 
@@ -45,7 +45,7 @@ describe('partitionRows', () => {
     expect(meanMajorityShare(0.1)).toBeGreaterThan(0.5)
   })
 
-  it('gives each device the configured number of classes with Classes', () => {
+  it('gives each device the configured number of classes with the Classes split', () => {
     for (const part of parts({ type: 'Classes', classes: 2 }, 20)) expect(getClasses(part).size).toBe(2)
   })
 

@@ -1,5 +1,4 @@
-// Partitions the rows of one table among virtual devices. Each row goes to exactly one device, deterministically for a
-// given seed.
+// Partitions a table among virtual devices. Each row goes to exactly one device, deterministically per seed.
 import type { Random } from '#training/random.ts'
 import type { Split } from './fleet.ts'
 import { FleetError } from './fleet.ts'
@@ -107,7 +106,7 @@ function dealRoundRobin(
   for (const [position, row] of rows.entries()) parts[holders[position % holders.length] ?? 0]?.push(row)
 }
 
-/** Moves rows from the largest parts until every device has the minimum. */
+/** Moves rows from the largest parts until every device has MIN_ROWS rows. */
 function topUp(parts: readonly number[][]): void {
   for (const part of parts) {
     while (part.length < MIN_ROWS) {

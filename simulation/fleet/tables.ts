@@ -1,5 +1,4 @@
-// Reads all devices' samples once into memory shared with the worker threads. A device owns a whole table or some of
-// its rows.
+// Reads all samples once into memory shared with the worker threads. A device owns a table or some of its rows.
 import { resolve } from 'node:path'
 import { readTable, type Table } from '#datasets/read.ts'
 import { DatasetConfiguration } from '#datasets/configuration.ts'
@@ -26,7 +25,7 @@ export async function readColumns(
   return await readTable(path, labelColumns, { maximumBytes: 2 ** 30, maximumRows: 10_000_000, ...model })
 }
 
-/** @param key an extra column to collect; it is not a feature unless the model lists it */
+/** `key` is an extra column to collect. It is not a feature unless the model lists it. */
 export async function readSharedTable(
   path: string,
   { hostPath: _place, files: _files, ...columns }: Candidate['dataset'],
@@ -41,7 +40,6 @@ export async function readSharedTable(
   return { ...table, features: toSharedArray(table.features), labels: toSharedArray(table.labels) }
 }
 
-/** Concatenates the tables of several device directories. */
 export async function readCombinedTable(
   folders: readonly string[],
   dataset: Candidate['dataset'],
@@ -97,7 +95,6 @@ export function countRows(data: DeviceData): number {
   return data.rows?.length ?? data.table.rows
 }
 
-/** Returns the device's rows as a separate table. */
 export function toDeviceTable(data: DeviceData): Table {
   if ('reason' in data) throw new TrainingFailure(data.reason, data.message)
   const { table, rows } = data

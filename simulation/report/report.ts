@@ -1,4 +1,3 @@
-// Formats simulation results as a comparison table or as CSV.
 import type { FinishedRound } from '../engine/simulation-run.ts'
 import type { RunResult } from '../engine/engine.ts'
 import { chooseSizeUnit, chooseTimeUnit, type Unit } from './units.ts'

@@ -14,15 +14,13 @@ const SIZES: readonly Unit[] = ['bytes', 'kB', 'MB', 'GB', 'TB'].map((name, powe
   name,
   size: 1000 ** power,
 }))
-/** A unit is used once the value reaches this many of it (for example, minutes from 5 minutes on). */
+/** Switch to a larger unit once the value is at least this many of that unit, such as 5 minutes. */
 const [MIN_TIME_UNITS, MIN_SIZE_UNITS] = [5, 1]
 
-/** @param seconds the longest duration to display */
 export function chooseTimeUnit(seconds: number): Unit {
   return findLargestUnit(TIMES, seconds / MIN_TIME_UNITS)
 }
 
-/** @param bytes the largest size to display */
 export function chooseSizeUnit(bytes: number): Unit {
   return findLargestUnit(SIZES, bytes / MIN_SIZE_UNITS)
 }

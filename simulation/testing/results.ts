@@ -1,8 +1,7 @@
-// Fake simulation results for tests.
 import type { FinishedRound } from '../engine/simulation-run.ts'
 import type { RunResult } from '../engine/engine.ts'
 
-/** @param accuracies accuracy after each round; each round takes one minute */
+/** Creates a fake result with one round per accuracy. Each round takes one minute. */
 export function createRunResult(name: string, accuracies: readonly number[]): RunResult {
   const rounds = accuracies.map((accuracy, index): FinishedRound => {
     const round = index + 1

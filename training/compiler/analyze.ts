@@ -1,7 +1,4 @@
-/*
- * Runs the prepared model with the configured batch sizes and adapts its head to the loss. Returns warnings if the
- * model will train, but probably not as intended.
- */
+/* Probes the model at the configured batch sizes, adapts its head to the loss, and collects warnings. */
 import { probeBatchSize } from './batch-size.ts'
 import type { TrainingConfiguration } from '../configuration.ts'
 import type { Discovered } from './frontend/discover.ts'
@@ -10,7 +7,7 @@ import type { PreparedModel } from './frontend/prepare.ts'
 import { mixedRowsWarning, mixesTwoRows } from './row-probe.ts'
 
 export interface AnalyzedModel {
-  /** The model including the final activation, which `prepared` lacks. `discover` runs this one. */
+  /** The model with its final activation, which `prepared` lacks. Pass this model to `discover`. */
   whole: PreparedModel
   prepared: PreparedModel
   discovered: Discovered

@@ -33,7 +33,6 @@ export class BatchSizeError extends ModelError {
 
 export interface BatchProbe {
   readonly discovered: Discovered
-  /** Whether the output for one row depends on other rows. */
   readonly mixesRows: boolean
 }
 

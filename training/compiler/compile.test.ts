@@ -173,7 +173,7 @@ describe('parameter detection', () => {
       'zeros.0.2': true,
       'zeros.2.2': true,
     })
-    // Like ConvNeXt's layer scale.
+    // A small constant initial value, as in ConvNeXt's layer scale, is split too.
     const small = { ...parts, initializers: { ...parts.initializers, zeros: filled(1e-6, 3) } }
     expect(Object.keys(await getTrainableFlags(small))).toEqual(['w1', 'w2', 'zeros.0.2', 'zeros.2.2'])
   })

@@ -32,7 +32,6 @@ import { type CompiledStep, compileGpuStep, compileStep } from './step/training-
 import { COMPILED_OPSET, writeModel } from '../onnx/write.ts'
 
 export interface CompiledModel {
-  /** ONNX file of the training step. */
   trainingStep: Uint8Array
   /** ONNX file that sums loss and metrics over a batch. */
   evaluation: Uint8Array
@@ -113,7 +112,6 @@ interface Graphs {
   memory: number
 }
 
-/** Tries the memory plans in order and returns the first that fits the limit. */
 async function compileWithinLimit(limit: number | undefined, subject: AnalyzedModel): Promise<Graphs> {
   const { prepared, settings } = subject
   const baseline = await compileWithPlan(
@@ -156,10 +154,7 @@ async function compileWithPlan(
   return { training, evaluation, memory }
 }
 
-/**
- * Compiles for data-parallel threads that each take a shard of the batch. Returns undefined if sharding would not be
- * faster or would exceed the memory limit.
- */
+/** Compiles for one thread per batch shard. Returns undefined if that is no faster or exceeds the memory limit. */
 async function compileInShards(
   { whole, prepared, settings }: AnalyzedModel,
   unsharded: Graphs,

@@ -95,7 +95,7 @@ describe('collectHints', () => {
     ])
   })
 
-  it('lists parameters that the newer exporter dropped or precomputed from', () => {
+  it('lists parameters that the newer exporter dropped or constant-folded', () => {
     const notes = {
       parameters: new Set(['conv.weight', 'norm.weight', 'norm.bias', 'scale']),
       foldedFrom: new Map([['exp', ['scale']]]),

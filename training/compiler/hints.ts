@@ -1,7 +1,4 @@
-/*
- * Hints for a model that will train differently than in its framework: what the exporter changed, and which export
- * setting avoids it. Hints never cause a model to be rejected.
- */
+/* Non-fatal hints for a model that will train differently than in its framework, with the export setting to use. */
 import { isGeneratedName } from '../onnx/exporter-metadata.ts'
 import type { FrameworkNames } from '../onnx/framework-names.ts'
 import { quote, type TensorValue } from '../graph/graph.ts'
@@ -180,8 +177,7 @@ function droppedHints(model: Model, all: readonly ModelParameter[], names: Frame
     ...[...madeOf.values()].flat(),
     ...all.flatMap((each) => names.getNames(each)),
   ])
-  // A parameter shared by two layers has a name in each, but the exporter uses only one. The other layer then appears
-  // to use a foreign parameter.
+  // The exporter uses only one name for a parameter shared by two layers. Do not report the other name as dropped.
   const renamed = new Set(
     [...operands].flatMap(([output, taken]) => {
       const layer = layers.get(output) ?? ''
@@ -199,7 +195,6 @@ function droppedHints(model: Model, all: readonly ModelParameter[], names: Frame
 
 const MAX_LISTED = 5
 
-/** Formats the first few names and the number of remaining ones. */
 function formatNames(names: readonly string[]): string {
   const first = names.slice(0, MAX_LISTED).map(quote).join(', ')
   return names.length > MAX_LISTED ? `${first} and ${names.length - MAX_LISTED} more` : first

@@ -18,9 +18,7 @@ export interface PersonalizedModel {
   readonly personal?: CompiledModel
 }
 
-/**
- * @throws ModelError if a pattern matches no trainable or state parameter, or if no trainable parameter stays shared
- */
+/** @throws ModelError if a pattern matches no parameter, or if no trainable parameter stays shared */
 export async function compilePersonalized(
   model: Model,
   configuration: TrainingConfigurationInput,
@@ -80,7 +78,7 @@ export function localRanges({ parameters }: Pick<TrainingManifest, 'parameters'>
     .map(({ offset, shape }) => ({ start: offset, end: offset + elementCount(shape) }))
 }
 
-/** Zeroes the given ranges. @param start offset of `values` within the full parameter vector */
+/** Zeroes the given ranges. `start` is the offset of `values` within the full parameter vector. */
 export function clearRanges(values: Float32Array, ranges: readonly Range[], start = 0): void {
   for (const range of ranges) {
     const first = Math.max(0, range.start - start)

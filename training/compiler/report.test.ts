@@ -58,7 +58,7 @@ describe('compile report', () => {
     const state = report.parameters.filter(({ kind }) => kind === 'state').map(({ shape }) => shape)
     expect(state).toEqual([[6], [6], [10], [10]])
     expect(report.elements.state).toBe(32)
-    // 3x3 convolutions over 8x8 and 4x4 positions, then 40 x 4.
+    // Two 3x3 convolutions, over 8x8 and 4x4 positions, then a 40 x 4 linear layer.
     expect(report.multiplyAddsPerSample).toBe(6 * 64 * 9 + 10 * 16 * 6 * 9 + 40 * 4)
   })
 

@@ -20,10 +20,7 @@ export interface OperatorCount {
   evaluation: number
 }
 
-/**
- * trained: updated by gradient. state: updated without a gradient. frozen: matched by `frozen`, or an adapter base
- * weight.
- */
+/** trained: updated by gradient. state: updated without one. frozen: listed in `frozen`, or a base weight. */
 export type ParameterKind = 'trained' | 'state' | 'frozen'
 
 export interface ReportedParameter {
@@ -42,7 +39,6 @@ export interface CompileReport {
   shards: number
   /** Maximum steps per call of the training graph. */
   stepsPerCall: number
-  /** Where the optimizer step runs. */
   update: TrainingManifest['update']
   operators: OperatorCount[]
   nodes: {
@@ -56,10 +52,8 @@ export interface CompileReport {
     repeatedInStep: number
     evaluation: number
   }
-  /** The fusions and rewrites applied to the step. */
   fusions: { fusion: Fusion; count: number }[]
   parameters: ReportedParameter[]
-  /** The tensors frozen by each `frozen` pattern. */
   frozen: FrozenSummary[]
   /** Warnings, and reasons to consider exporting the model again. */
   hints: string[]
@@ -70,15 +64,13 @@ export interface CompileReport {
     constants: number
   }
   /**
-   * Bytes that a step holds: old and new parameters, old and new optimizer state, and activations (`values`). With host
-   * updates it holds parameters, gradients and one copy of the state. `peak` is an upper estimate of the memory that
-   * training and evaluation add to a process, excluding the samples (memory-estimate.ts).
+   * In bytes: old and new parameters, optimizer state (one copy with host updates) and activations (`values`). `peak`
+   * is an upper estimate of what training and evaluation add to a process, excluding samples.
    */
   memory: { parameters: number; optimizerState: number; values: number; peak: number }
   /** The plan that keeps the step within the configured memory limit. */
   plan: {
     memoryLimitBytes?: number
-    /** Number of micro-batches per batch. */
     microBatches: number
     /** Number of forward pass segments, and of their nodes that are recomputed in the backward pass. */
     segments: number
@@ -227,7 +219,6 @@ function allNodes(graph: Graph): Node[] {
   ])
 }
 
-/** Counts the multiply-adds of a node. */
 function countMacs(node: Node, compilation: Compilation): number {
   const outputCount = countElements(compilation, node.outputs[0])
   const inputShape = (index: number): Shape => compilation.shapes.get(node.inputs[index] ?? '') ?? []

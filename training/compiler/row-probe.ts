@@ -1,7 +1,6 @@
 /*
- * Checks that the rows of a batch are independent. In a fixed-size model the first axis may really be time, and some
- * models mix rows. The probe replaces half of a batch and expects the other half's output to stay the same. A model
- * that fails still trains, with a warning.
+ * Checks that the rows of a batch are independent: replacing half of a batch must not change the other half's output. A
+ * model that fails, for example because its first axis is time, still trains, with a warning.
  */
 import { discover, type Discovered } from './frontend/discover.ts'
 import { emitForward } from './step/forward.ts'
@@ -103,8 +102,7 @@ function randomSamples({ shape, integers = [] }: TrainingManifest['input'], rand
     for (let index = 0; index < samples.length; index++) {
       const column = index % perRow
       if (column >= first && column < first + count) {
-        // An index may reach its table indirectly, so the table size is unknown. Use 0 and 1, which are valid for
-        // nearly all tables.
+        // The size of the indexed table may be unknown, so use 0 and 1, which are valid for nearly all tables.
         samples[index] = random.below(Math.min(maximum, 1) + 1)
       }
     }

@@ -2,8 +2,8 @@
 import type { TrainingConfiguration } from '../configuration.ts'
 
 /**
- * Minimum step cost for sharding to pay off, since threads synchronize at every step. The threshold grows with the
- * parameter count, because each thread writes a full gradient that the optimizer must read.
+ * Minimum step cost for sharding to pay off, since threads synchronize at every step. It grows with the parameter
+ * count, because each thread writes a full gradient.
  */
 const MIN_MICROSECONDS = 1000
 const MICROSECONDS_PER_PARAMETER = 0.02
@@ -17,10 +17,7 @@ export interface StepProfile {
   parameters: number
 }
 
-/**
- * Chooses the number of shards, one per thread. Returns 1 if the batch gradient is not the mean of the row gradients,
- * if the graph needs the full-batch gradient, or if a step is too short.
- */
+/** One shard per thread, unless rows interact, the graph needs the full-batch gradient or a step is too short. */
 export function chooseShardCount(
   { threads, batchSize, privacy, gradientClipping, classWeights, ...others }: TrainingConfiguration,
   { mixesRows, microseconds, parameters }: StepProfile,

@@ -1,7 +1,4 @@
-/*
- * Checks whether a model is trainable before a campaign's settings are known. If static checks find no problem, the
- * model is trial-compiled with a batch size that it supports.
- */
+/* Checks trainability before a campaign's settings are known: static checks first, then a trial compilation. */
 import { BatchSizeError } from './batch-size.ts'
 import { compileTraining } from './compile.ts'
 import { ModelError } from '../errors.ts'
@@ -48,9 +45,7 @@ async function compileOnce(model: Model, frozen: readonly string[], size: number
   }
 }
 
-/**
- * Throws a ModelError that lists all problems. One trainable output is enough, because the configuration can select it.
- */
+/** Throws a ModelError listing all problems, unless at least one output is trainable and so can be selected. */
 export async function assertTrainable(model: Model): Promise<void> {
   const rejections: { name: string; count: number; text: string }[] = []
   for (const { name } of model.outputs) {

@@ -1,7 +1,4 @@
-/*
- * Prepends one-hot encoding to a model that has one input per category. The model then takes a category index, so
- * training data and inference requests have one value per column.
- */
+/* Prepends one-hot encoding to a model, so that training data and requests have one category index per column. */
 import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema, TensorProto_DataType as DataType } from 'onnx-buf'
 

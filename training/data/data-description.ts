@@ -1,7 +1,4 @@
-/*
- * Stores an EdgeModel's data description (columns, window, classes) in the ONNX metadata, so that it travels with the
- * model. Runtimes ignore it. The entry is absent for models without a description.
- */
+/* Stores an EdgeModel's columns, window and classes, if any, in ONNX metadata, which runtimes ignore. */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { BinaryReader } from '@bufbuild/protobuf/wire'
 import { ModelProtoSchema, StringStringEntryProtoSchema } from 'onnx-buf'

@@ -1,7 +1,4 @@
-/*
- * Embeds an EdgeModel's data settings in the ONNX file: preprocessing nodes (one-hot encoding, scaling) and the
- * metadata that the model server reads.
- */
+/* Embeds an EdgeModel's data settings in the ONNX file as preprocessing nodes and model server metadata. */
 import { withCategories } from './categories.ts'
 import { type WindowShape, listWindowValues } from './windows.ts'
 import { type DataDescription, type DescribedColumn, withDescription } from './data-description.ts'
@@ -29,10 +26,7 @@ export function applyDataSettings(model: Uint8Array, data: string): Uint8Array {
   })
 }
 
-/**
- * @param model a result of `applyDataSettings`
- * @param statistics one entry per column
- */
+/** Applies survey statistics, one entry per column, to a model produced by `applyDataSettings`. */
 export function withLearnedScales(
   model: Uint8Array,
   data: string,

@@ -24,10 +24,7 @@ interface Scaled {
   readonly learnt?: LearnedFields
 }
 
-/**
- * Returns `data` if it still has placeholders that need a survey.
- * @param data JSON from a model's plan, or '' if there is none
- */
+/** Returns `data` (a plan's data JSON, or '') if it still has placeholders that need a survey. */
 export function getDataNeedingSurvey(data: string): string | undefined {
   return listSurveyedColumns(data).length > 0 ? data : undefined
 }

@@ -1,7 +1,6 @@
 /*
- * Prepends normalization to a model so that it accepts raw values. The new nodes impute missing values (NaN) and
- * compute (value − center) / width. The scales are constants in the file, so training and every inference runtime use
- * the same numbers.
+ * Prepends nodes that impute missing values (NaN) and compute (value − center) / width. The scales are constants in the
+ * file, so training and every inference runtime use the same numbers.
  */
 import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'

@@ -1,7 +1,4 @@
-/*
- * Builds a graph node by node. Generated names are unique and never collide with names in the user's graph. Equal small
- * constants are stored once.
- */
+/* Builds a graph node by node, generating unique names and deduplicating small constants. */
 import { FreshNames } from './fresh-names.ts'
 import {
   type Attributes,
@@ -37,7 +34,6 @@ export class GraphBuilder {
   readonly inputs: ValueInfo[] = []
   readonly nodes: Node[] = []
   readonly initializers = new Map<string, TensorValue>()
-  /** How many times each fusion was applied. */
   readonly fusions: Map<Fusion, number>
   private names: FreshNames
   private readonly constants = new Map<string, string>()
@@ -87,7 +83,6 @@ export class GraphBuilder {
     return output
   }
 
-  /** Adds a node with several outputs. */
   addMultiOutput(
     op: string,
     inputs: readonly string[],

@@ -1,7 +1,4 @@
-/*
- * The graph IR: plain values that the ONNX reader produces, the compiler transforms, and the writer serializes. Value
- * names are unique and nodes are topologically sorted.
- */
+/* The graph IR, as plain values. Value names are unique and nodes are topologically sorted. */
 /** float64 occurs only in compile-time constants, and int8 only in the quantized base weights used with adapters. */
 export type ElementType = 'float32' | 'float64' | 'int8' | 'int32' | 'int64' | 'bool'
 
@@ -58,7 +55,6 @@ export interface Graph {
   values?: readonly ValueInfo[]
 }
 
-/** Recurrent layer operators. */
 export const RECURRENT: ReadonlySet<string> = new Set(['LSTM', 'GRU', 'RNN'])
 
 export const int = (value: number): Attribute => ({ kind: 'int', value })

@@ -1,6 +1,4 @@
-/*
- * Node ordering: a topological sort, and an order that lowers ONNX Runtime's peak memory. Neither changes the results.
- */
+/* Topological sort, and a node order that lowers ONNX Runtime's peak memory. Neither changes the results. */
 import { type Graph, type Node, getValuesRead } from './graph.ts'
 
 /** Sorts topologically while staying as close as possible to the given order. */
@@ -26,8 +24,8 @@ export function sortTopologically(nodes: readonly Node[]): Node[] {
 }
 
 /**
- * Moves nodes without consumers to the end, in graph output order. ONNX Runtime schedules the last of them first, so
- * the gradients of the last layers finish and free their inputs before those of the first layers start.
+ * Moves nodes without consumers to the end, in output order. ONNX Runtime schedules the last such node first, so the
+ * last layers' gradients free their inputs before the first layers' gradients start.
  */
 export function orderResults(graph: Graph): Graph {
   const read = new Set(graph.nodes.flatMap((node) => [...getValuesRead(node)]))

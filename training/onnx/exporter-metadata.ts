@@ -5,10 +5,7 @@
 import type { ModelProto, NodeProto, StringStringEntryProto, ValueInfoProto } from 'onnx-buf'
 
 export interface ExporterMetadata {
-  /**
-   * Parameter names in the original model, including those that the exporter folded away. With the TorchScript exporter
-   * this also includes buffers.
-   */
+  /** The framework's parameter names, including folded ones and, with the TorchScript exporter, buffers. */
   parameters: ReadonlySet<string>
   /** Initializers that are not trainable in the framework: buffers, and constants not derived from a parameter. */
   fixed: ReadonlySet<string>
@@ -16,10 +13,7 @@ export interface ExporterMetadata {
   foldedFrom: ReadonlyMap<string, readonly string[]>
   /** Maps each value to the parameters of the framework operation that produced it. */
   operands: ReadonlyMap<string, readonly string[]>
-  /**
-   * Whether a parameter keeps its name at every use, even when it shares an initializer through an Identity node. True
-   * for the TorchScript exporter since PyTorch 2.
-   */
+  /** Whether each use keeps its parameter's name, even through a shared initializer (TorchScript, PyTorch 2+). */
   keepsNames: boolean
   /** Maps each value to its layer: `encoder.layer.0` (PyTorch), `model/dense` (TensorFlow), or '' for the root. */
   layers: ReadonlyMap<string, string>
@@ -93,7 +87,6 @@ export function readExporterMetadata({ graph, producerName, producerVersion }: M
 const getInputKind = (info: ValueInfoProto): string | undefined => getMetadataValue(info, KIND)
 const isParameter = (info: ValueInfoProto): boolean => getInputKind(info) === 'PARAMETER'
 
-/** Builds a map from the entries, skipping those whose value is undefined. */
 function collectDefined<Entry, Value>(
   entries: readonly Entry[],
   of: (entry: Entry) => readonly [string | undefined, Value | undefined],

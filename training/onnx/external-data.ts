@@ -1,7 +1,4 @@
-/*
- * Inlines ONNX external data (tensors stored in separate files, PyTorch's default), because a model must be a single
- * file. The caller opens the files and decides which paths are allowed.
- */
+/* Inlines ONNX external data, because a model must be a single file. The caller validates and opens the paths. */
 import { toBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema, type TensorProto, TensorProto_DataLocation } from 'onnx-buf'
 

@@ -8,7 +8,6 @@ interface Activation {
   kind: 'Softmax' | 'Sigmoid'
   /** The node that produces the probabilities or log-probabilities. */
   node: Node
-  /** The input of the activation. */
   logits: string
   /** The Softmax axis as written in the node; may be negative. */
   axis: number

@@ -1,7 +1,6 @@
 /*
- * Recovers the framework's parameter names, so that a pattern such as `body.*` matches the same parameters as in the
- * framework. Exporters keep most names but rename a transposed matrix to `val_0` or `onnx::MatMul_17`. Such names are
- * derived from the exporter metadata or from the layer of the consuming node.
+ * Recovers the framework's parameter names, so that `body.*` matches what it does in the framework. Weights that an
+ * exporter renamed (`val_0`, `onnx::MatMul_17`) are resolved from its metadata or the consuming layer.
  */
 import { isGeneratedName, parseLayerName } from './exporter-metadata.ts'
 import { type Node, quote, RECURRENT } from '../graph/graph.ts'
@@ -14,7 +13,6 @@ export interface Use {
 }
 
 interface NamedParameter {
-  /** The initializer that stores the parameter. */
   initializer: string
   /** Set if several parameters share the initializer: the uses that belong to this parameter. */
   uses?: readonly Use[] | undefined
@@ -87,10 +85,7 @@ export class FrameworkNames {
     return all.every((use) => this.findOwner(initializer, use) !== undefined)
   }
 
-  /**
-   * Matches framework names and generated initializer names. A pattern equal to an initializer's name matches every
-   * parameter stored in that initializer.
-   */
+  /** Matches framework and generated names. An exact initializer name matches every parameter stored in it. */
   matches(pattern: string, parameter: NamedParameter): boolean {
     if (pattern === parameter.initializer) return true
     if (isGeneratedName(parameter.initializer) && matchesPattern(parameter.initializer, pattern)) return true
@@ -150,10 +145,7 @@ export class FrameworkNames {
     return known.length > 0 ? known : sources.filter(isPath)
   }
 
-  /**
-   * Finds a node's layer. If the converter generated the node's name, the layer comes from another input of the node
-   * or, for a bias Add, from the weight of the preceding product.
-   */
+  /** Finds a node's layer. For generated node names, uses another input or, for a bias Add, the preceding weight. */
   #findLayer(node: Node, input: number): string | undefined {
     const known = this.#model.metadata.layers.get(node.outputs[0] ?? '')
     if (known !== undefined) return known

@@ -1,6 +1,4 @@
-/*
- * Fills in output types and shapes that an exporter omitted. Runtimes accept such files, but `onnx.checker` does not.
- */
+/* Fills in output types and shapes that an exporter omitted, because `onnx.checker` requires them. */
 import { create, toBinary } from '@bufbuild/protobuf'
 import {
   GraphProtoSchema,

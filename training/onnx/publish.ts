@@ -21,10 +21,7 @@ import { describeTensor, writeTensor } from './proto/tensor-proto.ts'
 import { inferOutputTypes } from './output-types.ts'
 import { addInitializerInputs } from './proto/initializer-inputs.ts'
 
-/**
- * @param original the ONNX file that was compiled
- * @param parameters the flat vector, float32 little-endian, in manifest order
- */
+/** Takes the ONNX file that was compiled and the flat parameter vector as little-endian float32. */
 export async function publishModel(
   original: Uint8Array,
   manifest: TrainingManifest,

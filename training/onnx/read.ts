@@ -1,7 +1,6 @@
 /*
- * Reads and validates an untrusted ONNX file. The result is bounded in size, self-contained and acyclic, and all its
- * values are defined exactly once. Violations throw a ModelError. Unsupported nodes are only marked (`Node.problem`);
- * the compiler decides whether the model can be trained.
+ * Reads an untrusted ONNX file and throws a ModelError unless it is bounded in size, self-contained and acyclic, with
+ * every value defined once. Unsupported nodes are only marked (`Node.problem`) for the compiler to report.
  */
 import { fromBinary } from '@bufbuild/protobuf'
 import { type ModelProto, ModelProtoSchema, type ValueInfoProto } from 'onnx-buf'

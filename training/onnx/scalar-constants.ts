@@ -1,7 +1,4 @@
-/*
- * Constant propagation for scalar integers through a few operators. This is enough to evaluate the loop and branch
- * conditions that converters emit.
- */
+/* Constant propagation for scalar integers, just enough for the loop and branch conditions that converters emit. */
 import { type NodeProto, type TensorProto, TensorProto_DataType as DataType } from 'onnx-buf'
 
 import { describeTensor, readTensor } from './proto/tensor-proto.ts'

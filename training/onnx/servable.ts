@@ -1,7 +1,4 @@
-/*
- * Checks whether edge nodes can serve a model. Admission checks only this, because trainability depends on a campaign's
- * settings and is reported on the campaign.
- */
+/* Checks whether nodes can serve a model. Admission skips trainability, which depends on a campaign's settings. */
 import { TensorProto_DataType } from 'onnx-buf'
 
 import { SERVED_TYPES } from './served-types.ts'
@@ -15,10 +12,7 @@ import type * as ort from './onnx-runtime.ts'
 
 const FLOAT: number = TensorProto_DataType.FLOAT
 
-/**
- * Throws a ModelError unless the bytes are a self-contained ONNX file within the limits. Call this before passing a
- * path to ONNX Runtime, which would open any external data files.
- */
+/** Requires a self-contained file within the limits. Call before ONNX Runtime could open external data files. */
 export function assertLoadable(bytes: Uint8Array): void {
   const { graph } = decodeModel(bytes)
   if (!graph) throw new ModelError('the model has no graph; expected an ONNX inference model')
@@ -44,9 +38,8 @@ export function countParameters(bytes: Uint8Array): number {
 }
 
 /**
- * Loads the model without running it. Throws a ModelError if ONNX Runtime rejects it or if an input or output has an
- * unsupported type.
- * @param file bytes that passed `assertLoadable`, or their path, which avoids holding them in memory
+ * Loads the model, without running it, and throws a ModelError if it or an input or output type is unsupported. `file`
+ * must have passed `assertLoadable`; pass a path to avoid holding the bytes in memory.
  */
 export async function assertServable(file: Uint8Array | string): Promise<void> {
   const session = await loadSession(file)

@@ -1,4 +1,3 @@
-/* ONNX Runtime session options for compiled graphs. */
 import type { InferenceSession } from 'onnxruntime-node'
 
 /** @param threads number of intra-op threads */

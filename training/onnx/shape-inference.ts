@@ -1,7 +1,4 @@
-/*
- * Gets the type and shape of every value in a graph, including loop bodies, from ONNX Runtime's shape inference.
- * Compiled graphs have static shapes, so inference is complete. The graph is never run.
- */
+/* Infers all types and shapes, including in loop bodies, with ONNX Runtime. Needs static shapes; runs nothing. */
 import * as ort from './onnx-runtime.ts'
 
 import { type Graph, getInt, type Node, type ValueInfo, getValuesRead } from '../graph/graph.ts'

@@ -1,7 +1,6 @@
 /*
- * Unrolls loops with a statically known trip count (tf2onnx exports recurrent layers this way) and inlines If nodes
- * with a known condition. Publishing applies the same pass, so node indices match. Other control flow is left in place
- * for the compiler to reject.
+ * Unrolls static loops (tf2onnx's recurrent layers) and inlines If nodes with a known condition; the compiler rejects
+ * other control flow. Publishing applies the same pass, so node indices match.
  */
 import { clone, create, toBinary } from '@bufbuild/protobuf'
 import {
@@ -178,10 +177,7 @@ class Unroller {
     return { nodes, names }
   }
 
-  /**
-   * Routes a weight through a single no-op Cast, so that all iterations count as one use. Otherwise an all-zero weight
-   * would be split into one parameter per iteration.
-   */
+  /** Makes all iterations one use via a no-op Cast, so that an all-zero weight is not split per iteration. */
   #routeWeight(name: string, nodes: NodeProto[]): string {
     const entered = this.#names.from(name)
     nodes.push(this.#track(operator('Cast', [name], entered, { to: int(DataType.FLOAT) })))

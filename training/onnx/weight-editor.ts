@@ -1,7 +1,4 @@
-/*
- * Edits the weights of a GraphProto, whether they are initializers or Constant nodes. Node indices stay valid until
- * `finish` is called.
- */
+/* Edits a GraphProto's weights, in initializers or Constant nodes. Node indices stay valid until `finish`. */
 import { create } from '@bufbuild/protobuf'
 import {
   type AttributeProto,
@@ -66,7 +63,7 @@ export class WeightEditor {
     }
   }
 
-  /** Removes split weights that are now unused. An Identity node may still refer to one, which keeps it. */
+  /** Removes the originals of split weights, unless an Identity node still reads them. */
   finish(): void {
     dropUnusedInitializers(this.#graph, this.#separated)
     const used = getUsedValues(this.#graph)

@@ -1,4 +1,3 @@
-/* Serializes an IR graph as an ONNX file. */
 import { create } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 

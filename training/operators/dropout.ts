@@ -1,8 +1,4 @@
-/*
- * Dropout. The host supplies the random numbers, so a seed gives the same training on any runtime. Elements whose
- * random number is below the ratio are dropped, and the rest are scaled by 1 / (1 - ratio). In evaluation it is the
- * identity.
- */
+/* Dropout. The host supplies the random numbers, so a seed gives the same training on any runtime. */
 import { ModelError } from '../errors.ts'
 import { describeNode, type Node } from '../graph/graph.ts'
 import { type Emitter, emitReplacement, input, type Operator } from './common/operator.ts'

@@ -62,10 +62,7 @@ export const OPERATORS: ReadonlyMap<string, Operator> = new Map(
   }),
 )
 
-/**
- * Additional operators that are allowed in constant subgraphs, such as an exporter's shape arithmetic. They are
- * evaluated once at compile time. All are deterministic.
- */
+/** Deterministic operators allowed only in constant subgraphs, which are evaluated at compile time. */
 export const FOLDABLE_OPERATORS: ReadonlySet<string> = new Set(
   (
     'BitwiseAnd BitwiseNot BitwiseOr BitwiseXor BitShift Compress Constant ConstantOfShape EyeLike Hardmax ' +

@@ -1,7 +1,6 @@
 /*
- * Random operators, as used by variational autoencoders and stochastic depth. In training the host supplies the
- * numbers, as for Dropout, so a seed gives the same training anywhere. In evaluation and in published models the node
- * draws its own. No gradient flows through them.
+ * Non-differentiable random operators. In training the host supplies the numbers, so a seed gives the same result
+ * anywhere. In evaluation and in published models, the runtime draws the numbers.
  */
 import type { Shape } from '../graph/builder.ts'
 import { getFloat, int, type Node } from '../graph/graph.ts'

@@ -1,7 +1,4 @@
-/*
- * The Reduce operators. In the compiled graph their axes are a constant input. Tied maxima or minima share the gradient
- * equally, as in PyTorch.
- */
+/* The Reduce operators, with constant axes. Tied maxima or minima share the gradient equally, as in PyTorch. */
 import type { GraphBuilder, Shape } from '../graph/builder.ts'
 import { ModelError } from '../errors.ts'
 import { describeNode, int, getInt, type Node } from '../graph/graph.ts'
@@ -97,10 +94,7 @@ const extreme: Gradient = ({ builder, x, y, dy, axes }) => {
   return builder.add('Mul', [chosen, share])
 }
 
-/**
- * The gradient is the product of all other elements. With one zero, only that element has a gradient; with more, none
- * has.
- */
+/** The product of all other elements. With one zero, only that element has a gradient; with more, none has. */
 const product: Gradient = ({ builder, x, dy, axes }) => {
   const one = builder.scalar(1)
   const isZero = builder.add('Equal', [x, builder.scalar(0)])

@@ -1,4 +1,3 @@
-/* CumSum, ReverseSequence and Trilu. */
 import { type Attributes, int, getInt } from '../graph/graph.ts'
 import { readConstantInts } from './common/constant-inputs.ts'
 import { emitAsIs, input, type Operator } from './common/operator.ts'

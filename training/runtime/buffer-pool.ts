@@ -1,7 +1,4 @@
-/*
- * Reuses large arrays across training runs. A participant trains the same model every round, and reallocating would
- * cost more in page faults and garbage collection than a short training run itself.
- */
+/* Reuses large arrays across rounds, because page faults and garbage collection can outweigh a short training run. */
 export class BufferPool {
   private readonly arrays: Float32Array<ArrayBuffer>[] = []
   private taken = 0

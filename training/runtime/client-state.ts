@@ -1,6 +1,6 @@
 /*
- * Computes the state that a participant keeps between rounds (SCAFFOLD, FedDyn). Vectors cover only the trainable
- * parameters (`trainableCount` float32 elements). Arithmetic is float64. Arguments are not modified.
+ * Pure updates of a participant's state between rounds (SCAFFOLD, FedDyn), computed in float64. Vectors have
+ * `trainableCount` float32 elements.
  */
 import type { OptimizerOptions } from '../compiler/optimizers/optimizer.ts'
 
@@ -12,7 +12,6 @@ export interface LocalResult {
 }
 
 export interface LocalSteps {
-  /** Number of optimizer steps. */
   steps: number
   learningRate: number
   optimizer: Pick<OptimizerOptions<'SGD'>, 'momentum' | 'nesterov'>

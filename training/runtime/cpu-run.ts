@@ -31,7 +31,6 @@ export class TrainingRun implements Run {
     this.state = newTrainingState({ manifest, parameters, learningRate, memory }, host)
   }
 
-  /** Runs up to `stepsPerCall` steps on the samples starting at `order[first]`. */
   async call(order: Uint32Array, first: number): Promise<Step[]> {
     this.request.signal?.throwIfAborted()
     const { batchSize, stepsPerCall } = this.manifest

@@ -1,4 +1,3 @@
-/* Interface of a compiled model that is loaded on a CPU or GPU. */
 import type { InferenceSession } from '../onnx/onnx-runtime.ts'
 
 import type { TrainingManifest } from '../manifest.ts'

@@ -1,9 +1,6 @@
 import type { InferenceSession, Tensor } from 'onnxruntime-node'
 
-/**
- * Frees the redundant copy that onnxruntime-node makes of each preallocated output. Left to the garbage collector, the
- * copies pile up and new ones land on unmapped pages; the page faults cost more than the copying.
- */
+/** Frees onnxruntime-node's redundant output copies now; left to the garbage collector, they cause page faults. */
 export function freeOutputCopies(
   outputs: InferenceSession.OnnxValueMapType,
   fetches: Readonly<Record<string, Tensor | null>>,

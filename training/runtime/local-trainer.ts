@@ -1,8 +1,7 @@
 /*
- * Trains and evaluates a compiled model on this machine. The same artifacts, samples and seed give bit-identical
- * results, and inputs are never modified.
- * One graph call may run many steps and blocks the event loop, so a process that must stay responsive should use a
- * worker thread. Between calls the trainer yields, reports each step's progress, and checks the abort signal.
+ * Trains and evaluates a compiled model deterministically, without modifying its inputs. A graph call may run many
+ * steps and blocks the event loop, so use a worker thread to stay responsive. Progress is reported and the abort signal
+ * is checked between calls.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
@@ -39,10 +38,7 @@ export class LocalTrainer {
     return new LocalTrainer(await loadCpuEngine(artifacts, options))
   }
 
-  /**
-   * Only one thread of a process may use the GPU at a time.
-   * @param scratchDir holds a temporary file until the first step completes
-   */
+  /** Only one thread per process may use the GPU. `scratchDir` stores a file until the first step completes. */
   static async loadOnGpu(artifacts: TrainingArtifacts, scratchDir: string): Promise<LocalTrainer> {
     return new LocalTrainer(await loadGpuEngine(artifacts, scratchDir))
   }

@@ -1,7 +1,4 @@
-/*
- * Validates the constant vectors of a local objective (such as the proximal reference) and slices them into graph
- * inputs.
- */
+/* Validates a local objective's constant vectors, such as the proximal reference, and slices them into inputs. */
 import { tensor, type Tensors } from './feeds.ts'
 import { ConstantRole, elementCount, type TrainingManifest } from '../manifest.ts'
 
@@ -22,7 +19,6 @@ export function constantTensors(manifest: TrainingManifest, given: Constants = {
   return tensors
 }
 
-/** Throws a RangeError if a vector is missing, unexpected, or has the wrong length. */
 export function checkConstants(
   { constants, objective, trainableCount }: TrainingManifest,
   given: Constants,

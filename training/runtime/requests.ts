@@ -1,4 +1,3 @@
-/* Request and result types of LocalTrainer. */
 import type { Constants } from './objective-constants.ts'
 import type { Metric } from '../manifest.ts'
 import type { BufferPool } from './buffer-pool.ts'
@@ -20,10 +19,7 @@ export interface TrainRequest {
   learningRate: number
   /** Seeds sample shuffling and Dropout. An integer from 0 to 2^53 - 1. */
   seed: number
-  /**
-   * Seeds the differential privacy noise; set it only for a model compiled with privacy. An integer from 0 to 2^53 - 1.
-   * The node must keep it secret, because anyone who knows it can subtract the noise.
-   */
+  /** Seeds the DP-SGD noise (0 to 2^53 - 1). Keep it secret: anyone who knows it can subtract the noise. */
   noiseSeed?: number
   /** The constant vectors that the local objective needs, by role. */
   constants?: Constants

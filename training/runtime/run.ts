@@ -6,7 +6,6 @@ import type { TrainRequest } from './requests.ts'
 /** The `Random` stream used for Dropout. */
 export const DROPOUT_STREAM = 1
 
-/** Result of one training step. */
 export interface Step {
   /** Number of samples in the batch. */
   rows: number
@@ -18,13 +17,11 @@ export interface Run {
   readonly steps: number
   /** Runs up to `stepsPerCall` steps on the samples starting at `order[first]`. */
   call: (order: Uint32Array, first: number) => Promise<Step[]>
-  /** Returns the trained parameters. */
   finish: () => Float32Array<ArrayBuffer> | Promise<Float32Array<ArrayBuffer>>
   /** Frees GPU resources, whether or not the run has finished. */
   release?: () => void
 }
 
-/** Throws if a parameter is infinite or NaN, which means that training diverged. */
 export function checkFinite(manifest: TrainingManifest, parameters: Float32Array, steps: number): void {
   for (const { name, offset, shape } of manifest.parameters) {
     const at = findNonFinite(parameters.subarray(offset, offset + elementCount(shape)))

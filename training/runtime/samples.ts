@@ -1,7 +1,6 @@
 /*
- * In-memory samples and batching. A batch always has the graph's batch size; it is padded with zero rows of sample
- * weight 0, which affect neither loss nor gradients. Labels are validated up front, so that an out-of-range class is an
- * error instead of a silent zero loss.
+ * In-memory samples and batching. Short batches are padded with rows of weight 0. Labels are validated up front,
+ * because an out-of-range class would silently give zero loss.
  */
 import { elementCount, type TrainingManifest, findNonFinite } from '../manifest.ts'
 
@@ -71,7 +70,6 @@ export function fillBatch(batch: Batch, samples: Samples, order: Uint32Array, fr
   return rows
 }
 
-/** The numbers 0 … count - 1. */
 export function sequentialIndices(count: number): Uint32Array {
   return Uint32Array.from({ length: count }, (_, index) => index)
 }

@@ -1,7 +1,6 @@
 /*
- * Learning-rate schedules. The rate depends only on the configuration and the round number, counted from 1. It is never
- * 0: Cosine and Linear would reach their minimum one round after the last, as in torch.optim.lr_scheduler, and
- * multiplicative decay is clamped to MIN_LEARNING_RATE.
+ * Learning-rate schedules, by 1-based round. The rate is never 0: Cosine and Linear would reach their minimum one round
+ * after the last, as in torch.optim.lr_scheduler, and multiplicative decay is clamped.
  */
 import { z } from 'zod'
 import { choiceSchema, type Table } from '../choice.ts'
@@ -45,10 +44,7 @@ export const warmupRounds = z
 export const LearningRateSchedule = choiceSchema(SCHEDULES, { warmupRounds })
 export type LearningRateSchedule = z.infer<typeof LearningRateSchedule>
 
-/**
- * Never returns less than MIN_LEARNING_RATE, unless `base` is less.
- * @param rounds total rounds in the campaign; Cosine and Linear keep the last rate after that
- */
+/** At least min(`base`, MIN_LEARNING_RATE). After `rounds` rounds, Cosine and Linear keep their last rate. */
 export function learningRateAt(
   schedule: LearningRateSchedule,
   base: number,

@@ -41,10 +41,7 @@ export class StepInputs {
     addFeed(manifest.learningRate).fill(request.learningRate)
   }
 
-  /**
-   * Fills the inputs for step `index` of the call and returns its sample count.
-   * @param step the step number within the whole run, counted from 1
-   */
+  /** Fills slot `index` of the call for the run's 1-based `step`, and returns the batch's sample count. */
   fill(index: number, batch: Uint32Array, step: number): number {
     const { stepsPerCall, batchSize, optimizer, classWeights } = this.manifest
     const sliceStep = (all: Float32Array): Float32Array => {

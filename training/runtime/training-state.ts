@@ -1,7 +1,6 @@
 /*
- * Holds parameters and optimizer state between steps, without allocating per step.
- * In-graph updates use double buffering: each call reads one buffer and writes the other.
- * With host updates, a call writes gradients and the optimizer step updates everything in place.
+ * Parameters and optimizer state between steps, without per-step allocation. In-graph updates alternate between two
+ * buffers; host updates work in place from the gradients.
  */
 import type { Tensor } from 'onnxruntime-node'
 

@@ -1,7 +1,6 @@
 /*
- * Gradient checker: compares compiled gradients with central finite differences. Many cases share one graph, so each
- * run perturbs one element of every case. Uses float64 if ONNX Runtime supports it for the operator, and a fourth-order
- * float32 stencil otherwise.
+ * Compares compiled gradients with central finite differences, in float64 where ONNX Runtime supports it and otherwise
+ * with a fourth-order float32 stencil. Cases share one graph, so each run perturbs all of them.
  */
 import { InferenceSession, Tensor } from '../onnx/onnx-runtime.ts'
 

@@ -1,7 +1,4 @@
-/*
- * Test helper that compiles a few nodes and runs them forward and backward with the given parameters, constants and
- * output gradients.
- */
+/* Compiles a few nodes and runs them forward and backward with the given values and output gradients. */
 import { InferenceSession, Tensor } from '../onnx/onnx-runtime.ts'
 
 import { emitBackward } from '../compiler/step/backward.ts'

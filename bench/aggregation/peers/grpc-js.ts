@@ -1,5 +1,4 @@
-// A grpc-js server with default settings that discards a byte stream. It prints its port and replies to each stdin
-// line, as Driver expects.
+// A default grpc-js server that discards a byte stream. Prints its port and replies to stdin lines, as Driver expects.
 import { Server, ServerCredentials, type ServerReadableStream, type sendUnaryData } from '@grpc/grpc-js'
 import { createInterface } from 'node:readline'
 import { SEND } from './grpc-js-service.ts'

@@ -1,5 +1,4 @@
-// A simulated agent. It uses the real agent's code to follow the hub and downloads each version, then discards the
-// bytes and reports the version as served.
+// A simulated agent: runs the real HubFollower and downloads each version, but reports it served without loading it.
 import { createHash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import { pino } from 'pino'

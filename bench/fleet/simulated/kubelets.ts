@@ -1,5 +1,4 @@
-// Simulates the scheduler and kubelets. Each pod that the operator creates starts immediately as a simulated
-// participant with a real pod-bound token, and stops when the pod is deleted.
+// Simulates scheduler and kubelets: runs each pod as a simulated participant with a real pod-bound token.
 import type { KubeClient } from '#operator/kube/api.ts'
 import { startInformer } from '#operator/kube/informer.ts'
 import type { Informer } from '#operator/kube/informer.ts'
@@ -41,7 +40,6 @@ export class Kubelets {
     })
   }
 
-  /** Number of existing pods. */
   get pods(): number {
     return this.#informer.cache.size
   }

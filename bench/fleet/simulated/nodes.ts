@@ -17,7 +17,7 @@ export function nodeName(index: number): string {
   return `edge-${String(index).padStart(5, '0')}.fleet.example.com`
 }
 
-/** @param selected number of nodes that get the SELECTED label */
+/** Creates `count` nodes, of which the first `selected` get the SELECTED label. */
 export async function makeNodes(client: KubeClient, count: number, selected: number): Promise<void> {
   await forEachIndex(count, 24, async (index) => {
     await client.create(nodes, buildNode(index, index < selected))
@@ -48,7 +48,6 @@ export async function runHeartbeats(client: KubeClient, count: number, signal: A
   }
 }
 
-/** Calls `work` for 0 to count - 1 with bounded concurrency. */
 export async function forEachIndex(
   count: number,
   concurrency: number,

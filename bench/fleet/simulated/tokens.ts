@@ -9,7 +9,7 @@ interface TokenRequest extends KubeObject {
   readonly status?: { readonly token: string }
 }
 
-/** @param bound the pod or node that the token is bound to; deleting it invalidates the token */
+/** `bound` is the pod or node that the token is bound to. Deleting that object invalidates the token. */
 export async function requestToken(client: KubeClient, account: ObjectRef, bound: object): Promise<string> {
   const type = resourceType<TokenRequest>({
     ...{ apiVersion: 'v1', kind: 'TokenRequest', plural: `serviceaccounts/${account.name}/token` },

@@ -32,7 +32,7 @@ export class WorkerPool {
     for (const child of this.#processes) child.send(command, ignored)
   }
 
-  /** Summarizes the reported errors, most frequent first. @param from index of the first event to include */
+  /** Summarizes the errors reported since event index `from`, most frequent first. */
   summarizeErrors(from: number): string[] {
     const counts = new Map<string, number>()
     for (const { kind, detail } of this.events.slice(from))

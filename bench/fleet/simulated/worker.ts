@@ -1,5 +1,4 @@
-// A worker process that hosts many simulated participants and agents, so that their load does not delay the measuring
-// process. The parent sends start and stop commands and receives events.
+// Hosts simulated participants and agents in a child process, so that their load does not delay the measurements.
 import tls from 'node:tls'
 import { Agent } from './agent.ts'
 import { Participant } from './participant.ts'
@@ -55,7 +54,7 @@ function handleCommand(command: WorkerCommand): void {
   }
 }
 
-/** All connections trust the same CA. A TLS context per connection would take a third of this process's CPU time. */
+/** Shares one TLS context: creating one per connection would take a third of this process's CPU time. */
 function shareTlsContext(ca: string): void {
   const context = tls.createSecureContext({ ca })
   tls.createSecureContext = () => context

@@ -1,4 +1,4 @@
-// Reads Arrow IPC files (Feather 2) and streams. Only the dictionaries and a few record batches are in memory at a time.
+// Reads Arrow IPC files (Feather 2) and streams, keeping only dictionaries and a few batches in memory.
 import { isUtf8 } from 'node:buffer'
 import { type FileHandle, open } from 'node:fs/promises'
 import { zstdDecompressSync } from 'node:zlib'

@@ -1,6 +1,5 @@
-// Indexes the messages of an Arrow file or stream from their headers alone, so that limits apply before any data is
-// read and batches can be decoded a few at a time. Field numbers follow Message.fbs and File.fbs in the Arrow
-// specification.
+// Indexes Arrow messages from their headers alone, so that limits apply before any data is read and batches can be
+// decoded incrementally. Field numbers follow Arrow's Message.fbs and File.fbs.
 import type { FileHandle } from 'node:fs/promises'
 
 import { readBytes } from '../common/columnar.ts'
@@ -59,7 +58,6 @@ export async function loadMessage(
   return { bytes: new Uint8Array(view.buffer), size }
 }
 
-/** Returns the Schema table of the message that starts at these bytes. */
 export function parseSchemaHeader(bytes: Uint8Array): FlatTable {
   const { head, body } = parsePrefix(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength))
   const { buffer, byteOffset, byteLength } = bytes.subarray(head, body)

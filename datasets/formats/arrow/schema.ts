@@ -80,7 +80,7 @@ function toTimeType(type: DataType): TimeType | undefined {
   return type.typeId === Type.Date ? { kind: 'local', nanoseconds: NANOSECONDS.Milliseconds } : undefined
 }
 
-/** Must run before the library decodes the schema, because it recurses and trusts every count. */
+/** Must run before decoding, because the library recurses without limit and trusts every count. */
 function checkSize(schema: FlatTable): void {
   let fields = 0
   const visit = (table: FlatTable, { children, metadata }: typeof FIELD, depth: number): void => {

@@ -118,7 +118,7 @@ function checkLengths({ first, cells }: Cells, list: NonNullable<Column['list']>
   }
 }
 
-/** Returns the unit for each time column, so that durations are converted as the data set's `time` expects. */
+/** Maps each time column to the unit that its durations are converted to. */
 function getDurationUnits(
   names: readonly string[],
   { time, rename }: TableSettings,
@@ -148,7 +148,7 @@ export async function readBytes(file: FileHandle, start: number, end: number): P
   return bytes
 }
 
-/** Runs `work` and replaces library errors, which may quote file contents, with a generic one. */
+/** Replaces library errors, which may quote file contents, with a generic error. */
 export async function withSafeErrors<Result>(
   format: string,
   work: () => Result | Promise<Result>,

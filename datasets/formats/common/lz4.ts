@@ -17,7 +17,7 @@ export function decompressLz4Block(input: Uint8Array, size: number): Uint8Array 
   return output.end()
 }
 
-/** Parquet's LZ4. Hadoop puts two sizes before each block; older Arrow and fastparquet write a bare block under the same name. */
+/** Parquet's LZ4: Hadoop framing (two sizes before each block), or a bare block from old Arrow or fastparquet. */
 export function decompressLz4Hadoop(input: Uint8Array, size: number): Uint8Array {
   try {
     const [output, view] = [new Output(input, size), toDataView(input)]

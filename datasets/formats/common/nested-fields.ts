@@ -8,7 +8,6 @@ export interface Field {
 /** The deepest path that fits a 256-character column name. Anything deeper is treated as one unusable value. */
 const MAX_DEPTH = 128
 
-/** Whether a value at this depth is flattened into one column per field. */
 export function isFlattened(value: unknown, depth: number): value is Record<string, unknown> {
   return depth < MAX_DEPTH && isContainer(value)
 }
@@ -19,7 +18,6 @@ export function listLeafFields(value: unknown, path: readonly string[] = []): Fi
   return Object.entries(value).flatMap(([key, inside]) => listLeafFields(inside, [...path, key]))
 }
 
-/** Returns undefined if the path does not exist. */
 export function getAtPath(value: unknown, path: readonly string[]): unknown {
   let inside = value
   for (const key of path) {

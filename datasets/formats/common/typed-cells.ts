@@ -50,7 +50,7 @@ export class TypedCells {
     this.#cells = new CellReader(settings, unit)
   }
 
-  /** Returns the magnitude below which toNumber would return a value unchanged, so that callers can skip it. */
+  /** `toNumber` returns values below this magnitude unchanged, so callers can bypass it for them. */
   getFastPathLimit(isFloat32: boolean): number {
     if (this.#cells.form.missing.numbers.length > 0) return 0
     return isFloat32 ? Infinity : LARGE
@@ -75,7 +75,6 @@ export class TypedCells {
     return typeof cell === 'string' && !this.#cells.read(cell, role) && !this.#cells.skipReason(cell, role)
   }
 
-  /** Stores a time or group cell. */
   storeKey(
     cell: unknown,
     role: KeyRole,
@@ -106,10 +105,7 @@ export class TypedCells {
     }
   }
 
-  /**
-   * Throws if any problem was fatal; otherwise returns the notes and the counts of skipped rows.
-   * @param rows number of rows read, excluding skipped ones
-   */
+  /** Throws on a fatal problem, else returns notes and skip counts. `rows` excludes skipped rows. */
   check(rows: number): ReturnType<CellReader['check']> {
     this.reportInvalidCells()
     return this.#cells.check('usual', AS_NUMBERS, rows)

@@ -45,7 +45,7 @@ export class TypedColumns {
     return this.#features.uses(column) || this.decidesSkipping(column)
   }
 
-  /** Fill these columns first, so that an invalid feature in a skipped row does not reject the file. */
+  /** Whether the column can cause a row to be skipped. Fill such columns first: skipped rows may have bad features. */
   decidesSkipping(column: number): boolean {
     return this.#labels.uses(column) || this.#keys.has(column)
   }

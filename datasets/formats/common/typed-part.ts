@@ -14,7 +14,6 @@ export interface Block {
   readonly numbers?: Numbers | undefined
 }
 
-/** Any typed array of numbers. */
 export interface NumberArray extends ArrayLike<number> {
   subarray(start: number, end: number): NumberArray
 }

@@ -32,12 +32,11 @@ export class TypedRows {
     this.#matrix = new Matrix({ features: features.length, labels: labels.length, maximumRows })
   }
 
-  /** The file columns to read. */
   get columns(): ReadonlySet<number> {
     return this.#layout.columns
   }
 
-  /** Whether the row has any input or label. An unknown string in the label field alone indicates a status message. */
+  /** Whether the row has any input or label. A row with only an unknown label string is a status message. */
   hasValues(getCell: (column: number) => unknown): boolean {
     const isPresent = ({ column }: ColumnRole): boolean => getCell(column) !== undefined
     const isLabel = (role: ColumnRole): boolean =>
@@ -53,11 +52,7 @@ export class TypedRows {
     return count
   }
 
-  /**
-   * Returns false if the row is skipped.
-   * @param place line or row number, for error messages
-   * @param share fraction of the file read so far, if known
-   */
+  /** Returns false if skipped. `place` is the line or row number; `fractionRead` is the file progress, if known. */
   add(getCell: (column: number) => unknown, place: number, share?: number): boolean {
     const target = this.#matrix.getWriteBlock(share)
     if (!target) throw tooManyRows(this.#layout)

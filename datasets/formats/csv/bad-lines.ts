@@ -41,7 +41,6 @@ export class BadLines {
     this.#skipped = skipped
   }
 
-  /** Handles a line that cannot be split into cells. */
   handleUnsplit({ text, line, isUnterminated: isCut, afterZeros }: Line): void {
     if (afterZeros) return
     if (isComment(text)) countSkipped(this.#skipped, 'comment')
@@ -75,7 +74,7 @@ export class BadLines {
 
   #handleDamaged(line: SplitLine, layout: Layout): void {
     const columns = layout.columns.length
-    // The NUL run was already counted. Count a second lost row only if it also truncated the previous one.
+    // The NUL run already counts as one lost row. Count another only if it damaged two rows.
     if (line.afterZeros)
       countSkipped(
         this.#skipped,

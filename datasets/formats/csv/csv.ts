@@ -15,7 +15,7 @@ import type { Diagnosis } from '../../table/diagnosis.ts'
 
 const [NUL, TAB, LINE_FEED, CARRIAGE_RETURN, SPACE] = [0x00, 0x09, 0x0a, 0x0d, 0x20]
 const MAX_LINE_BYTES = 4 * 1024 * 1024
-/** Two per row of the largest data set. A small compressed file can hold billions. */
+/** Allows two empty lines per row at the row limit. A small compressed file can contain billions. */
 const MAX_EMPTY_LINES = 100_000_000
 const WINDOWS = new TextDecoder('windows-1252')
 const ZEROS: Diagnosis = { what: 'has zero bytes between its cells', remedies: ['expected text'] }
@@ -44,14 +44,13 @@ export class CsvReader {
     () => this.#rows,
   )
   readonly #skipped: Skipped = {}
-  /** Number of lines read so far. */
   #lines = 0
   #emptyLines = 0
   /** The first line that is not valid UTF-8. */
   #windowsLine: number | undefined
   /** The runs of NUL bytes in the current line, and whether the last run may continue in the next chunk. */
   #zeros: { runs: number; isOpen: boolean; readonly place: NonNullable<Line['afterZeros']> } | undefined
-  /** Starts with the `#rest` bytes of the current incomplete line. */
+  /** The first `#rest` bytes are the current incomplete line. */
   #buffer: Buffer = Buffer.alloc(0)
   #rest = 0
 

@@ -31,7 +31,7 @@ export interface Header {
   readonly cells: readonly string[]
   /** Index of each column that the manifests name. */
   readonly positions: ReadonlyMap<string, number>
-  /** Guesses made while finding the header. */
+  /** Notes about guesses made while finding the header. */
   readonly notes: readonly string[]
 }
 
@@ -57,7 +57,7 @@ export class HeaderSearch {
   /** The closest match so far, used in the error message. */
   #best: Candidate | undefined
   #comment: Candidate | undefined
-  /** Has all names, but an earlier line is as wide or looks like data. Used unless a better candidate follows. */
+  /** A doubtful candidate: it has all names, but an earlier line is as wide or looks like data. */
   #fallback: Candidate | undefined
   #isBelowData = false
 
@@ -178,7 +178,7 @@ export class HeaderSearch {
     return missing.length === 0 && (featureColumns !== undefined || columns.length > labelColumns.length)
   }
 
-  /** A header is wider than the titles above it and not numeric; otherwise a row containing a name could match. */
+  /** A header must be non-numeric and wider than the titles above it, or a data row could match. */
   #isBelowTitles(header: Candidate): boolean {
     return !isData(header) && countNonEmpty(header.columns) > (this.#cells.get(header.delimiter) ?? 0)
   }

@@ -15,7 +15,6 @@ export interface Line {
 /** Available once the header is found. */
 interface RowFormat {
   readonly delimiter: Delimiter
-  /** Whether the number of cells is valid for a row. */
   fits(cells: readonly string[]): boolean
 }
 

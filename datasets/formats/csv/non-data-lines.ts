@@ -1,5 +1,4 @@
-// Recognizes non-data lines such as comments, repeated headers and units. These rules apply only to lines that failed
-// to parse as a row, so they never drop a usable one.
+// Recognizes comments, repeated headers and unit lines. Applies only to lines that failed to parse as a row.
 import type { SkipReason } from '#federation/wire/reports/skipped.ts'
 
 import { isBlank, isNumber } from '../../table/parse-cell.ts'
@@ -27,10 +26,7 @@ export function isComment(text: string): boolean {
   return COMMENT_LINE.test(text)
 }
 
-/**
- * Returns the skip reason for a harmless line, which does not count toward the bad-row limit.
- * @param header the raw header cells
- */
+/** Returns the skip reason for a harmless line, which does not count toward the bad-row limit. */
 export function getHarmlessReason(
   line: SplitLine,
   columns: number,

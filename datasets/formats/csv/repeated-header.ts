@@ -7,7 +7,7 @@ import type { SplitLine } from './non-data-lines.ts'
 import { matchColumns, renameColumns } from '../../table/match-columns.ts'
 import type { TableSettings } from '../../table/settings.ts'
 
-/** Compares a line's column names with the header for the model's columns. Undefined if the line is not a header. */
+/** Compares the line with the header, in the model's columns only. Undefined if the line is not a header. */
 export function compareWithHeader(
   line: SplitLine,
   { used, neededCells }: Layout,

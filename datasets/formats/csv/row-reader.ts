@@ -1,5 +1,4 @@
-// Reads the CSV rows below the header. Simple rows take the byte scanner (fast path); others are parsed as text (slow
-// path).
+// Reads the CSV rows below the header: simple rows with the byte scanner (fast path), others as text (slow path).
 import { type Skipped, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import type { RowKeyReader } from '../../table/row-keys.ts'
@@ -46,7 +45,6 @@ interface Context {
   /** Length of the file's text, if known. */
   readonly bytes: number | undefined
   readonly keys: RowKeyReader
-  /** The reader increments these counts. */
   readonly skipped: Skipped
   readonly allowsShortRows: boolean
 }
@@ -90,10 +88,7 @@ export class CsvRowReader {
     return cells.length >= (this.#layout?.neededCells ?? 1) && isEmptyRow(cells.slice(length))
   }
 
-  /**
-   * Fast path: reads simple rows up to the first line that needs the slow path. Returns its offset and the row count.
-   * @param line number of the first line
-   */
+  /** Fast path: reads rows from line number `line` up to the first line that needs the slow path. */
   scan(bytes: Buffer, start: number, end: number, line: number): { at: number; rows: number } {
     if (!this.#layout?.scanner || this.#cells.marks.isUndecided || this.#totals.isHolding)
       return { at: start, rows: 0 }
@@ -124,7 +119,6 @@ export class CsvRowReader {
     else this.#processCells(line, cells)
   }
 
-  /** For damage that is detected before a line is split. */
   skipBrokenLine(diagnosis: Diagnosis, line: number): void {
     this.#cells.skipBrokenLine(diagnosis, line)
   }

@@ -11,7 +11,6 @@ interface Part {
   readonly values: Float32Array
 }
 
-/** Returns the features and labels of the rows from `first` on. */
 function getParts(
   { values, firstLabel, row }: MatrixBlock,
   { features, labels }: Numbers,
@@ -24,10 +23,7 @@ function getParts(
   return [part(features, 0), part(labels, firstLabel)]
 }
 
-/**
- * Replaces missing-value markers with NaN in optional columns, and returns their locations in required columns.
- * @param first index of the first row to check
- */
+/** From row `first` on, turns missing-value markers into NaN in optional columns and reports them in others. */
 export function resolveMissingValues(
   target: MatrixBlock,
   roles: Numbers,
@@ -52,7 +48,6 @@ function* findAll(number: number, values: Float32Array): Generator<number> {
   for (let at = values.indexOf(number); at >= 0; at = values.indexOf(number, at + 1)) yield at
 }
 
-/** Calls `note` with each integer value and its column. */
 export function forEachInteger(
   target: MatrixBlock,
   roles: Numbers,

@@ -10,7 +10,6 @@ export function isShort(digits: number, limit: number): boolean {
   return digits > 0 && digits < limit
 }
 
-/** Whether a cell ends before this byte. */
 export function isCellEnd(byte: number, delimiter: number): boolean {
   return byte === delimiter || byte < SPACE
 }

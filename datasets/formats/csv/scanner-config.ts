@@ -7,7 +7,6 @@ export interface Destination {
   readonly place: number
   /** Maps class names to indices. Absent for numeric columns. */
   readonly classes?: ReadonlyMap<string, number> | undefined
-  /** Whether a value may be missing. */
   readonly isOptional?: boolean | undefined
   /** For key columns: consumes the cell's text and returns whether it is valid. */
   readonly consume?: (text: string) => boolean
@@ -17,7 +16,6 @@ export interface ScannerConfig {
   readonly columns: readonly Destination[]
   readonly delimiter: number
   readonly decimal: number
-  /** Decimal marks that are accepted in quoted numbers. */
   readonly quotedDecimals: readonly number[]
   /** The first byte of a comment line. */
   readonly comment?: number | undefined

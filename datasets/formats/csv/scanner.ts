@@ -15,7 +15,7 @@ const [SMALL_E, CAPITAL_E] = [0x65, 0x45]
 export const MISSING = Infinity
 /** All decimal mark flags, for both marks. */
 export const ANY_USE = 0b1111
-/** Bit shift for the flags of the mark that is not the configured one. */
+/** Bit shift for the flags of the other (unconfigured) decimal mark. */
 export const OTHER_MARK = 2
 /** Up to nine digits fit an int32. */
 const SHORT = 10
@@ -30,11 +30,11 @@ export class RowScanner {
   readonly #starts: Int32Array
   readonly #strides: Int32Array
   #target: MatrixBlock | undefined
-  /** The decimal mark uses seen in this file so far. A row with a new use takes the slow path, which records it. */
+  /** Flags for the decimal mark usages seen so far. A row with a new usage takes the slow path, which records it. */
   knownUses = 0
   #bytes: Buffer = Buffer.alloc(0)
   #at = 0
-  /** Decimal mark use of the last number that was not parsed inline. */
+  /** Decimal mark flags of the last number that was not parsed inline. */
   #use = 0
 
   constructor(config: ScannerConfig) {
@@ -126,7 +126,7 @@ export class RowScanner {
     return this.#scanLineEnd(uses & ~this.knownUses)
   }
 
-  /** @param unknown decimal mark uses that are new in this row */
+  /** @param newUses decimal mark flags first seen in this row */
   #scanLineEnd(unknown: number): boolean {
     if (unknown !== 0) return false
     const bytes = this.#bytes
@@ -138,7 +138,7 @@ export class RowScanner {
     return true
   }
 
-  /** Parses any cell but a short number and advances #at past it. Returns NaN if the slow path is needed. */
+  /** Parses a cell that is not a short number and advances past it. Returns NaN if the slow path is needed. */
   #scanCell(start: number, column: number): number {
     this.#at = start
     this.#use = 0
@@ -242,7 +242,6 @@ export class RowScanner {
     return number
   }
 
-  /** Parses the text between `start` and #at as float32. */
   #parseExact(start: number): number {
     const text = this.#bytes.toString('latin1', start, this.#at)
     const value = Math.fround(Number(text.replace(',', '.')))
@@ -259,7 +258,6 @@ function consumeKey(text: string, take: (text: string) => boolean): number {
   return !text.includes('\uFFFD') && take(text) ? 0 : NaN
 }
 
-/** Re-keys an entry by its UTF-8 bytes as a Latin-1 string. */
 function toByteKey([text, number]: readonly [string, number]): [string, number] {
   return [Buffer.from(text).toString('latin1'), number]
 }

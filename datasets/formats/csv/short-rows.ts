@@ -18,10 +18,7 @@ export class ShortRows {
     this.areAllowed = areAllowed
   }
 
-  /**
-   * Counts a short line that has all required columns, and returns whether to accept it as a row.
-   * @param rows number of rows read so far
-   */
+  /** Counts a short line that has all required columns, and returns whether to accept it as a row. */
   accept(rows: number): boolean {
     this.#count += 1
     if (this.#count % CHECK_INTERVAL === 0) this.check(rows)

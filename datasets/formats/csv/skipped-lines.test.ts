@@ -248,7 +248,7 @@ const NO_ROWS: Case[] = [
     skipped: { comment: 2, repeatedHeader: 1 },
   },
   {
-    name: 'units below each header, one of them named like its column',
+    name: 'a unit line below each header, with a unit that equals its column name',
     content: 'rpm,y\nrpm,V\n1,0\nrpm,y\nrpm,V\n2,0\n',
     features: [1, 2],
     skipped: { units: 2, repeatedHeader: 1 },

@@ -11,11 +11,9 @@ const MAX_LINES = 5
 /** Relative tolerance, because totals are rounded. */
 const TOLERANCE = 0.001
 
-/** Access to the table being read. */
 interface Sink {
   rows(): number
   add(line: SplitLine): void
-  /** Returns the line's feature values. */
   getValues(line: SplitLine): readonly number[]
   /** Sums each feature from this row on. */
   sumsFrom(row: number): Float64Array
@@ -43,7 +41,7 @@ export class Totals {
   }
 
   /**
-   * Returns whether the line was consumed. If not, and it is a row, call `release` before adding it.
+   * Returns whether the line was consumed. Call `release` before adding a row that was not.
    * @param isValue whether the model reads this column; a class may be named like a totals keyword
    */
   consume(line: SplitLine, isRow: boolean, isValue: (column: number) => boolean): boolean {

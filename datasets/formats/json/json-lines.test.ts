@@ -190,7 +190,7 @@ describe('JSON lines fields', () => {
   const first = '{"v":[1,2],"y":0}\n'.repeat(1000)
 
   it.each(['{"v":[1,2,3],"y":0}\n', '{"v":[1,2],"secret":1,"y":0}\n'])(
-    'notes or rejects a field that first appears late: %s',
+    'adds a note for a late field if features are named, and rejects it otherwise: %s',
     async (late) => {
       const { notes } = await readCounts([first, late, late], { featureColumns: ['v.0', 'v.1'] })
       expect(notes).toEqual([
@@ -237,7 +237,7 @@ describe('JSON lines that lack the inferred fields', () => {
     )
   })
 
-  it('adds a note if no data row follows such lines', async () => {
+  it('adds a note if the file ends in many lines without known fields', async () => {
     const lines = [reading.repeat(20), '{"t":1,"state":0}\n'.repeat(20)]
     expect((await readCounts(lines, named)).notes).toEqual([expect.stringContaining('from line 21 on')])
     expect((await readCounts([...lines, reading], named)).notes).toBeUndefined()

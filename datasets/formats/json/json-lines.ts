@@ -1,6 +1,5 @@
-// Reads JSON lines: one object per line, with fields as columns. Columns are inferred from the first lines, since any
-// line may omit a value. Unless the model names its features, later lines must not add fields. Every non-blank line
-// becomes a row or is counted.
+// Reads JSON lines, inferring the columns from the first lines because any line may omit a value. Later lines may add
+// fields only if the model names its features. Every non-blank line becomes a row or is counted as skipped.
 import { type SkipReason, type Skipped, countSkipped, sumSkipped } from '#federation/wire/reports/skipped.ts'
 
 import { toNotesField } from '../../table/notes.ts'
@@ -18,7 +17,7 @@ const LINE_FEED = 0x0a
 const MAX_LINE_BYTES = 4 * 1024 * 1024
 /** Lines sampled to infer the columns. */
 const SAMPLE_LINES = 1000
-/** Python's NaN and Infinity. Also matches strings, to skip them; the optional last quote keeps it linear. */
+/** Matches Python's NaN and Infinity, and strings so as to skip them. The optional last quote keeps it linear. */
 const PYTHON_LITERALS = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|Infinity/g
 
 /** A JavaScript number holds 15 digits, but an id such as a SIM card's has 20. */
@@ -67,14 +66,14 @@ export class JsonLinesReader {
   #lines = 0
   /** Buffered until the columns are known. */
   #first: Line[] = []
-  /** Numbers of invalid lines, buffered until the columns are known. */
+  /** Line numbers of invalid lines, buffered until the columns are known. */
   readonly #broken: number[] = []
   #table: Table | undefined
   /** Skipped lines that do not count toward the bad-row limit. */
   readonly #skipped: Skipped = {}
   /** The status messages since the last data row. */
   #lastMessages: { readonly line: number; count: number } | undefined
-  /** One note per kind, about its first line. */
+  /** At most one note of each kind, for the first affected line. */
   readonly #notes: { lateFields?: string; zeros?: string } = {}
 
   constructor(settings: TableSettings, limits: Limits) {
@@ -124,7 +123,7 @@ export class JsonLinesReader {
     }
   }
 
-  /** @param ifCut for an unterminated line: the skip reason to use unless it is a complete object */
+  /** @param cutReason the skip reason if the line is unterminated and not a complete object */
   #processLine(line: string, ifCut?: SkipReason): void {
     if (line.includes('\0')) this.#processDamaged(line)
     else if (this.#processObject(line)) return
@@ -235,7 +234,6 @@ function findColumns(objects: readonly object[], settings: TableSettings): JsonF
   return labeled.length === objects.length ? all : new JsonFields(labeled)
 }
 
-/** Returns undefined for invalid JSON. */
 function parse(text: string, revive?: Reviver): unknown {
   return (
     tryParseJson(text, revive) ??

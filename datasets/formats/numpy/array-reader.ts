@@ -16,7 +16,6 @@ type Area = Pick<Block, 'firstRow' | 'rows' | 'firstColumn' | 'columns'>
 
 export class NpyReader {
   readonly #source: ByteSource
-  /** Reused for every block. */
   #buffer = Buffer.alloc(0)
   #headerBytes = 0
 

@@ -5,7 +5,6 @@ import { formatTime } from '../../time/format-time.ts'
 
 export interface DType {
   readonly size: number
-  /** Reads the element at a byte offset. */
   readonly read: (bytes: DataView, at: number) => unknown
   /** Whether float32 holds every value exactly. */
   readonly fitsFloat32?: boolean
@@ -60,7 +59,6 @@ const UNITS: ReadonlyMap<string, bigint> = new Map([
   ['us', 1000n],
   ['ns', 1n],
 ])
-/** NumPy's NaT. */
 const NOT_A_TIME = -(2n ** 63n)
 const NAME = /^([<>|=]?)([a-zA-Z])(\d*)(?:\[(\w+)\])?$/
 

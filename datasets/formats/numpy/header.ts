@@ -37,7 +37,7 @@ export interface NpyHeader {
   readonly rowBytes: number
   /** The shape of one row. */
   readonly dimensions: readonly number[]
-  /** Whether the array is column-major (Fortran order), as from pandas. */
+  /** Fortran order, as in arrays saved from pandas. */
   readonly isColumnMajor: boolean
   readonly fields: readonly NpyField[]
 }

@@ -129,7 +129,7 @@ it('copies a column to every input that names it', async () => {
   ])
 })
 
-it('notes skipped archive entries without naming them', async () => {
+it('adds notes for skipped archive entries without naming them', async () => {
   const files = {
     'x.npy': createLabels(2),
     'y.npy': createLabels(2),
@@ -162,7 +162,7 @@ it.each([
   await expect(read(content, 'y')).rejects.toThrow(want)
 })
 
-it('notes arrays that were appended to the first one', async () => {
+it('adds a note if more arrays were appended to a .npy file', async () => {
   const array = npy("'<f4'", '(2, 2)', toBuffer(arange(4)))
   expect((await read(array, '1')).notes).toBeUndefined()
   expect((await read(Buffer.concat([array, array]), '1')).notes).toEqual([

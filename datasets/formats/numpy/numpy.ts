@@ -1,5 +1,4 @@
-// Reads .npy files and .npz archives; each element of a row is a column. Rejects pickled Python objects, which could
-// run code.
+// Reads .npy and .npz files, one column per element of a row. Rejects pickled objects, which could run code.
 import { type FileHandle, open as openFile } from 'node:fs/promises'
 
 import { type Entry, type ZipFile, openPromise } from 'yauzl'
@@ -26,7 +25,6 @@ const MAX_SIZE_RATIO = 2
 
 interface NamedArray {
   readonly header: NpyHeader
-  /** Column names. */
   readonly names: readonly string[]
   readonly open: () => Promise<NpyReader>
   readonly isCompressed: boolean
@@ -96,7 +94,7 @@ async function listArrays(archive: ZipFile, file: FileHandle): Promise<NamedArra
   return arrays
 }
 
-/** numpy.savez does not compress, and reading the file directly avoids two copies. */
+/** Reads uncompressed entries (numpy.savez) straight from the file, which avoids two copies. */
 async function openEntry(archive: ZipFile, file: FileHandle, entry: Entry): Promise<ByteSource> {
   if (entry.compressionMethod !== 0 || entry.isEncrypted())
     return fromStream(await archive.openReadStreamPromise(entry), entry.uncompressedSize)
@@ -134,7 +132,7 @@ function nameAllColumns(arrays: readonly NamedArray[]): string[] {
   return ([] as string[]).concat(...arrays.map(({ names }) => names))
 }
 
-/** Returns the arrays that contain a wanted column, each with its column offset. */
+/** Returns the arrays that contain a selected column, each with its column offset. */
 function withPositions(
   arrays: readonly NamedArray[],
   isWanted: (column: number) => boolean,

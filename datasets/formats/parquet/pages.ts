@@ -1,5 +1,4 @@
-// Reads a flat column chunk page by page, so that only one decoded page is in memory. The library's own column reader
-// assembles the whole row group first, which only lists and records need.
+// Reads a flat column chunk page by page to bound memory. The library's reader decodes the whole row group.
 import type { DataReader, DecodedArray } from 'hyparquet'
 import { parquetHeader, readPage } from 'hyparquet/src/column.js'
 import { convert, convertWithDictionary } from 'hyparquet/src/convert.js'

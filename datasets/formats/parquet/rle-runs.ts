@@ -23,7 +23,7 @@ export function checkPage(page: Uint8Array, header: Header, decoder: ColumnDecod
   checkValues(rest, encoding, { values, type: decoder.type })
 }
 
-/** @param levels of a version 2 data page, never compressed  @param body its decompressed values */
+/** Validates a version 2 data page, given its levels (never compressed) and its decompressed values. */
 export function checkPageV2(
   levels: Uint8Array,
   body: Uint8Array,

@@ -145,7 +145,7 @@ export class ParquetSource {
     return readPages(bytes, { ...chunk, ...form, parsers: PARSERS, compressors: COMPRESSORS }, group.rows)
   }
 
-  /** Reads a nested column. The metadata is trimmed to it, or each library call would scan the whole footer. */
+  /** Reads a nested column. Passes only its metadata, or each library call would scan the whole footer. */
   async #assemble(column: string, { chunks, rows }: RowGroup, rowEnd: number): Promise<ArrayLike<unknown>[]> {
     const columns = (chunks.get(column) ?? []).map((meta_data) => ({ meta_data, file_offset: 0n }))
     const metadata = {

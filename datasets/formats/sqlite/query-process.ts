@@ -1,5 +1,5 @@
-// Runs a query in a child process. One step of a view can sort or recurse forever, Node.js cannot interrupt SQLite, and
-// a process cannot exit while one of its threads is busy. The child exits as soon as its parent process or thread does.
+// Runs a query in a child process, because a view can run forever: Node.js cannot interrupt SQLite, and a busy thread
+// prevents exit. The child exits as soon as its parent process or thread does.
 import { spawn } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
 import { deserialize } from 'node:v8'
@@ -69,7 +69,7 @@ function serveQuery(): void {
     input = Buffer.concat([input, chunk.subarray(0, count)])
   }
   const { location, sql, timeoutMs, batchRows } = JSON.parse(input.toString()) as Query
-  // The next read returns when the parent's end of the pipe is closed.
+  // This read returns only when the parent closes its end of the pipe.
   const watchdog = `try { process.getBuiltinModule('node:fs').readSync(0, Buffer.alloc(1)) } finally { process.kill(process.pid, 'SIGKILL') }`
   new Worker(watchdog, { eval: true }).once('online', () => {
     try {

@@ -104,7 +104,7 @@ async function readDatabase(
   }
 }
 
-/** Takes the read lock by polling. SQLite's busy timeout would block the thread, which could then not be stopped. */
+/** Polls for the read lock. SQLite's busy timeout would block the thread and make it unstoppable. */
 async function beginReading(database: DatabaseSync): Promise<void> {
   database.exec('BEGIN')
   for (let waited = 0; ; waited += RETRY_MS) {
@@ -141,7 +141,7 @@ async function* query(
   yield rows
 }
 
-/** @param batches rows with their cells in reverse order  @param count total number of rows, if known */
+/** The cells of each row are in reverse order. `count` is the total number of rows, if known. */
 async function addRows(
   rows: TypedRows,
   batches: AsyncIterable<Iterable<unknown[]>>,
@@ -162,7 +162,6 @@ function findLastRowId(database: DatabaseSync, table: string, wanted = Infinity)
   return Math.min(Number(newest ?? 0), wanted)
 }
 
-/** @param wanted the data set's sqlite.table */
 function findTable(database: DatabaseSync, wanted: string | undefined): { name: string; type: string } {
   const all = database.prepare(TABLES).all() as { name: string; type: string }[]
   if (wanted !== undefined) {

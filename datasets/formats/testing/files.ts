@@ -84,7 +84,6 @@ export function npy(descr: string, shape: string, elements: Buffer, isFortran = 
   return Buffer.concat([Buffer.from('\u0093NUMPY', 'latin1'), version, length, header, elements])
 }
 
-/** Encodes a NumPy structured array, with one dtype per column. */
 function structuredArray(columns: Columns): Buffer {
   const fields = Object.entries(columns).map(([name, cells]) => ({ name, ...encode(cells) }))
   const rows = Object.values(columns)[0]?.length ?? 0

@@ -18,7 +18,7 @@ import (
 	"github.com/secure-systems-lab/go-securesystemslib/dsse"
 )
 
-// Like sigstore's adapter, verifier has an empty key ID, so the library derives it from the public key.
+// The key ID is empty, as in sigstore's adapter, so the library derives an ID from the public key.
 type verifier struct{ key ed25519.PublicKey }
 
 func (v verifier) KeyID() (string, error)   { return "", nil }

@@ -39,7 +39,6 @@ export class KindCluster implements Cluster {
     this.#nodes = nodes
   }
 
-  /** @param kindName the cluster's name in kind */
   static async connect(name: string, kindName: string, nodes: readonly NodeTopology[]): Promise<KindCluster> {
     const found = nodes.map(async (node, index) => {
       const container = containerName(kindName, index)

@@ -1,5 +1,5 @@
-// Cluster provider that uses kind and Docker. It runs the same e2e tests as netns; see providers.ts.
-// Never run against real Docker: only types and configuration are tested. The calls follow kind's and Docker's sources.
+// Cluster provider that uses kind and Docker. Never run against real Docker: only its types and configuration are
+// tested, and the calls were written from the kind and Docker source code.
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Cluster, ClusterProvider, ClusterSettings } from '../cluster.ts'

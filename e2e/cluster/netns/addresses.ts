@@ -42,10 +42,7 @@ export function podRange(block: AddressBlock, nodeIndex: number): string {
   return `10.89.${String(block.index * 16 + 2 + Math.floor(offset / 256))}.${String(offset % 256)}/25`
 }
 
-/**
- * Whether a host route overlaps the block. Routes wider than /16 are ignored, because they are catch-all routes that a
- * more specific route overrides.
- */
+/** Ignores routes wider than /16: they are catch-all routes, which the block's more specific route overrides. */
 export function overlapsBlock(route: string, block: AddressBlock): boolean {
   const [routeStart, routeLength] = parseRange(route)
   const [blockStart, blockLength] = parseRange(block.range)

@@ -34,10 +34,7 @@ export async function systemProcsFiles(cgroup: string): Promise<string[]> {
   return marking.map((one) => path.join(one.folder, cgroup, systemGroup, 'cgroup.procs'))
 }
 
-/**
- * Limits the memory of the node's processes.
- * @returns the cgroup.procs file that a process must join to be subject to the limit
- */
+/** Limits the node's memory. Returns the cgroup.procs file that a process must join for the limit to apply. */
 export async function limitMemory(cgroup: string, bytes: number): Promise<string> {
   const limiting = hierarchiesInUse(await readHierarchies()).find(
     (one) => one.version === 2 || one.controllers.includes('memory'),
@@ -61,7 +58,6 @@ export async function listCgroupProcesses(cgroup: string): Promise<number[]> {
   return [...found]
 }
 
-/** Kills every process in the cgroup and its descendants. */
 export async function killProcessesIn(cgroup: string): Promise<void> {
   await waitFor({ what: `the processes in cgroup ${cgroup} to exit`, timeoutMs: 30_000 }, async () => {
     const pids = await listCgroupProcesses(cgroup)
@@ -92,7 +88,6 @@ async function readHierarchies(): Promise<Hierarchy[]> {
   return parseHierarchies(await readFile('/proc/self/mountinfo', 'utf8'))
 }
 
-/** Parses the cgroup hierarchies from /proc/self/mountinfo. */
 export function parseHierarchies(mountinfo: string): Hierarchy[] {
   return mountinfo.split('\n').flatMap((line): Hierarchy[] => {
     const [before = '', after = ''] = line.split(' - ')

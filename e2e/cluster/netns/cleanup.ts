@@ -60,7 +60,6 @@ export async function listClusterResources(layout: NetnsLayout): Promise<Cluster
   }
 }
 
-/** Finds processes whose command line contains the directory. */
 function findProcessesByPath(folder: string): Promise<number[]> {
   return findOtherProcesses(async (pid) => {
     const commandLine = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')

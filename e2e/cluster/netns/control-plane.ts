@@ -62,7 +62,6 @@ async function writeNodeCredentials(
     await access.writeFor(path.join(folder, 'kube-proxy.kubeconfig'), 'system:kube-proxy')
 }
 
-/** Writes the kubelet and kube-proxy configuration. Runs on every start. */
 export async function writeNodeConfigs(
   layout: NetnsLayout,
   block: AddressBlock,

@@ -32,7 +32,7 @@ export interface NodeLayout {
   /** Cgroup path in the kubelet's format, e.g. /tributary-0a1b2c3d/edge-a1. */
   readonly cgroup: string
   readonly folder: string
-  /** Contains the node's private versions of `nodeLocalFolders`. */
+  /** Holds the directories that the node mounts over `nodeLocalFolders`. */
   readonly privateRoot: string
   readonly configFolder: string
   readonly address: string

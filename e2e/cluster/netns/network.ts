@@ -10,10 +10,7 @@ interface Link {
   readonly altnames?: readonly string[]
 }
 
-/**
- * Creates the bridge and claims an address block. Concurrent clusters cannot claim the same block, because the claim is
- * an altname on the bridge and the kernel keeps altnames unique.
- */
+/** Claims an address block by adding an altname to the bridge. Altnames are unique, so clusters cannot collide. */
 export async function ensureBridge(layout: NetnsLayout, wanted: number | undefined): Promise<AddressBlock> {
   const exists = (await listLinks()).some((link) => link.ifname === layout.bridge)
   if (!exists) await run('ip', ['link', 'add', 'name', layout.bridge, 'type', 'bridge'])
@@ -68,7 +65,6 @@ async function removeNodeNetwork(node: NodeLayout): Promise<void> {
   await tryRun('ip', ['netns', 'delete', node.netns])
 }
 
-/** Lists the names of the cluster's existing links and namespaces. */
 export async function listNetworkResources(
   layout: NetnsLayout,
 ): Promise<{ links: string[]; namespaces: string[] }> {

@@ -55,10 +55,7 @@ disabled_plugins = [
 `
 }
 
-/**
- * Uses point-to-point veths instead of a bridge. All pod-to-pod traffic is then routed, so Service replies pass back
- * through the node's NAT without bridge netfilter.
- */
+/** Uses routed veths, not a bridge, so that Service replies pass through the node's NAT without bridge netfilter. */
 export function podNetwork(node: NodeLayout): string {
   return JSON.stringify(
     {

@@ -37,7 +37,7 @@ exec "$@"
 export async function ensureKeeper(layout: NetnsLayout, node: NodeLayout): Promise<void> {
   const name = recordName(node, 'keeper')
   if ((await isRunning(layout.recordsFolder, name)) && (await isInNetns(layout, node))) return
-  // Processes started under a previous keeper are in the old mount namespace and cannot be reused.
+  // The keeper is the process that holds the mount namespace open. Processes in its old namespace cannot be reused.
   await killProcessesIn(node.cgroup)
   await ensureNodeCgroup(node.cgroup)
   await makePrivateRoot(node)
@@ -93,7 +93,6 @@ export async function stopKubelet(layout: NetnsLayout, node: NodeLayout): Promis
   await stopProcess(layout.recordsFolder, recordName(node, 'kubelet'))
 }
 
-/** Lists the node's required processes that are not running. */
 export async function missingProcesses(layout: NetnsLayout, node: NodeLayout): Promise<string[]> {
   const wanted: Role[] = [
     'keeper',
@@ -140,7 +139,6 @@ async function ensureInNode(
   })
 }
 
-/** Returns the nsenter arguments for entering the node's namespaces. */
 async function getNsenterArgs(layout: NetnsLayout, node: NodeLayout): Promise<string[]> {
   const keeper = await readProcessRecord(layout.recordsFolder, recordName(node, 'keeper'))
   if (keeper === undefined) throw new Error(`node ${node.node.name} is not running`)

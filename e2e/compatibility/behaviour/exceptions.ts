@@ -1,4 +1,4 @@
-// Cases where a release's wrong result was fixed. Each must still be accepted and match the other releases.
+// Cases whose result deliberately differs from one release, which had a bug. They must match the other releases.
 import type { Release } from '../release.ts'
 import type { Kind } from './outcome.ts'
 
@@ -9,7 +9,7 @@ export interface Exception {
   readonly release: Release
   /** An excerpt of the CHANGELOG.md entry that announces the fix. */
   readonly changelog: string
-  /** The result is a check's exit code, and the release wrongly passed the check. The case must now be rejected. */
+  /** The release's check wrongly exited with 0, so the case must now be rejected. Other cases must stay accepted. */
   readonly isWrongVerdict?: true
 }
 

@@ -31,7 +31,7 @@ afterEach(async () => {
   await site.close()
 })
 
-/** Returns the inodes of the finished updates. An inode changes if its node retrains. */
+/** Returns the inodes of the nodes' unsent update files. A changed inode shows that the node retrained. */
 async function readUpdateInodes(): Promise<number[]> {
   const path = (node: string): string => join(site.folder, `node-${node}`, 'work', 'outbox', 'update.json')
   return await Promise.all(WITH_FINISHED_UPDATE.map(async (node) => (await stat(path(node))).ino))
@@ -44,7 +44,7 @@ describe.each(RELEASES)('state directories written by release %s', { timeout: TI
     site = await Site.open(recording.expected.unixMs)
   })
 
-  it('completes an open round with its accepted updates, and nodes resume from their stored state', async () => {
+  it('completes an open round from the state stored by the hub, controllers and nodes', async () => {
     const { collecting, expected } = recording
     await unpack(collecting, site.folder)
     const trained = await readUpdateInodes()
@@ -73,7 +73,7 @@ describe.each(RELEASES)('state directories written by release %s', { timeout: TI
       expect(computeDigest(await site.fetchBlob(digest, 'agent'))).toBe(digest)
   })
 
-  it('serves the installed version from an agent that has no hub', async () => {
+  it('serves the installed version while the hub is unreachable', async () => {
     const { collecting, expected } = recording
     await unpack(collecting, site.folder)
     const port = await findStablePort()

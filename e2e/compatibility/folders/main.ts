@@ -1,7 +1,7 @@
-// Records the state directories that a commit's programs write mid-campaign, and the results they go on to produce, as
-// fixtures for the current code: `node e2e/compatibility/folders/main.ts <commit>`.
-// The snapshot is taken in round 3 and covers several states at once. Zone east has computed its sum but not sent it.
-// Zone west and the hub each have one accepted update, and one node with a finished but unsent update.
+// Records a release's mid-campaign state directories and final results: `node e2e/compatibility/folders/main.ts
+// <commit>`.
+// At the snapshot in round 3, zone east has computed its sum but not sent it. Zone west and the hub each have one
+// accepted update, and one node with a finished but unsent update.
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 

@@ -1,5 +1,4 @@
-// Covers node state that is read only occasionally. The node treats an unreadable record as absent, so a format break
-// would otherwise show only as a worse model.
+// Tests rarely read node state. Nodes treat unreadable records as absent, so a format break would go unnoticed.
 import { mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,5 +1,4 @@
-// Packs a directory tree into one reviewable JSON value. JSON files stay readable and other files are compressed.
-// Unpacking restores every file byte for byte.
+// Losslessly packs a directory tree into one JSON value. JSON files stay readable; other files are compressed.
 import { mkdir, readFile, readdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'

@@ -1,5 +1,4 @@
-// The records that 0.2.0 added to what is stored. `write` runs a release's own writer; `read` runs a reader, and returns
-// the values that it found.
+// The stored formats that 0.2.0 added. `write` calls a release's writer; `read` returns the values its reader finds.
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -31,7 +30,7 @@ const MANIFEST = { ...MODEL, version: 2, uid: 'u', created: '2026-01-01T00:00:00
 const DAY_MS = 86_400_000
 const ignore = (): void => undefined
 
-/** Large enough for a difference to pay. */
+/** Builds a model large enough that a delta is smaller than the whole file. */
 function makeModel(step: number): Uint8Array {
   const w = weight('w', 32, 32)
   const floatData = (w.floatData ?? []).map((each, index) => each + (index % 50 === 0 ? step : 0))
@@ -44,7 +43,7 @@ function makeModel(step: number): Uint8Array {
   })
 }
 
-/** @param rolledOut 0 when reading, so that what is pending comes from the record */
+/** @param rolledOut pass 0 when reading, so that pending exports can only come from the stored file */
 async function openExports(load: Load, directory: string, rolledOut: number, onChange = ignore) {
   const { ExportQueue } = await load<typeof Exports>('hub/export/queue.ts')
   const plan = { ...MODEL, publishing: { storageUris: ['oci://registry.example', 's3://away'], rolledOut } }
@@ -166,7 +165,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   },
   'readings database': {
     write: async (load, folder) => appendReading(load, folder, 1000),
-    // The collector must be able to continue it.
+    // Append first, to check that the collector can still write to the old database.
     read: async (load, folder) => {
       await appendReading(load, folder, 2000)
       const { newestRows } = await load<typeof Recall>('edge-agent/collector/actuators/recent-rows.ts')

@@ -19,7 +19,6 @@ const METRIC = /'(tributary_[a-z_]+)'/g
 const FLAG = /(?:(?<=')(?=--[a-z-]+ [<[])|(?<=ption\(\s*')(?=--[a-z-]+'))(--[a-z-]+)/g
 const IN_DOCUMENTATION = /`([A-Z][a-z]+[A-Za-z]*)`/g
 
-/** @param sources root directory of a release's sources */
 export async function extractNames(sources: string): Promise<Names> {
   const code = await readAllFiles(
     PRODUCT.map((folder) => join(sources, folder)).filter(existsSync),

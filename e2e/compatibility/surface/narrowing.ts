@@ -1,5 +1,5 @@
-// Detects whether a changed pattern or CEL rule is stricter than the released one, by testing it on sample values that
-// the release accepted. Too few accepted samples prove nothing, so that is reported as a break too.
+// Tests whether a changed pattern or CEL rule rejects sample values that the release accepted. If the release accepts
+// too few samples to tell, that is also reported as a breaking change.
 import { pruneAndDefault } from '#crds/validation/prune-and-default.ts'
 import { validateRules } from '#crds/validation/rules.ts'
 import type { Schema } from '#crds/validation/schema.ts'

@@ -1,5 +1,4 @@
-// Finds breaking changes between two schemas (CRD OpenAPI or chart values) by comparing them field by field. Changed
-// patterns and rules are tested with sample values in narrowing.ts.
+// Compares two schemas (CRD OpenAPI or chart values) field by field to find breaking changes.
 import { isDeepStrictEqual } from 'node:util'
 
 import { checkPattern, checkRules } from './narrowing.ts'

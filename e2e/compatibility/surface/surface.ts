@@ -35,7 +35,6 @@ interface Definition {
 
 const KINDS = ['deviceprofiles', 'edgemodels', 'federatedrounds']
 
-/** @param sources root directory of a release's sources */
 export async function readSurface(sources: string): Promise<Surface> {
   const read = async (path: string): Promise<string> => await readFile(join(sources, path), 'utf8')
   const definitions = await Promise.all(

@@ -1,5 +1,4 @@
-// A fake API server with the endpoints that the hub uses: TokenReview, token signing keys and model ConfigMaps. It
-// writes a kubeconfig that points to itself.
+// Fake API server with the endpoints that the hub uses: TokenReview, token signing keys and model ConfigMaps.
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { type IncomingMessage, createServer } from 'node:http'
@@ -50,7 +49,6 @@ export async function startClusterApi(kubeconfig: string, { keys }: TestIssuer):
   }
 }
 
-/** Builds the API server's TokenReview response for a pod's token. */
 function reviewToken({ spec }: TokenReview): object {
   const claims = decodeJwt(spec.token)
   const { pod, node } = claims['kubernetes.io'] as Record<'pod' | 'node', { name: string; uid: string }>

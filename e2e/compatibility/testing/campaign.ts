@@ -12,7 +12,7 @@ export type NodeName = (typeof NODES)[number]
 
 /** The round during which the recording was taken. */
 export const OPEN_ROUND = 3
-/** Nodes that have finished training for that round but not uploaded their update. */
+/** Nodes that have finished training for OPEN_ROUND but not uploaded their update. */
 export const WITH_FINISHED_UPDATE: readonly NodeName[] = ['edge-d', 'edge-f']
 
 const ROWS = 24

@@ -1,4 +1,4 @@
-// Stands in for the cluster around a Site: provides keys, a certificate, tokens and an API server.
+// Fakes the Kubernetes cluster that a test installation needs: keys, a certificate, tokens and an API server.
 import { generateKeyPairSync } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -23,7 +23,6 @@ const LOG_TAIL_LENGTH = 4000
 
 export class Program {
   readonly #child: ChildProcess
-  /** Resolves when the process exits. */
   readonly ended: Promise<unknown>
   #log = ''
 
@@ -45,12 +44,10 @@ export class Program {
     return this.#child.exitCode === null && this.#child.signalCode === null
   }
 
-  /** The stdout and stderr output so far. */
   get log(): string {
     return this.#log
   }
 
-  /** The end of the log, for error messages. */
   get logTail(): string {
     return this.#log.slice(-LOG_TAIL_LENGTH)
   }

@@ -1,6 +1,5 @@
-// A single-machine installation without Kubernetes: hub, edge controllers, training pods and an agent, each from any
-// release. All their state is stored under one directory:
-// hub/, zone-<zone>/, node-<node>/data, node-<node>/work, agent/
+// A single-machine installation without Kubernetes. Each program may come from any release.
+// State directories: hub/, zone-<zone>/, node-<node>/data, node-<node>/work, agent/
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -41,7 +40,6 @@ const trainingPod = (node: string) => ({ node, pod: nodePod(node) })
 const POLL_MS = 50
 const TIMEOUT_MS = 300_000
 
-/** The campaign and data for one training pod. */
 interface Job {
   readonly campaign: string
   readonly csv: string
@@ -83,7 +81,6 @@ export class Site {
     return new Site({ ...cluster, folder, port, preloads })
   }
 
-  /** Kills all running programs with SIGKILL. */
   async killAll(): Promise<void> {
     await Promise.all([...this.#programs.values()].map(async (program) => await program.kill()))
   }
@@ -245,7 +242,7 @@ export class Site {
     }, `round ${round} to finish`)
   }
 
-  /** @param reader whose token to use: the agent's or that of a node's training pod */
+  /** @param reader authenticates as the agent, or as this node's training pod */
   async fetchBlob(digest: string, reader: NodeName | 'agent'): Promise<Buffer> {
     const { port, certificate } = this.#parts
     const endpoint = { port, authority: certificate.authority }
@@ -257,7 +254,7 @@ export class Site {
     return body
   }
 
-  /** Polls until `condition` is true. @param what completes "waiting for ..." in the timeout error */
+  /** @param what completes "waiting for ..." in the timeout error */
   async until(condition: () => Promise<boolean> | boolean, what: string): Promise<void> {
     const end = performance.now() + TIMEOUT_MS
     while (!(await condition())) {

@@ -89,7 +89,7 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
       await site.startPod(released, ZONE_NODE)
       expect(await finishRound(1)).toBe(MEMBERS.length)
       await publishTo(released, 1)
-      // A released agent accepts a lower version only if its signature is newer.
+      // An agent from an earlier release accepts a lower model version only if its signature is newer.
       await site.applyModel({ version: 1 })
       await site.waitForAgent(1)
       await site.applyModel({})

@@ -17,7 +17,7 @@ export class Device {
   readonly changes: { readonly atMs: number; readonly state: string }[] = []
   /** The value to publish; undefined stops publishing. */
   level: number | undefined = 9
-  /** Times of the last subscription and the last published reading. */
+  /** Time of the last subscription. */
   connectedMs = 0
   sentMs = 0
   readonly #options: DeviceOptions

@@ -16,10 +16,10 @@ export interface OutageSettings {
 export interface History {
   readonly demanded: string
   readonly state: string | undefined
-  /** Time to the device's last state change, from when it and the collector were online and the input was final. */
+  /** Time until the device's last state change, measured from the last reconnect or input change. */
   readonly settleMs: number
   readonly changes: number
-  /** Number of state changes within the hold time, not counting changes to the fail-safe state. */
+  /** Number of state changes that came sooner than HOLD_SECONDS after the previous one. Excludes fail-safe changes. */
   readonly early: number
 }
 
@@ -105,7 +105,7 @@ async function injectPlantOutages(plant: Plant, rng: Rng, stormMs: number): Prom
   return performance.now()
 }
 
-/** Changes the level and disconnects at random; may end by going silent. Returns the time of the last level change. */
+/** Randomly changes the level, disconnects, and may stop publishing. Returns the time of the last level change. */
 async function injectDeviceOutages(device: Device, rng: Rng, stormMs: number): Promise<number> {
   const flip = () => (device.level = Number(rng.pick({ 0: 2, 5: 1, 9: 2 })))
   // Runs longer than the broker and collector outages, because their restarts take extra time.

@@ -50,7 +50,6 @@ export class LimitedAgent {
     return this.#process?.exitCode === null && this.#process.signalCode === null
   }
 
-  /** All model reports that the hub has received. */
   get reports(): ServedModel[] {
     return this.#distribution.reports.flatMap(({ models }) => models)
   }

@@ -40,7 +40,6 @@ const toGzipPayload = (body: string | Uint8Array): Payload => ({
   headers: { 'Content-Encoding': 'gzip' },
 })
 
-/** A case that sends `count` concurrent requests. The payload is built lazily. */
 function requestCase(name: string, allowed: readonly string[], build: () => Payload, count = 1): Case {
   let payload: Payload | undefined
   const one = async (port: number) => await send(port, (payload ??= build()))

@@ -23,7 +23,7 @@ export interface LoadResult {
   readonly outcomes: Record<string, Record<string, number>>
   readonly wrongOutcomes: string[]
   readonly isRunning: boolean
-  /** Failures and errorRate counts reported to the hub. Either could trigger a rollback. */
+  /** Failures and errorRate counts that the agent reported to the hub. Either could trigger a rollback. */
   readonly evidence: string[]
   readonly peakMebibytes: number | undefined
 }

@@ -1,5 +1,5 @@
-// Freezes an asyncua server that a real collector reads, then measures spurious rows and the fail-safe delay. Before
-// freezing, counts the sampling steps in which a short pulse is detected.
+// Counts the short pulses that a collector detects on an OPC UA server, then freezes the server and measures spurious
+// rows and the fail-safe delay.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -137,7 +137,7 @@ async function countPulses({ plc, folder }: Fixture): Promise<number> {
   ).length
 }
 
-/** Freezes and resumes the PLC. `lateMs` is measured from the freeze plus afterSeconds, so it can be negative. */
+/** Freezes and resumes the PLC. `lateMs` is how long after its deadline each fail-safe came; it can be negative. */
 async function freeze(fixture: Fixture, phaseMs: number): Promise<{ rows: number; lateMs: number[] }> {
   const { plc, folder, received } = fixture
   await delay(10_000 - ((Date.now() - phaseMs) % 10_000))

@@ -1,5 +1,4 @@
-// Kills a collector at random times while a device publishes a counter. Checks that the stored values are unique and in
-// order, and that no persisted value is lost.
+// Kills a collector at random while a device publishes a counter, and checks for lost, duplicate and reordered values.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import type { CollectorFixture } from '#edge-agent/testing/collector-fixture.ts'
@@ -37,7 +36,7 @@ export async function killCollectors(stage: CollectorFixture, killCount: number)
       const killedMs = performance.now()
       await collector.kill('SIGKILL')
       const after = stage.counts()
-      // The persistent session may redeliver a message from the previous kill. Later QoS 0 messages are not queued.
+      // Skip older values: the persistent MQTT session may redeliver one message from before the previous kill.
       const own = after.slice(kept.length).filter((number) => number >= firstNumber)
       stats.kills += 1
       stats.lost += before.filter((number, index) => after[index] !== number).length

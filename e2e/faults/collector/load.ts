@@ -18,7 +18,6 @@ export interface Load {
 const TICK_MS = 10
 const TIMEOUT_MS = 150_000
 
-/** @param payload builds the payload of the n-th message */
 export async function loadCollector(
   stage: CollectorFixture,
   { perSecond, seconds, payload }: { perSecond: number; seconds: number; payload: (n: number) => string },

@@ -1,6 +1,5 @@
 /*
- * Kills and restarts collectors, sends ten times the rated message load, sends invalid messages, and finally freezes a
- * collector's OPC UA server.
+ * Tests collectors with kills, ten times the rated load, invalid messages and a frozen OPC UA server.
  * Usage: node e2e/faults/collector/main.ts [--out FILE]
  */
 import { report, row } from '#build/report/rows.ts'

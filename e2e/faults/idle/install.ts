@@ -1,5 +1,5 @@
-// Installs Tributary without a full cluster: applies the chart to a standalone API server and runs operator and hub as
-// local processes with their pods' service accounts. No Kubernetes controllers run.
+// Applies the chart to a standalone API server (no Kubernetes controllers), and runs the operator and hub as local
+// processes with their pods' service accounts.
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'

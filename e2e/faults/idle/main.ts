@@ -1,7 +1,6 @@
 /*
  * Counts the API writes of an idle installation that has objects in every long-lived state.
- * Usage: node e2e/faults/idle/main.ts [--out FILE] [--minutes N]
- * --minutes sets how long to watch (default 10).
+ * Usage: node e2e/faults/idle/main.ts [--out FILE] [--minutes N (default 10)]
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -17,7 +17,6 @@ import { digestHex } from '#lib/digest.ts'
 const ENTRY = new URL('../../../edge-agent/server/runtime/worker.ts', import.meta.url)
 
 export interface AgentDirs {
-  /** The agent's state directory. */
   readonly state: string
   /** Stands in for the hub: files named by digest. */
   readonly blobs: string

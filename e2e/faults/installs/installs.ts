@@ -1,5 +1,5 @@
-// Kills an agent at file system operations while it installs, rolls back or activates a staged version. After each
-// restart, the agent must serve either the old or the new version, intact.
+// Kills an agent during an install, rollback or activation. After a restart it must serve the old or new version
+// intact.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -40,7 +40,7 @@ export interface Point {
   readonly later: number | undefined
 }
 
-/** Kills the agent at every n-th operation. @param onPoint called with each result as soon as it is available */
+/** Kills the agent at every n-th file system operation, and calls `onPoint` with each result. */
 export async function killInstalls(
   { every, kinds }: { every: number; kinds: readonly Kind[] },
   onPoint: (point: Point) => void = () => undefined,

@@ -1,4 +1,3 @@
-/** One kill and its outcome. */
 export interface KillPoint {
   readonly round: number
   /** Describes when the kill happened: at which disk operation, or after what delay. */

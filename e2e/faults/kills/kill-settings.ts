@@ -14,6 +14,5 @@ export interface KillSettings {
   /** Kill the victim as soon as it accepts an update, instead of at a random point. */
   readonly onceAccepted?: boolean
   readonly backoff: BackoffOptions
-  /** Modules to preload into the victim process. */
   readonly preloads?: readonly URL[]
 }

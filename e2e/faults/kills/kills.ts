@@ -28,9 +28,9 @@ import { selectVictim, type Victim } from './victim.ts'
 const PAYLOAD_VALUES = 500
 const TRAINING_MS = 300
 const POINT_TIMEOUT_MS = 300_000
-/** After this many kills, pause so that reconnect backoff resets. It would otherwise keep growing in surviving controllers. */
+/** Pause after this many kills, so that the reconnect backoff of the surviving controllers resets. */
 const KILLS_IN_A_ROW = 10
-/** Never triggers a kill, but still counts disk operations. */
+/** A crash point that is never reached, so the hook only counts disk operations. */
 const NEVER: CrashPoint = { operation: Number.MAX_SAFE_INTEGER, when: 'before' }
 
 export async function killAtPoints(
@@ -243,7 +243,9 @@ class KillTest {
     return new RoundOnDisk(volume, CAMPAIGN, this.#round)
   }
 
-  /** Waits for the round to finish. Returns early with any lost acknowledged updates, which would block it forever. */
+  /**
+   * Waits for the round to finish. If the hub lost acknowledged updates, the round would hang, so returns those early.
+   */
   async #waitForRoundEnd(): Promise<string[]> {
     const ledger = this.#ledger
     let lost: string[] = []

@@ -1,9 +1,7 @@
 /*
  * `make faults T=e2e/faults/kills`: kills the hub 200 times (with and without zones) and an edge controller 100 times,
- * either around a disk operation or at a random time. Options: `--points N`, `--seed S`.
- * Each round must finish with all updates, no persisted update may be retrained, and the sum must match the
- * acknowledgments (see ../ledger). Pods and controllers use the production backoff, so recovery times are realistic.
- * After every ten kills, a 10 s pause lets the backoff reset.
+ * around a disk operation or at a random time; see kills.ts for the checks. Options: `--points N`, `--seed S`.
+ * Pods and controllers use the production backoff, so recovery times are realistic.
  */
 import { parseArgs } from 'node:util'
 import { report, row, type Row } from '#build/report/rows.ts'
@@ -19,7 +17,7 @@ const { values } = parseArgs({
 const PARTICIPANTS = 8
 const CONTROLLERS = 2
 
-/** Campaigns that run concurrently, since a kill is mostly waiting. More than three would contend for two CPUs. */
+/** These campaigns run concurrently, because they mostly wait. More than three would contend for two CPUs. */
 const LANES: readonly Pick<KillSettings, 'victim' | 'controllers'>[] = [
   { victim: 'hub', controllers: 0 },
   { victim: 'hub', controllers: CONTROLLERS },

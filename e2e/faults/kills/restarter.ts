@@ -1,7 +1,4 @@
-/*
- * Restarts the victim whenever it exits. Watches across rounds, because an exit may only be noticed after its round has
- * finished.
- */
+/* Restarts the process under test whenever it exits. Runs across rounds, as an exit may be noticed after its round. */
 import type { Victim } from './victim.ts'
 
 export interface Crash<Snapshot> {
@@ -26,7 +23,6 @@ export class Restarter<Snapshot> {
     this.#watching = this.#watch()
   }
 
-  /** Resolves at the next exit. */
   async nextCrash(): Promise<Crash<Snapshot>> {
     return new Promise((resolve) => (this.#onCrash = resolve))
   }
@@ -34,7 +30,7 @@ export class Restarter<Snapshot> {
   /** Kills the victim without restarting it. */
   async end(): Promise<void> {
     this.#isStopped = true
-    // Wait for a pending start, which would retry if it were killed now.
+    // Wait for any start in progress, because it would retry if the process were killed now.
     await this.#back
     this.#process.sendKill()
     await this.#watching

@@ -1,6 +1,4 @@
-/*
- * Reads a round's state directly from the volume of a hub or edge controller, independently of what its API reports.
- */
+/* Reads a round's state directly from the volume of a hub or edge controller, bypassing its API. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CommitRecord } from '#federation/coordinator/store/records.ts'
@@ -25,7 +23,6 @@ export class RoundOnDisk {
     return CommitRecord.parse(JSON.parse(text)).updates
   }
 
-  /** The round's phase, derived from which files exist. */
   phase(): string {
     const has = (name: string): boolean => existsSync(join(this.#folder, `${name}.json`))
     if (has('closed')) return 'closed'

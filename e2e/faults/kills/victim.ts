@@ -7,9 +7,8 @@ export type VictimName = 'hub' | 'controller'
 
 export interface Victim {
   readonly process: KillableProcess & { readonly start: () => Promise<void> }
-  /** The victim's data directory. */
   readonly volume: string
-  /** All volumes on which an accepted update means that its node must not retrain. */
+  /** Volumes to search for accepted updates. A node whose update is on any of them must not retrain. */
   readonly accepts: readonly string[]
   /** Returns a key that changes when the round advances for the nodes that the victim serves. */
   readonly progressKey: (state: CampaignState) => string
@@ -35,7 +34,7 @@ function hubProgressKey({ current }: CampaignState): string {
   return JSON.stringify([round, phase, received, evaluations])
 }
 
-/** Ignores deliveries from other zones. They only count once they advance the whole round. */
+/** Ignores deliveries from other zones, unless they advance the round's phase. */
 function zoneProgressKey({ current, tiers }: CampaignState, zone: string): string {
   const { round = 0, phase, evaluations } = current ?? {}
   const delivered = tiers.find(({ name }) => name === zone)?.delivered

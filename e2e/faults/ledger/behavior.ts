@@ -1,7 +1,4 @@
-/*
- * Participant behaviors in a chaos run. Most upload their update until it is accepted; the rest imitate restarted pods
- * and misbehaving clients.
- */
+/* Participant behaviors in a chaos run, with their weights. Some imitate restarted pods or misbehaving clients. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { UploadOutcome } from '#federation/wire/transfer/upload.ts'
 import type { Rng } from './rng.ts'
@@ -34,7 +31,7 @@ export interface BehaviorContext {
   readonly rng: Rng
 }
 
-/** Performs the behavior. Returns false if the participant should report a training failure. */
+/** Returns false if the participant should report a training failure. */
 export async function runBehavior(
   behavior: Behavior,
   { own, aside, rng }: BehaviorContext,

@@ -80,7 +80,7 @@ interface OpenRound extends RoundContext {
   readonly behaviors: readonly Behavior[]
   /** Number of training assignments that each participant has received. */
   readonly asked: number[]
-  /** Background uploads, which no pod waits for. `over` aborts them. */
+  /** Background uploads, which no pod waits for. The `over` controller aborts them. */
   readonly aside: Promise<unknown>[]
   readonly over: AbortController
 }
@@ -172,7 +172,7 @@ class ChaosRun {
     if (round < settings.rounds) await operator.waitForClose(round)
   }
 
-  /** Waits for the merge. Returns false early if the hub lost an acknowledged update or acknowledged two from one node. */
+  /** Waits for the merge. Returns false early if the hub lost an update or acknowledged two updates from one node. */
   async #awaitMerge({ round, ledger }: RoundContext): Promise<boolean> {
     let findings: Finding[] = []
     let acknowledged = ledger.getAckedByHub()
@@ -255,7 +255,7 @@ class ChaosRun {
     return { own, aside, rng: rng.fork('acts') }
   }
 
-  /** After the merge, some silent participants upload late and others upload again. No new update may count. */
+  /** After the merge, some participants upload for the first time and others upload again. None may change the sum. */
   async #sendLateUploads(open: OpenRound): Promise<void> {
     const { topology, timeout } = this.#context
     const again = open.behaviors.flatMap((behavior, participant) => {

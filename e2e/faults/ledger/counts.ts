@@ -10,16 +10,12 @@ export interface ChaosSettings {
   /** Number of edge controllers, one per zone. With 0, all participants connect directly to the hub. */
   readonly controllers: number
   readonly rounds: number
-  /** Randomly timed kills per round, of the hub and of controllers each, in addition to the targeted kills. */
+  /** Random kills per round, for the hub and for the controllers separately. Targeted kills are additional. */
   readonly killsPerRound: number
-  /**
-   * Speed-up of the hub's clock (default 1). With a fast clock, the hub treats a node that leaves its controller as
-   * unable to reach it, and serves that node directly from then on.
-   */
+  /** Hub clock speed-up (default 1). A fast hub soon deems a controller unreachable and serves its nodes directly. */
   readonly hubClockSpeed?: number
   /** Overrides the default behavior weights. */
   readonly behaviors?: Record<Behavior, number>
-  /** Modules to preload into the processes. */
   readonly preloads?: { readonly hub?: readonly URL[]; readonly controller?: readonly URL[] }
 }
 
@@ -48,7 +44,6 @@ export interface ChaosCounts extends KillCounts {
   connections: number
 }
 
-/** The initial, all-zero counts. */
 export const ZERO_COUNTS: ChaosCounts = {
   ...{
     rounds: 0,
@@ -63,7 +58,7 @@ export const ZERO_COUNTS: ChaosCounts = {
   ...{ resets: 0, mutes: 0, holds: 0, delays: 0, connections: 0 },
 }
 
-/** Adds a merged round's ledger to `counts`. @param counted participants whose update was merged */
+/** @param counted participants whose update was merged in this round */
 export function addRound(counts: ChaosCounts, { entries }: Ledger, counted: ReadonlySet<number>): void {
   counts.rounds += 1
   entries.forEach(({ sent, acknowledged, owed, refused }, participant) => {

@@ -1,7 +1,6 @@
 /*
- * Uploads updates with the training pod's real client, recording each in the ledger before the first byte is sent and
- * again with its outcome. A participant may have concurrent uploads, as when a pod restarts while its old connection is
- * still open.
+ * Uploads updates with the real client, recording each in the ledger before the first byte and again with its outcome.
+ * One participant's uploads may overlap, as when a pod restarts while its old connection is still open.
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,7 +12,6 @@ import type { Rng } from './rng.ts'
 import type { Ledger } from './ledger.ts'
 import { toBytes, buildVector, type Shape } from './vectors.ts'
 
-/** A round from the participants' point of view. */
 export interface RoundContext {
   readonly seed: string
   readonly campaign: string
@@ -42,14 +40,14 @@ export interface Delivery {
   /** Aborts the upload. */
   readonly signal: AbortSignal
   readonly rng: Rng
-  /** Retry backoff; defaults to CHAOS_BACKOFF. */
+  /** Defaults to CHAOS_BACKOFF. */
   readonly backoff?: BackoffOptions
 }
 
 /** Weights for uploading in one chunk or in three. Three chunks exercise resumed uploads. */
 const CHUNK_WEIGHTS = { one: 2, three: 1 }
 export const CHAOS_BACKOFF = { initialMs: 20, maximumMs: 2_000 }
-/** Abandons a stalled connection before a long hold ends, but tolerates a machine that is merely busy. */
+/** Abandons a connection before the longest injected stall ends, but tolerates a machine that is merely busy. */
 const PACE = { windowMs: 1_000, minimumBytes: 1 }
 
 /** Returns the upload's outcome, or undefined if it was aborted first. */

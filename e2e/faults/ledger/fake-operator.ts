@@ -1,7 +1,4 @@
-/*
- * A fake operator for fault tests: sends plans, polls the campaign state and reads merged parameters. Retries while the
- * hub is down.
- */
+/* Fake operator that sends plans, polls the campaign and reads merged parameters. Retries while the hub is down. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { call, createClients, http, type Endpoint } from '#hub/testing/clients.ts'
 import { operatorToken, podToken } from '#hub/testing/fakes.ts'
@@ -89,7 +86,6 @@ export class FakeOperator {
     }
   }
 
-  /** Waits until the round's merged parameters are available. */
   async waitForMerge(round: number): Promise<RoundState> {
     const state = await this.waitForState(
       ({ current }) => current?.round === round && current.parametersDigest !== '',
@@ -140,7 +136,6 @@ export class FakeOperator {
   }
 }
 
-/** Describes which nodes and zones a stuck round is waiting for. */
 function describeStuckRound({ current, participants, tiers }: CampaignState): string {
   const silent = participants.filter(
     ({ updateAccepted, failureReason }) => !updateAccepted && failureReason === '',

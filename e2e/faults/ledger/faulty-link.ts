@@ -1,6 +1,6 @@
 /*
- * A loopback TCP proxy that injects a random fault into each connection. The traffic is encrypted, so faults trigger at
- * byte offsets, drawn from a range that covers handshakes, headers, bodies and responses.
+ * A loopback TCP proxy that injects a random fault per connection. Traffic is encrypted, so faults trigger at byte
+ * offsets, drawn from a range that covers handshakes, headers, bodies and responses.
  */
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
@@ -18,7 +18,7 @@ export type LinkFault =
   /** Delays every chunk, so that connections overtake one another. */
   | { readonly kind: 'slow'; readonly byMs: number }
 
-/** How long to keep the server side open after a hold, so that a disconnected client's data arrives. */
+/** How long the server side stays open after a `hold` fault, so that a disconnected client's data still arrives. */
 const LINGER_MS = 500
 
 /** The client sends about 2,000 bytes for the TLS handshake and the request headers. */
@@ -36,7 +36,7 @@ export class NetworkFaults {
     this.#bodyBytes = bodyBytes
   }
 
-  /** Resets the budget. @param faults number of faults to inject */
+  /** Resets the budget to this number of faults. */
   begin(faults: number): void {
     this.#budget = faults
   }
@@ -75,10 +75,7 @@ export class FaultyLink {
     this.#server = server
   }
 
-  /**
-   * @param target returns the server's current port
-   * @param host address to listen on
-   */
+  /** @param target returns the server's current port */
   static async open(target: () => number, draw: () => LinkFault, host = '127.0.0.1'): Promise<FaultyLink> {
     const server = createServer({ noDelay: true, allowHalfOpen: true })
     const link = new FaultyLink(server)
@@ -122,7 +119,7 @@ export class FaultyLink {
     ] as const) {
       this.#open.add(socket)
       socket.once('close', () => this.#open.delete(socket))
-      // Held data must still reach the server after the client disconnects.
+      // Data delayed by a `hold` fault must still reach the server after the client disconnects.
       const outlives = fault.kind === 'hold' && socket === client
       socket.on('error', () => (outlives ? client.destroy() : reset()))
       socket.once('close', (hadError) => {
@@ -176,7 +173,7 @@ function forward(client: Socket, upstreamSocket: Socket, { fault, reset }: Forwa
   upstreamSocket.on('end', () => downstream.end())
 }
 
-/** Forwards chunks in order, either with a fixed delay each or all at once after a hold. */
+/** Forwards chunks in order, either with a fixed delay each or all at once when `holdFor` expires. */
 class DelayedWriter {
   readonly #to: Socket
   readonly #delayMs: number

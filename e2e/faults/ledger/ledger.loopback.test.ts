@@ -30,7 +30,7 @@ describe('chaos run with a hub only', () => {
 
   it.each<[keyof typeof HUB_MUTANTS, readonly string[]]>([
     ['forgetful', ['lost']],
-    // Merging n + 1 updates instead of n skews the sum, so the duplicate only reads as a count of 2 for large n.
+    // A duplicate also skews the mean, so with few participants the oracle reports `payload` instead of `twice`.
     ['repetitive', ['payload', 'twice']],
     ['agreeable', ['otherBytes']],
     ['hospitable', ['lost']],
@@ -61,7 +61,7 @@ describe('chaos run with a hub and edge controllers', () => {
   it.each<[keyof typeof CONTROLLER_MUTANTS, string]>([['careless', 'twice']])(
     'detects the %s edge controller mutant (%s)',
     async (name, kind) => {
-      // Only an update that reaches both controller and hub can count twice, so most nodes send to both.
+      // Only an update sent to both a controller and the hub can be merged twice, so make most nodes send to both.
       const behaviors = { ...BEHAVIORS, straying: 200 }
       const settings = { participants: 30, controllers: 1, rounds: 6, killsPerRound: 0, behaviors }
       const result = await runChaos({ seed: name, ...settings, preloads: { controller: [mutantUrl(name)] } })

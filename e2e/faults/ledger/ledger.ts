@@ -1,10 +1,7 @@
 /*
- * Records what the participants of one round sent (before the first byte) and which responses they received. A
- * participant may have several uploads in flight.
- * The hub's responses are authoritative. An edge controller's acknowledgment can be lost with its disk, in which case
- * the node resends the same bytes, so it is binding only for a node that sent a single update. If a node violates the
- * protocol by sending several, two controllers may acknowledge different ones. Exactly one must then be counted, and
- * the hub decides which.
+ * Records what each participant sent in one round and which responses it received. The hub's responses are binding.
+ * A controller's acknowledgment can be lost with its disk, so it is binding only if the node sent a single update. If a
+ * node sends several, two controllers may acknowledge different updates; the hub must then count exactly one.
  */
 import { RoundState_Phase, type CampaignState } from '#federation/wire/generated/tributary.ts'
 import type { UploadOutcome } from '#federation/wire/transfer/upload.ts'
@@ -17,7 +14,7 @@ interface Account {
   readonly acknowledged: Map<string, Set<string>>
   /** Digests that the hub permanently rejected. */
   readonly refused: Set<string>
-  /** Rejections by edge controllers that are valid only if the update is counted through another path. */
+  /** Rejections from edge controllers. They are valid only if the update was merged through another server. */
   readonly doubts: string[]
   gaveUp: boolean
 }
@@ -90,10 +87,7 @@ export class Ledger {
     }
   }
 
-  /**
-   * Returns responses that are invalid regardless of the sum.
-   * @param counted participants whose update was merged
-   */
+  /** Returns the responses that violate the protocol. `counted` holds the participants whose update was merged. */
   findInvalidResponses(counted: ReadonlySet<number>): string[] {
     const doubts = this.#accounts.flatMap(({ sent, doubts: own }, participant) =>
       sent.size === 1 && !counted.has(participant) ? own : [],
@@ -101,10 +95,7 @@ export class Ledger {
     return [...this.#wrongAnswers, ...doubts]
   }
 
-  /**
-   * Finds updates that the hub acknowledged but no longer lists while collecting. The round would wait forever.
-   * @param acknowledged participants that had an acknowledgment before the hub's state was fetched
-   */
+  /** Finds updates that the hub acknowledged but no longer lists. Collect `acknowledged` before fetching the state. */
   findLostUpdates(
     { current, participants }: CampaignState,
     round: number,
@@ -119,7 +110,7 @@ export class Ledger {
       .map((name) => ({ kind: 'lost', detail: `${name}: acknowledged, then unknown` }))
   }
 
-  /** Finds nodes for which the hub acknowledged two different updates. Such a round has already failed the test. */
+  /** Finds nodes for which the hub acknowledged two different updates. */
   findConflictingAcks(): Finding[] {
     return this.#accounts.flatMap(({ acknowledged }, participant) => {
       const byHub = [...acknowledged].filter(([, by]) => by.has(HUB)).map(([digest]) => digest)
@@ -128,7 +119,6 @@ export class Ledger {
     })
   }
 
-  /** Returns the participants that the hub itself acknowledged. */
   getAckedByHub(): number[] {
     return this.#accounts.flatMap(({ acknowledged }, participant) =>
       [...acknowledged.values()].some((by) => by.has(HUB)) ? [participant] : [],
@@ -143,7 +133,7 @@ export class Ledger {
   }
 }
 
-/** Rejections that a controller may send if the update is counted elsewhere or it does not know the round. */
+/** A controller may send these rejections if another server took the update or it does not know the round. */
 const CONTROLLER_REJECTIONS = new Set(['NotThisParticipant', 'UnknownRound'])
 
 function toEntry({ sent, acknowledged, refused, gaveUp }: Account): Entry {

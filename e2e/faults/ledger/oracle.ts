@@ -1,18 +1,17 @@
 /*
- * Checks a merged sum against the ledger. An acknowledged update must be counted exactly once; an unsent or permanently
- * rejected update must not be counted; an update whose response was lost may be counted at most once. The sum is the
- * ground truth, and the commit record must agree with it.
+ * Checks a merged sum against the ledger: acknowledged updates must appear exactly once, unsent or permanently rejected
+ * updates never, and unanswered updates at most once. The commit record must agree with the sum.
  */
 
 /** One participant's uploads and responses in one round. */
 export interface Entry {
   /** Digests whose upload was started. */
   readonly sent: ReadonlySet<string>
-  /** Digests with a binding acknowledgment. */
+  /** Digests acknowledged by the hub, or by a controller if the node sent only one update and did not give up. */
   readonly acknowledged: ReadonlySet<string>
   /** Digests that were permanently rejected, because the round had closed or another update was accepted. */
   readonly refused: ReadonlySet<string>
-  /** True after any acknowledgment, even a non-binding one. One of the sent updates must then be counted. */
+  /** Whether some update of this participant must be merged: one was acknowledged and the node did not give up. */
   readonly owed: boolean
 }
 

@@ -1,6 +1,5 @@
 /*
- * A simulated training pod. Uses the real participant and uplink code, including failover between the hub and an edge
- * controller. The caller supplies the training step.
+ * A simulated training pod with the real participant, uplink and failover code. The caller supplies the training step.
  */
 import { mkdir } from 'node:fs/promises'
 import { pino } from 'pino'
@@ -19,7 +18,7 @@ import type { Parent } from './delivery.ts'
 
 export interface PodOptions {
   readonly hub: HubEndpoint
-  /** Directory where the pod persists its upstream server. */
+  /** Directory where the pod persists which server (hub or edge controller) it is connected to. */
   readonly folder: string
   readonly nameOf: (endpoint: HubEndpoint) => string
   /** Uploads the update, or returns the reason why the node cannot train. */
@@ -38,7 +37,6 @@ export interface PodOptions {
   readonly signal: AbortSignal
 }
 
-/** The connections available to a pod. */
 export interface PodConnections {
   /** The pod's real uplink, which follows failovers. */
   readonly parent: Parent
@@ -91,7 +89,6 @@ export async function runPod(options: PodOptions): Promise<void> {
   await memory.flush()
 }
 
-/** Opens a dedicated connection to the hub or an edge controller. */
 export function openConnection(
   endpoint: HubEndpoint,
   nameOf: PodOptions['nameOf'],
@@ -117,7 +114,6 @@ async function handleAssignment(
   return { kind: { $case: 'evaluation', value } }
 }
 
-/** Calls `onAnswer` after each response. */
 class ObservedHttp extends HubHttp {
   readonly #onAnswer: () => void
 

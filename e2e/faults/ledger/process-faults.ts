@@ -1,7 +1,6 @@
 /*
- * Injects process faults during a round. The hub is killed at random times, at its first delivery and at the commit.
- * Edge controllers are killed at random times, at the first acknowledgment and while uploading a sum, and are sometimes
- * replaced. Killed processes restart with their disk intact.
+ * Kills the hub at random, on its first update and at the commit. Kills edge controllers at random, on the first
+ * acknowledgment and during a sum upload, and sometimes replaces one. Killed processes restart with their disk.
  */
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
@@ -17,7 +16,7 @@ export interface ProcessFaultSettings {
   readonly round: number
   readonly ledger: Ledger
   readonly rng: Rng
-  /** Number of randomly timed kills, of the hub and of controllers each. */
+  /** Number of random kills, for the hub and for the controllers separately. */
   readonly kills: number
   /** Sends the hub a plan with the current edge controllers. */
   readonly plan: () => Promise<void>
@@ -35,11 +34,11 @@ export interface KillCounts {
 const REPLACE_PROBABILITY = 0.5
 /** Weights of the ways in which a replaced controller is lost. */
 const LOSSES = {
-  /** It is killed and its disk is deleted. */
+  /** The old controller is killed and its disk is deleted. */
   gone: 1,
-  /** It keeps running unnoticed. */
+  /** The old controller keeps running unnoticed. */
   running: 1,
-  /** It is killed and later restarts with its disk intact. */
+  /** The old controller is killed and later restarts with its disk intact. */
   returns: 1,
 }
 

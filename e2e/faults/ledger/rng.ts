@@ -1,7 +1,4 @@
-/*
- * A seeded random number generator. Each actor forks its own, so that its sequence does not depend on the timing of the
- * others.
- */
+/* A seeded random number generator. Each actor forks its own, so that timing cannot change its sequence. */
 import { createHash } from 'node:crypto'
 
 export class Rng {
@@ -12,7 +9,6 @@ export class Rng {
     this.#seed = seed
   }
 
-  /** Derives an independent generator for `name`. */
   fork(name: string): Rng {
     return new Rng(`${this.#seed}/${name}`)
   }

@@ -1,6 +1,6 @@
 /*
  * The system under test: a hub and optional edge controllers, each in a killable process. A controller can be replaced
- * by one with a higher epoch and a new directory, while the old one keeps running or restarts.
+ * by one with a higher epoch and a new directory, while the old controller keeps running or restarts.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -19,14 +19,12 @@ export interface TopologySettings {
   readonly participants: number
   /** Number of edge controllers. With 0, all participants connect directly to the hub. */
   readonly controllers: number
-  /** Modules to preload into the processes. */
   readonly preloads?: {
     readonly hub?: readonly URL[]
     readonly controller?: (zone: number) => readonly URL[]
   }
   /** Supplies the fault for each new connection. If omitted, connections bypass the faulty links. */
   readonly networkFaults?: { readonly pods: () => LinkFault; readonly controllers: () => LinkFault }
-  /** Speed-up of the hub's clock. */
   readonly hubClockSpeed?: number
   /** The controllers' backoff for reconnecting to the hub; defaults to the production backoff. */
   readonly backoff?: BackoffOptions
@@ -51,7 +49,6 @@ export class Topology {
   readonly hub: KillableHub
   /** The active controller of each zone. */
   readonly controllers: ControllerInstance[] = []
-  /** Controllers that were replaced. */
   readonly replaced: ControllerInstance[] = []
   readonly #settings: TopologySettings
   readonly #issuer: TestIssuer
@@ -124,7 +121,6 @@ export class Topology {
     return { before, next }
   }
 
-  /** Counts connections by type of fault. */
   countFaults(): Record<LinkFault['kind'], number> {
     const sum = { none: 0, reset: 0, mute: 0, hold: 0, slow: 0 }
     const own = [...this.controllers, ...this.replaced].map(({ link }) => link)
@@ -156,7 +152,7 @@ export class Topology {
       // In even-numbered zones, the hub accepts updates directly while there is no controller.
       replacedWhenLost: index % 2 === 0,
     }
-    // The controller listens on the port of its link, on another address.
+    // The controller uses the same port as its faulty link, on a different address.
     const port = (): number => link?.port ?? 0
     const link: FaultyLink | undefined = faults && (await FaultyLink.open(port, faults.pods, LINK_ADDRESS))
     const folder = join(this.#folder, `${name}-${epoch}`)

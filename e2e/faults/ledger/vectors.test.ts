@@ -22,7 +22,7 @@ describe('test update vectors', () => {
     },
   )
 
-  it('can be summed from a float32 mean of 50 updates, even when the parameters are large', () => {
+  it('keep their sum recoverable from a float32 mean of 50 updates added to large parameters', () => {
     const vectors = Array.from({ length: 50 }, (_, participant) =>
       buildVector({ ...submission, participant }, shape),
     )

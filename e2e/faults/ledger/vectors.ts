@@ -1,7 +1,6 @@
 /*
- * Test updates. Participant i of n sends a one-hot prefix of length n, followed by payload integers derived from seed,
- * round, participant and variant. The integers are small enough that float32 sums are exact and that mean × n rounds to
- * the correct sum.
+ * Test updates: a one-hot prefix that identifies the participant, followed by seeded payload integers. The integers are
+ * small enough that float32 sums are exact and that mean × n rounds to the correct sum.
  */
 import { createHash } from 'node:crypto'
 
@@ -41,10 +40,7 @@ export function toBytes(vector: Float32Array): Buffer {
   return Buffer.from(vector.buffer, vector.byteOffset, vector.byteLength)
 }
 
-/**
- * Recovers the unnormalized sum from the parameters before and after a mean was added.
- * @param weight total weight of the averaged updates
- */
+/** Recovers the sum of updates from the parameters before and after their mean (of total `weight`) was added. */
 export function recoverSum(before: Float32Array, after: Float32Array, weight: number): number[] {
   return Array.from(after, (value, at) => (value - (before[at] ?? Number.NaN)) * weight)
 }

@@ -1,7 +1,4 @@
-/*
- * Applies a model to a cluster as a user would (an EdgeModel and a FederatedRound that trains it), and reads the
- * outcome from their conditions.
- */
+/* Applies an EdgeModel and a FederatedRound that trains it, and reads the outcome from their conditions. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -22,7 +22,6 @@ export class BackgroundCampaign {
       this.#doneAt.set(round, Date.parse(completedAt))
   }
 
-  /** Waits for one more round to complete. */
   async waitForNextRound(): Promise<void> {
     await this.poll()
     const last = Math.max(...this.#doneAt.keys())

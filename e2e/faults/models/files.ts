@@ -128,9 +128,7 @@ export const MODEL_FILES: Readonly<Record<string, () => Uint8Array>> = {
   empty: () => new Uint8Array(),
 }
 
-/**
- * Builds deeply nested protobuf messages: model.graph (7), then graph.node (1), node.attribute (5), attribute.g (6).
- */
+/** Builds deeply nested protobuf fields: model.graph (7), graph.node (1), node.attribute (5), attribute.g (6). */
 function nestedModel(depth: number): Uint8Array {
   const pieces: number[][] = []
   const fields = [6, 5, 1]

@@ -1,7 +1,4 @@
-/*
- * Applies models one at a time, each with its own campaign, to a hub with the real compiler while a background campaign
- * runs. The hub runs in this process, so a model that crashes it fails the test.
- */
+/* Submits models one at a time to an in-process hub with the real compiler, while a background campaign runs. */
 import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
 import { CAMPAIGN, campaignPlan } from '#federation/coordinator/testing/plans.ts'
@@ -105,7 +102,7 @@ class BackgroundCampaign {
     this.#fixture = fixture
   }
 
-  /** Runs rounds, at least one, until `end` settles. */
+  /** Runs at least one round, and continues until the promise `end` settles. */
   async until<T>(end: Promise<T>): Promise<T> {
     const ended = new AbortController()
     const outcome = end.finally(() => ended.abort())

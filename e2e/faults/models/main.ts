@@ -1,7 +1,4 @@
-/*
- * `make faults T=e2e/faults/models`: applies twenty pathological or large models, one at a time, to a dedicated cluster
- * while a background campaign runs.
- */
+/* `make faults T=e2e/faults/models`: applies twenty pathological or large models while a background campaign runs. */
 import { row, type Row } from '#build/report/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import type { Progress } from '#build/common/progress.ts'

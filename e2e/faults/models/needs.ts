@@ -20,7 +20,6 @@ const configuration = JSON.stringify({
 const folder = mkdtempSync(join(tmpdir(), 'tributary-needs-'))
 const compiler = startModelCompiler({ folder })
 
-/** Measures the compiler process's peak memory while `work` runs. */
 async function measurePeak<T>(work: Promise<T>): Promise<{ result: T; mebibytes: number }> {
   let peak = 0
   const watch = setInterval(() => (peak = Math.max(peak, measureChildMemory())), 10)

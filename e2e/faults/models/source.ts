@@ -1,7 +1,4 @@
-/*
- * Hosts the test models: small files in ConfigMaps, large ones on an HTTPS server on the cloud node. The hub trusts
- * that server through the chart's `authorities` value.
- */
+/* Hosts small test models in ConfigMaps, and large ones on an HTTPS server that the hub trusts via `authorities`. */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'

@@ -12,7 +12,7 @@ export interface Mutant {
   edits: readonly Edit[]
   /** The scenario expected to expose the bug. */
   scenario: string
-  /** Runs the plans whose description contains one of these strings. If empty, the mutant must fail without a fault. */
+  /** Selects the fault plans whose description contains one of these strings. If empty, no fault is needed. */
   plans: readonly string[]
 }
 

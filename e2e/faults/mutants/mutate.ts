@@ -21,7 +21,6 @@ export function loadMutated({ edits }: Mutant): void {
   })
 }
 
-/** Returns `source` with the edits applied. */
 export function applyEdits(source: string, edits: readonly Edit[]): string {
   return edits.reduce((text, { file, from, to }) => {
     const found = text.split(from).length - 1

@@ -15,7 +15,6 @@ export interface TrialSettings {
 }
 
 export interface Outcome {
-  /** Number of plans that were run. */
   plans: number
   /** The plan that failed; absent if the mutant survived. */
   killedBy?: string

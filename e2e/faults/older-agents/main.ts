@@ -1,7 +1,4 @@
-/*
- * `make faults T=e2e/faults/older-agents`: runs released agents with the current operator and hub. Rolls a new version
- * out in steps, pins it on all nodes, then pins the older version.
- */
+/* `make faults T=e2e/faults/older-agents`: rolls out and pins versions on released agents with the current hub. */
 import { row } from '#build/report/rows.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { defaultTopology } from '#e2e/cluster/topology.ts'
@@ -17,7 +14,7 @@ import { installReleased } from '../upgrade/released.ts'
 const MINUTE = 60_000
 const REF = { namespace: 'older-agents', name: EXAMPLE }
 const PIXELS = 784
-/** Rolls out to one node, then to half of the nodes. The rest wait for a pin. */
+/** Rolls out to one node, then to half of the nodes. The rest get the version only once it is pinned. */
 const STEPS = [
   { nodes: 1, minReadySeconds: 5 },
   { nodes: '50%', minReadySeconds: 5 },
@@ -87,7 +84,6 @@ async function waitForReason(cluster: Cluster, expected: string, version = 'v2')
   )
 }
 
-/** Counts the nodes whose agent serves this version. */
 async function countNodesServing(cluster: Cluster, version: number): Promise<number> {
   const sample = [Array.from({ length: PIXELS }, () => 0)]
   const answers = await Promise.all(

@@ -14,7 +14,6 @@ import {
 import { step } from '#e2e/product/up.ts'
 import { runOnCluster } from '../on-cluster.ts'
 
-/** Number of nodes per zone, and in total. */
 const ZONE = 2
 const ALL = 4
 

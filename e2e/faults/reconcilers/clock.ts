@@ -1,5 +1,4 @@
-// A clock with sped-up timers, so that backoffs and polling intervals take milliseconds. Wall-clock time stays real,
-// because it is compared with the API server's timestamps.
+// A clock with sped-up timers. Wall-clock time stays real, because it is compared with API server timestamps.
 import { createClock, type Clock } from '#lib/clock.ts'
 
 export function fastClock(times: number): Clock {

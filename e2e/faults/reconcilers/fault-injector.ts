@@ -1,5 +1,4 @@
-// Injects a plan's single fault. The tracker assigns a key to each request, event and call, and the fault fires when
-// that key matches the plan's target.
+// Injects a plan's single fault when the key of a request, event or hub call matches the plan's target.
 import type { FaultProxy } from '#operator/kube/testing/fault-proxy.ts'
 import type { EventFate, Fault, ProxiedRequest } from '#operator/kube/testing/fault-rules.ts'
 import { isWatch } from '#operator/kube/testing/fault-rules.ts'
@@ -19,7 +18,6 @@ export interface FaultInjector {
   readonly hit: boolean
   /** True while an event is being delayed, so the operator has not reacted to it yet. */
   readonly isHolding: boolean
-  /** Decides the outcome of a call to the hub. */
   call: (method: string, detail: string) => HubFate
 }
 
@@ -88,7 +86,7 @@ export function installFault(plan: Plan | undefined, parts: InjectorContext): Fa
   }
 }
 
-/** A proxy for a fault whose details are only known when it fires. */
+/** Wraps a fault whose details are only known when it fires. */
 function lazyFault(fault: () => Fault | undefined): Fault {
   return new Proxy(
     { kind: 'reset' },
@@ -98,7 +96,6 @@ function lazyFault(fault: () => Fault | undefined): Fault {
   )
 }
 
-/** Tracks until when an event is delayed. */
 class EventDelay {
   #until = 0
 

@@ -1,5 +1,4 @@
-// One operator instance's connection to the scripted hub, with fault injection. The hub outlives operator instances;
-// once an instance has crashed, all of its calls fail.
+// One operator instance's hub client, with fault injection. After that instance crashes, all of its calls fail.
 import type {
   CampaignIdentity,
   CampaignPlan,
@@ -18,9 +17,7 @@ export type HubFate = 'pass' | 'refuse' | 'loseAnswer' | 'crashBefore' | 'crashA
 
 export interface FaultyHubOptions {
   hub: ScriptedHub
-  /** Decides the outcome of a call. */
   fate: (method: string, detail: string) => HubFate
-  /** Crashes the operator. */
   crash: () => void
   /** Called before the hub receives a plan. `opens` is true if the plan contains a round. */
   planned: (uid: string, opens: boolean) => void

@@ -1,5 +1,5 @@
-// The fixture for one scenario run: an operator behind a fault proxy, a scripted hub and a fake kubelet. Records the
-// state at each checkpoint, and compares it with the golden run if there is one.
+// Runs one scenario with an operator behind a fault proxy, a scripted hub and a fake kubelet. Records the state at each
+// checkpoint, and compares it with the fault-free (golden) run if there is one.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { nodes } from '#operator/kube/resources.ts'
 import { startFaultProxy } from '#operator/kube/testing/fault-proxy.ts'
@@ -35,7 +35,7 @@ export interface FixtureOptions {
 
 /** Speed-up of the operator's timers. */
 const CLOCK_SPEED = 20
-/** The operator counts as settled after this long without a write. */
+/** The operator is considered idle after this long without a write. */
 const QUIET_MS = { learning: 1_000, judging: 150 }
 
 /** Maximum number of forced reconciles at a checkpoint, and how long to wait after each. */
@@ -48,7 +48,6 @@ export class Fixture {
   readonly lane: Lane
   readonly world: World
   readonly invariants = new InvariantChecker(this.hub)
-  /** States at checkpoints, by name. */
   readonly states: Record<string, State> = {}
   readonly #options: FixtureOptions
   readonly #tracker: Tracker
@@ -125,7 +124,7 @@ export class Fixture {
     if (this.#options.golden && !wanted) throw new Error(`the golden run has no checkpoint ${name}`)
     const wasHit = this.hit
     let late = await this.#waitForState(name, wanted)
-    // The fault may fire only while settling. In that case, give the operator time to recover.
+    // The fault may have fired only after the state was reached, so give the operator time to recover.
     if (late !== undefined && this.hit && !wasHit) late = await this.#waitForState(name, wanted)
     if (late !== undefined) throw new Error(`${name}: state changed after settling: ${late}`)
     await this.#poke(name)
@@ -133,7 +132,7 @@ export class Fixture {
     this.states[name] = this.#state()
   }
 
-  /** @returns the first difference from `wanted` after settling, if any */
+  /** Waits until the operator is idle, and returns the first difference from the expected state, if any. */
   async #waitForState(name: string, wanted: State | undefined): Promise<string | undefined> {
     let difference: string | undefined
     const isReached = (): boolean => {
@@ -224,10 +223,7 @@ export class Fixture {
     await this.until('the operator stops writing', isQuiet)
   }
 
-  /**
-   * Changes an irrelevant node label to force a reconcile. A lagging operator may write once more, but one that writes
-   * on every reconcile fails the check.
-   */
+  /** Forces reconciles by changing a node label. Tolerates a late write, but fails if every reconcile writes. */
   async #poke(name: string): Promise<void> {
     let written: RecordedRequest[] = []
     for (let attempt = 0; attempt < POKES; attempt++) {

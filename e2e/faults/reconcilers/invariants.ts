@@ -46,7 +46,6 @@ export class InvariantChecker {
       this.#checkFinalizerRemoval(committed)
   }
 
-  /** Records an object that the operator received. */
   onObject({ metadata, status }: Body): void {
     const uid = metadata?.uid ?? ''
     if (metadata?.finalizers?.includes(FINALIZER)) this.#held.add(uid)

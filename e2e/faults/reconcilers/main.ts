@@ -1,14 +1,8 @@
 /*
- * Injects one fault at a time into each interaction of the operator with the API server or the hub, as recorded in a
- * fault-free (golden) run of each scenario. A plan passes if objects, hub data and object counts match the golden run,
- * writes then stop, and no ordering invariant was violated.
- * Usage: node e2e/faults/reconcilers/main.ts [--out FILE]
- * --family NAME: only crash, apiError, watch, staleRead or hub plans
- * --plans N: sample N plans evenly across families (default: all)
- * --seed N: sampling seed (default 1)
- * --lanes N: number of concurrent plans (default 4)
- * --only TEXT: only plans whose description contains TEXT
- * --list: print the plans without running them
+ * Injects one fault at a time into each API or hub interaction recorded in a fault-free (golden) run. A plan passes if
+ * objects and hub data match the golden run, writes then stop, and no ordering invariant was violated.
+ * Usage: node e2e/faults/reconcilers/main.ts [--out FILE] [--list] [--only TEXT] [--lanes CONCURRENCY]
+ * [--family crash|apiError|watch|staleRead|hub] [--plans SAMPLE_SIZE] [--seed N]
  */
 import { parseArgs } from 'node:util'
 import { report, row } from '#build/report/rows.ts'

@@ -1,5 +1,4 @@
-// Masks values that differ between runs (namespace, lane, UIDs, timestamps, pod name hashes), so that two runs of a
-// scenario can be compared as text.
+// Masks values that differ between runs (namespace, lane, UIDs, timestamps, pod name hashes) for comparison.
 
 export interface Mask {
   namespace: string

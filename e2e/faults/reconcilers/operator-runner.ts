@@ -1,6 +1,5 @@
-// Runs the operator under test in-process and restarts it after simulated crashes. A crash acts like SIGKILL:
-// connections break, and nothing more from that instance reaches the API server or the hub. The next instance starts
-// with empty caches.
+// Runs the operator in-process and restarts it with empty caches after simulated crashes. As with SIGKILL, a crash
+// breaks all connections, and nothing more from that instance reaches the API server or the hub.
 import type { KubeConfig } from '@kubernetes/client-node'
 import { createKubeClient } from '#operator/kube/client.ts'
 import type { Leadership } from '#operator/kube/lease.ts'
@@ -25,7 +24,6 @@ export interface OperatorRunnerOptions {
 
 interface Instance {
   kill: () => void
-  /** Resolves once the instance has fully stopped. */
   waitForExit: () => Promise<void>
 }
 

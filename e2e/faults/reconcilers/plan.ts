@@ -30,10 +30,7 @@ export const EMPTY_TRACE: Trace = { writes: [], reads: [], events: [], calls: []
 
 /** Calls that change the hub's state. A crash around any other call is equivalent to a crash between two writes. */
 const MUTATING_CALLS = /^(apply|delete|orphan|publish)/
-/**
- * Every reconcile calls the hub, so only these occurrences of each call are targeted. They are dense enough to hit
- * every stage of a scenario, however many reconciles a run performs.
- */
+/** Every reconcile calls the hub, so target only these occurrences of each call. They cover every scenario stage. */
 const TARGETED_OCCURRENCES = [1, 2, 3, 4, 6, 8, 12, 16, 24, 32]
 
 export function generatePlans(scenario: string, { writes, reads, events, calls }: Trace): Plan[] {

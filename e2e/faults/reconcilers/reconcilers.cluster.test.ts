@@ -1,5 +1,4 @@
-// Runs a small, fixed sample of the fault plans to catch regressions. To run them all: make faults
-// T=e2e/faults/reconcilers.
+// Runs a small, fixed sample of the fault plans. `make faults T=e2e/faults/reconcilers` runs them all.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startTestEnv } from './test-env.ts'
 import type { TestEnv } from './test-env.ts'

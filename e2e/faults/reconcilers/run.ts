@@ -1,4 +1,4 @@
-// Records golden runs and executes fault plans concurrently, one per lane.
+// Records fault-free (golden) runs and executes fault plans concurrently.
 import { getErrorMessage } from '#lib/errors.ts'
 import type { TestEnv, Lane } from './test-env.ts'
 import { intersectTraces, formatPlan, generatePlans } from './plan.ts'
@@ -28,7 +28,7 @@ export interface Timeouts {
   requestTimeoutMs: number
 }
 
-/** Runs each scenario twice without faults. Both runs must end in the same state; shared operations become targets. */
+/** Runs each scenario twice without faults. The end states must match; operations seen in both become fault targets. */
 export async function recordGoldenRuns(
   laboratory: TestEnv,
   scenarios: readonly string[],

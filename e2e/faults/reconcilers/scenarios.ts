@@ -1,5 +1,4 @@
-// The scenarios that fault plans run against. Each applies manifests and drives the scripted hub and the fake kubelet.
-// Steps wait for conditions, never for a fixed time.
+// The scenarios that fault plans run against. Steps wait for conditions, never for a fixed time.
 import { ModelState_Phase, RoundState_Phase } from '#federation/wire/generated/tributary.ts'
 import { AgentState } from '#federation/wire/generated/tributary.ts'
 import { deviceProfiles, edgeModels, federatedRounds } from '#operator/runtime/custom-resources.ts'
@@ -169,10 +168,7 @@ async function awaited(fixture: Fixture): Promise<void> {
   await removeAll(fixture)
 }
 
-/**
- * Two zones. An edge controller's node is lost and the replacement's pod then fails. Controllers keep running until
- * their zones' agents serve the campaign's version.
- */
+/** A zone loses its controller's node, then the new pod. Controllers must run until agents serve the new version. */
 async function zones(fixture: Fixture): Promise<void> {
   const placedOn = (place: string): object => ({
     type: 'Zones',

@@ -1,5 +1,4 @@
-// Builds the masked state that runs are compared by: all objects in the namespace, the hub's data, and the numbers of
-// objects created and deleted. Equivalent runs produce equal values.
+// Snapshots a run for comparison: the namespace's objects, the hub's data, and counts of created and deleted objects.
 import type { KubeObject } from '#operator/kube/types.ts'
 import type { ScriptedHub } from '#operator/testing/scripted-hub.ts'
 import { applyMask } from './mask.ts'
@@ -36,9 +35,7 @@ export function snapshotState(
   return JSON.parse(applyMask(JSON.stringify(whole).replace(DELETED_CAMPAIGNS, ''), mask)) as State
 }
 
-/**
- * Ignored in comparisons: after a fault, this cleanup list may omit a campaign, whose directory then stays for weeks.
- */
+/** Not compared, because a fault may drop a campaign from this cleanup list. Its directory then stays for weeks. */
 const DELETED_CAMPAIGNS = /,\{"name":"TRIBUTARY_DELETED_CAMPAIGNS","value":"[^"]*"\}/g
 
 function counts(uids: ReadonlyMap<string, ReadonlySet<string>>): Record<string, number> {
@@ -49,10 +46,7 @@ function counts(uids: ReadonlyMap<string, ReadonlySet<string>>): Record<string, 
   )
 }
 
-/**
- * Strips fields that the API server maintains. Also strips `status.participants`, which for a finished campaign depends
- * on which pods happened to be connected at the end.
- */
+/** Strips server-managed fields, and `status.participants`, which depends on the pods connected at the end. */
 function stripVolatileFields(object: KubeObject): KubeObject {
   const metadata: Record<string, unknown> = { ...object.metadata }
   for (const field of ['resourceVersion', 'managedFields', 'generation'])

@@ -27,7 +27,6 @@ export interface Attempt {
   pods?: number
 }
 
-/** Waits until the hub has opened the round and all pods are running. */
 export async function waitForTraining(
   fixture: Fixture,
   round: number,

@@ -39,7 +39,6 @@ const serviceAccounts = resourceType<KubeObject>({
   namespaced: true,
 })
 
-/** Starts a new API server and creates the lanes on it. */
 export async function startTestEnv(lanes: number): Promise<TestEnv & { kubeconfig: string }> {
   const server = await startApiServer()
   await installCrds(createKubectl(server))

@@ -1,5 +1,5 @@
-// Assigns each operator request, watch event and hub call a key that is stable across runs: action, object and
-// occurrence number. Plans identify their target by this key.
+// Keys each request, watch event and hub call by action, object and occurrence, so that plans can target it across
+// runs.
 import { LABELS } from '#crds/common/names.ts'
 import type { KubeObject } from '#operator/kube/types.ts'
 import { LANE_LABEL } from './test-env.ts'

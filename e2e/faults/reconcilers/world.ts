@@ -76,7 +76,6 @@ export class World {
     )
   }
 
-  /** Marks the pod with this object key as Failed. */
   async fail(key: string): Promise<void> {
     const pod = this.running().find((each) => getObjectKey(each) === key)
     if (!pod) throw new Error(`no running pod with key "${key}"`)

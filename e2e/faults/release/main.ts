@@ -1,7 +1,4 @@
-/*
- * `make faults T=e2e/faults/release`: builds the release twice to check that it is reproducible, then installs it on a
- * dedicated cluster without a registry.
- */
+/* `make faults T=e2e/faults/release`: checks that the release is reproducible, then installs it without a registry. */
 import { readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { row, type Row } from '#build/report/rows.ts'

@@ -1,5 +1,5 @@
-// The hub loses its volume with three models deployed: one without a rollout, one pinned with a held node, and one
-// mid-rollout after a rejected version. Version lists are ordered: canary, second node, held node.
+// The hub loses its volume with three models deployed: one without a rollout, one pinned, and one mid-rollout after a
+// rejected version. Version lists are in node order: the canary, edge-2, and the node with the hold label.
 import assert from 'node:assert/strict'
 import { HOLD_LABEL } from '#crds/common/names.ts'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
@@ -59,7 +59,7 @@ async function placeStaged(cluster: Cluster): Promise<void> {
   const impossible = { metric: 'latencyP95Seconds', atMost: 0.000001 }
   await patchSpec(cluster, STAGED, { rollout: { steps, gates: [impossible] } })
   await train(cluster, STAGED, 'rejected')
-  // The gate needs requests. This rollback is intended, so they are not counted.
+  // The gate needs requests. They go to a separate log, because this rollback is intended.
   await withRequestLoad(cluster, [STAGED], () => waitForReason(cluster, STAGED, 'RolledOut', 'RolledBack'))
   await patchSpec(cluster, STAGED, { rollout: { gates: null } })
   await train(cluster, STAGED, 'candidate')

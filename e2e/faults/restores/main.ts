@@ -1,6 +1,6 @@
 /*
- * `make faults T=e2e/faults/restores`: destroys and restores the hub's volume, the objects and the whole cluster with
- * the commands in docs/guides/backup.md, under inference load. A failed scenario aborts the run, since it breaks the cluster.
+ * `make faults T=e2e/faults/restores`: runs the restores in docs/guides/backup.md under inference load.
+ * A failed scenario aborts the run, because it leaves the cluster broken.
  */
 import { row, type Row } from '#build/report/rows.ts'
 import { deleteNamespace } from '#e2e/product/campaign-namespace.ts'

@@ -1,5 +1,5 @@
-// One model loses its EdgeModel while another is stuck recovering a version that no node has. The first must stay on
-// the nodes until that recovery ends, be removed after the grace period, and return when its object is restored.
+// An EdgeModel is lost while the hub is stuck recovering another model. The orphaned model must stay on the nodes until
+// that recovery ends, be removed after the grace period, and return when its EdgeModel is restored.
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '#e2e/cluster/cluster.ts'

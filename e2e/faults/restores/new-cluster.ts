@@ -38,7 +38,7 @@ export const newCluster: Scenario = {
         train(old, SAVED, 'not-in-backup'),
       ])
       await waitForServed(old, SAVED, 3)
-      // One log spans both clusters, so a node is compared with what it served in the old one.
+      // Share the log between both clusters, so that a node's responses are compared with those from the old cluster.
       const stores = await withRequestLoad(old, [SAVED, UNSAVED], () => readAgentStores(old), log)
       const cluster = await replaceCluster(stores.result, backup, progress)
       await withRequestLoad(

@@ -1,4 +1,4 @@
-// Restores the hub from a backup that lacks the three newest versions. Nodes keep two, so at least one is lost.
+// Restores the hub from a backup that lacks the three newest versions. Nodes store only two, so one is lost.
 import assert from 'node:assert/strict'
 import { runSection, withBackup } from '#e2e/product/backup-page.ts'
 import { waitForRollout } from '#e2e/product/campaign-status.ts'

@@ -42,7 +42,6 @@ export async function patchSpec(cluster: Cluster, { namespace, name }: Ref, spec
   await cluster.kubectl(['patch', 'edgemodel', name, `--namespace=${namespace}`, '--type=merge', patch])
 }
 
-/** Waits until the EdgeModel's condition `type` has the given reason. */
 export async function waitForReason(
   cluster: Cluster,
   ref: Ref,

@@ -1,5 +1,4 @@
-// Two local nodes whose agents serve two models with two versions each. Hub, operator and agents are real; the
-// Kubernetes objects are kept in memory.
+// Two local nodes that serve two models. Hub, operator and agents are real; Kubernetes objects are in memory.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -66,7 +65,6 @@ export class LocalFleet {
     }
   }
 
-  /** The agents' addresses. */
   get agents(): readonly string[] {
     return [...this.#campaign.agents.values()]
   }
@@ -83,7 +81,6 @@ export class LocalFleet {
     await this.waitForRollout(MODEL, 'Pinned', version, metadata.generation)
   }
 
-  /** Waits until the EdgeModel reports this RolledOut reason and version. */
   async waitForRollout(name: string, reason: string, version: number, generation = 1): Promise<void> {
     const expected = `${reason} v${version}`
     await waitFor({ what: `${name}: ${expected}`, timeoutMs: TIMEOUT_MS, intervalMs: 50 }, async () => {

@@ -1,6 +1,5 @@
 /*
- * Sends continuous requests to two agents while their model switches between versions. Then checks that nothing is
- * written while one rollout is complete and another is waiting.
+ * Sends requests to two agents while their model switches versions, then checks that idle rollouts write nothing.
  * Usage: node e2e/faults/rollouts/main.ts [--out FILE] [--minutes N] (N idle minutes, default 5)
  */
 import { parseArgs } from 'node:util'

@@ -3,16 +3,12 @@ import { predict } from '#cli/run/inference.ts'
 
 export interface LoadResult {
   readonly requests: number
-  /** Error messages of the failed requests. */
   readonly failures: readonly string[]
   /** The model versions that served requests. */
   readonly versions: readonly string[]
 }
 
-/**
- * @param agents agent addresses; each gets two concurrent clients
- * @param switching switches versions and can read the request count; the load stops when it settles
- */
+/** Runs two clients per agent until `switching` finishes. `switching` receives a getter for the request count. */
 export async function sendRequestsDuring(
   agents: readonly string[],
   model: string,

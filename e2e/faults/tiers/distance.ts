@@ -1,9 +1,6 @@
 // Compares the parameters of two models.
 
-/**
- * Returns max |expected - actual| / max |expected|, since rounding error scales with the largest values. Throws if the
- * lengths differ, and returns NaN if any value is NaN.
- */
+/** Returns max |expected - actual| / max |expected|, because rounding error scales with the largest value. */
 export function relativeDistance(expected: Float32Array, actual: Float32Array): number {
   if (expected.length !== actual.length)
     throw new RangeError(`${actual.length} parameters, expected ${expected.length}`)

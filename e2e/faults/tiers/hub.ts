@@ -47,10 +47,7 @@ function parseCounter(metrics: string, name: string): number {
   return Number(line.slice(name.length))
 }
 
-/**
- * @param campaign UID of the FederatedRound
- * @param model UID of the EdgeModel; the campaign published its version 2
- */
+/** `campaign` and `model` are UIDs. The campaign must have published version 2 of the model. */
 export async function readArtifacts(
   cluster: Cluster,
   { campaign, model, rounds }: { campaign: string; model: string; rounds: number },

@@ -1,7 +1,4 @@
-/*
- * `make faults T=e2e/faults/tiers`: runs the same campaign flat and in four zones of two nodes, without faults. Checks
- * that zones do not change the model, and measures how much hub traffic they save.
- */
+/* `make faults T=e2e/faults/tiers`: runs one campaign flat and in four zones, and compares models and hub traffic. */
 import { row, type Row } from '#build/report/rows.ts'
 import type { Topology } from '#e2e/cluster/topology.ts'
 import { step } from '#e2e/product/up.ts'

@@ -15,7 +15,6 @@ export interface Measurement {
   traffic: Traffic
 }
 
-/** @param hierarchy spec.hierarchy of the FederatedRound */
 export async function measureCampaign(
   cluster: Cluster,
   { namespace, rounds, hierarchy }: { namespace: string; rounds: number; hierarchy: object },

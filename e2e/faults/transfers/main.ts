@@ -1,6 +1,5 @@
 /*
- * Transfers 100 MiB in each direction between a hub and a training pod: first over a link that is cut every 5 MiB, then
- * over one that silently drops all traffic halfway through.
+ * Transfers 100 MiB each way between a hub and a pod, over a link that is cut every 5 MiB or that stalls halfway.
  * Usage: node e2e/faults/transfers/main.ts [--out FILE]
  */
 import { report, row } from '#build/report/rows.ts'

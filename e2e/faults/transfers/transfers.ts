@@ -1,5 +1,4 @@
-// Uploads an update and downloads parameters with the training pod's client, over a link to a hub process that is
-// repeatedly cut or goes silent. The link counts all bytes, including protocol overhead.
+// Runs the training pod's transfer client over a faulty link that counts all bytes, including protocol overhead.
 import { createHash } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -34,7 +33,6 @@ export interface Outcome {
   readonly longestPauseMs: number
 }
 
-/** The fault to inject during a transfer. */
 export type TransferFault = Pick<LinkOptions, 'cutEvery'> & {
   /** Silently drops all traffic after this many bytes. */
   readonly silentAfter?: number

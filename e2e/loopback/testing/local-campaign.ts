@@ -1,5 +1,4 @@
 // Test harness for a campaign without Kubernetes: a real hub, real training pods and a four-feature model, over TLS.
-// Tests choose the training and merge settings, and can stop any component mid-round.
 import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -134,7 +133,7 @@ export class LocalCampaign {
 
   /** Admits the model and applies the campaign, without starting a round. */
   static async begin(settings: CampaignSettings, changes: Partial<HubOptions> = {}): Promise<LocalCampaign> {
-    // Share one compiler across hub restarts. A hub closes its compiler, so it gets a no-op close().
+    // Share one compiler across hub restarts. A hub closes its compiler on exit, so pass it a no-op close().
     const compiler = startModelCompiler({ entry: resolveEntry(TOOL) })
     const shared = { ...compiler, close: () => Promise.resolve() }
     const hub = await startTestHub({ compiler: shared, port: await findStablePort(), ...changes })
@@ -248,7 +247,6 @@ export class LocalCampaign {
     return await compileTraining(readModel(modelFile), this.settings.training)
   }
 
-  /** Runs a round and returns the final state. */
   async finishRound(round: number): Promise<CampaignState> {
     await this.apply(this.buildPlan(round))
     const done = async () => {

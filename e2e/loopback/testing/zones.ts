@@ -1,5 +1,4 @@
-// Test harness that adds real edge controllers to a LocalCampaign, in-process or as child processes. A test issuer
-// signs their tokens.
+// Test harness that adds real edge controllers to a LocalCampaign, in-process or as child processes.
 import { mkdir, mkdtemp, readFile, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -52,7 +51,6 @@ export class Zone {
     await this.waitUntilConnected()
   }
 
-  /** Starts the controller in-process without waiting for it to connect. */
   async launch(): Promise<void> {
     const { campaign } = this.#zones
     const running = runAggregation({
@@ -129,14 +127,12 @@ export class Zone {
     return await this.#zones.readRegistration(this.node.name)
   }
 
-  /** Returns the total size of the controller's cached blobs. */
   async cachedBytes(): Promise<number> {
     const folder = join(this.folder, 'blobs', 'sha256')
     const sizes = (await readdir(folder)).map(async (name) => (await stat(join(folder, name))).size)
     return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0)
   }
 
-  /** Whether the controller has committed its part of the round. */
   async hasCommitted(round: number): Promise<boolean> {
     const record = join(this.folder, 'campaigns', CAMPAIGN, 'rounds', String(round), 'commit.json')
     return await stat(record).then(
@@ -217,7 +213,9 @@ export class Zones {
     return await this.campaign.state()
   }
 
-  /** Retries after a missed quorum, as the operator does. Nodes that a controller timed out may then reach the hub. */
+  /**
+   * Retries after a missed quorum, as the operator does, so that nodes that missed the zone's deadline can take part.
+   */
   async #retryRound({ round: number, attempt, minimumUpdates }: RoundState): Promise<void> {
     const planned = this.campaign.buildPlan(number)
     const round = planned.round && { ...planned.round, attempt: attempt + 1, minimumUpdates }
@@ -234,7 +232,6 @@ export class Zones {
     return await this.issuer.token({ node, pod: `pod-${node}` })
   }
 
-  /** Reads the controller's registration from the hub's volume. */
   async readRegistration(tier: string): Promise<Registration> {
     const path = join(this.campaign.hub.directory, 'campaigns', CAMPAIGN, 'controllers', `${tier}.json`)
     const { hello } = JSON.parse(await readFile(path, 'utf8')) as { hello: Registration }

@@ -89,7 +89,7 @@ async function expectCommand(pressure: number, want: string): Promise<void> {
     .toBe(`press/a/valve ${want}`)
 }
 
-it('sends predicted commands, and the fail-safe when the agent is killed, even across a collector restart', async () => {
+it('sends the fail-safe while the agent is down, even after a collector restart', async () => {
   const agent = await startAgent()
   const collector = await start()
   await expectCommand(9, 'open')

@@ -18,7 +18,6 @@ import type { Target } from './target.ts'
 
 export interface ActuatorsOptions {
   readonly configuration: CollectionConfiguration
-  /** Kubernetes node name. */
   readonly node: string
   /** Address of the node's agent, such as http://192.0.2.7:8000 */
   readonly agent: string
@@ -27,7 +26,6 @@ export interface ActuatorsOptions {
   readonly createTarget: (actuator: Actuator) => Target
   /** The DeviceProfile's directory on the node. */
   readonly readingsFolder: string
-  /** Returns the path of a sensor's database. */
   readonly getDatabasePath: (sensor: Sensor) => string
   readonly log: Logger
   /** Unix milliseconds. */
@@ -78,7 +76,7 @@ export class Actuators {
     for (const { sensor, loop } of this.#loops) if (sensor === row.sensor) loop.take(row, this.#now())
   }
 
-  /** The sensor's source confirmed that the device's newest row is still valid. */
+  /** Called when the source confirms that the device's newest row is still valid. */
   confirm(name: string, device: string): void {
     for (const { sensor, loop } of this.#loops) if (sensor === name) loop.confirm(device)
   }

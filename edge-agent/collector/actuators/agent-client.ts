@@ -1,5 +1,4 @@
-// Inference client for the node's agent. Returns a class, a value or a problem. The agent's error text is never passed
-// on, because it may quote the sample.
+// Inference client for the node's agent. Never passes on the agent's error text, which may quote the sample.
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { z } from 'zod'
@@ -58,7 +57,7 @@ export class AgentClient {
   /** Class names by model, cached until the model version changes. */
   readonly #classes = new Map<string, Classes>()
 
-  /** @param address such as http://192.0.2.7:8000 @param signal aborts all requests */
+  /** `address` is a URL such as http://192.0.2.7:8000. `signal` aborts all requests. */
   constructor(address: string, signal: AbortSignal, protection?: AgentProtection) {
     this.#connection = new AgentConnection(address, protection)
     this.#signal = signal
@@ -134,7 +133,6 @@ export function toInputTensors(columns: readonly string[], sample: readonly Samp
   })
 }
 
-/** Explains a rejected sample without the agent's error text, which may quote the sample. */
 function describeRejection({ model, columns, sample }: PredictionRequest): string {
   const missing = columns.find((_, column) => sample.some(({ values }) => values[column] === null))
   if (missing === undefined)

@@ -1,5 +1,5 @@
-// Requests to the node's agent, with TLS and a bearer token if its port is protected. Certificates and tokens come from a
-// mounted Secret and are re-read, so rotating them needs no restart. With TLS, nothing is sent to an unverified server.
+// Sends requests to the node's agent, optionally with TLS and a bearer token. Rereads the mounted Secret, so rotation
+// needs no restart. With TLS, nothing is sent to an unverified server.
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { type IncomingMessage, Agent as Sockets, request } from 'node:http'
@@ -38,7 +38,7 @@ export class AgentConnection {
   readonly #protection: AgentProtection | undefined
   #files = { readMs: -Infinity, content: Promise.resolve(NO_FILES) }
   #pool = { trusted: '', sockets: new Sockets({ keepAlive: true }) }
-  /** Used until the agent rejects it or it is removed from the file. */
+  /** The current token, used until the agent rejects it or it is removed from the file. */
   #token: string | undefined
 
   /** @param address such as http://192.0.2.7:8000 */
@@ -47,7 +47,6 @@ export class AgentConnection {
     this.#protection = protection
   }
 
-  /** Sends a POST if there is a body, otherwise a GET. */
   async send(path: string, body: string | undefined, signal: AbortSignal): Promise<IncomingMessage> {
     const files = await this.#read()
     const token = (this.#token = files.tokens.find((each) => each === this.#token) ?? files.tokens[0])
@@ -112,8 +111,8 @@ async function readFiles(folder: string): Promise<Files> {
 }
 
 /**
- * All nodes share one certificate, so it rarely names this node's address. Accepts the Secret's certificates, or a
- * renewal from a trusted CA that shares a name with the current one. Without `ca.crt`, public CAs are trusted.
+ * All nodes share one certificate, so the host name is not checked. Accepts the Secret's certificates, or one from a
+ * trusted CA that shares a name with the current certificate. Without `ca.crt`, trusts public CAs.
  */
 function createVerifyingPool({ chain, authorities }: Files): Sockets {
   const given = [...(chain + authorities).matchAll(CERTIFICATE)].map(([pem]) => pem)

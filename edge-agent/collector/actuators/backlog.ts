@@ -1,5 +1,5 @@
-// Stops a device's backlog from replaying old states: while its rows catch up with the present, only the newest is
-// kept. A clock that is steadily behind does not count as a backlog. Times are monotonic milliseconds.
+// Prevents a device's backlog from replaying old states by passing on only the newest sample once the device has caught
+// up. A clock that is steadily behind is not a backlog. Times are monotonic milliseconds.
 
 interface Dated {
   /** When the sample's newest row was complete. */
@@ -8,7 +8,7 @@ interface Dated {
 
 /** A row that arrives this much older than the device's usual delay may be the start of a backlog. */
 const TOLERANCE_MS = 2_000
-/** The backlog has ended when the rows' age shrinks by less than half of this interval between two checks. */
+/** Check interval. The backlog has ended when the rows' age shrinks by less than half an interval. */
 const CHECK_MS = 1_000
 /** Caps the wait, because a device with a fast clock appears to catch up forever. */
 const MAX_WAIT_MS = 10_000
@@ -23,7 +23,7 @@ export class Backlog<Sample extends Dated> {
     return this.#newest !== undefined
   }
 
-  /** Returns false if the sample is current. Otherwise holds it back, replacing the previously held sample. */
+  /** Returns false if the sample is current. Otherwise defers it, replacing any deferred sample. */
   defer(sample: Sample, nowMs: number): boolean {
     const ageMs = nowMs - sample.overMs
     if (!this.#newest) {
@@ -38,7 +38,7 @@ export class Backlog<Sample extends Dated> {
     return true
   }
 
-  /** Returns the held sample once the backlog has ended. */
+  /** Returns the deferred sample once the backlog has ended. */
   release(nowMs: number): Sample | undefined {
     if (!this.#newest || nowMs - this.#checked.atMs < CHECK_MS) return undefined
     const { sample, ageMs } = this.#newest

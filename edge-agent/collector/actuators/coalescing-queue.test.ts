@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 
 import { CoalescingQueue } from './coalescing-queue.ts'
 
-it('limits concurrency, runs one item per device at a time and keeps only the newest waiting item', async () => {
+it('runs only the newest waiting item per device, within the concurrency limit', async () => {
   const started: string[] = []
   const ends: (() => void)[] = []
   const queue = new CoalescingQueue<number>(async (device, item) => {

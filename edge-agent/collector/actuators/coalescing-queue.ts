@@ -11,7 +11,7 @@ export class CoalescingQueue<Item> {
     this.#maxConcurrent = maxConcurrent
   }
 
-  /** Queues the item. Returns the device's waiting item that it replaces, if any. */
+  /** Queues the item. Returns the waiting item that it replaced, if any. */
   add(device: string, item: Item): Item | undefined {
     const replaced = this.#waiting.get(device)
     this.#waiting.set(device, item)

@@ -160,7 +160,7 @@ it('sends the fail-safe to a registered device that never sent a row', async () 
   expect(sent).toEqual(['press safe'])
 })
 
-it('applies the hold after a restart, because the device may just have been switched', async () => {
+it('waits holdSeconds after a restart, because the device may just have been switched', async () => {
   const loop = createLoop({ ...SWITCH, holdSeconds: 20 }, { isRestart: true })
   await take(loop, 35)
   await tickAt(loop, 21)
@@ -233,7 +233,7 @@ it('sends every prediction exactly once when no thresholds are set', async () =>
   ])
 })
 
-it('reports a column that the sensor lacks, and sends the fail-safe without running inference', async () => {
+it('skips inference and sends the fail-safe if the sensor lacks a model column', async () => {
   const loop = createLoop({ ...SWITCH, input: { columns: ['speed', 'density'] } })
   await take(loop, 55)
   await tickAt(loop, 60)
@@ -318,7 +318,7 @@ describe('the current state', () => {
 describe('holdSeconds', () => {
   const HELD = { ...SWITCH, holdSeconds: 15 }
 
-  it('counts from the first send while the device stays online', async () => {
+  it('starts at the first send while the device stays online', async () => {
     const loop = createLoop({ ...HELD, repeatSeconds: 4 })
     await run(loop, 10, 55)
     await run(loop, 11, 35)
@@ -326,7 +326,7 @@ describe('holdSeconds', () => {
     expect(timeline).toEqual(['1 on', '5 on', '9 on', '17 off'])
   })
 
-  it('drops a state change that is reverted during the hold', async () => {
+  it('drops a state change that is reverted before holdSeconds have passed', async () => {
     const loop = createLoop(HELD)
     await run(loop, 1, 55)
     await run(loop, 5, 35)
@@ -334,7 +334,7 @@ describe('holdSeconds', () => {
     expect(timeline).toEqual(['1 on'])
   })
 
-  it('counts from delivery after a broker outage', async () => {
+  it('starts at delivery after a broker outage', async () => {
     const loop = createLoop(HELD)
     connection = undefined
     await run(loop, 9, 55)
@@ -344,7 +344,7 @@ describe('holdSeconds', () => {
     expect(timeline).toEqual(['10 on', '26 off'])
   })
 
-  it('counts from each resend while the device may still be reconnecting to the broker', async () => {
+  it('restarts at each resend while the device may still be reconnecting to the broker', async () => {
     const loop = createLoop({ ...HELD, repeatSeconds: 4 })
     await run(loop, 2, 55)
     connection = {}
@@ -353,7 +353,7 @@ describe('holdSeconds', () => {
     expect(timeline).toEqual(['1 on', '3 on', '7 on', '24 off'])
   })
 
-  it('counts from the last resend to a device that was offline', async () => {
+  it('starts at the last resend to a device that was offline', async () => {
     const loop = createLoop({ ...HELD, repeatSeconds: 20 })
     await run(loop, 1, 55)
     await run(loop, 22)
@@ -361,7 +361,7 @@ describe('holdSeconds', () => {
     expect(timeline).toEqual(['1 on', '21 on', '38 off'])
   })
 
-  it('counts from a failed send, which may still have arrived', async () => {
+  it('starts at a failed send, which may still have arrived', async () => {
     const loop = createLoop(HELD)
     sendError = new Error('the connection ended')
     await run(loop, 7, 55)
@@ -378,7 +378,7 @@ describe('holdSeconds', () => {
     expect(timeline).toEqual(['1 on', '4 safe', '21 on'])
   })
 
-  it('counts from the first write to an OPC UA server, regardless of gaps in the rows', async () => {
+  it('starts at the first write to an OPC UA server, regardless of gaps in the rows', async () => {
     const opcua = { address: 'opc.tcp://127.0.0.1', security: 'None', nodeId: 'ns=2;s=Valve' }
     const loop = createLoop({ ...HELD, opcua, repeatSeconds: 10 })
     await run(loop, 1, 55)

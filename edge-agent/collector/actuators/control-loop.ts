@@ -19,7 +19,6 @@ import type { Target } from './target.ts'
 
 export interface LoopOptions {
   readonly actuator: Actuator
-  /** The sensor whose rows are the model's input. */
   readonly sensor: Sensor
   readonly agent: Pick<AgentClient, 'predict'>
   readonly target: Target
@@ -39,7 +38,6 @@ interface Device {
   rows?: readonly SampleRow[] | undefined
 }
 
-/** Why a row was ignored. */
 type IgnoreReason = 'queued' | 'outdated' | 'backlog'
 
 /** The agent queues at most 64 requests per model, and has other clients too. */
@@ -47,13 +45,13 @@ const MAX_CONCURRENT_REQUESTS = 16
 const MAX_TIMEOUT_MS = 10_000
 /** Inference timeout as a fraction of failSafe.afterSeconds. */
 const TIMEOUT_SHARE = 0.25
-/** After a restart the fail-safe waits this long for the first prediction, so that it does not trip healthy devices. */
+/** Time allowed for the first prediction after a restart, so that healthy devices do not get the fail-safe. */
 const GRACE_MS = 5_000
-/** A silent device's step closes at most one step plus this long after its last reading. */
+/** A silent device's step closes within one step plus this delay after its last reading. */
 const CLOSING_MS = 6_000
 /** Devices may take this long to reconnect after a broker outage. */
 const SETTLE_MS = 120_000
-/** A failure is reported until the next success, and at least this long: the success may be another device's. */
+/** Minimum time that a failure is reported, because the next success may be for a different device. */
 const MIN_PROBLEM_MS = 60_000
 /** Stale rows (from a device's buffer, or old steps closed after a restart) must not drive actuators. */
 const OUTDATED: Problem = {
@@ -194,7 +192,7 @@ export class ActuatorLoop {
       delivery: new DeliveryTracker(actuator, (sensor.stepSeconds ?? 1) * 1000, this.#restartedMs),
       backlog: new Backlog(),
     })
-    // A sensor has the same device limit per hour, so an evicted device got its fail-safe long ago.
+    // Sensors apply the same device limit per hour, so an evicted device got its fail-safe long ago.
     return this.#devices.getOrCreate(name, begin)
   }
 

@@ -1,15 +1,12 @@
-// Pure functions that decide what to send to a device, given predictions and elapsed time. delivery.ts decides when to
-// send it. Times are monotonic milliseconds.
+// Decides what to send to a device; delivery.ts decides when. Pure functions. Times are monotonic milliseconds.
 import type { Actuator } from './settings.ts'
 
 export interface Prediction {
   /** Zero-based class index, or the value of a single-output model. Always finite. */
   readonly level: number
-  /** Name of the class, if it has one. */
   readonly name?: string | undefined
 }
 
-/** A prediction for a device's newest row. */
 export interface DevicePrediction extends Prediction {
   readonly device: string
   /** Unix time of the row. */
@@ -24,7 +21,7 @@ export interface Command {
 }
 
 export interface DeviceState {
-  /** Time of the last prediction or, before the first, the time when waiting began. */
+  /** Time of the last prediction, or the start time if there has been none. */
   readonly answeredMs: number
   /** The fail-safe has triggered, and no prediction has arrived since. */
   readonly isSilent: boolean

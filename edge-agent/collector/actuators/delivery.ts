@@ -1,9 +1,7 @@
 // Decides when to send a command to one device. A state is resent whenever the device may have missed it, and a change
 // waits until holdSeconds after the device received the previous state. Times are monotonic milliseconds.
-//
-// A broker's acknowledgment does not prove delivery. Each resend therefore restarts the hold, until one is sent
-// between two on-time rows; the hold then counts from that send. Resends pause while a change is waiting, so the change
-// cannot starve.
+// A broker's acknowledgment does not prove delivery, so each resend restarts holdSeconds until a send falls between two
+// on-time rows. Resends pause while a change is waiting, so the change cannot starve.
 import type { Command } from './decide.ts'
 import { Presence } from './presence.ts'
 import type { Actuator } from './settings.ts'
@@ -25,13 +23,13 @@ type Outcome = 'acknowledged' | 'unsettled' | 'failed'
 const RETRY_MS = 5_000
 /** Repeats are sent this much early, because due times are checked only a few times a second. */
 const EARLY_MS = 400
-/** A resend to a returning device waits this long for the prediction on its first row, which may replace the state. */
+/** Delays the resend to a returning device, because the prediction on its first row may replace the state. */
 const PREDICTION_WAIT_MS = 1_000
 /** Assumed latency from the broker to a connected device. */
 const TRANSIT_MS = 250
 /** With holdSeconds, messages expire quickly so that a persistent session cannot queue several changes. */
 const HELD_EXPIRY_SECONDS = 1
-/** Longest time a held message stays queued. Brokers count expiry in whole seconds. */
+/** Longest time a broker queues a message with that expiry, which it counts in whole seconds. */
 const QUEUED_MS = (HELD_EXPIRY_SECONDS + 1) * 1000
 
 /** How long a broker may queue a message for an offline device. Undefined means no limit. */
@@ -55,10 +53,7 @@ export class DeliveryTracker {
   #receivedMs: number | undefined
   #resendMs = Infinity
 
-  /**
-   * @param intervalMs expected interval between rows
-   * @param restartedMs latest time at which a previous process may have switched the device
-   */
+  /** Rows are expected every `intervalMs`. A previous process may have switched the device until `restartedMs`. */
   constructor(rules: Rules, intervalMs: number, restartedMs: number) {
     this.#rules = rules
     this.#presence = new Presence(intervalMs)

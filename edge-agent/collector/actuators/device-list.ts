@@ -1,4 +1,4 @@
-// Persists an actuator's devices with a pending fail-safe. The file survives a sensor rename or a replaced database.
+// Persists the devices that may still need a fail-safe. The list survives a sensor rename or a replaced database.
 import { readFileSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -103,7 +103,7 @@ class Plant {
   }
 }
 
-it('brings a device to the desired state after any outage, and breaks the hold only for the fail-safe', async () => {
+it('converges after any outage, and bypasses holdSeconds only for the fail-safe', async () => {
   const property = fc.asyncProperty(History, async (history) => {
     const { phases, holdSeconds, repeatSeconds, reconnectMs, last } = history
     const plant = new Plant(history)

@@ -1,4 +1,4 @@
-// Infers from the arrival times of a device's rows whether the device was offline. Times are monotonic milliseconds.
+// Infers from row arrival times whether a device was offline. Times are monotonic milliseconds.
 
 /** The usual interval is the median of this many intervals, so one outage or burst does not change it. */
 const INTERVALS = 5

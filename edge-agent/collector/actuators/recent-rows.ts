@@ -11,7 +11,7 @@ export interface ScanLimits {
   readonly rows: number
   /** Number of newest rows to scan in full. Older rows only supply one row for each device not yet seen. */
   readonly among: number
-  /** Every device seen within this time before the newest row is found. */
+  /** The scan reaches at least this far back from the newest row, to find silent devices. */
   readonly beforeMs: number
 }
 

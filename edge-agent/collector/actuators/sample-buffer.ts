@@ -1,11 +1,10 @@
-// Buffers each device's newest rows and builds from them the same sample that training would cut from the stored rows.
+// Buffers each device's newest rows and builds the same sample that training would build from stored rows.
 import { cutWindows } from '#datasets/windows/windows.ts'
 import { LruMap } from '#lib/lru-map.ts'
 import { MAX_CLOCK_SKEW_MS, MAXIMUM_DEVICES } from '../intake/row-builder.ts'
 import type { Row } from '../row.ts'
 
 export interface SampleShape {
-  /** Rows per sample. */
   readonly rows: number
   readonly maximumGapSeconds?: number | undefined
   /** Indexes of the model's columns in a row's values. */
@@ -61,10 +60,7 @@ export class SampleBuffer {
     return this.#devices.peek(device)?.at(-1)?.timeMs
   }
 
-  /**
-   * Adds a row and returns the sample, oldest row first. Returns undefined if the sample is incomplete or unchanged.
-   * @param nowMs the node's wall clock
-   */
+  /** Adds a row. Returns the sample (oldest row first) unless incomplete or unchanged. `nowMs` is wall-clock time. */
   add({ device, timeMs, values }: Row, nowMs = Infinity): readonly SampleRow[] | undefined {
     const { rows: length, places, isStepped, maximumGapSeconds = Infinity } = this.#shape
     if (!this.#admit(device, timeMs)) return undefined

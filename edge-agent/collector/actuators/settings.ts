@@ -12,7 +12,6 @@ export const Actuator = z.strictObject({
   opcua: OpcUaTargetSettings.optional(),
   /** The model's name at the agent: <namespace>.<name>. */
   model: z.string().min(1).max(512),
-  /** The sensor whose rows are the model's input. */
   sensor: z.string().min(1).max(63),
   /** Absent while the EdgeModel does not exist; no inference runs until then. */
   input: z

@@ -1,7 +1,6 @@
 // Aggregation of a step's values, and the running median of a device's latest values.
 import type { Property } from '../configuration.ts'
 
-/** Running statistics of the values added so far. */
 export interface Totals {
   count: number
   total: number
@@ -16,7 +15,6 @@ export interface Totals {
 export class Aggregate {
   readonly totals: Totals
 
-  /** @param totals restored statistics to continue from */
   constructor(totals: Totals = { count: 0, total: 0, smallest: Infinity, largest: -Infinity, last: 0 }) {
     this.totals = totals
   }

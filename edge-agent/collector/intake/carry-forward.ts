@@ -24,9 +24,8 @@ export class CarriedValues {
   }
 
   /**
-   * @param isUndated the reading is a retained message without a timestamp. The broker resends it on every connect,
-   * which must not reset the age of a known value.
-   * @returns whether anything changed
+   * Returns whether anything changed. `isUndated` marks a retained message without a timestamp, which the broker
+   * resends on every connect and which must not reset the age of a known value.
    */
   record({ timeMs, values }: Omit<Reading, 'device'>, nowMs: number, isUndated = false): boolean {
     let isChanged = false
@@ -43,7 +42,7 @@ export class CarriedValues {
     return isChanged
   }
 
-  /** @returns whether anything changed */
+  /** Invalidates a carried value. Returns whether anything changed. */
   withdraw({ place: index, timeMs }: Withdrawal, nowMs: number): boolean {
     const name = this.#properties[index]?.name ?? ''
     const last = this.#last.get(name)

@@ -48,7 +48,7 @@ it('reports a problem when messages are rejected and no reading has arrived for 
   expect(intake.getProblem(NOON + 300_000)?.message).toContain('neither JSON nor a number')
 })
 
-it('counts readings with implausible timestamps, and reports a problem if there are no others', () => {
+it('reports a problem if all readings have implausible timestamps', () => {
   take(`{"speed":1,"time":${NOON + 120_000}}`)
   expect(intake.counts).toEqual({ refused: 0, late: 1, dropped: 0 })
   expect(intake.lastReadingMs).toBeUndefined()

@@ -31,11 +31,10 @@ export class Intake {
   #deviceLimitHitMs = -Infinity
   /** Detail of the latest rejection since the last accepted reading. */
   #lastRejection = ''
-  /** Detail of the latest unrelated message. */
   #lastUnrelated = ''
   /** When a message, retained or live, last contained a reading. */
   #relatedMs = -Infinity
-  /** How long receiving only unrelated messages is normal. A value published on change may be rare among them. */
+  /** How long to tolerate only unrelated messages. Values that are published on change can be rare. */
   readonly #unrelatedTimeoutMs: number
   /** Detail of the latest skip, even if it lost no reading. */
   #lastSkip = ''
@@ -57,12 +56,11 @@ export class Intake {
     return this.#skips.totals
   }
 
-  /** Counts of dropped data, by reason. */
   get skipped(): Readonly<Record<string, number>> {
     return this.#skips.byReason
   }
 
-  /** Counts of stored values that rest on an assumption, by kind. */
+  /** Counts of stored values that depend on an assumption, by kind. */
   get guessed(): Readonly<Record<string, number>> {
     const counts = {
       carriedForward: this.#rowBuilder.carriedValues,
@@ -77,7 +75,6 @@ export class Intake {
     return this.#lastAcceptedMs === -Infinity ? undefined : this.#lastAcceptedMs
   }
 
-  /** Counts of discontinuities in the rows' timeline. */
   get breaks(): { gaps: number; clockSteps: number } {
     return { gaps: this.#rowBuilder.gaps, clockSteps: this.#clockSteps }
   }

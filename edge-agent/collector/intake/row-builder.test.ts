@@ -93,7 +93,7 @@ describe('a sensor with steps', () => {
     expect(emittedRows()).toEqual([[60, want]])
   })
 
-  it('closes a step five seconds after its end, and merges late readings that its row does not cover', () => {
+  it('closes a step five seconds after its end but still merges new late readings', () => {
     const devices = createBuilder(minutes)
     addReadings(devices, [1, 5])
     devices.closeDueSteps(NOON + 64_999)
@@ -179,7 +179,7 @@ describe('a step that sums ten readings', () => {
     expect(rows).toHaveLength(count)
   })
 
-  it("closes five seconds after its end, by the device's clock, when the device goes silent", () => {
+  it("closes five seconds after the step's end on the device's clock if the device goes silent", () => {
     const devices = createBuilder(sums)
     arrive(devices, 23, 3)
     devices.closeDueSteps(NOON + 34_999)
@@ -248,7 +248,7 @@ describe('a value with carryForwardSeconds', () => {
     expect(emittedRows().at(-1)).toEqual([40, 1, -1])
   })
 
-  it('can come from a retained message, which creates no row and does not reset its age when resent', () => {
+  it('can come from a retained MQTT message, whose resend does not reset its age', () => {
     const devices = createBuilder({ properties })
     for (const second of [0, 100]) {
       const timeMs = NOON + second * 1000

@@ -65,15 +65,11 @@ export class RowBuilder {
     return this.#gaps
   }
 
-  /** Number of values carried forward into rows. */
   get carriedValues(): number {
     return this.#carriedValues
   }
 
-  /**
-   * @param nowMs the node's wall clock
-   * @param queuedSinceMs set for an undated reading that the broker queued: it was sent between then and now
-   */
+  /** `nowMs` is wall-clock time. `queuedSinceMs` is the earliest send time of a queued reading without a timestamp. */
   add(reading: Reading, nowMs: number, queuedSinceMs?: number): Outcome {
     const { timeMs } = reading
     if (timeMs > nowMs + MAX_CLOCK_SKEW_MS) return 'future'
@@ -91,7 +87,7 @@ export class RowBuilder {
     return 'taken'
   }
 
-  /** A retained message may already have a row, so it creates none and only supplies values to carry forward. */
+  /** Uses a retained MQTT message only for carried-forward values, because it may already have a row. */
   addRetained(reading: Reading, nowMs: number, isUndated: boolean): void {
     if (!this.#carries || reading.timeMs > nowMs + MAX_CLOCK_SKEW_MS) return
     const device = this.#getOrAddDevice(reading.device, nowMs)
@@ -112,10 +108,8 @@ export class RowBuilder {
   }
 
   /**
-   * Restores the previous process's state.
-   * @param legacySteps open steps of a 0.2.0 collector; if present, they supersede the steps in the state
-   * @param edited properties whose carried values no longer apply
-   * @returns the number of readings lost because their step no longer matches stepSeconds
+   * Restores the saved state. Returns the number of readings lost because stepSeconds changed. `legacySteps` (from
+   * release 0.2.0) supersede saved steps; `edited` properties lose their carried values.
    */
   resume(nowMs: number, legacySteps: readonly SavedStep[] = [], edited: readonly string[] = []): number {
     for (const [key, saved] of this.#state.restore<SavedValues>('carried/')) {

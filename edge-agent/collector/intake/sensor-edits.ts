@@ -16,7 +16,7 @@ interface Saved {
   readonly properties: readonly { name: string; source: string; aggregate: string }[]
 }
 
-/** Compares the sensor with the definition saved by the previous process, and saves the current one. */
+/** Compares the sensor with its previously saved definition, then saves the current definition. */
 export function findEdits({ stepSeconds = 0, properties }: Sensor, state: SensorState): Edits {
   const current: Saved = {
     stepSeconds,

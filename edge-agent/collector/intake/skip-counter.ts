@@ -31,7 +31,7 @@ const HARMLESS = new Set([
 
 const HIGH_SHARE = 0.1
 const MIN_SKIPS = 5
-/** The drop share covers two periods. A period lasts PERIOD_MS, or longer until it has PERIOD_READINGS readings. */
+/** The drop share covers two periods. A period ends once it reaches both minimums, or after MAX_PERIOD_MS. */
 const [PERIOD_MS, PERIOD_READINGS] = [150_000, 20]
 const MAX_PERIOD_MS = 3_600_000
 
@@ -79,7 +79,7 @@ export class SkipCounter {
     this.#startMs = nowMs
   }
 
-  /** Describes the most frequent reason if a high share of recent readings was dropped; otherwise returns undefined. */
+  /** Describes the most frequent reason if a high share of recent readings was dropped. */
   describeHighShare(): string | undefined {
     const [previous, current] = [this.#previous, this.#current]
     const skipped = previous.skipped + current.skipped

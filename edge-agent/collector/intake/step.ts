@@ -68,7 +68,7 @@ export class Step {
     return this.#closed !== undefined
   }
 
-  /** Whether the step's row already covers the reading's time. Such a reading may be a resent copy, so it must not be merged. */
+  /** Whether the step's row already covers the reading's time, in which case the reading may be a duplicate. */
   covers({ timeMs, values }: Reading): boolean {
     return (
       this.#closed?.some((closed, index) => {
@@ -112,10 +112,8 @@ export class Step {
 }
 
 /**
- * Picks the least recently used step, but spares the newest step (which receives live readings) and the step after
- * beginMs (where a backlog ends).
- * @param steps at least two
- * @param beginMs start of the step being opened
+ * Picks the least recently used of two or more steps. Spares the newest step (live readings) and the step after
+ * `beginMs`, the start of the step being opened (where a backlog ends).
  */
 export function pickStepToEvict(steps: readonly Step[], beginMs: number, newestMs: number): Step {
   const nextMs = Math.min(...steps.map((step) => step.beginMs).filter((otherMs) => otherMs > beginMs))

@@ -1,4 +1,4 @@
-// Detects sensors that store different quantities in one column. It only warns, because it cannot know which quantity is wanted.
+// Warns when a sensor stores different quantities in one column. It cannot know which quantity is intended.
 import { createHash } from 'node:crypto'
 
 import { LruMap } from '#lib/lru-map.ts'
@@ -17,7 +17,7 @@ export class ColumnConflictDetector {
   /** Last origin id, keyed by property and device. */
   readonly #origins = new LruMap<string>()
   readonly #hasEntityTopic: boolean
-  /** Contains true and false once entities both with and without the property's name have been seen. */
+  /** For the entities seen so far, whether each entity's name contains the property's name. */
   readonly #entityKinds = new Set<boolean>()
 
   constructor(topic: string) {

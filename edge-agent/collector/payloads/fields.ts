@@ -1,5 +1,4 @@
-// Looks up fields in a decoded message and converts their values to numbers. Errors end up in logs and reports, so they
-// name fields but never quote message contents.
+// Looks up fields in a decoded message and converts them to numbers. Errors are reported, so they quote no values.
 import type { Property } from '../configuration.ts'
 
 const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
@@ -30,8 +29,8 @@ export function hasFields(content: unknown): content is object {
 }
 
 /**
- * Returns undefined if the field is missing. Throws PayloadError if a selector matches several entries.
- * @param path dot-separated names, which may contain dots. [KEY=VALUE] selects a list entry or tests an object.
+ * `path` has dot-separated names, which may contain dots; [KEY=VALUE] selects a list entry or tests an object. Throws
+ * PayloadError if a selector matches several entries.
  */
 export function getField(content: unknown, path: string): unknown {
   const found = findFields(content, path)
@@ -44,7 +43,6 @@ export function hasPath(content: unknown, path: string): boolean {
   return findFields(content, path).length > 0
 }
 
-/** Returns all values that match the path. */
 export function findFields(content: unknown, path: string): unknown[] {
   const plain = getPlainField(content, path)
   if (plain !== undefined) return [plain]
@@ -66,10 +64,7 @@ function getPlainField(content: unknown, path: string): unknown {
   return dot < 0 ? undefined : getPlainField(getPlainField(content, path.slice(0, dot)), path.slice(dot + 1))
 }
 
-/**
- * Converts a raw number, bigint, boolean or string to the property's scaled value. Returns undefined for null and
- * undefined (the device has no value). Throws PayloadError for anything else, such as NaN or an unknown string.
- */
+/** Converts and scales a raw value. Undefined if it is absent; throws PayloadError for NaN or an unknown string. */
 export function toPropertyValue(property: Property, raw: unknown): number | undefined {
   if (raw === undefined || raw === null) return undefined
   const number = typeof raw === 'string' ? parseText(property, raw.trim()) : raw

@@ -1,4 +1,4 @@
-// Selects the decoder for each message: the sensor's configured format, or else auto-detection, which tries JSON first.
+// Selects each message's decoder: the sensor's configured format, or auto-detection, which tries JSON first.
 import { PayloadError, SWITCH_WORDS, isNumber } from './fields.ts'
 import { type Decoder, type DecoderContext, type Entry, MAXIMUM_BYTES } from './decoder.ts'
 import { decodeInflux } from './influx.ts'

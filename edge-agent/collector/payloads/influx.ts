@@ -1,4 +1,4 @@
-// Influx line protocol. Each line becomes an entry in the shape of Telegraf's JSON, so the same field paths work for both.
+// Decodes Influx line protocol into the shape of Telegraf's JSON, so the same field paths work for both.
 import type { DecoderContext, Entry } from './decoder.ts'
 import { toUnixMs } from './timestamps.ts'
 

@@ -24,9 +24,9 @@ function parseStrictly(text: string): unknown {
   }
 }
 
-/** Whether the message is a single reading because the properties address it as a whole, such as a list by index. */
+/** Whether the properties address the whole message as one reading, for example a list by index. */
 export function isOneReading(content: unknown, sensor: Sensor): boolean {
-  // Every array has a `length`. The field refers to that only if the entries have no value named "length".
+  // Every array has a `length`. The field means the array's length only if no entry has a "length" value.
   const isEntryField = (field: string) =>
     field === 'length' && Array.isArray(content) && content.some(hasLength)
   const fields = sensor.properties

@@ -12,15 +12,11 @@ export interface NamedValue {
   readonly group?: string | undefined
 }
 
-/** The names that the sensor's properties select. */
 export function getSelectedNames({ properties }: Sensor): Set<string> {
   return new Set(properties.map(({ name, field = name }) => field))
 }
 
-/**
- * A name that repeats at the same timestamp starts a new entry, so no value is overwritten.
- * @param groupField the entry field that receives the group
- */
+/** A name that repeats at one timestamp starts a new entry. The group is stored in the field `groupField`. */
 export function groupByTime(values: readonly NamedValue[], groupField: string): Entry[] {
   const entries: Entry[] = []
   const open = new Map<string, { content: Record<string, unknown>; origins: Map<string, Origin> }>()

@@ -101,7 +101,7 @@ export class MessageReader {
           .join('; ')
   }
 
-  /** Runs the action. On a PayloadError, counts the skip and returns undefined. */
+  /** Counts a PayloadError as a skip and returns undefined. */
   #trySkipping<Result>(action: () => Result, reason?: string): Result | undefined {
     try {
       return action()
@@ -149,7 +149,7 @@ export class MessageReader {
     return undefined
   }
 
-  /** Throws PayloadError if no property is present. @param named the property named in the topic, if any */
+  /** `named` is the property named in the topic, if any. Throws PayloadError if no property is present. */
   #findProperties(content: unknown, named: string | undefined): Set<Property> {
     const { properties } = this.#sensor
     if (!hasFields(content) && named === undefined && properties.length > 1)

@@ -36,7 +36,7 @@ interface Session {
   readonly declared: Set<string>
 }
 
-/** Stores only the metrics that the sensor selects, so a device cannot inflate its size. */
+/** Stores only the metrics that the sensor selects, so that a device cannot exhaust memory. */
 interface Birth {
   readonly session: Session
   readonly names: ReadonlyMap<bigint | undefined, string>

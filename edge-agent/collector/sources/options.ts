@@ -7,7 +7,6 @@ import type { Connection } from './settings.ts'
 import type { ReconnectOptions } from './reconnecting-client.ts'
 
 export interface ConnectionsOptions {
-  /** Kubernetes node name. */
   readonly node: string
   /** Stores the collector's own certificate and key. */
   readonly certificatesFolder: string

@@ -47,7 +47,7 @@ export abstract class ReconnectingClient<Options extends ReconnectOptions = Reco
     }
   }
 
-  /** Resolves with the cause when the connection ends. @param secret the Secret's current contents */
+  /** Connects with the Secret's current contents. Resolves with the cause when the connection ends. */
   protected abstract connectOnce(secret: Secret, signal: AbortSignal): Promise<string>
 
   /** Call once the connection is fully working. */

@@ -3,22 +3,19 @@ import type { Problem } from '../problems.ts'
 import type { Message, Reading } from '../payloads/read.ts'
 
 export interface ReceivedMessage extends Message {
-  /** The broker retained the message from before the subscription. */
+  /** An MQTT retained message, published before the subscription. */
   readonly isRetained?: boolean
   /** Set if the broker may have queued the message: it was sent between this time and its arrival. */
   readonly queuedSinceMs?: number | undefined
 }
 
-/** Receives what one sensor's source delivers. */
 export interface SensorSink {
   /** Accepts a raw payload to decode. */
   readonly take: (message: ReceivedMessage) => void
   /** Accepts values that are already decoded and scaled. */
   readonly takeReading: (reading: Reading, arrivedMs: number) => void
   /**
-   * Counts dropped data.
-   * @param reason camelCase; becomes a metric label
-   * @param detail shown in the condition; may name fields, never values
+   * Counts dropped data. `reason` becomes a metric label (camelCase). `detail` is reported and must quote no values.
    */
   readonly skip: (reason: string, detail: string) => void
   /** The source confirmed that the device's newest row is still valid. */

@@ -22,7 +22,7 @@ export interface DatabaseSettings {
 /** Busy timeout, for a checkpoint that waits for a reader. */
 const BUSY_MS = 10_000
 const PAGE_BYTES = 4096
-/** Largest share of the page limit in use, so that max_page_count is never reached. */
+/** Fraction of the page limit that may be used, so that max_page_count is never reached. */
 const MAX_USED_SHARE = 0.9
 /** Largest share of the size limit written in one transaction. */
 const MAX_BATCH_SHARE = 0.05
@@ -65,10 +65,7 @@ export class SensorDatabase {
     return Math.max(1, Math.floor((MAX_BATCH_SHARE * maximumBytes) / rowBytes))
   }
 
-  /**
-   * Writes the rows and the state in one transaction, or throws the SQLite error.
-   * @returns the number of new rows, and of readings dropped because their step already has a different row
-   */
+  /** Writes rows and state in one transaction. `late` counts readings whose step already has a different row. */
   append(rows: readonly StoredRow[], state: readonly StateChange[] = []): { stored: number; late: number } {
     this.#enforceSizeLimit()
     this.#database.exec('BEGIN IMMEDIATE')
@@ -177,14 +174,13 @@ function buildInsertSql({ columns, isStepped }: DatabaseSettings): string {
   return `INSERT INTO readings (${names.join(', ')}) SELECT ${values}${once}`
 }
 
-/** Matches the old values too: if the step's first row was dropped, the stored row has readings this one lacks. */
+/** Updates only if the old values match. Otherwise the stored row contains readings that the revision lacks. */
 function buildUpdateSql({ columns }: DatabaseSettings): string {
   const assignments = columns.map((column) => `"${column}" = ?`).join(', ')
   const unchanged = columns.map((column) => `"${column}" IS ?`).join(' AND ')
   return `UPDATE readings SET ${assignments} WHERE time = ? AND device = ? AND ${unchanged}`
 }
 
-/** Whether the error means that the database is permanently unreadable. */
 export function isCorrupt(error: unknown): boolean {
   const { errcode } = error as { errcode?: number }
   // The low byte of an extended result code is the primary code.

@@ -1,5 +1,4 @@
-// Passes rows and state to the writer thread. Unwritten rows wait in a bounded buffer, which drops and counts the
-// oldest rows when full.
+// Passes rows and state to the writer thread. A bounded buffer drops and counts the oldest rows when full.
 import { redactError } from '#lib/redact-errors.ts'
 import { expectReply, RequestWorker } from '#lib/worker-requests.ts'
 import type { DatabaseSettings, StoredRow } from './database.ts'
@@ -18,7 +17,6 @@ export interface StoreCounts {
   dropped: number
 }
 
-/** Buffers one sensor's unwritten rows. */
 export class RowBuffer {
   readonly counts: StoreCounts = { stored: 0, dropped: 0 }
   readonly #capacity: number
@@ -89,10 +87,7 @@ export class Store {
     return this.#buffers[sensor]?.counts ?? { stored: 0, dropped: 0 }
   }
 
-  /**
-   * Writes all buffered rows and deletes expired ones. Calls must not overlap. Rejects if the writer thread has died.
-   * @param includes selects the sensors to write
-   */
+  /** Writes the selected sensors' rows and deletes expired rows. Calls must not overlap. Rejects if the thread died. */
   async commit(nowMs: number, includes: (sensor: number) => boolean = () => true): Promise<Outcomes> {
     if (this.#worker.exitError) throw this.#worker.exitError
     const changes = this.#buffers.map((buffer, sensor) =>

@@ -1,4 +1,4 @@
-// Runs asyncua_plc.py: an OPC UA server that shares no code with the collector's client, in a process that can be frozen.
+// Runs asyncua_plc.py, an independent OPC UA server, in a process that can be frozen.
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'

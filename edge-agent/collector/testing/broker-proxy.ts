@@ -17,7 +17,7 @@ export type PacketRule = (packet: Packet) => { reply: number[]; closes?: boolean
 export const withoutVersion5: PacketRule = ({ type, bytes }) =>
   type === PACKET.connect && bytes[8] === 5 ? { reply: [0x20, 2, 0, 1], closes: true } : undefined
 
-/** Starts a proxy that stops when the test ends. Packets must be under 16 KiB. @returns the proxy's address */
+/** Starts a proxy that stops when the test ends, and returns its address. Packets must be under 16 KiB. */
 export async function startProxy(
   port: number,
   rule: PacketRule,

@@ -20,7 +20,6 @@ export class RecordingSink implements SensorSink {
   readonly skipped: string[] = []
   confirmations = 0
 
-  /** The values of the newest reading. */
   get newest(): Reading['values'] | undefined {
     return this.readings.at(-1)?.values
   }

@@ -130,7 +130,7 @@ describe('health and metadata', () => {
     { method: 'POST', path: '/v2/health/live', allowed: 'GET, HEAD' },
     { method: 'DELETE', path: '/v2/models/traffic', allowed: 'GET, HEAD' },
     { method: 'GET', path: '/v2/models/traffic/infer', allowed: 'POST' },
-  ])('responds to $path with 405 and the allowed methods for $method', async ({ method, path, allowed }) => {
+  ])('rejects $method $path with 405 and lists the allowed methods', async ({ method, path, allowed }) => {
     const response = await app.request(path, { method })
     expect([response.status, response.headers.get('allow')]).toEqual([405, allowed])
     expect(await response.json()).toEqual({ error: `${path} does not support ${method}; use ${allowed}` })
@@ -277,7 +277,7 @@ describe('inference', () => {
   })
 })
 
-it("counts successes and model failures in the hub's error rate, but not client errors", async () => {
+it('reports successes and model failures to the hub, but not client errors', async () => {
   const model = { namespace: 'city', name: 'overflows' }
   catalog.counts.setRules(model, { slowerThanSeconds: 60, comparedPercent: 0, shadowPercent: 0 })
   const counted = () =>
@@ -367,7 +367,7 @@ describe('binary and compressed bodies', () => {
     { ignored: 'binary_data', json: output({ binary_data: 'false' }) },
     { ignored: 'binary_data_output', json: { parameters: { binary_data_output: 0 } } },
     { ignored: 'binary_data_size', json: { inputs: [tensor({ parameters: { binary_data_size: 12 } })] } },
-  ])('ignores $ignored as 0.1.0 did, with a warning: $headers', async ({ ignored, headers = {}, json }) => {
+  ])('ignores an invalid $ignored with a warning, for compatibility with 0.1.0: $headers', async ({ ignored, headers = {}, json }) => {
     const response = await send(Buffer.from(JSON.stringify({ inputs: [tensor()], ...json })), headers)
     expect(await response.json()).toMatchObject({ outputs: [{ data: [2, 4, 6] }] })
     expect(response.headers.get('warning')).toContain(ignored)

@@ -1,6 +1,4 @@
-// Implements the Open Inference Protocol v2 over REST, with the "binary_tensor_data" extension: health, metadata and
-// inference for this node's models. All errors use the protocol's format, {"error": "<message>"}. No route depends on
-// the hub.
+// Serves the Open Inference Protocol v2 over REST, with the "binary_tensor_data" extension. No route needs the hub.
 import { type Context, type Handler, Hono } from 'hono'
 
 import { memoryLimit } from '#lib/process/memory.ts'
@@ -31,7 +29,6 @@ export interface OpenInferenceOptions {
   /** True once every model on disk has been loaded or rejected. */
   readonly started: () => boolean
   readonly maximumBodyBytes: number
-  /** Defaults to a budget based on this process's memory limit. */
   readonly budget?: RequestBudget
   /** If unset, authentication is disabled. */
   readonly tokens?: BearerTokens | undefined

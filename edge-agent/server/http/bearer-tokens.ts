@@ -1,5 +1,4 @@
-// Loads the server's bearer tokens from a mounted Secret. Fails closed: emptying, corrupting or deleting a file while
-// the process runs never disables authentication for its routes.
+// Loads bearer tokens from a mounted Secret. Fails closed: an emptied, corrupt or deleted file never opens a route.
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -38,7 +37,6 @@ export class BearerTokens {
     throw new SettingsError(`--tokens-folder ${folder}: ${expected}`)
   }
 
-  /** @param authorization the request's Authorization header */
   allows(scope: Scope, authorization = ''): boolean {
     const accepted = this.#digests.get(scope) ?? this.#digests.get('inference')
     if (!accepted) return true
@@ -60,7 +58,7 @@ export class BearerTokens {
     try {
       text = Buffer.from(await readFileBounded(join(this.#dir, scope), MAXIMUM_FILE_BYTES)).toString()
     } catch (error) {
-      // This also happens briefly while the kubelet swaps the files.
+      // A file is also briefly unreadable while the kubelet swaps it.
       this.#digests.set(scope, this.#digests.get(scope) ?? [])
       if (this.#hasChanged(scope, 'unreadable'))
         this.#log.error(

@@ -1,5 +1,4 @@
-// Encodes and decodes tensors for the protocol's "binary_tensor_data" extension: little-endian, row-major, unpadded. A
-// boolean is one byte, and a string has a 4-byte length prefix. Unlike JSON, the format can represent NaN.
+// The "binary_tensor_data" format: little-endian, row-major, unpadded, 1-byte booleans, length-prefixed strings.
 import { isUtf8 } from 'node:buffer'
 
 import {
@@ -14,7 +13,6 @@ export interface BinaryTensor extends Omit<JsonTensor, 'data'> {
   readonly data: Uint8Array
 }
 
-/** Validates a request tensor against the model's input and converts it for the session. */
 export function fromBinary(given: BinaryTensor, expected: TensorDescription): TensorValue {
   assertTypeAndShape(given, expected)
   const { name, type } = expected

@@ -11,10 +11,7 @@ export function hasClassNames({ data, outputs }: Pick<ModelDescription, 'data' |
   return data?.classes !== undefined && !outputs.some(({ name }) => name === PREDICT)
 }
 
-/**
- * Returns the requested outputs in request order, including `predict`.
- * @param outputs all outputs of the model
- */
+/** Returns the requested outputs in request order, including `predict`. `outputs` must be all model outputs. */
 export function withClassNames(
   outputs: readonly TensorValue[],
   names: readonly string[],

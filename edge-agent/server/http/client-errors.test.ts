@@ -1,4 +1,4 @@
-// Client errors get a specific status, release their memory reservation, and never count against the model version.
+// Client errors get a specific status, release their memory reservation, and are never blamed on the model version.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -121,7 +121,7 @@ it.each<{ name: string; model?: string; init: RequestInit; status: number; text:
     text: 'closed',
   },
 ])(
-  'responds to $name with $status and does not count it against the model',
+  'responds to $name with $status and leaves the error rate unchanged',
   async ({ model = 'traffic', init, status, text }) => {
     const response = await app.request(`/v2/models/city.${model}/infer`, { method: 'POST', ...init })
     expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(text)])

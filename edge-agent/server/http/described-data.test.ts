@@ -218,13 +218,13 @@ describe('the predict output', () => {
     expect(body).toMatchObject({ outputs: [named(['quiet', 'loud'])] })
   })
 
-  it('is rejected if no output has class scores', async () => {
+  it('rejects a request for predict if no output has class scores', async () => {
     const error = expect.stringContaining('one that ends in Sigmoid') as string
     const answer = await ask('open-ended', { ...given([1]), outputs: [{ name: 'predict' }] })
     expect(answer).toEqual({ status: 400, body: { error } })
   })
 
-  it('is rejected for a model without classes', async () => {
+  it('rejects a request for predict if the model has no classes', async () => {
     const answer = await ask('weather', { ...given([1, 2, 3]), outputs: [{ name: 'predict' }] })
     expect(answer).toEqual({ status: 400, body: { error: "output predict is not one of the model's: y" } })
   })

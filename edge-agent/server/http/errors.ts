@@ -1,7 +1,6 @@
-// Errors and warnings that the inference API sends to its clients.
 import type { Context } from 'hono'
 
-/** A rejected request and its HTTP status. It never counts against a model version. */
+/** A rejected request and its HTTP status. It never raises a model version's error rate. */
 export class HttpError extends Error {
   readonly status: 400 | 401 | 404 | 405 | 413 | 415 | 503
   readonly headers: Record<string, string>
@@ -13,7 +12,7 @@ export class HttpError extends Error {
   }
 }
 
-/** Adds a Warning header, as the Kubernetes API does. Input that release 0.1.0 ignored must warn, not fail. */
+/** Adds a Warning header. Input that release 0.1.0 ignored must produce a warning, not an error. */
 export function warn(c: Context, text: string): void {
   if (!c.res.headers.get('Warning')?.includes(text)) c.header('Warning', `299 - "${text}"`, { append: true })
 }

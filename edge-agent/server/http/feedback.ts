@@ -1,5 +1,4 @@
-// Scores a cached prediction against ground-truth labels that arrive later. A label is either the true class name, if
-// the EdgeModel declares classes, or the expected output. Errors name the invalid field and the remedy.
+// Scores a cached prediction against labels that arrive later: true class names or expected output values.
 import { z } from 'zod'
 
 import { PREDICT } from './class-names.ts'
@@ -24,7 +23,7 @@ export const Feedback = z.object({
 })
 export type Feedback = z.infer<typeof Feedback>
 
-/** Counts the wrongly predicted samples. @throws HttpError */
+/** Counts the wrongly predicted samples. Throws HttpError for invalid labels. */
 export function scoreFeedback(cached: CachedPrediction, { outputs }: Feedback): BadRatio {
   const labels = outputs.map((label, index) => {
     const field = `outputs.${index}`
@@ -47,7 +46,6 @@ export function scoreFeedback(cached: CachedPrediction, { outputs }: Feedback): 
 
 type Element = string | number
 
-/** Flattens and validates the label's elements. */
 function flattenLabel({ shape, datatype, data }: Label, field: string): Element[] {
   const elements: unknown[] = data.flat(16)
   const count = shape.reduce((product, size) => product * size, 1)
@@ -67,7 +65,6 @@ function flattenLabel({ shape, datatype, data }: Label, field: string): Element[
   return elements.map((element) => (typeof element === 'string' ? element : Number(element)))
 }
 
-/** Converts true class names to the expected prediction. */
 function classNamesToTruth(names: readonly Element[], cached: CachedPrediction, field: string): Prediction {
   const { classes = [], classOutput, predictions } = cached
   const prediction = predictions.find(({ name }) => name === classOutput)

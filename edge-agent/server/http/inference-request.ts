@@ -1,5 +1,4 @@
-// Parses an inference request: JSON with inline tensors, or JSON followed by binary tensors (the protocol's
-// "binary_tensor_data" extension). Errors name the invalid field and the remedy.
+// Parses an inference request: JSON with inline tensors, or JSON followed by binary tensors.
 import { randomUUID } from 'node:crypto'
 
 import type { Context } from 'hono'
@@ -56,10 +55,7 @@ export interface InferenceRequest {
   readonly binary: boolean
 }
 
-/**
- * Also reserves the memory for converting the inputs to tensors.
- * @param model the model's inputs
- */
+/** Also reserves the memory for converting the inputs to tensors. */
 export function parseInferenceRequest(
   c: Context,
   body: Buffer,

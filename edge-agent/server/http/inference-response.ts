@@ -1,5 +1,5 @@
-// Writes an inference response: JSON, followed by any binary outputs. Large outputs are serialized in slices, with
-// memory reserved for each, because a single array and string would take ten times the output's size.
+// Writes an inference response: JSON, then any binary outputs. Large outputs are serialized in slices, because building
+// one array and one string would take ten times the output's memory.
 import type { Context } from 'hono'
 
 import { toBinary } from './binary-tensors.ts'

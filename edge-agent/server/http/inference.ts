@@ -1,5 +1,5 @@
-// Handles one inference request within its memory reservation, and decides whether it counts toward the version's error
-// rate. Aborted uploads, malformed bodies, non-finite inputs and shed load never count.
+// Handles one inference request. Only model failures raise the version's error rate: aborted uploads, malformed bodies,
+// non-finite inputs and shed load never do.
 import type { Context } from 'hono'
 
 import type { InferenceStats } from '../monitoring/inference-stats.ts'
@@ -27,7 +27,7 @@ import { InvalidOutputError, InvalidTensorError, fromJson } from './json-tensors
 /** Heap needed to convert a table, in addition to the parsed JSON. */
 const BYTES_PER_CELL = 48
 const BYTES_PER_ROW = 64
-/** Per sample and output: the prediction kept for feedback and drift, plus a class name. */
+/** Per sample and output: the prediction cached for feedback and drift, plus a class name. */
 const BYTES_PER_PREDICTION = 16
 
 export interface InferenceContext extends BodyLimits {

@@ -14,7 +14,7 @@ export interface JsonSize {
 const toCharCode = (character: string): number => character.charCodeAt(0)
 const [QUOTE, BACKSLASH] = [toCharCode('"'), toCharCode('\\')]
 
-/** Heap bytes, on 64-bit V8, of the item each character starts: slot, boxed number, string, container, property. */
+/** Heap cost on 64-bit V8 of the value that each character introduces, such as a string for `"`. */
 const HEAP_COST = buildCostTable({ ',': 8, '.': 16, e: 16, E: 16, '"': 32, '[': 56, '{': 72, ':': 160 })
 /** The parser keeps a handle for each element until its array is closed. */
 const PARSER_COST = buildCostTable({ ',': 24, ':': 48 })

@@ -1,5 +1,4 @@
-// Converts between the Open Inference Protocol's JSON tensors and typed arrays. Errors name the tensor, the given value
-// and the expected one.
+// Converts between the Open Inference Protocol's JSON tensors and typed arrays.
 import { writeInteger } from './long-integers.ts'
 import {
   findColumn,
@@ -58,14 +57,12 @@ const INTEGERS: Partial<Record<ElementType, IntegerRange>> = {
   uint64: { minimum: 0, maximum: 2n ** 64n - 1n },
 }
 
-/** Validates a request tensor against the model's input and converts it for the session. */
 export function fromJson(given: JsonTensor, expected: TensorDescription): TensorValue {
   assertTypeAndShape(given, expected)
   const { name, type } = expected
   return { name, type, shape: given.shape, data: toArray(flatten(given, name), expected) }
 }
 
-/** Validates datatype and shape, for JSON and binary tensors alike. */
 export function assertTypeAndShape(given: Omit<JsonTensor, 'data'>, expected: TensorDescription): void {
   const { name, type } = expected
   const datatype = DATATYPES[type]
@@ -79,7 +76,7 @@ export function assertTypeAndShape(given: Omit<JsonTensor, 'data'>, expected: Te
   }
 }
 
-/** Converts the elements from `start` up to `end`. @throws InvalidOutputError */
+/** Converts the elements from `start` up to `end`. Throws InvalidOutputError for a non-finite number. */
 export function toJsonElements({ name, type, data }: TensorValue, start = 0, end = data.length): unknown[] {
   const values = Array.from(data.slice(start, end) as Iterable<unknown>, (value) => fromElement(value, type))
   const broken = values.findIndex((value) => typeof value === 'number' && !Number.isFinite(value))

@@ -1,5 +1,4 @@
-// Reads and writes 64-bit integers in JSON without precision loss. JSON.parse keeps only 53 bits, and a reviver that
-// reads the source digits would make parsing the whole body ten times slower.
+// Preserves 64-bit integers in JSON. JSON.parse keeps only 53 bits, and a reviver would make parsing 10× slower.
 
 /** Matches escapes and quotes, to track string boundaries, and integers that may exceed the safe range. */
 const TOKENS = /\\.|"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/gs

@@ -1,5 +1,4 @@
-// Caches recent predictions by request ID until their feedback arrives, for at most a day and only in bounded memory.
-// Stores one predicted value per sample and output, and no request data.
+// Caches predictions (never request data) by request ID until feedback arrives, for a day and in bounded memory.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import { findClassOutput } from './class-names.ts'
@@ -16,7 +15,7 @@ export interface CachedPrediction {
   readonly predictions: readonly Prediction[]
 }
 
-/** @param outputs all outputs that the model computed */
+/** `outputs` must be all outputs that the model computed. */
 export function toCachedPrediction(
   manifest: ModelVersionManifest,
   outputs: readonly TensorValue[],

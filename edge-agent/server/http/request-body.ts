@@ -10,7 +10,7 @@ import { HttpError, warn } from './errors.ts'
 import { measureJson } from './json-size.ts'
 import type { Reservation } from './request-budget.ts'
 
-/** Tensors have at most 16 dimensions. */
+/** Generous: tensors have at most 16 dimensions. */
 const MAXIMUM_DEPTH = 1024
 const DECOMPRESSORS = { gzip: createGunzip, deflate: createInflate }
 /** Content types that clients send with JSON bodies, including curl's default. */
@@ -92,7 +92,7 @@ function tooLarge(what: string, maximumBytes: number): HttpError {
   return new HttpError(413, `the ${what} is larger than ${maximumBytes} bytes`)
 }
 
-/** Returns the end offset of the JSON if the body is only a plain JSON inference request. */
+/** If the body is a plain JSON inference request with no binary data after it, returns the JSON's end offset. */
 export function findPlainJsonEnd(body: Buffer): number | undefined {
   if (!/^\s*(\{|$)/.test(body.toString('utf8', 0, 64))) return undefined
   const { end, isClosed } = measureJson(body)
@@ -100,7 +100,7 @@ export function findPlainJsonEnd(body: Buffer): number | undefined {
   return isPlain ? end : undefined
 }
 
-/** @param copies how many copies of the parsed value the caller needs memory for */
+/** Reserves memory for `copies` copies of the parsed value. */
 export function reserveForJson(json: Uint8Array, memory: Reservation, copies = 1): void {
   const { depth, memoryBytes, heapBytes } = measureJson(json)
   if (depth > MAXIMUM_DEPTH)
@@ -136,7 +136,7 @@ function decodeJson(c: Context, json: Uint8Array): unknown {
 /** Accepts any array without copying it, unlike z.array(). */
 export const AnyArray = z.custom<unknown[]>(Array.isArray, 'expected an array')
 
-/** Checks the length first, because z.array().max() would create an issue for each of a million invalid elements. */
+/** Like z.array().max(), but checks the length first instead of reporting a million invalid elements. */
 export function boundedArray<Item extends z.ZodType>(
   item: Item,
   maximum: number,

@@ -31,7 +31,7 @@ it.each([
   { name: 'a small request while large ones hold all memory', sizes: [400, 0.5, 0.6], want: [200, 200, 503] },
   { name: 'a small request while models hold all memory', used: 500, sizes: [0.5, 1], want: [200, 413] },
   { name: 'a request that exceeds the heap limit', sizes: [300], heap: 201, want: [413] },
-])('admits or rejects $name', ({ used, sizes, heap, want }) => {
+])('returns the right status for $name', ({ used, sizes, heap, want }) => {
   const { reserve } = start(used)
   expect(sizes.map((size) => reserve(size, heap))).toEqual(want)
 })

@@ -1,6 +1,5 @@
-// A single memory budget for everything that clients cause the server to hold: connections, bodies, parsed JSON,
-// tensors, working memory and responses. Memory is reserved before it is allocated and checked against the process's
-// actual usage, so loaded models shrink the budget automatically.
+// One memory budget for everything that clients make the server allocate. Memory is reserved before allocation and
+// checked against the process's actual usage, so loaded models shrink the budget automatically.
 import { setTimeout as delay } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
 
@@ -27,14 +26,10 @@ const DRAIN_STEPS = 300
 /** One request's share of the budget. */
 export interface Reservation {
   readonly bytes: number
-  /**
-   * @param heapBytes the part of `bytes` on the JavaScript heap, which has its own limit
-   * @throws HttpError 413 if the request can never fit, 503 if it does not fit now
-   */
+  /** `heapBytes` is the JS heap part of `bytes`. Throws 413 if the request can never fit, 503 if not now. */
   readonly add: (bytes: number, heapBytes?: number) => void
   /** @throws HttpError 413 if this many additional bytes can never fit */
   readonly assertPossible: (bytes: number) => void
-  /** Releases everything above this size. */
   readonly shrinkTo: (bytes: number) => void
 }
 
@@ -124,7 +119,7 @@ export class RequestBudget {
   #admit(held: number, bytes: number, heapBytes: number): void {
     const total = held + bytes
     if (total <= SMALL_BYTES && this.#reservedBySmall + bytes <= this.#smallPoolBytes) return
-    // The bytes this request holds are already allocated, so the measured usage includes them.
+    // The request's earlier reservation is already part of the measured usage; do not count it twice.
     if (this.#fits(bytes - held, heapBytes)) return
     const isDue = performance.now() - this.#collectedMs >= COLLECT_INTERVAL_MS
     if (isDue || this.#garbageBytes >= GC_THRESHOLD_BYTES) this.#collect()

@@ -1,5 +1,4 @@
 // Converts a table request (one tensor per column, as KServe and MLServer clients send it) into the model's inputs.
-// Columns may come in any order and with any numeric type, and categories may be strings.
 import type { DescribedColumn } from '#training/data/data-description.ts'
 import { listWindowValues } from '#training/data/windows.ts'
 
@@ -17,7 +16,6 @@ import { InvalidTensorError, DATATYPES, flatten, fromJson } from './json-tensors
 
 type Cell = number | bigint | string | boolean
 
-/** A model input with column metadata. */
 export interface TableInput extends TensorDescription {
   readonly columns: readonly DescribedColumn[]
 }
@@ -93,7 +91,6 @@ function indexByColumn(
   return tensors
 }
 
-/** Maximum number of names listed in an error message. */
 const MAX_LISTED_NAMES = 20
 
 export function formatNames(names: readonly string[]): string {
@@ -103,7 +100,7 @@ export function formatNames(names: readonly string[]): string {
 
 const quoteName = (column: DescribedColumn | undefined): string => JSON.stringify(column?.name)
 
-/** Strings are interpreted as they were in the training data. */
+/** Converts a column to numbers, using the training data's rules for category names and missing values. */
 function encodeColumn(given: RequestTensor, column: DescribedColumn): number[] {
   const { categories, optional } = column
   const classes = categories && new Classes(categories)
@@ -148,7 +145,7 @@ function toCells({ type, data }: TensorValue): Cell[] {
   return type === 'bool' ? elements.map(Boolean) : elements
 }
 
-/** A raw model input encodes categories as indices. An out-of-range index would silently match no category. */
+/** Checks that category indices are in range; otherwise they would silently match no category. */
 export function checkCategories({ data }: TensorValue, input: TensorDescription): void {
   if (!input.columns?.some(({ categories }) => categories)) return
   for (const [index, element] of data.entries()) {

@@ -24,7 +24,7 @@ function isOpen(window: SwitchWindow | undefined): boolean {
   return !window || (window.opensInSeconds <= 0 && window.lastsSeconds > 0)
 }
 
-/** Returns the window as seen `seconds` later. */
+/** Returns the window as it will be `seconds` from now. */
 export function advanceWindow({ opensInSeconds, lastsSeconds }: SwitchWindow, seconds: number): SwitchWindow {
   const open = Math.max(0, seconds - opensInSeconds)
   return {

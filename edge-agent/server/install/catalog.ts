@@ -1,5 +1,4 @@
-// Tracks the models that this node serves, and why a desired version is not loaded. Switching versions is atomic for
-// lookups, and the replaced version finishes its in-flight requests.
+// Tracks the served models and why a desired version is not loaded. Version switches are atomic for lookups.
 import { qualifiedName } from '#federation/model-name.ts'
 import type { ServedDetails, ServedModel } from '#federation/wire/generated/tributary.ts'
 
@@ -19,7 +18,7 @@ export interface ActiveModel {
 }
 
 const MAXIMUM_MESSAGE_LENGTH = 1024
-/** The agent retries these soon. */
+/** Failures that the agent retries soon, so clients are told that the model is still loading. */
 const TRANSIENT: readonly RejectionReason[] = ['DownloadFailed', 'LoadInterrupted']
 
 interface Entry {
@@ -82,18 +81,16 @@ export class Catalog {
     return before
   }
 
-  /** Records that the desired version was rejected. The loaded version keeps serving. */
   recordRejection({ version, ...model }: ModelIdentity, rejection: ModelRejectedError): void {
     this.#entry(model).failure = { version, rejection }
   }
 
-  /** Clears the model's failure. @param preparedVersion a version that is staged and awaiting activation */
+  /** `preparedVersion` is a version that is staged and awaiting activation. */
   clearFailure(model: ModelName, preparedVersion = 0): void {
     delete this.#entry(model).failure
     this.updateDetails(model, { preparedVersion })
   }
 
-  /** Updates the details that are reported to the hub with the model. */
   updateDetails(model: ModelName, changes: Partial<ReportDetails>): void {
     const key = modelKey(model)
     this.#details.set(key, { ...(this.#details.get(key) ?? NO_DETAILS), ...changes })
@@ -137,7 +134,6 @@ export class Catalog {
     return path.includes('.') ? named.filter(({ namespace }) => path.startsWith(`${namespace}.`)) : named
   }
 
-  /** Builds the report for the hub. */
   report(): ServedModel[] {
     return this.#sorted().map((entry) => {
       const notes = this.#details.get(modelKey(entry.model)) ?? NO_DETAILS

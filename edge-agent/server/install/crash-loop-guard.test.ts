@@ -50,16 +50,16 @@ it('quarantines a new version after three crashes during inference, across resta
 
 it.each([
   {
-    name: 'a different pod loads it',
+    name: 'a different pod loads the version',
     then: async () => await start('another pod').assertAllowed(TRAFFIC, NEW),
   },
   {
-    name: 'it has crashed only twice',
+    name: 'there were only two crashes',
     deaths: 2,
     then: async () => await start().assertAllowed(TRAFFIC, NEW),
   },
   {
-    name: 'a user retries it',
+    name: 'a user requests a retry',
     then: async () => {
       await start().forget(TRAFFIC, NEW)
       await start().assertAllowed(TRAFFIC, NEW)

@@ -1,7 +1,6 @@
-// Guards against crash loops. A new version that crashes the server three times before completing ten inferences is
-// quarantined, and the previous version serves instead, even without the hub. Only crashes during a normal-sized
-// inference count; other restarts, oversized requests and crashes of a proven version do not. The journal covers
-// crashes during loading.
+// Quarantines a new version that crashes the server three times before it completes ten inferences, so that the
+// previous version serves even without the hub. Only crashes during a normal-sized inference are counted; the crash
+// journal covers crashes during loading.
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -39,7 +38,6 @@ type CrashRecord = z.infer<typeof CrashRecord>
 export interface CrashLoopGuardOptions {
   readonly store: Pick<ModelStore, 'folder' | 'log'>
   readonly circumstances: string
-  /** Name of the per-model record file. */
   readonly file?: string
   /** Describes when the crashes happened, for the error message. */
   readonly period?: string
@@ -57,7 +55,7 @@ export class CrashLoopGuard {
   /** Call before loading a version. Rejects if the version is quarantined. */
   async assertAllowed(model: ModelName, digest: string): Promise<void> {
     const record = await this.#read(model)
-    // If this process is already watching the version, its record does not indicate a crash.
+    // This process is already watching the version, so an in-progress inference in the record is not a crash.
     if (record?.digest !== digest || this.#watched.get(this.#file(model))?.digest === digest) return
     const hasCrashed = record.isAnswering && record.boot === (await readBootId())
     const deaths = record.deaths + Number(hasCrashed)
@@ -68,11 +66,7 @@ export class CrashLoopGuard {
     throw new ModelRejectedError('ModelSetAside', `${times}; this pod will not retry it`)
   }
 
-  /**
-   * Starts watching a version that is about to serve.
-   * @param isNew whether the version has just replaced another
-   * @returns the observer for the version's thread
-   */
+  /** Returns the observer for the version's thread. `isNew` means that it has just replaced another version. */
   async begin(model: ModelName, digest: string, { isNew }: { isNew: boolean }): Promise<InferenceObserver> {
     const { circumstances } = this.#options
     const file = this.#file(model)
@@ -87,7 +81,6 @@ export class CrashLoopGuard {
     return () => this.#recordInference(file, record)
   }
 
-  /** Stops watching the model and deletes its crash record. */
   end(model: ModelName): void {
     if (this.#watched.delete(this.#file(model))) writeRecordSync(this.#file(model), undefined)
   }

@@ -1,5 +1,4 @@
-// Builds a new version's file from the active version and a delta, if the delta is smaller than the rest of the full
-// download. The result is written to the download path and verified against the manifest's digest.
+// Builds and verifies a new version from the active one and a delta, if that is smaller than the remaining download.
 import { rm } from 'node:fs/promises'
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
@@ -22,7 +21,7 @@ export interface DeltaOptions {
   readonly signal: AbortSignal
 }
 
-/** @returns the file's path, or undefined if the caller must download the full model */
+/** Returns the file's path, or undefined if the caller must download the full model. */
 export async function buildFromDelta(
   { catalog, store, downloadFolder, loader, log }: LoadingContext,
   manifest: ModelVersionManifest,
@@ -48,7 +47,7 @@ export async function buildFromDelta(
   } catch (error) {
     signal.throwIfAborted()
     if (!(error instanceof ModelRejectedError)) throw error
-    // Otherwise the next pass would retry the same delta.
+    // Delete the delta, or the next sync would retry it.
     await rm(blobFile(downloadFolder, delta), { force: true })
     log.warn(
       { namespace, name, version, detail: error.message },

@@ -1,6 +1,5 @@
-// Installs one version: fetch, verify, smoke-test, load, persist, activate. The order matters: nothing is loaded before
-// it is verified, and nothing serves before it is on disk, where a restart can find it. A stored version is not fetched
-// or smoke-tested again, and a loaded version is not reloaded.
+// Installs one version: fetch, verify, smoke-test, load, persist, activate. Nothing is loaded before it is verified,
+// and nothing serves before it is on disk. Steps that are already done are skipped.
 import { MAXIMUM_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { computeDigest } from '#lib/digest.ts'
@@ -39,7 +38,7 @@ export interface InstallTarget extends ModelIdentity {
   readonly upcoming?: { blobs: BlobReference[] } | undefined
 }
 
-/** The blob has not been downloaded yet. The fetcher downloads it and then requests another pass. */
+/** The blob has not been downloaded yet. The fetcher downloads it and then syncs again. */
 export class BlobPendingError extends Error {
   override readonly name = 'BlobPendingError'
 }
@@ -126,7 +125,7 @@ async function fetchVerifiedManifest(
   return { manifest: checkManifest(envelope, model, keys), envelope }
 }
 
-/** Returns true if the manifest describes the active version. The more recently signed manifest is then kept. */
+/** Returns true if this version is already active, and keeps whichever of its manifests was signed later. */
 async function refreshManifestIfLoaded(
   { store, catalog }: LoadingContext,
   serving: ActiveModel | undefined,
@@ -202,7 +201,7 @@ async function readVerifiedModel(
   try {
     return checkModel(manifest, await store.readModel(found, manifest))
   } catch (error) {
-    // The next pass downloads it again.
+    // The next sync downloads the file again.
     await store.discard(found)
     throw error
   }

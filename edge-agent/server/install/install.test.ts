@@ -38,7 +38,7 @@ let folder: string
 let blobs: Map<string, Uint8Array>
 let context: InstallerContext
 let contexts: InstallerContext[]
-/** Work since the last reset: fetched digests, and the number of smoke tests and loads. */
+/** Operations since the last reset: the fetched digests, and the number of smoke tests and loads. */
 let work: { fetched: string[]; tried: number; loaded: number }
 
 beforeEach(async () => {
@@ -399,7 +399,7 @@ describe('rejected versions', () => {
 const LATER = '2026-02-01T00:00:00.000Z'
 
 describe('rollback', () => {
-  it('loads the previous version from disk, fetching only its new manifest and skipping the smoke test', async () => {
+  it('restores the previous version from disk, downloading only its new manifest', async () => {
     for (const version of [1, 2]) await install(offer({ version }))
     work = { fetched: [], tried: 0, loaded: 0 }
     const back = offer({ version: 1, signed: { created: LATER } })

@@ -13,10 +13,7 @@ import { prefetchUpcoming } from './prefetch.ts'
 import type { ActiveModel } from './catalog.ts'
 import type { ModelName } from '../store/verify.ts'
 
-/**
- * Runs one pass over the desired models and removes all others.
- * @returns whether every desired version is active, or staged and awaiting activation
- */
+/** Installs the desired models and removes all others. True if every desired version is active or staged. */
 export async function installModels(
   context: InstallerContext,
   desired: readonly InstallTarget[],

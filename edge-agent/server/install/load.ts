@@ -36,10 +36,7 @@ export async function loadModel(
   return { manifest, manifestDigest: computeDigest(envelope), thread }
 }
 
-/**
- * The journal blames a model only for out-of-memory kills, because any other exit may be a restart. After an
- * interrupted load, a smoke test in a child process therefore checks whether loading crashes.
- */
+/** The crash journal only records OOM kills, so after an interrupted load, check for a crash in a subprocess. */
 export async function smokeTestIfInterrupted(
   { loader }: Pick<LoadingContext, 'loader'>,
   file: string,
@@ -49,7 +46,7 @@ export async function smokeTestIfInterrupted(
   if (loader.wasInterrupted?.(model.digest)) await mapLoadErrors(loader.smokeTest(file, model, signal))
 }
 
-/** Only a failure of the model itself maps to ModelUnusable, because the hub counts that against the version. */
+/** Only a failure of the model itself maps to ModelUnusable, because the hub blames the version for it. */
 export async function mapLoadErrors<Outcome>(loading: Promise<Outcome>): Promise<Outcome> {
   try {
     return await loading
@@ -61,7 +58,7 @@ export async function mapLoadErrors<Outcome>(loading: Promise<Outcome>): Promise
 
 function classifyLoadError(error: unknown): RejectionReason {
   if (!(error instanceof Error)) return 'InternalError'
-  // Thrown in the smoke-test process, which only verifies the digest.
+  // Thrown by the smoke-test process, whose only validation is the digest check.
   if (error.name === 'ModelRefused') return 'DigestMismatch'
   const isSystemError = 'code' in error && /^(E[A-Z]+|ERR_WORKER_INIT_FAILED)$/.test(String(error.code))
   const isThreadGone = error instanceof InferenceError && error.kind === 'gone'

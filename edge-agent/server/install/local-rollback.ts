@@ -36,7 +36,7 @@ async function rollBack(
   if (!state.candidate || (await readOverride(store, canary)).heldSinceUnixMs !== undefined) return
   const { namespace, name, version } = canary
   const previous = await findPrevious(context, canary)
-  // Whatever the outcome, the next rollback attempt requires new failures.
+  // Reset the counts, so that even a failed rollback is retried only after new failures.
   catalog.counts.resetRecent(canary)
   // Unload the shadow model to free its memory.
   if (previous) await shadow.drop(canary)

@@ -43,7 +43,7 @@ it('downloads the upcoming version once and deletes it when it is no longer upco
   expect(await readdir(downloadFolder)).toEqual([])
 })
 
-it('keeps a partial download and reports an incomplete pass when the connection fails', async () => {
+it('keeps the partial download and returns false when the connection fails', async () => {
   const part = `${names[1]}.partial`
   await writeFile(join(downloadFolder, part), '')
   expect(await pass({ ...present, upcoming: { blobs } }, new Error('link broken'))).toBe(false)

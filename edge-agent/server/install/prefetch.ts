@@ -1,5 +1,4 @@
-// Prefetches the blobs of versions that the rollout will reach later. They are not parsed or loaded until then, so a
-// bad version does no harm here.
+// Prefetches versions that will be rolled out here later. They are not parsed or loaded, so a bad one does no harm.
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 

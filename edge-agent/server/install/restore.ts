@@ -16,7 +16,6 @@ export async function restoreModels(context: LoadingContext): Promise<void> {
   }
 }
 
-/** Reloads models whose thread has died. */
 export async function reloadDeadModels(context: LoadingContext): Promise<void> {
   for (const { manifest, thread } of context.catalog.all()) {
     if (!thread.alive) await restoreModel(context, manifest)
@@ -36,7 +35,7 @@ async function restoreModel(context: LoadingContext, { namespace, name }: ModelN
   for (const candidate of ordered) {
     const rejection = await restoreVersion(context, model, candidate)
     if (rejection === undefined) {
-      // The next install keeps only the `current` version as its fallback, so that must be one that works.
+      // The next install keeps only `current` as its fallback, so point `current` at a version that loads.
       if (skippedCurrent) await store.setCurrent(model, candidate)
       if (rolledBack)
         catalog.recordRejection({ ...model, version: rolledBack.stored.version }, rolledBack.rejection)

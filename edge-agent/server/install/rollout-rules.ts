@@ -1,5 +1,5 @@
-// Applies the hub's rollout rules to a desired version. A higher attempt number clears all failures recorded for the
-// version. Requesting the version outright, not as a canary, overrides a local rollback.
+// Applies the hub's rollout rules to a desired version. A higher attempt number clears its recorded failures. A local
+// rollback is overridden once the hub requests the version as final rather than as a canary.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import type { SwitchRules } from '#federation/wire/generated/tributary.ts'
 

@@ -263,7 +263,7 @@ describe('local canary rollback', () => {
   it.each([
     { name: 'a retry', rules: { candidate: true, attempt: 1 } },
     { name: 'a pin', rules: { candidate: false } },
-  ])('restores the canary with fresh counts after $name', async ({ rules }) => {
+  ])('reactivates a rolled-back canary with reset request counts after $name', async ({ rules }) => {
     const context = await runFailingCanary()
     expect(await want(context, 2, rules)).toBe(true)
     await rollBackFailingCanaries(context)

@@ -1,5 +1,5 @@
-// Keeps a shadow model loaded next to the active version while the hub wants their agreement measured: either the
-// previous version, or the next one until it becomes active. Shadows load from disk and are unloaded before an install.
+// Keeps the previous or next version loaded as a shadow model while the hub wants it compared with the active version.
+// Shadow models load from disk and are unloaded before an install.
 import type { SerialQueue } from '#lib/serial-queue.ts'
 import { computeDigest } from '#lib/digest.ts'
 
@@ -19,7 +19,7 @@ export interface ServerContext extends LoadingContext {
   readonly passes: SerialQueue
 }
 
-/** Runs one install pass over the desired models, then loads their shadow models. */
+/** Installs the desired models, then loads their shadow models. */
 export async function installAndCompare(
   context: ServerContext & InstallerContext,
   desired: readonly InstallTarget[],
@@ -96,7 +96,7 @@ async function findNextVersion(
   return { manifest, percent, isNext: true, load: begin }
 }
 
-/** Journaled under a separate key: a version that crashes as a shadow may still fit in memory on its own. */
+/** Uses its own crash journal key: a version that crashes as a shadow may still fit in memory on its own. */
 async function load(
   { loader, store }: ServerContext,
   stored: StoredDir,

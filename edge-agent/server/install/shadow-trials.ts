@@ -1,5 +1,5 @@
-// Shadow trials: if the hub requests it, the next version handles mirrored requests before activation, 100 of them or
-// as many as arrive in an hour. A version that fails most of them, or crashes the process three times, is rejected.
+// In a shadow trial, the next version handles mirrored requests before activation, until 100 requests or one hour. A
+// version that fails most of the requests, or crashes the process three times, is rejected.
 import type { InferenceStats } from '../monitoring/inference-stats.ts'
 import type { ActiveModel } from './catalog.ts'
 import { CrashLoopGuard, type CrashLoopGuardOptions } from './crash-loop-guard.ts'
@@ -38,7 +38,6 @@ export class ShadowTrials {
     this.#crashGuard = new CrashLoopGuard({ store, circumstances, file, period })
   }
 
-  /** Loads the version and starts its trial. */
   async begin(
     next: ActiveModel['manifest'],
     load: () => Promise<ActiveModel['thread']>,
@@ -60,7 +59,7 @@ export class ShadowTrials {
     return thread
   }
 
-  /** Skips the trial, because both versions do not fit in memory. */
+  /** Call when the two versions do not fit in memory together. */
   skip({ model, ...name }: ActiveModel['manifest']): void {
     if (this.#trials.get(modelKey(name))?.digest !== model.digest)
       this.#trials.set(modelKey(name), { digest: model.digest, untilMs: 0 })

@@ -3,7 +3,7 @@ export class HubSilence {
   readonly #now: () => number
   #lastContactMs: number
 
-  /** Counts from construction until the first contact. @param now monotonic clock, in milliseconds */
+  /** Measures from construction until the first contact. `now` is a monotonic clock in milliseconds. */
   constructor(now: () => number = () => performance.now()) {
     this.#now = now
     this.#lastContactMs = now()

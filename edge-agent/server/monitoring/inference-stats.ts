@@ -1,5 +1,4 @@
-// Counts bad and total inferences per model version and metric. Counts live in memory, survive a reload of the same
-// version, and hold no request or response data.
+// Counts bad and total inferences per model version and metric, in memory. Stores no request or response data.
 import type { AnswerCount, SwitchRules } from '#federation/wire/generated/tributary.ts'
 
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
@@ -19,7 +18,7 @@ interface VersionCounts {
   readonly version: number
   readonly digest: string
   readonly metrics: Map<Metric, BadRatio>
-  /** errorRate counts since the last healthy window. */
+  /** Error counts of the current window, which restarts whenever enough requests have mostly succeeded. */
   recent: BadRatio
 }
 
@@ -29,7 +28,7 @@ interface ModelCounts {
   versions: readonly VersionCounts[]
 }
 
-/** The loaded version and its predecessors, one of which the hub may use as a baseline. */
+/** The loaded version plus its predecessors, which the hub may use as a baseline. */
 const KEPT_VERSIONS = 4
 const MAXIMUM_REPORTED = 8
 /** Minimum sample size for evaluating the recent error rate. */
@@ -45,7 +44,7 @@ export class InferenceStats {
     this.#now = now
   }
 
-  /** Sets the hub's rules for a model. A changed latency threshold resets the latency counts. */
+  /** A changed latency threshold resets the latency counts. */
   setRules(model: ModelName, rules: CountingRules | undefined): void {
     const counts = this.#getOrCreate(model)
     if (rules?.slowerThanSeconds !== counts.rules?.slowerThanSeconds)

@@ -1,4 +1,3 @@
-// The server's Prometheus metrics.
 import { Counter, Gauge, Histogram, Registry, collectDefaultMetrics } from 'prom-client'
 
 import type { Catalog } from '../install/catalog.ts'

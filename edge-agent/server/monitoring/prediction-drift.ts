@@ -15,7 +15,6 @@ import { type ModelName, modelKey } from '../store/verify.ts'
 
 const DAY_MS = 86_400_000
 const MIN_PREDICTIONS = 1_000
-/** String predictions are truncated to this length. */
 const MAX_STRING_LENGTH = 64
 
 const PredictedValueSchema = z.union([z.number(), z.string()])
@@ -47,7 +46,6 @@ const DriftRecord = z
   .pipe(z.array(z.tuple([z.string(), DriftState])))
 
 export interface PredictionDriftOptions {
-  /** File that persists the counts across restarts. */
   readonly file: string
   /** Milliseconds since the epoch. */
   readonly now?: () => number
@@ -63,12 +61,12 @@ export class PredictionDrift {
     this.#options = { now: Date.now, random: Math.random, ...options }
   }
 
-  /** A corrupt file must not prevent serving; the first day then starts over. */
+  /** A corrupt file must not prevent serving; the baseline is then collected again. */
   async load(log?: WarningLog): Promise<void> {
     this.#states = new Map(await readOptionalRecord(this.#options.file, DriftRecord, log))
   }
 
-  /** @param models the models on this node; counts for all others are dropped */
+  /** Drops the counts of all models that are not in `models`. */
   async save(models: readonly ModelName[]): Promise<void> {
     const kept = new Set(models.map(modelKey))
     for (const key of this.#states.keys()) if (!kept.has(key)) this.#states.delete(key)

@@ -1,5 +1,4 @@
-// Reduces model outputs to one comparable value per sample: the top class for multiple scores or a thresholded
-// probability, otherwise the number or string itself.
+// Reduces model outputs to one comparable value per sample: the predicted class, or else the number or string.
 import type { DataDescription } from '#training/data/data-description.ts'
 
 import type { TensorValue } from '../runtime/messages.ts'
@@ -33,7 +32,7 @@ export function toPrediction({ name, type, shape, data }: TensorValue, threshold
       argmax(numbers.subarray(sample * width, (sample + 1) * width))
     return { name, kind: 'class', width, values: Float64Array.from({ length: samples }, best) }
   }
-  // from() would first copy the elements into an array on the heap.
+  // Float64Array.from() would first copy the elements into a temporary array on the heap.
   const values = new Float64Array(numbers.length).map((_, index) =>
     Number((data as ArrayLike<unknown>)[index]),
   )

@@ -1,6 +1,5 @@
-// Mirrors a sample of requests to a shadow model (the previous or the next version) to measure how often the two agree.
-// Clients never wait for it: the comparison runs after the response, and is skipped if either version is busy or memory
-// is low.
+// Mirrors a sample of requests to a shadow model (the previous or next version) to measure agreement. The comparison
+// runs after the response, and is skipped if either version is busy or memory is low.
 import type { Logger } from 'pino'
 
 import { memoryLimit } from '#lib/process/memory.ts'
@@ -17,7 +16,6 @@ import type { CachedPrediction } from '../http/prediction-cache.ts'
 import type { RequestBudget } from '../http/request-budget.ts'
 import { type ModelName, modelKey } from '../store/verify.ts'
 
-/** A completed inference, with its inputs. */
 export interface CompletedInference extends CachedPrediction {
   readonly thread: ActiveModel['thread']
   readonly inputs: readonly TensorValue[]
@@ -64,10 +62,7 @@ export class ShadowRunner {
     this.#options = { random: Math.random, memoryLeft, ...options }
   }
 
-  /**
-   * Starts mirroring requests to this version. If it cannot be loaded, the reason is logged.
-   * @returns whether the shadow model is running
-   */
+  /** Starts mirroring requests to this version. Logs the reason and returns false if it cannot be loaded. */
   async start(shadowModel: ShadowModel): Promise<boolean> {
     const key = modelKey(shadowModel.manifest)
     const loaded = this.#loaded.get(key)
@@ -77,7 +72,6 @@ export class ShadowRunner {
     return thread !== undefined
   }
 
-  /** Unloads all shadow models except these. */
   async retainOnly(models: readonly ShadowModel[]): Promise<void> {
     for (const [key, loaded] of this.#loaded) {
       if (models.some((shadowModel) => isSame(shadowModel, loaded))) continue
@@ -86,7 +80,6 @@ export class ShadowRunner {
     }
   }
 
-  /** Unloads this model's shadow. */
   async drop(model: ModelName): Promise<void> {
     await this.retainOnly(
       [...this.#loaded].flatMap(([key, loaded]) => (key === modelKey(model) ? [] : loaded)),

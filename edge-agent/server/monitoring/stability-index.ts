@@ -1,9 +1,8 @@
-// Computes the population stability index (PSI): the sum of (a − b) · ln(a / b) over the bins of two distributions,
-// where a and b are the bin's shares. Below 0.1 the distributions are similar; above 0.2 they differ.
+// Population stability index (PSI): Σ (a − b) · ln(a / b) over the bin shares. Below 0.1: stable; above 0.2: drifted.
 
 export type PredictedValue = number | string
 
-/** Classes with their own bin; the rest share one. With more bins, sampling noise alone would inflate the index. */
+/** Rarer classes share one extra bin. With more bins, sampling noise alone would inflate the index. */
 const MAX_CLASS_BINS = 15
 const DECILES = [1, 2, 3, 4, 5, 6, 7, 8, 9]
 

@@ -1,5 +1,4 @@
-// Child process that applies a model delta, which takes seconds of CPU time and several times the model's size in
-// memory. Importing this file has no effect unless the process was started in that role.
+// Applies a model delta in a child process, because it takes seconds of CPU and several times the model's memory.
 import { applyModelDelta } from '#federation/artifact/model-delta.ts'
 import { writeDurably } from '#lib/files/durable.ts'
 import { ownRole } from '#lib/process/role.ts'

@@ -6,7 +6,7 @@ import { getErrorMessage } from '#lib/errors.ts'
 /** Relative to the output's largest absolute value. */
 const TOLERANCE = 1e-3
 
-/** Releases the session that it does not return. */
+/** Returns the GPU or the CPU session and releases the other. */
 export async function preferGpu(
   bytes: Uint8Array,
   onCpu: InferenceSession,

@@ -22,7 +22,7 @@ function batchSizes(inputs: readonly TensorValue[], expected: readonly TensorDes
   return inputs.flatMap(({ shape }, index) => (expected[index]?.shape[0] === -1 ? shape.slice(0, 1) : []))
 }
 
-/** Estimates the thread's input copy plus working memory. The first sample is free: loading already ran one. */
+/** Estimates the input copy plus working memory. The first sample's memory was already allocated at load. */
 export function estimateWorkingBytes(
   inputs: readonly TensorValue[],
   { inputs: expected, bytesPerSample = 0 }: ModelDescription,
@@ -60,7 +60,7 @@ export function findInputFlaw(
   return undefined
 }
 
-/** Explains a failure after the fact. A mismatch is not invalid in itself: some models accept different lengths. */
+/** Only used to explain a failure, because some models accept inputs of different batch sizes. */
 export function findBatchMismatch(
   inputs: readonly TensorValue[],
   expected: readonly TensorDescription[],

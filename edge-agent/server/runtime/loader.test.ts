@@ -144,7 +144,7 @@ it.each([
 })
 
 describe('a version that needs too much memory', () => {
-  it('is rejected with the memory limit in the message while the previous version keeps serving', async () => {
+  it('rejects the version, names the memory limit and keeps serving the previous version', async () => {
     const agent = await start()
     expect(await install(agent, publish({ version: 1 }))).toBe(true)
     expect(await install(agent, publish({ version: 2, model: expandingModel(1024 * MIB) }))).toBe(false)
@@ -154,7 +154,7 @@ describe('a version that needs too much memory', () => {
     expect(agent.catalog.report()[0]?.failureMessage).toMatch(/more memory than the \d+ MiB limit/)
   })
 
-  it('is not loaded again after crashing the server twice, even if already installed', async () => {
+  it('does not load an installed version again after it crashed the server twice', async () => {
     const [first, second] = [publish({ version: 1 }), publish({ version: 2 })]
     const agent = await start()
     await install(agent, first)

@@ -11,7 +11,7 @@ import { ModelRejectedError } from '../store/rejections.ts'
 import type { RequestBudget } from '../http/request-budget.ts'
 
 export interface ModelLoader {
-  /** Runs work that may crash this process. Rejects with ModelRejectedError if it has already crashed it twice. */
+  /** Runs a task that may crash this process. Rejects with ModelRejectedError after two such crashes. */
   readonly runGuarded: <Outcome>(digest: string, work: () => Promise<Outcome>) => Promise<Outcome>
   /** Loads the file and runs it on zeros, in a child process. */
   readonly smokeTest: (path: string, model: BlobReference, signal: AbortSignal) => Promise<void>
@@ -25,7 +25,7 @@ export interface ModelLoader {
   readonly forget?: (digest: string) => Promise<void>
 }
 
-/** Journal key for loading a model as a shadow. It is separate because the model may still fit on its own. */
+/** Crash journal key for a shadow load. It is separate because the model may still fit in memory on its own. */
 export function shadowJournalKey(digest: string): string {
   return `beside another: ${digest}`
 }
@@ -42,11 +42,9 @@ export interface IsolatedLoaderOptions {
   readonly memoryBytes: number
   /** Monotonic clock, in milliseconds; defaults to performance.now(). */
   readonly now?: () => number
-  /** Holds back large requests while a model is loading. */
+  /** Rejects large requests that would compete with a model load for memory. */
   readonly budget?: Pick<RequestBudget, 'whileLoading'>
-  /** See ModelThreadLimits. */
   readonly profileFolder?: string
-  /** Timeout for a smoke test. */
   readonly smokeTestMs?: number
 }
 
@@ -167,7 +165,7 @@ export class IsolatedLoader implements ModelLoader {
   }
 }
 
-/** A first kill or timeout may be caused by a busy node or another pod's memory use. */
+/** The first kill or timeout is not conclusive: a busy node or another pod's memory use may have caused it. */
 function isInconclusive({ wasKilled, failure: why }: ChildProcessError, times: number): boolean {
   return times < MAX_ATTEMPTS && (wasKilled || why === 'time')
 }

@@ -94,7 +94,6 @@ export interface DeltaJob {
   readonly next: SmokeTestJob
 }
 
-/** The thread's workerData. */
 export interface ModelThreadSettings {
   readonly role: 'model'
   /** Whether to use a GPU if a working one is available. */

@@ -28,7 +28,7 @@ const getOutcome = async (running: Promise<unknown>) =>
     (error: unknown) => (error as InferenceError).kind,
   )
 
-it('skips queued requests that timed out or were aborted, and retires without aborting the process', async () => {
+it('never runs queued requests that timed out or were aborted', async () => {
   const limits = { ...DEFAULT_LIMITS, inferenceMs: 1 }
   const thread = await ModelThread.load(new URL('./worker.ts', import.meta.url), slowModel(1500), limits)
   const finished = Promise.withResolvers<undefined>()
@@ -69,7 +69,7 @@ it.each([
   },
 )
 
-it('detects a fixed batch size behind a dynamic declaration, and rejects a model that never runs', async () => {
+it('detects a hard-coded batch size, and rejects a model that runs with no batch size', async () => {
   const load = async (...shape: number[]) => {
     const initializers = { s: int64Tensor(shape) }
     const model = modelBytes({ nodes: [node('Reshape', ['x', 's'], 'y')], initializers, inputs: [x('n', 2)] })

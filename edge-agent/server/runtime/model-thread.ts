@@ -1,6 +1,5 @@
-// Runs a model in its own worker thread, so that loading and long inferences do not block other models, health checks
-// or the hub stream. Requests wait in a bounded queue with a timeout. The queue is on the main thread and the worker
-// gets one job at a time, so a request that times out or is aborted while queued is never computed.
+// Runs a model in its own worker thread, so that it cannot block other models, health checks or the hub stream. The
+// bounded queue lives on the main thread, so a request that times out or is aborted while queued never runs.
 import { getErrorMessage } from '#lib/errors.ts'
 import { expectReply, type Failure, RequestWorker } from '#lib/worker-requests.ts'
 import '#training/onnx/no-telemetry.ts'
@@ -26,7 +25,6 @@ export interface ModelThreadLimits {
 
 export const DEFAULT_LIMITS: ModelThreadLimits = { loadMs: 120_000, inferenceMs: 10_000, maximumPending: 64 }
 
-/** An inference that did not produce a result. */
 export class InferenceError extends Error {
   override readonly name = 'InferenceError'
   readonly kind: 'busy' | 'aborted' | 'timeout' | 'failed' | 'gone'
@@ -47,7 +45,7 @@ export interface RunOptions {
   readonly onStart?: () => void
 }
 
-/** Called when a normal-sized inference starts. The returned callback is called if it ends without a crash. */
+/** Called when a normal-sized inference starts. Returns a callback for when it ends without a crash. */
 export type InferenceObserver = () => (() => void) | undefined
 
 type Reply = ModelReply | Failure
@@ -91,10 +89,7 @@ export class ModelThread {
     })
   }
 
-  /**
-   * Loads the model and runs it once on zeros. The bytes are transferred, so the caller can no longer use them.
-   * @param entry a module that imports worker.ts
-   */
+  /** Loads the model and runs it on zeros. Takes ownership of `bytes`. `entry` must import worker.ts. */
   static async load(
     entry: URL,
     bytes: Uint8Array,
@@ -122,7 +117,6 @@ export class ModelThread {
     return this.#closedError === undefined
   }
 
-  /** Whether the worker is computing a request. */
   get isBusy(): boolean {
     return this.#running !== undefined
   }
@@ -207,7 +201,7 @@ export class ModelThread {
       running.job = undefined
       job.reject(new InferenceError('timeout', timeout, job.isOrdinary))
     } else if (running?.isOrdinary && !running.job) {
-      // The model is hung. Blame it for queued requests too, or a version that never returns would fail only once.
+      // The model is hung. Blame it for the queued requests too, or a hung version would record only one failure.
       this.#drop(job, new InferenceError('timeout', timeout, true))
     } else
       this.#drop(

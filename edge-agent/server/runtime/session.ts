@@ -1,5 +1,4 @@
-// Wraps a model's ONNX Runtime session: creates it from bytes, describes its inputs and outputs, and runs it once on
-// zeros. ONNX Runtime blocks its thread, so use this only in a worker thread or child process.
+// Wraps a model's ONNX Runtime session. It blocks its thread, so use it only in a worker or child process.
 import { type DataDescription, descriptionIn } from '#training/data/data-description.ts'
 import * as ort from '#training/onnx/onnx-runtime.ts'
 
@@ -29,10 +28,7 @@ export class Session {
     }
   }
 
-  /**
-   * Detaches the buffer of `bytes`.
-   * @param profileFolder if given, the model's working memory is measured
-   */
+  /** Detaches the buffer of `bytes`. Measures the model's working memory if `profileFolder` is given. */
   static async load(bytes: Uint8Array, gpu = false, profileFolder?: string): Promise<Session> {
     const profile =
       gpu || profileFolder === undefined ? undefined : await Profile.create(bytes, profileFolder)
@@ -79,9 +75,8 @@ export class Session {
   }
 
   /**
-   * Some exporters declare a dynamic batch but hard-code one size in the graph, which shows in the output shapes. The
-   * inputs are then described with that size, so that any other size is a client error and not a model failure.
-   * @returns whether the model runs with that size
+   * Some exporters declare a dynamic batch size but hard-code one in the graph. If the model runs with that size,
+   * declares it on the inputs, so that any other size is a client error, and returns true.
    */
   async #fixBatchSize(): Promise<boolean> {
     const { inputs: declared, outputs } = this.description

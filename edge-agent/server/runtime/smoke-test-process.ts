@@ -1,5 +1,4 @@
-// Child process that smoke-tests a model before the server loads it. Importing this file has no effect unless the
-// process was started in that role.
+// Child process that smoke-tests a model before the server loads it. Importing it elsewhere has no effect.
 import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
 import { readFileBounded } from '#lib/files/bounded.ts'

@@ -1,5 +1,4 @@
-// The worker thread of one loaded model. Importing this file has no effect except in a model thread or a smoke-test
-// process.
+// The worker thread of one loaded model, and the entry of the smoke-test process. Has no effect elsewhere.
 import { type MessagePort, isMainThread, parentPort, workerData } from 'node:worker_threads'
 
 import { getErrorMessage } from '#lib/errors.ts'

@@ -1,6 +1,5 @@
-// Measures a model's working memory per additional sample in a batch: a convolution can turn 16 MiB of input into
-// gigabytes. ONNX Runtime's profiler reports each node's tensor sizes, and two runs show which ones grow with the
-// batch. The result is a lower bound, so a request that would fit is never rejected.
+// Measures a model's working memory per additional sample (a convolution can turn 16 MiB of input into gigabytes) by
+// profiling batches of one and two. The result is a lower bound, so a request that would fit is never rejected.
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -42,10 +41,7 @@ export class Profile {
     return { enableProfiling: true, profileFilePrefix: join(this.#dir, 'profile') }
   }
 
-  /**
-   * Returns undefined if the model cannot run two samples or they would not fit in memory.
-   * @throws if the model fails on one sample
-   */
+  /** Returns undefined if a batch of two fails or would not fit in memory. Throws if one sample fails. */
   async measureBytesPerSample({ run, endProfiling }: Profiled): Promise<number | undefined> {
     // Resets the process's peak RSS. If that fails, the peak below is overestimated, which is safe.
     await writeFile('/proc/self/clear_refs', '5').catch(() => undefined)

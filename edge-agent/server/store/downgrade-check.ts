@@ -1,5 +1,5 @@
-// Downgrade protection. Versions of an EdgeModel are immutable and only increase, unless the hub signs a lower one more
-// recently. A deleted and recreated EdgeModel starts again at version 1 with a new UID.
+// Downgrade protection: a lower version is accepted only if the hub signed it more recently. Versions are immutable,
+// and a recreated EdgeModel starts again at version 1 with a new UID.
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 
 import { ModelRejectedError } from './rejections.ts'
@@ -29,7 +29,6 @@ export function assertNoDowngrade(last: SignedVersion | undefined, desired: Sign
   throw new ModelRejectedError('VersionConflict', `version ${desired.version} is loaded with ${digests}`)
 }
 
-/** Whether the desired version is an earlier version of the same model. */
 export function isEarlierVersion(last: SignedVersion, desired: SignedVersion): boolean {
   return isSameModel(desired, last) && desired.version < last.version
 }
@@ -42,7 +41,7 @@ function isHigher(desired: SignedVersion, last: SignedVersion): boolean {
   return isSameModel(desired, last) && desired.version > last.version
 }
 
-/** Hubs up to release 9a42cf6 did not sign a UID, so any successor of such a version may be the same model. */
+/** Manifests from release 0.1.0 have no UID, so any successor of such a version may be the same model. */
 function isSameModel(desired: SignedVersion, last: SignedVersion): boolean {
   return last.uid === undefined || desired.uid === last.uid
 }

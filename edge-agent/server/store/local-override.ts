@@ -1,6 +1,5 @@
-// Local overrides by a node's owner: hold the loaded version, or confirm the next one. They are stored in the model's
-// directory and deleted with it, so no stale hold outlives a model. They cannot be set over HTTP, because the server's
-// port may be unauthenticated.
+// Lets a node's owner pin the loaded version (hold) or confirm the next one. Overrides are deleted with the model's
+// directory. They cannot be set over HTTP, because the server's port may be unauthenticated.
 import { join } from 'node:path'
 
 import { z } from 'zod'
@@ -21,7 +20,6 @@ const LocalOverride = z.object({
 })
 export type LocalOverride = z.infer<typeof LocalOverride>
 
-/** The command cannot be applied; the message explains why. */
 export class InvalidCommandError extends Error {
   override readonly name = 'InvalidCommandError'
 }
@@ -30,10 +28,7 @@ export async function readOverride(store: ModelStore, model: ModelName): Promise
   return (await readRecord(getOverridePath(store, model), LocalOverride)) ?? {}
 }
 
-/**
- * @param path the model's `<namespace>/<name>`
- * @returns a message that describes the resulting state
- */
+/** `path` is the model's `<namespace>/<name>`. Returns a message that describes the resulting state. */
 export async function applyOverride(
   store: ModelStore,
   { command, path, nowMs }: { command: OverrideCommand; path: string; nowMs: number },

@@ -1,5 +1,4 @@
-// Records the last version of each removed model. Otherwise, removing a model and then requesting an old version would
-// bypass the downgrade check.
+// Records the last version of each removed model, so that removing a model cannot bypass the downgrade check.
 import { z } from 'zod'
 
 import { writeRecord } from '#lib/files/records.ts'

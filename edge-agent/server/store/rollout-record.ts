@@ -1,5 +1,4 @@
-// Persists the rollout state of a model's recent versions, so that it survives a restart without the hub: whether a
-// version is a canary, its attempt number, and whether the node rolled it back.
+// Persists the rollout state of a model's recent versions, so that it survives a restart without the hub.
 import { join } from 'node:path'
 
 import { z } from 'zod'

@@ -54,7 +54,6 @@ export class ModelStore {
     this.removed = new RemovedModels(join(root, '.removed.json'), log)
   }
 
-  /** Lists every model that has a directory. */
   async models(): Promise<ModelName[]> {
     const models: ModelName[] = []
     for (const namespace of await listSubdirs(this.#root)) {
@@ -83,7 +82,7 @@ export class ModelStore {
     return join(folder, MODEL)
   }
 
-  /** Stages a smoke-tested version next to the installed ones. @param modelFile is moved into the store */
+  /** Stages a smoke-tested version next to the installed ones. Moves `modelFile` into the store. */
   async stage(manifest: ModelVersionManifest, envelope: Uint8Array, modelFile: string): Promise<void> {
     await this.discardStaged(manifest)
     const folder = join(this.folder(manifest), NEXT + versionName(manifest))
@@ -93,7 +92,7 @@ export class ModelStore {
     await fsyncPath(folder)
   }
 
-  /** Stages an already stored version with this manifest, as shadow trials and confirmations require. */
+  /** Moves an already stored version back to staging, for a shadow trial or a confirmation. */
   async restage(manifest: ModelVersionManifest, envelope: Uint8Array): Promise<void> {
     const found = await this.find(manifest)
     if (!found || basename(found.folder) === (await this.#current(manifest))) return
@@ -126,7 +125,6 @@ export class ModelStore {
     if (stored) await this.discard(stored)
   }
 
-  /** Deletes a stored version, for example a corrupt one that must be downloaded again. */
   async discard({ folder }: StoredDir): Promise<void> {
     await rm(folder, { recursive: true, force: true })
   }
@@ -191,7 +189,6 @@ export class ModelStore {
   }
 }
 
-/** Returns the version's directory name: its number and a digest prefix. */
 export function versionName({ version, model }: ModelVersionManifest): string {
   return `${version}-${digestHex(model.digest).slice(0, 16)}`
 }
@@ -209,7 +206,6 @@ async function listVersions(folder: string, prefix = ''): Promise<StoredVersion[
   })
 }
 
-/** Lists the subdirectories whose names are valid object names. */
 async function listSubdirs(folder: string): Promise<string[]> {
   try {
     const entries = await readdir(folder, { withFileTypes: true })

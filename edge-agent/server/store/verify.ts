@@ -44,7 +44,6 @@ export function checkManifest(
   return manifest
 }
 
-/** Verifies the size and digest of the bytes against the manifest. */
 export function checkModel<Manifest extends Pick<ModelVersionManifest, 'model'>>(
   manifest: Manifest,
   bytes: Uint8Array,

@@ -138,7 +138,7 @@ describe('CampaignSamples', () => {
     expect(await readdir(folder)).not.toContain('file.json')
   })
 
-  it('ignores a persisted split border that belongs to another data set', async () => {
+  it('ignores a persisted split boundary that belongs to another data set', async () => {
     using node = new Node(join(folder, 'node'), '0')
     using other = new Node(join(folder, 'other'), '0')
     for (let time = 0; time < 20; time++) {

@@ -27,7 +27,7 @@ interface CachedSamples {
   readonly samples: DividedSamples
 }
 
-/** @param device whose data to read, if the thread trains for several devices @param extentToRead see readDataset */
+/** `device` selects a simulated node, if the thread trains for several. For `extentToRead`, see readDataset. */
 export type ReadData = (device: string | undefined, extentToRead?: Extent) => Promise<Dataset>
 
 export class CampaignSamples {
@@ -37,17 +37,14 @@ export class CampaignSamples {
   #cached: CachedSamples | undefined
   #surveyed: { readonly device: string | undefined; readonly data: Dataset } | undefined
 
-  /** @param file where the sample record is persisted; kept only in memory if absent */
+  /** The sample record is persisted in `file`, or kept only in memory if there is none. */
   constructor(readData: ReadData, file?: string, onRead?: (report: DataReport) => void) {
     this.#onRead = onRead
     this.#readData = readData
     this.#records = new SampleRecords(file)
   }
 
-  /**
-   * @param job a training job has a round; an evaluation has none and uses the last round's samples
-   * @param manifest the job's graph descriptor, which determines the label format
-   */
+  /** A job without a round (an evaluation) reuses the last round's samples. `manifest` sets the label format. */
   async load(
     job: GraphJob & { readonly round?: number },
     manifest: TrainingManifest,

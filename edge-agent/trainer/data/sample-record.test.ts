@@ -14,7 +14,7 @@ it.each([
   { stored: '{"border":5}', want: { border: 5 } },
   { stored: '{"formatVersion":1,"border":5}', want: { border: 5 } },
   { stored: '{"border":', want: {} },
-])('reads $stored, and writes no version marker', async ({ stored, want }) => {
+])('reads $stored and rewrites it without formatVersion', async ({ stored, want }) => {
   await writeFile(file, stored)
   const records = new SampleRecords(file)
   const record = await records.load(undefined)

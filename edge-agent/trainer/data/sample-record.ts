@@ -1,5 +1,5 @@
-// Persists two facts before a round trains: how much data was read, so that a restarted pod trains on the same samples,
-// and where the held-out set begins, so that no sample is held out after it was trained on.
+// Persists how much data a round read, so that a restarted pod trains on the same samples, and where the held-out set
+// begins, so that no sample is held out after it was trained on.
 import { z } from 'zod'
 
 import { writeDurably } from '#lib/files/durable.ts'
@@ -41,7 +41,7 @@ export class SampleRecords {
   readonly #file: string | undefined
   readonly #cache = new Map<string | undefined, SampleRecord>()
 
-  /** @param file if absent, records are kept only in memory, and may then cover several devices */
+  /** Without `file`, records are kept only in memory, one per simulated node. */
   constructor(file?: string) {
     this.#file = file
   }
@@ -52,7 +52,7 @@ export class SampleRecords {
     return await readSampleRecord(this.#file)
   }
 
-  /** Stores the record. It is persisted before this resolves, unless it has neither a border nor row numbers. */
+  /** Persists the record before resolving, unless it has neither a split boundary nor row numbers. */
   async save(device: string | undefined, record: SampleRecord): Promise<void> {
     const hasChanged = JSON.stringify(record) !== JSON.stringify(await this.load(device))
     const hasContent = record.border !== undefined || record.extent?.ends !== undefined

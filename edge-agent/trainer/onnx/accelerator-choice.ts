@@ -108,7 +108,7 @@ function describeGpuFailure(error: unknown): string {
   return `the GPU fails with this model: ${cause.slice(0, 300)}`
 }
 
-/** Skips comparisons in which random numbers differ: evaluations draw their own, and shards draw in another order. */
+/** Skips comparisons that random draws invalidate: evaluation losses, and training losses with shards. */
 function hasMatchingLosses({ shards, uniforms }: DeviceRequest, cpu: Trial, gpu: Trial): boolean {
   if (uniforms.length > 0) return shards > 1 || isWithinTolerance(cpu.losses, gpu.losses)
   return isWithinTolerance(cpu.losses, gpu.losses) && isWithinTolerance([cpu.evaluated], [gpu.evaluated])

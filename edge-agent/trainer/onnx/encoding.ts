@@ -1,5 +1,4 @@
-// Encodes an update with the campaign's codec. With error feedback, the residual is kept for the node's next update.
-// Deterministic: the same values and seed give the same bytes.
+// Deterministically encodes an update. With error feedback, the residual is carried into the node's next update.
 import { encodeUpdate, encodeWithFeedback } from '#federation/codecs/codec.ts'
 import { readTransferConfiguration } from '#federation/codecs/configuration.ts'
 import { updateLayout } from '#federation/codecs/layout.ts'

@@ -1,5 +1,4 @@
-// Runs one round of local training for the campaign's strategy: builds the objective's constant vectors, trains, and
-// derives the update to upload and the state to keep. The same input gives bit-identical output.
+// Runs one round of local training and derives the update and the next client state. Bit-for-bit deterministic.
 import { nextClientControl, nextDynamicGradient } from '#training/runtime/client-state.ts'
 import type { Constants, LocalTrainer, TrainRequest, TrainResult, TrainingManifest } from '#training/index.ts'
 import { clearRanges, localRanges } from '#training/compiler/personalization.ts'
@@ -57,7 +56,6 @@ export async function trainLocally(trainers: Trainers, round: LocalRound): Promi
   }
 }
 
-/** Builds the constant vectors that the graph's objective requires. */
 function buildConstants(
   { constants, trainableCount }: TrainingManifest,
   { parameters, serverControl, state }: LocalRound,
@@ -79,10 +77,7 @@ interface Trained {
   readonly constants: Constants
 }
 
-/**
- * Computes the objective's extra update sections and next state. Local parameters are zeroed in both: they need no
- * correction, and a section would reveal how they changed.
- */
+/** Local parameters are zeroed in both outputs: they need no correction, and their changes must not leak. */
 function computeStrategyOutput(
   manifest: TrainingManifest,
   { request, result, constants }: Trained,

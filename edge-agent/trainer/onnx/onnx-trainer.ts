@@ -1,5 +1,4 @@
-// Trains and evaluates with ONNX Runtime inside the training thread. The compiled graphs are loaded once, and the same
-// job gives bit-identical results.
+// Trains and evaluates with ONNX Runtime in the training thread. The same job gives bit-identical results.
 import type { DataReport } from '#federation/wire/reports/data-report.ts'
 import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -36,7 +35,6 @@ export interface OnnxTrainerSettings extends LoadSettings {
   readonly readData: ReadData
   /** Where the sample record is persisted. Kept only in memory if absent. */
   readonly samplesFile?: string
-  /** Called whenever the samples have been read. */
   readonly onRead?: (report: DataReport) => void
 }
 

@@ -1,5 +1,4 @@
-// Caches the parameters that the training thread read last, in a reused buffer. A round usually trains from the
-// parameters that were just evaluated, so most files are read only once.
+// Caches the most recently read parameters, because a round usually trains from those that were just evaluated.
 import { type FileHandle, open } from 'node:fs/promises'
 import { basename } from 'node:path'
 
@@ -11,7 +10,7 @@ export class ParameterFile {
   #values = new Float32Array(0)
   #verified = new VerifiedFiles()
 
-  /** Returns the file's float32 values, valid until the next call. Throws unless there are exactly `length`. */
+  /** Returns the file's values in a buffer that the next call reuses. Throws unless there are exactly `length`. */
   async read(path: string, length: number): Promise<Float32Array> {
     if (path === this.#path && this.#values.length === length && (await this.#verified.has(path))) {
       return this.#values

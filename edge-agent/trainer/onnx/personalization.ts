@@ -11,7 +11,6 @@ const LOCAL_PARAMETERS = 'localParameters'
 /** State key of the personal model's parameters. */
 const PERSONAL_MODEL = 'personalModel'
 
-/** Returns the global parameters with the node's local values substituted. */
 export function withLocalParameters(
   manifest: TrainingManifest,
   global: Float32Array,
@@ -32,7 +31,6 @@ export function withLocalParameters(
   return parameters
 }
 
-/** Extracts the local parameters from the trained ones, as client state. */
 export function extractLocalParameters(manifest: TrainingManifest, trained: Float32Array): ClientVectors {
   const parts = localRanges(manifest).map(({ start, end }) => trained.subarray(start, end))
   if (parts.length === 0) return {}

@@ -33,7 +33,7 @@ describe('ClientState', () => {
     expect(await state.isCommitted('update 1')).toBe(false)
   })
 
-  it('holds the vectors of the last accepted update across restarts', async () => {
+  it('persists the vectors of the last accepted update across restarts', async () => {
     const first = await vector('clientControl', 'after round 1')
     await state.commit('update 1', 1, [first])
     const pending = await vector('clientControl', 'after round 2')

@@ -1,6 +1,5 @@
-// Persists the float32 vectors that stateful strategies keep on a node between rounds. All vectors are replaced
-// atomically when the update they belong to is accepted. An update that is never accepted leaves them unchanged, so
-// training after a crash starts from the same state.
+// Persists the vectors that stateful strategies keep on a node between rounds. They are replaced atomically, and only
+// when their update is accepted, so training after a crash starts from the same state.
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -58,15 +57,11 @@ export class ClientState {
     return paths
   }
 
-  /** Whether this update's vectors are the committed state. */
   async isCommitted(update: string): Promise<boolean> {
     return (await this.#read())?.update === update
   }
 
-  /**
-   * Makes an accepted update's vectors the current state. Several parents may accept the same update, so this does
-   * nothing if the state is already at this update or a later round, or if the vectors have been deleted.
-   */
+  /** Idempotent. Does nothing if the state is already at a later round, or if the vectors have been deleted. */
   async commit(update: string, round: number, vectors: readonly StateVector[]): Promise<void> {
     await this.#changes.run(async () => this.#commit(update, round, vectors))
   }
@@ -84,10 +79,7 @@ export class ClientState {
     }
   }
 
-  /**
-   * Deletes the vectors of updates that were not accepted, so that a node that is always late does not fill its disk.
-   * Call it only when no update is in flight.
-   */
+  /** Frees the disk space of updates that were never accepted. Call only when no update is in flight. */
   async dropPending(): Promise<void> {
     await this.#changes.run(async () => this.#removeAllExcept((await this.#read())?.vectors ?? []))
   }

@@ -1,5 +1,4 @@
-// Persists the most recently finished update, so that a restarted pod uploads it instead of training again. Only the
-// newest is kept, because a new training means that the hub has abandoned the previous one.
+// Persists the newest finished update, so that a restarted pod uploads it instead of training again.
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -45,7 +44,6 @@ export class Outbox {
     this.#newestRound = (await this.newest())?.round
   }
 
-  /** The round of the newest update. */
   get newestRound(): number | undefined {
     return this.#newestRound
   }

@@ -1,6 +1,5 @@
-// Uploads a finished update and commits its client state, exactly once, if the parent accepts it. A pod that crashed
-// between the two steps queries the parent before it trains again. The update's bytes are kept for other parents until
-// the hub has settled the round (unsettled.ts).
+// Uploads a finished update and commits its client state exactly once if it is accepted. A pod that crashed between the
+// two steps asks for the update's status before it trains again.
 import type { Logger } from 'pino'
 
 import type { Sender } from '#federation/wire/transfer/http.ts'
@@ -24,7 +23,7 @@ export interface SendContext {
   readonly random: () => number
 }
 
-/** An update to upload. `neverSent` is true only if this process has just trained it. */
+/** `neverSent` is true only if this process has just trained the update. */
 export interface PendingUpdate extends StoredUpdate {
   readonly neverSent: boolean
 }
@@ -68,7 +67,7 @@ export async function recoverLastUpdate(context: SendContext, signal: AbortSigna
   const { round, digest } = last
   const options = { http, signal, random, onRetry: retryLogger(log, 'update status query') }
   const accepted = await isAccepted({ campaign, round, participant: node, digest }, options)
-  log.info({ round, accepted }, 'resolved status of last update')
+  log.info({ round, accepted }, 'checked whether the last update was accepted')
   if (accepted) await commitAccepted(context, last)
 }
 

@@ -55,7 +55,7 @@ describe('UnsettledUpdates', () => {
     expect(await unsettled.find(2, 'parameters 3')).toBeUndefined()
   })
 
-  it('deletes the updates of settled rounds and does not store them again', async () => {
+  it('deletes the updates of finalized rounds and does not store them again', async () => {
     for (const round of [1, 2, 3]) await unsettled.store(await writeUpdate(round))
     await unsettled.settle(2)
     await unsettled.settle(1)

@@ -1,6 +1,5 @@
-// Stores updates of earlier rounds that the hub has not settled yet. If the edge controller that accepted one is lost,
-// another parent may request it, and the same bytes are sent without retraining. An update is deleted once the hub
-// reports its round as settled.
+// Stores updates of earlier rounds until the hub has settled (finalized) their round. If the edge controller that
+// accepted an update is lost, the same bytes can be resent without retraining.
 import { link, mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
@@ -11,11 +10,10 @@ import { tryReadRecord } from '#lib/files/records.ts'
 
 import { FinishedUpdate } from './outbox.ts'
 
-/** Bounds disk usage if the parent never settles a round. */
+/** Bounds disk usage if rounds are never finalized. */
 const MAX_KEPT = 8
 const RECORD_NAME = /^(\d{1,9})\.json$/
 
-/** An update's record and the path of its file. */
 export interface StoredUpdate {
   readonly update: FinishedUpdate
   readonly path: string
@@ -52,12 +50,12 @@ export class UnsettledUpdates {
     return digest === update.digest ? { update, path } : undefined
   }
 
-  /** Whether this round's update may still be needed, because the round is not known to be settled. */
+  /** Whether this round's update may still be needed, because the hub has not finalized the round. */
   isUnsettled(round: number): boolean {
     return round > this.#settledRound
   }
 
-  /** Stores the update. Call it before the outbox replaces that update. Idempotent. */
+  /** Idempotent. Call before the outbox replaces this update. */
   async store({ update, path }: StoredUpdate): Promise<void> {
     await this.#change(async () => {
       const { round } = update
@@ -93,7 +91,6 @@ export class UnsettledUpdates {
     return join(this.#dir, `${round}.update`)
   }
 
-  /** The rounds on disk, ascending. */
   async #listRounds(): Promise<number[]> {
     const names = await readdir(this.#dir)
     return names

@@ -1,6 +1,5 @@
-// Recovers updates that were lost with an edge controller. The pod reports which updates it keeps and who accepted
-// them, and resends those that the hub requests. It does so in the background over a separate connection, because its
-// parent is usually another controller by then.
+// Resends updates that were lost with an edge controller when the hub requests them. Uses its own hub connection in the
+// background, because the pod usually talks to another controller by then.
 import { SerialQueue } from '#lib/serial-queue.ts'
 import type { ControllerReference, KeptUpdates } from '#federation/wire/generated/tributary.ts'
 import type { HubHttp } from '#federation/wire/transfer/http.ts'
@@ -49,7 +48,7 @@ export class UpdateResender {
     return { updates: [...rounds].map((round) => ({ round, acceptedBy: this.#acceptedBy.get(round) })) }
   }
 
-  /** @param by the accepting controller, or undefined for the hub */
+  /** `by` is the accepting controller, or undefined for the hub. */
   markAccepted(round: number, by: ControllerReference | undefined): void {
     if (by) this.#acceptedBy.set(round, by)
     else this.#acceptedBy.delete(round)
@@ -72,7 +71,6 @@ export class UpdateResender {
     }
   }
 
-  /** Resolves once no upload is queued or in progress. */
   async idle(): Promise<void> {
     await this.#queue.idle()
   }
@@ -108,7 +106,7 @@ export class UpdateResender {
     const newest = await outbox.newest()
     if (newest?.round === round) {
       await unsettled.store({ update: newest, path: outbox.path(newest) }).catch((error: unknown) => {
-        log.info({ round, error: String(error) }, 'failed to retain requested update from the outbox')
+        log.info({ round, error: String(error) }, 'failed to copy requested update from the outbox')
       })
     }
     return await unsettled.find(round)

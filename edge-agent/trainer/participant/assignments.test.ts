@@ -63,7 +63,7 @@ describe('decideReaction', () => {
       want: 'carryOn',
     },
     {
-      name: 'replaces the running work with a newer round',
+      name: 'replaces the running job with a newer round',
       situation: { running: workKey(train()) },
       assignment: assigned(train({ round: 2 })),
       want: 'start',
@@ -87,7 +87,7 @@ describe('decideReaction', () => {
       want: 'repeatAnswer',
     },
     {
-      name: 'retries failed work in a new attempt',
+      name: 'retries a failed job in a new attempt',
       situation: answered(train(), failed),
       assignment: assigned(train({ deadlineUnixMs: 9000 })),
       want: 'start',
@@ -105,13 +105,13 @@ describe('decideReaction', () => {
       want: 'start',
     },
     {
-      name: 'restarts completed work if other work is running',
+      name: 'reruns a completed assignment if another job is running',
       situation: { ...answered(train()), running: workKey(train({ round: 2 })) },
       assignment: assigned(train()),
       want: 'start',
     },
     {
-      name: 'stops the work on an idle assignment',
+      name: 'stops the running job on an idle assignment',
       situation: { running: workKey(train()) },
       assignment: { kind: { $case: 'idle', value: { reason: 'RoundDone' } } },
       want: 'stop',
@@ -140,7 +140,7 @@ describe('decideReaction', () => {
       want: 'finish',
     },
     {
-      name: 'stops the work on an unknown assignment kind',
+      name: 'stops the running job on an unknown assignment kind',
       situation: { running: workKey(train()) },
       assignment: { kind: undefined },
       want: 'stop',

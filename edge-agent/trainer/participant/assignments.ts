@@ -1,5 +1,4 @@
-// A pure function that decides how a participant reacts to an assignment. The hub resends assignments after a
-// reconnect, so handling is idempotent, and the newest assignment always wins.
+// Decides how a participant reacts to an assignment. The newest one wins, and repeats after a reconnect are harmless.
 import type {
   Assignment,
   EvaluateAssignment,
@@ -16,11 +15,10 @@ export type GraphWork =
   | { readonly kind: 'train'; readonly value: TrainAssignment }
   | { readonly kind: 'evaluate'; readonly value: EvaluateAssignment }
 
-/** The outcome of the last completed work. */
 export interface WorkOutcome {
   readonly key: string
   readonly deadlineUnixMs: number
-  /** The reply sent on the stream. Absent after a successful training, where the upload is the reply. */
+  /** The reply sent on the stream. Absent after successful training, whose reply is the upload. */
   readonly message?: ParticipantMessage
 }
 
@@ -70,7 +68,7 @@ function reactToWork({ running, answered }: ParticipantState, work: Work): React
   return answered.message ? { kind: 'repeatAnswer', message: answered.message } : { kind: 'carryOn' }
 }
 
-/** Identifies the work: two assignments have the same key exactly if one result answers both. Ignores the deadline. */
+/** Two assignments have the same key exactly if one result satisfies both. The deadline is ignored. */
 export function workKey(work: Work): string {
   if (work.kind === 'survey') return JSON.stringify([work.kind, work.value.round, work.value.minimumSamples])
   const { round, graphs, parameters, training } = work.value
@@ -78,7 +76,7 @@ export function workKey(work: Work): string {
     work.kind,
     round,
     [graphs?.manifest?.digest, graphs?.trainingStep?.digest, graphs?.evaluation?.digest],
-    // Absent without adapters: keys that older releases stored must still match.
+    // Omitted without adapters, so that keys stored by older releases still match.
     ...(graphs?.base ? [graphs.base.digest] : []),
     [graphs?.personalManifest?.digest, graphs?.personalTrainingStep?.digest],
     parameters?.digest,

@@ -65,7 +65,7 @@ export async function executeWork(
   return undefined
 }
 
-/** Finds an already finished update for this assignment, whichever parent it was trained for. */
+/** Finds a finished update for this assignment, even if the hub or another controller first assigned it. */
 async function findFinished(
   { outbox, unsettled }: WorkContext,
   { round, parameters }: TrainAssignment,
@@ -76,7 +76,7 @@ async function findFinished(
   return await unsettled.find(round, parameters?.digest ?? '')
 }
 
-/** Saves the outbox's update before it is replaced, because a parent may still request it. */
+/** Copies the outbox's update before it is replaced, because the hub or a controller may still request it. */
 async function retainLastUpdate(
   { outbox, unsettled, hasSeenController }: WorkContext,
   round: number,

@@ -1,5 +1,4 @@
-// Extracts the assignment settings that determine a job's result. With the same parameters, samples and state, the same
-// settings give bit-identical results.
+// Extracts the assignment settings that, with the parameters, samples and state, fully determine a job's result.
 import type { LocalTraining, TrainAssignment } from '#federation/wire/generated/tributary.ts'
 
 import type { EvaluateJob, TrainJob } from '../jobs.ts'

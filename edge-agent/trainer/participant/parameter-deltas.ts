@@ -1,5 +1,4 @@
-// Reconstructs the global parameters from older ones on disk and the hub's deltas, to avoid a full download. The result
-// is verified against the digest that the hub announced.
+// Rebuilds and verifies the global parameters from older ones on disk and the hub's deltas, to avoid a full download.
 import { readFile } from 'node:fs/promises'
 
 import { applyDelta } from '#federation/codecs/deltas/apply-delta.ts'
@@ -23,10 +22,7 @@ export interface DeltaContext {
   readonly fetch: (blob: Blob) => Promise<string>
 }
 
-/**
- * Returns the parameter file's path, or undefined if the parameters must be downloaded in full.
- * @param deltas newest first: the first produces `parameters`, and each later one the base of the previous
- */
+/** Returns the file's path, or undefined if a full download is needed. `deltas` is a chain, newest first. */
 export async function reconstructParameters(
   parameters: Blob,
   deltas: readonly ParameterDelta[],

@@ -108,7 +108,7 @@ describe('Participant', () => {
     expect(jobs.map(({ work }) => work.value.round)).toEqual([3])
   })
 
-  it('waits for canceled work to stop before starting the next', async () => {
+  it('waits for a canceled job to stop before starting the next', async () => {
     const order: string[] = []
     const { promise, resolve } = Promise.withResolvers<undefined>()
     const slow = new Participant(
@@ -130,7 +130,7 @@ describe('Participant', () => {
     expect(order).toEqual(['begin 1', 'end 1', 'begin 2', 'end 2'])
   })
 
-  it('cancels the work on an idle assignment', async () => {
+  it('cancels the running job on an idle assignment', async () => {
     await assign(train(1))
     await assign(idle)
     expect(jobs[0]?.signal.aborted).toBe(true)

@@ -1,5 +1,5 @@
-// Runs a node's assignments: starts the newest, cancels the work that it supersedes, and repeats a reply whenever the
-// parent repeats the assignment. Only a new assignment stops work that is waiting for the network.
+// Runs a node's assignments: starts the newest, cancels the job that it supersedes, and repeats a reply whenever the
+// assignment is repeated. A job that is waiting for the network has no timeout; only a new assignment stops it.
 import type { Logger } from 'pino'
 
 import { SerialQueue } from '#lib/serial-queue.ts'
@@ -31,7 +31,7 @@ export class Participant {
   #send: (message: ParticipantMessage) => void = () => {}
   #running: Running | undefined
   #lastOutcome: WorkOutcome | undefined
-  /** Canceled work may take a moment to stop, so the next work is queued behind it. */
+  /** A canceled job may take a moment to stop, so the next job is queued behind it. */
   readonly #queue = new SerialQueue()
 
   constructor(executeWork: ExecuteWork, log: Logger) {
@@ -42,16 +42,12 @@ export class Participant {
     this.#finish = resolve
   }
 
-  /** The round that is being trained, if any. */
   get trainingRound(): number | undefined {
     const work = this.#running?.work
     return work?.kind === 'train' ? work.value.round : undefined
   }
 
-  /**
-   * Attaches a new stream. Its peer may not know that the previous one accepted the update, so the cached outcome is
-   * dropped: a repeated assignment offers the update again.
-   */
+  /** The new peer may not know that the update was accepted, so a repeated assignment will offer it again. */
   attachStream(send: (message: ParticipantMessage) => void): void {
     this.#send = send
     if (this.#lastOutcome && !this.#lastOutcome.message) this.#lastOutcome = undefined
@@ -95,7 +91,7 @@ export class Participant {
     this.#running = undefined
   }
 
-  /** Resolves once canceled work has stopped and can no longer write to disk. */
+  /** Resolves once the canceled job has stopped and can no longer write to disk. */
   async idle(): Promise<void> {
     await this.#queue.idle()
   }

@@ -102,7 +102,7 @@ describe('training that crashes the process', () => {
 describe('jobs that may use a GPU', () => {
   const job = { ...createJob(1), graphs: { ...createJob(1).graphs, gpuStep: '/work/blobs/g' } }
 
-  /** Returns the `gpuFailure` of each job over two rounds. @param failure thrown by every job that may use the GPU */
+  /** Returns each job's `gpuFailure` over two rounds. Every job that may use the GPU throws `failure`. */
   async function collectGpuFailures(failure?: Error): Promise<(string | undefined)[]> {
     const failures: (string | undefined)[] = []
     const trainer = await start(async ({ gpuFailure }) => {

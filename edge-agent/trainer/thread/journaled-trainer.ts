@@ -1,6 +1,5 @@
-// Wraps a Trainer to detect jobs that crash the process, typically by exceeding the container's memory limit. After two
-// crashes the job is not retried, and the remedy is reported to the hub. If the GPU may be the cause, the job is first
-// retried on the CPU.
+// Detects jobs that crash the process, typically by exceeding the memory limit. After two crashes, a job that may use
+// the GPU is retried on the CPU; any other job is abandoned, and the remedy is reported to the hub.
 import { basename } from 'node:path'
 
 import { type CrashJournal, QuarantinedError } from '#lib/process/crash-journal.ts'

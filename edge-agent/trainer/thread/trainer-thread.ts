@@ -1,5 +1,4 @@
-// Runs the Trainer in a worker thread that is started on demand and restarted after a crash. This keeps the main thread
-// free for the stream to the parent, however long a training step takes.
+// Runs the Trainer in a worker thread, restarted after a crash, so that long steps never block the gRPC stream.
 import type { ResourceLimits } from 'node:worker_threads'
 
 import '#training/onnx/no-telemetry.ts'
@@ -29,7 +28,6 @@ const CANCEL_TIMEOUT_MS = 5_000
 
 interface TrainerThreadOptions {
   readonly limits?: ResourceLimits
-  /** Called when a data set has been read. */
   readonly onRead?: (data: DataReport) => void
 }
 
@@ -41,10 +39,7 @@ export class TrainerThread implements Trainer {
   readonly #options: TrainerThreadOptions
   #worker: JobWorker | undefined
 
-  /**
-   * @param entry a module that calls serveJobs in worker.ts
-   * @param settings the thread's `workerData`, such as ThreadSettings
-   */
+  /** `entry` must call serveJobs (worker.ts). `settings` becomes the thread's `workerData`. */
   constructor(entry: URL, settings: object, options: TrainerThreadOptions = {}) {
     this.#entry = entry
     this.#settings = settings

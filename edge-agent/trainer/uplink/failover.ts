@@ -1,13 +1,11 @@
-// A pure state machine that selects a training pod's parent: the hub or an edge controller. The pod switches at once to
-// a controller that its parent introduces and stays while it responds. After a timeout it falls back to the hub, and
-// retries that controller with exponential backoff. It never follows a controller whose epoch is older than the newest
-// one seen for that zone.
+// A pure state machine that selects a training pod's parent: the hub or an edge controller. The pod switches to an
+// introduced controller at once, falls back to the hub after a timeout, and retries the controller with exponential
+// backoff. It never follows a controller whose epoch is older than the newest one seen for that zone.
 import { backoffMs } from '#lib/backoff.ts'
 import type { Parent } from '#federation/wire/generated/tributary.ts'
 
 /** The pod fails over after its parent has been unresponsive for this long. */
 export const FAILOVER_TIMEOUT_MS = 30_000
-/** Backoff before retrying a controller that failed. */
 const RETRY_BACKOFF = { initialMs: 30_000, maximumMs: 300_000 }
 /** A controller that responds for this long is considered stable, and its failure count is reset. */
 const STABLE_AFTER_MS = 60_000
@@ -74,7 +72,7 @@ export function getFailedController({ at, parent, failures }: FailoverState): Pa
   return at === 'hub' && failures > 0 ? parent : undefined
 }
 
-/** The next time at which a `timePassed` event may change the state, or undefined if there is none. */
+/** When a `timePassed` event may next change the state, if ever. */
 export function nextChangeMs({ at, parent, silentSinceMs, retryAtMs }: FailoverState): number | undefined {
   if (at === 'controller')
     return silentSinceMs === undefined ? undefined : silentSinceMs + FAILOVER_TIMEOUT_MS

@@ -40,26 +40,23 @@ export interface UplinkOptions {
   readonly random: () => number
   /** Monotonic time in milliseconds. */
   readonly now: () => number
-  /** Overrides the default backoff between attempts to open a stream. */
   readonly backoff?: BackoffOptions
 }
 
 /** The clock is polled while a timeout is pending, because timers stop when the machine is suspended. */
 const POLL_MS = 1_000
 
-/** Handles messages from the current parent. */
 export interface UplinkListener {
   readonly hello: () => ParticipantHello
   /** Called with the send function of each newly opened stream. */
   readonly attachStream: (send: (message: ParticipantMessage) => void) => void
   readonly receive: (assignment: Assignment) => void
-  /** The hub has settled all rounds up to and including this one. */
+  /** The hub has finalized all rounds up to and including this one. */
   readonly settled: (round: number) => void
-  /** The hub requests these rounds' updates again, because the edge controller that held them was lost. */
+  /** The hub requests these rounds' updates again, because the edge controller that accepted them was lost. */
   readonly wanted: (rounds: readonly number[]) => void
 }
 
-/** The connection to one parent. */
 interface Connection {
   readonly endpoint: HubEndpoint
   readonly http: HubHttp
@@ -84,7 +81,7 @@ export class Uplink implements Sender {
     this.#connection = this.#connect()
   }
 
-  /** Whether a controller was ever introduced. If so, another parent may request an already accepted update. */
+  /** Whether the pod ever had an edge controller. If so, an accepted update may be requested again. */
   get hasSeenController(): boolean {
     return Object.keys(this.#state.epochs).length > 0
   }
@@ -95,7 +92,7 @@ export class Uplink implements Sender {
     return at === 'controller' && parent ? { tier: parent.tier, epoch: parent.epoch } : undefined
   }
 
-  /** Sends a request to the current parent, after waiting until it has assigned work. */
+  /** Waits until the current parent has assigned a job, then sends the request to it. */
   async send(request: HubRequest): ReturnType<HubHttp['send']> {
     await this.#ready.wait(request.signal)
     const { http, over } = this.#connection

@@ -1,7 +1,6 @@
-// Bulyan over Krum (El Mhamdi, Guerraoui and Rouault, ICML 2018). Runs Krum repeatedly, removing each winner, until n −
-// 2f updates are selected. Then averages, per coordinate, the n − 4f selected values closest to the median. Selection
-// is iterative, as in the paper and flwr.server.strategy.Bulyan; flwr.serverapp.strategy.Bulyan takes the n − 2f best
-// scores at once. Updates have equal weight.
+// Bulyan (El Mhamdi, Guerraoui and Rouault, ICML 2018): selects n − 2f updates by repeated Krum, then averages, per
+// coordinate and unweighted, the n − 4f values closest to the median. Selection is iterative, as in the paper and
+// flwr.server.strategy.Bulyan; flwr.serverapp.strategy.Bulyan takes the n − 2f best scores at once.
 import { KrumScores } from './krum.ts'
 import { forAllParameters, ruleDefaults } from './mean.ts'
 import { squaredDistances } from './neighbors.ts'

@@ -1,6 +1,5 @@
-// FedDyn (Acar et al., ICLR 2021, Algorithm 1): h ← h − α·(1/m)·ΣΔ and x ← x + mean(Δ) − h/α, where m is the number of
-// participants in the campaign. As in the paper, sample counts are ignored. The dynamic regularizer is part of the
-// local training step.
+// FedDyn (Acar et al., ICLR 2021, Algorithm 1): h ← h − α·(1/m)·ΣΔ and x ← x + mean(Δ) − h/α, for m participants in the
+// campaign. As in the paper, sample counts are ignored. The regularizer is part of local training.
 import { equalMean, forAllParameters, ruleDefaults } from './mean.ts'
 import type { CombineInput, MergingRule, ServerSlice, StepContext } from '../strategy.ts'
 

@@ -1,9 +1,7 @@
-// Geometric median (Pillutla, Kakade and Harchaoui, "Robust Aggregation for Federated Learning", IEEE TSP 2022,
-// Algorithm 2): the point that minimizes the sum of distances to the updates. Weiszfeld's iteration, smoothed with ν =
-// 1e-6, starts at 0 (the current parameters) and stops when the sum's relative decrease is below `tolerance`.
-// Every iterate is a weighted mean of the updates, so distances follow from the Gram matrix and each update is read
-// only twice. Updates have equal weight, as in ByzFL: with the paper's sample weights, a participant could gain the
-// majority by claiming many samples.
+// Geometric median (Pillutla, Kakade and Harchaoui, IEEE TSP 2022, Algorithm 2) by smoothed Weiszfeld iteration from 0,
+// until the sum of distances falls by less than `tolerance`, relatively. Every iterate is a weighted mean, so distances
+// follow from the Gram matrix and each update is read only twice. Updates have equal weight, as in ByzFL: with the
+// paper's sample weights, a participant could gain the majority by claiming many samples.
 import { forAllParameters, ruleDefaults } from './mean.ts'
 import type { CombineInput, MergingRule } from '../strategy.ts'
 

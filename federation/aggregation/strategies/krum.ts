@@ -1,8 +1,7 @@
-// Krum and Multi-Krum (Blanchard et al., NeurIPS 2017). An update's score is the sum of squared distances, over all
-// parameters, to its n − f − 2 nearest neighbors. Krum picks the lowest score; Multi-Krum averages the `selected`
-// lowest.
-// Updates have equal weight, as in the paper; Flower weights the selected updates by their claimed samples. ByzFL
-// scores over n − f − 1 neighbors, so its Krum(f + 1) equals Krum with byzantine f here.
+// Krum and Multi-Krum (Blanchard et al., NeurIPS 2017). An update's score is the sum of squared distances to its n − f
+// − 2 nearest neighbors. Krum picks the lowest-scoring update; Multi-Krum averages the `selected` lowest. Updates have
+// equal weight, as in the paper; Flower weights them by claimed samples. ByzFL scores over n − f − 1 neighbors, so its
+// Krum(f + 1) equals Krum(f) here.
 import { forAllParameters, subsetMean, ruleDefaults } from './mean.ts'
 import { squaredDistances } from './neighbors.ts'
 import type { CombineInput, MergingRule } from '../strategy.ts'
@@ -40,7 +39,7 @@ export class KrumScores {
   readonly #sorted: readonly Float64Array[]
   readonly #scores: Float64Array
 
-  /** @param distances squared, n × n, row by row */
+  /** @param distances the row-major n × n matrix of squared distances */
   constructor(distances: Float64Array, byzantine: number) {
     const n = Math.sqrt(distances.length)
     this.members = Array.from({ length: n }, (_, k) => k)
@@ -78,7 +77,6 @@ export class KrumScores {
   }
 }
 
-/** A sorted copy of `row` without index `own`. */
 function sortedWithout(row: Float64Array, own: number): Float64Array {
   const others = new Float64Array(row.length - 1)
   others.set(row.subarray(0, own))

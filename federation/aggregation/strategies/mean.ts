@@ -1,7 +1,5 @@
-// Building blocks shared by the strategies: means of updates and the basic server step.
 import type { Combination, Combinations, MergingRule, ServerSlice, UpdateDescription } from '../strategy.ts'
 
-/** Defaults for the optional parts of a merging rule. */
 export const ruleDefaults = {
   sections: [],
   needsInitialLoss: false,
@@ -15,10 +13,7 @@ export function stalenessDiscount(staleness: number): number {
   return 1 / Math.sqrt(1 + staleness)
 }
 
-/**
- * Sample-weighted mean. Uses integer weights and divides last, so the mean of identical updates is exact. Weight
- * removed by a discount is not redistributed: the step gets shorter, as in FedBuff.
- */
+/** Divides last, so the mean of identical updates is exact. A discount shortens the step, as in FedBuff. */
 export function meanBySamples(updates: readonly UpdateDescription[]): Combination {
   const weights = Float64Array.from(updates, ({ samples, discount = 1 }) => samples * discount)
   const divisor = updates.reduce((sum, { samples }) => sum + samples, 0)
@@ -28,12 +23,11 @@ export function meanBySamples(updates: readonly UpdateDescription[]): Combinatio
   return { how: 'WeightedSum', weights, divisor }
 }
 
-/** Unweighted mean. */
 export function equalMean(count: number): Combination {
   return { how: 'WeightedSum', weights: new Float64Array(count).fill(1), divisor: count }
 }
 
-/** Unweighted mean of a subset of `count` updates. */
+/** Unweighted mean of `members`, out of `count` updates in total. */
 export function subsetMean(members: readonly number[], count: number): Combination {
   const weights = new Float64Array(count)
   for (const member of members) weights[member] = 1
@@ -45,7 +39,6 @@ export function forAllParameters(combination: Combination): Combinations {
   return { trainable: combination, running: combination, sections: [] }
 }
 
-/** New parameters = base + learning rate · aggregate. */
 export function stepBy(learningRate: number): (slice: ServerSlice) => void {
   return ({ base, aggregate, out }) => {
     for (let i = 0; i < out.length; i++) {

@@ -1,5 +1,4 @@
-// Coordinate-wise median (Yin et al., ICML 2018, Option I). For an even number of updates it averages the two middle
-// values. As in the paper, sample counts are ignored.
+// Coordinate-wise median (Yin et al., ICML 2018, Option I), unweighted. An even count averages the middle two.
 import { medianRange } from '#kernels/kernels.ts'
 import { forAllParameters, ruleDefaults } from './mean.ts'
 import type { CombineInput, MergingRule } from '../strategy.ts'

@@ -1,4 +1,3 @@
-// Merges updates that are in memory, for tests.
 import type { MergeOptions, Sink } from '../merge.ts'
 import { mergeUpdates } from '../merge.ts'
 import { inMemory } from '../reader.ts'
@@ -50,7 +49,6 @@ export async function mergeInMemory(merge: TestMerge): Promise<MergeResult> {
   return { parameters: parameters.values, state: vectors.map((vector) => vector.values) }
 }
 
-/** Buffers everything written to a sink. */
 class Collector {
   readonly #pieces: Buffer[] = []
 
@@ -64,7 +62,6 @@ class Collector {
   }
 }
 
-/** Returns a sink and an accessor for the values written to it. */
 export function createCollector(): { write: Sink; values: () => Float32Array } {
   const collector = new Collector()
   return { write: collector.write, values: () => collector.values }

@@ -1,5 +1,4 @@
-// Reads the format that container.ts writes. Every length in the header is validated against the known layout, which
-// also bounds memory use on malicious input.
+// Reads the format of container.ts. Header lengths are validated against the layout, which bounds memory use.
 import { SPARE_BYTES, type CodedBlocks, type Kernels } from '#kernels/kernels.ts'
 import {
   BLOCK_LENGTH,
@@ -82,10 +81,7 @@ export class Container {
     return new Container(source, layout, { fields, ...products, levels, tables, offsets })
   }
 
-  /**
-   * Decodes one block into `into`, which must have the block's length. Calls must not overlap.
-   * @returns the integers' classes, valid until the next call
-   */
+  /** Decodes one block to fill `into`. Calls must not overlap. Returns the classes, valid until the next call. */
   async decode(block: number, into: Int32Array, units?: Units): Promise<Uint8Array> {
     this.#classifier ??= new Classifier(this.layout, Magnitudes.from(this.levels, this.layout))
     const classes = this.#classifier.classes(block * BLOCK_LENGTH, units)

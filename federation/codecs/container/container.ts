@@ -15,10 +15,7 @@ export const MAXIMUM_RANK = 32
 export const MAGIC = 0x31425254 // 'TRB1'
 export const PREFIX_BYTES = 12
 const ZSTD_LEVEL = 9
-/**
- * Log2 of the largest accepted zstd window: 8 MiB, the size RFC 8878 expects every decoder to support. Enforced because
- * a tiny frame can request a huge window. ZSTD_LEVEL needs at most 4 MiB.
- */
+/** 8 MiB (RFC 8878): a tiny frame could otherwise request a huge zstd window. ZSTD_LEVEL needs at most 4 MiB. */
 export const MAXIMUM_WINDOW_LOG = 23
 /** The magnitude class of factor integers, whose standard deviation is 128. */
 export const FACTOR_CLASS = UNIT_CLASS + 2 * Math.log2(STEPS_PER_STDDEV)

@@ -3,7 +3,6 @@ import { constants, zstdDecompressSync } from 'node:zlib'
 import { MAXIMUM_WINDOW_LOG } from './container.ts'
 import { EncodingError } from '../errors.ts'
 
-/** @param what names the input in error messages */
 export function decompress(bytes: Uint8Array, limit: number, what: string): Uint8Array {
   try {
     return zstdDecompressSync(bytes, {

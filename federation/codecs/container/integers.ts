@@ -112,7 +112,6 @@ export function readTables(reader: ByteReader): Tables {
   })
 }
 
-/** Concatenates the frequencies of all tables. */
 export function flattenFrequencies(tables: Tables): Uint16Array {
   const all = new Uint16Array(TABLES * TOKENS)
   for (const [index, { frequencies }] of tables.entries()) all.set(frequencies, index * TOKENS)

@@ -1,4 +1,3 @@
-// Decides whether to encode a matrix with a low-rank approximation, and at which rank.
 import { MAXIMUM_RANK } from './container.ts'
 import { EXACT, type Matrix } from '../layout.ts'
 import { approximate, fillProduct, type LowRank } from './low-rank.ts'

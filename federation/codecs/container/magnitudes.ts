@@ -13,7 +13,6 @@ interface Levels {
   readonly columns: Int8Array
 }
 
-/** The row and column levels of every matrix in a layout. */
 export class Magnitudes {
   readonly #levels: readonly Levels[]
 
@@ -21,10 +20,7 @@ export class Magnitudes {
     this.#levels = levels
   }
 
-  /**
-   * @param values the elements to model
-   * @param isZero whether an element counts as zero. Rows and columns of such elements are not encoded.
-   */
+  /** Rows and columns whose elements all satisfy `isZero` are not encoded. */
   static estimate(
     layout: Layout,
     values: ArrayLike<number>,
@@ -48,10 +44,7 @@ export class Magnitudes {
     }
   }
 
-  /**
-   * Computes the class of each integer in a slice.
-   * @param unit log2 of each element's integer unit. Omit it if the levels describe the integers themselves.
-   */
+  /** Fills in each integer's class. `unit` is log2 of each integer's unit; omit it if the unit is 1. */
   classes(matrix: Matrix, index: number, range: Range, unit?: Int16Array): void {
     const { rows, columns } = this.#levels[index] as Levels
     const { from, into } = range

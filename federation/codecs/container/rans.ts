@@ -1,6 +1,5 @@
-// rANS entropy coding (Duda 2013) with a single 31-bit state and bytewise renormalization. A token of probability p
-// costs log2(1/p) bits, to within 0.01. Corrupt input yields wrong tokens, but decoding always terminates and stays in
-// bounds.
+// rANS entropy coding (Duda 2013): one 31-bit state, bytewise renormalization, within 0.01 bits per token of the
+// entropy. Corrupt input yields wrong tokens, but decoding always terminates and stays in bounds.
 import { EncodingError } from '../errors.ts'
 
 const PROBABILITY_BITS = 12
@@ -16,7 +15,6 @@ export class FrequencyTable {
   readonly starts: Uint16Array
   #tokens: Uint8Array | undefined
 
-  /** @throws EncodingError when the frequencies do not sum to 4096 or 0 */
   constructor(frequencies: Uint16Array) {
     this.frequencies = frequencies
     this.starts = new Uint16Array(frequencies.length)
@@ -99,7 +97,6 @@ export class RansDecoder {
   #at = STATE_BYTES
   #state: number
 
-  /** @throws EncodingError if the initial state is invalid */
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes
     const [a = 0, b = 0, c = 0, d = 0] = bytes
@@ -109,10 +106,7 @@ export class RansDecoder {
     }
   }
 
-  /**
-   * Decodes the next token. Bytes past the end read as 0, and `end` then throws.
-   * @throws EncodingError if the table is empty
-   */
+  /** Decodes the next token; throws if the table is empty. Bytes past the end read as 0, and `end` then throws. */
   take(table: FrequencyTable): number {
     const slot = this.#state & MASK
     const token = table.tokens[slot] as number

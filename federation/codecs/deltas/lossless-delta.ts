@@ -1,7 +1,6 @@
-// Lossless deltas between parameter vectors. Both sides predict each value as the base plus a low-rank approximation of
-// the change. The residual is the distance in ulps from the prediction, entropy-coded using its row, column and
-// exponent.
-// The caller must verify the digests of the base and of the result.
+// Lossless deltas between parameter vectors. Each value is predicted as the base plus a low-rank approximation of the
+// change; its distance in ulps from the prediction is entropy-coded by row, column and exponent. The caller must verify
+// the digests of the base and of the result.
 import { BLOCK_LENGTH, containerSizeBound, splitByMatrix, writeContainer } from '../container/container.ts'
 import { Container } from '../container/container-reader.ts'
 import type { Layout } from '../layout.ts'
@@ -15,10 +14,7 @@ const RANK = 16
 /** A float32 equals its integer significand · 2^(max(exponent field, 1) - 150). */
 const EXPONENT_BIAS = 150
 
-/**
- * Encodes the delta from `base` to `next`.
- * @throws RangeError if the lengths differ
- */
+/** @throws RangeError if the lengths differ */
 export function encodeParameterDelta(base: Float32Array, next: Float32Array, layout: Layout): Uint8Array {
   checkLength('base', base, layout)
   checkLength('next', next, layout)
@@ -41,15 +37,11 @@ export function encodeParameterDelta(base: Float32Array, next: Float32Array, lay
   })
 }
 
-/** Upper bound on the delta size in bytes. */
 export function parameterDeltaSizeBound(layout: Layout): number {
   return containerSizeBound(layout, 0)
 }
 
-/**
- * Reconstructs `next` bit for bit from the `base` that was passed to `encodeParameterDelta`.
- * @throws EncodingError if the bytes are not a delta for this layout
- */
+/** Reconstructs `next` bit for bit from the encoder's `base`. Throws EncodingError for an invalid delta. */
 export async function applyParameterDelta(
   base: Float32Array,
   delta: ByteSource,
@@ -75,10 +67,7 @@ interface Prediction {
   readonly lowRanks: readonly (Product | undefined)[]
 }
 
-/**
- * Predicts the values from `start`, rounded to float32. Matrices with non-finite values have no low-rank part, because
- * computed NaN bit patterns differ between machines.
- */
+/** Matrices with non-finite values have no low-rank part, because computed NaN bits differ between machines. */
 function predict({ base, layout, lowRanks }: Prediction, start: number, into: Float32Array): void {
   into.set(base.subarray(start, start + into.length))
   for (const { matrix, index, from, at, count } of splitByMatrix(layout, start, into.length)) {

@@ -1,6 +1,5 @@
-// Quantized deltas for parameter downloads. The hub quantizes the change since the last parameters and distributes base
-// + quantized change, so nodes that apply the delta get identical bits. The quantization error is carried over to the
-// next delta, so it does not accumulate.
+// Quantized deltas for parameter downloads. The hub distributes base + quantized change, so nodes that apply the delta
+// get identical bits. The quantization error is carried into the next delta and does not accumulate.
 import { decodeAll } from '../reader.ts'
 import { encodeQuantized, openQuantized, type Quantization, quantizedSizeBound } from '../quantized.ts'
 import { EXACT, type Layout } from '../layout.ts'
@@ -71,7 +70,6 @@ export async function applyQuantizedDelta(
   return values
 }
 
-/** Upper bound on the quantized delta size in bytes. */
 export function quantizedDeltaSizeBound(layout: Layout): number {
   return quantizedSizeBound(layout)
 }

@@ -1,5 +1,4 @@
-// Generates realistic updates from a seed: noisy low-rank matrices with zero rows and columns, vectors, and running
-// state.
+// Generates seeded updates: noisy low-rank matrices with zero rows and columns, vectors, and running state.
 import { Random } from '#training/random.ts'
 import { type Layout, updateLayout } from '../layout.ts'
 

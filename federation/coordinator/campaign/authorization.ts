@@ -1,4 +1,4 @@
-// Authorizes callers. Only the pod named in the plan may act for a node or zone; its token decides, never its messages.
+// Only the pod named in the plan may act for a node or zone. Identity comes from its token, never its messages.
 import { RequestError } from '../errors.ts'
 import { getZoneMap } from '../plan/zone-map.ts'
 import type { PlannedZone } from '../plan/zones.ts'
@@ -17,7 +17,6 @@ export function requireParticipant(identity: ReviewedIdentity, campaign: Campaig
   )
 }
 
-/** Whether this pod is a training pod of the campaign. */
 export function isParticipant(
   { namespace, podName, nodeName }: ReviewedIdentity,
   campaign: Campaign,

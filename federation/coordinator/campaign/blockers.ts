@@ -1,4 +1,4 @@
-// Transient problems that currently block a campaign. Failed work is retried, so each one clears on its own.
+// Transient problems that block a campaign. Failed operations are retried, so the problems clear on their own.
 import { reclaimSpace } from '#lib/files/reclaim-space.ts'
 
 export interface Blocker {
@@ -16,7 +16,7 @@ export interface DiskShortage {
 
 export class Blockers {
   readonly #onChange: () => void
-  /** Why the last runner pass failed. */
+  /** Why the runner's last reconcile failed. */
   #passFailure: Blocker | undefined
   #shortage: DiskShortage | undefined
   /** Why publishing the newest round's parameters failed. */

@@ -133,13 +133,13 @@ describe('a node that its edge controller has abandoned', () => {
 
   it.each([
     {
-      name: 'does not count as failed if the hub assigned it this attempt',
+      name: 'does not count as failed if the hub directly assigned it training in this attempt',
       toldMs: 7,
       startedMs: 0,
       want: [],
     },
     {
-      name: 'counts as failed if the hub assigned it only an earlier attempt',
+      name: 'counts as failed if the hub directly assigned it training only in an earlier attempt',
       toldMs: 4,
       startedMs: 0,
       want: ['b'],
@@ -150,7 +150,7 @@ describe('a node that its edge controller has abandoned', () => {
       startedMs: 8,
       want: [],
     },
-  ])('$name, whatever its current route', ({ toldMs, startedMs, want }) => {
+  ])('$name', ({ toldMs, startedMs, want }) => {
     Object.assign(round, { attempt: { ...round.attempt, openedMs: 5 } })
     campaign.begin(startedMs)
     campaign.presence.update('b', { assignedMs: toldMs })

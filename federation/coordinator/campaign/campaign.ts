@@ -31,20 +31,17 @@ export const RECONNECT_GRACE_MS = 30_000
 
 const IMMUTABLE_FIELDS = ['namespace', 'name', 'modelUid', 'training', 'lateUpdates'] as const
 
-/** Looks up the campaign named in a request. */
 export interface CampaignsByUid {
   get(uid: string): Campaign | undefined
 }
 
 export class Campaign {
   readonly directory: string
-  /** How updates are merged. Immutable. */
   readonly strategy: Strategy
-  /** The form in which nodes download merged parameters. Immutable. */
   readonly download: DownloadType
-  /** Set if an update may count in a later round than the one it was trained from. Immutable. */
+  /** Set if a late update may be merged in a later round than the one it was trained from. */
   readonly lateRule: LateRule | undefined
-  /** Accepted updates, indexed by the round in which they count. */
+  /** Accepted updates, indexed by the round that merges them. */
   readonly counted = new CountedUpdates()
   readonly presence: Presence
   /** With FedBuff all nodes compete for one buffer, so per-node changes must run exclusively. */
@@ -148,10 +145,7 @@ export class Campaign {
     return this.#sharesBuffer ? this.locked(change) : this.#changes.runForNode(node, change)
   }
 
-  /**
-   * Calls back whenever the campaign may have changed. Returns an unsubscribe function.
-   * @param name a node or zone key, to skip changes that affect only others
-   */
+  /** Subscribes to changes, optionally of one node or zone key only. Returns an unsubscribe function. */
   observe(observer: () => void, name?: string): () => void {
     return this.#observers.add(observer, name)
   }
@@ -171,10 +165,7 @@ export class Campaign {
     this.#startedMs = nowMs
   }
 
-  /**
-   * Announces the end of a campaign that is being deleted, so that pods and edge controllers clean up their nodes. Not
-   * persisted, because the campaign's files are removed next.
-   */
+  /** Tells pods and edge controllers to clean up. Not persisted, because the campaign is deleted next. */
   end(reason: string): void {
     this.#plan = { ...this.#plan, finished: true, finishedReason: reason, controllersStay: false }
     this.#observers.notify()
@@ -211,7 +202,6 @@ export class Campaign {
     this.#hubRules = rules
   }
 
-  /** Starts the data survey. */
   startSurvey(survey: Survey): Survey {
     this.#survey = survey
     return survey
@@ -255,7 +245,7 @@ export class Campaign {
     }
   }
 
-  /** The codec of updates. Throws until the campaign's graphs are compiled. */
+  /** Throws until the campaign's graphs are compiled. */
   get codec(): UpdateCodec {
     if (!this.#start) throw new Error(`campaign ${this.uid} has not started`)
     const { codec } = parseTransfer(this.#plan.training).upload
@@ -268,7 +258,6 @@ export class Campaign {
     return this.#podByNode.get(node)
   }
 
-  /** Digests of the blobs that must not be garbage-collected. */
   referencedBlobs(): string[] {
     return referencedBlobs(this)
   }

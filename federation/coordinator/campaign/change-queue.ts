@@ -21,7 +21,6 @@ export class ChangeQueue {
     this.#signal = signal
   }
 
-  /** Runs a change exclusively. */
   async run<Result>(change: () => Promise<Result>): Promise<Result> {
     await new Promise<void>((resolve) => {
       this.#exclusiveQueue.push(resolve)

@@ -1,5 +1,4 @@
-// Validates the size and encoding of a campaign's updates and opens them for merging. The layout comes from the hub's
-// own compilation, never from a node.
+// Validates and opens a campaign's encoded updates. The layout comes from the hub's compiler, never from a node.
 import { float32File } from '#federation/aggregation/float32-file.ts'
 import type { Kernels } from '#kernels/kernels.ts'
 import type { OpenReader } from '#federation/aggregation/reader.ts'
@@ -61,7 +60,6 @@ export class UpdateCodec {
     }
   }
 
-  /** Opens an update for the merging engine. */
   open(path: string, kernels: Kernels): OpenReader {
     if (this.type === 'Float32') return float32File(path)
     return async () => openUpdate(await openFile(path), this.#layout, this.#codec, kernels)

@@ -1,8 +1,7 @@
-// Builds the record of the updates that a round merges. It is sorted by node and holds only what merging needs, so the
-// same set always serializes identically.
+// Builds a round's commit record, sorted by node so that the same set of updates always serializes identically.
 import type { CommitRecord, UpdateRecord } from '../store/records.ts'
 
-/** @param updates each with `trainedFrom` if it may have been trained from an earlier round */
+/** @param updates late updates must include `trainedFrom` */
 export function buildCommit(
   updates: Iterable<UpdateRecord & { readonly trainedFrom?: number }>,
   closedMs: number,

@@ -1,4 +1,4 @@
-// In-memory index of accepted updates by the round in which they count.
+// In-memory index of accepted updates by the round that merges them.
 import type { UpdateRecord } from '../store/records.ts'
 
 export interface CountedUpdate extends UpdateRecord {
@@ -16,7 +16,7 @@ export class CountedUpdates {
     this.#byRound.set(number, round)
   }
 
-  /** Keyed by node, because a node counts once per round. */
+  /** Keyed by node, because a round merges at most one update per node. */
   get(round: number): ReadonlyMap<string, CountedUpdate> {
     return this.#byRound.get(round) ?? new Map<string, CountedUpdate>()
   }

@@ -46,7 +46,7 @@ describe('decideRound while collecting', () => {
       want: { act: 'commit' },
     },
     {
-      name: 'ends short when all updates are in and the strategy cannot merge them',
+      name: 'abandons the attempt when all updates have arrived and the strategy cannot merge them',
       given: aRound({ accepted: set('a', 'b', 'c'), unmergeable: true }),
       now: before,
       want: { act: 'endShort', reason: 'UpdatesNotMergeable' },
@@ -58,7 +58,7 @@ describe('decideRound while collecting', () => {
       want: { act: 'wait', wakeAtMs: DEADLINE },
     },
     {
-      name: 'ends short at the deadline without a quorum',
+      name: 'abandons the attempt at the deadline without a quorum',
       given: aRound({ accepted: set('a') }),
       now: DEADLINE,
       want: { act: 'endShort', reason: 'DeadlineExceeded' },
@@ -76,7 +76,7 @@ describe('decideRound while collecting', () => {
       want: { act: 'wait', wakeAtMs: DEADLINE },
     },
     {
-      name: 'ends short as soon as failures put the quorum out of reach',
+      name: 'abandons the attempt as soon as failures make the quorum unreachable',
       given: aRound({ accepted: set('a'), failed: set('b', 'c') }),
       now: 0,
       want: { act: 'endShort', reason: 'QuorumOutOfReach' },
@@ -132,13 +132,13 @@ describe('decideRound after collecting', () => {
   const merged = { committed: true, merged: true }
   it.each([
     {
-      name: 'waits indefinitely for a new attempt at a short round',
+      name: 'waits indefinitely for a new attempt after a missed quorum',
       given: aRound({ short: true, accepted: set('a') }),
       now: DEADLINE * 9,
       want: { phase: 'Short', act: 'wait' },
     },
     {
-      name: 'merges a committed round even if an attempt ended short',
+      name: 'merges a committed round even if an earlier attempt missed its quorum',
       given: aRound({ committed: true, short: true }),
       now: 0,
       want: { phase: 'Merging', act: 'merge' },
@@ -197,7 +197,7 @@ describe('decideRound, for any input', () => {
     .record({ minimumUpdates: fc.integer({ min: 1, max: 4 }), accepted: subset, failed: subset })
     .map((changes) => aRound({ participants: names, ...changes }))
 
-  it('stops collecting at the deadline and never commits below quorum', () => {
+  it('commits at the deadline if and only if the quorum is met', () => {
     fc.assert(
       fc.property(anyRound, (facts) => {
         const { act } = decideRound(facts, DEADLINE)

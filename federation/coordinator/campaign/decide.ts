@@ -16,7 +16,7 @@ export interface RoundFacts {
   readonly deadlineMs: number
   /** The plan currently has no round. The deadline is suspended and accepted updates are kept. */
   readonly paused: boolean
-  /** Participants with an accepted update that counts in this round, including late ones. */
+  /** Participants with an accepted update for this round's merge, including late updates. */
   readonly accepted: ReadonlySet<string>
   /** Participants that cannot train in this attempt, as reported by them or their edge controller. */
   readonly failed: ReadonlySet<string>

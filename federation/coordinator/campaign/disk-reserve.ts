@@ -10,10 +10,7 @@ import {
 } from '../store/disk-space.ts'
 import type { Campaign } from './campaign.ts'
 
-/**
- * Bytes reserved for records, the next merge's output and the resulting model. An edge controller needs space for its
- * sum plus the merged parameters, which it fetches before deleting the sum.
- */
+/** Space for records, the next merge and its model. An edge controller stores its sum and the merged parameters. */
 export function getReserveBytes({ current, strategy, plan, hubRules }: Campaign): number {
   const merged = hubRules ? 2 : 2 + strategy.serverState.length
   const written = DELTA_OVERHEAD[parseTransfer(plan.training).download.type]
@@ -24,7 +21,7 @@ export function getReserveBytes({ current, strategy, plan, hubRules }: Campaign)
 /** Extra files per merge, in multiples of the parameter size: delta, quantized parameters, quantization error. */
 const DELTA_OVERHEAD = { Full: 0, Delta: 1, Int8: 3, Int4: 3 } as const
 
-/** Runs an upload request. If the whole update does not fit, rejects and reports DiskFull until space is free. */
+/** Runs an upload request. If the update does not fit, rejects and reports DiskFull until space is free. */
 export async function withDiskSpace<T>(
   space: DiskSpace,
   campaign: Campaign,
@@ -53,7 +50,6 @@ export function reportFetchShortage(campaign: Campaign, missing: number): void {
   })
 }
 
-/** Error message for a disk that has less free space than the reserve. */
 export async function describeFullDisk(campaign: Campaign): Promise<string> {
   const free = formatMiB(await freeBytes(campaign.directory))
   return `the disk has ${free} free; records and merging need ${formatMiB(getReserveBytes(campaign))}`

@@ -1,5 +1,5 @@
-// Throttled change notifications: immediate after a quiet period, otherwise coalesced. An observer of one node or zone
-// gets that key's changes and campaign-wide ones. Notifying takes at most about 10% of the time.
+// Throttled change notifications: immediate after a quiet period, otherwise coalesced, so that notifying takes at most
+// about 10% of the time. An observer of one node or zone also receives campaign-wide changes.
 
 const MIN_COOLDOWN_MS = 5
 /** The cooldown lasts this many times as long as the last notification took. */
@@ -16,16 +16,13 @@ export class Observers {
   /** Set during the cooldown. */
   #cooldown: NodeJS.Timeout | undefined
 
-  /**
-   * Calls back whenever something may have changed. Returns an unsubscribe function.
-   * @param name a node or zone key, to skip changes that affect only others
-   */
+  /** Subscribes to changes, optionally of one node or zone key only. Returns an unsubscribe function. */
   add(observer: () => void, name?: string): () => void {
     this.#observers.set(observer, name)
     return () => this.#observers.delete(observer)
   }
 
-  /** Schedules an asynchronous notification. @param names the affected node and zone keys; default all */
+  /** Schedules an asynchronous notification for the given node and zone keys, or for all keys. */
   changed(names?: readonly string[]): void {
     if (!names) this.#changed = 'all'
     else if (this.#changed === 'nothing') this.#changed = new Set(names)

@@ -25,7 +25,7 @@ export function referencedBlobs(campaign: Facts): string[] {
   return [...always, ...all].flatMap((blob) => blob?.digest ?? [])
 }
 
-/** A committed round is still merged after the campaign has finished, which needs all parameters. */
+/** A finished campaign still needs all parameters while its last committed round is being merged. */
 function isOver({ plan, failure, current }: Facts): boolean {
   const isMerging = current?.commit !== undefined && current.result === undefined && failure === undefined
   return plan.finished && !isMerging

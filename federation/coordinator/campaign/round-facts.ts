@@ -1,4 +1,3 @@
-// Collects the input of `decideRound` from a campaign.
 import { type Campaign, RECONNECT_GRACE_MS } from './campaign.ts'
 import type { RoundFacts } from './decide.ts'
 import type { Round } from './round.ts'

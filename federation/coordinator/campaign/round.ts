@@ -1,5 +1,4 @@
-// State of one round. Every change is persisted first, so the in-memory state is always durable. Callers must hold the
-// campaign's lock.
+// State of one round. Every change is persisted before it is applied. Callers must hold the campaign's lock.
 import { rmSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join, relative } from 'node:path'
@@ -50,7 +49,7 @@ export class Round {
   readonly updates = new Map<string, UpdateRecord>()
   /** Accepted zone sums, by `sumKey`. */
   readonly sums = new Map<string, SumRecord>()
-  /** Nodes whose update to this round arrived too late to count. */
+  /** Nodes whose update to this round arrived too late to be merged. */
   readonly dropped = new Map<string, DroppedRecord>()
   /** Nodes that sent a different update after one was accepted. */
   readonly conflicts = new Map<string, ConflictRecord>()
@@ -95,10 +94,7 @@ export class Round {
     return round
   }
 
-  /**
-   * Persists the attempt. A new attempt reopens the round for updates. Only an edge controller can reopen a committed
-   * round, when the hub asks for its remaining nodes.
-   */
+  /** A new attempt reopens the round. Only an edge controller reopens a committed round, at the hub's request. */
   async saveAttempt(next: AttemptRecord): Promise<void> {
     const isFurther = next.attempt > this.attempt.attempt
     const handedOn = this.commit ? [...this.updates.keys()].sort() : this.attempt.handedOn
@@ -133,7 +129,7 @@ export class Round {
     this.updates.set(record.participant, record)
   }
 
-  /** A single write makes the updates of all members count atomically. */
+  /** A single write accepts the updates of all members atomically. */
   async addSum(record: SumRecord): Promise<void> {
     const directory = this.offerDirectory(sumKey(record.tier, record.offer))
     await writeRecord(join(directory, 'intermediate.json'), record)
@@ -165,7 +161,6 @@ export class Round {
     this.evaluations.set(record.participant, record)
   }
 
-  /** Where a participant's update is spooled. */
   uploadDirectory(participant: string): string {
     return uploadDirectory(this.directory, participant)
   }
@@ -245,7 +240,6 @@ export class Round {
     return (this.result?.evaluators ?? []).filter((name) => !this.#hasAnswered(name))
   }
 
-  /** Whether this participant's evaluation is still missing. */
   awaitsEvaluation(participant: string): boolean {
     const { result } = this
     if (this.#evaluators.of !== result) this.#evaluators = { of: result, nodes: new Set(result?.evaluators) }
@@ -260,7 +254,6 @@ export class Round {
     return this.short?.attempt === this.attempt.attempt
   }
 
-  /** Whether an update may still become part of the round. */
   isCollecting(): boolean {
     return !this.commit && !this.isShort()
   }

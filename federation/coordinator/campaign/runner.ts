@@ -1,6 +1,5 @@
-// Runs one campaign: starts it, opens the planned round and executes the decisions of `decideRound`. `Stages` holds the
-// differences between hub and edge controller. Each pass starts from the records, so it can resume after a failure or
-// crash at any point.
+// Runs one campaign: starts it, opens the planned round and executes the decisions of `decideRound`. Each reconcile
+// pass starts from the persisted records, so it can resume after a failure or crash at any point.
 import type { Logger } from 'pino'
 import { toRequestError } from '../errors.ts'
 import type { HubMetrics } from '../server/metrics.ts'
@@ -46,7 +45,7 @@ export class CampaignRunner {
     this.wake()
   }
 
-  /** Schedules a pass. Repeated calls are coalesced. */
+  /** Schedules a reconcile pass. Repeated calls are coalesced. */
   wake(): void {
     this.#isDirty = true
     this.#running ??= this.#runPasses().finally(() => {
@@ -54,7 +53,7 @@ export class CampaignRunner {
     })
   }
 
-  /** Runs a pass and resolves when all due work is done. */
+  /** Runs a reconcile pass and resolves when no step is due. */
   async settle(): Promise<void> {
     this.wake()
     while (this.#running) await this.#running
@@ -88,7 +87,7 @@ export class CampaignRunner {
       return isFull ? Math.min(sleepMs ?? RETRY_MS, RETRY_MS) : sleepMs
     } catch (error) {
       if (this.#campaign.signal.aborted) return undefined
-      this.#log.error({ err: error }, 'campaign pass failed; retrying')
+      this.#log.error({ err: error }, 'failed to reconcile campaign; retrying')
       const { reason, message } = toRequestError(error, this.#context.self)
       const detail = reason === 'DiskFull' ? await describeFullDisk(this.#campaign) : message
       this.#campaign.blockers.setPassFailure({ reason, message: detail })
@@ -96,7 +95,7 @@ export class CampaignRunner {
     }
   }
 
-  /** Does all due work. Returns the delay in milliseconds until the next timed step, if any. */
+  /** Runs all due steps. Returns the delay in milliseconds until the next timed step, if any. */
   async #pass(): Promise<number | undefined> {
     await this.#context.stages.prepare(this.#campaign)
     if (await this.#openPlannedRound()) this.#campaign.changed()
@@ -128,10 +127,7 @@ export class CampaignRunner {
     })
   }
 
-  /**
-   * Decides and persists under one lock, so that no update arrives in between. The common decision, to wait, takes no
-   * lock.
-   */
+  /** Decides and persists under one lock, so that no update arrives in between. Deciding to wait takes no lock. */
   async #decideAndRecord(round: Round): Promise<RoundDecision> {
     const decide = (): RoundDecision =>
       decideRound(getRoundFacts(this.#campaign, round), this.#context.clock.now())

@@ -1,5 +1,4 @@
-// Pure helpers for the members of a zone sum: the nodes whose updates it contains. The member list has a canonical form
-// and therefore one digest. Each member counts like an update uploaded directly.
+// Helpers for a zone sum's members (the nodes whose updates it contains). A member list has a canonical digest.
 import { computeDigest } from '#lib/digest.ts'
 import type { SumRecord, MemberRecord, UpdateRecord } from '../store/records.ts'
 

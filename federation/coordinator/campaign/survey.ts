@@ -26,7 +26,7 @@ export class Survey {
     return this.#responded.has(node)
   }
 
-  /** Adds a summary, or returns an error message if it is invalid. Only a node's first summary counts. */
+  /** Adds a summary, or returns an error message if it is invalid. Repeated summaries from a node are ignored. */
   add(node: string, summary: DataSummary): string | undefined {
     if (this.#responded.has(node)) return undefined
     const problem = this.#total.validate(summary)

@@ -1,5 +1,5 @@
-// Deletes merged updates and partial uploads that can no longer count. An update is stored under the round it was
-// trained from, next to updates that may be merged later.
+// Deletes merged updates and obsolete partial uploads. An update is stored under the round it was trained from, next to
+// updates that may be merged later.
 import type { Campaign } from '../campaign/campaign.ts'
 import type { SpareFiles } from '../store/spare-files.ts'
 import { listSums } from './merging.ts'

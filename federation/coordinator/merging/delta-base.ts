@@ -1,5 +1,5 @@
-// Chooses the base of quantized deltas. Normally it is the previous round. The last round is published, so its base is
-// the previous version, which agents already have.
+// Chooses the base of quantized deltas: normally the previous round. For the last round, which is published, the base
+// is the previous model version, because agents already have that version.
 import { isQuantized } from '#federation/codecs/configuration.ts'
 import type { Campaign } from '../campaign/campaign.ts'
 import type { Round } from '../campaign/round.ts'
@@ -11,7 +11,6 @@ import type { DeltaBase } from './deltas.ts'
 /** The newest version that the campaign has published; undefined before the first. */
 export type Published = Pick<VersionRecord, 'digest' | 'round'> | undefined
 
-/** Returns the parameters against which a merged round is quantized. */
 export function chooseDeltaBase(
   campaign: Campaign,
   { number, attempt }: Round,
@@ -26,8 +25,8 @@ export function chooseDeltaBase(
 }
 
 /**
- * Returns the chain of quantized deltas from the previous version to this round. A campaign that stops early (`until`)
- * needs one delta per round. Undefined if the chain exceeds half the parameter size, the minimum of an exact delta.
+ * The quantized deltas from the previous version to this round (several if the campaign stopped early). Undefined if
+ * they exceed half the parameter size, because a lossless delta may then be smaller.
  */
 export function findDeltaChain(
   campaign: Campaign,

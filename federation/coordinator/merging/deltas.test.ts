@@ -19,7 +19,7 @@ it.each([
   { bytes: 15, offered: 1 },
   { bytes: 16, offered: 0 },
 ])(
-  'offers $offered delta(s) of $bytes bytes for 16 bytes of parameters and leaks no file',
+  'offers $offered delta(s) when the delta has $bytes bytes and the parameters 16',
   async (testCase) => {
     const path = join(directory, 'made')
     const compiler = {

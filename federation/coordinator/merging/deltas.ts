@@ -11,7 +11,7 @@ export interface DeltaContext {
   readonly blobs: BlobStore
   readonly compiler: Pick<ModelCompiler, 'delta' | 'quantize'>
   readonly tensors: StartRecord['tensors']
-  /** After an abort the blob store is no longer held, so nothing more may be written. */
+  /** An abort releases `blobs.hold()`, so nothing may be written afterwards. */
   readonly signal: AbortSignal
 }
 
@@ -28,7 +28,7 @@ export type MergedWithDeltas = Merged & Pick<ResultRecord, 'deltas'>
 /** Key of the accumulated quantization error, stored with the strategy's state vectors. */
 const CARRY = 'leftOutByRounding'
 
-/** The caller must hold the blob store. */
+/** Must be called inside `blobs.hold()`. */
 export async function withDeltas(
   merged: Merged,
   type: DownloadType,

@@ -1,5 +1,4 @@
-// Excludes node-local parameters from merging: they read as zero whatever the update contains, so the global model
-// keeps the values of its base version.
+// Node-local parameters read as zero in every update, so the global model keeps its base version's values.
 import type { OpenReader } from '#federation/aggregation/reader.ts'
 import { clearRanges, type Range } from '#training/compiler/personalization.ts'
 

@@ -26,12 +26,11 @@ export interface MergeContext {
   readonly kernels: Kernels
 }
 
-/** The fields of a round needed to merge its committed updates. */
 export type CommittedRound = Pick<Round, 'number' | 'attempt' | 'commit'>
 
 type Inputs = Omit<MergeOptions, 'write' | 'writeState'>
 
-/** Writes the new parameters and the strategy's state vectors. The caller must hold the blob store. */
+/** Writes the new parameters and the strategy's state vectors. Must be called inside `blobs.hold()`. */
 export async function mergeRound(campaign: Campaign, round: Round, context: MergeContext): Promise<Merged> {
   const { blobs } = context
   const inputs = buildMergeInputs(campaign, round, context)
@@ -75,7 +74,6 @@ function buildMergeInputs(campaign: Campaign, round: Round, context: MergeContex
   }
 }
 
-/** Counts all parameters, trainable parameters, and the extra vectors that follow them in an update. */
 function getCounts(
   { start, strategy }: Campaign,
   round: CommittedRound,
@@ -115,7 +113,6 @@ export function updatesToMerge(
   return [...updates, ...sums]
 }
 
-/** Staleness and discount of an update that is `staleness` merges old. */
 function getStaleness(
   { lateRule }: Campaign,
   staleness: number,

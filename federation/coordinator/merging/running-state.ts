@@ -1,7 +1,6 @@
-// Rebases the running state (such as BatchNorm statistics) of stale updates. Trainable deltas are added unchanged, but
-// running state is not additive: a drop from an older variance could make the current one negative. It is therefore
-// merged as a difference from the current parameters, so the result lies between the current value and the nodes'
-// values.
+// Rebases the running state (such as BatchNorm statistics) of stale updates on the current parameters, so the merged
+// value lies between the current value and the nodes' values. Running state is not additive: a decrease from an older
+// variance could make the current variance negative.
 import type { OpenReader } from '#federation/aggregation/reader.ts'
 import type { Range } from '#training/compiler/personalization.ts'
 

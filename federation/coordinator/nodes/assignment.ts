@@ -23,7 +23,7 @@ import type { StartRecord } from '../store/records.ts'
 
 export function computeAssignment(campaign: Campaign, node: string): Assignment {
   const { kind } = assignWork(campaign, node)
-  // A training pod sends its new update first. Lost updates can wait, because a node counts once per round.
+  // A training pod sends its new update first. Lost updates can wait: a round merges only one update per node.
   const rounds = kind?.$case === 'train' || kind?.$case === 'finished' ? [] : findLostUpdates(campaign, node)
   return { kind, settledRound: getSettledRound(campaign), ...(rounds.length > 0 && { wanted: { rounds } }) }
 }

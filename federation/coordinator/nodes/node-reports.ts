@@ -1,5 +1,4 @@
-// Records evaluations, survey summaries and failures from training pods, sent directly or through an edge controller.
-// All functions are idempotent.
+// Idempotently records evaluations, survey summaries and failures from training pods, direct or forwarded.
 import { isDigest } from '#lib/digest.ts'
 import type {
   AggregatorMessage,
@@ -66,7 +65,7 @@ export async function recordEvaluation(
   result: EvaluationResult,
 ): Promise<void> {
   const { samples, metrics, columns } = result
-  // Unknown values from a newer release drop only these status details, not the evaluation.
+  // If a newer release sends unknown values, drop only these status details and keep the evaluation.
   const { data: device } = AcceleratorUse.safeParse(result.device)
   const { data } = DataReport.safeParse(result.data)
   const message = validateEvaluation(result)

@@ -1,5 +1,4 @@
-// Transport-independent handler for one training pod's connection. It records the pod's reports and computes its
-// assignments.
+// Transport-independent handler of a training pod's connection: records its reports, computes its assignments.
 import type {
   Assignment,
   KeptUpdate,
@@ -106,10 +105,9 @@ export function nextTrainingRound({ kind }: Assignment, before = 0): number {
   return kind?.$case === 'idle' && WAITING_IDLE_REASONS.has(kind.value.reason) ? before : 0
 }
 
-/** No valid zone name is longer. */
 const MAX_ZONE_NAME_LENGTH = 253
 
-/** Applies size limits to the retained updates that a pod reports. */
+/** Bounds the pod-reported list of updates that it still stores. */
 export function sanitizeKeptUpdates(kept: KeptUpdates | undefined): KeptUpdate[] {
   const updates = (kept?.updates ?? []).slice(0, RETAINED_ROUNDS)
   return updates.filter(({ acceptedBy }) => (acceptedBy?.tier.length ?? 0) <= MAX_ZONE_NAME_LENGTH)

@@ -1,5 +1,5 @@
-// gRPC service for training pods. A pod names its campaign and receives its assignment, immediately and on every
-// change. Its reports count only if its identity and the round allow them.
+// gRPC service for training pods. A pod receives its assignment on connecting and on every change. Its reports are
+// accepted only if its identity and the round allow them.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import type {
   Assignment,
@@ -89,7 +89,6 @@ class ParticipantSession implements Listener<ParticipantMessage> {
     this.#handler.end()
   }
 
-  /** Sends the current assignment if it has changed. */
   #send(): void {
     const { context, call, identity, campaign } = this.#parts
     if (this.#closed || isCancelled(call)) return

@@ -1,5 +1,4 @@
-// Validates a node's evaluation of the merged parameters. Evaluations appear in the campaign's status, decide early
-// stopping and are signed into the version manifest.
+// Validates a node's evaluation, which feeds the status, early stopping and the signed version manifest.
 import { Metric } from '#training/manifest.ts'
 import { isDigest } from '#lib/digest.ts'
 import type { EvaluationResult } from '../../wire/generated/tributary.ts'

@@ -1,5 +1,5 @@
-// A campaign plan with `completion` only updates the hub's record of the campaign. It needs no model and no training plan, so the operator
-// can also send it to a hub that has lost the campaign.
+// A plan with `completion` only updates the hub's record of the campaign. It needs no model or training plan, so the
+// operator can also send it to a hub that has lost the campaign.
 import { z } from 'zod'
 import type { CampaignPlan } from '../../wire/generated/tributary.ts'
 import { name, uid } from './fields.ts'

@@ -1,5 +1,4 @@
-// Schemas for names and durations in a plan. UIDs and node names become file names, so only characters that Kubernetes
-// allows are accepted.
+// Schemas of plan fields. UIDs and node names become file names, so only Kubernetes' characters are allowed.
 import { z } from 'zod'
 
 const MAXIMUM_NAME = 200

@@ -21,10 +21,7 @@ const positiveInt = z.int().min(1)
 
 const MAXIMUM_CONFIGURATION = 64 * 1024
 
-/**
- * Schema for a JSON configuration string. The output is normalized, with defaults filled in, so that equivalent plans
- * compare equal.
- */
+/** Schema for a JSON configuration string. Fills in defaults, so that equivalent plans compare equal. */
 function configuration(schema: z.ZodType): z.ZodType<string, string> {
   return z
     .string()

@@ -23,7 +23,6 @@ export class ZoneMap {
     return this.#zoneOfNode.get(node)
   }
 
-  /** All nodes of a zone. */
   members(name: string): ReadonlySet<string> {
     return this.#members.get(name) ?? new Set()
   }
@@ -40,10 +39,7 @@ export function getZoneMap(plan: { readonly tiers: readonly PlannedZone[] }): Zo
   return map
 }
 
-/**
- * Returns the new plan's zones, but never lowers an edge controller's epoch. A lower epoch means that the plan is
- * stale.
- */
+/** Returns the new plan's zones, but never lowers a controller's epoch: a lower epoch means a stale plan. */
 export function withNewestEpochs(before: readonly PlannedZone[], now: readonly PlannedZone[]): PlannedZone[] {
   const known = new Map(before.map((zone) => [zone.name, zone]))
   return now.map((zone) => {

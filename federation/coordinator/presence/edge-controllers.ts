@@ -1,6 +1,5 @@
-// Tracks the edge controllers. Addresses and certificates are persisted, so training pods can be redirected immediately
-// after a restart. Connection state and reports are in memory only. A disconnected controller counts as available for a
-// 30 s grace period.
+// Tracks the edge controllers. Their endpoints are persisted, so training pods can be redirected immediately after a
+// restart. Connection state and reports are in memory only.
 import { join } from 'node:path'
 import type { Parent, ParticipantState, TierReport } from '#federation/wire/generated/tributary.ts'
 import type { PlannedZone } from '../plan/zones.ts'
@@ -8,9 +7,8 @@ import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
 import { ControllerRecord } from '../store/records.ts'
 import { FallbackNodes } from './fallback-nodes.ts'
 
-/** Grace period for a controller disconnected from the hub. Pods leave a silent controller after the same time. */
+/** How long a disconnected controller stays available. Pods leave a silent controller after the same time. */
 export const LOST_AFTER_MS = 30_000
-/** Maximum number of fenced pods stored per zone. */
 const MAX_FENCED = 100
 
 export interface ControllerEndpoint {
@@ -82,10 +80,7 @@ export class EdgeControllers {
     return this.#states.get(zone)?.connection !== undefined
   }
 
-  /**
-   * Returns 0 if the current controller has never connected. The time is not persisted, so a controller known before a
-   * restart counts as last seen when this process started.
-   */
+  /** 0 if the controller never connected. Not persisted: after a restart it defaults to the process start time. */
   lastSeenMs(zone: PlannedZone, processBeganMs: number): number {
     return this.#states.get(zone.name)?.lastSeenMs ?? (this.#getHello(zone) ? processBeganMs : 0)
   }
@@ -94,7 +89,7 @@ export class EdgeControllers {
     return this.#states.get(zone)?.report
   }
 
-  /** Records that a node could not reach the controller. Ignored unless the hub could reach it throughout. */
+  /** Records that a node could not reach its controller. Ignored unless the hub was connected to it the whole time. */
   recordUnreachable(node: string, zone: PlannedZone, nowMs: number): void {
     const sinceMs = this.#states.get(zone.name)?.connection?.sinceMs ?? nowMs
     if (nowMs - sinceMs >= LOST_AFTER_MS) this.#fallback.add(zone.name, node)
@@ -105,7 +100,7 @@ export class EdgeControllers {
     return this.#fallback.isInFallback(zone.name, node)
   }
 
-  /** Sorted nodes that could not reach the controller and that it has not since reported as connected. */
+  /** Sorted nodes that failed to reach the controller and have not connected to it since. */
   listFallbackNodes(zone: string): string[] {
     return this.#fallback.listNodes(zone)
   }

@@ -1,6 +1,5 @@
-// Tracks nodes that cannot reach their edge controller although the hub can, because of a firewall, a wrong address or
-// clock skew that invalidates their tokens. Only the nodes can detect this. They fall back to the hub for a while and
-// then retry the controller.
+// Tracks nodes that cannot reach their edge controller although the hub can (firewall, wrong address, clock skew). Only
+// the nodes can detect this. They fall back to the hub for a while, then retry the controller.
 
 /** Delay before a node retries its controller. Each failed retry costs the node a 30 s timeout. */
 export const RETRY_AFTER_MS = 600_000

@@ -1,5 +1,4 @@
-// Tracks each node's pod, the edge controllers, and where each node should connect. Only the controllers' records are
-// persisted.
+// Tracks each node's pod, the edge controllers, and where each node should connect.
 import type { KeptUpdate, Parent, ParticipantState } from '#federation/wire/generated/tributary.ts'
 import { getZoneMap } from '../plan/zone-map.ts'
 import type { PlannedZone } from '../plan/zones.ts'
@@ -22,7 +21,7 @@ export interface NodeRecord {
   readonly trainsFrom: number
   /** When this process last assigned training to the pod. */
   readonly assignedMs: number
-  /** Updates that the pod retains in case its edge controller is lost. */
+  /** Updates that the pod still stores in case its edge controller is lost. */
   readonly kept: readonly KeptUpdate[]
 }
 
@@ -35,7 +34,6 @@ const UNKNOWN: NodeRecord = {
   kept: [],
 }
 
-/** Where a node's pod should connect. */
 export type NodeRoute =
   | { readonly to: 'here' }
   | { readonly to: 'controller'; readonly parent: Parent }
@@ -47,7 +45,6 @@ export class Presence {
   readonly #zones: () => { readonly tiers: readonly PlannedZone[] }
   readonly #nodes = new Map<string, NodeRecord>()
 
-  /** @param plan returns the campaign's current plan */
   constructor(controllers: EdgeControllers, plan: () => { readonly tiers: readonly PlannedZone[] }) {
     this.controllers = controllers
     this.#zones = plan
@@ -116,10 +113,7 @@ export class Presence {
     return stream === undefined ? (this.getReportedState(node) ?? progress) : progress
   }
 
-  /**
-   * Nodes that their edge controllers have abandoned in this attempt.
-   * @param startedMs when this process began to run the campaign
-   */
+  /** Nodes that their controllers abandoned in this attempt. `startedMs` is when this process took up the campaign. */
   listAbandoned({ round, attempt, openedMs }: AttemptRecord, startedMs: number): string[] {
     // After a restart the hub does not know which nodes it assigned directly, so any node may still be training.
     if (startedMs > openedMs) return []

@@ -8,7 +8,7 @@ export interface BlobHead {
   readonly size: number
 }
 
-/** Writes the headers. @returns the first byte to send, or undefined if the response has no body */
+/** Returns the offset of the first byte to send, or undefined if the response has no body. */
 export function writeBlobHeaders(
   { request, response }: Exchange,
   { digest, size }: BlobHead,

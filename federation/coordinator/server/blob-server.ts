@@ -1,5 +1,4 @@
-// Serves blobs by digest, with resumable downloads. Agents may read published models; training pods may read their
-// campaign's blobs.
+// Serves resumable blob downloads. Agents may read published models, and training pods their campaign's blobs.
 import { open, type FileHandle } from 'node:fs/promises'
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
 import { byteCountHeader } from '#federation/wire/transfer/http.ts'

@@ -35,7 +35,7 @@ function createConnections(maxConnections: number, maxPending?: number) {
   return { connections, connect, refused: rejected, open: () => open }
 }
 
-it('keeps claimed slots, reuses freed ones, and always admits the operator', () => {
+it('admits a stream only when a slot is free, but always admits the operator', () => {
   const { connections, connect, refused: rejected } = createConnections(2)
   const [first, second, third] = [connect(1), connect(2), connect(3)]
   expect(connections.claim(first.client, 'stream')).toBe(true)

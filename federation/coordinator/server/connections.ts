@@ -1,7 +1,7 @@
-// Connection admission control. A connection takes a slot with its first call or request and keeps it. When no slot is
-// free, clients are told when to retry. Only a limited number may be pending (in the TLS handshake or without a slot),
-// because thousands of simultaneous handshakes would all time out. The rest queue cheaply before TLS and are served
-// newest first, since the oldest may have timed out. When slots and queue are full, connections are closed.
+// Connection admission control. A connection claims a slot with its first request; if none is free, the client gets a
+// retry delay. Pending connections (handshaking or without a slot) are limited, because thousands of simultaneous TLS
+// handshakes would all time out. The rest queue before TLS and are served newest first, since the oldest may have timed
+// out. When the queue is also full, new connections are closed.
 import type { Socket } from 'node:net'
 
 export interface ConnectionLimits {
@@ -28,7 +28,6 @@ interface Connection {
   isPending: boolean
 }
 
-/** Default number of slots. */
 export const DEFAULT_MAX_CONNECTIONS = 20_000
 const MAX_PENDING = 500
 /** Timeout for a queued connection, and again for a pending one. Clients time out after about as long. */

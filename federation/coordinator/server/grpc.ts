@@ -29,7 +29,6 @@ export interface CallContext {
   readonly self?: string
 }
 
-/** The fields common to all gRPC call types. */
 interface AnyCall {
   readonly metadata: Metadata
   getPath(): string
@@ -70,10 +69,7 @@ export function isCancelled(call: { readonly cancelled: boolean }): boolean {
   return call.cancelled
 }
 
-/**
- * Iterates over a stream's messages. Unlike a plain `for await`, leaving the loop does not destroy the stream, so an
- * error status can still be sent to the client.
- */
+/** Unlike a plain `for await`, leaving the loop keeps the stream open, so an error status can still be sent. */
 export function readMessages<T>(call: Readable): AsyncIterable<T> {
   return call.iterator({ destroyOnReturn: false }) as AsyncIterable<T>
 }
@@ -83,7 +79,6 @@ interface WritableStream {
   emit(event: 'error', error: Partial<ServiceError>): boolean
 }
 
-/** Ends a stream with an error status. */
 export function endWithError(call: WritableStream, error: unknown, self?: string): void {
   if (!call.destroyed) call.emit('error', toServiceError(error, self))
 }

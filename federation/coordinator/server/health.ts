@@ -1,5 +1,4 @@
-// Serves /healthz, /readyz and /metrics without TLS, for the kubelet and Prometheus. A check that throws counts as
-// failed.
+// Serves /healthz, /readyz and /metrics without TLS. A check that throws is reported as failed.
 
 import * as http from 'node:http'
 import type { AddressInfo } from 'node:net'

@@ -77,10 +77,7 @@ export function sendProblem({ request, response }: Exchange, error: RequestError
   response.end(request.method === 'HEAD' ? undefined : body)
 }
 
-/**
- * Discards the rest of the body, because a client that is still sending might never see the response. An unbounded or
- * oversized body is cut off instead.
- */
+/** Discards the body so that a client still sending sees the response. Cuts off an unbounded or oversized body. */
 function drain(request: IncomingMessage, response: ServerResponse): boolean {
   const { 'content-length': length = '0', 'transfer-encoding': encoding } = request.headers
   const isBounded = encoding === undefined && Number(length) <= MAXIMUM_CHUNK_BYTES

@@ -122,7 +122,6 @@ export class Authenticator {
   }
 }
 
-/** Throws unless the caller is the expected user. */
 export function requireUser(identity: ReviewedIdentity, expected: string): void {
   if (identity.username === expected) return
   throw new RequestError(

@@ -123,8 +123,7 @@ function httpServer(options: MuxOptions, onRequest: RequestListener): HttpServer
     },
     onRequest,
   )
-  // node:http starts enforcing its timeouts on 'listening'. This server never listens, because its connections come
-  // from the TLS server.
+  // node:http enforces timeouts only after 'listening', and this server gets its connections from the TLS server.
   server.emit('listening')
   return server
 }

@@ -1,5 +1,4 @@
-// Handles bidirectional gRPC streams: authenticates the caller, then processes messages in order. An error ends the
-// stream with an error status.
+// Authenticates a bidirectional gRPC stream and processes its messages in order. An error ends the stream.
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { RequestError } from '../errors.ts'
 import {

@@ -30,7 +30,6 @@ const KubernetesClaims = z.object({
   node: Named.partial({ uid: true }).optional(),
 })
 
-/** Parses the key set. Throws a descriptive error if the keys are unusable. */
 export function parseTokenKeys({ issuer, keySet }: TokenKeys): JSONWebKeySet {
   if (issuer === '') throw new Error('token keys: issuer is empty; expected the issuer of the cluster')
   if (keySet.length > MAXIMUM_KEY_SET) {

@@ -59,10 +59,7 @@ export class BlobStore {
     return { digest, size: output.byteLength }
   }
 
-  /**
-   * Streams a blob to disk. The blob exists once the promise resolves.
-   * @param beforeCommit called just before the blob becomes visible
-   */
+  /** Streams a blob to disk. `beforeCommit` is called just before the blob becomes visible. */
   async write(
     produce: (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>,
     beforeCommit: (blob: BlobReference) => void = () => undefined,
@@ -104,13 +101,13 @@ export class BlobStore {
     }
   }
 
-  /** Deletes all unreferenced blobs, now or as soon as the store is no longer held. */
+  /** Deletes all unreferenced blobs, now or as soon as no `hold` is active. */
   sweep(referenced: () => ReadonlySet<string>): void {
     this.#sweepWaiting = () => {
       this.#sweepWaiting = undefined
       this.#sweeps += 1
       const keep = new Set([...referenced(), ...[...this.#pins].map(({ digest }) => digest)])
-      // Synchronous, so that no writer can take a hold in the middle of the sweep.
+      // Synchronous, so that no writer can call `hold` in the middle of the sweep.
       for (const name of readdirSync(this.#directory)) {
         if (/^[0-9a-f]{64}$/.test(name) && !keep.has(`sha256:${name}`)) rmSync(join(this.#directory, name))
       }

@@ -11,7 +11,6 @@ import type { WallClock } from '#lib/clock.ts'
 /** Space reserved for records (plans, acceptances, commits), a few hundred bytes per node and round. */
 export const RECORDS_RESERVE_BYTES = 8 * 1024 * 1024
 
-/** Free bytes on the file system that contains this directory. */
 export async function freeBytes(directory: string): Promise<number> {
   const { bavail, bsize } = await statfs(directory)
   return bavail * bsize
@@ -53,10 +52,7 @@ export class DiskSpace {
     this.#context = context
   }
 
-  /**
-   * Runs an upload request and keeps space reserved for the rest of the update. Rejects with DiskFull before writing
-   * anything if the whole update does not fit.
-   */
+  /** Runs an upload request with space reserved for the whole update, or rejects with DiskFull before any write. */
   async reserve<T>(request: SpaceRequest, work: () => Promise<T>): Promise<T> {
     const dir = dirname(request.path)
     const bytes = request.length - request.offset
@@ -108,10 +104,7 @@ export class DiskSpace {
     return (await this.#freeFor(request, isReserved)) - (request.length - request.offset) >= request.left
   }
 
-  /**
-   * Free bytes not reserved for other updates.
-   * @param isReserved the update has a reservation, so skip the others, whose bytes in flight would count twice
-   */
+  /** Free bytes for this update. If `isReserved`, ignores other reservations: bytes in flight would count twice. */
   async #freeFor({ directory, length, offset }: SpaceRequest, isReserved: boolean): Promise<number> {
     return isReserved ? freeBytes(directory) : (await this.free(directory)) + (length - offset)
   }

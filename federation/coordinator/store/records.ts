@@ -28,10 +28,7 @@ import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 const BlobRecord = z.object({ digest: z.string(), size: z.number() })
 const ServerState = z.record(z.string(), BlobRecord)
 
-/**
- * Chain of deltas to a round's parameters, newest first: each entry leads to the base of the entry before it. Empty if
- * nodes download full parameters.
- */
+/** Chain of deltas to a round's parameters, newest first. Empty if nodes download full parameters. */
 const Deltas = z.array(z.object({ baseDigest: z.string(), blob: BlobRecord }))
 export type Deltas = z.infer<typeof Deltas>
 const Metrics = z.record(z.string(), z.number())
@@ -117,7 +114,7 @@ export type AttemptRecord = z.infer<typeof AttemptRecord>
 /** An accepted update, stored under the round it was trained from. Persisting this record accepts it. */
 export const UpdateRecord = z.object({
   participant: z.string(),
-  /** The round in which the update counts, later if it was late. Defaults to the round it is stored under. */
+  /** The round that merges the update. Defaults to the round it is stored under. */
   countsIn: z.number().optional(),
   digest: z.string(),
   /** Size of the update's file; 0 if it arrived in a zone sum. */
@@ -145,16 +142,13 @@ export type MemberRecord = z.infer<typeof MemberRecord>
 export const OfferRecord = z.object({ tier: z.string(), members: z.array(MemberRecord) })
 export type OfferRecord = z.infer<typeof OfferRecord>
 
-/**
- * An accepted zone sum: the members' updates, weighted by samples and added. Persisting this record accepts all of
- * them.
- */
+/** An accepted zone sum (Σ samples · update). Persisting this record accepts all its members' updates. */
 export const SumRecord = OfferRecord.extend({
   /** Epoch of the edge controller that sent the sum. */
   epoch: z.number(),
   /** Digest of the member list. */
   offer: z.string(),
-  /** The round in which the sum counts. Defaults to the round it is stored under. */
+  /** The round that merges the sum. Defaults to the round it is stored under. */
   countsIn: z.number().optional(),
   digest: z.string(),
   size: z.number(),
@@ -173,7 +167,7 @@ export const ControllerRecord = z.object({
 })
 export type ControllerRecord = z.infer<typeof ControllerRecord>
 
-/** An update that arrived too late to count. Recorded once per node. */
+/** An update that arrived too late to be merged. Recorded once per node. */
 export const DroppedRecord = z.object({ participant: z.string() })
 export type DroppedRecord = z.infer<typeof DroppedRecord>
 

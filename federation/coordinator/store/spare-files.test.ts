@@ -84,7 +84,7 @@ describe('SpareFiles', () => {
     expect(await countSpares()).toBe(1)
   })
 
-  it('has its spares removed by the temporary file cleanup', async () => {
+  it('names its spare files so that removeTemporaryFiles deletes them', async () => {
     await discardFile('old', SIZE)
     await removeTemporaryFiles(directory)
     expect(await countSpares()).toBe(0)

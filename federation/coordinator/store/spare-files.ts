@@ -47,7 +47,6 @@ export class SpareFiles {
     }
   }
 
-  /** Deletes all spare files. */
   async drop(): Promise<void> {
     const all = [...this.#spares]
     this.#spares.clear()

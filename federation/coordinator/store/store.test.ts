@@ -138,7 +138,7 @@ describe('BlobStore', () => {
     expect(await blobs.size(swept.digest)).toBeUndefined()
   })
 
-  it('spares a pinned blob without blocking the sweep of others', async () => {
+  it('keeps a pinned blob while sweeping the other blobs', async () => {
     let release = (): void => undefined
     const produce = async (write: (bytes: Uint8Array) => Promise<void>): Promise<void> => {
       const other = await blobs.put(Buffer.from('other'))
@@ -154,7 +154,7 @@ describe('BlobStore', () => {
     expect(await blobs.size(kept.digest)).toBeUndefined()
   })
 
-  it('defers a sweep while the store is held', async () => {
+  it('defers a sweep until hold() returns', async () => {
     const named = new Set<string>()
     const written = await blobs.hold(async () => {
       const blob = await blobs.put(Buffer.from('new'))

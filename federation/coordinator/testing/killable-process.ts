@@ -1,5 +1,4 @@
-// A child process that tests can kill and restart. It takes its settings as one JSON argument and signals readiness
-// with a line on stdout.
+// A killable child process for tests. It takes its settings as a JSON argument and signals readiness on stdout.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
@@ -61,7 +60,6 @@ export class KillableProcess {
     return this.#child?.exitCode ?? undefined
   }
 
-  /** Resolves when the process has exited or been killed. */
   async waitForExit(): Promise<void> {
     await this.#exited
   }

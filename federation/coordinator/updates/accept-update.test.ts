@@ -63,7 +63,7 @@ describe('a late update at the hub', () => {
     expect(placeUpdate(campaign, getRound(campaign, 1), 'b')).toEqual(want)
   })
 
-  it('causes the next update of its node to be rejected if it took the slot in the last round', async () => {
+  it("causes the node's next update to be rejected if the late update was placed in the last round", async () => {
     const campaign = await withFirstRoundClosed(CARRY)
     const { round, ...plan } = campaignPlan({ lateUpdates: CARRY })
     await campaign.applyPlan(validateCampaignPlan({ ...plan, round: { ...round!, round: 2, rounds: 2 } }), 0)
@@ -109,7 +109,7 @@ describe('a late update at an edge controller', () => {
       ...{ parent: { ...parent, takesLate: false }, want: { refusal: 'round 1 no longer accepts updates' } },
     },
     {
-      ...{ name: 'is rejected if its round is settled', rounds: 2 },
+      ...{ name: 'is rejected if the hub has finalized its round', rounds: 2 },
       ...{ parent: { ...parent, settledRound: 1 }, want: { refusal: 'round 1 no longer accepts updates' } },
     },
   ])('$name', async ({ parent: rules, rounds, want }) => {
@@ -121,7 +121,7 @@ describe('a late update at an edge controller', () => {
   it.each([
     { takesLate: true, want: { round: 2 } },
     { takesLate: false, want: { refusal: 'round 2 no longer accepts updates' } },
-  ])('is placed as $want after a short attempt when takesLate is $takesLate', async ({ takesLate, want }) => {
+  ])('is placed as $want after a missed quorum when takesLate is $takesLate', async ({ takesLate, want }) => {
     const campaign = await withFirstRoundClosed(DROP)
     campaign.setHubRules({ ...parent, takesLate })
     const second = getRound(campaign, 2)
@@ -177,7 +177,7 @@ describe('recovery of updates lost with an edge controller', () => {
   it.each([
     { late: CARRY, want: [1] },
     { late: DROP, want: [] },
-  ])('requests an update to a closed round only while it can count under $late', async ({ late, want }) => {
+  ])('with $late, requests an update to a closed round only while it can still be merged', async ({ late, want }) => {
     const campaign = await withFirstRoundClosed(late)
     campaign.presence.update('b', { kept: keeps(by(1), by(1)) })
     expect(findLostUpdates(campaign, 'b')).toEqual(want)
@@ -317,7 +317,7 @@ describe('recovery of updates lost with an edge controller', () => {
     campaign.presence.controllers.stop()
   })
 
-  it('applies size limits to the retained updates that a pod reports', () => {
+  it("bounds the count and zone name length of a pod's stored updates", () => {
     const long = { round: 1, acceptedBy: by(1, 'z'.repeat(254)) }
     const many = Array.from({ length: 30 }, (_, index) => ({ round: index + 1 }))
     expect(sanitizeKeptUpdates({ updates: [long, { round: 2 }] })).toEqual([{ round: 2 }])
@@ -350,7 +350,7 @@ describe('isLate', () => {
     expect(isLate(campaign, getRound(campaign, round), node)).toBe(want)
   })
 
-  it('is false after a short attempt, because another attempt follows', async () => {
+  it('is false after a missed quorum, because another attempt follows', async () => {
     const campaign = await withFirstRoundClosed(DROP)
     const second = getRound(campaign, 2)
     await second.save('short', SHORT)

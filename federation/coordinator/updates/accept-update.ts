@@ -12,10 +12,7 @@ export function roundClosedError(campaign: Campaign, round: Round, detail: strin
     : new RequestError('gone', 'RoundClosed', detail)
 }
 
-/**
- * Accepts an update, or throws if it can no longer count. Returns false if the node already has one, for example from a
- * zone sum that arrived during the upload.
- */
+/** Throws if the update is too late. Returns false if the node already has an update, such as from a zone sum. */
 export async function acceptUpdate(
   campaign: Campaign,
   round: Round,
@@ -50,10 +47,7 @@ export async function recordLateUpdates(
   }
 }
 
-/**
- * Records a drop reported by an edge controller, whose deadline is earlier. The update may still arrive by another
- * route; the status shows it as dropped only until then.
- */
+/** Records a drop at an edge controller's earlier deadline. The update may still arrive by another route. */
 export async function recordZoneDrop(campaign: Campaign, round: Round, participant: string): Promise<void> {
   await applyNodeChange(campaign, participant, async () => {
     if (!round.wasAsked(participant) || round.updates.has(participant)) return false

@@ -113,7 +113,7 @@ const cases: readonly {
 const own = { digest, samples: 3, steps: 2, loss: 0.5 }
 
 describe('acceptSum', () => {
-  it('counts all members at once and persists them', async () => {
+  it('accepts and persists all members atomically', async () => {
     await accept('east', ['a', 'b'])
     expect(countedNodes()).toEqual(['a', 'b'])
     const again = await Campaign.load(directory)
@@ -126,13 +126,13 @@ describe('acceptSum', () => {
     expect([...(again?.counted.get(1).keys() ?? [])].sort()).toEqual(['a', 'b'])
   })
 
-  it.each(cases)('counts no member of the sum when $what', async ({ before, nodes, reason, counts }) => {
+  it.each(cases)('accepts no member of the sum when $what', async ({ before, nodes, reason, counts }) => {
     await before()
     await expect(accept('east', nodes)).rejects.toMatchObject({ reason })
     expect(countedNodes()).toEqual(counts)
   })
 
-  it('counts a member whose pod was removed because a later attempt did not select it', async () => {
+  it('accepts a member whose pod was removed because a later attempt did not select it', async () => {
     const { participants } = plan
     const others = participants.filter(({ node }) => node !== 'b')
     await campaign.applyPlan(validateCampaignPlan({ ...plan, participants: others }), 1_500)
@@ -170,7 +170,7 @@ describe('answerOffer', () => {
     expect(await readOfferedMembers(round, 'east', taken.offer)).toEqual(members('b'))
   })
 
-  it('does not count the offered members', async () => {
+  it('does not accept the members before their sum is uploaded', async () => {
     const { offer } = await answerOffer(campaign, round, { tier: 'east', members: members('a') })
     expect(offer).toBe(offerDigest(members('a')))
     expect(countedNodes()).toEqual([])
@@ -216,7 +216,7 @@ describe('zone sums with lateUpdates: Carry', () => {
     return created
   }
 
-  it('excludes a member whose late update already counts in the last round', async () => {
+  it('excludes a member whose late update is already placed in the last round', async () => {
     const last = await lastRound()
     await accept('east', ['a'])
     round = last
@@ -238,7 +238,7 @@ describe('zone sums with lateUpdates: Carry', () => {
     const planned = { ...plan.round!, round: 3, rounds: 4 }
     const longer = { ...plan, tiers, lateUpdates: LateUpdates.CARRY, round: planned }
     await campaign.applyPlan(validateCampaignPlan(longer), 0)
-    // Node c counts in round 4 and node d in round 3.
+    // Node c already has an update in round 4, and node d in round 3.
     for (const [node, countsIn] of [
       ['c', 4],
       ['d', 3],
@@ -260,7 +260,7 @@ describe('zone sums with lateUpdates: Carry', () => {
     ])
   })
 
-  it('excludes from a late sum a member that already counts in the last round', async () => {
+  it('excludes from a late sum a member that already has an update in the last round', async () => {
     const last = await lastRound()
     const late = round
     round = last

@@ -1,5 +1,5 @@
-// Accepts a zone sum atomically: one record makes all its members count. The edge controller first offers the member
-// list (`answerOffer`). Acceptance repeats the checks under the campaign's lock.
+// Accepts a zone sum atomically, with one record for all members. The edge controller first offers the member list
+// (`answerOffer`). Acceptance repeats the checks under the campaign's lock.
 import { join } from 'node:path'
 import { fencedError } from '../campaign/authorization.ts'
 import type { Campaign } from '../campaign/campaign.ts'
@@ -11,10 +11,7 @@ import { getZoneMap } from '../plan/zone-map.ts'
 import { listDirectory, readRecord, writeRecord } from '#lib/files/records.ts'
 import { OfferRecord, type MemberRecord, type SumRecord } from '../store/records.ts'
 
-/**
- * Limit on undelivered offers per zone and round. A zone re-offers only when a member arrived by another route.
- * Accepted offers need no limit, because each contains at least one new node.
- */
+/** Per zone and round. Accepted offers are exempt, because each adds at least one new node. */
 const MAX_OPEN_OFFERS = 256
 
 /** Error reason that tells the sender to offer again without the members already counted. */
@@ -53,7 +50,6 @@ async function saveOffer(round: Round, key: string, record: Offer): Promise<void
   await writeRecord(join(round.offerDirectory(key), 'offer.json'), record)
 }
 
-/** Reads the member list of a persisted offer. */
 export async function readOfferedMembers(round: Round, zone: string, offer: string): Promise<MemberRecord[]> {
   const path = join(round.offerDirectory(sumKey(zone, offer)), 'offer.json')
   const record = await readRecord(path, OfferRecord)
@@ -89,7 +85,7 @@ export function findIneligibleMembers(
   { tier: zone, members }: Offer,
 ): string[] {
   const zoneNodes = getZoneMap(campaign.plan).members(zone)
-  // A selected node's pod may have been deleted since.
+  // A selected node's pod may have been deleted after its selection.
   const isKnown = (node: string): boolean => campaign.getPod(node) !== undefined || round.wasAsked(node)
   return members
     .map(({ node }) => node)
@@ -108,10 +104,7 @@ function findUnplaceable(
   throw new RequestError('gone', 'RoundClosed', detail)
 }
 
-/**
- * Returns the first round with a free slot for every member; slots may have been taken since the offer. If there is
- * none, throws so that the sender offers again.
- */
+/** Returns the first round that still fits every member. If there is none, throws so that the sender re-offers. */
 export function placeSum(campaign: Campaign, round: Round, members: readonly MemberRecord[]): number {
   const placement = placeUpdate(campaign, round, ...members.map(({ node }) => node))
   if ('round' in placement) return placement.round

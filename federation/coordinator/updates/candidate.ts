@@ -1,5 +1,4 @@
-// An upload awaiting acceptance: a node's update or a zone sum. Both are transferred the same way, but differ in their
-// headers, their validation and the nodes they count for.
+// An upload awaiting acceptance: a node's update or a zone sum. They differ only in headers and validation.
 import type { IncomingHttpHeaders } from 'node:http'
 import { rm } from 'node:fs/promises'
 import type { UpdateCheck } from '#federation/aggregation/check-update.ts'
@@ -37,7 +36,6 @@ export function createCandidate(target: UploadTarget, headers: IncomingHttpHeade
     : createUpdateCandidate(target, readUpdateHeaders(headers))
 }
 
-/** A node's own update. */
 export function createUpdateCandidate(target: UploadTarget, announced: UpdateHeaders): Candidate {
   const { campaign, round, participant } = target
   const { digest, length: size } = announced

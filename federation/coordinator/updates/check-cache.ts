@@ -1,5 +1,4 @@
-// Caches the streaming checks of partial uploads between requests. On a miss, after a restart or an eviction, the check
-// is rebuilt by rereading the file.
+// Caches the streaming checks of partial uploads between requests. A miss rebuilds the check from the file.
 import type { FileHandle } from 'node:fs/promises'
 import { Float32Scan, UpdateCheck, type ValueScan } from '#federation/aggregation/check-update.ts'
 import type { Kernels } from '#kernels/kernels.ts'

@@ -1,9 +1,8 @@
-// Per-key lock in which the newest caller wins: it asks the current holder to stop and waits for it to finish before
-// starting.
+// Per-key lock in which the newest caller wins: it asks the current holder to stop and waits until it has.
 export class PreemptiveLock {
   readonly #holders = new Map<string, { stop: () => void; ended: Promise<unknown> }>()
 
-  /** @param stop asks this work to end early; called at most once, when another caller wants the key */
+  /** @param stop asks `work` to end early; called at most once, when another caller requests the key */
   async run<T>(key: string, stop: () => void, work: () => Promise<T>): Promise<T> {
     const before = this.#holders.get(key)
     before?.stop()

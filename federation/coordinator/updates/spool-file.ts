@@ -1,5 +1,5 @@
-// The file that an upload is written to. Its length is the resume offset, even after a crash. A recycled file is longer
-// than that, so it keeps a temporary name until it is complete or truncated to the bytes received.
+// An upload's file, whose length is the resume offset even after a crash. A recycled file starts at full length, so it
+// keeps a temporary name until it is complete or truncated to the bytes received.
 import { constants } from 'node:fs'
 import { open, rename, rm, type FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -43,13 +43,13 @@ export class SpoolFile {
     if (this.size === 0 && this.#temporary === undefined) await fsyncPath(dirname(this.#path))
   }
 
-  /** Makes the file durable under its final name. @param size bytes of the update now in the file */
+  /** Makes the file durable under its final name. `size` is the number of bytes received. */
   async finish(size: number): Promise<void> {
     await syncOrTruncate(this.handle)
     await this.#rename(size)
   }
 
-  /** Keeps the partial upload for the next request. @param size bytes of the update now in the file */
+  /** Keeps the `size` bytes received so far for the next request. */
   async keepPartial(size: number): Promise<void> {
     if (this.#temporary === undefined) return
     await this.handle.truncate(size)

@@ -1,5 +1,4 @@
-// Resolves and authorizes the target of an upload: a node's update or an offered zone sum. Only the caller's identity
-// decides what it may send.
+// Resolves an upload's target (a node's update or a zone sum) and authorizes it by the caller's identity.
 import type { IncomingHttpHeaders } from 'node:http'
 import { RequestError } from '../errors.ts'
 import type { UpdateKey } from '../server/http.ts'

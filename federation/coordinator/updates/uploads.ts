@@ -73,10 +73,7 @@ export class Uploads {
     }
   }
 
-  /**
-   * Reports the resume offset. Any running request for this update is ended first, so it cannot be accepted after this
-   * response has reported it as incomplete.
-   */
+  /** Reports the resume offset. Ends any running upload of this update first, so the offset cannot be stale. */
   async #head({ request, response }: Exchange, target: UploadTarget): Promise<string> {
     const digest = readUploadDigest(request.headers)
     const path = updateFilePath(target.directory, digest)
@@ -208,7 +205,7 @@ function getCodecType({ campaign, offered }: UploadTarget): UploadCodec['type'] 
   return offered ? 'Float32' : campaign.codec.type
 }
 
-/** Stop callback for work that is too short to need preempting. */
+/** No-op stop callback for operations too short to need preempting. */
 const doNothing = (): void => undefined
 
 function respondPartial({ response }: Exchange, offset: number): string {

@@ -12,7 +12,7 @@ import { getAccepted, type OfferedSum, type UploadTarget } from './upload-target
 
 type UpdateStats = Pick<UpdateRecord, 'samples' | 'steps' | 'loss' | 'initialLoss'>
 
-/** Whether this digest is already accepted, by any route. Records a conflict and throws if another digest is. */
+/** Whether this digest is already accepted. If a different digest was accepted, records a conflict and throws. */
 export async function checkAlreadyAccepted(
   target: UploadTarget,
   digest: string,
@@ -85,7 +85,6 @@ function assertNoExtraData({ type, needsInitialLoss }: Strategy, { initialLoss }
   throw updateRejectedError(`header ${UPLOAD_HEADERS.initialLoss} is not allowed with ${type}`)
 }
 
-/** The statistics stored in an update's record. */
 export function toUpdateStats({ samples, steps, loss, initialLoss }: UpdateHeaders): UpdateStats {
   return { samples, steps, loss, ...(initialLoss !== undefined && { initialLoss }) }
 }

@@ -282,8 +282,8 @@ export interface Assignment {
     | { $case: "survey"; value: SurveyAssignment }
     | undefined;
   /**
-   * Updates from rounds up to this one are settled, whether or not they counted, and the node may delete them. Only the
-   * hub can settle an update that an edge controller accepted.
+   * Updates from rounds up to this one are final, merged or not, and the node may delete them. Only the hub can
+   * finalize an update that an edge controller accepted.
    */
   settledRound?:
     | number
@@ -349,7 +349,7 @@ export interface TrainAssignment {
     | undefined;
   /** send the loss of `parameters` on the training samples with the update */
   measureInitialLoss: boolean;
-  /** if enabled: a chain in which the first yields `parameters` and each later one yields the previous one's base */
+  /** if enabled: a chain of deltas that leads to `parameters`, newest first */
   deltas: ParameterDelta[];
   /** JSON: TransferConfiguration (federation/codecs), which selects the update's codec */
   transfer: string;
@@ -384,10 +384,7 @@ export interface CompiledGraphs {
   evaluation:
     | Blob
     | undefined;
-  /**
-   * Both or neither: the node's personal model (Ditto). It shares the global model's parameter layout and evaluation
-   * graph.
-   */
+  /** Both or neither: the node's personal model (Ditto), with the global model's layout and evaluation graph. */
   personalManifest?: Blob | undefined;
   personalTrainingStep?:
     | Blob
@@ -471,7 +468,7 @@ export interface MemberFailure {
   attempt?: number | undefined;
 }
 
-/** The node's update or training for this round reached the controller too late to count. */
+/** The node's update or training for this round reached the controller too late to be merged. */
 export interface MemberDropped {
   node: string;
   round: number;
@@ -646,10 +643,7 @@ export interface ServedDetails {
   drift?: number | undefined;
 }
 
-/**
- * Prediction counts for one version and metric (errorRate, latencyP95Seconds, agreement, accuracy): `bad` out of
- * `total`.
- */
+/** Prediction counts for one version and metric (errorRate, latencyP95Seconds, agreement, accuracy). */
 export interface AnswerCount {
   version: number;
   metric: string;
@@ -702,10 +696,7 @@ export interface DesiredModel {
   upcoming?: UpcomingVersion | undefined;
 }
 
-/**
- * A version not yet rolled out to this node. The agent only prefetches its blobs while the edge controller is
- * available.
- */
+/** A version not yet rolled out to this node. The agent prefetches it only while the edge controller is available. */
 export interface UpcomingVersion {
   /** the version manifest, and the .onnx or a delta for it */
   blobs: Blob[];
@@ -1493,10 +1484,7 @@ export interface SurveyedColumn {
   missing: number;
 }
 
-/**
- * A node sent different bytes for an update that was already accepted. Only the first conflict per (round, node) is
- * kept.
- */
+/** A node sent different bytes for an already accepted update. Only the first conflict per round and node is kept. */
 export interface Conflict {
   round: number;
   node: string;
@@ -1541,9 +1529,9 @@ export interface RoundState {
   trainingLoss: number;
   /** nodes of this attempt; only in CampaignState.current */
   participants: string[];
-  /** why the attempt missed quorum (DeadlineExceeded, QuorumOutOfReach) or is blocked */
+  /** why the attempt missed quorum (DeadlineExceeded, QuorumOutOfReach) or is blocked (DiskFull, InternalError) */
   reason: string;
-  /** and being retried (DiskFull, InternalError); both fields are empty otherwise */
+  /** details for `reason`; both are empty otherwise */
   message: string;
   late: LateCounts | undefined;
 }
@@ -1630,9 +1618,9 @@ export interface RoundState_MetricsEntry {
 }
 
 export interface LateCounts {
-  /** nodes whose update or training for this round came too late to count */
+  /** nodes whose update or training for this round came too late to be merged */
   dropped: number;
-  /** updates counted in this round that were trained from an earlier round's parameters */
+  /** updates merged in this round that were trained from an earlier round's parameters */
   counted: number;
 }
 

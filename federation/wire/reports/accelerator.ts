@@ -1,5 +1,4 @@
-// A node's report of the accelerator it trains on. It goes into the campaign's status, so values and size are
-// restricted.
+// A node's accelerator report. It goes into the campaign's status, so its values and size are restricted.
 import { z } from 'zod'
 
 const MAX_MESSAGE_LENGTH = 512

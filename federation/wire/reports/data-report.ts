@@ -39,7 +39,7 @@ export function sumCounts(all: Iterable<SkipCounts>): Record<string, number> {
   return Object.fromEntries(frequent.slice(0, MAX_REASONS).sort(byReason))
 }
 
-/** Such as `invalidTime 3, comment 1`, the most frequent first. */
+/** Formats counts in descending order, such as `invalidTime 3, comment 1`. */
 export function formatCounts(counts: SkipCounts): string {
   return Object.entries(counts)
     .sort(([, one], [, other]) => other - one)

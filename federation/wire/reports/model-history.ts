@@ -1,5 +1,4 @@
-// The version history recorded in an EdgeModel. The operator sends it with every plan so that the hub can detect data
-// loss.
+// An EdgeModel's version history. The operator sends it with every plan so that the hub can detect data loss.
 import { z } from 'zod'
 
 const uid = z.string().min(1).max(64)

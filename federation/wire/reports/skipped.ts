@@ -1,5 +1,4 @@
-// The reasons for skipping part of a data set. Their counts appear in the FederatedRound's status, so the names are
-// API.
+// Reasons for skipping part of a data set. The names are API: they appear in the FederatedRound's status.
 
 /**
  * - `line`: was never a row, so nothing is lost.

@@ -107,7 +107,6 @@ export class Link {
   }
 }
 
-/** Reads up to `maxBytes` of the buffered bytes. */
 function takeFrom(socket: Socket, maxBytes: number): Buffer | undefined {
   const available = Math.min(maxBytes, socket.readableLength)
   return available > 0 ? ((socket.read(available) as Buffer | null) ?? undefined) : undefined

@@ -20,7 +20,6 @@ import {
 import { TRANSFER_LIMIT_HEADER, UPLOAD_HEADERS, blobPath } from '../protocol.ts'
 import { type TestCertificate, testCertificate } from './certificate.ts'
 
-/** A fault to inject into one request. */
 export interface Fault {
   /** The connection is reset after this many bytes of the request's body. */
   readonly cutRequestAfter?: number

@@ -35,17 +35,16 @@ export interface DownloadOptions {
   readonly maxStalledAttempts?: number
   readonly backoff?: BackoffOptions
   readonly pace?: MinThroughput
-  /** Cache of verified files, to avoid hashing them again. */
   readonly verified?: VerifiedFiles
 }
 
 const DEFAULT_STALLED_ATTEMPTS = 8
-/** Maximum number of completed downloads with a digest mismatch. */
+/** Maximum number of completed downloads that may have a digest mismatch. */
 const MAXIMUM_CORRUPT = 3
 /** Retryable 4xx statuses: token rotation, timeout, overload. */
 const RETRYABLE_STATUSES = new Set([401, 408, 425, 429])
 
-/** @returns the path of the complete, verified file in `folder` */
+/** Returns the path of the complete, verified file. */
 export async function downloadBlob(
   blob: BlobReference,
   folder: string,
@@ -98,7 +97,6 @@ class PartialDownload {
   }
 }
 
-/** Decides whether to retry a failed attempt, and waits out the backoff. */
 class RetryPolicy {
   readonly #options: DownloadOptions
   readonly #backoff: Backoff

@@ -22,7 +22,6 @@ export interface MinThroughput {
 
 /** Including the check interval, a dead connection is detected within 28 s. */
 export const DEFAULT_MIN_THROUGHPUT: MinThroughput = { windowMs: 24_000, minimumBytes: 1024 }
-/** Number of throughput checks per window. */
 export const CHECKS_PER_WINDOW = 6
 /** TCP keepalive delay for idle pooled connections, so that requests rarely start on a dead one. */
 const PROBE_IDLE_MS = 15_000
@@ -43,7 +42,7 @@ export interface Problem {
   readonly detail: string
 }
 
-/** Anything that can send a request: a single client, or a wrapper that chooses among several. */
+/** A single client, or a wrapper that chooses among several clients. */
 export type Sender = Pick<HubHttp, 'send'>
 
 export interface HubHttpOptions {

@@ -22,7 +22,7 @@ export class Pacer {
     return Math.ceil(this.bytesPerSecond / CHUNKS_PER_SECOND)
   }
 
-  /** Returns the delay after sending `bytes`. @param nowMs from a monotonic clock */
+  /** Returns the delay after sending `bytes`. `nowMs` must come from a monotonic clock. */
   waitMs(bytes: number, nowMs: number): number {
     this.#dueMs = Math.max(this.#dueMs, nowMs - MAX_CATCH_UP_MS) + (1000 * bytes) / this.bytesPerSecond
     return Math.max(0, this.#dueMs - nowMs)

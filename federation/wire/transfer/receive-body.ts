@@ -6,7 +6,6 @@ import { finished, type Readable } from 'node:stream'
 
 /** Batch size. About two batches per body are in memory at once. */
 const BATCH_BYTES = 1024 * 1024
-/** Maximum number of chunks per batch. */
 const BATCH_CHUNKS = 256
 /** A background fsync starts each time this many bytes have been written. */
 const FLUSH_BYTES = 4 * BATCH_BYTES
@@ -17,7 +16,6 @@ const MAX_WAIT_MS = 100
 export interface BodyCheck {
   /** Bytes seen so far. */
   readonly size: number
-  /** Consumes the next chunk. */
   push(bytes: Uint8Array): void
 }
 
@@ -32,10 +30,7 @@ export interface BodyTarget {
 
 export type BodyEnd = 'whole' | 'interrupted' | 'tooLong'
 
-/**
- * Rejects on a disk error, after which the check no longer matches the file. If an fsync failed, the file is truncated
- * to zero. Does not destroy the body stream.
- */
+/** Never destroys `body`. After a disk error `check` is out of sync; a failed fsync also empties the file. */
 export async function receiveBody(body: Readable, target: BodyTarget): Promise<BodyEnd> {
   const batches = new BatchReader(body, target)
   const flushes = new BackgroundFlusher(target.file)
@@ -57,7 +52,7 @@ export async function receiveBody(body: Readable, target: BodyTarget): Promise<B
   return batches.end ?? 'interrupted'
 }
 
-/** Replays the file's bytes [check.size, end) into the check, to resume a transfer that it has not seen. */
+/** Feeds the file's bytes [check.size, end) into the check, to resume an earlier transfer. */
 export async function replayIntoCheck(check: BodyCheck, file: FileHandle, end: number): Promise<void> {
   const buffer = Buffer.allocUnsafe(Math.min(BATCH_BYTES, Math.max(0, end - check.size)))
   while (check.size < end) {
@@ -68,10 +63,7 @@ export async function replayIntoCheck(check: BodyCheck, file: FileHandle, end: n
   }
 }
 
-/**
- * Fsyncs in the background so that the final fsync before the acknowledgment is fast. On failure it truncates the file
- * and throws, because the kernel reports a write error only once.
- */
+/** Keeps the final fsync fast. A failure empties the file, because the kernel reports a write error only once. */
 class BackgroundFlusher {
   readonly #file: FileHandle
   #running: Promise<void> | undefined
@@ -109,7 +101,6 @@ class BackgroundFlusher {
   }
 }
 
-/** Groups a body's chunks into batches. */
 class BatchReader {
   readonly #body: Readable
   readonly #target: BodyTarget
@@ -184,10 +175,7 @@ class BatchReader {
   }
 }
 
-/**
- * Frees a chunk's memory immediately. Otherwise chunks pile up and trigger full garbage collections, which cost more
- * than the transfer itself. Skips chunks that share their buffer.
- */
+/** Frees an unshared chunk now. Otherwise chunks trigger full GCs, which cost more than the transfer itself. */
 function release({ buffer, byteLength }: Buffer): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }
@@ -207,7 +195,6 @@ export async function writeFully(
   }
 }
 
-/** Drops the first `count` bytes from a list of chunks. */
 function dropBytes(chunks: readonly Uint8Array[], count: number): Uint8Array[] {
   let left = count
   return chunks.flatMap((chunk) => {

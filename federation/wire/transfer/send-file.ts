@@ -1,5 +1,4 @@
-// Streams a range of a file to a connection with backpressure. Double buffering overlaps reading and sending and avoids
-// allocating per chunk.
+// Streams a file range with backpressure. Double buffering overlaps reading and sending without allocating.
 import type { FileHandle } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -21,10 +20,7 @@ export interface SendOptions {
   readonly pacer?: Pacer | undefined
 }
 
-/**
- * Resolves once all bytes are written, and leaves the stream open. Rejects if the file is too short or the connection
- * closes.
- */
+/** Leaves the stream open. Rejects if the file is too short or the connection closes. */
 export async function sendFile(
   file: FileHandle,
   { start, end }: ByteRange,

@@ -16,7 +16,6 @@ interface UpdateFile {
   readonly campaign: string
   readonly round: number
   readonly participant: string
-  /** Path of the update file. */
   readonly path: string
   /** In bytes. */
   readonly size: number
@@ -127,7 +126,6 @@ async function sendRest(
   return step.outcome
 }
 
-/** Queries the hub's persisted offset. */
 async function queryOffset(update: UpdateId & { size?: number }, options: UploadOptions): Promise<Step> {
   const response = await options.http.send({
     method: 'HEAD',

@@ -60,7 +60,7 @@ async function handleOffer(
   }
 }
 
-/** Records as dropped the zone's nodes whose update can no longer count. */
+/** Records the given zone members as dropped if their updates are too late for any round. */
 async function recordLateMembers(
   campaign: Campaign,
   round: Round,

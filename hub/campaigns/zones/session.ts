@@ -54,7 +54,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
   #keys: TokenKeys | undefined
   #keysTimer: NodeJS.Timeout | undefined
   #sent = ''
-  /** Remaining share of the current attempt. Fixed once sent, because the controller runs its own timer. */
+  /** Fraction of the attempt's time left. Fixed once sent, because the controller runs its own timer. */
   #left = { attempt: '', share: 1 }
   #closed = false
 
@@ -142,12 +142,11 @@ export class ControllerSession implements Listener<AggregatorMessage> {
       })
   }
 
-  /** Sends the current assignment if it has changed. */
   #send(): void {
     const { call, campaign } = this.#parts
     if (this.#closed || isCancelled(call)) return
     try {
-      // No error if the controller is no longer needed: it exits when it receives that plan.
+      // A controller that is no longer needed gets the final plan instead of an error, and then exits.
       if (campaign.signal.aborted && hasControllers(campaign.plan)) {
         throw new RequestError('unavailable', 'CampaignGone', 'the campaign or the hub is shutting down')
       }
@@ -172,7 +171,6 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     return { kind: { $case: 'plan', value } }
   }
 
-  /** Fraction of the round's time that remained when this controller was first assigned the attempt. */
   #shareLeft(): number {
     const { context, campaign } = this.#parts
     const { current } = campaign

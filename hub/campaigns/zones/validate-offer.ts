@@ -7,7 +7,6 @@ import type { OfferRecord } from '#federation/coordinator/store/records.ts'
 
 const MAX_MEMBERS = 20_000
 
-/** Throws an error that describes the first invalid member. */
 export function validateOffer({ tier, members }: IntermediateOffer): OfferRecord {
   if (members.length === 0 || members.length > MAX_MEMBERS) {
     throw invalidOfferError(`it has ${members.length} members; expected 1 to ${MAX_MEMBERS}`)

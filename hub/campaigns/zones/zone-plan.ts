@@ -1,5 +1,4 @@
-// Computes an edge controller's assignment: its part of the campaign and everything it needs to run a round on its own.
-// Pure; resent whenever it changes.
+// Computes an edge controller's assignment: everything it needs to run its zone's rounds on its own. Pure.
 import type {
   CampaignPlan,
   CampaignStart,
@@ -15,7 +14,7 @@ import type { StartRecord } from '#federation/coordinator/store/records.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
 
-/** @param left fraction (0 to 1) of the round's time that remained when the controller was first assigned it */
+/** `left` is the fraction (0 to 1) of the round's time that remained when the controller was assigned the round. */
 export function buildZonePlan(
   campaign: Campaign,
   zone: PlannedZone,
@@ -34,7 +33,7 @@ export function buildZonePlan(
   }
 }
 
-/** The round that is collecting now. Later plan changes do not alter its settings. */
+/** Returns the round that is currently collecting updates. Later plan changes do not alter its settings. */
 function roundToCollect({ current, plan, failure }: Campaign): Round | undefined {
   if (!current?.isCollecting() || current.attempt.pausedMs !== undefined) return undefined
   // The hub runs the survey itself.

@@ -28,7 +28,7 @@ interface Stored {
   readonly file: Buffer
 }
 
-/** Installs anything the hub sends, so only the hub's guards protect it. Stores two versions, like a real agent. */
+/** A fake agent that installs whatever the hub sends, exposing hub mistakes. Stores two versions. */
 export class TestNode {
   /** Every version served so far, in order; 0 means none. */
   readonly served: number[] = []

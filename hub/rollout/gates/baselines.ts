@@ -1,5 +1,5 @@
-// Baselines are a node's counts for a version from before its retry. They are subtracted because 0.2.0 agents never
-// reset their counts, and newer agents report the old counts until they receive the new attempt. Pure.
+// A baseline is a node's counts for a version from before its retry. Gates subtract it, because 0.2.0 agents never
+// reset their counts, and newer agents reset them only on receiving the new attempt. Pure.
 import { z } from 'zod'
 import type { Count } from './confidence-interval.ts'
 
@@ -20,8 +20,8 @@ export function subtractBaseline(count: Count | undefined, baseline: Count | und
 }
 
 /**
- * Drops baselines whose counts were reset, and adds baselines for nodes that are about to receive the version.
- * @param countsOn returns undefined for a node that has not reported to this process
+ * Drops baselines whose counts were reset, and adds baselines for the `joining` nodes, which get the version next.
+ * `countsOn` returns undefined for a node that has not reported to this process.
  */
 export function updateBaselines(
   before: Baselines,

@@ -42,8 +42,8 @@ export function isAbove({ bad, total }: Count, share: number, error: number): bo
 }
 
 /**
- * Pools the counts of several nodes. A node's requests are correlated, so the counts are divided by the design effect
- * when nodes differ more than chance explains (Rao and Scott 1992).
+ * Pools the counts of several nodes. A node's requests are correlated, so counts are divided by the design effect when
+ * nodes differ by more than chance (Rao and Scott 1992).
  */
 export function poolCounts(nodes: readonly Count[]): Count {
   const bad = sum(nodes.map((node) => node.bad))

@@ -1,5 +1,5 @@
-// Evaluates a gate from the counts reported by a step's nodes. Every gate limits the rate of bad predictions: failed,
-// too slow, different from the stable version's, or wrong. Pure.
+// Evaluates a gate from the counts that a step's nodes report. Every gate limits the rate of bad predictions: failed,
+// too slow, wrong, or different from the stable version's. Pure.
 import {
   ALPHA,
   computeInterval,
@@ -32,17 +32,13 @@ export interface GateResult {
   readonly verdict: GateVerdict
   /** Confidence interval for the candidate's rate of bad predictions. */
   readonly share: Interval
-  /** Number of predictions counted. */
   readonly total: number
   readonly bad: number
   /** Nodes on which the candidate exceeds the limit and the stable version did not. */
   readonly failedNodes: readonly string[]
 }
 
-/**
- * @param nodes counts from the step's connected nodes
- * @param others stable-version counts from the remaining nodes, for comparison
- */
+/** `nodes`: counts of the step's connected nodes. `others`: stable-version counts of the remaining nodes. */
 export function evaluateGate(gate: Gate, nodes: readonly NodeCounts[], others: readonly Count[]): GateResult {
   const counted = nodes.flatMap(({ candidate }) => (candidate && candidate.total > 0 ? [candidate] : []))
   const before = [...others, ...nodes.flatMap((node) => node.before ?? [])].filter(({ total }) => total > 0)

@@ -58,7 +58,7 @@ describe('rolling out a new version', () => {
   it.each([
     { what: 'selects the first node', nodes: [node('a'), node('b')], want: ['RollingOut', 'a'] },
     {
-      what: 'skips disconnected and held nodes',
+      what: 'skips nodes that are disconnected or on hold',
       nodes: [node('a', { isConnected: false }), node('b', { isHeld: true }), node('c')],
       want: ['RollingOut', 'c'],
     },
@@ -68,7 +68,7 @@ describe('rolling out a new version', () => {
       want: ['CanariesLost', 'a'],
     },
     {
-      what: 'selects another node when the canary is held',
+      what: 'selects another node when the canary is on hold',
       nodes: [node('a', { isHeld: true, wasNotified: true }), node('b')],
       want: ['RollingOut', 'b'],
     },
@@ -112,7 +112,7 @@ describe('rolling out a new version', () => {
   })
 
   it.each([
-    { what: 'a held node keeps an older version', b: { isHeld: true }, reason: 'AllAgentsUpdated' },
+    { what: 'a node on hold keeps an older version', b: { isHeld: true }, reason: 'AllAgentsUpdated' },
     {
       what: 'a node cannot load the stable version',
       b: { problem: { version: 2, reason: 'DiskUnusable', message: '' } },
@@ -220,7 +220,7 @@ describe('rollback', () => {
     expect(plan({ progress: planned.progress }).gates).toEqual([])
   })
 
-  it('does not wait for a held node', () => {
+  it('does not wait for a node on hold', () => {
     const refused = [{ version: 2, reason: 'GateFailed', message: 'bad', atMs: 0 }]
     const nodes = [node('a', { version: 2, isHeld: true }), node('b')]
     expect(plan({ nodes, progress: { stable: 1, refused } }).reason).toBe('RolledBack')

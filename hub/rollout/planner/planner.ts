@@ -48,7 +48,7 @@ function planAfterRequests(input: PlannerInput, before: Progress, progress: Prog
     const isPromoted = before.candidate && before.candidate.step < candidate.step
     return planStep(input, progress, isPromoted ? excuseOffline(input.nodes, candidate) : candidate)
   }
-  // `wasNotified` still refers to the old candidate, so start the next one in the next reconcile.
+  // `wasNotified` still refers to the old candidate, so start the next candidate in the next reconcile.
   if (before.candidate) return { ...planSettled(input, progress), wakeAtMs: nowMs }
   const next = listQueuedVersions(versions, progress).at(-1)
   if (next === undefined || spec.paused) return planSettled(input, progress)
@@ -87,7 +87,6 @@ function planPinned(input: PlannerInput, progress: Progress, pin: number): Plan 
   return { ...plan, progress, reason, message: plan.message + note }
 }
 
-/** Plans for a fleet with no candidate in progress. */
 function planSettled(input: PlannerInput, progress: Progress): Plan {
   const { versions, nodes, spec } = input
   const { stable, refused, gates = [] } = progress

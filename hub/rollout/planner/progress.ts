@@ -40,7 +40,6 @@ export type Candidate = z.infer<typeof Candidate>
 export const Progress = z.object({
   /** The version for all nodes that are not selected for the candidate. */
   stable: z.int(),
-  /** The version being rolled out, if any. */
   candidate: Candidate.optional(),
   /** Rejected and aborted versions, most recent last. */
   refused: z.array(Rejection),
@@ -48,7 +47,7 @@ export const Progress = z.object({
   gates: z.array(GateRecord).optional(),
   /** Earlier stable versions, ascending. These are the rollback targets if the stable version is rejected. */
   previous: z.array(z.int()).optional(),
-  /** The newest version that existed during a pin. Nodes that missed the pin still roll back from versions up to it. */
+  /** The newest version at the time of a pin. Nodes that missed the pin still roll back from any version up to this. */
   pinnedAway: z.int().optional(),
   /** Sent as `SwitchRules.attempt`; increases with each retry. */
   attempt: z.int().optional(),
@@ -63,14 +62,14 @@ export function isRejected({ refused }: Progress, version: number): boolean {
   return refused.some((rejection) => rejection.version === version)
 }
 
-/** Returns the versions queued for rollout. Versions below a rejected one count as skipped. */
+/** Returns the versions queued for rollout. Versions older than a rejected version are skipped. */
 export function listQueuedVersions(versions: readonly number[], progress: Progress): number[] {
   const { stable, candidate, refused } = progress
   const passed = Math.max(stable, candidate?.version ?? 0, ...refused.map(({ version }) => version))
   return versions.filter((version) => version > passed)
 }
 
-/** The version that the fleet rolls back to if the stable one is rejected. */
+/** Returns the rollback target for a rejection of the stable version. */
 export function findPreviousStable(versions: readonly number[], progress: Progress): number | undefined {
   return progress.previous?.findLast(
     (version) => versions.includes(version) && !isRejected(progress, version),
@@ -83,10 +82,7 @@ export function withStable(progress: Progress, stable: number): Progress {
   return { ...progress, stable, previous: previous.slice(-MAX_PREVIOUS) }
 }
 
-/**
- * Rebuilds `Progress.previous` after a restore: the backup's stable versions, up to the one named in the status.
- * @param named status.rollout.previousVersion
- */
+/** Rebuilds `Progress.previous` from a backup's stable versions, up to `named` (status.rollout.previousVersion). */
 export function restorePrevious(
   backup: Progress | undefined,
   stable: number,

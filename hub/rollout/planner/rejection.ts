@@ -9,7 +9,7 @@ import { resolveCount, type FleetNode } from './step-nodes.ts'
 export interface StepEvidence {
   readonly spec: RolloutSpec
   readonly candidate: Candidate
-  /** The step's nodes, excluding held ones. */
+  /** The step's nodes, except those on hold. */
   readonly members: readonly FleetNode[]
   readonly connected: readonly FleetNode[]
   readonly gates: readonly EvaluatedGate[]
@@ -24,15 +24,12 @@ export function hasFailed(node: FleetNode, version: number): boolean {
   return node.wasNotified && node.failedVersion === version
 }
 
-/** Computed over all nodes of the step, connected or not, so that a hub restart does not lower it. */
+/** Based on all nodes of the step, connected or not, so that a hub restart does not lower the budget. */
 export function getFailureBudget({ spec, members }: StepEvidence): number {
   return resolveCount(spec.maxFailedNodes, members.length, Math.floor)
 }
 
-/**
- * Whether most of the step's nodes are still reconnecting, as after a hub restart. The first few are not
- * representative.
- */
+/** Whether most of the step's nodes are still reconnecting. The first few to return are not representative. */
 export function isReconnecting({ members, connected }: StepEvidence): boolean {
   return members.filter(({ isExpected }) => isExpected).length > connected.length
 }

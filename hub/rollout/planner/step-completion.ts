@@ -57,7 +57,7 @@ function findNodeWait(evidence: StepEvidence, count: string): StepWait | undefin
     return { reason, message: `${count}; the step is blocked because ${lost}` }
   }
   const lacking = connected.filter((node) => node.version !== version && !hasFailed(node, version))
-  // A blocked node (e.g. full disk) says nothing about the version. Tolerate it within the failure budget, else wait.
+  // A blocked node (e.g. full disk) is no evidence against the version. Tolerate it within the failure budget.
   const isTolerated =
     lacking.every((node) => isBlocked(node, version)) && lacking.length + lostCanaries.length <= spare
   if (!isTolerated || listServingNodes(evidence).length === 0)

@@ -39,7 +39,6 @@ export function isBlocked({ problem }: FleetNode, version: number): boolean {
   return problem?.version === version && !TRANSIENT.includes(problem.reason)
 }
 
-/** A number of nodes, or a percentage. */
 export type CountOrPercent = number | string
 
 export interface Step {
@@ -58,9 +57,8 @@ export function resolveCount(portion: CountOrPercent, all: number, round: (count
 }
 
 /**
- * Returns the nodes of the last of `steps`. Nodes that have or were sent the version stay selected; otherwise a version
- * that crashes nodes would spread through the fleet. Connected, unheld nodes are preferred, as only they yield results.
- * @param nodes in selection order
+ * Returns the nodes of the last of `steps`, in the order of `nodes`. Nodes that got the version stay selected, or a
+ * version that crashes nodes would spread. Prefers connected nodes not on hold: only they yield results.
  */
 export function selectStepNodes(
   nodes: readonly FleetNode[],

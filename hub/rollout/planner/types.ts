@@ -63,9 +63,8 @@ export interface Plan {
   /** The nodes selected for the candidate. All others should have the stable version, unless they are ahead. */
   readonly chosen: ReadonlySet<string>
   readonly reason: Reason
-  /** Human-readable explanation of `reason`. */
   readonly message: string
-  /** Gate results for the current candidate, or else for the previous one. */
+  /** Gate results of the current candidate, or else of the previous candidate. */
   readonly gates: readonly GateRecord[]
   /** Explanations of spec fields that have no effect. */
   readonly warnings?: readonly string[]

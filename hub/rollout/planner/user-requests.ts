@@ -52,7 +52,7 @@ export function applyRequests(input: Input, before: Progress): { progress: Progr
   return { progress, warnings }
 }
 
-/** After a restore, the hub cannot know whether it handled the requests in the spec. Repeating one could skip a soak. */
+/** Call after a restore, when it is unknown which requests were handled. Repeating a request could skip a soak. */
 export function markRequestsHandled(spec: RolloutSpec, progress: Progress): Progress {
   let marked = progress
   for (const field of ['retry', 'promote'] as const) {
@@ -113,7 +113,7 @@ function applyReject({ spec, versions, nowMs }: Input, progress: Progress, versi
   return { progress: withRejection(rest, { version, reason: 'Rejected', message, atMs: nowMs }) }
 }
 
-/** @param active the candidate before any request was applied */
+/** `active` is the candidate before any request was applied. */
 function applyRetry(
   input: Input,
   progress: Progress,

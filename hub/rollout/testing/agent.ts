@@ -21,7 +21,7 @@ export class Agent {
   #digest = ''
   readonly #bad: (version: number) => number
 
-  /** @param bad returns how many of its 500 predictions are bad for a version */
+  /** `bad` returns how many of the agent's 500 predictions are bad for a version. */
   constructor(scenario: Scenario, node: string, bad: (version: number) => number = () => 0) {
     this.#scenario = scenario
     this.node = node

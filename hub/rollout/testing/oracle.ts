@@ -1,6 +1,6 @@
 // Checks the rollout's invariants against what happens on the simulated nodes. Shares no code with the planner.
 
-/** An idle version receives no requests; a lethal one takes its node offline. */
+/** An `idle` version receives no requests; a `lethal` version takes its node offline. */
 export type Quality = 'good' | 'unloadable' | 'erroring' | 'idle' | 'lethal'
 
 export interface SimulatedNode {

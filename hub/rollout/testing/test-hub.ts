@@ -43,7 +43,7 @@ export class TestHub {
     return this.versions.at(-1)
   }
 
-  /** @param selected the nodes that the nodeSelector of a step matches */
+  /** `selected` lists, for each step, the nodes that its nodeSelector matches. */
   apply(spec: object, { selected = [], held = [] }: { selected?: string[][]; held?: string[] } = {}): void {
     const steps = selected.flatMap((nodes, step) => ({ step, nodes }))
     this.plan = { ...this.plan, rollout: { rollout: JSON.stringify(spec), steps, heldNodes: held } }

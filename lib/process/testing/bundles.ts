@@ -1,5 +1,4 @@
-// Resolves entry files to prebuilt bundles. Loading a thousand source files takes longer than most tests, so the test
-// runner may bundle frequently started programs, as the images do.
+// Resolves entry files to the test runner's bundles: loading a thousand source files outlasts most tests.
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
@@ -21,10 +20,7 @@ export function bundleName(source: string): string {
 /** Query parameter that marks a preload module as patching source files, which rules out using a bundle. */
 export const CHANGES_SOURCES = 'mutant'
 
-/**
- * Returns the entry file's bundle if there is one, otherwise the source file.
- * @param preloads modules that the process loads first
- */
+/** Returns the entry's bundle, or the source file if there is none or a preload patches the sources. */
 export function resolveEntry(source: URL, preloads: readonly URL[] = []): URL {
   const folder = process.env[BUNDLES]
   if (folder === undefined || preloads.some(({ searchParams }) => searchParams.has(CHANGES_SOURCES)))

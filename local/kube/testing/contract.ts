@@ -1,5 +1,4 @@
-// The API server behavior that the operator relies on. The same cases run against the in-memory API server and a real
-// one, to keep the two consistent.
+// API server behavior that the operator relies on. The cases run against both the in-memory and a real API server.
 import { expect } from 'vitest'
 import { minimalModel } from '#crds/testing/manifests.ts'
 import type { KubeClient, WatchOptions } from '#operator/kube/api.ts'
@@ -18,7 +17,7 @@ export interface Case {
   run: (client: KubeClient, namespace: string) => Promise<void>
 }
 
-/** History size of the store in unit tests. The 410 case makes this many changes to expire a version. */
+/** History size of the store in unit tests. The 410 Gone test makes this many changes to expire a resourceVersion. */
 export const HISTORY = 20
 
 const FINALIZER = 'tributary.dev/test'

@@ -101,7 +101,7 @@ describe('edge controller whose pod fails to start', () => {
       want: ['a', 2],
     },
     {
-      name: 'is recreated immediately on the same node if it had connected before failing',
+      name: 'is recreated immediately on the same node if it had connected to the hub before failing',
       given: { seconds: 2, pod: refused, state: { lastSeenUnixMs: T0 + SECOND } },
       want: ['a', 2],
     },

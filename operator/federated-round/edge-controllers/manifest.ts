@@ -89,10 +89,7 @@ function buildContainer(
   }
 }
 
-/**
- * Each zone has a directory with one subdirectory per campaign, so the init container can clean up old campaigns as it
- * does for training pods. `.controllers` cannot collide with a campaign's directory name.
- */
+/** One directory per zone with a subdirectory per campaign. `.controllers` cannot be a campaign UID. */
 function buildHostVolumes(
   campaign: FederatedRound,
   zone: string,

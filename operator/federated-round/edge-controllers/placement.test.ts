@@ -58,7 +58,7 @@ describe('zones', () => {
     expect(available(observed)).toBeUndefined()
   })
 
-  it('skips zones without training nodes, but counts non-training nodes as zone members', () => {
+  it('creates only zones with training nodes, but includes their other nodes as members', () => {
     const gateway = aNode('gateway', { labels: { [LABEL]: 'north' } })
     const elsewhere = aNode('office', { labels: { [LABEL]: 'west' } })
     const { tiers, plan } = decideZones(observeZones({ nodes: [...nodes, gateway, elsewhere] }))
@@ -168,7 +168,7 @@ const ROWS: Row[] = [
     want: ['a', 1],
   },
   {
-    name: 'is replaced, and its pod deleted, once its node has been unreachable for lostAfterSeconds',
+    name: 'is replaced once its node has been unreachable for lostAfterSeconds',
     given: { ...running, nodes: unreachable(61) },
     want: ['b', 2],
     created: ['north/2'],
@@ -230,7 +230,7 @@ const ROWS: Row[] = [
     created: ['north/2'],
   },
   {
-    name: 'starts a new epoch when a different pod has its name',
+    name: 'starts a new epoch when another pod has taken its pod name',
     given: {
       tiers: [aZoneStatus('a')],
       states: [heard],
@@ -307,7 +307,7 @@ describe('edge controller', () => {
       })
   })
 
-  it('keeps its epoch while the zone has no training nodes, and later continues from it', () => {
+  it('continues from its last epoch when an empty zone gets training nodes again', () => {
     const empty = observeZones({ ...running, nodes: nodes.slice(2) })
     const { tiers, deleted } = decideZones(empty)
     expect(tiers[0]).toMatchObject({ zone: 'north', state: 'Empty', epoch: 1, node: '', pod: '' })
@@ -354,7 +354,7 @@ describe('edge controller', () => {
   })
 })
 
-describe('zone nodes with a disconnected controller', () => {
+describe('the nodes of a zone', () => {
   const placedAt = (seconds: number) => new Date(T0 + 10 * SECOND - seconds * SECOND).toISOString()
   const lastSeenUnixMs = (seconds: number) => T0 + 10 * SECOND - seconds * SECOND
   it.each([
@@ -407,7 +407,7 @@ describe('zone plan', () => {
     { minUpdates: '100%', deadlineSeconds: undefined, want: [3, 48] },
     { minUpdates: '1%', deadlineSeconds: undefined, want: [1, 48] },
   ])(
-    'resolves minUpdates $minUpdates and deadlineSeconds $deadlineSeconds to $want',
+    'resolves minUpdates $minUpdates and deadlineSeconds $deadlineSeconds to the quorum and deadline $want',
     ({ want, ...zones }) => {
       // Three of the zone's four nodes are participants; the round's deadline is 60 s.
       const fleet = ['a', 'b', 'c', 'z'].map((name) => inZone('north', name))

@@ -1,6 +1,5 @@
-// Decides which zones get an edge controller ("controller" in this directory), on which node, and in which epoch. Pure.
-// The operator writes the result to the status before acting, so a zone's epoch only increases and no two controller
-// pods ever share a name. The name serves as a fencing token.
+// Places each zone's edge controller on a node and assigns its epoch. The status is written before any pod, so epochs
+// only increase and a pod name, which serves as a fencing token, is never reused.
 import { createHash } from 'node:crypto'
 import { MAX_ZONES } from '#crds/federated-round/status.ts'
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
@@ -21,7 +20,6 @@ import { describePodProblem, getControllerPodName, isFinished } from './pod-stat
 const MIN_GRACE_MS = 60_000
 const MAX_GRACE_MS = 3_600_000
 
-/** A zone's entry in status.tiers. */
 export type ZoneStatus = NonNullable<FederatedRoundStatus['tiers']>[number]
 
 export interface Placement {
@@ -48,11 +46,7 @@ export interface Placement {
   replaceReason: string | undefined
 }
 
-/**
- * Place: a round is planned or running, so every zone gets a controller.
- * Keep: between rounds or after a failure, controllers stay where they are.
- * None: the campaign is suspended or complete and needs no controllers.
- */
+/** Place: every zone gets a controller. Keep: controllers do not move. None: no controllers are needed. */
 type PlacementMode = 'Place' | 'Keep' | 'None'
 
 export function placeControllers(observed: Observation, mode: PlacementMode): Placement[] {
@@ -100,7 +94,6 @@ interface ZoneFacts {
   seen: Observation
   zones: Zones
   zone: string
-  /** All nodes of the zone. */
   nodes: NodeView[]
 }
 
@@ -158,7 +151,7 @@ function placeZone(facts: ZoneFacts, before: Placement): Placement {
   const { here = [], elsewhere = [] } = Object.groupBy(listEligibleNodes(facts), ({ name }) =>
     name === before.node ? 'here' : 'elsewhere',
   )
-  // If the terminated pod had connected, prefer its node, which holds its state. Otherwise prefer another node.
+  // Prefer the old node, which has the controller's state, only if the controller ever connected from there.
   const order = ended === undefined ? [elsewhere] : [elsewhere, here]
   if (hasEverConnected(facts.seen, before)) order.reverse()
   const fallback: Placement = ended === undefined ? before : { ...before, lostReason: ended }
@@ -205,7 +198,7 @@ function listEligibleNodes({ seen: observed, zones, nodes }: ZoneFacts): NodeVie
   )
 }
 
-/** Picks the node after `last` (empty at first) in a hash order that is fixed for each zone and campaign. */
+/** Picks the node after `last` ('' for the first placement) in a fixed, salted hash order. */
 function pickNextNode(nodes: NodeView[], salt: string, last: string): string | undefined {
   const hashName = (name: string): string => createHash('sha256').update(`${salt}/${name}`).digest('hex')
   const ranked = nodes
@@ -248,8 +241,8 @@ export function findControllerState({ hub }: Observation, { zone, epoch }: Place
 }
 
 /**
- * Returns why this epoch's pod is permanently gone, or undefined. A force-deleted pod may still be running, so its name
- * is never reused. A terminating pod keeps its epoch until it is gone, because its successor reuses its directory.
+ * Returns why this epoch's pod is gone for good, if it is. A force-deleted pod may still run, so its name is never
+ * reused. A terminating pod is not gone yet, because its successor would share its directory.
  */
 function detectPodEnd(facts: ZoneFacts, before: Placement): string | undefined {
   const { pod, podUid } = before
@@ -261,16 +254,12 @@ function detectPodEnd(facts: ZoneFacts, before: Placement): string | undefined {
   return `pod ${pod} terminated: ${found.message || found.reason || found.phase}`
 }
 
-/** Whether this epoch's controller has ever connected to the hub. */
 export function hasEverConnected(observed: Observation, placement: Placement): boolean {
   const { connected = false, lastSeenUnixMs = 0 } = findControllerState(observed, placement) ?? {}
   return connected || lastSeenUnixMs >= Date.parse(placement.placedAt ?? '')
 }
 
-/**
- * Whether a disconnected controller may still keep its node. The grace period doubles with each epoch, up to an hour,
- * so that a zone where no node can run the controller does not cycle through its nodes constantly.
- */
+/** The grace period doubles per epoch, so that a zone with no usable node does not cycle constantly. */
 function isInGracePeriod({ seen: observed, zones }: ZoneFacts, before: Placement): boolean {
   const firstMs = Math.max(zones.controller.lostAfterSeconds * 1000, MIN_GRACE_MS)
   const graceMs = Math.min(firstMs * 2 ** (before.epoch - 1), Math.max(firstMs, MAX_GRACE_MS))

@@ -1,4 +1,3 @@
-// Names an edge controller's pod and interprets its state. Pure.
 import { createHash } from 'node:crypto'
 import type { EdgeControllerView, FederatedRound } from '../../runtime/types.ts'
 

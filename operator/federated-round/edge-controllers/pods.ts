@@ -5,7 +5,7 @@ import { getPoolByName } from '../participants/pool.ts'
 import type { Placement } from './placement.ts'
 import { isFinished } from './pod-state.ts'
 
-/** Lists pods that match no placement. A pod of a later epoch is kept, as it means that the observation is stale. */
+/** Lists pods that match no placement, except those of a later epoch, which mean the observation is stale. */
 export function findSupersededPods(
   { edgeControllers }: Observation,
   placements: Placement[],
@@ -30,7 +30,7 @@ export function createEdgeControllers(observed: Observation, placements: Placeme
     }))
 }
 
-/** Uses the node's own limit. A non-training node has none, so use the zone's lowest: they likely share a link. */
+/** Uses the node's bandwidth limit or, if it does not train, the zone's lowest, as they likely share a link. */
 function getControllerRateLimit(
   observed: Observation,
   node: string,

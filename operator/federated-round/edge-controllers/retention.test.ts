@@ -89,7 +89,7 @@ describe('edge controller retention after completion', () => {
         changes: { hub: { kind: 'unreachable', message: 'refused' } },
       },
     },
-  ])('keeps controllers until agents have the version, and deletes training pods: $name', ({ given }) => {
+  ])('keeps only the controllers running while an agent may lack the version: $name', ({ given }) => {
     const { trainingPodsGo, controllerGoes, requeueAfterMs } = outcome(observe(given))
     expect({ trainingPodsGo, controllerGoes }).toEqual({ trainingPodsGo: true, controllerGoes: false })
     expect(requeueAfterMs).toBeGreaterThan(0)

@@ -11,10 +11,7 @@ import type { Placement } from './placement.ts'
 /** Maximum retention after the campaign ends. Slower agents fetch the version from the hub. */
 const MAX_RETENTION_MS = 10 * 60_000
 
-/**
- * Returns the retention deadline in Unix milliseconds. Undefined if the controllers have nothing to distribute: the
- * campaign is not complete or published nothing, or no connected agent still needs the version.
- */
+/** Returns until when (Unix ms) to keep the controllers, or undefined if they have nothing to distribute. */
 export function getRetentionDeadline(
   observed: Observation,
   situation: Situation,
@@ -43,7 +40,7 @@ function needsVersion(published: number, served: Set<string>): (agent: AgentStat
     connected && served.has(node) && version < published && failedVersion !== published
 }
 
-/** Returns the current time if this reconcile completes the campaign. */
+/** Returns when the campaign completed, or the current time if it completes in this reconcile. */
 function getCompletionTime({ campaign, now }: Observation): number {
   const { conditions } = campaign.status ?? {}
   if (!isConditionTrue(conditions, 'Complete')) return now

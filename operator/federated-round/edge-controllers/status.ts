@@ -11,10 +11,9 @@ import { describePodProblem } from './pod-state.ts'
 
 /** States in which an edge controller accepts updates. */
 const AVAILABLE_STATES = ['Connected', 'Delivered', 'QuorumNotReached']
-/** Maximum number of zones listed in a message. */
 const MAX_LISTED_ZONES = 5
 
-/** @param isOver the status is final, so omit pod UIDs, which only serve to detect deleted pods */
+/** Once the campaign is over, omits the pod UIDs, which only serve to detect deleted pods. */
 export function buildZonesStatus(
   observed: Observation,
   placements: Placement[],
@@ -76,7 +75,6 @@ function hasStarted({ hub }: Observation): boolean {
   return hub.kind === 'known' && hub.state.current !== undefined
 }
 
-/** Explains why the edge controller is not connected to the hub. */
 function diagnoseDisconnected(observed: Observation, placement: Placement): Diagnosis {
   const pod = observed.edgeControllers.find(({ name }) => name === placement.pod)
   const podProblem = pod ? describePodProblem(pod) : ''
@@ -101,7 +99,6 @@ function isNew(observed: Observation, placement: Placement): boolean {
 
 const isAvailable = ({ state }: ZoneStatus): boolean => AVAILABLE_STATES.includes(state)
 
-/** Returns no condition for a campaign without zones. */
 export function buildControllerConditions(observed: Observation, placements: Placement[]): ConditionInput[] {
   const zones = getZoneSettings(observed.campaign.spec.hierarchy)
   if (!zones) return []

@@ -84,7 +84,7 @@ describe('node availability', () => {
     { name: 'that is cordoned, with a pod', given: { node: { unschedulable: true }, pod: {} } },
     { name: 'whose pod is new', given: { pod: pending } },
     { name: 'without enough memory for its pod', given: { pod: noMemory }, why: 'PodPending' },
-  ])('selects a node $name, or excludes it with reason: $why', ({ given, why }) => {
+  ])('reports the exclusion reason $why for a node $name', ({ given, why }) => {
     const { actions, status } = decide(observe(given))
     const plan = actions.find((action) => action.kind === 'applyCampaign')?.plan
     expect(plan?.round?.participants).toEqual(why === undefined ? ['a', 'b', 'c'] : undefined)
@@ -120,11 +120,11 @@ describe('pod rejected by its node', () => {
     })
   })
 
-  it("is replaced immediately if the operator's clock is behind the API server's", () => {
+  it("is replaced immediately if the operator's clock is behind the API server's clock", () => {
     expect(isReplaced(-1)).toBe(true)
   })
 
-  it('replaces a pod immediately if it failed without a rejection reason', () => {
+  it('is replaced immediately if it failed without a reason', () => {
     expect(isReplaced(1, { phase: 'Failed' })).toBe(true)
   })
 })

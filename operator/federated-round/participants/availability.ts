@@ -32,7 +32,7 @@ function checkReady({ ready, readySince }: NodeView): Cause | undefined {
     : { reason: 'NodeNotReady', message: `the node has not been Ready since ${readySince}` }
 }
 
-/** Taints block only new pods, so a pod that is already bound passes. */
+/** Taints block only new pods, so they are ignored if the node already has a pod. */
 function checkSchedulable(
   node: NodeView,
   pod: PodView | undefined,

@@ -1,5 +1,4 @@
-// Memoizes the nodes that match a campaign, and which of them can train. All callers in one reconcile share the same
-// lists, and the pool is reused across reconciles until nodes, profiles or specs change.
+// The nodes that match a campaign, and which of them can train. Cached until nodes, profiles or specs change.
 import type { NodeView } from '#operator/runtime/types.ts'
 import { nodesByName } from '#operator/runtime/nodes.ts'
 import { memoize, memoizeLast } from '#lib/memoize.ts'
@@ -38,7 +37,6 @@ export function getUsableNodes(observed: Observation): readonly Candidate[] {
   return partitionPool(observed).usable ?? []
 }
 
-/** Returns the candidates that cannot train. */
 export function getBlockedNodes(observed: Observation): readonly Candidate[] {
   return partitionPool(observed).hindered ?? []
 }

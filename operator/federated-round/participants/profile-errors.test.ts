@@ -25,7 +25,7 @@ describe('findProfileError with delayed labels', () => {
         message: expect.stringContaining('from data set findings') as string,
       },
     },
-  ])('checks labels from $name: $want.reason', ({ found, want }) => {
+  ])('returns the error $want.reason if the labels come from $name', ({ found, want }) => {
     const sensors = [vibration, inspections]
     const profile = aSensorProfile({ sensors, datasets: [bearing, found], actuators: [] })
     const later = { dataset: 'findings', withinSeconds: 3600 }

@@ -1,5 +1,5 @@
-// The record that the hub stores for a campaign, keyed by namespace, name and spec. Pure. It holds the object's UID
-// and, once complete, its result. It is derived from the status alone, so it can be rewritten if the hub loses it.
+// The completion record that the hub stores per namespace, name and spec: the campaign's UID and, once complete, its
+// result. It is derived from the status alone, so it can be rewritten if the hub loses it.
 import { z } from 'zod'
 import { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { computeDigest } from '#lib/digest.ts'

@@ -47,7 +47,7 @@ describe('completed campaign restored with a new UID', () => {
     expect(deriveEvents(status, decision.status ?? {}).map(({ reason }) => reason)).toEqual(['Restored'])
   })
 
-  it('has the same status after a second restore, and then writes nothing', () => {
+  it('has the same status after a second restore, and does not rewrite an up-to-date record', () => {
     const first = decide(restored(getRecord(completed)))
     const second = decide(restored(getRecord(first), { uid: 'uid-third' }))
     expect(second.status).toEqual({ ...first.status, observedUid: 'uid-third' })
@@ -72,7 +72,7 @@ describe('completed campaign with no record in the hub', () => {
       hub: inRound3,
       first: ['applyCampaign'],
     },
-  ])('keeps its status and is recorded $name', ({ hub, first }) => {
+  ])('keeps its status and stores a completion record $name', ({ hub, first }) => {
     const decision = decide(anObservation({ campaign, hub, recorded: recorded('') }))
     expect(decision.status).toEqual(legacyStatus)
     expect(kinds(decision)).toEqual([...first, 'recordCampaign'])
@@ -128,7 +128,7 @@ describe('running campaign whose hub was restored from a backup', () => {
     },
   )
 
-  it('continues and keeps its published version if the backup was taken in the open round', () => {
+  it('continues with its published version if the backup was taken during the current round', () => {
     const campaign = aCampaign({}, { status: { ...running.status, modelVersion: 'v3' } })
     const { status } = decide(anObservation({ campaign, hub: inRound3 }))
     expect(status).toMatchObject({ phase: 'Training', modelVersion: 'v3' })
@@ -142,7 +142,7 @@ describe('identifyCampaign', () => {
     { spec: { suspend: true }, isSame: true },
     { spec: { rounds: 4 }, isSame: false },
     { spec: { training: { loss: { type: 'SoftmaxCrossEntropy' }, seed: 7 } }, isSame: false },
-  ])('keeps the digest after the spec change $spec: $isSame', ({ spec, isSame }) => {
+  ])('keeps the same spec digest after the change $spec: $isSame', ({ spec, isSame }) => {
     expect(digest(aCampaign(spec)) === digest(aCampaign())).toBe(isSame)
   })
 

@@ -8,10 +8,7 @@ import type { CampaignResult } from './record.ts'
 /** Allowed skew between the operator's clock and the API server's. */
 const CLOCK_SKEW_MS = 60_000
 
-/**
- * An unfinished campaign restored with a new UID must restart, because the hub and the nodes store their work by UID.
- * The restored status describes the old work, so it is hidden from the decision.
- */
+/** Restarts an unfinished campaign restored with a new UID, since the hub and nodes store work by UID. */
 export function discardRestoredProgress(observed: Observation): Observation {
   const { campaign, recorded } = observed
   const { status } = campaign
@@ -27,7 +24,7 @@ export function discardRestoredProgress(observed: Observation): Observation {
 
 function hasForeignStatus({ uid, createdAt, status }: FederatedRound): boolean {
   if (status?.observedUid !== undefined) return status.observedUid !== uid
-  // Releases up to 0.2.0 wrote no UID, but their first status set this condition, so its time shows the age.
+  // Releases up to 0.2.0 wrote no UID. A condition older than the object shows that the status was restored.
   const first = status?.conditions?.find(({ type }) => type === 'Complete')
   return first !== undefined && Date.parse(first.lastTransitionTime) < createdAt - CLOCK_SKEW_MS
 }

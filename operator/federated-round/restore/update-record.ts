@@ -1,4 +1,3 @@
-// Keeps the hub's campaign record (record.ts) in sync with the status. Pure.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import { CampaignPlan } from '#federation/wire/generated/tributary.ts'
 import { isConditionTrue } from '#operator/runtime/conditions.ts'
@@ -6,7 +5,7 @@ import { toSortedJson } from '#lib/sorted-json.ts'
 import type { Action, Observation } from '../types.ts'
 import { identifyCampaign, Result } from './record.ts'
 
-/** Updates the record if it differs from the status. An unfinished campaign also overwrites its predecessor's. */
+/** Syncs the hub's completion record with the status. This also replaces the record of an earlier UID. */
 export function updateRecord({ campaign, recorded }: Observation, status: FederatedRoundStatus): Action[] {
   if (!recorded) return []
   const result = isConditionTrue(status.conditions, 'Complete') ? Result.catch({}).parse(status) : undefined

@@ -38,7 +38,7 @@ export function buildConditions(
   ]
 }
 
-/** Omitted for a campaign that completed before a restore: its final status could freeze a stale ModelNotFound. */
+/** Omitted for a restored, completed campaign, whose final status would keep a stale ModelNotFound forever. */
 function buildPrerequisiteConditions(
   observed: Observation,
   situation: Situation,

@@ -102,7 +102,6 @@ function publishEvents(before: FederatedRoundStatus | undefined, after: Federate
   ]
 }
 
-/** Emits an event when an edge controller is replaced, but not for a zone's first controller. */
 function controllerReplacedEvents(
   before: FederatedRoundStatus | undefined,
   after: FederatedRoundStatus,

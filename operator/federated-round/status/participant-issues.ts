@@ -1,5 +1,4 @@
-// Builds status.participants: the nodes that need attention, with one reason each. Node problems take precedence over
-// failures that the training pod reported, and those over pod problems.
+// Builds status.participants with one reason per node: a node problem, a reported failure, or a pod problem.
 import type { FederatedRoundStatus } from '#crds/federated-round/federated-round.ts'
 import type { ParticipantState, RoundState } from '#federation/wire/generated/tributary.ts'
 import { RoundState_Phase as Phase } from '#federation/wire/generated/tributary.ts'
@@ -14,7 +13,6 @@ import type { Cause } from '../participants/availability.ts'
 
 type ParticipantIssue = NonNullable<FederatedRoundStatus['participants']>[number]
 
-/** Maximum number of entries in status.participants. */
 const MAX_ISSUES = 50
 
 export function listParticipantIssues(observed: Observation): ParticipantIssue[] {
@@ -76,7 +74,6 @@ export function mergePreviousIssues(
 
 interface NodeFacts {
   node: NodeView | undefined
-  /** Why the node cannot train, if there is a reason. */
   blocker: Cause | undefined
   pod: PodView | undefined
   state: ParticipantState | undefined
@@ -101,12 +98,10 @@ function diagnoseNode(facts: NodeFacts): Cause | undefined {
   return { reason: 'Late', message: `sent no update before round ${round.round} closed` }
 }
 
-/** Whether the round is still open, so that no node is late yet. */
 function isOpen({ phase }: RoundState): boolean {
   return phase === Phase.SURVEYING || phase === Phase.COLLECTING
 }
 
-/** Reports a node that trains on different columns than the others. */
 function diagnoseColumns(state: ParticipantState | undefined): Cause | undefined {
   if (!state?.otherColumns) return undefined
   const message =

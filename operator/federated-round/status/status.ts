@@ -48,7 +48,6 @@ export function buildStatus(
   })
 }
 
-/** Whether the hub is unreachable or has lost the campaign's data. */
 function isHubStateMissing(observed: Observation): boolean {
   return observed.hub.kind === 'unreachable' || findLostProgress(observed) !== undefined
 }
@@ -64,7 +63,7 @@ function buildParticipants(
   return isHubStateMissing(observed) ? mergePreviousIssues(found, previous ?? []) : found
 }
 
-/** The start deadline keeps running while the hub is unreachable. */
+/** Keeps waitingSince while the hub is unreachable, so that the start deadline keeps running. */
 function getWaitingSince(
   situation: Situation,
   previous: FederatedRoundStatus | undefined,
@@ -97,7 +96,6 @@ const PHASES = {
   [Phase.EVALUATING]: 'Evaluating',
 }
 
-/** Summarizes the situation as status.phase. */
 export function derivePhase(situation: Situation): string {
   switch (situation.kind) {
     case 'ended':

@@ -33,7 +33,6 @@ function formatMissingShare({ count, missing }: SurveyedColumn): string {
   return `${((100 * missing) / Math.max(1, count + missing)).toFixed(1)} %`
 }
 
-/** Rounds to four significant digits for display. */
 function roundForDisplay(value: number): number {
   return Number(value.toPrecision(4))
 }

@@ -51,7 +51,7 @@ export const getModelDataConfig = memoize(
 export type NodeDataset = Omit<FileDataset, 'name' | 'labelColumns'> &
   Omit<ModelDataConfig, 'later'> & { labelColumns: string[]; labelsFrom?: LabelsFrom }
 
-/** A file next to the data set that holds the delayed labels. */
+/** The file with delayed labels, in the data set's directory. */
 interface LabelsFrom {
   file: string
   withinSeconds: number

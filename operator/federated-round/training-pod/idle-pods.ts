@@ -4,7 +4,7 @@ import type { ParticipantState, RoundPlan } from '#federation/wire/generated/tri
 import type { PodView } from '#operator/runtime/types.ts'
 import type { Observation } from '../types.ts'
 
-/** Idle rounds before a pod is deleted. As many rounds must remain: only a running pod cleans up at the end. */
+/** Idle rounds before a pod is deleted. Pods are kept in the last rounds, so that they clean up at the end. */
 const IDLE_ROUNDS = 5
 /** Longer limit for zones with late updates, where a node may have to resend an update that its controller lost. */
 const IDLE_ROUNDS_WITH_RESEND = 10
@@ -23,7 +23,7 @@ export function findIdlePods({ campaign, hub, pods }: Observation, round: RoundP
   return pods.filter(({ node }) => idle.has(node))
 }
 
-/** A disconnected pod's state is unknown. A pod whose late update still counts may be asked to evaluate. */
+/** Not idle if disconnected (state unknown), or if its update is yet to be merged (it may have to evaluate). */
 function isIdle({ connected, trainsFrom, updateAccepted, countsNext }: ParticipantState): boolean {
   return connected && trainsFrom === 0 && !updateAccepted && !countsNext
 }

@@ -1,5 +1,4 @@
-// The part of a training pod that comes from its DeviceProfile: the data set location and the bandwidth limit. The
-// operator replaces the pod when these change.
+// A training pod's data set location and bandwidth limit, from its DeviceProfile. A change replaces the pod.
 import type { EnvironmentVariable, Pod, PodSpec } from '#operator/kube/resources.ts'
 import { memoize } from '#lib/memoize.ts'
 import type { TrainingPod } from '../types.ts'
@@ -13,7 +12,6 @@ const BYTES_PER_SECOND = 'TRIBUTARY_BYTES_PER_SECOND'
 
 type DatasetLocation = Pick<TrainingPod['dataset'], 'hostPath' | 'files'>
 
-/** Splits a data set location into a host directory and a file name or pattern. */
 export function splitDatasetPath({ hostPath, files }: DatasetLocation): {
   readonly dir: string
   readonly name: string
@@ -40,7 +38,6 @@ const serializeDataset = memoize((dataset: ProfileConfig['dataset']): string => 
   return JSON.stringify({ labelColumns, path, ...others })
 })
 
-/** Returns the environment variable for the bandwidth limit, if there is one. */
 export function buildRateLimitEnv(bytesPerSecond: number | undefined): EnvironmentVariable[] {
   return bytesPerSecond === undefined ? [] : [{ name: BYTES_PER_SECOND, value: String(bytesPerSecond) }]
 }

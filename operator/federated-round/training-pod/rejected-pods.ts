@@ -1,9 +1,9 @@
-// Tracks pods that the API server rejects. The status is written before pods are created, so a rejection is kept in
-// memory for the next reconcile. The condition then persists across retries and restarts until no pod is missing.
+// Tracks pods that the API server rejects. The status is written before pods are created, so a rejection is stored in
+// memory for the next reconcile. PodsRejected then stays in the status until no pod is missing.
 import { ApiError } from '#operator/kube/errors.ts'
 import type { Action, Observation, Rejection } from '../types.ts'
 
-/** Keep a message this long: if it changed on every attempt, each status write would trigger an immediate retry. */
+/** Minimum lifetime of a message. Each change writes the status, which triggers an immediate retry. */
 const MESSAGE_TTL_MS = 60_000
 
 export class RejectedPods {
@@ -44,7 +44,6 @@ function isRejection(error: unknown): error is ApiError {
   return [400, 403, 422].includes(error.status) || /admission webhook|calling webhook/.test(error.message)
 }
 
-/** Returns the name of the pod that the action creates, if any. */
 export function getCreatedPodName(action: Action): string | undefined {
   if (action.kind === 'createPod') return action.pod.name
   return action.kind === 'createEdgeController' ? action.edgeController.name : undefined
@@ -60,7 +59,6 @@ export function describeRejection(observed: Observation, actions: readonly Actio
     : getReportedRejection(observed)
 }
 
-/** Returns the PodsRejected message in the current status. */
 export function getReportedRejection({ campaign }: Observation): string | undefined {
   return campaign.status?.conditions?.find(({ reason }) => reason === 'PodsRejected')?.message
 }

@@ -74,7 +74,7 @@ describe('training pod storage', () => {
   const { volumes, initContainers, containers, securityContext } = buildPodSpec()
 
   it('keeps log output out of the pod status', () => {
-    // The other policy copies the log tail into the pod status if a container fails without a termination message.
+    // FallbackToLogsOnError would copy the log into the pod status when a container fails.
     expect(
       buildPodSpec().containers?.map(({ terminationMessagePolicy }) => terminationMessagePolicy),
     ).toEqual(['File'])
@@ -91,7 +91,7 @@ describe('training pod storage', () => {
     ])
   })
 
-  it('prepares the directory in a restricted root init container with no other mounts', () => {
+  it('prepares the campaign directory in a root init container that mounts nothing else', () => {
     const [preparation] = initContainers ?? []
     expect(preparation?.args).toEqual(['prepare-folder', '--owner=65532'])
     expect(preparation?.volumeMounts).toEqual([{ name: 'campaigns', mountPath: '/campaigns' }])

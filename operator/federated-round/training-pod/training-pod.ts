@@ -1,6 +1,5 @@
-// Builds the manifest of a training pod. It meets the `restricted` Pod Security level with two exceptions (see the
-// threat model): it mounts hostPaths (the data set, read-only, and the campaign directory, which outlives the pod), and
-// its init container prepares that directory as root.
+// Builds a training pod. It meets the `restricted` Pod Security level except for its hostPath mounts and a root init
+// container that prepares the campaign directory (see the threat model).
 import { API_VERSION, COMPONENTS, LABELS } from '#crds/common/names.ts'
 import { EDGE_TOKEN_SECONDS } from '#federation/wire/protocol.ts'
 import {
@@ -137,7 +136,7 @@ export const tolerateOffline = (tolerationSeconds?: number): Toleration[] =>
     ...(tolerationSeconds !== undefined && { tolerationSeconds }),
   }))
 
-/** The kubelet renews tokens at least daily, so one extra day keeps the token valid for maxOfflineSeconds offline. */
+/** The kubelet renews tokens at least daily, so an extra day keeps one valid for maxOfflineSeconds. */
 function getTokenSeconds(maxOfflineSeconds: number): number {
   return Math.max(EDGE_TOKEN_SECONDS, maxOfflineSeconds + 86_400)
 }

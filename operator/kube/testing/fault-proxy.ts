@@ -214,8 +214,7 @@ class Proxy {
       const url = new URL(this.#options.rewrite?.(path) ?? path, server)
       const outgoing = https.request(url, { method, headers, agent }, resolve)
       outgoing.on('error', reject)
-      // Cancel an upstream watch when the client disconnects. Other requests may still commit, so wait for their
-      // response.
+      // Cancel only watches when the client disconnects: other requests may still commit upstream.
       if (isWatch(path)) response.once('close', () => outgoing.destroy())
       outgoing.end(body)
     })

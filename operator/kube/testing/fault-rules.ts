@@ -1,5 +1,4 @@
-// Rules that select requests and inject faults. They are checked in insertion order; the first match that is not used
-// up applies.
+// Rules that inject faults into matching requests. The first matching rule with uses left applies.
 
 export type Fault =
   /** The connection is reset before the request reaches the server. */
@@ -52,7 +51,6 @@ export type StreamEnd =
   /** Sends these bytes, then nothing more. */
   | { raw: string }
 
-/** The request data that a rule can match on. */
 export interface ProxiedRequest {
   method: string
   /** Path and query, as the client sent them. */

@@ -1,5 +1,4 @@
-// Test helpers for this layer: a logger that records its lines, an isolated metrics registry, and polling with a
-// timeout.
+// Test helpers: a recording logger, an isolated metrics registry, and polling with a timeout.
 
 import { Registry } from 'prom-client'
 import { createClock, type Clock } from '#lib/clock.ts'

@@ -135,7 +135,7 @@ const EXPORTS = [
 
 describe('adapter round trip', () => {
   it.each([...Object.keys(LAYERS), ...EXPORTS])(
-    'starts at the original loss, trains, and publishes the trained result for %s',
+    'publishes the adapter-trained model for %s',
     async (name) => {
       const parts = LAYERS[name]
       const { before, after, given, published } = await (parts

@@ -1,7 +1,6 @@
 /*
- * Rewrites a compiled graph to read base weights in their stored format. Each consumer of an int8 weight gets its own
- * dequantized copy, which lives only while that node runs. For embedding tables, only the gathered rows are
- * dequantized.
+ * Rewrites a graph to read base weights in their stored format. Each consumer of an int8 weight dequantizes its own
+ * short-lived copy; embedding tables dequantize only the gathered rows.
  */
 import { GraphBuilder } from '../../graph/builder.ts'
 import { removeDeadNodes } from '../../graph/dead-code.ts'
@@ -45,7 +44,7 @@ function insertDequantization(graph: Graph, weights: Weights, names: GraphBuilde
       },
     )
   }
-  // Among a node's inputs, ONNX Runtime computes last the one that appears first in the file.
+  // List the copies first: ONNX Runtime then schedules them last among a node's inputs, so they are short-lived.
   const nodes = [...copies.nodes, ...others.nodes]
   return removeDeadNodes({
     ...graph,

@@ -1,7 +1,4 @@
-/*
- * Selects, from the graph structure alone, the weights that get an adapter and the parameters that are trained in full.
- * Every pattern must match at least one parameter.
- */
+/* Selects the weights that get an adapter and those trained in full. Every pattern must match a parameter. */
 import type { ModelParameter } from '../frontend/parameters.ts'
 import type { PreparedModel } from '../frontend/prepare.ts'
 import type { Adapters } from '../../configuration.ts'
@@ -20,7 +17,6 @@ export interface Target {
   products: Node[] | undefined
 }
 
-/** One use of a weight by a node that computes with it. */
 interface WeightUse {
   node: Node
   /** Undefined unless the whole weight is the right operand of a product. */

@@ -1,7 +1,4 @@
-/*
- * Detects the channel block size of ONNX Runtime's NCHWc layout on this CPU: 8, 16, or undefined if there are no NCHWc
- * kernels.
- */
+/* Detects the channel block size of ONNX Runtime's NCHWc layout on this CPU: 8, 16, or undefined if unsupported. */
 import { create, toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema, NodeProtoSchema, OperatorSetIdProtoSchema } from 'onnx-buf'
 import * as ort from '../../onnx/onnx-runtime.ts'
@@ -16,7 +13,6 @@ const CHANNELS = 4
 
 let cached: Promise<number | undefined> | undefined
 
-/** The result is cached for the lifetime of the process. */
 export function getChannelBlockSize(): Promise<number | undefined> {
   cached ??= probeBlockSize()
   return cached

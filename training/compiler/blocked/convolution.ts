@@ -1,7 +1,6 @@
 /*
- * Rewrites convolutions that run faster in the blocked channel layout (NCHWc). Data is reordered before and after
- * unless it is already blocked. Weights are laid out with output and input blocks innermost. A depthwise weight that is
- * a reshape of blocked data needs no further reordering.
+ * Rewrites convolutions that run faster in the blocked channel layout (NCHWc). Data is reordered only if it is not
+ * already blocked. Weights are laid out with output and input blocks innermost.
  */
 import type { AttributeProto, GraphProto, NodeProto } from 'onnx-buf'
 

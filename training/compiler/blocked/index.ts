@@ -1,8 +1,7 @@
 /*
- * Specializes a compiled graph for the local CPU. Convolutions are rewritten to ONNX Runtime's direct NCHWc kernels,
- * which the runtime itself uses only for constant weights. The block size depends on the CPU, so this happens at load
- * time and the distributed file has only standard operators. Results match up to float32 rounding and are deterministic
- * on one machine.
+ * Rewrites convolutions to ONNX Runtime's NCHWc kernels, which it otherwise uses only for constant weights. Runs at
+ * load time, because the block size depends on the CPU. Results match up to float32 rounding and are deterministic on
+ * one machine.
  */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { type GraphProto, ModelProtoSchema, OperatorSetIdProtoSchema } from 'onnx-buf'

@@ -1,7 +1,4 @@
-/*
- * Helper for replacing the nodes of a decoded ONNX graph. It keeps new nodes in order and new names unique,
- * deduplicates small constants, and looks up the shapes that the file declares.
- */
+/* Replaces the nodes of a decoded ONNX graph, keeping new names unique and deduplicating small constants. */
 import { create } from '@bufbuild/protobuf'
 import {
   type AttributeProto,
@@ -71,7 +68,6 @@ export class GraphRewriter {
     return this.add({ op: 'Transpose', inputs: [value], attributes: writeAttributes({ perm: ints(perm) }) })
   }
 
-  /** Replaces the graph's nodes with the new ones. */
   finish(): void {
     this.graph.node = this.nodes
   }

@@ -27,7 +27,6 @@ export function toBaseWeight(
   return { ...parameter, rounded: { levels: fresh(`${name}.levels`), steps: fresh(`${name}.steps`) } }
 }
 
-/** Lists the graph inputs that supply a weight. */
 export function getWeightInputs({
   name,
   value,

@@ -1,7 +1,6 @@
 /*
- * Finds the class axis of a classifier's output. It is the Softmax axis if there is a Softmax. Otherwise it is the
- * channel axis of the last convolution or the column axis of the last matrix product, tracked through later nodes. The
- * fallback is axis 1, as in ONNX's SoftmaxCrossEntropyLoss.
+ * Finds the class axis of a classifier's output: the Softmax axis, else the feature axis of the last convolution or
+ * matrix product, tracked through later nodes, else axis 1 as in ONNX's SoftmaxCrossEntropyLoss.
  */
 import type { Shape } from '../../graph/builder.ts'
 import type { Discovered } from './discover.ts'

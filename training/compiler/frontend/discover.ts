@@ -1,7 +1,6 @@
 /*
- * The discovery run: ONNX Runtime loads the user's graph with a fixed batch size and runs it once on zeros, which
- * yields all shapes and all constant values. Statically inferred shapes are checked against the size limit before the
- * run.
+ * The discovery run: executes the user's graph once on zeros at a fixed batch size to obtain all shapes and constant
+ * values. Statically inferred shapes are checked against the size limit first.
  */
 import * as ort from '../../onnx/onnx-runtime.ts'
 
@@ -26,7 +25,6 @@ import { formatOrtError, loadSession } from '../../onnx/load-session.ts'
 
 export interface Discovered {
   shapes: Map<string, Shape>
-  /** Element types of all values that have a shape. */
   types: Map<string, ElementType>
   constants: Map<string, TensorValue>
 }
@@ -193,10 +191,7 @@ function elementTypes(session: ort.InferenceSession, names: readonly string[]): 
   return types
 }
 
-/**
- * Returns the fully inferred shapes and checks them against the size limit. Skips empty shapes, which can also mean
- * "unknown".
- */
+/** Returns the fully inferred shapes, checked against the size limit. Skips `[]`, which may mean "unknown". */
 function inferredShapes(session: ort.InferenceSession): Map<string, Shape> {
   const shapes = new Map<string, Shape>()
   for (const output of session.outputMetadata) {

@@ -86,7 +86,7 @@ interface Case {
   parts: ModelParts
 }
 
-/** 3 classes at 3 × 3 positions, so that a wrong axis would not be caught by its size. */
+/** 3 classes at 3 × 3 positions, so that the class axis cannot be identified by its size. */
 const POSITIONS: ModelParts = {
   inputs: [x('batch', 2, 3, 3)],
   nodes: [node('Conv', ['x', 'w'], 'z')],

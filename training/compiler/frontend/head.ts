@@ -1,8 +1,6 @@
 /*
- * Gives a classification loss the model's logits. A final Softmax or Sigmoid is stripped and the loss takes its input,
- * which is mathematically equal and stays exact where probabilities round to 0 or 1. A model without one already
- * outputs logits. If a model post-processes its probabilities, its output is treated as logits with a warning: the loss
- * fits badly, but the model trains.
+ * Strips a final Softmax or Sigmoid so that a classification loss gets logits, which stays exact where probabilities
+ * round to 0 or 1. If a model post-processes its probabilities, its output is treated as logits, with a warning.
  */
 import { findClassAxis } from './class-axis.ts'
 import { getLossActivation, type Loss, listLosses } from '../../configuration.ts'
@@ -20,8 +18,8 @@ export interface Head {
 const ACTIVATIONS = ['Softmax', 'LogSoftmax', 'Sigmoid']
 
 /**
- * An activation that does not match the loss is an error only if nothing but these operators follows it. Other
- * mismatched models were always accepted, so they only get a warning.
+ * An activation that does not match the loss is an error if only these operators follow it. Otherwise it is a warning,
+ * for backward compatibility.
  */
 const PASS_THROUGH = {
   Softmax: ['Identity'],

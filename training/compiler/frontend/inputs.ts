@@ -1,7 +1,6 @@
 /*
  * Maps samples to the model's inputs. A sample is always one float32 row: several inputs are concatenated in graph
- * order, and integers and booleans are encoded as floats that the compiled graph casts back. Code outside the graph
- * therefore treats feature matrices and token sequences alike.
+ * order, and the compiled graph casts integers and booleans back from floats.
  */
 import { findBatchAxes, batchFirst } from '../../onnx/batch-axis.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'

@@ -1,9 +1,7 @@
 /*
- * Finds the trainable parameters: float32 initializers that are used as weights (roles.ts). Excludes initializers that
- * are frozen, marked as fixed by the exporter, contain an infinity or the lowest float32, or receive no gradient.
- * Exporters deduplicate equal initializers, which ties parameters that merely start out equal. These are split again if
- * the file distinguishes them (ties.ts) or all their elements are equal. Uses by untrained nodes are split off too and
- * keep the old values.
+ * Finds the trainable parameters: float32 initializers used as weights (roles.ts), unless frozen, marked fixed by the
+ * exporter, unbounded or unreached by gradients. Initializers that an exporter deduplicated are split again if ties.ts
+ * distinguishes them or they are default fills. Uses by untrained nodes keep the old values.
  */
 import { ModelError } from '../../errors.ts'
 import { summarizeNames, FrameworkNames, matchesPattern, type Use } from '../../onnx/framework-names.ts'
@@ -124,10 +122,7 @@ function findUses(model: Model): Map<string, Use[]> {
   return uses
 }
 
-/**
- * Returns the nodes that gradients flow through from the outputs. Excludes non-differentiable nodes, such as those that
- * compute masks.
- */
+/** Returns the nodes that gradients flow through. Non-differentiable nodes, such as masks, block the flow. */
 function findDifferentiated({ nodes, outputs }: Model): Set<number> {
   const reached = new Set(outputs.map(({ name }) => name))
   const found = new Set<number>()
@@ -145,10 +140,7 @@ export function isNonDifferentiable(node: Node): boolean {
   return NON_DIFFERENTIABLE.has(node.op)
 }
 
-/**
- * Returns the inputs whose values affect the output. Inputs read only for their shape or type are constant in a
- * compiled graph.
- */
+/** Returns the inputs whose values affect the output, excluding those read only for their shape or type. */
 export function dataInputs({ op, inputs }: Node): readonly string[] {
   if (['Shape', 'Size', 'EyeLike', 'RandomNormalLike', 'RandomUniformLike'].includes(op)) return []
   return op === 'CastLike' ? inputs.slice(0, 1) : inputs
@@ -191,14 +183,14 @@ function mixedUseError({ initializer }: ModelParameter): ModelError {
   )
 }
 
-/** Such values mark additive attention masks. */
+/** Infinities and the float32 extremes indicate an additive attention mask. */
 function isUnbounded(element: number | bigint): boolean {
   return Math.abs(Number(element)) >= MAX_FLOAT32
 }
 
 /**
- * Whether this is a default fill that unrelated tensors may share: all elements equal (fresh biases and scales), or
- * only 0 and 1 (a fresh LSTM bias with open forget gates). A scalar counts only if it is 0 or 1.
+ * Whether unrelated tensors may share this initial value: all elements equal (biases, scales), or only 0 and 1 (an LSTM
+ * bias with open forget gates). A scalar qualifies only if it is 0 or 1.
  */
 function isDefaultFill(value: TensorValue | undefined): boolean {
   const { data = [] } = value ?? {}

@@ -1,6 +1,6 @@
 /*
- * Prepares a model for compilation: finds its parameters and live nodes, and separates the nodes that depend on inputs
- * or parameters from the constant ones. Reports all problems that prevent training at once.
+ * Prepares a model for compilation: finds its parameters and live nodes, and separates constant nodes from the rest.
+ * Reports all problems that prevent training at once.
  */
 import type { BaseWeight } from './base-weights.ts'
 import type { AdaptedWeight } from '../../manifest.ts'
@@ -29,7 +29,6 @@ export interface PreparedModel {
   inputs: readonly ValueInfo[]
   output: string
   parameters: ModelParameter[]
-  /** Parameters that would be trained if they were not frozen. */
   frozen: FrozenParameter[]
   /** With adapters, `base` lists the frozen weights and `adapted` those that have an adapter. Otherwise empty. */
   base: BaseWeight[]
@@ -81,10 +80,7 @@ export function selectOutput(model: Model, name: string | undefined): Model {
   throw new ModelError(`output is ${quote(name)}; the model has ${formatList(model.outputs, 'output')}`)
 }
 
-/**
- * Published versions run in inference mode, where BatchNormalization has only one output. Unlike the other checks, this
- * one covers all model outputs and not just the trained one.
- */
+/** Checks all outputs, not just the trained one: a published BatchNormalization has only its first output. */
 function assertInferable({ nodes, outputs }: Model): void {
   const used = new Set([...nodes.flatMap(({ inputs }) => inputs), ...outputs.map(({ name }) => name)])
   for (const node of nodes) {
@@ -188,7 +184,7 @@ function liveNodes(model: Model): Set<number> {
   return live
 }
 
-/** Returns all nodes with inputs that refer directly to initializers and split parameters, bypassing Identity nodes. */
+/** Returns all nodes, rewired to read initializers and split parameters directly instead of via Identity. */
 function resolveAliases(model: Model, parameters: readonly ModelParameter[]): Node[] {
   const aliases = findAliases(model)
   const separated = new Map<string, string>()

@@ -36,7 +36,6 @@ const WEIGHTS: Readonly<Record<string, readonly number[] | 'all'>> = {
 
 const ARITHMETIC: ReadonlySet<string> = new Set(['Add', 'Sub', 'Mul', 'Div', 'Sum', 'Mean'])
 
-/** The properties of an initializer that determine its role. */
 interface InitializerInfo {
   shape: readonly number[]
   /** According to the exporter's metadata: a module parameter, an exporter-generated constant, or unknown. */
@@ -51,7 +50,6 @@ const PASS_THROUGH: ReadonlySet<string> = new Set(
   ).split(' '),
 )
 
-/** Classifies the initializers of one model, using an index of each value's consumers. */
 export class RoleClassifier {
   private readonly users = new Map<string, { node: Node; index: number }[]>()
   private readonly producers = new Map<string, Node>()
@@ -73,7 +71,6 @@ export class RoleClassifier {
     }
   }
 
-  /** @param initializer the initializer that this node input reads */
   classify(node: Node, index: number, initializer: string): Role {
     const shape = this.initializers.get(initializer)?.shape ?? []
     const subject = { shape, origin: this.getOrigin(initializer) }
@@ -99,9 +96,8 @@ export class RoleClassifier {
   }
 
   /**
-   * A single number may be a formula constant, such as the 3 in HardSwish, and exporters give it any rank. It is
-   * trainable if it is a module parameter or the bias of a width-1 product, which scikit-learn's converter writes with
-   * rank 2.
+   * A single number may be a formula constant of any rank, such as the 3 in HardSwish. It is trainable if it is a
+   * module parameter or the bias of a width-1 product, which scikit-learn's converter writes with rank 2.
    */
   private isArithmeticWeight(
     { op, inputs }: Node,

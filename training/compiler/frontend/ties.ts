@@ -78,18 +78,13 @@ export class TieResolver {
     return [...groups.values()]
   }
 
-  /**
-   * Makes each use its own parameter, except for Slices within one layer: an attention layer slices a single bias into
-   * query, key and value parts.
-   */
+  /** Makes each use its own parameter, except Slices in one layer: attention slices one bias into Q, K and V. */
   splitUses<Each extends Use>(uses: readonly Each[]): Each[][] {
     const isSlice = ({ node }: Use): boolean => this.#model.nodes[node]?.op === 'Slice'
     return [...Map.groupBy(uses, (use) => (isSlice(use) && this.#getLayer(use)) || use).values()]
   }
 
-  /**
-   * Returns the mark of the innermost enclosing layer that has one. A layer that is called again has a numeric suffix.
-   */
+  /** Returns the mark of the innermost marked layer. Repeated calls of a layer have a numeric suffix. */
   #findMark(use: Use): Mark | undefined {
     const layer = this.#getLayer(use)
     const known = this.#marks.has(layer) ? layer : layer.replace(/_\d+$/, '')

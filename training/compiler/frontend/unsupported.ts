@@ -1,7 +1,4 @@
-/*
- * Error messages for operators that cannot be trained. Each gives the operator, its location and a remedy. Repeated
- * occurrences of an operator share one message.
- */
+/* Error messages for untrainable operators: one per operator type, with its location and a remedy. */
 import { ModelError } from '../../errors.ts'
 import { describeNode, type Graph, type Node } from '../../graph/graph.ts'
 import { hasLinearForm } from '../../onnx/transforms/linear-operators.ts'
@@ -13,7 +10,6 @@ const SPECTRUM = 'compute spectra outside the model and pass them as inputs'
 const NO_GRADIENTS = 'it is not trained by gradients: use a neural network or a linear model instead'
 const BOXES = 'it is post-processing: train the output before it'
 
-/** Remedies for commonly encountered operators. */
 const ADVICE: Readonly<Record<string, string>> = {
   Loop:
     'only loops with a static iteration count can be trained; write EmbeddingBag as an Embedding and a mean over its ' +
@@ -77,7 +73,6 @@ export function describeUnreadable(nodes: readonly Node[]): string[] {
   })
 }
 
-/** Throws a ModelError that lists the nodes that could not be read. */
 export function assertReadable({ nodes }: Pick<Graph, 'nodes'>): void {
   const problems = describeUnreadable(nodes)
   if (problems.length > 0) throw new ModelError(problems.slice(0, 20).join('. '))

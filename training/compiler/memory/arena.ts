@@ -1,7 +1,6 @@
 /*
- * Simulates ONNX Runtime's CPU allocator (BFCArena) to predict how much memory a run touches. Regions double in size.
- * An allocation takes the smallest free chunk that fits, and splits it only if it is at least twice the request.
- * Adjacent free chunks are coalesced. A run can therefore touch twice the size of its live values.
+ * Simulates ONNX Runtime's best-fit CPU allocator (BFCArena) to predict how much memory a run touches. A chunk is split
+ * only if it is at least twice the request, so a run can touch twice the size of its live values.
  */
 const ALIGNMENT = 256
 const FIRST_REGION = 2 ** 20
@@ -20,7 +19,6 @@ export type Allocation = Chunk
 
 export class Arena {
   private readonly regions: Chunk[][] = []
-  /** High-water mark of each region. */
   private readonly highWaterMarks: number[] = []
   private nextRegion = FIRST_REGION
 

@@ -1,7 +1,6 @@
 /*
- * Simulates buffer reuse in ONNX Runtime's allocation planner. A view shares its source's buffer. A result may
- * overwrite an operand that has no other consumer, or reuse a dead buffer of the same shape. A buffer is held from its
- * first use to its last.
+ * Simulates ONNX Runtime's buffer reuse: views share their source's buffer, and a result may overwrite a single-use
+ * operand or take a dead buffer of the same shape. A buffer is live from its first use to its last.
  */
 import { type Node, getValuesRead } from '../../graph/graph.ts'
 import type { Shapes } from '../../onnx/shape-inference.ts'
@@ -17,11 +16,7 @@ const IN_PLACE: ReadonlySet<string> = new Set(
   ).split(' '),
 )
 
-/**
- * Maps each value that reuses a buffer to the buffer's owner. Values not in the map have their own buffer.
- * @param order nodes in execution order
- * @param outside values owned by the caller
- */
+/** Maps each value that reuses a buffer to its owner. `order` is execution order; the caller owns `outside`. */
 export function planBufferReuse(
   order: readonly Node[],
   shapes: Shapes,
@@ -72,7 +67,6 @@ class Planner {
     for (const name of node.outputs) if (this.remaining.get(name) === 0) this.release(name)
   }
 
-  /** Assigns a buffer to an output. */
   private assignBuffer(name: string, node: Node): void {
     const view = this.views.get(name)
     if (view === undefined) this.remaining.set(name, this.uses.get(name) ?? 0)

@@ -1,7 +1,6 @@
 /*
- * Upper bound on the memory that training adds to a process, excluding samples, ONNX Runtime's code and Node.js itself.
- * Valid for the ONNX Runtime version pinned in package.json as LocalTrainer runs it (one intra-op thread, or one thread
- * per shard). training/testing/training-process.ts measures the real value.
+ * Upper bound on the memory that training adds to a process, excluding samples, ONNX Runtime's code and Node.js. Valid
+ * for the pinned ONNX Runtime with one intra-op thread per shard; testing/training-process.ts measures it.
  */
 import type { Optimizer } from '../../configuration.ts'
 import type { Graph, ValueInfo } from '../../graph/graph.ts'
@@ -66,10 +65,7 @@ export function countHeldElements(
   return vectors * elements(parameters) + stateCount + elements(constants)
 }
 
-/**
- * Estimates the peak arena size of one session.
- * @param samples number of rows in the data set; only the gathered batch counts towards the estimate
- */
+/** Estimates one session's peak arena size. Of the data set's `samples` rows, only the batch is included. */
 export async function estimateArenaBytes(graph: Graph, samples: number): Promise<number> {
   const sized = (shape: ValueInfo['shape']): ValueInfo['shape'] =>
     shape.map((size) => (size === 'samples' ? samples : size))

@@ -105,10 +105,7 @@ function sortByExecutionOrder({ nodes }: Graph): Node[] {
   return order
 }
 
-/**
- * Returns an operator's scratch memory. For a convolution this is the im2col buffer of one sample or, if larger, its
- * input and output in the blocked channel layout.
- */
+/** A convolution's scratch memory: one sample's im2col buffer or, if larger, its blocked input and output. */
 function scratchBytes(node: Node, shapes: Shapes): number {
   const { op, inputs, outputs } = node
   const [x = '', w = ''] = inputs

@@ -1,7 +1,6 @@
 /*
- * Pure planning logic for fitting a training step into a memory limit. From cheapest to most expensive, the plans are:
- * unchanged, one step per call, activation recomputation, micro-batching, and both. The compiler builds each candidate
- * to estimate its memory.
+ * Plans for fitting a training step into a memory limit, cheapest first: unchanged, one step per call, activation
+ * recomputation, micro-batching, and both. The compiler builds each candidate to estimate its memory.
  */
 import { ModelError } from '../../errors.ts'
 
@@ -55,7 +54,6 @@ function listMicroBatchCounts(batchSize: number): number[] {
   })
 }
 
-/** Describes a plan for messages and reports. */
 export function formatMemoryPlan({ microBatches, segments }: Omit<MemoryPlan, 'singleStep'>): string {
   const parts = [
     ...(microBatches > 1 ? [`${microBatches} micro-batches`] : []),

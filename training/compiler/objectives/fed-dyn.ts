@@ -1,7 +1,6 @@
 /*
- * FedDyn (Acar et al., "Federated Learning Based on Dynamic Regularization", 2021, equation 1) minimizes loss - ⟨h, w⟩
- * + α/2 · ‖w - reference‖². Its gradient is g - h + α(w - reference), where h is the gradient of this client's loss at
- * the end of its previous round, initially zero.
+ * FedDyn (Acar et al., 2021, equation 1) minimizes loss - ⟨h, w⟩ + α/2 · ‖w - reference‖², with gradient
+ * g - h + α(w - reference). h is the client's loss gradient at the end of its previous round, initially zero.
  */
 import { addScaled } from '../optimizers/gradient.ts'
 import type { GradientRule, ObjectiveContext, ObjectiveOptions } from './objective.ts'

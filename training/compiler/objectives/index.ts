@@ -1,7 +1,4 @@
-/*
- * Local objectives of federated strategies, one per file. Their terms are added to the gradient before clipping and
- * before the optimizer's weight decay.
- */
+/* Local objectives of federated strategies. Their terms are added to the gradient before clipping and weight decay. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Objective } from '../../configuration.ts'
 import type { Trainable } from '../optimizers/gradient.ts'

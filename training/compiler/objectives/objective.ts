@@ -1,7 +1,4 @@
-/*
- * A local objective is a rule that adds a term to a parameter's gradient. Vectors that are constant during a round (the
- * round's starting model, control variates) are graph inputs that the host fills once.
- */
+/* A local objective adds a term to each gradient. Vectors that are constant during a round are graph inputs. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Objective } from '../../configuration.ts'
 import type { Trainable } from '../optimizers/gradient.ts'

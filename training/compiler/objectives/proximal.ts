@@ -1,7 +1,6 @@
 /*
- * FedProx (Li et al., "Federated Optimization in Heterogeneous Networks", 2020) adds μ/2 · ‖w - reference‖² to the
- * loss, with gradient μ(w - reference). The reference is the global model. Ditto (Li et al., 2021) trains its personal
- * model v with the same objective and μ = λ, starting from v.
+ * FedProx (Li et al., 2020) adds μ/2 · ‖w - reference‖² to the loss, where the reference is the global model.
+ * Ditto (Li et al., 2021) trains its personal model v with the same objective and μ = λ, starting from v.
  */
 import { addScaled } from '../optimizers/gradient.ts'
 import type { GradientRule, ObjectiveContext, ObjectiveOptions } from './objective.ts'

@@ -1,7 +1,4 @@
-/*
- * SCAFFOLD (Karimireddy et al., "SCAFFOLD: Stochastic Controlled Averaging for Federated Learning", 2020): each local
- * step follows g + c - cᵢ, with the control variates of the server (c) and of this client (cᵢ).
- */
+/* SCAFFOLD (Karimireddy et al., 2020) steps along g + c - cᵢ, with server (c) and client (cᵢ) control variates. */
 import { addScaled } from '../optimizers/gradient.ts'
 import type { GradientRule, ObjectiveContext } from './objective.ts'
 

@@ -1,7 +1,4 @@
-/*
- * torch.optim.AdamW (Loshchilov and Hutter, 2019): Adam with decoupled weight decay, which scales the parameter by (1 -
- * rate · decay) and bypasses the moments.
- */
+/* torch.optim.AdamW (Loshchilov and Hutter, 2019): decay scales w by 1 - rate · decay, bypassing the moments. */
 import { adamStep } from './adam.ts'
 import type { OptimizerContext, OptimizerOptions, UpdateRule } from './optimizer.ts'
 

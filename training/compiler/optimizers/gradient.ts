@@ -1,7 +1,3 @@
-/*
- * The per-parameter gradient passed from the backward pass to the optimizer, and the scaled sum that most update rules
- * need.
- */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
 import { float, type Node, quote } from '../../graph/graph.ts'
@@ -28,10 +24,7 @@ export interface ScaledTerm {
   base?: string
 }
 
-/**
- * Emits gradient + factor · value. If a Gemm produces the gradient, the addition is fused into it, which saves two
- * passes over memory.
- */
+/** Emits gradient + factor · value, fused into the gradient's Gemm, if any, to save two passes over memory. */
 export function addScaled(
   builder: GraphBuilder,
   gradient: string,

@@ -1,8 +1,7 @@
 /*
- * Runs the optimizer step outside the graph, in one in-place pass over parameters, gradients and state. The optimizer
- * emits the same nodes as for a graph, and they are compiled into an elementwise program. Each rule is thus defined
- * once and both paths are bit-identical, except that momentum and weight decay folded into a matrix product may differ
- * in the last bit.
+ * Runs the optimizer step outside the graph, in one in-place pass, by compiling the optimizer's graph nodes into an
+ * elementwise program. Both paths are bit-identical, except that momentum and weight decay fused into a matrix product
+ * may differ in the last bit.
  */
 import type { ElementwiseProgram } from '#kernels/elementwise.ts'
 
@@ -17,10 +16,7 @@ export interface HostStep {
   program: ElementwiseProgram
   /** Initial value of each optimizer state vector. */
   state: readonly number[]
-  /**
-   * Returns the program's scalars for a step, counted from 1.
-   * @param shares weight of each shard's gradient; the weights sum to 1
-   */
+  /** Returns the program's scalars for a 1-based step. `shares` weight the shards' gradients and sum to 1. */
   scalars: (learningRate: number, step: number, shares?: readonly number[]) => Float32Array
 }
 
@@ -71,7 +67,6 @@ function weightedSum(builder: GraphBuilder, gradients: readonly string[], shares
   return others.reduce((sum, each) => builder.add('Add', [sum, each]), first)
 }
 
-/** Partitions the nodes into those that depend on a vector and those that depend only on scalars. */
 function partitionNodes(
   nodes: readonly Node[],
   vectors: readonly string[],

@@ -1,7 +1,4 @@
-/*
- * An optimizer is a rule that emits the nodes computing one parameter's new value. Its state tensors have the
- * parameter's shape. The host initializes them and keeps them between steps.
- */
+/* An optimizer emits the nodes that update one parameter. The host initializes and stores its state tensors. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Optimizer } from '../../configuration.ts'
 import type { Trainable } from './gradient.ts'

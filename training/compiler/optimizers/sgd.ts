@@ -1,7 +1,6 @@
 /*
- * torch.optim.SGD without dampening: m' = momentum · m + g;  w' = w - rate · m', or with Nesterov momentum w' = w -
- * rate · (g + momentum · m'). If a Gemm produces the gradient, the momentum update (or, without momentum, the parameter
- * update) is fused into it.
+ * torch.optim.SGD without dampening: m' = momentum · m + g; w' = w - rate · m'. Nesterov uses g + momentum · m' for m'.
+ * The momentum update, or else the parameter update, is fused into the gradient's Gemm if there is one.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { findFusableGemm, addScaled, type Trainable } from './gradient.ts'
@@ -37,10 +36,7 @@ function emitPlainStep(builder: GraphBuilder, { name, gradient }: Trainable, lea
   return builder.add('Gemm', [step, right, name], product.attributes, `${name}.next`)
 }
 
-/**
- * g + momentum · m' = (1 + momentum) · m' - momentum · m, because g = m' - momentum · m. This form avoids reading the
- * gradient a second time.
- */
+/** Uses g + momentum · m' = (1 + momentum) · m' - momentum · m to avoid reading the gradient again. */
 function nesterovStep(
   momentum: number,
   { builder, learningRate }: OptimizerContext,

@@ -1,7 +1,4 @@
-/*
- * Common subexpression elimination. Graph outputs keep their names, and nodes with subgraphs are skipped. This is safe
- * because all operators in a compiled graph are deterministic.
- */
+/* Common subexpression elimination, safe because compiled graphs are deterministic. Skips outputs and subgraphs. */
 import type { Attribute, Graph, Node } from '../../graph/graph.ts'
 
 export function mergeDuplicateNodes(graph: Graph): Graph {

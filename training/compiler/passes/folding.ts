@@ -1,7 +1,4 @@
-/*
- * Constant folding: ONNX Runtime evaluates constant subgraphs at compile time. Large results are not folded, so that
- * the file does not grow.
- */
+/* Constant folding with ONNX Runtime. Large results are not folded, so that the file does not grow. */
 import * as ort from '../../onnx/onnx-runtime.ts'
 
 import type { Graph, Node, TensorData, TensorValue } from '../../graph/graph.ts'
@@ -11,7 +8,6 @@ import { COMPILED_OPSET, writeModel } from '../../onnx/write.ts'
 
 import { removeDeadNodes } from '../../graph/dead-code.ts'
 
-/** Maximum number of elements in a folded value. */
 const MAX_ELEMENTS = 4096
 const TYPES: ReadonlySet<string> = new Set(['float32', 'int32', 'int64', 'bool'])
 

@@ -16,10 +16,7 @@ interface Origin {
   axes: readonly number[]
 }
 
-/**
- * Returns the rewritten nodes and the shapes of the new values.
- * @param fresh generates an unused name from a base name
- */
+/** Returns the rewritten nodes and the shapes of the new values. `fresh` generates an unused name. */
 export function rewriteLastSteps(
   nodes: readonly Node[],
   known: StaticInfo,

@@ -1,9 +1,7 @@
 /*
- * Activation checkpointing (Chen et al., "Training Deep Nets with Sublinear Memory Cost", 2016). The forward pass is
- * cut into segments and only the values at the cuts are kept. The backward pass recomputes the others bit-identically.
- * The last segment is not recomputed.
- * The runtime must neither merge the recomputation with the first run nor start it early. To prevent both, values at a
- * cut are multiplied by a 1 derived from the incoming gradient, which no graph optimizer can prove to be 1.
+ * Activation checkpointing (Chen et al., 2016): only values at segment boundaries are stored, and the backward pass
+ * recomputes the rest bit-identically, except in the last segment. To stop the runtime from merging or hoisting the
+ * recomputation, checkpoints are multiplied by a 1 that depends on the incoming gradient.
  */
 import { GraphBuilder } from '../../graph/builder.ts'
 import {
@@ -124,8 +122,7 @@ class Checkpointer {
       this.backward,
       this.backward.flatMap((node) => (after.has(node) ? listReads(node) : [])),
     )
-    // Backward nodes are in gradient flow order. The chosen gradient precedes all readers of the segment, so it cannot
-    // depend on any of them.
+    // Pick a gradient computed before any reader of the segment, so that depending on it creates no cycle.
     const first = this.backward.findIndex((node) => flowing.has(node) && after.has(node))
     const arrived = this.backward
       .slice(0, Math.max(first, 0))
@@ -206,7 +203,7 @@ interface SegmentContext {
   forward: readonly Node[]
   producerIndex: ReadonlyMap<string, number>
   batch: ReadonlySet<string>
-  /** Whether a value is recomputed instead of kept. */
+  /** Whether a value is recomputed rather than stored as a checkpoint. */
   isFree: (name: string) => boolean
   one: string
 }
@@ -245,7 +242,7 @@ class Segment {
     this.count += 1
   }
 
-  /** Returns a kept value. If it depends on the batch, it is gated so that it is available only after the gradient. */
+  /** Returns a checkpoint value. A batch-dependent value is gated so that it is ready only after the gradient. */
   private gateCheckpoint(name: string): string {
     const { builder, shapes, producerIndex: madeAt, batch, one } = this.tools
     const value = shapes.get(name)
@@ -261,7 +258,6 @@ function listReads(node: Node): string[] {
   return [...getValuesRead(node)].filter((name) => name !== '')
 }
 
-/** Returns the node with its inputs renamed. */
 function renameInputs(node: Node, names: ReadonlyMap<string, string>): Node {
   const graph: Graph = { inputs: [], outputs: [], initializers: new Map(), nodes: [node] }
   const [other = node] = renameValues(graph, names).nodes

@@ -91,8 +91,8 @@ class TransposeSinker {
   }
 
   /**
-   * Returns the permutation shared by all non-scalar inputs. If only some inputs are transposed, returns theirs
-   * provided that every consumer undoes it; the other inputs are then transposed instead.
+   * Returns the permutation shared by all non-scalar inputs. If only some inputs are transposed, the permutation is
+   * returned only if every consumer undoes it; the remaining inputs are then transposed instead.
    */
   private commonTransposition(node: Node): readonly number[] | undefined {
     const large = node.inputs.filter((name) => name !== '' && !this.single.has(name))

@@ -1,7 +1,4 @@
-/*
- * Gradient accumulation for a Loop whose body processes one part of a batch and adds its gradients and loss to running
- * sums.
- */
+/* Running sums of gradients and loss for a Loop whose body processes one part of a batch. */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import type { ValueInfo } from '../../graph/graph.ts'
 

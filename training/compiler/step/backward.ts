@@ -1,7 +1,6 @@
 /*
- * Reverse-mode differentiation: walks the forward pass in reverse and emits the gradient of the loss for every
- * trainable parameter. A value with several uses gets the sum of their gradients. Gradients flow only through float32
- * values.
+ * Reverse-mode differentiation: emits the gradient of the loss for every trainable parameter. Gradients of several uses
+ * are summed, and flow only through float32 values.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import type { Forward } from './forward.ts'
@@ -38,7 +37,6 @@ function applyBackward(backward: Backward, dys: readonly (string | undefined)[])
   return dys.every((dy) => dy === undefined) ? [] : backward.ofOutputs(dys)
 }
 
-/** Collects the partial gradients of each value. */
 class PartialGradients {
   private readonly builder: GraphBuilder
   private readonly gradients = new Map<string, string[]>()

@@ -1,7 +1,4 @@
-/*
- * Emits the gradient part of a training step (forward pass, loss and backward pass): for a whole batch, in
- * micro-batches, or per example with DP-SGD.
- */
+/* Emits forward pass, loss and backward pass: for a whole batch, in micro-batches, or per example with DP-SGD. */
 import { emitBackward } from './backward.ts'
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import type { TrainingConfiguration } from '../../configuration.ts'

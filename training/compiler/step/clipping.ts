@@ -1,7 +1,4 @@
-/*
- * Gradient clipping as in torch.nn.utils. Norm (clip_grad_norm_, L2) scales all gradients by min(1, maximum / (norm +
- * 1e-6)). Value (clip_grad_value_) clamps each element.
- */
+/* Gradient clipping as in torch.nn.utils: clip_grad_norm_ (L2) for Norm and clip_grad_value_ for Value. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import type { GradientClipping } from '../../configuration.ts'
 import type { Trainable } from '../optimizers/gradient.ts'

@@ -1,7 +1,6 @@
 /*
- * Estimates the cost of a step from its shapes and derives the steps per call: many if call overhead is comparable to a
- * step, otherwise one. A call blocks its thread, so it must finish within seconds even on a machine ten times slower
- * than a server.
+ * Estimates a step's cost from its shapes and derives the steps per call. A call blocks its thread, so it must finish
+ * within seconds even on a machine ten times slower than a server.
  */
 import { type Graph, getInt, type Node } from '../../graph/graph.ts'
 import type { InferredType } from '../../onnx/shape-inference.ts'
@@ -15,8 +14,8 @@ const ELEMENTS_PER_MICROSECOND = 1000
 const CALL_MICROSECONDS = 250_000
 const MAX_STEPS = 64
 /**
- * From this parameter count up, a stateful optimizer is faster on the host. The graph makes one memory pass per
- * optimizer operator. The host makes one pass in total, but copies the gradients and needs a call per step.
+ * From this size up, a stateful optimizer is faster on the host: one memory pass instead of one per operator outweighs
+ * copying the gradients and making a call per step.
  */
 const PARAMETERS_FOR_HOST = 250_000
 /** Maximum number of random values per call. */
@@ -28,7 +27,7 @@ export function stepMicroseconds(graph: Graph, shapes: Shapes): number {
   return graph.nodes.reduce((total, node) => total + nodeMicroseconds(node, shapes), 0)
 }
 
-/** Returns 1, or as many steps as fit in about 0.1 s. (The cost estimates are too high, hence the larger budget.) */
+/** Returns 1, or as many steps as fit in about 0.1 s. The budget is larger because costs are overestimated. */
 export function stepsPerCall(microseconds: number, elementsPerStep: number): number {
   const byTime = Math.floor(CALL_MICROSECONDS / microseconds)
   const bySize = Math.floor(PER_STEP_ELEMENTS / elementsPerStep)

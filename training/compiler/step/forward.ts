@@ -14,7 +14,6 @@ export interface Forward {
   builder: GraphBuilder
   mode: Emitter['mode']
   batchSize: number
-  /** The graph input that takes samples. */
   input: TrainingManifest['input']
   /** The graph input [batch] of sample weights. */
   sampleWeight: string

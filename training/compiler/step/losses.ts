@@ -1,7 +1,6 @@
 /*
- * Builds the loss graphs. A sample's loss is the mean over its outputs; a batch's loss is the mean over its samples,
- * weighted by sample_weight. Classification losses take logits, because rounded probabilities lose precision: head.ts
- * has already stripped a final Softmax, LogSoftmax or Sigmoid.
+ * Builds the loss graphs. A sample's loss is the mean over its outputs, and a batch's loss is the weighted mean over
+ * its samples. Classification losses take logits for precision; head.ts has stripped any final activation.
  */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { getLossActivation, type Loss } from '../../configuration.ts'

@@ -1,7 +1,6 @@
 /*
- * Gradient accumulation over micro-batches: a Loop processes a few rows at a time and sums their gradients. The loss is
- * a weighted mean over rows, so the sums equal the full-batch gradients up to float32 rounding. Only one micro-batch's
- * activations are in memory at a time.
+ * Gradient accumulation: a Loop sums the gradients of micro-batches, so only one micro-batch's activations are in
+ * memory. The sums equal the full-batch gradients up to float32 rounding.
  */
 import { addToSums, type Accumulated, type NamedShape } from './accumulation.ts'
 import { GraphBuilder } from '../../graph/builder.ts'
@@ -25,7 +24,6 @@ interface BatchGradients {
   builder: GraphBuilder
   /** Mean loss of the batch. */
   loss: string
-  /** Maps each parameter to its gradient. */
   gradients: Map<string, string>
   /** Graph inputs to fill with uniform random numbers in [0, 1), one micro-batch after another. */
   uniforms: NamedShape[]
@@ -85,7 +83,6 @@ function batchInputs({ forward }: MicroBatch): string[] {
   return forward.builder.inputs.map(({ name }) => name).filter((name) => !forward.weights.has(name))
 }
 
-/** Adds this micro-batch's gradients and loss to the running sums. */
 function addSums(
   { forward, loss, output, trainable }: MicroBatch,
   scale: string,

@@ -1,7 +1,6 @@
 /*
- * Wraps a single training step into the final graph, which takes the whole data set and each batch's row indices and
- * runs several steps per call in a Loop that carries parameters and optimizer state. Results are bit-identical to
- * separate calls, but small models avoid paying the call overhead (about 6 µs per tensor) on every step.
+ * Wraps a single step into the final graph, which takes the data set and row indices and runs several steps per call in
+ * a Loop. Results are bit-identical to separate calls, without their overhead (about 6 µs per tensor).
  */
 import { GraphBuilder } from '../../graph/builder.ts'
 import { type Graph, type Node, renameValues, type ValueInfo, listAllValueNames } from '../../graph/graph.ts'
@@ -52,7 +51,6 @@ function toOuterInput(info: ValueInfo, { samples, perStep }: StepRoles, stepsPer
   return perStep.includes(info.name) ? { ...info, shape: [stepsPerCall, ...info.shape] } : info
 }
 
-/** One step, without a loop. */
 function buildWithoutLoop(context: Context): Omit<Graph, 'inputs'> {
   const { builder, step, roles } = context
   const first = builder.constant({ type: 'int64', shape: [], data: BigInt64Array.of(0n) })

@@ -1,8 +1,6 @@
 /*
- * DP-SGD gradients (Abadi et al., "Deep Learning with Differential Privacy", 2016, algorithm 1): clip each per-example
- * gradient to norm `clippingNorm`, sum them, add Gaussian noise with standard deviation noiseMultiplier · clippingNorm
- * to every element, and divide by the batch size. A Loop processes one example at a time, so norms are exact for every
- * operator. This file does no privacy accounting.
+ * DP-SGD (Abadi et al., 2016, algorithm 1): clips per-example gradients, sums them, adds Gaussian noise and divides by
+ * the batch size. A Loop handles one example at a time, so norms are exact. Does no privacy accounting.
  */
 import { addToSums, type NamedShape } from './accumulation.ts'
 import { emitBackward } from './backward.ts'
@@ -34,7 +32,6 @@ export interface PrivateGradients {
   builder: GraphBuilder
   /** Mean loss of the batch. */
   loss: string
-  /** Maps each parameter to its gradient. */
   gradients: Map<string, string>
   /** Graph inputs to fill with uniform random numbers in [0, 1). */
   uniforms: NamedShape[]

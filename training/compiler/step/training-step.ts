@@ -1,7 +1,4 @@
-/*
- * Compiles the training step for a memory plan: emits gradients, local objective, clipping and optimizer as one graph,
- * then runs the optimization passes.
- */
+/* Emits gradients, local objective, clipping and optimizer as one graph for a memory plan, and optimizes it. */
 import { addBaseInputs } from '../adapters/base-inputs.ts'
 import type { Fusion } from '../../graph/builder.ts'
 import { emitClipping } from './clipping.ts'
@@ -52,15 +49,11 @@ export interface CompiledStep {
   graph: Graph
   bytes: Uint8Array
   plan: MemoryPlan
-  /** Number of nodes recomputed in the backward pass. */
   recomputedNodes: number
-  /** Number of constant-folded nodes. */
   foldedNodes: number
   /** Number of nodes removed as duplicates or canceling transposes. */
   repeatedNodes: number
-  /** How many times each fusion was applied. */
   fusions: ReadonlyMap<Fusion, number>
-  /** Estimated duration of one step. */
   microseconds: number
   /** Peak size of ONNX Runtime's memory arena. */
   arenaBytes: number
@@ -226,9 +219,7 @@ async function optimizeStep(
   }
 }
 
-/**
- * Uses the configured value, or else the cost estimate. DP-SGD steps default to 1, because they already contain a Loop.
- */
+/** Uses the configured value or the cost estimate. DP-SGD defaults to 1, as its step already has a Loop. */
 function chooseStepsPerCall(
   { graph, shapes }: Recomputation,
   { perStep }: StepRoles,

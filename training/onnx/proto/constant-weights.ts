@@ -1,7 +1,4 @@
-/*
- * Paddle2ONNX stores all weights as Constant nodes and writes no initializers. If a file does have weight initializers,
- * its Constant nodes are treated as true constants.
- */
+/* Paddle2ONNX stores weights in Constant nodes. These are weights only if the file has no weight initializers. */
 import { type AttributeProto, type GraphProto, type TensorProto, TensorProto_DataType } from 'onnx-buf'
 
 import { isScale } from './scale-names.ts'

@@ -5,7 +5,7 @@ export function listDefinedValues({ input, initializer, node }: GraphProto): str
   return [...[...input, ...initializer].map(({ name }) => name), ...node.flatMap(({ output }) => output)]
 }
 
-/** Returns the values that a node reads or that are graph outputs. */
+/** Returns all node inputs and graph outputs. */
 export function getUsedValues({ node, output }: GraphProto): Set<string> {
   return new Set([...node.flatMap(listNodeReads), ...output.map(({ name }) => name)])
 }
@@ -19,7 +19,7 @@ export function listNodeReads({ input, attribute }: NodeProto): string[] {
   ]
 }
 
-/** Also removes them from the inputs, where old files list them; otherwise they would become required inputs. */
+/** Also removes the graph inputs that old files list for these initializers, which would become required. */
 export function dropUnusedInitializers(
   graph: GraphProto,
   among: Iterable<string> = graph.initializer.map(({ name }) => name),

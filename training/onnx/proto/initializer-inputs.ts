@@ -1,7 +1,4 @@
-/*
- * Before IR version 4, every initializer must also be listed as a graph input. Runtimes tolerate the omission, but
- * `onnx.checker` rejects it.
- */
+/* Before IR version 4, `onnx.checker` requires every initializer to be listed as a graph input too. */
 import { create } from '@bufbuild/protobuf'
 import {
   type GraphProto,

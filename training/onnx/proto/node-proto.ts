@@ -8,10 +8,7 @@ import { readTensor, type TensorLimits } from './tensor-proto.ts'
 
 const text = new TextDecoder()
 
-/**
- * Domain of inference-only operators, used by skl2onnx. None has a gradient. Their `op` is prefixed with the domain to
- * avoid clashes with standard operators.
- */
+/** skl2onnx's inference-only operators. Their `op` is prefixed with this domain to avoid name clashes. */
 export const ML_DOMAIN = 'ai.onnx.ml'
 
 /** Records a problem instead of throwing, so that the compiler can report all unsupported nodes at once. */

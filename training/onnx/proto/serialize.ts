@@ -1,6 +1,5 @@
 /*
- * Serializes a ModelProto while copying the weights only once. The protobuf library copies a message once per nesting
- * level, and weights are nested three levels deep.
+ * Serializes a ModelProto copying the weights once; the protobuf library copies them at each of three nesting levels.
  */
 import {
   create,

@@ -1,7 +1,4 @@
-/*
- * Converts between ONNX TensorProto and IR tensors. Sizes are validated before any allocation. All data is
- * little-endian, like ONNX's raw_data.
- */
+/* Converts between TensorProto and IR tensors (little-endian). Sizes are validated before any allocation. */
 import { create } from '@bufbuild/protobuf'
 import {
   type TensorProto,
@@ -76,7 +73,6 @@ export function externalDataError({ externalData }: TensorProto, what: string): 
   )
 }
 
-/** Computes the byte size of a tensor from its type and shape. */
 export function getByteSize(proto: TensorProto, what: string, limits: TensorLimits): number {
   const shape = readShape(proto, what, limits)
   return shape.reduce((product, size) => product * size, BYTES[toElementType(proto.dataType, what)])

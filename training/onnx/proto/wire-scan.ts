@@ -1,6 +1,6 @@
 /*
- * Pre-scans a model's protobuf wire format before decoding. One allocation-free pass counts what decoding would
- * allocate and rejects unsupported ONNX features. The scan terminates on any input.
+ * Scans the protobuf wire format before decoding, without allocating, to bound memory use and reject unsupported ONNX
+ * features. Terminates on any input.
  */
 import { ModelError } from '../../errors.ts'
 

@@ -223,10 +223,7 @@ interface Classifier {
   factor: number
 }
 
-/**
- * Returns undefined for unsupported classifiers: those with string labels (training and serving need numbers), and
- * one-vs-rest classifiers, whose probabilities are not a Softmax.
- */
+/** Returns undefined for string labels, and for one-vs-rest classifiers, which are not Softmax-based. */
 function analyzeClassifier(node: Node): Classifier | undefined {
   const classes = getInts(node, 'classlabels_ints') ?? []
   const coefficients = getFloats(node, 'coefficients')

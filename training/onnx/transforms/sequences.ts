@@ -1,7 +1,6 @@
 /*
- * torch.export emits torch.chunk and torch.split as SplitToSequence followed by SequenceAt. If sizes and positions are
- * constant, this pass replaces each SequenceAt with a Slice, preserving node indices. Other sequences are left for the
- * compiler to reject.
+ * Replaces SequenceAt on a constant SplitToSequence (torch.chunk, torch.split) with a Slice, preserving node indices.
+ * The compiler rejects other sequences.
  */
 import { collectConstants } from './fixed-batch.ts'
 import { int64Tensor, getInt, type Node, type TensorValue } from '../../graph/graph.ts'

@@ -1,7 +1,4 @@
-/*
- * Removes unused inputs that a converter left behind, as tf2onnx does for Keras Normalization. They are not part of a
- * sample, but clients would otherwise have to send them.
- */
+/* Removes unused inputs, such as tf2onnx leaves for Keras Normalization, so that clients need not send them. */
 import { toBinary } from '@bufbuild/protobuf'
 import { ModelProtoSchema } from 'onnx-buf'
 

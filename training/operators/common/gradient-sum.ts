@@ -1,6 +1,6 @@
 /*
- * Sums the gradients of a value with several uses. Exporters often slice a value into recurrent gates or attention
- * heads. If the slices exactly tile it, their gradients are concatenated instead of zero-padded and added.
+ * Sums the gradients of a value with several uses. If slices exactly tile the value, as recurrent gates and attention
+ * heads do, their gradients are concatenated instead of zero-padded and added.
  */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { int } from '../../graph/graph.ts'

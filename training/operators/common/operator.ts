@@ -1,20 +1,13 @@
-/*
- * The interface of a trainable operator: `emit` adds its forward pass to the graph and returns its backward function.
- * Backward functions run only for training, after the whole forward pass has been emitted.
- */
+/* A trainable operator emits its forward pass and returns a backward function, which training calls afterwards. */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import type { ElementType, Node, TensorValue } from '../../graph/graph.ts'
 
-/**
- * Input gradients, in the order of the node's inputs. Each is lazy, so that only the needed ones are emitted. undefined
- * means that the input has no gradient. Gradients of non-float32 inputs are never requested.
- */
+/** Lazy gradients in input order, or undefined for none. Never requested for non-float32 inputs. */
 export type InputGradients = readonly ((() => string) | undefined)[]
 
 /**
- * A node's backward function. The plain form takes the gradient of the first output, for operators with no other
- * differentiable output. `ofOutputs` takes the gradients of all outputs in order: at least one is defined, and
- * undefined marks an output that no gradient reaches.
+ * The plain form takes the first output's gradient. `ofOutputs` takes one gradient per output, at least one of them
+ * defined.
  */
 export type Backward =
   ((dy: string) => InputGradients) | { ofOutputs: (dys: readonly (string | undefined)[]) => InputGradients }
@@ -22,7 +15,6 @@ export type Backward =
 export interface Emitter {
   builder: GraphBuilder
   mode: 'training' | 'evaluation'
-  /** Number of rows in a batch. */
   batchSize: number
   /** [batch]: 1 for a sample, 0 for padding. */
   rowMask: () => string
@@ -48,7 +40,6 @@ export interface Operator {
   emit: (node: Node, emitter: Emitter) => Backward
 }
 
-/** Emits the node unchanged. */
 export function emitAsIs(node: Node, { builder }: Emitter): string {
   builder.append(node)
   return output(node)
@@ -71,7 +62,6 @@ export function output(node: Node): string {
   return node.outputs[0] ?? ''
 }
 
-/** Converts a negative axis to its non-negative equivalent. */
 export function positiveAxis(axis: number, rank: number): number {
   return axis < 0 ? axis + rank : axis
 }

@@ -1,7 +1,4 @@
-/*
- * The sliding window shared by convolution and pooling: kernel, strides, dilations and padding, with auto_pad resolved
- * to explicit pads. Supports one to three spatial dimensions.
- */
+/* The sliding window of convolution and pooling in 1 to 3 dimensions, with auto_pad resolved to explicit pads. */
 import type { Shape } from '../../graph/builder.ts'
 import { type Attributes, ints, getInts, type Node, getString } from '../../graph/graph.ts'
 import type { Emitter } from './operator.ts'
@@ -43,10 +40,7 @@ export function getWindow(node: Node, kernel: Shape, shapes: { x: Shape; y: Shap
   return { kernel, strides, dilations, before: pads.slice(0, rank), after: pads.slice(rank) }
 }
 
-/**
- * Returns the window of the convolution that a ConvTranspose reverses. `x` is the ConvTranspose's output shape and `y`
- * its input shape. With output_shape or auto_pad, the padding is derived from the shapes.
- */
+/** Returns the window of the convolution that a ConvTranspose reverses: `x` is its output and `y` its input. */
 export function getTransposedWindow(node: Node, kernel: Shape, { x, y }: { x: Shape; y: Shape }): Window {
   const ones = kernel.map(() => 1)
   const strides = getInts(node, 'strides') ?? ones
@@ -87,10 +81,7 @@ export function at(values: Shape, axis: number): number {
   return values[axis] ?? 0
 }
 
-/**
- * Returns the attributes of the ConvTranspose that maps a gradient of size `outputs` back to size `inputs`.
- * output_padding gives zeros to input positions that no window reached.
- */
+/** ConvTranspose attributes that map a gradient of size `outputs` back to `inputs`, zeroing unreached positions. */
 export function transposeAttributes(window: Window, outputs: Shape, inputs: Shape): Attributes {
   const { kernel, strides, dilations, before } = window
   const surplus = kernel.map((size, axis) => {
@@ -110,7 +101,6 @@ export function validateSpatialRank(rank: number): string | undefined {
   return `it has ${rank} spatial dimensions; supported are 1 to 3`
 }
 
-/** Every axis but one. */
 export function axesExcept(axis: number, rank: number): number[] {
   return Array.from({ length: rank }, (_, index) => index).filter((index) => index !== axis)
 }

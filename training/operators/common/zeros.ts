@@ -8,10 +8,8 @@ export function zerosLike(builder: GraphBuilder, shape: Shape): string {
 }
 
 /**
- * Scatter-adds rows into zeros: result[b, indices[i], c] += rows[b, i, c]. Duplicate indices are summed in order. Uses
+ * Scatter-adds `rows` [before, count, after] into zeros, in order, at int64 `indices` [count] or [before, count]. Uses
  * ScatterElements because ONNX Runtime's ScatterND has a data race that loses updates.
- * @param rows shape [before, count, after]
- * @param indices int64 of shape [count], or [before, count] if they differ per batch entry
  */
 export function scatterRows(
   builder: GraphBuilder,

@@ -2,7 +2,6 @@
 import { floatTensor, int, ints } from '../../graph/graph.ts'
 import { at, type Convolution, transposeAttributes, type Window } from '../common/window.ts'
 
-/** Emits the forward convolution that computes y from x. */
 export function emitForwardConv(
   { emitter, window, group }: Convolution,
   values: { w: string; x: string },
@@ -64,9 +63,7 @@ function emitZeroInserted(convolution: Convolution, values: { w: string; dy: str
   })
 }
 
-/**
- * Returns the padding at which the flipped kernel acts as the transposed convolution, or undefined if it is negative.
- */
+/** Returns the padding at which the flipped kernel acts as ConvTranspose, or undefined if it is negative. */
 function flippedPads({ kernel, dilations, before, after }: Window): number[] | undefined {
   const reach = kernel.map((size, axis) => at(dilations, axis) * (size - 1))
   const pads = [before, after].flatMap((side) => reach.map((size, axis) => size - at(side, axis)))

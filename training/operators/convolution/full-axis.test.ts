@@ -1,6 +1,4 @@
-/*
- * If a kernel spans a whole axis, its gradients must match finite differences and cost no more than a matrix product.
- */
+/* With a kernel that spans an axis, gradients must be correct and cost no more than a matrix product. */
 import { describe, expect, it } from 'vitest'
 
 import { compileTraining } from '../../compiler/compile.ts'

@@ -1,7 +1,6 @@
 /*
- * Convolutions whose kernel spans a whole axis, such as the embedding axis in text models. That axis has a single
- * window, so it can be merged into the channels. The result is a lower-rank convolution or a matrix product, whose
- * gradients avoid the large padding that a wide kernel needs.
+ * Convolutions whose kernel spans a whole axis, such as a text model's embedding. The axis is merged into the channels,
+ * giving a lower-rank convolution or a matrix product whose gradients need no large padding.
  */
 import { int, ints, type Node } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'
@@ -10,7 +9,7 @@ import { emitWeightGradient } from './weight-gradient.ts'
 import { type Backward, emitReplacement, type Emitter, input } from '../common/operator.ts'
 import { axesExcept, type Convolution, at, type Window } from '../common/window.ts'
 
-/** Emits the node in this form if its kernel spans an axis. Otherwise returns undefined. */
+/** Emits the merged form and returns its backward function, or undefined if the kernel spans no axis. */
 export function emitFullAxis(node: Node, convolution: Convolution): Backward | undefined {
   const { emitter, window, group, x, w, y } = convolution
   const covered = window.kernel.map((_, axis) => axis).filter((axis) => spansAxis(convolution, axis))

@@ -1,7 +1,6 @@
 /*
- * Convolutions that are fastest in the spatial-first layout. Large kernels with many channels use Winograd. Large
- * kernels with very few channels use one matrix product over all windows (im2col), whose operand is reused for the
- * weight gradient.
+ * Large kernels in the spatial-first layout: Winograd for many channels, or im2col for very few, whose patch matrix is
+ * reused for the weight gradient.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { int, ints, type Node } from '../../graph/graph.ts'
@@ -15,7 +14,7 @@ import { Winograd, shouldUseWinograd } from './winograd.ts'
 const FEW_CHANNELS = 4
 const LARGE_KERNEL = 25
 
-/** Emits the node in this form if that is fastest. Otherwise returns undefined. */
+/** Emits Winograd or im2col if faster than a plain Conv. Otherwise returns undefined. */
 export function emitSpatialFirst(node: Node, convolution: Convolution): Backward | undefined {
   const { emitter, window, group, w, y } = convolution
   if (emitter.mode !== 'training' || group !== 1 || w.length !== 4) return undefined
@@ -73,9 +72,7 @@ function emitIm2col(node: Node, convolution: Convolution): Backward {
   }
 }
 
-/**
- * im2col: returns [kernel height · kernel width · channels, height, width, batch], the inputs of each kernel element.
- */
+/** im2col: returns [kernel height · kernel width · channels, height, width, batch]. */
 function extractPatches(node: Node, { emitter: { builder }, window, y }: Convolution): string {
   const outermost = builder.add('Transpose', [input(node, 0)], { perm: ints([1, 2, 3, 0]) })
   const pads = [0, ...window.before, 0, 0, ...window.after, 0]

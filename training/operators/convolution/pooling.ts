@@ -1,7 +1,4 @@
-/*
- * MaxPool, AveragePool and their global variants. If a window has several maxima, the first gets the gradient, as in
- * ONNX Runtime's Indices output.
- */
+/* Max and average pooling. The first of several maxima gets the gradient, as in ONNX Runtime's Indices output. */
 import type { Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
 import {
@@ -54,9 +51,8 @@ function scatterAttributes(node: Node, emitter: Emitter): Attributes {
 }
 
 /**
- * With ceil_mode, a window that would start past the end of the input must be dropped. ONNX Runtime drops it at run
- * time but not in shape inference, so such a node fails whenever buffers are reused based on inferred shapes, as they
- * are in a training step.
+ * Rejects a ceil_mode window that starts past the end of the input. ONNX Runtime drops such a window at run time but
+ * not in shape inference, which breaks buffer reuse in a training step.
  */
 function assertSize(node: Node, emitter: Emitter): void {
   if (getInt(node, 'ceil_mode', 0) === 0 || emitter.mode === 'evaluation') return

@@ -1,7 +1,6 @@
 /*
- * Computes a 2-D convolution's weight gradient from shifted copies: one copy of the data per kernel row and one copy of
- * the output gradient per kernel column. A single product of the two stacks yields all kernel elements. A 3×3 kernel
- * needs six copies instead of nine, no axes are transposed, and all the work is multithreaded.
+ * A 2-D convolution's weight gradient as one multithreaded product of shifted copies: the data per kernel row and the
+ * output gradient per kernel column. A 3×3 kernel needs six copies instead of nine, and no transposes.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { elementCount } from '../../manifest.ts'
@@ -9,7 +8,7 @@ import { floatTensor, int, ints } from '../../graph/graph.ts'
 import { at, type Convolution } from '../common/window.ts'
 import { zerosLike } from '../common/zeros.ts'
 
-/** Requires equal input and output widths. It is faster if the per-sample product is small relative to the copies. */
+/** Requires equal input and output widths, and a per-sample product that is small relative to the copies. */
 export function shouldUseShifts({ window, group, x, w, y }: Convolution): boolean {
   const { kernel, strides } = window
   const isDense = group === 1 && strides.every((stride) => stride === 1) && kernel.every((size) => size > 1)

@@ -1,7 +1,6 @@
 /*
- * The spatial-first layout, [height, width, batch, channels]. Slicing windows copies long contiguous runs, and a
- * transform along height or width is one matrix product. Operators that use it transpose their input and output;
- * passes/transposes.ts removes the transposes between consecutive ones.
+ * The layout [height, width, batch, channels], in which window slices are contiguous and a spatial transform is one
+ * matrix product. passes/transposes.ts removes the transposes between consecutive operators that use it.
  */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { int, ints, type Node } from '../../graph/graph.ts'

@@ -1,7 +1,6 @@
 /*
- * MaxPool for non-overlapping windows in the spatial-first layout: the elementwise maximum of one slice per window
- * element. In the backward pass the first slice that holds the maximum gets the gradient, which matches ONNX Runtime's
- * Indices output.
+ * MaxPool for non-overlapping windows, as the elementwise maximum of spatial-first slices. The first maximum gets the
+ * gradient, which matches ONNX Runtime's Indices output.
  */
 import type { Shape } from '../../graph/builder.ts'
 import type { Node } from '../../graph/graph.ts'

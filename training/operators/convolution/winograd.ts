@@ -58,7 +58,6 @@ export class Winograd {
     this.samples = splitEvenly(batch, Math.max(1, Math.floor(CACHE_ELEMENTS / elements)))
   }
 
-  /** Emits the convolution of x with w. */
   forward(x: string, w: string): { y: string; tiles: string[]; kernel: string } {
     const kernel = this.transformedKernel(w)
     const swapped = this.builder.add('Transpose', [kernel], SWAPPED)
@@ -166,7 +165,6 @@ export class Winograd {
     return builder.reshape(products, [size ** 2, down * across * this.count(index), this.outputChannels])
   }
 
-  /** Splits a value into the batch chunks. */
   private splitBatch(value: string): string[] {
     if (this.samples.length === 1) return [value]
     let start = 0

@@ -1,7 +1,4 @@
-/*
- * Elementwise activations and softmax. Gradients at kinks follow PyTorch: 0 for Relu at 0, the negative slope for
- * LeakyRelu at 0, and 0 at the bounds of Clip.
- */
+/* Activations. As in PyTorch, the gradient is 0 at Relu's kink and Clip's bounds, and alpha at LeakyRelu's kink. */
 import { getFloat, getInt, type Node } from '../../graph/graph.ts'
 import { emitAsIs, type Emitter, input, type Operator, positiveAxis } from '../common/operator.ts'
 import { unary } from './unary.ts'

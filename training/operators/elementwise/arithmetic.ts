@@ -1,7 +1,4 @@
-/*
- * Add, Sub, Mul, Div, Pow, and variadic Sum and Mean, with broadcasting. Pow's gradients follow PyTorch where the base
- * or exponent is 0.
- */
+/* Arithmetic with broadcasting. Pow's gradients follow PyTorch where the base or exponent is 0. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { unbroadcast } from '../common/broadcast.ts'
 import { emitAsIs, type Emitter, input, type Operator } from '../common/operator.ts'

@@ -1,7 +1,4 @@
-/*
- * Non-differentiable operators: comparisons, boolean logic, ArgMax, ArgMin and step functions. Models use them to
- * compute masks and indices from data.
- */
+/* Non-differentiable operators that models use to compute masks and indices from data. */
 import { int, type Node } from '../../graph/graph.ts'
 import { toDataType } from '../../onnx/proto/tensor-proto.ts'
 import { emitAsIs, type Emitter, emitReplacement, input, type Operator, output } from '../common/operator.ts'

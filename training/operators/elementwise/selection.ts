@@ -1,7 +1,4 @@
-/*
- * Where, variadic Min and Max, and TopK. Tied values share the gradient of Min or Max as in PyTorch: each of two gets
- * half, and more inputs are compared pairwise.
- */
+/* Where, TopK, and variadic Min and Max, which are compared pairwise. As in PyTorch, ties split the gradient. */
 import type { Shape } from '../../graph/builder.ts'
 import { int, getInt, type Node } from '../../graph/graph.ts'
 import { broadcastShape, unbroadcast } from '../common/broadcast.ts'
@@ -35,7 +32,6 @@ interface Value {
   shape: Shape
 }
 
-/** Min and Max compare their inputs two at a time. */
 function extreme(op: 'Min' | 'Max'): Operator {
   const [wins, ties] = op === 'Max' ? ['Greater', 'GreaterOrEqual'] : ['Less', 'LessOrEqual']
   return {

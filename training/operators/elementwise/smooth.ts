@@ -1,4 +1,3 @@
-/* Smooth activations: Gelu (exact and tanh), Softplus, Softsign, Mish and Swish. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { getFloat, type Node, getString } from '../../graph/graph.ts'
 import { emitReplacement, type Emitter, input, type Operator, output } from '../common/operator.ts'

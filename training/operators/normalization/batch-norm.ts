@@ -1,7 +1,6 @@
 /*
- * BatchNormalization. Training uses the batch's statistics, excluding padding rows, and updates the running statistics
- * as ONNX specifies: running · momentum + batch · (1 - momentum), with the population variance. (PyTorch uses the
- * sample variance, so the results differ by n / (n - 1).) Frozen running statistics are also used in training.
+ * Training uses the batch's statistics without padding rows, or the running statistics if they are frozen. Running
+ * statistics follow ONNX and use the population variance, so they differ from PyTorch's by n / (n - 1).
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'

@@ -1,7 +1,4 @@
-/*
- * LayerNormalization and RMSNormalization. They normalize over the axes from `axis` to the last, independently for each
- * position of the other axes, so padding rows have no effect.
- */
+/* LayerNormalization and RMSNormalization over the axes from `axis` onward. Padding rows have no effect. */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { getFloat, int, getInt, type Node } from '../../graph/graph.ts'
 import { unbroadcast } from '../common/broadcast.ts'

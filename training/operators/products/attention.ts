@@ -152,10 +152,7 @@ function softcap(
 interface Mask {
   /** Added to the scores. It is finite, so that a fully masked row does not produce NaN. */
   bias: string
-  /**
-   * 0 for fully masked rows, whose result is 0, and 1 otherwise. Absent if no row can be fully masked. ONNX Runtime's
-   * kernel treats the lowest float32 like -Infinity, and exporters use either.
-   */
+  /** 0 for fully masked rows, else 1; absent if impossible. Like ONNX Runtime, treats the lowest float32 as -∞. */
   attended?: string
 }
 
@@ -173,10 +170,7 @@ function emitMask(node: Node, emitter: Emitter, scores: Shape): Mask | undefined
   return { bias, attended: builder.cast(any, 'float32') }
 }
 
-/**
- * Returns the mask in additive form. In a boolean mask, true means "may attend". ONNX allows masks to broadcast, but
- * the ONNX Runtime kernel that serves the trained model requires one row per query.
- */
+/** Returns the additive mask (true means "may attend"). The serving kernel requires one mask row per query. */
 function maskInput(node: Node, { builder, shape, type }: Emitter, scores: Shape): string | undefined {
   const mask = input(node, 3)
   if (mask === '') return undefined

@@ -1,7 +1,4 @@
-/*
- * Einsum. An operand's gradient is another Einsum of the output gradient and the other operands, broadcast along the
- * indices that occur only in that operand.
- */
+/* An operand's gradient is an Einsum of dy and the other operands, broadcast along indices unique to that operand. */
 import type { Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
 import { describeNode, type Node, quote, getString } from '../../graph/graph.ts'

@@ -1,7 +1,4 @@
-/*
- * Types and helpers shared by the LSTM, GRU and RNN cells, for one direction. Matrices are [time · batch, …] in time
- * order. Everything that does not depend on the previous step is computed for all steps at once.
- */
+/* Shared by the LSTM, GRU and RNN cells, for one direction. Matrices are [time · batch, …] in time order. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { int } from '../../graph/graph.ts'
 
@@ -73,10 +70,7 @@ export function shiftByOneStep(direction: Direction, value: string, first: strin
   return builder.add('Concat', backwards ? [rest, first] : [first, rest], { axis: int(0) })
 }
 
-/**
- * Returns the incoming gradients of h. `start` seeds the backward pass with the gradient of the final h. `before`
- * holds, for each step, the output gradient of the previous h, or is undefined if only the final h is used.
- */
+/** `start` is the gradient of the final h; `before` is each previous h's output gradient, if those outputs are used. */
 export function hiddenGradients(
   direction: Direction,
   { y, states }: CellGradients,
@@ -100,7 +94,6 @@ function sliceRows(builder: GraphBuilder, value: string, rows: readonly number[]
   return builder.add('Slice', [value, ...[[start], [end], [0]].map((bounds) => builder.int64(bounds))])
 }
 
-/** Splits the columns into parts of the given widths. */
 export function splitColumns(builder: GraphBuilder, value: string, widths: readonly number[]): string[] {
   return builder.addMultiOutput('Split', [value, builder.int64(widths)], widths.length, { axis: int(1) })
 }

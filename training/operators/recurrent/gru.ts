@@ -1,7 +1,6 @@
 /*
- * The GRU cell: z, r = sigmoid(…), h̃ = tanh(…), h' = h̃ + z · (h - h̃). In h̃, the reset gate r scales either the
- * projection of h including its bias (linear_before_reset 1, as in PyTorch) or h before the projection (0, ONNX's
- * default).
+ * The GRU cell: z, r = sigmoid(…), h̃ = tanh(…), h' = h̃ + z · (h - h̃). The reset gate r scales h's biased projection
+ * (linear_before_reset 1, as in PyTorch) or h before the projection (0, ONNX's default).
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { int } from '../../graph/graph.ts'

@@ -1,7 +1,6 @@
 /*
- * The LSTM cell: i, o, f = sigmoid(…), c̃ = tanh(…), c' = f · c + i · c̃, h' = o · tanh(c'), where … is x · wᵀ + h · rᵀ
- * + biases. The backward pass multiplies the gradients of h' and c' by factors that do not depend on them. These
- * factors are precomputed for all steps at once, which leaves few products per step.
+ * The LSTM cell: i, o, f = sigmoid(…), c̃ = tanh(…), c' = f · c + i · c̃, h' = o · tanh(c'), where … is
+ * x · wᵀ + h · rᵀ + biases. Backward factors are precomputed for all steps, leaving few products per step.
  */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { int } from '../../graph/graph.ts'

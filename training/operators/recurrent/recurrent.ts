@@ -1,7 +1,4 @@
-/*
- * LSTM, GRU and RNN: forward, reverse and bidirectional, with initial states and any combination of outputs. Evaluation
- * uses the native operators. Training decomposes them, because the backward pass needs the intermediate values.
- */
+/* LSTM, GRU and RNN. Evaluation uses the native operators; training decomposes them to keep intermediate values. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'
 import { describeNode, int, getInt, type Node, getString } from '../../graph/graph.ts'

@@ -1,6 +1,4 @@
-/*
- * The plain recurrent cell: h' = tanh(x · wᵀ + h · rᵀ + biases).
- */
+/* The plain recurrent cell: h' = tanh(x · wᵀ + h · rᵀ + biases). */
 import { int } from '../../graph/graph.ts'
 import { emitRecurrence } from './time-loop.ts'
 import {

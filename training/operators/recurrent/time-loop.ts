@@ -1,7 +1,4 @@
-/*
- * Repeats a step along the time axis, passing each step's states to the next. Short sequences are unrolled. Long ones
- * use Scan, so that graph size and load time do not grow with sequence length.
- */
+/* Repeats a step over time. Short sequences are unrolled; long ones use Scan to bound graph size and load time. */
 import type { GraphBuilder } from '../../graph/builder.ts'
 import { type Attribute, int, ints } from '../../graph/graph.ts'
 

@@ -1,7 +1,4 @@
-/*
- * Gather and Scatter operators with computed or constant indices, such as embedding lookups. An element that is
- * gathered several times receives the sum of the gradients.
- */
+/* Gather and Scatter operators. An element that is gathered several times receives the sum of the gradients. */
 import type { Shape } from '../../graph/builder.ts'
 import { int, int64Tensor, getInt, type Node, getString } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'

@@ -1,7 +1,4 @@
-/*
- * Pad in all modes. In constant mode the gradient is the unpadded region. In edge, reflect and wrap modes each element
- * receives the sum of the gradients of its copies.
- */
+/* Pad. The gradient is the unpadded region in constant mode, and otherwise the sum over an element's copies. */
 import type { GraphBuilder, Shape } from '../../graph/builder.ts'
 import { int64Tensor, type Node, getString } from '../../graph/graph.ts'
 import { elementCount } from '../../manifest.ts'

@@ -1,6 +1,4 @@
-/*
- * Operators that repeat their input: Expand and Tile. The gradient is the sum over the copies.
- */
+/* Expand and Tile. The gradient is the sum over the copies. */
 import { unbroadcast } from '../common/broadcast.ts'
 import { readConstantInts } from '../common/constant-inputs.ts'
 import { emitAsIs, emitReplacement, input, type Operator, output } from '../common/operator.ts'

@@ -1,7 +1,6 @@
 /*
- * Resize with nearest-neighbor or linear interpolation along any axes. Along each axis the output is a weighted sum of
- * inputs, which is a matrix known at compile time; the gradient uses its transpose. The weights follow the ONNX
- * specification as ONNX Runtime implements it.
+ * Nearest-neighbor and linear Resize. Each axis is a constant matrix of weights, matching ONNX Runtime's, and the
+ * gradient uses its transpose.
  */
 import type { Shape } from '../../graph/builder.ts'
 import { ModelError } from '../../errors.ts'

@@ -1,7 +1,4 @@
-/*
- * Operators that rearrange elements without changing them. Compiled graphs have fixed sizes, so Reshape, Flatten,
- * Squeeze and Unsqueeze all become a Reshape to a constant shape.
- */
+/* Operators that rearrange elements. Sizes are static, so Flatten, Squeeze and Unsqueeze become a Reshape. */
 import { getInt, ints, getInts } from '../../graph/graph.ts'
 import { emitAsIs, emitReplacement, input, type Operator, output, positiveAxis } from '../common/operator.ts'
 

@@ -5,9 +5,7 @@ import { readConstantInts } from '../common/constant-inputs.ts'
 import { emitAsIs, type Emitter, input, type Operator, output, positiveAxis } from '../common/operator.ts'
 import { zerosLike } from '../common/zeros.ts'
 
-/**
- * The elements selected along one axis: first, first + step, … `step` is positive; `reversed` marks a negative step.
- */
+/** The elements first, first + step, … along one axis. `step` is positive; `reversed` marks a negative step. */
 interface AxisSlice {
   axis: number
   first: number

@@ -1,7 +1,6 @@
 /*
- * A training run that splits each batch across threads. The batch gradient is the row-weighted mean of the shard
- * gradients, to float32 accuracy. The optimizer step sums them in a fixed order, so results are bit-identical for a
- * given number of shards.
+ * Splits each batch across threads. Shard gradients are weighted by row count and summed in a fixed order, so results
+ * are bit-identical for a given number of shards.
  */
 import { checkConstants } from '../objective-constants.ts'
 import { TrainingDiverged } from '../../errors.ts'
@@ -54,7 +53,6 @@ export class DataParallelRun implements Run {
     ]
   }
 
-  /** Runs one step on the samples starting at `order[first]`. */
   async call(order: Uint32Array, first: number): Promise<Step[]> {
     this.request.signal?.throwIfAborted()
     const { batchSize, shards } = this.manifest

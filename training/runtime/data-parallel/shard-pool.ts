@@ -1,7 +1,4 @@
-/*
- * Pool of shards that compute the gradients of a batch in parallel. The calling thread runs the first shard, and each
- * other shard has a worker thread that lives as long as the trainer.
- */
+/* Computes a batch's gradients in parallel: the first shard on this thread, the others on long-lived workers. */
 import type { TrainingManifest } from '../../manifest.ts'
 import { newShardMemories, Shard, type ShardMemory } from './shard.ts'
 import { ShardThread } from './shard-thread.ts'
@@ -37,10 +34,7 @@ export class ShardPool {
     throw failed.reason
   }
 
-  /**
-   * Computes the gradients of the first `count` shards and returns their losses. On failure it waits for all shards
-   * before throwing, so that no thread is still writing to shared memory.
-   */
+  /** Returns the first `count` shards' losses. Waits for all before throwing, so none still writes shared memory. */
   async run(count: number): Promise<number[]> {
     const [own, ...others] = this.shards.slice(0, count)
     // Start the workers first, because the local shard blocks this thread.

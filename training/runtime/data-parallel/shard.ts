@@ -1,7 +1,4 @@
-/*
- * A shard is one session of the training graph that operates on shared memory. The caller fills the batch before `run`
- * and reads the gradients afterwards.
- */
+/* One training session on shared memory. The caller fills the batch before `run` and reads the gradients after. */
 import { InferenceSession } from '../../onnx/onnx-runtime.ts'
 
 import { baseTensors } from '../base-weights.ts'

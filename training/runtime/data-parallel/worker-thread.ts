@@ -1,7 +1,4 @@
-/*
- * Worker entry for one shard. Replies to each `run` with the shard's loss and exits after `close`. Importing this
- * module has no effect unless the thread was started with ShardSettings.
- */
+/* Worker entry for one shard. Importing it has no effect unless the thread was started with ShardSettings. */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 
 import { serveRequests } from '#lib/worker-requests.ts'

@@ -28,7 +28,7 @@ describe.skipIf(LACKS_GPU_PROVIDER)('GPU engine', () => {
     ['torch/resnet-script.onnx', {}],
     ['torch/lstm-script.onnx', {}],
     ['torch/transformer-script.onnx', { adapters: { type: 'LoRA', rank: 2, baseWeights: 'Int8' } }],
-  ])('trains %s like the CPU and runs only OneHot on the CPU', async (file, settings) => {
+  ])('trains %s like the CPU, with only OneHot falling back to the CPU', async (file, settings) => {
     const golden = getGolden(file)
     const { compiled, cpu, gpu, folder } = await loadBoth(zooFile(file), {
       ...golden.configuration,

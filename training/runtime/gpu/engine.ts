@@ -21,7 +21,7 @@ export async function loadGpuEngine(artifacts: TrainingArtifacts, scratchDir: st
     loaded.push(await loading)
     return await loading
   }
-  // Release in reverse order: a session retains its last inputs, so it must go before the session that created them.
+  // Release in reverse order: a session references its last inputs, so release it before their creator.
   const close = async (): Promise<void> => {
     for (const part of loaded.toReversed()) await part.release()
   }

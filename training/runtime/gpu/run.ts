@@ -1,7 +1,4 @@
-/*
- * A training run on the GPU. Parameters, optimizer state and objective constants are uploaded once and stay there. Each
- * step uploads its batch and random numbers and downloads its loss.
- */
+/* A GPU training run. Parameters, state and constants stay on the GPU; only step inputs and losses are copied. */
 import { TrainingDiverged } from '../../errors.ts'
 import { elementCount, type TrainingManifest } from '../../manifest.ts'
 import { constantTensors } from '../objective-constants.ts'
@@ -44,7 +41,6 @@ export class GpuRun implements Run {
     this.feeds = { ...batchTensors(manifest, this.batch), ...Object.fromEntries(stepFeeds) }
   }
 
-  /** Runs one step on the batch that starts at `order[first]`. */
   async call(order: Uint32Array, first: number): Promise<Step[]> {
     const { manifest, request } = this
     request.signal?.throwIfAborted()

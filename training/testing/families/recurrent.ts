@@ -1,7 +1,4 @@
-/*
- * Gradient test cases for LSTM, GRU and RNN: sequence lengths below and above the unrolling threshold, all directions,
- * with and without biases and initial states.
- */
+/* Gradient test cases for LSTM, GRU and RNN, with sequence lengths on both sides of the unrolling threshold. */
 import fc from 'fast-check'
 
 import { int } from '../../graph/graph.ts'

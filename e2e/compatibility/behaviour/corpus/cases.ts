@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** A model that a hub admits and an agent serves for one request, with inputs generated from its metadata. */
+/** A model that a hub admits and an agent serves. The test request is generated from the model's metadata. */
 export interface ModelCase {
   readonly onnx: Uint8Array
   /** JSON value of the EdgeModel's `inputs` and `outputs`, as the operator sends them to the hub. */

@@ -56,7 +56,7 @@ export function integers(name: string, ...values: number[]): Tensor {
   return { name, dims: [BigInt(values.length)], dataType: DataType.INT64, int64Data: values.map(BigInt) }
 }
 
-/** @param text such as `y = MatMul x w` @param attributes integers, or lists of them */
+/** @param text a node in the form `y = MatMul x w` */
 export function node(text: string, attributes: Record<string, number | number[]> = {}): Node {
   const [outputs = '', call = ''] = text.split(' = ')
   const [opType = '', ...input] = call.split(' ')

@@ -44,7 +44,7 @@ function parseOutput(output: string, prints: 'json' | 'help'): unknown {
   )
 }
 
-/** Uses an object because the comparison allows new fields but not new array elements. */
+/** Returns the names as object keys, because findRegressions allows new fields but not new array elements. */
 function asSet(names: readonly string[]): Record<string, true> {
   return Object.fromEntries(names.toSorted().map((name) => [name, true]))
 }

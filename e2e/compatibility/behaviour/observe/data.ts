@@ -1,4 +1,4 @@
-// What the reader of a release's training pod makes of a data file.
+// Reads a data file with a release's data set reader and records the resulting table.
 import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,9 +23,9 @@ export async function observeDataFile(sources: string, one: DataCase): Promise<O
   const settings = JSON.stringify({ path, labelColumns: ['label'], ...one.settings })
   try {
     const table = await reader.readDataset(reader.readDatasetConfiguration(settings, folder.path))
-    // No pod ever trained on a table without rows.
+    // An empty table is treated as rejected, because no release can train on it.
     if (table.rows === 0) return rejected('no rows')
-    // As text, because JSON has no NaN.
+    // Record the numbers as strings, because JSON has no NaN.
     const [features, labels] = [table.features.join(' '), table.labels.join(' ')]
     return accepted({ rows: table.rows, features, labels })
   } catch (error) {

@@ -1,7 +1,6 @@
 /*
- * Preload module (`crash-hook.ts?orders=<path>`) that crashes a process at an exact disk operation. When a crash point
- * file appears at `<path>`, it restarts its count of operations and sends itself SIGKILL before or after the specified
- * one. The previous count is written to `<path>.counted`.
+ * Preload (`crash-hook.ts?orders=<path>`) that kills its process at an exact disk operation. When a crash point file
+ * appears at `<path>`, it writes its operation count to `<path>.counted` and counts from zero up to that point.
  */
 import { existsSync, promises, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'

@@ -1,6 +1,6 @@
 /*
- * Buggy hubs and edge controllers, each with one changed line, to prove that the oracle detects them. Preload as
- * `mutants.ts?mutant=<name>`. Loading fails if the line no longer exists, so a mutant cannot silently be correct.
+ * Hubs and edge controllers with one injected bug each, which the oracle must detect. Preload as
+ * `mutants.ts?mutant=<name>`. Loading fails if the line to replace no longer exists.
  */
 import { registerHooks } from 'node:module'
 import { CHANGES_SOURCES } from '#lib/process/testing/bundles.ts'
@@ -46,9 +46,7 @@ export const CONTROLLER_MUTANTS = {
     right: 'all.filter(({ participant }) => wanted.has(participant))',
     wrong: 'all',
   },
-  /**
-   * Ignores persisted updates after a restart. Committed ones are kept, since losing them would only hang the round.
-   */
+  /** Ignores uncommitted updates after a restart. Losing committed updates would only hang the round. */
   amnesiac: {
     file: '/federation/coordinator/campaign/round.ts',
     right: "await readRecord(join(directory, 'updates', name, 'update.json'), UpdateRecord)",

@@ -1,6 +1,5 @@
 /*
- * Runs the fault plans against one mutant. Each mutant needs its own process, because modules load only once. Operator
- * modules are imported dynamically, after the mutation hook is installed.
+ * Runs the fault plans against one mutant, in its own process. Imports operator modules after installing the hook.
  * Usage: node e2e/faults/mutants/trial/main.ts SETTINGS_JSON (prints the outcome as JSON on the last line)
  */
 import { readFileSync } from 'node:fs'

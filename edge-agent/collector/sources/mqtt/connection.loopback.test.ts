@@ -185,7 +185,7 @@ describe('a broker that supports only MQTT 3.1.1', () => {
   it.each([
     { name: 'rejects the protocol version', answer: Uint8Array.of(0x20, 2, 0, 1) },
     { name: 'closes the connection', answer: new Uint8Array() },
-  ])('is retried with MQTT 3.1.1 when it $name', async ({ answer }) => {
+  ])('is contacted again with MQTT 3.1.1 when it $name', async ({ answer }) => {
     const versions: (number | undefined)[] = []
     const server = createServer((socket) => {
       socket.once('data', (data) => {

@@ -1,5 +1,4 @@
-// A connection to an MQTT broker. Subscribers use a persistent session. Publish-only connections use a clean session,
-// so old commands are never resent.
+// An MQTT connection. Subscribers use a persistent session; publishers a clean one, so old commands are not resent.
 import { Socket } from 'node:net'
 
 import { ErrorWithSubackPacket, type IClientOptions, type MqttClient, connect } from 'mqtt'
@@ -15,7 +14,7 @@ export interface MqttOptions extends ReconnectOptions {
   readonly clientId: string
   /** Returns a previous client id whose session should be removed from the broker. */
   readonly oldClientId?: () => string | undefined
-  /** Reported as the problem when there is no other. */
+  /** Reported as the problem if the connection is otherwise healthy. */
   readonly warning?: string | undefined
   readonly subscription?: Subscription | undefined
 }
@@ -37,7 +36,7 @@ const WRONG_VERSION = new Set<unknown>([1, 132])
 /** Reason codes of a broker that is unavailable, busy or shutting down, or limits the connection rate. */
 const TEMPORARY = new Set<unknown>([3, 136, 137, 139, 159])
 const SESSION_TAKEN_OVER = 142
-/** Many brokers give no reason code for a session takeover, so this many disconnects within this time count as one. */
+/** This many disconnects within this time indicate a session takeover, for which many brokers send no code. */
 const [SUSPICIOUS_LOSSES, SUSPICIOUS_MS] = [4, 120_000]
 const TAKEOVER_MESSAGE =
   'another client may be using the same client id: give each connection its own clientId, with {node}'
@@ -76,10 +75,7 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
     return { reason: 'SourceUnreachable', message: `${address}: ${warning}` }
   }
 
-  /**
-   * Resolves when the broker acknowledges the message, or once it is sent if the broker supports only QoS 0. Rejects if
-   * the client is or becomes disconnected. The message is never resent on a later connection.
-   */
+  /** Resolves on acknowledgment (QoS 0: once sent). Rejects on disconnect; never resends on a later connection. */
   async publish(topic: string, payload: string, options: PublishOptions = {}): Promise<void> {
     if (!this.#client?.connected || !this.#publisher)
       throw new Error(this.problem?.message ?? 'not connected to the broker yet')
@@ -193,7 +189,6 @@ interface Disconnect {
   readonly wasConnected: boolean
 }
 
-/** Resolves when the connection ends. */
 async function waitForDisconnect(
   client: MqttClient,
   signal: AbortSignal,

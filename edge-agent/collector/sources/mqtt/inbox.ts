@@ -99,7 +99,7 @@ export class MqttInbox {
     if (this.#queuedSinceMs === undefined) session.onlineMs = now()
   }
 
-  /** MQTT does not mark queued messages, but a ping response with the in-flight window not full means none remain. */
+  /** MQTT does not mark queued messages. The queue is empty if a ping returns while the in-flight window has room. */
   async #isQueueEmpty(): Promise<boolean> {
     const client = this.#client
     // Commit first; otherwise steady live traffic would always leave a message unacknowledged.

@@ -43,7 +43,6 @@ export class MqttConnections {
     this.#options = options
   }
 
-  /** Opens a sensor's connection. */
   subscribe(
     settings: MqttSettings,
     { name, state, maximumBytes, ...subscriber }: Subscriber,
@@ -55,7 +54,7 @@ export class MqttConnections {
     state.set(FIRST_PROFILE, () => profile)
     const identity = this.#assignClientId(settings, `sensor ${name}`, profile)
     const session = new MqttSession(state, { address, clientId: identity.clientId }, filter)
-    // Evaluated after connecting: by then all connections have their ids, and another one may now be using the old id.
+    // Lazy, because another connection that is created later may take the old id.
     const oldClientId = () =>
       this.#clients.has(`${address} ${session.oldClientId}`) ? undefined : session.oldClientId
     const subscription = {

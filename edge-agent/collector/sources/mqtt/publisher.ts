@@ -1,4 +1,4 @@
-// Publishes on one MQTT connection within the limits of its CONNACK. MQTT.js ignores them, and brokers disconnect a client that exceeds one.
+// Publishes within the broker's CONNACK limits. MQTT.js ignores them, and brokers disconnect violators.
 import type { MqttClient } from 'mqtt'
 
 export interface PublishOptions {

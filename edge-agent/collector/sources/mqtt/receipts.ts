@@ -1,5 +1,4 @@
-// Deduplicates QoS 1 messages. Receipts of a sensor's recent messages are persisted together with the rows, so a
-// redelivery after a crash is recognized.
+// Deduplicates QoS 1 messages. Receipts are persisted with the rows, to recognize redeliveries after a crash.
 import { crc32 } from 'node:zlib'
 
 import type { SensorState } from '../../store/state.ts'
@@ -48,10 +47,8 @@ export class Receipts {
   }
 
   /**
-   * A redelivery has the DUP flag and the original packet identifier (MQTT 5, section 4.4), so identical readings that
-   * a device sends on purpose are not treated as duplicates.
-   * @param window peak unacknowledged messages; twice as many receipts are kept, as acknowledgments may be lost
-   * @returns false if the message is a duplicate
+   * Returns false for a redelivery: same packet id with the DUP flag (MQTT 5, section 4.4), not just equal content.
+   * Keeps twice `window` (peak unacknowledged messages) receipts, because acknowledgments may be lost.
    */
   record({ topic, payload, messageId = 0, dup }: Packet, window: number): boolean {
     const receipt = messageId * 2 ** 32 + crc32(payload, crc32(topic))

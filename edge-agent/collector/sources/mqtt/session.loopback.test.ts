@@ -97,7 +97,7 @@ async function send(text: string, topic = 'plant/a', retain = false): Promise<vo
 
 const forever = new Promise<void>(() => {})
 
-it("receives a burst beyond the broker's queue limit during a slow commit, and deduplicates it after a crash", async () => {
+it("deduplicates a burst larger than the broker's queue after a crash during a slow commit", async () => {
   let commitNow = () => {}
   const persist = async (commit: () => void) => {
     commitNow = commit
@@ -215,7 +215,7 @@ it.each([
   },
 )
 
-it('gives each node its own session, and shares a $share subscription between them', async () => {
+it('splits a $share subscription between nodes, each with its own session', async () => {
   const settings = { topic: '$share/collectors/plant/{device}' }
   const one = await start(settings)
   disk = new Map()
@@ -339,7 +339,7 @@ describe.each<{ name: string; rule: PacketRule }>([
     expect(connection.problem?.reason).toBe('SourceUnreachable')
   })
 
-  it('does not cause the loss of an existing session if the rejection is temporary', async () => {
+  it('keeps the existing session if the rejection is temporary', async () => {
     let isRejecting = false
     address = await startProxy(broker.port, (packet) => (isRejecting ? rule(packet) : undefined))
     const first = await start()

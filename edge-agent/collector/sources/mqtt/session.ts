@@ -15,7 +15,7 @@ export class MqttSession {
   readonly #state: SensorState
   readonly #name: SessionIdentity
   readonly #filter: string
-  /** Filters that the previous process subscribed to and this one does not. */
+  /** Filters that only the previous process subscribed to. */
   readonly #oldFilters: readonly string[] = []
   /** The previous process's client id, if it used a different one on the same broker. */
   readonly oldClientId: string | undefined

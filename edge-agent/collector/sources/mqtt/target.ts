@@ -5,7 +5,6 @@ import type { Target } from '../../actuators/target.ts'
 import type { MqttConnections } from './mqtt.ts'
 import type { MqttSettings } from './settings.ts'
 
-/** @param node Kubernetes node name */
 export function createMqttTarget(
   { mqtt }: Actuator & { readonly mqtt: MqttSettings },
   node: string,

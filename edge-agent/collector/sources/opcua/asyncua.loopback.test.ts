@@ -150,7 +150,7 @@ it("writes values in each node's data type, and reports mismatched payloads on c
   }
 })
 
-it('reports a frozen server, emits no readings for it, and never applies a stale write afterward', async () => {
+it('neither invents readings nor applies stale writes when the server freezes', async () => {
   const target = createTarget(await plc.add('Valve', { value: 0, type: 'Int16' }))
   const stepped = watch([{ field: PRESS }], 1)
   const onChange = watch([{ field: PRESS }])

@@ -121,8 +121,8 @@ function getPolicyName(policy: SecurityPolicy): string {
 }
 
 /**
- * Resets the socket to discard undelivered data. After an orderly close the kernel would keep retransmitting, and an
- * old write could reach the server after a newer one on the next connection. The library has no public API for this.
+ * Resets the socket through the library's private API. After an orderly close the kernel would keep retransmitting, and
+ * an old write could overwrite a newer write from the next connection.
  */
 export function resetConnection(client: OPCUAClient): void {
   const channel = (client as { _secureChannel?: ClientSecureChannelLayer | null })._secureChannel

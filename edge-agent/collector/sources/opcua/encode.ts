@@ -1,5 +1,5 @@
-// Converts an actuator's payloads to values of an OPC UA node's type. A payload from the manifest must fit exactly; a model's output is
-// rounded. Nothing is truncated, wrapped around or clamped.
+// Encodes values for an OPC UA node. Manifest payloads must fit exactly; model outputs are rounded. Nothing is
+// truncated, wrapped around or clamped.
 
 /** The node does not exist or cannot accept the payload. */
 export class MismatchError extends Error {

@@ -1,5 +1,4 @@
-// Subscribes to a sensor's nodes. Every subscription message confirms the current values, including a keep-alive, which
-// means that nothing has changed.
+// Subscribes to a sensor's nodes. Every subscription message, even a keep-alive, confirms the current values.
 import {
   AttributeIds,
   type ClientSession,

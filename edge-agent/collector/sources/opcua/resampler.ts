@@ -30,7 +30,6 @@ export class SecondResampler {
     this.#onSecond = onSecond
   }
 
-  /** Whether the unfinished second has any values. */
   get hasValues(): boolean {
     return this.#summaries.some((summary) => summary !== undefined)
   }

@@ -6,7 +6,6 @@ import type { Reading } from '../../payloads/read.ts'
 import { SecondResampler } from './resampler.ts'
 import type { SensorSink } from '../source.ts'
 
-/** One data change notification. */
 export interface Change {
   /** Index into `nodeIds`. */
   readonly node: number
@@ -21,13 +20,12 @@ export interface Change {
 
 export interface ValuesContext {
   readonly sink: SensorSink
-  /** Kubernetes node name. */
   readonly node: string
   /** Unix milliseconds. */
   readonly now: () => number
 }
 
-/** Values are treated as unknown during a longer gap between two confirmations. */
+/** If two confirmations are further apart than this, the values in between are treated as unknown. */
 export const SILENT_MS = 3_000
 const MAX_LISTED_PROBLEMS = 3
 
@@ -91,7 +89,6 @@ export class SensorValues {
     this.#context.sink.confirm(this.#device)
   }
 
-  /** Records that the node cannot be monitored. */
   markUnavailable(node: number, cause: string): void {
     for (const index of this.#propertyIndexes[node] ?? []) this.#recordProblem(index, cause)
   }

@@ -45,7 +45,7 @@ export class OpcUaWriter extends OpcUaConnection {
   readonly #outputs: readonly Output[]
   /** Why the last write of an output failed. */
   readonly #writeErrors = new Map<Output, string>()
-  /** Keyed by node id: the newest write, and a promise that resolves when it has settled. */
+  /** Per node id: the newest write, and a promise that resolves when that write finishes. */
   readonly #queues = new Map<string, { readonly newest: Write; readonly settled: Promise<void> }>()
   #connected: Connected | undefined
 
