@@ -26,7 +26,7 @@ async function startDelayProxy(targetPort: number, roundTripMs: number): Promise
 }
 
 function forwardWithDelay(from: Socket, to: Socket, delayMs: number): void {
-  from.on('data', (piece) => setTimeout(() => to.write(piece), delayMs))
+  from.on('data', (chunk) => setTimeout(() => to.write(chunk), delayMs))
   from.on('end', () => setTimeout(() => to.end(), delayMs))
   from.on('close', () => setTimeout(() => to.destroy(), delayMs))
 }

@@ -35,13 +35,13 @@ export function readDigits(distribution: Distribution, clients: number, seed: nu
       Math.floor(((index + 1) * rest.length) / shards),
     ),
   )
-  const dealt = toShuffled(parts, new Random(seed, 2))
-  const each = shards / clients
+  const shuffled = toShuffled(parts, new Random(seed, 2))
+  const perClient = shards / clients
   return {
     all,
     test: order.slice(0, TEST_ROWS),
     clients: Array.from({ length: clients }, (_, index) =>
-      dealt.slice(index * each, (index + 1) * each).flat(),
+      shuffled.slice(index * perClient, (index + 1) * perClient).flat(),
     ),
   }
 }

@@ -18,14 +18,14 @@ const OPSET = 17
 
 /** `sizes` lists the widths of the input, hidden and output layers. Layers are separated by Relu. */
 export function denseModel(sizes: readonly number[], seed: number): Uint8Array {
-  const draft = new ModelBuilder(seed)
+  const builder = new ModelBuilder(seed)
   let value = 'x'
   for (const [index, outputs] of sizes.slice(1).entries()) {
     const inputs = sizes[index] ?? 0
-    value = draft.layer('Gemm', value, { shape: [outputs, inputs], attributes: { transB: int(1) } })
-    if (index < sizes.length - 2) value = draft.add('Relu', [value])
+    value = builder.layer('Gemm', value, { shape: [outputs, inputs], attributes: { transB: int(1) } })
+    if (index < sizes.length - 2) value = builder.add('Relu', [value])
   }
-  return draft.write([sizes[0] ?? 0], value)
+  return builder.write([sizes[0] ?? 0], value)
 }
 
 export function twoLayerNetwork(seed: number): Uint8Array {
@@ -34,31 +34,31 @@ export function twoLayerNetwork(seed: number): Uint8Array {
 
 /** Two 5×5 convolutions of 32 and 64 channels, each with Relu and 2×2 max pooling, 512 units, 10 classes. */
 export function convolutionalNetwork(seed: number): Uint8Array {
-  const draft = new ModelBuilder(seed)
+  const builder = new ModelBuilder(seed)
   const block = (value: string, channels: readonly [number, number]): string => {
     const [inputs, outputs] = channels
     const attributes = { pads: ints([2, 2, 2, 2]), kernel_shape: ints([5, 5]) }
-    const convolved = draft.layer('Conv', value, { shape: [outputs, inputs, 5, 5], attributes })
+    const convolved = builder.layer('Conv', value, { shape: [outputs, inputs, 5, 5], attributes })
     const window = { kernel_shape: ints([2, 2]), strides: ints([2, 2]) }
-    return draft.add('MaxPool', [draft.add('Relu', [convolved])], window)
+    return builder.add('MaxPool', [builder.add('Relu', [convolved])], window)
   }
-  const flat = draft.add('Flatten', [block(block('x', [1, 32]), [32, 64])])
-  const hidden = draft.layer('Gemm', flat, { shape: [512, 3136], attributes: { transB: int(1) } })
+  const flat = builder.add('Flatten', [block(block('x', [1, 32]), [32, 64])])
+  const hidden = builder.layer('Gemm', flat, { shape: [512, 3136], attributes: { transB: int(1) } })
   const attributes = { transB: int(1) }
-  return draft.write(
+  return builder.write(
     [1, 28, 28],
-    draft.layer('Gemm', draft.add('Relu', [hidden]), { shape: [10, 512], attributes }),
+    builder.layer('Gemm', builder.add('Relu', [hidden]), { shape: [10, 512], attributes }),
   )
 }
 
 /** An LSTM of 128 units that reads 28 rows of 28 values, 10 classes. */
 export function recurrentNetwork(seed: number): Uint8Array {
-  const draft = new ModelBuilder(seed)
-  const rows = draft.add('Transpose', ['x'], { perm: ints([1, 0, 2]) })
-  const read = draft.recurrent(rows, { inputs: 28, hidden: 128 })
-  return draft.write(
+  const builder = new ModelBuilder(seed)
+  const rows = builder.add('Transpose', ['x'], { perm: ints([1, 0, 2]) })
+  const read = builder.recurrent(rows, { inputs: 28, hidden: 128 })
+  return builder.write(
     [28, 28],
-    draft.layer('Gemm', read, { shape: [10, 128], attributes: { transB: int(1) } }),
+    builder.layer('Gemm', read, { shape: [10, 128], attributes: { transB: int(1) } }),
   )
 }
 
@@ -97,9 +97,9 @@ class ModelBuilder {
     for (const [name, shape] of Object.entries(weights))
       this.#initializers.set(`lstm.${name}`, this.#uniform(shape, bound))
     this.#initializers.set('flat', int64Tensor([-1, hidden], [2]))
-    const given = [value, ...Object.keys(weights).map((name) => `lstm.${name}`)]
+    const operands = [value, ...Object.keys(weights).map((name) => `lstm.${name}`)]
     const attributes = { hidden_size: int(hidden) }
-    this.#nodes.push({ op: 'LSTM', name: 'lstm', inputs: given, outputs: ['', 'state'], attributes })
+    this.#nodes.push({ op: 'LSTM', name: 'lstm', inputs: operands, outputs: ['', 'state'], attributes })
     return this.add('Reshape', ['state', 'flat'])
   }
 

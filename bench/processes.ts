@@ -27,15 +27,15 @@ export interface Memory {
 
 /** Memory of these processes and their descendants, in MB (1e6 bytes). */
 export function readMemoryUsage(roots: readonly number[]): Memory {
-  const held = listProcessTree(roots).map(({ pid }) => read(`/proc/${pid}/smaps_rollup`))
-  const total = (kind: string): number => held.reduce((sum, text) => sum + megabytes(text, kind), 0)
+  const rollups = listProcessTree(roots).map(({ pid }) => read(`/proc/${pid}/smaps_rollup`))
+  const total = (kind: string): number => rollups.reduce((sum, text) => sum + megabytes(text, kind), 0)
   return { resident: total('Rss'), proportional: total('Pss') }
 }
 
 /** Highest peak RSS, in MB, among the processes in the tree of `root` that have `word` as an argument. */
-export function readPeakMegabytes(root: number, word: string): number {
+export function readPeakMegabytes(root: number, argument: string): number {
   const found = listProcessTree([root]).filter(({ pid }) =>
-    read(`/proc/${pid}/cmdline`).split('\0').includes(word),
+    read(`/proc/${pid}/cmdline`).split('\0').includes(argument),
   )
   return Math.max(0, ...found.map(({ pid }) => megabytes(read(`/proc/${pid}/status`), 'VmHWM')))
 }
@@ -60,9 +60,9 @@ export function startProcess(
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   let output = ''
-  const keep = (data: unknown) => (output = (output + String(data)).slice(-20_000))
-  child.stdout.on('data', keep)
-  child.stderr.on('data', keep)
+  const append = (data: unknown) => (output = (output + String(data)).slice(-20_000))
+  child.stdout.on('data', append)
+  child.stderr.on('data', append)
   return Object.assign(child, { output: () => output })
 }
 
@@ -76,12 +76,12 @@ function kill(pid: number): void {
 
 function listProcessTree(roots: readonly number[]): Stat[] {
   const all = readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? readStat(Number(name)) : []))
-  const wanted = new Set(roots)
-  for (let found = -1; found !== wanted.size;) {
-    found = wanted.size
-    for (const { pid, parent } of all) if (wanted.has(parent)) wanted.add(pid)
+  const pids = new Set(roots)
+  for (let found = -1; found !== pids.size;) {
+    found = pids.size
+    for (const { pid, parent } of all) if (pids.has(parent)) pids.add(pid)
   }
-  return all.filter(({ pid }) => wanted.has(pid))
+  return all.filter(({ pid }) => pids.has(pid))
 }
 
 function readStat(pid: number): Stat[] {

@@ -70,8 +70,8 @@ describe('agent access Secret managed by the operator', () => {
   let server: ApiServer
   let kubectl: Kubectl
   let operator: RunningOperator | undefined
-  let folder: string
-  let made: TestCertificate
+  let dir: string
+  let issued: TestCertificate
 
   beforeAll(async () => {
     server = await startApiServer()
@@ -79,20 +79,20 @@ describe('agent access Secret managed by the operator', () => {
     const values = { hub, agent: { tls, tokens } }
     const target = [`--namespace=${NAMESPACE}`, '--create-namespace', `--kubeconfig=${server.kubeconfig}`]
     await helm(['install', 'tributary', CHART, ...target], values)
-    folder = join(server.folder, 'mounted')
-    mkdirSync(folder)
-    made = await testCertificate('agent.example')
+    dir = join(server.folder, 'mounted')
+    mkdirSync(dir)
+    issued = await testCertificate('agent.example')
     const files = {
-      'tls.crt': `${made.certificate}\n${made.key}`,
-      'ca.crt': made.authority,
+      'tls.crt': `${issued.certificate}\n${issued.key}`,
+      'ca.crt': issued.authority,
       inference: 'one\n',
     }
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text)
     const provided = { POD_NAME: 'tributary-operator-0', POD_NAMESPACE: NAMESPACE }
     const environment = parseOperatorEnvironment({
       ...getEnvironment(getPodSpec(await renderChart(values), 'operator'), provided),
-      TRIBUTARY_AGENT_TLS_FOLDER: folder,
-      TRIBUTARY_AGENT_TOKENS_FOLDER: folder,
+      TRIBUTARY_AGENT_TLS_FOLDER: dir,
+      TRIBUTARY_AGENT_TOKENS_FOLDER: dir,
       // No hub runs here.
       TRIBUTARY_HUB_ADDRESS: `127.0.0.1:${String(await findStablePort())}`,
       TRIBUTARY_HEALTH_PORT: '0',
@@ -109,7 +109,7 @@ describe('agent access Secret managed by the operator', () => {
   const pollOptions = { timeout: 90_000, interval: 500 }
   const apply = (name: string, spec = {}) => kubectl(['apply', '--filename=-'], profileWithSensor(spec, name))
 
-  async function copy(): Promise<{ owners: string[]; files: Record<string, string> } | undefined> {
+  async function readCopy(): Promise<{ owners: string[]; files: Record<string, string> } | undefined> {
     const text = await kubectl(['get', 'secret', COPY, '--ignore-not-found', '--output=json'])
     if (text === '') return undefined
     const { metadata, data } = JSON.parse(text) as {
@@ -124,35 +124,35 @@ describe('agent access Secret managed by the operator', () => {
 
   it('copies certificates and tokens for collectors, but not the private key', async () => {
     await apply('first')
-    const files = { 'tls.crt': made.certificate, 'ca.crt': made.authority, inference: 'one' }
-    await expect.poll(copy, pollOptions).toEqual({ owners: ['first'], files })
+    const files = { 'tls.crt': issued.certificate, 'ca.crt': issued.authority, inference: 'one' }
+    await expect.poll(readCopy, pollOptions).toEqual({ owners: ['first'], files })
     const pod = () => kubectl(['get', 'daemonsets', '--output=jsonpath={.items[*].spec.template.spec}'])
     await expect.poll(pod, pollOptions).toContain(`"mountPath":"/secrets/${COPY}"`)
   })
 
   it('updates the Secret copy that all profiles in a namespace share', async () => {
-    writeFileSync(join(folder, 'inference'), 'one\ntwo\n')
+    writeFileSync(join(dir, 'inference'), 'one\ntwo\n')
     await apply('second')
     await expect
-      .poll(copy, pollOptions)
+      .poll(readCopy, pollOptions)
       .toMatchObject({ owners: ['first', 'second'], files: { inference: 'one\ntwo' } })
   })
 
   it('deletes the Secret copy when no profile has actuators', async () => {
     await apply('first', { actuators: undefined })
-    await expect.poll(copy, pollOptions).toMatchObject({ owners: ['second'] })
+    await expect.poll(readCopy, pollOptions).toMatchObject({ owners: ['second'] })
     await apply('second', { actuators: undefined })
-    await expect.poll(copy, pollOptions).toBeUndefined()
+    await expect.poll(readCopy, pollOptions).toBeUndefined()
   })
 
   it("does not let the operator create other Secrets or read the agents' Secrets", async () => {
     const other = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'other' } }
     const as = `--as=${ACCOUNT}`
-    for (const refusal of [
+    for (const rejection of [
       await captureRejection(kubectl(['create', '--filename=-', as], other)),
       await captureRejection(kubectl(['apply', '--server-side', '--filename=-', as], other)),
       await captureRejection(kubectl(['get', 'secret', tls.secretName, `--namespace=${NAMESPACE}`, as])),
     ])
-      expect(refusal).toContain('forbidden')
+      expect(rejection).toContain('forbidden')
   })
 })

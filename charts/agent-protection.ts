@@ -9,27 +9,27 @@ const PARTS = [
 type Part = (typeof PARTS)[number]
 
 const condition = ({ name }: Part): string => `.Values.agent.${name}.secretName`
-const folder = ({ name }: Part): string => `/etc/tributary/agent-${name}`
+const mountDir = ({ name }: Part): string => `/etc/tributary/agent-${name}`
 
 export const HAS_TLS = condition(PARTS[0])
 export const IS_PROTECTED = `or ${PARTS.map(condition).join(' ')}`
 
-const each = (make: (part: Part) => unknown): string[] =>
+const ifSet = (make: (part: Part) => unknown): string[] =>
   PARTS.map((part) => onlyIf(condition(part), make(part)))
 
 const volumes = (options: (part: Part) => object): string[] =>
-  each((part) => ({
+  ifSet((part) => ({
     name: `agent-${part.name}`,
     secret: { secretName: text(`agent.${part.name}.secretName`), defaultMode: 0o440, ...options(part) },
   }))
 
-const mounts = each((part) => ({ name: `agent-${part.name}`, mountPath: folder(part), readOnly: true }))
+const mounts = ifSet((part) => ({ name: `agent-${part.name}`, mountPath: mountDir(part), readOnly: true }))
 
 /** The Secrets are required: an agent must fail to start rather than serve unprotected. */
 export const agentProtection = {
   '/spec/template/spec/volumes': volumes(() => ({})),
   '/spec/template/spec/containers/0/volumeMounts': mounts,
-  '/spec/template/spec/containers/0/args': each((part) => `--${part.name}-folder=${folder(part)}`),
+  '/spec/template/spec/containers/0/args': ifSet((part) => `--${part.name}-folder=${mountDir(part)}`),
 }
 
 /** Mounts only the keys that collectors need. The volume is optional so that missing keys cannot block the operator. */
@@ -39,5 +39,5 @@ export const operatorProtection = {
     items: forCollectors.map((key) => ({ key, path: key })),
   })),
   '/spec/template/spec/containers/0/volumeMounts': mounts,
-  '/spec/template/spec/containers/0/env': each((part) => variable(part.variable, folder(part))),
+  '/spec/template/spec/containers/0/env': ifSet((part) => variable(part.variable, mountDir(part))),
 }

@@ -21,7 +21,7 @@ import {
 import { action, block, blockFrom, onlyIf, plain, text } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
 
-const STORE_FOLDER = '/var/lib/tributary'
+const STORE_DIR = '/var/lib/tributary'
 
 /** Reads a key of the ConfigMap that the operator creates on first start; the pod waits until it exists. */
 const fromTrustConfigMap = (name: string, key: string): k8s.EnvVar => ({
@@ -29,7 +29,7 @@ const fromTrustConfigMap = (name: string, key: string): k8s.EnvVar => ({
   valueFrom: { configMapKeyRef: { name: CREATED_BY_OPERATOR.trust, key } },
 })
 
-const perNode = {
+const daemonSetFields = {
   '/spec/template/spec/hostNetwork': onlyIf('.Values.agent.hostNetwork', true),
   '/spec/updateStrategy': blockFrom('tributary.agentUpdateStrategy'),
 }
@@ -41,12 +41,12 @@ const common = {
   terminationMessagePolicy: 'File',
 }
 
-const storeMount: k8s.VolumeMount = { name: 'store', mountPath: STORE_FOLDER }
+const storeMount: k8s.VolumeMount = { name: 'store', mountPath: STORE_DIR }
 
 const serving: k8s.Container = {
   name: 'agent',
   ...common,
-  args: ['serve', `--state-folder=${STORE_FOLDER}`, '--port', text('agent.port')],
+  args: ['serve', `--state-folder=${STORE_DIR}`, '--port', text('agent.port')],
   // Public keys only: the hub's Secrets hold private keys and are never mounted here.
   env: [
     fromTrustConfigMap('TRIBUTARY_SIGNING_PUBLIC_KEY', 'signing.pub'),
@@ -62,7 +62,7 @@ const serving: k8s.Container = {
 const fetching: k8s.Container = {
   name: 'fetcher',
   ...common,
-  args: ['fetch', `--state-folder=${STORE_FOLDER}`],
+  args: ['fetch', `--state-folder=${STORE_DIR}`],
   env: [
     variable('TRIBUTARY_HUB_ADDRESS', action('include "tributary.hubAddress" . | quote')),
     fromTrustConfigMap('TRIBUTARY_HUB_CA', 'ca.crt'),
@@ -75,9 +75,9 @@ const fetching: k8s.Container = {
 export class AgentChart extends TemplateChart {
   constructor(scope: Construct, id: string) {
     super(scope, id)
-    const serves = this.addDaemonSet('agent', serving, [])
-    this.fill(serves, {
-      ...perNode,
+    const server = this.addDaemonSet('agent', serving, [])
+    this.fill(server, {
+      ...daemonSetFields,
       ...podValues('agent'),
       '/spec/template/spec/runtimeClassName': onlyIf(
         '.Values.agent.runtimeClassName',
@@ -91,10 +91,10 @@ export class AgentChart extends TemplateChart {
       '/spec/template/spec/containers/0/livenessProbe/httpGet/scheme': onlyIf(HAS_TLS, 'HTTPS'),
       '/spec/template/spec/containers/0/readinessProbe/httpGet/scheme': onlyIf(HAS_TLS, 'HTTPS'),
     })
-    this.append(serves, agentProtection)
-    const fetches = this.addDaemonSet('agent-fetcher', fetching, [tokenVolume])
-    this.fill(fetches, {
-      ...perNode,
+    this.append(server, agentProtection)
+    const fetcher = this.addDaemonSet('agent-fetcher', fetching, [tokenVolume])
+    this.fill(fetcher, {
+      ...daemonSetFields,
       ...podValues('agent'),
       '/spec/template/metadata/annotations': block('agent.fetcher.podAnnotations'),
       '/spec/template/spec/containers/0/resources': block('agent.fetcher.resources'),

@@ -9,17 +9,17 @@ import { chartFiles } from './chart.ts'
 import { valuesSchema } from './values-files.ts'
 import { Values } from './values.ts'
 
-const FOLDER = fileURLToPath(new URL('./tributary', import.meta.url))
+const CHART_DIR = fileURLToPath(new URL('./tributary', import.meta.url))
 
 const files = chartFiles()
 const templates = Object.entries(files).filter(([path]) => path.startsWith('templates/'))
 
 const committed = (): Record<string, string> =>
   Object.fromEntries(
-    globSync('**/*', { cwd: FOLDER, withFileTypes: true })
+    globSync('**/*', { cwd: CHART_DIR, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name))
-      .map((path) => [path.slice(FOLDER.length + 1), readFileSync(path, 'utf8')]),
+      .map((path) => [path.slice(CHART_DIR.length + 1), readFileSync(path, 'utf8')]),
   )
 
 /** Paths of the values that templates read, such as `hub.service.type`. */

@@ -45,8 +45,8 @@ function printEntry(lead: string, value: unknown, indent: number): string[] {
   const placeholder = decode(value)
   if (placeholder !== undefined) return printPlaceholder(lead, placeholder, indent)
   if (!isCollection(value) || isEmpty(value)) return [`${margin}${lead} ${scalar(value)}`]
-  if (lead !== '-') return [`${margin}${lead}`, ...lines(value, indent + 2)]
-  const [first = '', ...rest] = lines(value, indent + 2)
+  if (lead !== '-') return [`${margin}${lead}`, ...printLines(value, indent + 2)]
+  const [first = '', ...rest] = printLines(value, indent + 2)
   // A template action cannot share a line with the dash, so the dash gets its own line.
   return first.trimStart().startsWith('{{')
     ? [`${margin}-`, first, ...rest]
@@ -72,11 +72,11 @@ function printPlaceholder(lead: string, placeholder: Placeholder, indent: number
   ]
 }
 
-function lines(value: object, indent: number): string[] {
+function printLines(value: object, indent: number): string[] {
   return Array.isArray(value)
     ? value.flatMap((item: unknown) => printEntry('-', item, indent))
     : Object.entries(value).flatMap(([key, item]) => printEntry(`${scalar(key)}:`, item, indent))
 }
 
 /** Renders one manifest as a template, without the document separator. */
-export const renderTemplate = (manifest: object): string => `${lines(manifest, 0).join('\n')}\n`
+export const renderTemplate = (manifest: object): string => `${printLines(manifest, 0).join('\n')}\n`

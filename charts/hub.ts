@@ -21,13 +21,13 @@ import { action, block, onlyIf, plain, text } from './helm.ts'
 import { TemplateChart } from './template-chart.ts'
 import type { ValuePath } from './values.ts'
 
-const TLS_FOLDER = '/etc/tributary/tls'
-const SIGNING_FOLDER = '/etc/tributary/signing'
-const AUTHORITIES_FOLDER = '/etc/tributary/authorities'
-const AUTHORITIES_FILE = 'ca.crt'
-const PUBLISHING_FOLDER = '/etc/tributary/publishing'
-const DATA_FOLDER = '/var/lib/tributary'
-const ownerOnly = 0o440
+const TLS_DIR = '/etc/tributary/tls'
+const SIGNING_DIR = '/etc/tributary/signing'
+const CA_DIR = '/etc/tributary/authorities'
+const CA_FILE = 'ca.crt'
+const PUBLISHING_DIR = '/etc/tributary/publishing'
+const DATA_DIR = '/var/lib/tributary'
+const SECRET_MODE = 0o440
 
 const isPersistence = (type: string): string => `eq .Values.hub.persistence.type "${type}"`
 
@@ -39,10 +39,10 @@ const container: k8s.Container = {
     fromPod('POD_NAMESPACE', 'metadata.namespace'),
     variable('TRIBUTARY_OPERATOR_SERVICE_ACCOUNT', resourceName('operator')),
     variable('TRIBUTARY_AGENT_SERVICE_ACCOUNT', resourceName('agent')),
-    variable('TRIBUTARY_TLS_FOLDER', TLS_FOLDER),
-    variable('TRIBUTARY_SIGNING_FOLDER', SIGNING_FOLDER),
-    variable('TRIBUTARY_DATA_FOLDER', DATA_FOLDER),
-    variable('TRIBUTARY_PUBLISHING_FOLDER', PUBLISHING_FOLDER),
+    variable('TRIBUTARY_TLS_FOLDER', TLS_DIR),
+    variable('TRIBUTARY_SIGNING_FOLDER', SIGNING_DIR),
+    variable('TRIBUTARY_DATA_FOLDER', DATA_DIR),
+    variable('TRIBUTARY_PUBLISHING_FOLDER', PUBLISHING_DIR),
     variable('TRIBUTARY_ALLOWED_SOURCES', action('join " " .Values.hub.allowedSources | quote')),
     // Without `int`, Helm prints a million from a values file as 1e+06.
     variable('TRIBUTARY_ORPHAN_GRACE_SECONDS', action('.Values.hub.orphanGraceSeconds | int | quote')),
@@ -52,9 +52,7 @@ const container: k8s.Container = {
     variable('NO_PROXY', action('join "," .Values.proxy.exceptions | quote')),
     variable(
       'NODE_EXTRA_CA_CERTS',
-      action(
-        `ternary "${AUTHORITIES_FOLDER}/${AUTHORITIES_FILE}" "" (ne .Values.authorities.configMap "") | quote`,
-      ),
+      action(`ternary "${CA_DIR}/${CA_FILE}" "" (ne .Values.authorities.configMap "") | quote`),
     ),
   ],
   ports: [
@@ -65,20 +63,20 @@ const container: k8s.Container = {
   securityContext: restrictedContainer,
   terminationMessagePolicy: 'FallbackToLogsOnError',
   volumeMounts: [
-    { name: 'tls', mountPath: TLS_FOLDER, readOnly: true },
-    { name: 'signing', mountPath: SIGNING_FOLDER, readOnly: true },
-    { name: 'data', mountPath: DATA_FOLDER },
+    { name: 'tls', mountPath: TLS_DIR, readOnly: true },
+    { name: 'signing', mountPath: SIGNING_DIR, readOnly: true },
+    { name: 'data', mountPath: DATA_DIR },
   ],
 }
 
 const volumes: k8s.Volume[] = [
   {
     name: 'tls',
-    secret: { secretName: CREATED_BY_OPERATOR.hubTls, defaultMode: ownerOnly },
+    secret: { secretName: CREATED_BY_OPERATOR.hubTls, defaultMode: SECRET_MODE },
   },
   {
     name: 'signing',
-    secret: { secretName: CREATED_BY_OPERATOR.signingKey, defaultMode: ownerOnly },
+    secret: { secretName: CREATED_BY_OPERATOR.signingKey, defaultMode: SECRET_MODE },
   },
 ]
 
@@ -99,12 +97,12 @@ const authorities = {
     name: 'authorities',
     configMap: {
       name: text('authorities.configMap'),
-      items: [{ key: text('authorities.key'), path: AUTHORITIES_FILE }],
+      items: [{ key: text('authorities.key'), path: CA_FILE }],
     },
   }),
   '/spec/template/spec/containers/0/volumeMounts/0': onlyIf(hasAuthorities, {
     name: 'authorities',
-    mountPath: AUTHORITIES_FOLDER,
+    mountPath: CA_DIR,
     readOnly: true,
   }),
 }
@@ -113,11 +111,11 @@ const authorities = {
 const credentials = (name: string, path: ValuePath, at: number): Record<string, unknown> => ({
   [`/spec/template/spec/volumes/${at}`]: onlyIf(`.Values.${path}`, {
     name,
-    secret: { secretName: text(path), defaultMode: ownerOnly, optional: true },
+    secret: { secretName: text(path), defaultMode: SECRET_MODE, optional: true },
   }),
   [`/spec/template/spec/containers/0/volumeMounts/${at}`]: onlyIf(`.Values.${path}`, {
     name,
-    mountPath: `${PUBLISHING_FOLDER}/${name}`,
+    mountPath: `${PUBLISHING_DIR}/${name}`,
     readOnly: true,
   }),
 })

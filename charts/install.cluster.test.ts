@@ -91,8 +91,8 @@ describe('rendered chart', () => {
   it('runs the agent in a pod with only the Pod Security violations listed in NOTES.txt', async () => {
     for (const workload of ['agent', 'agent-fetcher'] as const)
       expect(await createPod(workload, NAMESPACE)).toBeUndefined()
-    const refusal = (await createPod('agent', 'strict')) ?? ''
-    const reasons = /violates PodSecurity "restricted:latest": (.*)/.exec(refusal)?.[1] ?? ''
+    const rejection = (await createPod('agent', 'strict')) ?? ''
+    const reasons = /violates PodSecurity "restricted:latest": (.*)/.exec(rejection)?.[1] ?? ''
     const named = reasons.split(/\), /).map((reason) => reason.replace(/ \(.*/, ''))
     expect(named.sort()).toEqual([
       'host namespaces',
@@ -138,12 +138,12 @@ describe('an installed chart', () => {
     await install()
   })
 
-  const isAllowed = async (component: string, question: string, namespace = NAMESPACE): Promise<boolean> => {
+  const isAllowed = async (component: string, action: string, namespace = NAMESPACE): Promise<boolean> => {
     const subject = `--as=system:serviceaccount:${NAMESPACE}:tributary-${component}`
-    const refused = await captureRejection(
-      kubectl(['auth', 'can-i', ...question.split(' '), subject, `--namespace=${namespace}`]),
+    const rejection = await captureRejection(
+      kubectl(['auth', 'can-i', ...action.split(' '), subject, `--namespace=${namespace}`]),
     )
-    return refused === undefined
+    return rejection === undefined
   }
 
   it.each([
@@ -159,8 +159,8 @@ describe('an installed chart', () => {
     ['operator', 'create events.events.k8s.io'],
     ['hub', 'create tokenreviews.authentication.k8s.io'],
     ['hub', 'get configmaps'],
-  ])('allows the %s to %s in any namespace', async (component, question) => {
-    expect(await isAllowed(component, question, 'default')).toBe(true)
+  ])('allows the %s to %s in any namespace', async (component, action) => {
+    expect(await isAllowed(component, action, 'default')).toBe(true)
   })
 
   it.each([
@@ -169,9 +169,9 @@ describe('an installed chart', () => {
     ['operator', 'patch configmaps/tributary-trust'],
     ['operator', 'update leases.coordination.k8s.io/tributary-operator'],
     ['operator', 'get deployments.apps/tributary-operator'],
-  ])('allows the %s to %s only in the release namespace', async (component, question) => {
-    expect(await isAllowed(component, question)).toBe(true)
-    expect(await isAllowed(component, question, 'default')).toBe(false)
+  ])('allows the %s to %s only in the release namespace', async (component, action) => {
+    expect(await isAllowed(component, action)).toBe(true)
+    expect(await isAllowed(component, action, 'default')).toBe(false)
   })
 
   it.each([
@@ -190,8 +190,8 @@ describe('an installed chart', () => {
     ['hub', 'list federatedrounds.tributary.dev'],
     ['agent', 'get configmaps'],
     ['agent', 'get pods'],
-  ])('does not allow the %s to %s', async (component, question) => {
-    expect(await isAllowed(component, question)).toBe(false)
+  ])('does not allow the %s to %s', async (component, action) => {
+    expect(await isAllowed(component, action)).toBe(false)
   })
 
   it('changes no object when it is installed again', async () => {
@@ -236,8 +236,8 @@ describe('an installed chart', () => {
       '--patch={"metadata":{"finalizers":null}}',
     ])
     await install(CHART, larger)
-    const wanted = '--output=jsonpath={..storage}'
-    expect(await kubectl(['get', 'statefulset', ...ref, wanted])).toBe('20Gi')
+    const sizeOutput = '--output=jsonpath={..storage}'
+    expect(await kubectl(['get', 'statefulset', ...ref, sizeOutput])).toBe('20Gi')
     await uninstall()
     const left = ['persistentvolumeclaim', claim, `--namespace=${NAMESPACE}`]
     await kubectl(['patch', ...left, '--patch={"metadata":{"finalizers":null}}'])
@@ -273,17 +273,17 @@ describe('helm upgrade', () => {
     ])
 
   /** Writes a copy of the chart with one changed description, to stand in for an older version. */
-  const otherVersion = (): string => {
-    const folder = mkdtempSync(join(server.folder, 'chart-'))
+  const writeOlderChart = (): string => {
+    const dir = mkdtempSync(join(server.folder, 'chart-'))
     for (const [path, content] of Object.entries(chartFiles())) {
-      mkdirSync(dirname(join(folder, path)), { recursive: true })
-      writeFileSync(join(folder, path), content.replace('Current phase of the campaign.', 'As it was.'))
+      mkdirSync(dirname(join(dir, path)), { recursive: true })
+      writeFileSync(join(dir, path), content.replace('Current phase of the campaign.', 'As it was.'))
     }
-    return folder
+    return dir
   }
 
   it('upgrades the CRDs and preserves existing custom resources', async () => {
-    const older = otherVersion()
+    const older = writeOlderChart()
     await install(older)
     rmSync(older, { recursive: true })
     expect(await phaseColumn()).toBe('As it was.')
@@ -304,10 +304,10 @@ describe('uninstalling', () => {
   /** Lists all objects, of any listable kind, that have the chart's label or name. */
   const left = async (): Promise<string[]> => {
     const resources = (await kubectl(['api-resources', '--verbs=list', '--output=name'])).trim().split('\n')
-    const asked = resources.filter((resource) => !resource.startsWith('events')).join(',')
+    const kinds = resources.filter((resource) => !resource.startsWith('events')).join(',')
     const labelled = await kubectl([
       'get',
-      asked,
+      kinds,
       '--all-namespaces',
       LABEL,
       '--output=name',
@@ -315,16 +315,18 @@ describe('uninstalling', () => {
     ])
     const named = await kubectl([
       'get',
-      asked,
+      kinds,
       `--namespace=${NAMESPACE}`,
       '--output=name',
       '--ignore-not-found',
     ])
     // The group's APIService is removed some time after the CRDs.
-    const served = (name: string): boolean => name.startsWith('apiservice')
+    const isApiService = (name: string): boolean => name.startsWith('apiservice')
     const ours = [...labelled.split('\n'), ...named.split('\n').filter((name) => name.includes('tributary'))]
     return [
-      ...new Set(ours.filter((name) => name !== '' && !served(name) && name !== `namespace/${NAMESPACE}`)),
+      ...new Set(
+        ours.filter((name) => name !== '' && !isApiService(name) && name !== `namespace/${NAMESPACE}`),
+      ),
     ].sort()
   }
 

@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { chartFiles } from './chart.ts'
 
-const folder = process.argv[2] ?? fileURLToPath(new URL('./tributary', import.meta.url))
-rmSync(folder, { recursive: true, force: true })
+const dir = process.argv[2] ?? fileURLToPath(new URL('./tributary', import.meta.url))
+rmSync(dir, { recursive: true, force: true })
 for (const [path, content] of Object.entries(chartFiles())) {
-  const file = join(folder, path)
+  const file = join(dir, path)
   mkdirSync(dirname(file), { recursive: true })
   writeFileSync(file, content)
 }

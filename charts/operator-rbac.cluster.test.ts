@@ -108,10 +108,11 @@ describe("operator with the chart's RBAC rules", () => {
       )
     }
     const collectors = () => kubectl(['get', 'daemonsets', '--output=name'])
-    const are = (there: boolean) => async () => ((await collectors()) !== '') === there || undefined
-    await waitFor({ what: 'collectors', timeoutMs: 60_000 }, are(true))
+    const untilPresent = (isPresent: boolean) => async () =>
+      ((await collectors()) !== '') === isPresent || undefined
+    await waitFor({ what: 'collectors', timeoutMs: 60_000 }, untilPresent(true))
     await apply(minimalProfile())
-    await waitFor({ what: 'the collectors to be deleted', timeoutMs: 60_000 }, are(false))
+    await waitFor({ what: 'the collectors to be deleted', timeoutMs: 60_000 }, untilPresent(false))
     const requests = (await server.readAuditLog())
       .split('\n')
       .filter((line) => line.includes(ACCOUNT))

@@ -10,12 +10,12 @@ interface Row {
 }
 
 /** Recurses into nested values, except Kubernetes structures, which get a single row. */
-function rows(schema: JsonSchema, values: unknown, path = ''): Row[] {
+function listRows(schema: JsonSchema, values: unknown, path = ''): Row[] {
   return Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
     const value = (values as Record<string, unknown>)[name]
     const here = path === '' ? name : `${path}.${name}`
     const isOurs = field.properties !== undefined && field['additionalProperties'] === false
-    if (isOurs) return rows(field, value, here)
+    if (isOurs) return listRows(field, value, here)
     return [{ path: here, value, description: field.description ?? '' }]
   })
 }
@@ -30,7 +30,7 @@ function formatDefault(value: unknown): string {
 
 export function readmeFile(): string {
   const text = readFileSync(new URL('text/README.md', import.meta.url), 'utf8')
-  const table = rows(valuesSchema(), Values.parse({})).map(
+  const table = listRows(valuesSchema(), Values.parse({})).map(
     ({ path, value, description }) =>
       `| \`${path}\` | ${formatDefault(value)} | ${description.replaceAll('|', '\\|')} |\n`,
   )

@@ -274,9 +274,9 @@ describe('helm template', () => {
   it('annotates the CRDs according to crds.keep, and omits them when crds.install is false', async () => {
     const definitions = async (crds: object) =>
       (await renderChart(withAddress({ crds }))).filter(({ kind }) => kind === 'CustomResourceDefinition')
-    const kept = await definitions({})
-    expect(kept.map(({ metadata }) => metadata.annotations)).toEqual(
-      kept.map(() => ({ 'helm.sh/resource-policy': 'keep' })),
+    const crdsByDefault = await definitions({})
+    expect(crdsByDefault.map(({ metadata }) => metadata.annotations)).toEqual(
+      crdsByDefault.map(() => ({ 'helm.sh/resource-policy': 'keep' })),
     )
     expect((await definitions({ keep: false })).map(({ metadata }) => metadata.annotations)).toEqual([
       undefined,
@@ -362,12 +362,15 @@ describe('container configuration', () => {
     expect(Object.keys(fetching)).toEqual([...Object.keys(HubSettings.shape), 'HTTPS_PROXY'])
   })
 
-  it.each([0, 5, 2_000_000])('passes a grace period of %d s for orphaned models to the hub', async (seconds) => {
-    const objects = await renderChart(withAddress({ hub: { orphanGraceSeconds: seconds } }))
-    const environment = getEnvironment(getPodSpec(objects, 'hub'), provided)
-    expect(environment['TRIBUTARY_ORPHAN_GRACE_SECONDS']).toBe(String(seconds))
-    expect(parseHubEnvironment(environment).TRIBUTARY_ORPHAN_GRACE_SECONDS).toBe(seconds)
-  })
+  it.each([0, 5, 2_000_000])(
+    'passes a grace period of %d s for orphaned models to the hub',
+    async (seconds) => {
+      const objects = await renderChart(withAddress({ hub: { orphanGraceSeconds: seconds } }))
+      const environment = getEnvironment(getPodSpec(objects, 'hub'), provided)
+      expect(environment['TRIBUTARY_ORPHAN_GRACE_SECONDS']).toBe(String(seconds))
+      expect(parseHubEnvironment(environment).TRIBUTARY_ORPHAN_GRACE_SECONDS).toBe(seconds)
+    },
+  )
 
   it.each([
     { allowedSources: [] },
@@ -499,8 +502,8 @@ describe('helm template validation', () => {
       says: ['/image/operator/digest', "'abc'"],
     },
   ])('rejects $name', async ({ values, says }) => {
-    const refusal = await captureRejection(helm(['template', 'tributary', CHART], values))
-    expect(refusal).toBeDefined()
-    for (const words of says) expect(refusal).toContain(words)
+    const rejection = await captureRejection(helm(['template', 'tributary', CHART], values))
+    expect(rejection).toBeDefined()
+    for (const fragment of says) expect(rejection).toContain(fragment)
   })
 })

@@ -30,12 +30,12 @@ afterAll(async () => {
 const onCluster = (): string[] => [`--namespace=${NAMESPACE}`, `--kubeconfig=${server.kubeconfig}`]
 
 async function installRelease(commit: string, values: object): Promise<void> {
-  const folder = join(server.folder, commit)
-  const archive = `${folder}.tar`
-  mkdirSync(folder, { recursive: true })
+  const dir = join(server.folder, commit)
+  const archive = `${dir}.tar`
+  mkdirSync(dir, { recursive: true })
   await run('git', ['-C', checkoutFolder, 'archive', `--output=${archive}`, `${commit}:charts/tributary`])
-  await run('tar', ['-xf', archive, '-C', folder])
-  await helm(['install', 'tributary', folder, '--create-namespace', ...onCluster()], values)
+  await run('tar', ['-xf', archive, '-C', dir])
+  await helm(['install', 'tributary', dir, '--create-namespace', ...onCluster()], values)
 }
 
 async function upgrade(values: object = {}): Promise<Rendered[]> {

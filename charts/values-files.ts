@@ -23,8 +23,8 @@ export function valuesSchema(): JsonSchema {
 function withoutKubernetes(node: unknown): unknown {
   if (Array.isArray(node)) return node.map(withoutKubernetes)
   if (typeof node !== 'object' || node === null) return node
-  const kept = Object.entries(node).filter(([keyword]) => !keyword.startsWith('x-kubernetes-'))
-  return Object.fromEntries(kept.map(([keyword, value]) => [keyword, withoutKubernetes(value)]))
+  const entries = Object.entries(node).filter(([keyword]) => !keyword.startsWith('x-kubernetes-'))
+  return Object.fromEntries(entries.map(([keyword, value]) => [keyword, withoutKubernetes(value)]))
 }
 
 /** Users remove a default with `null`. Helm normally drops the key, but with --reuse-values the `null` is validated. */

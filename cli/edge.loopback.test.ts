@@ -21,14 +21,14 @@ const program = [fileURLToPath(PARENT), fileURLToPath(TOOL), 'edge']
 let folder: string
 let parent: EdgeProcess
 /** Whether the parent and all its child processes have exited. */
-let ended: boolean
+let hasExited: boolean
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'tool-'))
-  ended = false
+  hasExited = false
 })
 afterEach(async () => {
   await parent.kill('SIGKILL')
-  if (!ended) process.kill(readPid(parent), 'SIGKILL')
+  if (!hasExited) process.kill(readPid(parent), 'SIGKILL')
   await rm(folder, { recursive: true })
 })
 
@@ -51,7 +51,7 @@ it('defers loading ONNX Runtime until training, then exits mid-training when its
     expect(readMemoryMaps(parent)).toContain('onnxruntime')
     expect(await parent.kill('SIGKILL')).toBe('SIGKILL')
     await parent.silent
-    ended = true
+    hasExited = true
     expect(parent.log()).toContain('the parent process exited')
   } finally {
     campaign.hub.close()
@@ -70,7 +70,7 @@ it('serves only on the given address and exits when its parent is killed', async
     await expect(fetch(`http://127.0.0.2:${port}/healthz`)).rejects.toThrow('fetch failed')
     await parent.kill('SIGKILL')
     await parent.silent
-    ended = true
+    hasExited = true
     expect(await probeServedVersion(port)).toBeUndefined()
   } finally {
     distribution.hub.close()

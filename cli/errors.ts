@@ -1,9 +1,9 @@
 import { getErrorMessage } from '#lib/errors.ts'
 
 /** Runs a command. On error, prints one line to stderr and sets exit status 1. */
-export async function runAndReportErrors(work: () => Promise<void>): Promise<void> {
+export async function runAndReportErrors(run: () => Promise<void>): Promise<void> {
   try {
-    await work()
+    await run()
   } catch (error) {
     const message = getErrorMessage(error)
     process.stderr.write(`tributary: ${toSingleLine(message)}\n`)

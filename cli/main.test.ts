@@ -15,7 +15,7 @@ import { readModelFile } from './model/read-model.ts'
 
 const entry = fileURLToPath(new URL('main.ts', import.meta.url))
 const cnn = fileURLToPath(new URL('../training/testdata/cnn.onnx', import.meta.url))
-const inTwoFiles = fileURLToPath(new URL('../training/zoo/torch/mlp-default.onnx', import.meta.url))
+const externalDataModel = fileURLToPath(new URL('../training/zoo/torch/mlp-default.onnx', import.meta.url))
 const linear = fileURLToPath(new URL('../training/zoo/sklearn/logistic-default.onnx', import.meta.url))
 const classifier = fileURLToPath(new URL('../training/zoo/sklearn/classifier.onnx', import.meta.url))
 
@@ -162,11 +162,11 @@ describe('tributary model', () => {
 
   it('pack inlines external weights into a single file', async () => {
     const out = inFolder('packed.onnx')
-    const { status, stdout, stderr } = await tributary('model', 'pack', inTwoFiles, '--out', out)
+    const { status, stdout, stderr } = await tributary('model', 'pack', externalDataModel, '--out', out)
     expect(stderr).toBe('')
     expect(status).toBe(0)
     expect(stdout).toMatch(/^\d+ bytes written to .*packed\.onnx\n$/)
-    expect(readModel(await readFile(out))).toEqual(await readModelFile(inTwoFiles))
+    expect(readModel(await readFile(out))).toEqual(await readModelFile(externalDataModel))
   })
 
   const errorCases: { name: string; args: () => string[]; want: RegExp }[] = [

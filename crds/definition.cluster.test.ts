@@ -126,11 +126,9 @@ describe('the CRDs on an API server', () => {
 
   describe('reject', () => {
     it.each(INVALID_MANIFESTS)('$name', async ({ manifest, says }) => {
-      const refusal = await captureRejection(
-        kubectl(['create', '--filename=-', '--dry-run=server'], manifest),
-      )
-      expect(refusal).toBeDefined()
-      for (const words of says) expect(refusal).toContain(words)
+      const stderr = await captureRejection(kubectl(['create', '--filename=-', '--dry-run=server'], manifest))
+      expect(stderr).toBeDefined()
+      for (const words of says) expect(stderr).toContain(words)
     })
   })
 

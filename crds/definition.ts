@@ -139,10 +139,10 @@ type SchemaNode = Record<string, unknown>
 function toStructural(node: unknown): unknown {
   if (Array.isArray(node)) return node.map(toStructural)
   if (typeof node !== 'object' || node === null) return node
-  const kept = Object.entries(withDefault(node as SchemaNode)).filter((entry) =>
+  const supported = Object.entries(withDefault(node as SchemaNode)).filter((entry) =>
     isSupportedKeyword(node as SchemaNode, entry),
   )
-  return Object.fromEntries(kept.map(([key, value]) => toKubernetesKeyword(key, toStructural(value))))
+  return Object.fromEntries(supported.map(([key, value]) => toKubernetesKeyword(key, toStructural(value))))
 }
 
 /** Maps `uniqueItems` and our `cel` keyword (see training/choice.ts) to their x-kubernetes-* forms. */

@@ -15,10 +15,10 @@ export function customResourceDefinitionYaml(kind: Kind): string {
 }
 
 if (import.meta.main) {
-  const folder = fileURLToPath(new URL('./yaml/', import.meta.url))
-  mkdirSync(folder, { recursive: true })
+  const dir = fileURLToPath(new URL('./yaml/', import.meta.url))
+  mkdirSync(dir, { recursive: true })
   for (const kind of KINDS)
-    writeFileSync(folder + customResourceDefinitionFile(kind), customResourceDefinitionYaml(kind))
+    writeFileSync(dir + customResourceDefinitionFile(kind), customResourceDefinitionYaml(kind))
   const page = fileURLToPath(new URL('../docs/reference/api.md', import.meta.url))
   writeFileSync(page, withReasons(withFields(readFileSync(page, 'utf8'), KINDS), REASONS))
 }

@@ -112,11 +112,11 @@ function formatType(field: Field): string {
   if (field.enum) return field.enum.map((value) => escapeCell(`\`${value}\``)).join(', ')
   if (items) return items.properties ? 'list' : `list of ${formatType(items)}`
   if (additionalProperties) return 'map'
-  if (type === undefined) return numberOr(pattern)
+  if (type === undefined) return formatIntOrString(pattern)
   return type + formatLimits(field)
 }
 
-function numberOr(pattern: string | undefined): string {
+function formatIntOrString(pattern: string | undefined): string {
   if (pattern === undefined) return 'number or string'
   return pattern.endsWith('%$') ? 'number or percentage' : 'quantity'
 }
@@ -142,7 +142,9 @@ function formatDefault({ default: value }: Field): string {
 
 /** Strips the default, which has its own column, and references to docs/reference/api.md itself. */
 function formatDescription({ description = '', default: value }: Field): string {
-  const text = description.replace(` Default: ${String(value)}.`, '').replace(/; docs\/reference\/api\.md [^.]*\./, '.')
+  const text = description
+    .replace(` Default: ${String(value)}.`, '')
+    .replace(/; docs\/reference\/api\.md [^.]*\./, '.')
   return escapeCell(text).replaceAll('*', '\\*')
 }
 

@@ -97,7 +97,7 @@ export const DatasetConfiguration = z.strictObject({
 export type DatasetConfiguration = z.infer<typeof DatasetConfiguration>
 
 /** Parses the value of TRIBUTARY_DATASET. The data path must be inside `dataDir`. */
-export function readDatasetConfiguration(json: string, dataFolder: string): DatasetConfiguration {
+export function readDatasetConfiguration(json: string, dataDir: string): DatasetConfiguration {
   let value: unknown
   try {
     value = JSON.parse(json)
@@ -108,12 +108,12 @@ export function readDatasetConfiguration(json: string, dataFolder: string): Data
   if (!result.success) {
     throw new TrainingFailure('DatasetUnreadable', `data set configuration: ${z.prettifyError(result.error)}`)
   }
-  const inside = relative(dataFolder, normalize(result.data.path))
+  const inside = relative(dataDir, normalize(result.data.path))
   if (inside === '' || inside.startsWith('..') || isAbsolute(inside)) {
     const { path } = result.data
     throw new TrainingFailure(
       'DatasetUnreadable',
-      `data set configuration: path ${path} is not in ${dataFolder}`,
+      `data set configuration: path ${path} is not in ${dataDir}`,
     )
   }
   return result.data

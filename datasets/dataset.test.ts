@@ -13,13 +13,13 @@ import type { TrainingFailure } from '#federation/wire/training-failures.ts'
 type ModelSpec = Pick<TrainingManifest, 'input' | 'label' | 'loss'>
 
 function manifest(changes: Partial<ModelSpec> = {}): TrainingManifest {
-  const wanted: ModelSpec = {
+  const spec: ModelSpec = {
     loss: { type: 'SoftmaxCrossEntropy' },
     input: { name: 'x', shape: [8, 1, 2], type: 'float32' },
     label: { name: 'y', shape: [8], type: 'int32', classes: 3 },
     ...changes,
   }
-  return wanted as TrainingManifest
+  return spec as TrainingManifest
 }
 
 const VALUES: ModelSpec['label'] = { name: 'y', shape: [8, 1], type: 'float32' }
@@ -217,13 +217,13 @@ describe('splitSamples', () => {
   })
 
   it('draws a random split that depends only on the seed', () => {
-    const drawn = (seed: number) => {
+    const drawSplit = (seed: number) => {
       const split = { fraction: 0.2, kind: HoldoutSplit.RANDOM, seed }
       return [...splitSamples(createSamples(100), split, 'rows.csv').heldOut.y]
     }
-    expect(drawn(1)).toEqual(drawn(1))
-    expect(drawn(1)).not.toEqual(drawn(2))
-    expect(drawn(1)).not.toEqual([...Array(20).keys()].map((index) => index + 80))
+    expect(drawSplit(1)).toEqual(drawSplit(1))
+    expect(drawSplit(1)).not.toEqual(drawSplit(2))
+    expect(drawSplit(1)).not.toEqual([...Array(20).keys()].map((index) => index + 80))
   })
 
   it('puts every row with its label into exactly one part', () => {

@@ -25,12 +25,12 @@ export interface Dataset extends Table {
 /** @param previous the extent of an earlier read to reproduce; rows appended since are ignored */
 export async function readDataset(
   configuration: DatasetConfiguration & Pick<TableOptions, 'onRows'>,
-  again?: Extent,
+  previous?: Extent,
 ): Promise<Dataset> {
   const { reread, path, labelColumns, ...options } = configuration
   const grows = reread === 'EachRound'
   const source = JSON.stringify([path, options.time])
-  const known = again?.source === source ? again.ends : undefined
+  const known = previous?.source === source ? previous.ends : undefined
   const { ends, ...table } = await readTable(path, labelColumns, { ...options, grows, ends: known })
   return { ...table, grows, collected: options.collected, extent: { source, ends: grows ? ends : undefined } }
 }
@@ -79,7 +79,7 @@ export function toSamples(read: Table, manifest: TrainingManifest): Samples {
   const { labels } = table
   const wrong = labels.findIndex((label) => !isLabel(label, manifest))
   if (wrong >= 0) {
-    const row = `${getUnit(table)} ${Math.floor(wrong / table.labelColumns.length) + 1}`
+    const row = `${getRowNoun(table)} ${Math.floor(wrong / table.labelColumns.length) + 1}`
     const column = JSON.stringify(table.labelColumns[wrong % table.labelColumns.length])
     const where = `${row}, label column ${column}`
     throw mismatchError(table, `${where} is not ${describeValidLabel(manifest)}`)
@@ -139,14 +139,14 @@ function checkIntegers(table: Table, { input }: TrainingManifest): void {
       const start = row * width + first
       const wrong = features.subarray(start, start + count).findIndex(isWrong)
       if (wrong < 0) continue
-      const where = `${getUnit(table)} ${row + 1}, feature ${first + wrong + 1}`
+      const where = `${getRowNoun(table)} ${row + 1}, feature ${first + wrong + 1}`
       throw mismatchError(table, `${where} is not an integer from ${minimum} to ${maximum}`)
     }
   }
 }
 
 /** Time-ordered samples are numbered differently from the file's rows. */
-function getUnit({ spans }: Table): string {
+function getRowNoun({ spans }: Table): string {
   return spans ? 'sample' : 'row'
 }
 

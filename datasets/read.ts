@@ -59,7 +59,7 @@ export async function readTable(
   try {
     const rowSettings = { ...settings, lastRow: ends?.rows, ...(labelsFrom && { labelColumns: [] }) }
     const { rows, isPivoted } = await readSeries(createSource(path), rowSettings)
-    const later =
+    const delayed =
       labelsFrom &&
       (await readDelayedLabels(
         labelsFrom,
@@ -75,8 +75,8 @@ export async function readTable(
     const forSamples = { ...settings, mayLackValues: isPivoted || model.collected }
     return {
       ...{ path, labelColumns, classes: countClasses(model), rowsRead: rows.rows },
-      ends: { rows: rows.lastRow ?? rows.rows, ...(later && { labels: later.lastRow }) },
-      ...buildSamples(later ? withReport(rows, later.report) : rows, forSamples, later?.labels),
+      ends: { rows: rows.lastRow ?? rows.rows, ...(delayed && { labels: delayed.lastRow }) },
+      ...buildSamples(delayed ? withReport(rows, delayed.report) : rows, forSamples, delayed?.labels),
     }
   } catch (error) {
     const reason = error instanceof MismatchError ? 'DatasetMismatch' : 'DatasetUnreadable'

@@ -150,8 +150,8 @@ const PUBLIC_KEY = /-----BEGIN PUBLIC KEY-----[^-]+-----END PUBLIC KEY-----/g
 
 export function readPublicKeys(pem: string): KeyObject[] {
   const keys = (pem.match(PUBLIC_KEY) ?? []).map(readKey)
-  const good = keys.filter((key) => key?.asymmetricKeyType === 'ed25519') as KeyObject[]
-  if (good.length > 0 && good.length === keys.length) return good
+  const validKeys = keys.filter((key) => key?.asymmetricKeyType === 'ed25519') as KeyObject[]
+  if (validKeys.length > 0 && validKeys.length === keys.length) return validKeys
   throw new SettingsError('environment: TRIBUTARY_SIGNING_PUBLIC_KEY: expected Ed25519 public keys in PEM')
 }
 

@@ -65,8 +65,8 @@ export async function runBaselines(
   ]
   const { signal } = new AbortController()
   const results: BaselineResult[] = []
-  for await (const one of simulateBaselines(baselines, { ...campaign, spec, tables, test, signal }))
-    results.push(one)
+  for await (const result of simulateBaselines(baselines, { ...campaign, spec, tables, test, signal }))
+    results.push(result)
   return results
 }
 

@@ -15,7 +15,7 @@ import { publishModel, type Samples } from '#training/index.ts'
 import { type Campaign, openExample, readSamples, runBaselines } from './campaign.ts'
 import { prepare as prepareCounts } from './counts/log.ts'
 import { prepare as prepareDigits } from './digits/samples.ts'
-import { alignRight, percent, plot, table } from './plot.ts'
+import { alignRight, percent, renderPlot, formatTable } from './plot.ts'
 import type { PreparedData, PrepareRequest } from './prepared.ts'
 import { predict, computeScores } from './scores.ts'
 import { persistence } from './traffic/persistence.ts'
@@ -27,7 +27,7 @@ interface Example {
   readonly baselines: Readonly<Record<string, (test: Samples) => Int32Array>>
 }
 
-const majority = (test: Samples): Int32Array => {
+const predictMajority = (test: Samples): Int32Array => {
   const counts = new Map<number, number>()
   for (const label of test.y) counts.set(label, (counts.get(label) ?? 0) + 1)
   const [most = 0] = [...counts].sort(([, a], [, b]) => b - a)[0] ?? []
@@ -35,11 +35,11 @@ const majority = (test: Samples): Int32Array => {
 }
 
 const EXAMPLES: Readonly<Record<string, Example>> = {
-  counts: { prepare: prepareCounts, baselines: { 'most frequent class': majority } },
-  digits: { prepare: prepareDigits, baselines: { 'most frequent class': majority } },
+  counts: { prepare: prepareCounts, baselines: { 'most frequent class': predictMajority } },
+  digits: { prepare: prepareDigits, baselines: { 'most frequent class': predictMajority } },
   traffic: {
     prepare: prepareTraffic,
-    baselines: { 'most frequent class': majority, 'as it is now': persistence },
+    baselines: { 'most frequent class': predictMajority, 'as it is now': persistence },
   },
 }
 const NODES = ['edge-1', 'edge-2', 'edge-3', 'edge-4']
@@ -117,15 +117,17 @@ async function main(): Promise<void> {
     showComparison(comparison)
   }
   showMeans(comparisons)
-  const short = comparisons.flatMap(listShortfalls)
+  const shortfalls = comparisons.flatMap(listShortfalls)
   const claim = 'federated is within 1 point of pooled and above every node alone, for each seed'
-  print(short.length === 0 ? `\nShown: ${claim}.` : `\nNot shown:\n${short.join('\n')}`)
-  process.exitCode = short.length === 0 ? 0 : 1
+  print(shortfalls.length === 0 ? `\nShown: ${claim}.` : `\nNot shown:\n${shortfalls.join('\n')}`)
+  process.exitCode = shortfalls.length === 0 ? 0 : 1
 }
 
 export function showComparison({ seed, results, lines }: Comparison): void {
   const series = results.map(({ name, metrics }) => ({ name: formatRunName(name), values: metrics }))
-  print(`\nSeed ${seed}\n\n${table(series)}\n\n${plot(series.toReversed())}\n\n${scores(lines)}`)
+  print(
+    `\nSeed ${seed}\n\n${formatTable(series)}\n\n${renderPlot(series.toReversed())}\n\n${formatScores(lines)}`,
+  )
 }
 
 function showMeans(comparisons: readonly Comparison[]): void {
@@ -140,20 +142,20 @@ function showMeans(comparisons: readonly Comparison[]): void {
       macroF1: mean((line) => line.macroF1),
     }
   })
-  print(`\nMean over seeds ${comparisons.map(({ seed }) => seed).join(', ')}\n\n${scores(means)}`)
+  print(`\nMean over seeds ${comparisons.map(({ seed }) => seed).join(', ')}\n\n${formatScores(means)}`)
 }
 
 const NO_LINE: Line = { name: '', accuracy: NaN, balancedAccuracy: NaN, macroF1: NaN }
 
-function scores(lines: readonly Line[]): string {
+function formatScores(lines: readonly Line[]): string {
   return alignRight([
     ['', 'accuracy', 'balanced accuracy', 'macro F1'],
     ...lines.map((line) => [line.name, ...[line.accuracy, line.balancedAccuracy, line.macroF1].map(percent)]),
   ])
 }
 
-function formatRunName(arm: string): string {
-  return NODES.includes(arm) ? `${arm} alone` : arm
+function formatRunName(name: string): string {
+  return NODES.includes(name) ? `${name} alone` : name
 }
 
 function getExample(name: string): Example {

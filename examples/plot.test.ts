@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { plot, table } from './plot.ts'
+import { renderPlot, formatTable } from './plot.ts'
 
 const SERIES = [
   { name: 'federated', values: [0.5, 0.75, 1] },
@@ -9,7 +9,7 @@ const SERIES = [
 
 describe('formatTable', () => {
   it('prints one line per round and leaves missing values blank', () => {
-    expect(table(SERIES).split('\n')).toEqual([
+    expect(formatTable(SERIES).split('\n')).toEqual([
       'round  federated  edge-1 alone',
       '    1     50.0 %        50.0 %',
       '    2     75.0 %        60.0 %',
@@ -20,7 +20,7 @@ describe('formatTable', () => {
 
 describe('renderPlot', () => {
   it('puts the lowest value at the bottom, the highest at the top, and the first series in front', () => {
-    expect(plot(SERIES, { height: 3, width: 5 }).split('\n')).toEqual([
+    expect(renderPlot(SERIES, { height: 3, width: 5 }).split('\n')).toEqual([
       '100.0 % ┤    ●',
       '        ┤  ●',
       ' 50.0 % ┤● ○',
@@ -30,8 +30,10 @@ describe('renderPlot', () => {
   })
 
   it('handles a single round, equal values and missing values', () => {
-    expect(plot([{ name: 'loss', values: [0.5] }], { height: 2, width: 3 })).toContain('50.0 % ┤●')
-    expect(plot([{ name: 'loss', values: [NaN, 0.5] }], { height: 2, width: 3 })).toContain('50.0 % ┤  ●')
-    expect(plot([{ name: 'loss', values: [] }])).toBe('(nothing to plot yet)')
+    expect(renderPlot([{ name: 'loss', values: [0.5] }], { height: 2, width: 3 })).toContain('50.0 % ┤●')
+    expect(renderPlot([{ name: 'loss', values: [NaN, 0.5] }], { height: 2, width: 3 })).toContain(
+      '50.0 % ┤  ●',
+    )
+    expect(renderPlot([{ name: 'loss', values: [] }])).toBe('(nothing to plot yet)')
   })
 })

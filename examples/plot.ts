@@ -17,11 +17,11 @@ const MARKS = ['●', '○', '+', 'x', '*', '▲', '■', '◆'] as const
 const COLUMN_GAP = 2
 
 /** Formats a table with one column per series and one line per round. */
-export function table(series: readonly Series[], format: (value: number) => string = percent): string {
+export function formatTable(series: readonly Series[], format: (value: number) => string = percent): string {
   const rounds = Math.max(0, ...series.map(({ values }) => values.length))
   const cells = [['round', ...series.map(({ name }) => name)]]
   for (let round = 0; round < rounds; round++) {
-    cells.push([String(round + 1), ...series.map(({ values }) => optional(values[round], format))])
+    cells.push([String(round + 1), ...series.map(({ values }) => formatOptional(values[round], format))])
   }
   return alignRight(cells)
 }
@@ -37,7 +37,7 @@ export function alignRight(cells: readonly (readonly string[])[]): string {
 }
 
 /** Where series overlap, the first is drawn on top. */
-export function plot(series: readonly Series[], options: PlotOptions = {}): string {
+export function renderPlot(series: readonly Series[], options: PlotOptions = {}): string {
   const { height = 12, width = 60, format = percent } = options
   const values = series.flatMap((one) => one.values).filter((value) => Number.isFinite(value))
   if (values.length === 0) return '(nothing to plot yet)'
@@ -47,12 +47,12 @@ export function plot(series: readonly Series[], options: PlotOptions = {}): stri
   for (const [index, one] of [...series.entries()].reverse()) {
     for (const [round, value] of one.values.entries()) {
       if (!Number.isFinite(value)) continue
-      const line = area[Math.round(share(high - value, high - low) * (height - 1))]
-      const column = Math.round(share(round, rounds - 1) * (width - 1))
+      const line = area[Math.round(safeDivide(high - value, high - low) * (height - 1))]
+      const column = Math.round(safeDivide(round, rounds - 1) * (width - 1))
       if (line) line[column] = MARKS[index % MARKS.length] ?? '●'
     }
   }
-  return [...withAxis(area, [high, low].map(format)), legend(series)].join('\n')
+  return [...withAxis(area, [high, low].map(format)), formatLegend(series)].join('\n')
 }
 
 export function percent(value: number): string {
@@ -68,14 +68,14 @@ function withAxis(area: readonly string[][], [top = '', bottom = '']: readonly s
   return [...lines, `${' '.repeat(margin)} └${'─'.repeat(area[0]?.length ?? 0)} rounds`]
 }
 
-function legend(series: readonly Series[]): string {
+function formatLegend(series: readonly Series[]): string {
   return series.map(({ name }, index) => `${MARKS[index % MARKS.length] ?? '●'} ${name}`).join('   ')
 }
 
-function optional(value: number | undefined, format: (value: number) => string): string {
+function formatOptional(value: number | undefined, format: (value: number) => string): string {
   return value === undefined ? '' : format(value)
 }
 
-function share(part: number, whole: number): number {
+function safeDivide(part: number, whole: number): number {
   return whole === 0 ? 0 : part / whole
 }

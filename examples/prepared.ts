@@ -31,11 +31,11 @@ export function getExampleDir(name: string): string {
 
 export const SAMPLES_FILE = 'samples.csv'
 
-const MAXIMUM_BYTES = 64 * 1024 * 1024
+const MAX_BYTES = 64 * 1024 * 1024
 
 export function readLines(path: string, header: 'with header' | 'no header'): string[] {
   const bytes = readFileSync(path)
-  const text = path.endsWith('.gz') ? gunzipSync(bytes, { maxOutputLength: MAXIMUM_BYTES }) : bytes
+  const text = path.endsWith('.gz') ? gunzipSync(bytes, { maxOutputLength: MAX_BYTES }) : bytes
   const lines = text.toString('utf8').trimEnd().split('\n')
   return header === 'with header' ? lines.slice(1) : lines
 }
@@ -77,7 +77,7 @@ export function checkNodes(nodes: readonly string[]): void {
 export function prepareFromCommandLine(prepare: (request: PrepareRequest) => PreparedData): void {
   const [outDir, ...nodes] = process.argv.slice(2)
   if (outDir === undefined || nodes.length === 0) {
-    process.stderr.write(`usage: node examples/${exampleName()}/prepare.ts <folder> <node> [<node> …]\n`)
+    process.stderr.write(`usage: node examples/${getExampleName()}/prepare.ts <folder> <node> [<node> …]\n`)
     process.exitCode = 2
     return
   }
@@ -87,6 +87,6 @@ export function prepareFromCommandLine(prepare: (request: PrepareRequest) => Pre
   }
 }
 
-function exampleName(): string {
+function getExampleName(): string {
   return basename(dirname(process.argv[1] ?? ''))
 }

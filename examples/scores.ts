@@ -30,7 +30,7 @@ export async function predict(
     const values = outputs[output]?.data as Float32Array
     const classes = values.length / rows
     for (let row = 0; row < rows; row++) {
-      predicted[first + row] = indexOfHighest(values.subarray(row * classes, (row + 1) * classes))
+      predicted[first + row] = argmax(values.subarray(row * classes, (row + 1) * classes))
     }
   }
   await session.release()
@@ -44,20 +44,20 @@ export function computeScores(samples: Samples, predicted: Int32Array): Scores {
   for (const [index, actual] of samples.y.entries()) {
     const guess = predicted[index]
     if (guess === actual) correct += 1
-    for (const one of perClass) {
-      if (actual === one.label) one.actual += 1
-      if (guess === one.label) one.predicted += 1
-      if (guess === one.label && actual === one.label) one.found += 1
+    for (const stats of perClass) {
+      if (actual === stats.label) stats.actual += 1
+      if (guess === stats.label) stats.predicted += 1
+      if (guess === stats.label && actual === stats.label) stats.found += 1
     }
   }
   return {
     accuracy: correct / samples.count,
-    balancedAccuracy: mean(perClass.map((one) => one.found / one.actual)),
-    macroF1: mean(perClass.map((one) => (2 * one.found) / (one.predicted + one.actual))),
+    balancedAccuracy: mean(perClass.map((stats) => stats.found / stats.actual)),
+    macroF1: mean(perClass.map((stats) => (2 * stats.found) / (stats.predicted + stats.actual))),
   }
 }
 
-function indexOfHighest(values: Float32Array): number {
+function argmax(values: Float32Array): number {
   return values.reduce((best, value, index) => (value > (values[best] ?? -Infinity) ? index : best), 0)
 }
 

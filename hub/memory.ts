@@ -12,26 +12,26 @@ const STEP_BYTES = 64 * MIB
 
 export class HubMemory {
   readonly #limitBytes: number
-  #nodes = (): number => 0
+  #countConnections = (): number => 0
 
   constructor(limitBytes = memoryLimit()) {
     this.#limitBytes = limitBytes
   }
 
-  setExpected(nodes: () => number): void {
-    this.#nodes = nodes
+  setExpected(countConnections: () => number): void {
+    this.#countConnections = countConnections
   }
 
   get maxConnections(): number {
-    return Math.floor((this.#shared - this.#limitBytes / 4) / CONNECTION_BYTES)
+    return Math.floor((this.#sharedBytes - this.#limitBytes / 4) / CONNECTION_BYTES)
   }
 
   get bytesForJobs(): number {
-    const reserved = Math.floor((this.#nodes() * CONNECTION_BYTES) / STEP_BYTES) * STEP_BYTES
-    return Math.max(this.#shared - reserved, this.#limitBytes / 4)
+    const reserved = Math.floor((this.#countConnections() * CONNECTION_BYTES) / STEP_BYTES) * STEP_BYTES
+    return Math.max(this.#sharedBytes - reserved, this.#limitBytes / 4)
   }
 
-  get #shared(): number {
+  get #sharedBytes(): number {
     return Math.max(this.#limitBytes - HUB_BYTES, this.#limitBytes / 2)
   }
 }

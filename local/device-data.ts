@@ -7,10 +7,10 @@ import type { FileDataset } from '#crds/device-profile/readings.ts'
 
 type DatasetLocation = Pick<FileDataset, 'hostPath' | 'files'>
 
-function findLocalPath(folder: string, { hostPath, files }: DatasetLocation): string | undefined {
+function findLocalPath(dir: string, { hostPath, files }: DatasetLocation): string | undefined {
   const parts = hostPath.split('/').filter((part) => part !== '')
-  const candidates = parts.map((_, index) => join(folder, ...parts.slice(index)))
-  return [...candidates, ...(files === undefined ? [] : [folder])].find(existsSync)
+  const candidates = parts.map((_, index) => join(dir, ...parts.slice(index)))
+  return [...candidates, ...(files === undefined ? [] : [dir])].find(existsSync)
 }
 
 /** Name of the test set file next to data/. Collected sensor readings use SQLite, as they do on the devices. */
@@ -18,19 +18,19 @@ export const getTestFileName = ({ collected }: Pick<FileDataset, 'collected'>): 
   collected ? 'test.sqlite' : 'test.csv'
 
 /** Returns the path of a data set in a device's data directory, in the form that readTable accepts. */
-export function resolveDatasetPath(folder: string, dataset: DatasetLocation): string {
-  const found = findLocalPath(folder, dataset) ?? join(folder, basename(dataset.hostPath))
+export function resolveDatasetPath(dir: string, dataset: DatasetLocation): string {
+  const found = findLocalPath(dir, dataset) ?? join(dir, basename(dataset.hostPath))
   return join(found, dataset.files ?? '')
 }
 
 /** Symlinks the data sets onto the disk. Returns the host paths that have no matching file. */
-export function linkDatasets(disk: string, folder: string, datasets: readonly DatasetLocation[]): string[] {
+export function linkDatasets(disk: string, dir: string, datasets: readonly DatasetLocation[]): string[] {
   // Link directories first, because another data set's file may be inside one of them.
   const inOrder = [...datasets].sort((one, other) => one.hostPath.length - other.hostPath.length)
   const missing = inOrder.filter((dataset) => {
     const target = join(disk, dataset.hostPath)
     if (existsSync(target)) return false
-    const found = findLocalPath(folder, dataset)
+    const found = findLocalPath(dir, dataset)
     if (found === undefined) return true
     mkdirSync(dirname(target), { recursive: true })
     symlinkSync(resolve(found), target)

@@ -17,12 +17,12 @@ const client = createLocalKubeClient(
   new ObjectStore({ clock: createHarness().clock, newUid: () => randomUUID() }),
 )
 
-const world: TestCluster = {
+const cluster: TestCluster = {
   client,
   makeNamespace: () => Promise.resolve(),
   apply: async (manifest) => {
-    const { object, errors: refusals } = validate({ ...manifest })
-    expect(refusals).toEqual([])
+    const { object, errors } = validate({ ...manifest })
+    expect(errors).toEqual([])
     const type = KINDS.find(({ kind }) => kind === manifest.kind)!
     await client.apply(type, { ...manifest, ...object })
   },
@@ -32,7 +32,7 @@ const world: TestCluster = {
 }
 
 describe('reconcilers against the in-memory API server', () => {
-  beforeAll(() => makeNodes(world))
+  beforeAll(() => makeNodes(cluster))
 
-  it.each([...SCENARIOS, ...RESTORE_SCENARIOS])('$name', ({ run }) => run(world))
+  it.each([...SCENARIOS, ...RESTORE_SCENARIOS])('$name', ({ run }) => run(cluster))
 })

@@ -6,7 +6,7 @@ import { getModelDataConfig } from '#operator/federated-round/training-pod/datas
 import { findCandidates, type Candidate } from '#operator/federated-round/participants/participants.ts'
 import { toDataProfile, toNodeView, toObserved } from '#operator/runtime/views.ts'
 
-export function candidatesOf(
+export function getCandidates(
   folder: Pick<CampaignFolder, 'profiles' | 'models' | 'nodes'>,
   round: Manifest<FederatedRoundSpec>,
 ): ReadonlyMap<string, Candidate> {

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { candidatesOf } from './candidates.ts'
+import { getCandidates } from './candidates.ts'
 import type { DeviceParts } from './engine/device.ts'
 import { loadDeviceData, buildDevices } from './fleet-data.ts'
 import { prepareSimulation } from './prepare.ts'
@@ -19,7 +19,7 @@ async function loadFleets(): Promise<{ data: Map<string, DeviceData>; devices: D
   const prepared = await prepareSimulation(folder)
   return Promise.all(
     prepared.campaign.rounds.map(async (round) => {
-      const candidates = candidatesOf(prepared.campaign, round)
+      const candidates = getCandidates(prepared.campaign, round)
       const data = await loadDeviceData(prepared, candidates)
       return { data, devices: buildDevices(prepared, candidates, data) }
     }),

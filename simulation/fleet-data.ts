@@ -6,7 +6,7 @@ import { Random } from '#training/random.ts'
 import { getTestFileName } from '#local/device-data.ts'
 import { readCampaignFolder, readFolderManifests } from '#local/folder/campaign-folder.ts'
 import type { Candidate } from '#operator/federated-round/participants/participants.ts'
-import { candidatesOf } from './candidates.ts'
+import { getCandidates } from './candidates.ts'
 import { type PartitionedTable, readByDevice } from './fleet/split-by-column.ts'
 import type { DeviceParts } from './engine/device.ts'
 import { createOutageSchedule, drawSpeeds } from './fleet/speeds-and-outages.ts'
@@ -40,7 +40,7 @@ async function readDeviceNames(folder: string, path: string, column: string): Pr
   const placeholder = await choosePlaceholderName(folder)
   const campaign = await readCampaignFolder(folder, { virtual: [placeholder] })
   const datasets = campaign.rounds.flatMap(
-    (round) => candidatesOf(campaign, round).get(placeholder)?.dataset ?? [],
+    (round) => getCandidates(campaign, round).get(placeholder)?.dataset ?? [],
   )
   // Return the placeholder; the simulation then reports that no device has the data set.
   if (datasets.length === 0) return [placeholder]

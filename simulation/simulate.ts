@@ -12,7 +12,7 @@ import type { Manifest } from '#local/folder/campaign-folder.ts'
 import { getCampaignModel } from '#local/folder/campaign-model.ts'
 import type { FinishedRound } from './engine/simulation-run.ts'
 import { TrainerPool, type TrainerPoolOptions } from './engine/trainer-pool.ts'
-import { candidatesOf } from './candidates.ts'
+import { getCandidates } from './candidates.ts'
 import { loadDeviceData, buildDevices, loadTestSet } from './fleet-data.ts'
 import type { SimulationInput } from './input.ts'
 import { simulateCampaign, type RunResult, type RunPlan } from './engine/engine.ts'
@@ -90,7 +90,7 @@ class TrainerPoolCache {
   }
 
   async acquire(round: Round): Promise<Pick<RunPlan, 'pool' | 'devices'>> {
-    const candidates = candidatesOf(this.#prepared.campaign, round)
+    const candidates = getCandidates(this.#prepared.campaign, round)
     const dataset = JSON.stringify([...candidates].map(([name, candidate]) => [name, candidate.dataset]))
     if (this.#last?.dataset !== dataset) {
       await this.close()
@@ -103,8 +103,8 @@ class TrainerPoolCache {
         if ('reason' in own) this.#options.onWarning?.(`${name}: ${own.reason}: ${own.message}`)
       this.#last = { dataset, data, pool: new TrainerPool(this.#options.pool, data, test) }
     }
-    const { data, pool: crew } = this.#last
-    return { pool: crew, devices: buildDevices(this.#prepared, candidates, data) }
+    const { data, pool } = this.#last
+    return { pool, devices: buildDevices(this.#prepared, candidates, data) }
   }
 
   async close(): Promise<void> {

@@ -53,9 +53,9 @@ export class Random {
   shuffle(items: Uint32Array): void {
     for (let i = items.length - 1; i > 0; i--) {
       const j = this.below(i + 1)
-      const kept = items[i] ?? 0
+      const swapped = items[i] ?? 0
       items[i] = items[j] ?? 0
-      items[j] = kept
+      items[j] = swapped
     }
   }
 }

@@ -77,10 +77,10 @@ function buildRows(setting: Setting, curves: readonly Curves[]): Row[] {
     peer: roundsTo(peer, setting.target),
   }))
   const [ourRounds, peerRounds] = [mean(rounds.map(({ ours }) => ours)), mean(rounds.map(({ peer }) => peer))]
-  const noiseOfRounds = confidenceMargin(rounds.map(({ ours, peer }) => ours - peer))
+  const roundsNoise = confidenceMargin(rounds.map(({ ours, peer }) => ours - peer))
   const [ourEnd, peerEnd] = [
-    mean(curves.map((one) => finalAccuracy(one.ours))),
-    mean(curves.map((one) => finalAccuracy(one.peer))),
+    mean(curves.map((curve) => finalAccuracy(curve.ours))),
+    mean(curves.map((curve) => finalAccuracy(curve.peer))),
   ]
   return [
     row({
@@ -93,19 +93,19 @@ function buildRows(setting: Setting, curves: readonly Curves[]): Row[] {
     row({
       name: `rounds to ${percent(setting.target)} against Flower with PyTorch, ${name}`,
       value: ourRounds / peerRounds,
-      goal: 1 + noiseOfRounds / peerRounds,
+      goal: 1 + roundsNoise / peerRounds,
       direction: 'atMost',
-      note: `${ourRounds.toFixed(1)} against ${peerRounds.toFixed(1)} rounds; the goal allows for noise of ${noiseOfRounds.toFixed(1)} rounds; ${PAPER[name] ?? ''}`,
+      note: `${ourRounds.toFixed(1)} against ${peerRounds.toFixed(1)} rounds; the goal allows for noise of ${roundsNoise.toFixed(1)} rounds; ${PAPER[name] ?? ''}`,
     }),
   ]
 }
 
 function buildPlot({ model, distribution, rounds }: Setting, curves: readonly Curves[]): Plot {
-  const line = (name: string, side: (one: Curves) => readonly number[]) => ({
+  const line = (name: string, side: (curve: Curves) => readonly number[]) => ({
     name,
     points: Array.from({ length: rounds }, (_, round): [number, number] => [
       round + 1,
-      mean(curves.map((one) => side(one)[round] ?? 0)),
+      mean(curves.map((curve) => side(curve)[round] ?? 0)),
     ]),
   })
   return {

@@ -28,13 +28,13 @@ export async function openModel({ model, batchSize }: Setting, seed: number): Pr
 }
 
 /** Returns the test accuracy after each round. */
-export async function runOurs({ trainer, parameters: first }: OpenModel, job: Job): Promise<number[]> {
+export async function runOurs({ trainer, parameters: initial }: OpenModel, job: Job): Promise<number[]> {
   const { setting, seed, digits, participants } = job
   const clients = Array.from({ length: CLIENTS }, (_, client) =>
     selectRows(digits, digits.clients[client] ?? []),
   )
   const test = selectRows(digits, digits.test)
-  let parameters = first
+  let parameters = initial
   const accuracies: number[] = []
   for (const [index, chosen] of participants.entries()) {
     const updates: LocalUpdate[] = []
@@ -43,8 +43,14 @@ export async function runOurs({ trainer, parameters: first }: OpenModel, job: Jo
       if (!samples) throw new Error(`unreachable: there is no client ${client}`)
       const { epochs, learningRate } = setting
       const participant = `client-${String(client).padStart(3, '0')}`
-      const own = roundSeed(seed, index + 1, participant)
-      const trained = await trainer.trainEpochs({ parameters, samples, epochs, learningRate, seed: own })
+      const clientSeed = roundSeed(seed, index + 1, participant)
+      const trained = await trainer.trainEpochs({
+        parameters,
+        samples,
+        epochs,
+        learningRate,
+        seed: clientSeed,
+      })
       const difference = subtract(trained.parameters, parameters)
       updates.push({ participant, samples: samples.count, difference })
     }

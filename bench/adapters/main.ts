@@ -27,14 +27,14 @@ const STEPS = 30
 
 const requirements = await readRequirements(new URL('requirements.txt', import.meta.url))
 const python = await getBenchmarkPython(requirements)
-const folder = await mkdtemp(join(tmpdir(), 'tributary-bench-adapters-'))
+const dir = await mkdtemp(join(tmpdir(), 'tributary-bench-adapters-'))
 
-async function runPeer(...words: string[]): Promise<string> {
-  return await run(python, [join(import.meta.dirname, 'peer.py'), ...words], { timeoutMs: 15 * 60_000 })
+async function runPeer(...args: string[]): Promise<string> {
+  return await run(python, [join(import.meta.dirname, 'peer.py'), ...args], { timeoutMs: 15 * 60_000 })
 }
 
 async function readRows(file: string): Promise<number[][]> {
-  const lines = (await readFile(join(folder, file), 'utf8')).trim().split('\n')
+  const lines = (await readFile(join(dir, file), 'utf8')).trim().split('\n')
   return lines.slice(1).map((line) => line.split(',').map(Number))
 }
 
@@ -74,8 +74,8 @@ async function lossCurves(compiled: CompiledModel): Promise<Record<'Tributary' |
     learningRate,
     batchSize,
   }
-  await writeFile(join(folder, 'start.json'), JSON.stringify(start))
-  return { Tributary: ours, PEFT: JSON.parse(await runPeer('train', folder)) as number[] }
+  await writeFile(join(dir, 'start.json'), JSON.stringify(start))
+  return { Tributary: ours, PEFT: JSON.parse(await runPeer('train', dir)) as number[] }
 }
 
 interface CampaignScore {
@@ -87,7 +87,7 @@ interface CampaignScore {
 
 /** Runs a campaign and evaluates the published model on held-out texts. */
 async function runAndEvaluate(campaign: Parameters<typeof runCampaign>[1]): Promise<CampaignScore> {
-  const { published, podMegabytes } = await runCampaign(folder, campaign)
+  const { published, podMegabytes } = await runCampaign(dir, campaign)
   await runPeer('check', published)
   const compiled = await compileTraining(readModel(await readFile(published)), { ...TRAINING, threads: 2 })
   const trainer = await LocalTrainer.load(compiled)
@@ -97,27 +97,27 @@ async function runAndEvaluate(campaign: Parameters<typeof runCampaign>[1]): Prom
   return { percent: 100 * (metrics.accuracy ?? NaN), podMegabytes, bytes: parameters.byteLength }
 }
 
-function buildComparisonRows(name: string, own: CampaignScore, whole: CampaignScore): Row[] {
+function buildComparisonRows(name: string, own: CampaignScore, full: CampaignScore): Row[] {
   return [
     row({
       name: `accuracy of ${name} minus full fine-tuning`,
-      value: own.percent - whole.percent,
+      value: own.percent - full.percent,
       unit: 'points',
       goal: -2,
-      note: `${own.percent.toFixed(1)} against ${whole.percent.toFixed(1)} % after ${ROUNDS} rounds, one seed`,
+      note: `${own.percent.toFixed(1)} against ${full.percent.toFixed(1)} % after ${ROUNDS} rounds, one seed`,
     }),
     row({
       name: `peak pod memory against full fine-tuning, ${name}`,
-      value: whole.podMegabytes / own.podMegabytes,
+      value: full.podMegabytes / own.podMegabytes,
       goal: 1,
-      note: `${own.podMegabytes.toFixed(0)} against ${whole.podMegabytes.toFixed(0)} MB`,
+      note: `${own.podMegabytes.toFixed(0)} against ${full.podMegabytes.toFixed(0)} MB`,
     }),
   ]
 }
 
 try {
-  await runPeer('prepare', folder, join(await ensureUnpackedPackage('fortunes'), 'usr/share/games/fortunes'))
-  const model = readModel(await readFile(join(folder, 'model.onnx')))
+  await runPeer('prepare', dir, join(await ensureUnpackedPackage('fortunes'), 'usr/share/games/fortunes'))
+  const model = readModel(await readFile(join(dir, 'model.onnx')))
   const compiled = await compileTraining(model, { ...TRAINING, adapters: LORA })
   const curves = await lossCurves(compiled)
   const learningRate = LEARNING_RATES.adapters
@@ -127,7 +127,7 @@ try {
     learningRate,
     adapters: { ...LORA, baseWeights: 'Int8' },
   })
-  const whole = await runAndEvaluate({ name: 'whole', learningRate: LEARNING_RATES.whole })
+  const full = await runAndEvaluate({ name: 'whole', learningRate: LEARNING_RATES.whole })
   const bytes = compiled.initialParameters.length
   const rows = [
     row({
@@ -140,12 +140,12 @@ try {
     }),
     row({
       name: 'bytes per round, adapters against full fine-tuning',
-      value: whole.bytes / bytes,
+      value: full.bytes / bytes,
       goal: 100,
-      note: `${bytes} against ${whole.bytes} bytes each way, without a codec`,
+      note: `${bytes} against ${full.bytes} bytes each way, without a codec`,
     }),
-    ...buildComparisonRows('adapters', exact, whole),
-    ...buildComparisonRows('adapters on an 8-bit base', rounded, whole),
+    ...buildComparisonRows('adapters', exact, full),
+    ...buildComparisonRows('adapters on an 8-bit base', rounded, full),
   ]
   const lines: Plot['lines'] = Object.entries(curves).map(([name, losses]) => ({
     name,
@@ -154,5 +154,5 @@ try {
   const versions = Object.fromEntries(requirements.map((line) => line.split('==') as [string, string]))
   report({ rows, plots: [{ title: 'Loss of each step', x: 'step', y: 'loss', lines }], versions })
 } finally {
-  await rm(folder, { recursive: true, force: true })
+  await rm(dir, { recursive: true, force: true })
 }

@@ -21,9 +21,9 @@ export interface Keys extends TestCertificate {
   readonly paths: { readonly key: string; readonly certificate: string; readonly authority: string }
 }
 
-export async function writeKeys(folder: string): Promise<Keys> {
+export async function writeKeys(dir: string): Promise<Keys> {
   const certificate = await testCertificate()
-  const path = (name: string): string => join(folder, `${name}.pem`)
+  const path = (name: string): string => join(dir, `${name}.pem`)
   const paths = { key: path('key'), certificate: path('certificate'), authority: path('authority') }
   await writeFile(paths.key, certificate.key)
   await writeFile(paths.certificate, certificate.certificate)
@@ -51,14 +51,14 @@ export class BenchHub {
 
   /** Starts a hub in `folder` that expects an update of `values` float32 values from each of `participants` nodes. */
   static async start(
-    folder: string,
+    dir: string,
     keys: Keys,
     of: { participants: number; values: number },
   ): Promise<BenchHub> {
     const bytes = new Uint8Array(updateValues(1, of.values).buffer)
-    const path = join(folder, `update-${of.values}`)
+    const path = join(dir, `update-${of.values}`)
     await writeFile(path, bytes)
-    const args = [join(folder, 'hub'), String(of.values), keys.paths.key, keys.paths.certificate]
+    const args = [join(dir, 'hub'), String(of.values), keys.paths.key, keys.paths.certificate]
     const driver = await Driver.start(process.execPath, [join(import.meta.dirname, 'hub.ts'), ...args])
     const nodes = Array.from({ length: of.participants }, (_, k) => `node-${k}`)
     const hub = new BenchHub(driver, keys, { nodes, path, bytes })
@@ -82,8 +82,8 @@ export class BenchHub {
   /** Uploads a node's update as its training pod would. `port` is that of the hub or of a proxy in front of it. */
   async send(node: string, port = this.port): Promise<void> {
     const key = { campaign: CAMPAIGN, round: this.#round, participant: node }
-    const facts = { ...key, samples: 10, steps: 10, loss: 0.5 }
-    const update = { ...facts, ...this.#update, parameters: this.#parameters, neverSent: true }
+    const metadata = { ...key, samples: 10, steps: 10, loss: 0.5 }
+    const update = { ...metadata, ...this.#update, parameters: this.#parameters, neverSent: true }
     this.#sender = node
     const options = {
       http: this.#client(port),
@@ -104,7 +104,7 @@ export class BenchHub {
   }
 
   async waitUntilMerged(): Promise<void> {
-    await this.#until((state) => {
+    await this.#waitForState((state) => {
       const phase = state.current?.phase
       return phase === RoundState_Phase.EVALUATING || phase === RoundState_Phase.DONE
     })
@@ -112,11 +112,11 @@ export class BenchHub {
 
   /** Opens the next round with all nodes. No node evaluates, so this first waits for the evaluation deadline. */
   async nextRound(): Promise<void> {
-    await this.#until((state) => state.current?.phase === RoundState_Phase.DONE)
+    await this.#waitForState((state) => state.current?.phase === RoundState_Phase.DONE)
     const { current } = await this.#state()
     this.#parameters = current?.parametersDigest ?? ''
     this.#round += 1
-    await this.#plan()
+    await this.#startRound()
   }
 
   async stop(): Promise<void> {
@@ -126,25 +126,25 @@ export class BenchHub {
 
   async #open(): Promise<void> {
     await this.#call('applyModel', modelPlan())
-    await this.#plan()
+    await this.#startRound()
     this.#parameters = computeDigest(new Uint8Array(this.#update.size))
   }
 
-  async #plan(): Promise<void> {
+  async #startRound(): Promise<void> {
     const participants = this.#nodes.map((node) => ({ node, pod: `pod-${node}` }))
     const { round: planned } = campaignPlan()
     if (!planned) throw new Error('the test campaign plan has no round')
-    const wanted = { participants: [...this.#nodes], minimumUpdates: this.#nodes.length, rounds: 3 }
-    const round = { ...planned, ...wanted, round: this.#round, deadlineSeconds: 3600 }
+    const overrides = { participants: [...this.#nodes], minimumUpdates: this.#nodes.length, rounds: 3 }
+    const round = { ...planned, ...overrides, round: this.#round, deadlineSeconds: 3600 }
     await this.#call('applyCampaign', campaignPlan({ participants, round, evaluationDeadlineSeconds: 1 }))
-    await this.#until((state) => state.current?.round === this.#round)
+    await this.#waitForState((state) => state.current?.round === this.#round)
   }
 
   async #state(): Promise<CampaignState> {
     return (await this.#call('getCampaign', { uid: CAMPAIGN })) as CampaignState
   }
 
-  async #until(condition: (state: CampaignState) => boolean): Promise<void> {
+  async #waitForState(condition: (state: CampaignState) => boolean): Promise<void> {
     while (!condition(await this.#state())) await sleep(50)
   }
 

@@ -51,9 +51,9 @@ export class Driver {
   }
 }
 
-async function readReply(lines: AsyncIterator<string>, asked: string): Promise<Reply> {
+async function readReply(lines: AsyncIterator<string>, job: string): Promise<Reply> {
   const line = await lines.next()
-  if (line.done) throw new Error(`${asked}: process exited without a reply`)
+  if (line.done) throw new Error(`${job}: process exited without a reply`)
   return Reply.parse(JSON.parse(line.value))
 }
 

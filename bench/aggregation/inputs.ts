@@ -12,19 +12,19 @@ export function updateValues(index: number, length: number): Float32Array {
   return values
 }
 
-export function updatePath(folder: string, index: number): string {
-  return join(folder, `${index}.f32`)
+export function updatePath(dir: string, index: number): string {
+  return join(dir, `${index}.f32`)
 }
 
 /** Writes `distinct` files and hard-links the remaining updates to them, to save disk space. */
 export async function spoolUpdates(
-  folder: string,
+  dir: string,
   size: { readonly updates: number; readonly values: number; readonly distinct: number },
 ): Promise<void> {
-  await mkdir(folder, { recursive: true })
+  await mkdir(dir, { recursive: true })
   for (let k = 0; k < size.updates; k++) {
     if (k < size.distinct) {
-      await writeFile(updatePath(folder, k), new Uint8Array(updateValues(k, size.values).buffer))
-    } else await link(updatePath(folder, k % size.distinct), updatePath(folder, k))
+      await writeFile(updatePath(dir, k), new Uint8Array(updateValues(k, size.values).buffer))
+    } else await link(updatePath(dir, k % size.distinct), updatePath(dir, k))
   }
 }

@@ -21,11 +21,11 @@ const STOCK_BYTES = BYTES / 10
 const PEERS = join(import.meta.dirname, 'peers')
 
 export async function latencyRows({ python, folder, rounds }: MergingOptions): Promise<Row[]> {
-  const own = await mkdtemp(join(folder, 'latency-'))
-  const keys = await writeKeys(own)
-  const hub = await BenchHub.start(own, keys, { participants: rounds + 1, values: VALUES })
+  const dir = await mkdtemp(join(folder, 'latency-'))
+  const keys = await writeKeys(dir)
+  const hub = await BenchHub.start(dir, keys, { participants: rounds + 1, values: VALUES })
   const link = await startLink(hub.port)
-  const peer = await pythonPeer(python, keys)
+  const peer = await startPythonPeer(python, keys)
   try {
     for (const node of hub.participants) await hub.send(node)
     await hub.nextRound()
@@ -34,7 +34,7 @@ export async function latencyRows({ python, folder, rounds }: MergingOptions): P
       ours: async () => measureSeconds(async () => hub.send(nodes.next().value ?? '', link.ready.port)),
       python: async () => peer.seconds(),
     })
-    const stock = await stockSeconds()
+    const stock = await timeStockGrpcJs()
     const [ours = Number.NaN, theirs = Number.NaN] = [best['ours'], best['python']]
     const rate = (bytes: number, seconds: number): string => `${(bytes / 1e6 / seconds).toFixed(1)} MB/s`
     const name = 'upload of 40 MB at 50 ms round trip'
@@ -50,7 +50,7 @@ export async function latencyRows({ python, folder, rounds }: MergingOptions): P
     ]
   } finally {
     await Promise.all([link.stop(), peer.stop(), hub.stop()])
-    await rm(own, { recursive: true, force: true })
+    await rm(dir, { recursive: true, force: true })
   }
 }
 
@@ -60,7 +60,7 @@ async function measureSeconds(work: () => Promise<unknown>): Promise<number> {
   return (performance.now() - started) / 1000
 }
 
-async function pythonPeer(
+async function startPythonPeer(
   python: string,
   keys: Keys,
 ): Promise<{ seconds(): Promise<number>; stop(): Promise<void> }> {
@@ -81,7 +81,7 @@ async function pythonPeer(
   }
 }
 
-async function stockSeconds(): Promise<number> {
+async function timeStockGrpcJs(): Promise<number> {
   const server = await Driver.start(process.execPath, [join(PEERS, 'grpc-js.ts')])
   const link = await startLink(server.ready.port)
   try {

@@ -38,7 +38,7 @@ try {
     if (!part) throw new Error(`--only ${name}: expected one of ${Object.keys(PARTS).join(', ')}`)
     process.stderr.write(`${name} …\n`)
     const measured = await part({ python, folder, rounds: Number(values.rounds) })
-    for (const one of measured) process.stderr.write(`  ${formatRow(one)}\n`)
+    for (const result of measured) process.stderr.write(`  ${formatRow(result)}\n`)
     rows.push(...measured)
   }
   const versions = Object.fromEntries(requirements.map((line) => line.split('==') as [string, string]))

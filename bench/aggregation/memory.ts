@@ -67,7 +67,7 @@ async function compareWithFlower({ python }: MergingOptions, program: string, fo
 async function measureStrategies(program: string, folder: string): Promise<Row[]> {
   const rows: Row[] = []
   const all = [...STRATEGIES, { type: 'FedBuff', bufferSize: 10 }]
-  for (const [type, strategy] of new Map(all.map((one) => [one.type, one]))) {
+  for (const [type, strategy] of new Map(all.map((config) => [config.type, config]))) {
     const job = JSON.stringify(strategy)
     const [few, many] = await measureMedianPeaks(program, folder, job)
     rows.push(

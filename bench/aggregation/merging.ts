@@ -58,7 +58,7 @@ function averageRows(best: Readonly<Record<string, number>>, gigabytes: number):
         value: perGigabyte(name) / own,
         // No implementation can beat the plain C sum, so the goal is capped at a fraction of its speed.
         goal: Math.min(goal, (SHARE_OF_LIMIT * perGigabyte(name)) / perGigabyte('fused')),
-        note: `${figure(own)} against ${figure(perGigabyte(name))} CPU seconds per GB`,
+        note: `${formatSeconds(own)} against ${formatSeconds(perGigabyte(name))} CPU seconds per GB`,
       }),
     )
   return [
@@ -69,7 +69,7 @@ function averageRows(best: Readonly<Record<string, number>>, gigabytes: number):
   ]
 }
 
-const figure = (seconds: number): string => seconds.toPrecision(3)
+const formatSeconds = (seconds: number): string => seconds.toPrecision(3)
 
 interface Comparison {
   readonly name: string
@@ -107,9 +107,9 @@ export async function robustRows({ python, folder, rounds }: MergingOptions): Pr
   try {
     const own: Record<string, () => Promise<number>> = {}
     const others: Record<string, () => Promise<number>> = {}
-    for (const contest of COMPARISONS) {
-      own[contest.ours] = async () => ours.seconds(contest.ours)
-      others[contest.peer] = async () => peers.seconds(contest.peer)
+    for (const comparison of COMPARISONS) {
+      own[comparison.ours] = async () => ours.seconds(comparison.ours)
+      others[comparison.peer] = async () => peers.seconds(comparison.peer)
     }
     // The Python implementations get fewer repetitions, because their Krum takes many seconds.
     const best = await measureBest(rounds, own)
@@ -120,7 +120,7 @@ export async function robustRows({ python, folder, rounds }: MergingOptions): Pr
         name: `${name} of 50 × 10 MB against ${peerName}`,
         value: other / mine,
         goal,
-        note: `${figure(mine)} against ${figure(other)} CPU seconds`,
+        note: `${formatSeconds(mine)} against ${formatSeconds(other)} CPU seconds`,
       })
     })
   } finally {

@@ -12,27 +12,27 @@ import { updatePath, updateValues } from './inputs.ts'
 const WARM = { merges: 100, updates: 25, values: 64 }
 
 const [updates = 0, values = 0] = process.argv.slice(2, 4).map(Number)
-const folder = process.argv[4]
+const dir = process.argv[4]
 const { kernels, native, description } = loadKernels()
 if (!native) throw new Error(`this benchmark requires the native kernels: ${description}`)
 const open =
-  folder === undefined
+  dir === undefined
     ? Array.from({ length: updates }, (_, k) => inMemory(updateValues(k, values)))
-    : Array.from({ length: updates }, (_, k) => float32File(updatePath(folder, k)))
+    : Array.from({ length: updates }, (_, k) => float32File(updatePath(dir, k)))
 
-async function merge(configuration: string, given: readonly OpenReader[], length: number): Promise<void> {
+async function merge(configuration: string, readers: readonly OpenReader[], length: number): Promise<void> {
   const strategy = createStrategy(readStrategyConfiguration(JSON.parse(configuration)))
   const parameterCount = Math.floor(length / (1 + strategy.sections.length))
   await mergeUpdates({
     strategy,
-    updates: given.map((reader, k) => ({
+    updates: readers.map((reader, k) => ({
       ...{ participant: `node-${String(k).padStart(4, '0')}`, samples: 100 + k, open: reader },
       ...{ steps: 10, initialLoss: 1, staleness: 0 },
     })),
     base: zeros(parameterCount),
     parameterCount,
     trainableCount: parameterCount,
-    context: { round: 1, participants: given.length, learningRate: 0.1 },
+    context: { round: 1, participants: readers.length, learningRate: 0.1 },
     kernels,
     write: async () => Promise.resolve(),
     writeState: strategy.serverState.map(() => async () => Promise.resolve()),
@@ -50,9 +50,9 @@ for await (const line of createInterface(process.stdin)) {
   const before = process.cpuUsage()
   await (isWarm ? warm(configuration) : merge(configuration, open, values))
   const { user, system } = process.cpuUsage(before)
-  const answer = {
+  const reply = {
     seconds: (user + system) / 1e6,
     peakBytes: process.resourceUsage().maxRSS * 1024,
   }
-  process.stdout.write(`${JSON.stringify(answer)}\n`)
+  process.stdout.write(`${JSON.stringify(reply)}\n`)
 }

@@ -5,11 +5,11 @@ import { bundle } from '#build/images/bundle.ts'
 import { addonName, buildAddon } from '#kernels/native/build.ts'
 
 /** Returns the path of the bundle. */
-export async function buildOurProgram(folder: string): Promise<string> {
-  const program = join(folder, 'ours.mjs')
+export async function buildOurProgram(dir: string): Promise<string> {
+  const program = join(dir, 'ours.mjs')
   await bundle(join(import.meta.dirname, 'ours.ts'), program)
-  await mkdir(join(folder, 'native'), { recursive: true })
+  await mkdir(join(dir, 'native'), { recursive: true })
   const architecture = process.arch === 'arm64' ? 'arm64' : 'x64'
-  await buildAddon('cc', architecture, join(folder, 'native', addonName(architecture)))
+  await buildAddon('cc', architecture, join(dir, 'native', addonName(architecture)))
   return program
 }

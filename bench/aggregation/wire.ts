@@ -17,9 +17,9 @@ export async function wireRows({ python, folder, rounds }: MergingOptions): Prom
   await mkdir(folder, { recursive: true })
   const keys = await writeKeys(folder)
   const best = await measureBest(Math.max(1, Math.floor(rounds / 3)), {
-    hub: async () => hubSeconds(folder, keys),
-    tls: async () => peerSeconds(python, keys),
-    plain: async () => peerSeconds(python, undefined),
+    hub: async () => measureHub(folder, keys),
+    tls: async () => measurePeer(python, keys),
+    plain: async () => measurePeer(python, undefined),
   })
   const perGigabyte = (name: string): number => (best[name] ?? Number.NaN) / GIGABYTES
   return [
@@ -35,9 +35,9 @@ export async function wireRows({ python, folder, rounds }: MergingOptions): Prom
   )
 }
 
-async function hubSeconds(folder: string, keys: Keys): Promise<number> {
-  const own = await mkdtemp(join(folder, 'wire-'))
-  const hub = await BenchHub.start(own, keys, { participants: UPDATES, values: VALUES })
+async function measureHub(folder: string, keys: Keys): Promise<number> {
+  const hubDir = await mkdtemp(join(folder, 'wire-'))
+  const hub = await BenchHub.start(hubDir, keys, { participants: UPDATES, values: VALUES })
   try {
     const round = async (): Promise<void> => {
       for (const node of hub.participants) await hub.send(node)
@@ -50,11 +50,11 @@ async function hubSeconds(folder: string, keys: Keys): Promise<number> {
     return (await hub.seconds()) - before
   } finally {
     await hub.stop()
-    await rm(own, { recursive: true, force: true })
+    await rm(hubDir, { recursive: true, force: true })
   }
 }
 
-async function peerSeconds(python: string, keys: Keys | undefined): Promise<number> {
+async function measurePeer(python: string, keys: Keys | undefined): Promise<number> {
   const serverKeys = keys ? [keys.paths.key, keys.paths.certificate] : []
   const server = await Driver.start(python, [join(PEERS, 'receive.py'), ...serverKeys])
   const address = `127.0.0.1:${server.ready.port ?? 0}`

@@ -27,16 +27,16 @@ const { values } = parseArgs({
   options: { seeds: { type: 'string', default: '5' }, out: { type: 'string' } },
 })
 const seeds = Array.from({ length: Number(values.seeds) }, (_, index) => index + 1)
-const synchronously: RunResult[] = []
+const synchronous: RunResult[] = []
 const buffered: RunResult[] = []
 for (const seed of seeds) {
   const fleet = await createFleet(seed)
   const rule = { target: TARGET, maxTime: MAX_TIME }
-  synchronously.push(await runSynchronous(fleet, { participants: CONCURRENCY, ...rule }))
+  synchronous.push(await runSynchronous(fleet, { participants: CONCURRENCY, ...rule }))
   buffered.push(await runAsynchronous(fleet, { busy: CONCURRENCY, bufferSize: 10, ...rule }))
   await fleet.trainer.close()
 }
-const [slow, fast] = [mean(synchronously.map(timeToTarget)), mean(buffered.map(timeToTarget))]
+const [slow, fast] = [mean(synchronous.map(timeToTarget)), mean(buffered.map(timeToTarget))]
 report({
   rows: [
     row({
@@ -52,7 +52,7 @@ report({
       x: 'time, in median client training times',
       y: 'accuracy',
       lines: [
-        { name: 'synchronous FedAvg', points: toPlotPoints(synchronously) },
+        { name: 'synchronous FedAvg', points: toPlotPoints(synchronous) },
         { name: 'FedBuff', points: toPlotPoints(buffered) },
       ],
     },
@@ -79,8 +79,8 @@ function timeToTarget({ reachedAt }: RunResult): number {
   return reachedAt ?? MAX_TIME
 }
 
-function toPlotPoints(courses: readonly RunResult[]): [number, number][] {
-  return courses[0]?.accuracies.map(({ time, accuracy }) => [time, accuracy]) ?? []
+function toPlotPoints(runs: readonly RunResult[]): [number, number][] {
+  return runs[0]?.accuracies.map(({ time, accuracy }) => [time, accuracy]) ?? []
 }
 
 function mean(samples: readonly number[]): number {

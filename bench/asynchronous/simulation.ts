@@ -51,18 +51,18 @@ export async function runSynchronous(
   rule: StopCondition & { participants: number },
 ): Promise<RunResult> {
   const random = new Random(fleet.seed, DRAW_STREAM)
-  const watch = new AccuracyTracker(fleet, rule)
+  const tracker = new AccuracyTracker(fleet, rule)
   let parameters = fleet.parameters
   let time = 0
-  for (let round = 1; !watch.isOver(time); round++) {
+  for (let round = 1; !tracker.isOver(time); round++) {
     const chosen = draw(random, fleet.times.length, rule.participants)
     const updates: LocalUpdate[] = []
     for (const client of chosen) updates.push(await train(fleet, { client, parameters, version: round }))
     time += Math.max(...chosen.map((client) => fleet.times[client] ?? 0))
     parameters = await mergeInMemory({ type: 'FedAvg' }, parameters, updates)
-    await watch.evaluate(time, parameters)
+    await tracker.evaluate(time, parameters)
   }
-  return watch
+  return tracker
 }
 
 interface Running {
@@ -78,7 +78,7 @@ export async function runAsynchronous(
   rule: StopCondition & { busy: number; bufferSize: number },
 ): Promise<RunResult> {
   const random = new Random(fleet.seed, DRAW_STREAM)
-  const watch = new AccuracyTracker(fleet, rule)
+  const tracker = new AccuracyTracker(fleet, rule)
   let parameters = fleet.parameters
   let version = 0
   let buffer: LocalUpdate[] = []
@@ -89,8 +89,8 @@ export async function runAsynchronous(
     parameters,
   })
   const running = draw(random, fleet.times.length, rule.busy).map((client) => begin(client, 0))
-  for (let time = 0; !watch.isOver(time);) {
-    const done = running.reduce((first, one) => (one.endsAt < first.endsAt ? one : first))
+  for (let time = 0; !tracker.isOver(time);) {
+    const done = running.reduce((first, job) => (job.endsAt < first.endsAt ? job : first))
     time = done.endsAt
     const update = await train(fleet, done)
     const staleness = version - done.version
@@ -102,13 +102,13 @@ export async function runAsynchronous(
       parameters = await mergeInMemory(strategy, parameters, buffer)
       version += 1
       buffer = []
-      await watch.evaluate(time, parameters)
+      await tracker.evaluate(time, parameters)
     }
-    const busy = new Set(running.filter((one) => one !== done).map(({ client }) => client))
+    const busy = new Set(running.filter((job) => job !== done).map(({ client }) => client))
     const idle = fleet.times.flatMap((_, client) => (busy.has(client) ? [] : [client]))
     running[running.indexOf(done)] = begin(idle[random.uint32() % idle.length] ?? done.client, time)
   }
-  return watch
+  return tracker
 }
 
 async function train(
@@ -116,8 +116,8 @@ async function train(
   { client, parameters, version }: Pick<Running, 'client' | 'parameters' | 'version'>,
 ): Promise<LocalUpdate> {
   const samples = selectRows(digits, digits.clients[client] ?? [])
-  const own = (seed * 1000 + client) * 100_000 + version
-  const request = { parameters, samples, epochs: EPOCHS, learningRate: LEARNING_RATE, seed: own }
+  const clientSeed = (seed * 1000 + client) * 100_000 + version
+  const request = { parameters, samples, epochs: EPOCHS, learningRate: LEARNING_RATE, seed: clientSeed }
   const trained = await trainer.trainEpochs(request)
   const participant = `client-${String(client).padStart(3, '0')}`
   return { participant, samples: samples.count, difference: subtract(trained.parameters, parameters) }

@@ -33,19 +33,19 @@ const tensors = [[1024, 1024], [1024], [2048, 1024], [2048], [256, 128, 3, 3], [
 const layout = updateLayout(tensors)
 const repetitions = Number(process.argv[2] ?? 9)
 const { kernels } = loadKernels()
-const folder = await mkdtemp(join(tmpdir(), 'tributary-bench-decoding-'))
+const dir = await mkdtemp(join(tmpdir(), 'tributary-bench-decoding-'))
 try {
   const values = randomUpdate(1, layout)
   for (const codec of CODECS) {
-    const path = join(folder, codec.type)
+    const path = join(dir, codec.type)
     await writeFile(path, encodeUpdate(values, layout, codec, 1))
-    const at = new UpdateCodec(codec, { tensors, trainableCount: layout.length }, 0)
-    const compiled = await measureBest(async () => validateAndMerge(at, path, kernels))
-    const inTypeScript = await measureBest(async () => validateAndMerge(at, path, referenceKernels))
+    const updateCodec = new UpdateCodec(codec, { tensors, trainableCount: layout.length }, 0)
+    const compiled = await measureBest(async () => validateAndMerge(updateCodec, path, kernels))
+    const inTypeScript = await measureBest(async () => validateAndMerge(updateCodec, path, referenceKernels))
     console.log(JSON.stringify({ codec, compiled, inTypeScript }))
   }
 } finally {
-  await rm(folder, { recursive: true, force: true })
+  await rm(dir, { recursive: true, force: true })
 }
 
 async function validateAndMerge(codec: UpdateCodec, path: string, using: Kernels): Promise<void> {
@@ -53,10 +53,10 @@ async function validateAndMerge(codec: UpdateCodec, path: string, using: Kernels
     const problem = await codec.validateFile(path, using)
     if (problem !== undefined) throw new Error(problem)
   }
-  const facts = { samples: 1, steps: 1, initialLoss: 1, staleness: 0, open: codec.open(path, using) }
+  const metadata = { samples: 1, steps: 1, initialLoss: 1, staleness: 0, open: codec.open(path, using) }
   await mergeUpdates({
     strategy: createStrategy({ type: 'FedAvg' }),
-    updates: Array.from({ length: UPDATES }, (_, k) => ({ participant: String(k), ...facts })),
+    updates: Array.from({ length: UPDATES }, (_, k) => ({ participant: String(k), ...metadata })),
     base: zeros(layout.length),
     ...{ parameterCount: layout.length, trainableCount: layout.length },
     context: { round: 1, participants: UPDATES, learningRate: 0.1 },

@@ -37,7 +37,7 @@ const CODECS: UploadCodec[] = [
   { type: 'SparseTernary', fraction: 0.01 },
 ]
 /** Pairs each codec with the NVFlare quantizer of the same bit width. */
-const AGAINST = [
+const PEER_CODECS = [
   { type: 'Int8', peer: 'blockwise8' },
   { type: 'Int4', peer: 'normfloat4' },
 ] as const
@@ -57,14 +57,16 @@ const { values: options } = parseArgs({
 })
 const PEER = new URL('peer.py', import.meta.url).pathname
 const python = await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
-const folder = mkdtempSync(join(tmpdir(), 'tributary-bench-bytes-'))
+const dir = mkdtempSync(join(tmpdir(), 'tributary-bench-bytes-'))
 const rows: Row[] = []
 const versions: Record<string, string> = {}
 try {
-  execFileSync(python, [PEER, 'export', folder], { stdio: ['ignore', 'ignore', 'inherit'] })
-  const wanted = options.models.split(',')
-  for (const { name, file, rounds, learningRate } of MODELS.filter((model) => wanted.includes(model.name))) {
-    const federation = await load(join(folder, file))
+  execFileSync(python, [PEER, 'export', dir], { stdio: ['ignore', 'ignore', 'inherit'] })
+  const selected = options.models.split(',')
+  for (const { name, file, rounds, learningRate } of MODELS.filter((model) =>
+    selected.includes(model.name),
+  )) {
+    const federation = await load(join(dir, file))
     const trained = await train(federation, { rounds, learningRate, seed: 1 })
     const where = `${name}, round ${rounds}`
     console.table(await measureCodecs(trained.update, federation.layout))
@@ -75,9 +77,9 @@ try {
     await federation.trainer.close()
     process.stdout.write(`${rows.map(formatRow).join('\n')}\n`)
   }
-  rows.push(...(await measureAccuracyLoss(join(folder, '2nn.onnx'), Number(options.seeds))))
+  rows.push(...(await measureAccuracyLoss(join(dir, '2nn.onnx'), Number(options.seeds))))
 } finally {
-  rmSync(folder, { recursive: true, force: true })
+  rmSync(dir, { recursive: true, force: true })
 }
 report({ rows, versions })
 
@@ -86,30 +88,30 @@ async function measureUploads(
   { update }: TrainingResult,
   { layout, shapes }: { layout: Layout; shapes: readonly (readonly number[])[] },
 ): Promise<Row[]> {
-  const file = join(folder, 'update.f32')
+  const file = join(dir, 'update.f32')
   writeFileSync(file, new Uint8Array(update.buffer, update.byteOffset, update.byteLength))
   const found: Row[] = []
-  for (const { type, peer } of AGAINST) {
-    const theirs = nvflare(file, shapes, peer)
+  for (const { type, peer } of PEER_CODECS) {
+    const theirs = runNvflare(file, shapes, peer)
     const codec: UploadCodec = { type, rank: RANK }
     const encoded = encodeUpdate(update, layout, codec, 1)
     const error = relativeError(await decode(encoded, layout, codec), update)
-    const equal = error <= theirs.error
+    const isComparable = error <= theirs.error
     found.push(
       row({
         name: `upload size, ${type} against NVFlare ${peer}, ${where}`,
-        value: equal ? theirs.bytes / encoded.length : null,
+        value: isComparable ? theirs.bytes / encoded.length : null,
         goal: 2,
         note:
           `${encoded.length} bytes at relative error ${error.toFixed(4)} against ${theirs.bytes} bytes at ${theirs.error.toFixed(4)}` +
-          (equal ? '' : '; the error is higher, so the bytes cannot be compared'),
+          (isComparable ? '' : '; the error is higher, so the bytes cannot be compared'),
       }),
     )
   }
   return found
 }
 
-function nvflare(
+function runNvflare(
   file: string,
   shapes: readonly (readonly number[])[],
   type: string,

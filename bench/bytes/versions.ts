@@ -24,17 +24,17 @@ const FAMILIES: readonly Family[] = [
 /** Rounds of training between two versions. */
 const ROUNDS = 5
 
-const folder = mkdtempSync(join(tmpdir(), 'tributary-versions-'))
+const dir = mkdtempSync(join(tmpdir(), 'tributary-versions-'))
 try {
   for (const family of FAMILIES) {
-    const path = join(folder, 'model.onnx')
+    const path = join(dir, 'model.onnx')
     writeFileSync(path, family.model)
     const federation = await load(path)
     await compare(federation, family)
     await federation.trainer.close()
   }
 } finally {
-  rmSync(folder, { recursive: true, force: true })
+  rmSync(dir, { recursive: true, force: true })
 }
 
 /** Trains the next version from the same base with each transfer.download setting. */

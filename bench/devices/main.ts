@@ -47,20 +47,20 @@ try {
   const client = await connectAsync(address)
   // Send immediately, as if each device had its own connection.
   if (client.stream instanceof Socket) client.stream.setNoDelay(true)
-  const { latencies, processorMs } = await exchange(client)
-  latencies.sort((one, other) => one - other)
+  const { latencies, processorMs } = await measureLatency(client)
+  latencies.sort((a, b) => a - b)
   await client.endAsync()
-  const at = (share: number): number => latencies[Math.ceil(share * latencies.length) - 1] ?? NaN
-  const shown = [0.5, 0.9, 1].map((share) => `${at(share).toFixed(1)} ms`).join(', ')
+  const percentile = (share: number): number => latencies[Math.ceil(share * latencies.length) - 1] ?? NaN
+  const summary = [0.5, 0.9, 1].map((share) => `${percentile(share).toFixed(1)} ms`).join(', ')
   report({
     rows: [
       row({
         name: `sensor to actuator at ${RATE} messages per second, 99th percentile`,
-        value: latencies.length === 0 ? null : at(0.99),
+        value: latencies.length === 0 ? null : percentile(0.99),
         unit: 'ms',
         goal: GOAL_MS,
         direction: 'atMost',
-        note: `median, 90th percentile and maximum: ${shown}; ${latencies.length} of ${RATE * SECONDS} answered, ${processorMs.toFixed(1)} ms of CPU time each`,
+        note: `median, 90th percentile and maximum: ${summary}; ${latencies.length} of ${RATE * SECONDS} answered, ${processorMs.toFixed(1)} ms of CPU time each`,
       }),
       row({ name: 'memory of an idle collector', value: idle, unit: 'MB', goal: 110, direction: 'atMost' }),
     ],
@@ -109,7 +109,7 @@ interface ExchangeResult {
   readonly processorMs: number
 }
 
-async function exchange(client: MqttClient): Promise<ExchangeResult> {
+async function measureLatency(client: MqttClient): Promise<ExchangeResult> {
   /** Send times, keyed by the device and timestamp that the prediction echoes. */
   const sentMs = new Map<string, number>()
   const latencies: number[] = []
@@ -131,16 +131,16 @@ async function exchange(client: MqttClient): Promise<ExchangeResult> {
     if (count === WARM_UP_SECONDS * RATE) {
       sentMs.clear()
       latencies.length = 0
-      startSeconds = programSeconds()
+      startSeconds = childCpuSeconds()
     }
     send(client, `d${count % DEVICES}`, sentMs)
   }
   await delay(DRAIN_MS)
-  return { latencies, processorMs: (1000 * (programSeconds() - startSeconds)) / (RATE * SECONDS) }
+  return { latencies, processorMs: (1000 * (childCpuSeconds() - startSeconds)) / (RATE * SECONDS) }
 }
 
 /** CPU seconds of all child processes. */
-function programSeconds(): number {
+function childCpuSeconds(): number {
   const { user, system } = process.cpuUsage()
   return cpuSeconds([process.pid]) - (user + system) / 1e6
 }

@@ -21,20 +21,20 @@ const MAX_STARTING = 200
 const ACCOUNT = { namespace: NAMESPACE, name: 'tributary-agent' }
 
 export class Agents {
-  readonly #lab: Testbed
+  readonly #testbed: Testbed
   readonly #count: number
   #megabytesBefore = 0
   readonly #served = new Set<string>()
-  #read = 0
+  #nextEvent = 0
 
-  constructor(lab: Testbed, count: number) {
-    this.#lab = lab
+  constructor(testbed: Testbed, count: number) {
+    this.#testbed = testbed
     this.#count = count
   }
 
   /** Starts the agents gradually, like DaemonSet pods, and waits until all serve the first version. */
   async start(): Promise<Cost> {
-    const { client, crowds, install } = this.#lab
+    const { client, crowds, install } = this.#testbed
     this.#megabytesBefore = residentMegabytes(install.pidOf('hub'))
     return await this.#measure(async () => {
       await forEachIndex(this.#count, 16, async (index) => {
@@ -43,25 +43,25 @@ export class Agents {
         const bound = { apiVersion: 'v1', kind: 'Node', name: node, uid }
         crowds.send(node, { kind: 'serve', node, token: await requestToken(client, ACCOUNT, bound) })
         // Real agents have their own CPU. Here they would all time out if too many started at once.
-        while (index - this.#serving() > MAX_STARTING) await sleep(100)
+        while (index - this.#countServing() > MAX_STARTING) await sleep(100)
       })
       await this.#waitForVersion(1)
     })
   }
 
   /** Counts the agents that have loaded a version. */
-  #serving(): number {
-    const { events } = this.#lab.crowds
-    for (; this.#read < events.length; this.#read++) {
-      const one = events[this.#read]
-      if (one?.kind === 'serves') this.#served.add(one.node)
+  #countServing(): number {
+    const { events } = this.#testbed.crowds
+    for (; this.#nextEvent < events.length; this.#nextEvent++) {
+      const event = events[this.#nextEvent]
+      if (event?.kind === 'serves') this.#served.add(event.node)
     }
     return this.#served.size
   }
 
   /** Growth of the hub's memory since the agents started, per agent. */
-  kilobytesEach(): number {
-    const grown = residentMegabytes(this.#lab.install.pidOf('hub')) - this.#megabytesBefore
+  kilobytesPerAgent(): number {
+    const grown = residentMegabytes(this.#testbed.install.pidOf('hub')) - this.#megabytesBefore
     return (grown * 1000) / this.#count
   }
 
@@ -71,7 +71,7 @@ export class Agents {
 
   /** Publishes the given round of a campaign as the next version and waits for the rollout. */
   async publish(campaign: string, round: number): Promise<Cost> {
-    const { client, install, server } = this.#lab
+    const { client, install, server } = this.#testbed
     const model = await this.#model()
     const resource = await client.get(federatedRounds, { namespace: CITY, name: campaign })
     const readToken = tokenFromFile(join(server.folder, 'token'))
@@ -92,12 +92,12 @@ export class Agents {
 
   /** Kills and restarts the hub, then waits until all agents have reconnected. */
   async restartHub(): Promise<Cost> {
-    const { crowds, install } = this.#lab
-    const before = await takeSnapshot(install, this.#lab.recorder)
+    const { crowds, install } = this.#testbed
+    const before = await takeSnapshot(install, this.#testbed.recorder)
     await install.restart('hub')
     await this.#waitForEvent((events) => events.kind === 'heard', crowds.events.length)
     await this.#waitUntilUpdated()
-    const after = await takeSnapshot(install, this.#lab.recorder)
+    const after = await takeSnapshot(install, this.#testbed.recorder)
     // The hub is a new process, so its CPU time counts from zero.
     return diffSnapshots({ ...before, cpu: { ...before.cpu, hub: 0 } }, after)
   }
@@ -105,13 +105,13 @@ export class Agents {
   /** Makes every agent report a failure with a message of the given length. */
   async fail(characters: number): Promise<Cost> {
     return this.#measure(async () => {
-      this.#lab.crowds.broadcast({ kind: 'fail', characters })
+      this.#testbed.crowds.broadcast({ kind: 'fail', characters })
       await this.#waitForStatus(`0/${this.#count}`)
     })
   }
 
   async #measure(work: () => Promise<unknown>): Promise<Cost> {
-    const { install, recorder } = this.#lab
+    const { install, recorder } = this.#testbed
     const before = await takeSnapshot(install, recorder)
     await work()
     return diffSnapshots(before, await takeSnapshot(install, recorder))
@@ -124,14 +124,14 @@ export class Agents {
 
   /** Waits until every agent has emitted a matching event at or after index `from`. */
   async #waitForEvent(matches: (events: NodeEvent) => boolean, from: number): Promise<void> {
-    const { events } = this.#lab.crowds
+    const { events } = this.#testbed.crowds
     const seen = new Set<string>()
     let next = from
     await waitFor({ what: 'an event from every agent', timeoutMs: TIMEOUT_MS }, () => {
-      for (const one of events.slice(next)) if (matches(one)) seen.add(one.node)
+      for (const event of events.slice(next)) if (matches(event)) seen.add(event.node)
       next = events.length
       if (seen.size < this.#count) {
-        const errors = this.#lab.crowds.summarizeErrors(from).slice(0, 3)
+        const errors = this.#testbed.crowds.summarizeErrors(from).slice(0, 3)
         throw new Error([`${seen.size} of ${this.#count}`, ...errors].join('; '))
       }
       return Promise.resolve(true)
@@ -152,7 +152,7 @@ export class Agents {
   }
 
   async #model(): Promise<EdgeModelResource> {
-    const model = await this.#lab.client.get(edgeModels, { namespace: CITY, name: MODEL })
+    const model = await this.#testbed.client.get(edgeModels, { namespace: CITY, name: MODEL })
     if (!model) throw new Error(`EdgeModel ${MODEL} not found`)
     return model
   }

@@ -47,14 +47,14 @@ export async function runCampaign(
 export async function measureCleanup({ install, recorder, kubelets }: Testbed): Promise<Cost> {
   const before = await takeSnapshot(install, recorder)
   await waitFor({ what: 'deletion of all training pods', timeoutMs: ROUND_TIMEOUT_MS }, () =>
-    Promise.resolve(kubelets.pods === 0 ? true : undefined),
+    Promise.resolve(kubelets.podCount === 0 ? true : undefined),
   )
   return diffSnapshots(before, await takeSnapshot(install, recorder))
 }
 
 function summarizeRound(events: NodeEvent[], round: number): Omit<RoundCost, 'round' | 'cost'> {
   const times = (kind: NodeEvent['kind'], of: number): number[] =>
-    events.filter((one) => one.kind === kind && one.number === of).map(({ atMs }) => atMs)
+    events.filter((event) => event.kind === kind && event.number === of).map(({ atMs }) => atMs)
   const lastUpdate = times('accepted', round - 1).reduce((a, b) => Math.max(a, b), -Infinity)
   const firstTrain = times('train', round).reduce((a, b) => Math.min(a, b), Infinity)
   const gapSeconds = (firstTrain - lastUpdate) / 1000

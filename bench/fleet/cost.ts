@@ -40,7 +40,7 @@ export async function takeSnapshot(install: Install, recorder: Recorder): Promis
 
 export function diffSnapshots(before: Snapshot, after: Snapshot): Cost {
   const failures = Object.entries(after.failures).map(
-    ([what, count]) => [what, count - (before.failures[what] ?? 0)] as const,
+    ([kind, count]) => [kind, count - (before.failures[kind] ?? 0)] as const,
   )
   return {
     seconds: (after.atMs - before.atMs) / 1000,
@@ -56,7 +56,7 @@ export function diffSnapshots(before: Snapshot, after: Snapshot): Cost {
   }
 }
 
-export function peakMegabytes(pid: number): number {
+export function readPeakRssMb(pid: number): number {
   return readMegabytes(pid, 'VmHWM')
 }
 
@@ -72,7 +72,7 @@ function readMegabytes(pid: number, field: string): number {
 
 export function formatCost(cost: Cost): string {
   const { seconds, cpu, passes, calls, failures, megabytes, largestMessage } = cost
-  const failed = Object.entries(failures).map(([what, count]) => `${what} × ${count}`)
+  const failed = Object.entries(failures).map(([kind, count]) => `${kind} × ${count}`)
   const mean = passes.count === 0 ? 0 : (1000 * passes.seconds) / passes.count
   return [
     `${seconds.toFixed(1)} s`,

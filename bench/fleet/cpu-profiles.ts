@@ -6,52 +6,52 @@ import { waitFor } from '#e2e/cluster/wait.ts'
 import type { Install, Part } from '#e2e/faults/idle/install.ts'
 
 const PARTS = ['operator', 'hub'] as const
-const SHOWN = 12
+const TOP_FUNCTIONS = 12
 
 /** Wraps the command so that it preloads the profiler. */
-export function withProfiler(folder: string, part: Part, command: readonly string[]): readonly string[] {
+export function withProfiler(dir: string, part: Part, command: readonly string[]): readonly string[] {
   const [node = '', ...rest] = command
   return [
-    ...['/usr/bin/env', `FLEET_PROFILE=${profilePath(folder, part)}`],
+    ...['/usr/bin/env', `FLEET_PROFILE=${profilePath(dir, part)}`],
     ...[node, '--import', join(import.meta.dirname, 'profiler.ts'), ...rest],
   ]
 }
 
 export class CpuProfiler {
   readonly #install: Install
-  readonly #folder: string
+  readonly #dir: string
 
-  constructor(install: Install, folder: string) {
+  constructor(install: Install, dir: string) {
     this.#install = install
-    this.#folder = folder
+    this.#dir = dir
   }
 
   begin(): void {
-    this.#signal()
+    this.#toggleProfiling()
   }
 
   /** Stops profiling, saves the profiles under the step's name, and returns a readable summary. */
   async end(step: string): Promise<string> {
-    this.#signal()
+    this.#toggleProfiling()
     const texts = PARTS.map(async (part) => {
-      const written = profilePath(this.#folder, part)
+      const written = profilePath(this.#dir, part)
       const profile = await waitFor({ what: written, timeoutMs: 60_000 }, () =>
         Promise.resolve(JSON.parse(readFileSync(written, 'utf8')) as Profiler.Profile),
       )
-      const file = join(this.#folder, `${step}-${part}.cpuprofile`)
+      const file = join(this.#dir, `${step}-${part}.cpuprofile`)
       renameSync(written, file)
       return `${file}\n${listHotFunctions(profile).join('\n')}`
     })
     return (await Promise.all(texts)).join('\n')
   }
 
-  #signal(): void {
+  #toggleProfiling(): void {
     for (const part of PARTS) process.kill(this.#install.pidOf(part), 'SIGUSR2')
   }
 }
 
-function profilePath(folder: string, part: Part): string {
-  return join(folder, `${part}.cpuprofile`)
+function profilePath(dir: string, part: Part): string {
+  return join(dir, `${part}.cpuprofile`)
 }
 
 /** Lists the top functions by self time and by total time, excluding idle time. */
@@ -61,14 +61,14 @@ function listHotFunctions({ nodes, samples = [], timeDeltas = [] }: Profiler.Pro
   const byId = new Map(nodes.map((node) => [node.id, node]))
   const totals = new Map<string, { self: number; total: number }>()
   /** Counts the total time of a recursive function only once. */
-  const visit = (node: Profiler.ProfileNode, above: ReadonlySet<string>): number => {
+  const visit = (node: Profiler.ProfileNode, ancestors: ReadonlySet<string>): number => {
     const name = formatFrame(node)
     const self = own.get(node.id) ?? 0
-    const within = new Set(above).add(name)
+    const within = new Set(ancestors).add(name)
     const below = (node.children ?? []).map((id) => byId.get(id))
     const total = below.reduce((sum, child) => sum + (child ? visit(child, within) : 0), self)
     const known = totals.get(name) ?? { self: 0, total: 0 }
-    totals.set(name, { self: known.self + self, total: known.total + (above.has(name) ? 0 : total) })
+    totals.set(name, { self: known.self + self, total: known.total + (ancestors.has(name) ? 0 : total) })
     return total
   }
   const root = nodes[0]
@@ -78,7 +78,7 @@ function listHotFunctions({ nodes, samples = [], timeDeltas = [] }: Profiler.Pro
   const lines = (by: 'self' | 'total'): string[] =>
     (by === 'self' ? busy : ours)
       .toSorted(([, a], [, b]) => b[by] - a[by])
-      .slice(0, SHOWN)
+      .slice(0, TOP_FUNCTIONS)
       .map(([name, times]) => `  ${(times[by] / 1e6).toFixed(2).padStart(6)} s  ${name}`)
   return ['self time:', ...lines('self'), 'total time of Tributary functions:', ...lines('total')]
 }

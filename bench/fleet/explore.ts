@@ -4,14 +4,14 @@ import { resolve } from 'node:path'
 import { Agents } from './agent-scenario.ts'
 import { measureCleanup, runCampaign } from './campaign.ts'
 import type { RoundCost } from './campaign.ts'
-import { formatCost, peakMegabytes } from './cost.ts'
+import { formatCost, readPeakRssMb } from './cost.ts'
 import type { Cost } from './cost.ts'
 import { startTestbed } from './testbed.ts'
 import type { Testbed } from './testbed.ts'
 import { CpuProfiler } from './cpu-profiles.ts'
 
 const CAMPAIGN = 'campaign'
-const REST_SECONDS = 30
+const IDLE_SECONDS = 30
 const MAX_ERRORS_SHOWN = 5
 
 export interface Exploration {
@@ -23,9 +23,9 @@ export interface Exploration {
   readonly profilesIn: string | undefined
 }
 
-export async function explore(wanted: Exploration): Promise<void> {
-  const { nodes, selected, asked, rounds, agents } = wanted
-  const profilesIn = wanted.profilesIn === undefined ? undefined : resolve(wanted.profilesIn)
+export async function explore(options: Exploration): Promise<void> {
+  const { nodes, selected, asked, rounds, agents } = options
+  const profilesIn = options.profilesIn === undefined ? undefined : resolve(options.profilesIn)
   if (profilesIn !== undefined) mkdirSync(profilesIn, { recursive: true })
   const lab = await startTestbed({ nodes, selected, crowds: agents > 0 ? 3 : 1, profilesIn })
   const reporter = new Reporter(lab, profilesIn)
@@ -37,18 +37,18 @@ export async function explore(wanted: Exploration): Promise<void> {
     })
     if (rounds > 1) await reporter.endProfiles('rounds')
     print(`campaign cleanup: ${formatCost(await measureCleanup(lab))}`)
-    if (agents > 0) await serve(new Agents(lab, agents), rounds, reporter)
+    if (agents > 0) await runAgentScenario(new Agents(lab, agents), rounds, reporter)
     for (const part of ['operator', 'hub'] as const)
-      print(`peak memory of the ${part}: ${peakMegabytes(lab.install.pidOf(part)).toFixed(0)} MB`)
+      print(`peak memory of the ${part}: ${readPeakRssMb(lab.install.pidOf(part)).toFixed(0)} MB`)
   } finally {
     await lab.stop()
   }
 }
 
-async function serve(agents: Agents, round: number, reporter: Reporter): Promise<void> {
+async function runAgentScenario(agents: Agents, round: number, reporter: Reporter): Promise<void> {
   await reporter.step('begin', () => agents.start())
-  await reporter.step('rest', () => agents.idle(REST_SECONDS))
-  print(`hub memory per agent: ${agents.kilobytesEach().toFixed(0)} kB`)
+  await reporter.step('rest', () => agents.idle(IDLE_SECONDS))
+  print(`hub memory per agent: ${agents.kilobytesPerAgent().toFixed(0)} kB`)
   await reporter.step('update', () => agents.publish(CAMPAIGN, round))
   print(`agents reconnect after a hub restart: ${formatCost(await agents.restartHub())}`)
   reporter.printErrors()
@@ -71,11 +71,11 @@ class Reporter {
     this.printErrors()
   }
 
-  async step(what: string, work: () => Promise<Cost>): Promise<void> {
+  async step(name: string, work: () => Promise<Cost>): Promise<void> {
     this.profiles?.begin()
-    print(`agents ${what}: ${formatCost(await work())}`)
+    print(`agents ${name}: ${formatCost(await work())}`)
     this.printErrors()
-    await this.endProfiles(`agents-${what}`)
+    await this.endProfiles(`agents-${name}`)
   }
 
   async endProfiles(step: string): Promise<void> {

@@ -6,13 +6,13 @@ import { startTestbed } from './testbed.ts'
 import type { Testbed } from './testbed.ts'
 
 const NODES = 200
-const ASKED = 40
+const PARTICIPANTS = 40
 
 let lab: Testbed
 let agents: Agents
 
 beforeAll(async () => {
-  lab = await startTestbed({ nodes: NODES, selected: ASKED, crowds: 1 })
+  lab = await startTestbed({ nodes: NODES, selected: PARTICIPANTS, crowds: 1 })
   agents = new Agents(lab, NODES)
 })
 
@@ -21,10 +21,10 @@ afterAll(async () => {
 })
 
 it('completes rounds without lost updates or failed hub calls while the agents start', async () => {
-  const campaign = { name: 'small', profile: 'selected', asked: ASKED, rounds: 2 } as const
-  const [rounds, coming] = await Promise.all([runCampaign(lab, campaign), agents.start()])
-  expect(rounds.map(({ accepted }) => accepted)).toEqual([ASKED, ASKED])
-  expect([...rounds.map(({ cost }) => cost.failures), coming.failures]).toEqual([{}, {}, {}])
+  const campaign = { name: 'small', profile: 'selected', asked: PARTICIPANTS, rounds: 2 } as const
+  const [rounds, startup] = await Promise.all([runCampaign(lab, campaign), agents.start()])
+  expect(rounds.map(({ accepted }) => accepted)).toEqual([PARTICIPANTS, PARTICIPANTS])
+  expect([...rounds.map(({ cost }) => cost.failures), startup.failures]).toEqual([{}, {}, {}])
 })
 
 it('reconnects all agents after the hub is killed', async () => {

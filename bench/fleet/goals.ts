@@ -5,7 +5,7 @@ import type { Row } from '#build/report/rows.ts'
 import { Agents } from './agent-scenario.ts'
 import { measureCleanup, runCampaign } from './campaign.ts'
 import type { RoundCost } from './campaign.ts'
-import { formatCost, fetchMetric, peakMegabytes } from './cost.ts'
+import { formatCost, fetchMetric, readPeakRssMb } from './cost.ts'
 import type { Cost } from './cost.ts'
 import { startTestbed } from './testbed.ts'
 import type { Testbed } from './testbed.ts'
@@ -15,9 +15,9 @@ import { Steps } from './steps.ts'
 import type { Measurements, Goal } from './steps.ts'
 
 const NODES = 10_000
-const ASKED = 1_000
+const PARTICIPANTS = 1_000
 const ROUNDS = 4
-const REST_SECONDS = 60
+const IDLE_SECONDS = 60
 const CAMPAIGN = 'thousand'
 
 const ROUND: readonly Goal[] = [
@@ -35,13 +35,13 @@ const sampledRoundGoals = (nodes: string): Goal[] => [
   },
   { name: `operator CPU time per round, 100 of ${nodes} nodes, new pods`, goal: 5, unit: 's' },
 ]
-const REST: Goal = { name: 'hub CPU use, 10,000 idle agents', goal: 15, unit: '%' }
+const IDLE: Goal = { name: 'hub CPU use, 10,000 idle agents', goal: 15, unit: '%' }
 const VERSION: Goal = {
   name: 'hub CPU time for a gated rollout to 10,000 agents',
   goal: 60,
   unit: 's',
 }
-const RETURN: readonly Goal[] = [
+const RECONNECT: readonly Goal[] = [
   { name: 'time for 10,000 agents to reconnect after a hub crash', goal: 180, unit: 's' },
   { name: 'hub CPU time for these reconnections', goal: 90, unit: 's' },
 ]
@@ -52,7 +52,7 @@ const FAILURE: Goal = {
 const LOW_MEMORY: Goal = { name: 'hub crashes with a quarter of its memory limit', goal: 0, unit: 'times' }
 
 export async function measureGoals(): Promise<Row[]> {
-  const small = await withFleet(ASKED, async (lab) => {
+  const small = await withFleet(PARTICIPANTS, async (lab) => {
     const rounds = await runSteadyRounds(lab)
     const steps = new Steps(lab.install)
     await steps.run(sampledRoundGoals('1,000'), () => measureSampledRounds(lab))
@@ -63,26 +63,26 @@ export async function measureGoals(): Promise<Row[]> {
     const agents = new Agents(lab, NODES)
     await steps.run(ROUND, async () => roundFigures(await runSteadyRounds(lab), small.rounds))
     await steps.run(sampledRoundGoals('10,000'), () => measureSampledRounds(lab))
-    let restShare = 0
-    await steps.run([REST], async () => {
+    let idleShare = 0
+    await steps.run([IDLE], async () => {
       await measureCleanup(lab)
       await agents.start()
-      const cost = await agents.idle(REST_SECONDS)
-      const memory = `${agents.kilobytesEach().toFixed(0)} kB of hub memory each`
-      restShare = cost.cpu.hub / cost.seconds
-      return [{ value: 100 * restShare, note: `${memory}; ${formatBriefCost(cost)}` }]
+      const cost = await agents.idle(IDLE_SECONDS)
+      const memory = `${agents.kilobytesPerAgent().toFixed(0)} kB of hub memory each`
+      idleShare = cost.cpu.hub / cost.seconds
+      return [{ value: 100 * idleShare, note: `${memory}; ${formatBriefCost(cost)}` }]
     })
     await steps.run([VERSION], async () => {
       const cost = await agents.publish(CAMPAIGN, ROUNDS)
-      const anyway = (restShare * cost.seconds).toFixed(0)
+      const idleSeconds = (idleShare * cost.seconds).toFixed(0)
       return [
         {
           value: cost.cpu.hub,
-          note: `${formatBriefCost(cost)}, including ${anyway} s of idle load`,
+          note: `${formatBriefCost(cost)}, including ${idleSeconds} s of idle load`,
         },
       ]
     })
-    await steps.run(RETURN, async () => {
+    await steps.run(RECONNECT, async () => {
       const cost = await agents.restartHub()
       const note = formatBriefCost(cost)
       return [cost.seconds, cost.cpu.hub].map((value) => ({ value, note }))
@@ -98,7 +98,7 @@ export async function measureGoals(): Promise<Row[]> {
 }
 
 async function withFleet<T>(nodes: number, work: (lab: Testbed) => Promise<T>): Promise<T> {
-  const lab = await startTestbed({ nodes, selected: ASKED, crowds: 3 })
+  const lab = await startTestbed({ nodes, selected: PARTICIPANTS, crowds: 3 })
   try {
     return await work(lab)
   } finally {
@@ -108,7 +108,7 @@ async function withFleet<T>(nodes: number, work: (lab: Testbed) => Promise<T>): 
 
 /** Omits the first round, which includes pod creation. */
 async function runSteadyRounds(lab: Testbed): Promise<RoundCost[]> {
-  const campaign = { name: CAMPAIGN, profile: 'selected', asked: ASKED, rounds: ROUNDS } as const
+  const campaign = { name: CAMPAIGN, profile: 'selected', asked: PARTICIPANTS, rounds: ROUNDS } as const
   const rounds = await runCampaign(lab, campaign, ({ round, cost }) => {
     process.stdout.write(`round ${round}: ${formatCost(cost)}\n`)
   })
@@ -133,7 +133,7 @@ function mean(rounds: readonly RoundCost[], part: 'operator' | 'hub'): number {
 function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[]): Measurements {
   const gaps = rounds.map(({ gapSeconds }) => gapSeconds ?? Infinity)
   const failures = rounds.flatMap(({ cost }) => Object.entries(cost.failures))
-  const whole = (of: readonly RoundCost[]): number => mean(of, 'operator') + mean(of, 'hub')
+  const totalCpu = (of: readonly RoundCost[]): number => mean(of, 'operator') + mean(of, 'hub')
   return [
     { value: mean(rounds, 'hub'), note: `mean of ${rounds.length} rounds` },
     { value: mean(rounds, 'operator'), note: '' },
@@ -143,8 +143,8 @@ function roundFigures(rounds: readonly RoundCost[], small: readonly RoundCost[])
       note: failures.map(([what, count]) => `${what} × ${count}`).join(', '),
     },
     {
-      value: whole(rounds) / whole(small),
-      note: `${whole(rounds).toFixed(1)} s against ${whole(small).toFixed(1)} s`,
+      value: totalCpu(rounds) / totalCpu(small),
+      note: `${totalCpu(rounds).toFixed(1)} s against ${totalCpu(small).toFixed(1)} s`,
     },
   ]
 }
@@ -159,7 +159,7 @@ async function measureManyPods(lab: Testbed): Promise<Measurements> {
     asked: 2_000,
     rounds: 1,
   })
-  const peak = `peak ${peakMegabytes(lab.install.pidOf('hub')).toFixed(0)} MB`
+  const peak = `peak ${readPeakRssMb(lab.install.pidOf('hub')).toFixed(0)} MB`
   const errors = lab.crowds.summarizeErrors(firstEvent).slice(0, 3)
   return [
     {
@@ -175,10 +175,10 @@ async function measureLowMemory({ install, limits }: Testbed): Promise<Measureme
   await install.restart('hub')
   const { hub } = install.healthPorts
   await waitFor({ what: 'hub readiness with reduced memory', timeoutMs: 120_000 }, async () => {
-    const answer = await fetch(`http://127.0.0.1:${String(hub)}/readyz`)
-    return answer.ok ? true : undefined
+    const response = await fetch(`http://127.0.0.1:${String(hub)}/readyz`)
+    return response.ok ? true : undefined
   })
-  await sleep(REST_SECONDS * 1000)
+  await sleep(IDLE_SECONDS * 1000)
   const refused = await fetchMetric(hub, 'tributary_hub_connections_refused_total')
   if (refused === 0) throw new Error('the hub refused no connection')
   return [{ value: 0, note: `${refused} connections refused` }]

@@ -18,9 +18,9 @@ let shortTimeoutClient: HubClient
 
 beforeAll(async () => {
   const { key, certificate, authority } = await testCertificate()
-  const publishVersion: ControlServer['publishVersion'] = ({ request }, answer) => {
-    if (request.campaign === 'large') answer(null, LARGE)
-    if (request.campaign === 'unknown') answer({ code: status.NOT_FOUND, details: 'there is none' })
+  const publishVersion: ControlServer['publishVersion'] = ({ request }, callback) => {
+    if (request.campaign === 'large') callback(null, LARGE)
+    if (request.campaign === 'unknown') callback({ code: status.NOT_FOUND, details: 'there is none' })
   }
   hub = await startMuxServer({
     ...{ key, certificate, host: '127.0.0.1', port: 0, keepaliveMs: 10_000, idleMs: 10_000 },

@@ -92,11 +92,11 @@ export class Recorder {
     const request = hub.request(headers, { endStream: false })
     let status: string | undefined
     let trailers: IncomingHttpHeaders = {}
-    request.on('response', (answer, flags) => {
-      status = grpcStatus(answer)
+    request.on('response', (response, flags) => {
+      status = grpcStatus(response)
       // A call that fails immediately has its status in the response headers and no trailers.
-      const isOver = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0
-      if (!operator.destroyed) operator.respond(answer, { endStream: isOver, waitForTrailers: !isOver })
+      const hasEnded = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0
+      if (!operator.destroyed) operator.respond(response, { endStream: hasEnded, waitForTrailers: !hasEnded })
     })
     request.on('trailers', (last: IncomingHttpHeaders) => {
       trailers = last
@@ -127,31 +127,31 @@ export class Recorder {
     if (method === 'Watch') return
     this.#done += 1
     if (status === '0') return
-    const what = `${method}: ${status}`
-    this.#failures.set(what, (this.#failures.get(what) ?? 0) + 1)
+    const key = `${method}: ${status}`
+    this.#failures.set(key, (this.#failures.get(key) ?? 0) + 1)
   }
 
   /** Tracks message sizes by parsing the gRPC length prefixes. */
   #trackSizes(method: string, stream: NodeJS.ReadableStream): void {
     let prefix = Buffer.alloc(0)
-    let left = 0
+    let remaining = 0
     stream.on('data', (chunk: Buffer) => {
       this.#bytes += chunk.length
       let rest = chunk
       while (rest.length > 0) {
-        if (left > 0) {
-          const passed = Math.min(left, rest.length)
-          left -= passed
-          rest = rest.subarray(passed)
+        if (remaining > 0) {
+          const skipped = Math.min(remaining, rest.length)
+          remaining -= skipped
+          rest = rest.subarray(skipped)
           continue
         }
         const missing = PREFIX_BYTES - prefix.length
         prefix = Buffer.concat([prefix, rest.subarray(0, missing)])
         rest = rest.subarray(missing)
         if (prefix.length < PREFIX_BYTES) continue
-        left = prefix.readUInt32BE(1)
+        remaining = prefix.readUInt32BE(1)
         prefix = Buffer.alloc(0)
-        if (left > this.#largest.bytes) this.#largest = { method, bytes: left }
+        if (remaining > this.#largest.bytes) this.#largest = { method, bytes: remaining }
       }
     })
   }

@@ -24,13 +24,13 @@ export class Steps {
   }
 
   async run(goals: readonly Goal[], work: () => Promise<Measurements>): Promise<void> {
-    const over = new AbortController()
-    const found = await Promise.race([work(), this.#rejectOnExit(over.signal)]).catch((error: unknown) =>
+    const abort = new AbortController()
+    const result = await Promise.race([work(), this.#rejectOnExit(abort.signal)]).catch((error: unknown) =>
       getErrorMessage(error),
     )
-    over.abort()
+    abort.abort()
     for (const [index, goal] of goals.entries()) {
-      const figure = typeof found === 'string' ? { value: null, note: found } : found[index]
+      const figure = typeof result === 'string' ? { value: null, note: result } : result[index]
       const measured = row({ ...goal, direction: 'atMost', ...(figure ?? { value: null }) })
       process.stdout.write(`${formatRow(measured)}\n`)
       this.rows.push(measured)

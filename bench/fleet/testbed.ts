@@ -22,7 +22,7 @@ import { CITY, MODEL, modelObjects, profileObject } from './objects.ts'
 import { withProfiler } from './cpu-profiles.ts'
 import { Recorder } from './recorder.ts'
 
-const PARAMETERS = 5_994
+const PARAMETER_COUNT = 5_994
 
 export interface Testbed {
   readonly server: ApiServer
@@ -73,15 +73,15 @@ export async function startTestbed(options: TestbedOptions): Promise<Testbed> {
     cleanups.push(() => client.close())
     await makeNodes(client, options.nodes, options.selected)
     const [operatorsHubPort = 0] = await findFreePorts(1)
-    const limits = await chartLimits()
+    const limits = await applyChartLimits()
     cleanups.push(() => limits?.remove())
     const kubectl = createKubectl(server)
     const install = await startInstall(server, kubectl, {
       operatorsHubPort,
       launched: (part, command) => {
         const { profilesIn } = options
-        const whole = profilesIn === undefined ? command : withProfiler(profilesIn, part, command)
-        return limits?.launched(part, whole) ?? whole
+        const profiled = profilesIn === undefined ? command : withProfiler(profilesIn, part, command)
+        return limits?.launched(part, profiled) ?? profiled
       },
     })
     const recorder = new Recorder(install)
@@ -107,7 +107,7 @@ export async function startTestbed(options: TestbedOptions): Promise<Testbed> {
   }
 }
 
-async function chartLimits(): Promise<MemoryLimits | undefined> {
+async function applyChartLimits(): Promise<MemoryLimits | undefined> {
   const limits = new MemoryLimits()
   try {
     for (const part of ['operator', 'hub'] as const) await limits.set(part, chartLimit(part))
@@ -129,7 +129,7 @@ async function waitForAdmission(client: KubeClient): Promise<void> {
 
 /** Writes the update that every participant uploads: small float32 deltas. */
 function writeUpdate(folder: string): { path: string; size: number; digest: string } {
-  const values = Float32Array.from({ length: PARAMETERS }, (_, index) => Math.sin(index) * 1e-3)
+  const values = Float32Array.from({ length: PARAMETER_COUNT }, (_, index) => Math.sin(index) * 1e-3)
   const bytes = Buffer.from(values.buffer)
   const path = join(folder, 'update.bin')
   writeFileSync(path, bytes)

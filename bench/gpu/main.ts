@@ -13,7 +13,7 @@ import { report, type Row, row } from '#build/report/rows.ts'
 import { TrainerProcess } from '../training/trainer-process.ts'
 import { compareSpeed } from '../training/compare.ts'
 
-const LIMIT_SECONDS = 300
+const TIMEOUT_SECONDS = 300
 /** With more than one thread, the comparison uses wall-clock time. */
 const THREADS = 2
 const CASES = ['cnn', 'resnet', 'transformer', 'adapters'].flatMap((model) => [
@@ -35,12 +35,12 @@ async function compareAll(): Promise<Row[]> {
   const side = (program: string, file: string): TrainerProcess =>
     new TrainerProcess(program, [join(import.meta.dirname, '../training', file), String(THREADS), 'gpu'])
   const pair = { ours: side(process.execPath, 'worker.ts'), peer: side(python, 'peer.py') }
-  const folder = await mkdtemp(join(tmpdir(), 'tributary-bench-gpu-'))
+  const dir = await mkdtemp(join(tmpdir(), 'tributary-bench-gpu-'))
   const rows: Row[] = []
   try {
     for (const { name, model, steps } of CASES) {
-      const file = join(folder, `${model}.onnx`)
-      await pair.peer.request({ do: 'export', model, file }, LIMIT_SECONDS)
+      const file = join(dir, `${model}.onnx`)
+      await pair.peer.request({ do: 'export', model, file }, TIMEOUT_SECONDS)
       const rules = {
         file,
         steps,
@@ -48,7 +48,7 @@ async function compareAll(): Promise<Row[]> {
         peer: 'PyTorch',
         rounds: 5,
         seconds: 30,
-        limitSeconds: LIMIT_SECONDS,
+        limitSeconds: TIMEOUT_SECONDS,
         goal: 1,
       }
       rows.push({
@@ -60,7 +60,7 @@ async function compareAll(): Promise<Row[]> {
   } finally {
     pair.ours.close()
     pair.peer.close()
-    await rm(folder, { recursive: true })
+    await rm(dir, { recursive: true })
   }
 }
 

@@ -19,10 +19,10 @@ if (first === '--load') await load(rest[0] ?? '')
 else measure(first === undefined ? [64, 256, 512] : [first, ...rest].map(Number))
 
 function measure(sizes: number[]): void {
-  const folder = mkdtempSync(join(tmpdir(), 'loading-'))
+  const dir = mkdtempSync(join(tmpdir(), 'loading-'))
   try {
     for (const size of sizes) {
-      const path = join(folder, `${size}.onnx`)
+      const path = join(dir, `${size}.onnx`)
       writeFileSync(path, denseModel(Math.max(1, Math.round(size / LAYER_MIB))))
       process.stdout.write(
         execFileSync(process.execPath, [import.meta.filename, '--load', path], { encoding: 'utf8' }),
@@ -30,7 +30,7 @@ function measure(sizes: number[]): void {
       rmSync(path)
     }
   } finally {
-    rmSync(folder, { recursive: true })
+    rmSync(dir, { recursive: true })
   }
 }
 
@@ -48,21 +48,21 @@ function denseModel(layers: number): Uint8Array {
 
 /** Runs in a separate process, because peak RSS is tracked over a process's lifetime. */
 async function load(path: string): Promise<void> {
-  const before = memory('VmRSS')
+  const before = readMemory('VmRSS')
   const bytes = readFileSync(path)
   const size = bytes.byteLength
   const thread = await ModelThread.load(
     new URL('../../edge-agent/server/runtime/worker.ts', import.meta.url),
     bytes,
   )
-  const times = (field: string) => ((memory(field) - before) / size).toFixed(1)
+  const times = (field: string) => ((readMemory(field) - before) / size).toFixed(1)
   process.stdout.write(
     `${Math.round(size / MIB)} MiB: ${times('VmHWM')} times while it is loaded, ${times('VmRSS')} afterwards\n`,
   )
   await thread.terminate()
 }
 
-function memory(field: string): number {
+function readMemory(field: string): number {
   const status = readFileSync('/proc/self/status', 'utf8')
   return 1024 * Number(new RegExp(`^${field}:\\s*(\\d+) kB`, 'm').exec(status)?.[1])
 }

@@ -15,20 +15,20 @@ import { report, row, type Row, SHARE_OF_LIMIT } from '#build/report/rows.ts'
 
 const SETTLE_MS = 10_000
 
-const folder = mkdtempSync(join(tmpdir(), 'tributary-idle-'))
+const dir = mkdtempSync(join(tmpdir(), 'tributary-idle-'))
 try {
-  for (const name of ['flower', 'tributary']) mkdirSync(join(folder, name))
-  const flower = await Flower.begin(join(folder, 'flower'))
-  const tributary = await Tributary.begin(join(folder, 'tributary'))
+  for (const name of ['flower', 'tributary']) mkdirSync(join(dir, name))
+  const flower = await Flower.begin(join(dir, 'flower'))
+  const tributary = await Tributary.begin(join(dir, 'tributary'))
   try {
     const agent = await tributary.agentMemory(SETTLE_MS)
     const pod = tributary.podMemory()
     const node = flower.nodeMemory()
-    const bare = await bareMegabytes()
+    const baseline = await measureBaselineMb()
     report({
       rows: [
-        comparison('memory of an idle training pod', pod, node, bare),
-        comparison('memory of an idle agent', agent, node, bare),
+        buildRow('memory of an idle training pod', pod, node, baseline),
+        buildRow('memory of an idle agent', agent, node, baseline),
       ],
       versions: { flwr: '1.42.0' },
     })
@@ -37,11 +37,11 @@ try {
     await flower.end()
   }
 } finally {
-  rmSync(folder, { recursive: true, force: true })
+  rmSync(dir, { recursive: true, force: true })
 }
 
 /** Measures the baseline memory of a Node.js process that loads only the modules needed to reach the hub. */
-async function bareMegabytes(): Promise<number> {
+async function measureBaselineMb(): Promise<number> {
   const program =
     "require('tls').createSecureContext(); require('https'); require('http2'); setInterval(() => {}, 1000)"
   const child = startProcess(process.execPath, ['--eval', program], { env: {} })
@@ -51,14 +51,14 @@ async function bareMegabytes(): Promise<number> {
   return resident
 }
 
-function comparison(what: string, ours: Memory, theirs: Memory, bare: number): Row {
+function buildRow(label: string, ours: Memory, theirs: Memory, baseline: number): Row {
   const [own, peer] = [ours, theirs].map(
     ({ resident, proportional }) => `${resident.toFixed(0)} MB (${proportional.toFixed(0)} MB proportional)`,
   )
   return row({
-    name: `${what} against Flower SuperNode and SuperExec`,
+    name: `${label} against Flower SuperNode and SuperExec`,
     value: theirs.resident / ours.resident,
-    goal: (SHARE_OF_LIMIT * theirs.resident) / bare,
-    note: `${own} against ${peer}; an idle Node.js process with TLS, HTTP and HTTP/2 loaded uses ${bare.toFixed(0)} MB`,
+    goal: (SHARE_OF_LIMIT * theirs.resident) / baseline,
+    note: `${own} against ${peer}; an idle Node.js process with TLS, HTTP and HTTP/2 loaded uses ${baseline.toFixed(0)} MB`,
   })
 }

@@ -17,7 +17,7 @@ const ONLY_FOR_GPUS = /^(nvidia|cuda|triton)/
 
 execFileSync('node', [join(import.meta.dirname, '../../build/images/build.ts')], { stdio: 'inherit' })
 const ours = statSync(imageArchive('edge-agent', toImageArchitecture(process.arch))).size / 1e6
-const folder = mkdtempSync(join(tmpdir(), 'tributary-image-'))
+const dir = mkdtempSync(join(tmpdir(), 'tributary-image-'))
 try {
   const requirements = join(import.meta.dirname, 'requirements.txt')
   const args = [
@@ -27,14 +27,14 @@ try {
     '--quiet',
     '--disable-pip-version-check',
     '--dest',
-    folder,
+    dir,
     '-r',
     requirements,
   ]
   execFileSync('python3', args, { stdio: 'inherit' })
-  const wheels = readdirSync(folder).map((name) => ({
+  const wheels = readdirSync(dir).map((name) => ({
     name,
-    megabytes: statSync(join(folder, name)).size / 1e6,
+    megabytes: statSync(join(dir, name)).size / 1e6,
   }))
   const total = sum(wheels)
   const withoutCuda = sum(wheels.filter(({ name }) => !ONLY_FOR_GPUS.test(name)))
@@ -51,7 +51,7 @@ try {
     versions: { torch: '2.15.0', flwr: '1.42.0' },
   })
 } finally {
-  rmSync(folder, { recursive: true, force: true })
+  rmSync(dir, { recursive: true, force: true })
 }
 
 function sum(wheels: readonly { megabytes: number }[]): number {

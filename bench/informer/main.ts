@@ -50,8 +50,8 @@ function trimNode({ apiVersion, kind, metadata, spec, status }: Node): Node {
   const ready = status?.conditions
     ?.filter(({ type }) => type === 'Ready')
     .map(({ type, status: value }) => ({ type, status: value }))
-  const kept = { conditions: ready, allocatable: status?.allocatable }
-  return { apiVersion, kind, metadata: { name, uid, resourceVersion, labels }, spec, status: kept }
+  const trimmed = { conditions: ready, allocatable: status?.allocatable }
+  return { apiVersion, kind, metadata: { name, uid, resourceVersion, labels }, spec, status: trimmed }
 }
 
 async function forEachNode(count: number, work: (index: number) => Promise<unknown>): Promise<void> {
@@ -72,14 +72,18 @@ function heapMegabytes(): number {
   return process.memoryUsage().heapUsed / 2 ** 20
 }
 
-async function measure(cluster: FaultyCluster, name: string, keep: (node: Node) => Node): Promise<number> {
+async function measure(
+  cluster: FaultyCluster,
+  name: string,
+  transform: (node: Node) => Node,
+): Promise<number> {
   const { random, log, metrics } = createHarness(clock)
   const heapBefore = heapMegabytes()
   const startedAt = performance.now()
   const informer = startInformer({
     client: cluster.direct,
     type: nodes,
-    transform: keep,
+    transform,
     clock,
     random,
     log,

@@ -25,16 +25,16 @@ const LESS_WIDE = { rows: 600, columns: 199 }
 
 const WRITERS: typeof FORMATS = { ...FORMATS, 'npz with one matrix': writeMatrix }
 
-export function measureGrowth(folder: string): Row[] {
+export function measureGrowth(dir: string): Row[] {
   return Object.entries(WRITERS).flatMap(([format, write]) => {
     const measure = (size: Size): Reading[] => {
-      const file = join(folder, 'growth')
+      const file = join(dir, 'growth')
       const { columns, sum } = makeTable(size)
       write(file, columns)
-      const turns = Array.from({ length: REPETITIONS }, () => measureOurs(file))
-      if (turns.some((turn) => turn.sum !== sum))
+      const runs = Array.from({ length: REPETITIONS }, () => measureOurs(file))
+      if (runs.some((run) => run.sum !== sum))
         throw new Error(`${format}: the values read differ from those written`)
-      return turns
+      return runs
     }
     const wide = format === 'SQLite' || format === 'npz' ? LESS_WIDE : WIDE
     return [...compare(format, 'rows', TALL, measure), ...compare(format, 'columns', wide, measure)]

@@ -13,20 +13,20 @@ label = numpy.arange(8) % 2
 numpy.savez(sys.argv[1], x=(x / 256).astype("float32"), label=label)
 numpy.savez_compressed(sys.argv[2], x=x.astype("uint8"), label=label)`
 
-export function measureImages(folder: string, python: string): Row[] {
-  const files = { float32: join(folder, 'plain.npz'), 'compressed uint8': join(folder, 'compressed.npz') }
+export function measureImages(dir: string, python: string): Row[] {
+  const files = { float32: join(dir, 'plain.npz'), 'compressed uint8': join(dir, 'compressed.npz') }
   execFileSync(python, ['-c', WRITE, ...Object.values(files)])
   return Object.entries(files).map(([kind, file]) => {
-    const turns = Array.from({ length: REPETITIONS }, () => ({
+    const runs = Array.from({ length: REPETITIONS }, () => ({
       ours: measureOurs(file),
       numpy: measurePeer(python, 'numpy', file),
     }))
-    if (turns.some(({ ours, numpy }) => ours.sum !== numpy.sum))
+    if (runs.some(({ ours, numpy }) => ours.sum !== numpy.sum))
       throw new Error(`${kind}: Tributary and NumPy read different values`)
-    const theirs = median(turns.map(({ numpy }) => numpy.seconds))
+    const theirs = median(runs.map(({ numpy }) => numpy.seconds))
     return row({
       name: `CPU time for eight images of 224 × 224 × 3 from .npz, ${kind}`,
-      ...{ value: median(turns.map(({ ours }) => ours.seconds)), unit: 's', goal: 0.2, direction: 'atMost' },
+      ...{ value: median(runs.map(({ ours }) => ours.seconds)), unit: 's', goal: 0.2, direction: 'atMost' },
       note: `numpy.load ${theirs.toFixed(3)} s; Tributary also builds and hashes 150,528 column names`,
     })
   })

@@ -35,18 +35,18 @@ await compare()
 async function compare(): Promise<void> {
   const requirements = await readRequirements(new URL('requirements.txt', import.meta.url))
   const python = await getBenchmarkPython(requirements)
-  const folder = mkdtempSync(join(tmpdir(), 'tributary-reading-'))
+  const dir = mkdtempSync(join(tmpdir(), 'tributary-reading-'))
   try {
     const rows = Object.entries(KINDS).flatMap(([kind, number]) => {
-      const file = join(folder, 'rows.csv')
+      const file = join(dir, 'rows.csv')
       const numbers = writeTable(file, number)
       return measureReaders(kind, { file, numbers, python })
     })
-    rows.push(...measureImages(folder, python), ...measureGrowth(folder))
+    rows.push(...measureImages(dir, python), ...measureGrowth(dir))
     const versions = requirements.map((line) => line.split('==') as [string, string])
     report({ rows, versions: Object.fromEntries(versions) })
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    rmSync(dir, { recursive: true, force: true })
   }
 }
 
@@ -70,19 +70,18 @@ interface ReaderInput {
 }
 
 function measureReaders(kind: string, { file, numbers, python }: ReaderInput): Row[] {
-  const turns = Array.from({ length: REPETITIONS }, () => ({
+  const runs = Array.from({ length: REPETITIONS }, () => ({
     ours: measureOurs(file),
     pandas: measurePeer(python, 'pandas', file),
     polars: measurePeer(python, 'polars', file),
   }))
-  for (const { ours, pandas, polars } of turns)
+  for (const { ours, pandas, polars } of runs)
     for (const { sum } of [pandas, polars])
       if (Math.abs(sum / ours.sum - 1) > 1e-9)
         throw new Error(`${kind}: the readers returned different values`)
   const megabytes = statSync(file).size / 1e6
-  const rate = (name: keyof (typeof turns)[0]) => median(turns.map((turn) => megabytes / turn[name].seconds))
-  const memory = (name: keyof (typeof turns)[0]) =>
-    median(turns.map((turn) => turn[name].memory / (4 * numbers)))
+  const rate = (name: keyof (typeof runs)[0]) => median(runs.map((run) => megabytes / run[name].seconds))
+  const memory = (name: keyof (typeof runs)[0]) => median(runs.map((run) => run[name].memory / (4 * numbers)))
   const note = PEERS.map(
     (name) => `${name} ${rate(name).toFixed(0)} MB (memory ${memory(name).toFixed(1)}× the data)`,
   ).join(', ')
@@ -91,7 +90,7 @@ function measureReaders(kind: string, { file, numbers, python }: ReaderInput): R
     ...PEERS.map((name) =>
       row({
         name: `CSV read time against ${name}, ${kind}`,
-        value: median(turns.map((turn) => turn[name].seconds / turn.ours.seconds)),
+        value: median(runs.map((run) => run[name].seconds / run.ours.seconds)),
         goal: 1,
       }),
     ),

@@ -52,7 +52,7 @@ async function read(path: string): Promise<Reading> {
   const { user, system } = process.cpuUsage(start)
   const memory = readMemory('VmHWM') - before
   const sum = [table.features, table.labels].reduce(
-    (all, part) => part.reduce((one, value) => one + value, all),
+    (all, part) => part.reduce((total, value) => total + value, all),
     0,
   )
   return { seconds: (user + system) / 1e6, memory, sum }

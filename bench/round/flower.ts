@@ -22,12 +22,12 @@ export interface RoundTimes {
 
 export class Flower {
   readonly #bin: string
-  readonly #folder: string
+  readonly #dir: string
   readonly #processes: (ChildProcess & { output: () => string })[] = []
 
   private constructor(bin: string, folder: string) {
     this.#bin = bin
-    this.#folder = folder
+    this.#dir = folder
   }
 
   /** Starts a SuperLink and two SuperNodes in the empty directory `folder` and waits until they are ready. */
@@ -61,11 +61,11 @@ export class Flower {
 
   /** The returned wall-clock times exclude the first round; the CPU time includes it. */
   async run(rounds: number, values: number): Promise<RoundTimes> {
-    const out = join(this.#folder, 'rounds.json')
+    const out = join(this.#dir, 'rounds.json')
     const pids = this.#processes.map(({ pid }) => pid ?? 0)
     const before = cpuSeconds(pids)
     const config = `rounds=${rounds} values=${values}`
-    const args = ['run', join(this.#folder, 'app'), 'bench', '--stream', '--run-config', config]
+    const args = ['run', join(this.#dir, 'app'), 'bench', '--stream', '--run-config', config]
     const submitted = startProcess(join(this.#bin, 'flwr'), args, { env: this.#environment() })
     const [code] = (await once(submitted, 'exit')) as [number | null]
     if (code !== 0) throw new Error(`flwr run exited with code ${code}:\n${submitted.output()}`)
@@ -94,10 +94,10 @@ export class Flower {
   #environment(): Record<string, string> {
     return {
       PATH: `${this.#bin}:${process.env['PATH'] ?? ''}`,
-      FLWR_HOME: join(this.#folder, 'home'),
+      FLWR_HOME: join(this.#dir, 'home'),
       ...NO_TELEMETRY,
-      PYTHONPATH: join(this.#folder, 'app'),
-      EMPTY_ROUND_OUT: join(this.#folder, 'rounds.json'),
+      PYTHONPATH: join(this.#dir, 'app'),
+      EMPTY_ROUND_OUT: join(this.#dir, 'rounds.json'),
     }
   }
 }

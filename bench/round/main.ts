@@ -20,7 +20,7 @@ const { values } = parseArgs({
   options: { rounds: { type: 'string', default: '6' }, out: { type: 'string' } },
 })
 const rounds = Number(values.rounds)
-const folder = mkdtempSync(join(tmpdir(), 'tributary-round-'))
+const dir = mkdtempSync(join(tmpdir(), 'tributary-round-'))
 try {
   const theirs = await runAndStop(Flower.begin(createSubdir('flower')), (flower) =>
     flower.run(rounds, VALUES),
@@ -47,14 +47,14 @@ try {
     versions: { flwr: '1.42.0' },
   })
 } finally {
-  rmSync(folder, { recursive: true, force: true })
+  rmSync(dir, { recursive: true, force: true })
 }
 
 async function runAndStop<Side extends { end: () => Promise<void> }>(
-  beginning: Promise<Side>,
+  starting: Promise<Side>,
   run: (side: Side) => Promise<RoundTimes>,
 ): Promise<RoundTimes> {
-  const side = await beginning
+  const side = await starting
   try {
     return await run(side)
   } finally {
@@ -63,7 +63,7 @@ async function runAndStop<Side extends { end: () => Promise<void> }>(
 }
 
 function createSubdir(name: string): string {
-  const path = join(folder, name)
+  const path = join(dir, name)
   mkdirSync(path)
   return path
 }

@@ -39,13 +39,13 @@ type Running = ChildProcess & { output: () => string }
 type Clients = ReturnType<typeof createClients>
 
 export class Tributary {
-  readonly #folder: string
+  readonly #dir: string
   readonly #processes: Running[] = []
   #endpoint: Endpoint = { port: 0, authority: '' }
   #clients: Clients | undefined
 
   private constructor(folder: string) {
-    this.#folder = folder
+    this.#dir = folder
   }
 
   /** Starts a hub and two pods in the empty directory `folder`, and returns once the pods are waiting for round 1. */
@@ -58,7 +58,9 @@ export class Tributary {
       const program = join(import.meta.dirname, '../../dist/edge-agent/main.mjs')
       await bundle(join(import.meta.dirname, '../../edge-agent/main.ts'), program)
       for (const node of NODES) tributary.#startPod(program, node)
-      await tributary.#until(({ participants }) => participants.filter((one) => one.connected).length === 2)
+      await tributary.#waitForState(
+        ({ participants }) => participants.filter((node) => node.connected).length === 2,
+      )
       return tributary
     } catch (error) {
       await tributary.end()
@@ -80,7 +82,9 @@ export class Tributary {
       if (round === 2) before = cpuSeconds(pids)
       const started = performance.now()
       await this.#apply(round)
-      await this.#until(({ current }) => current?.round === round && current.phase === RoundState_Phase.DONE)
+      await this.#waitForState(
+        ({ current }) => current?.round === round && current.phase === RoundState_Phase.DONE,
+      )
       wall.push((performance.now() - started) / 1000)
     }
     return { wall: wall.slice(1), cpu: (cpuSeconds(pids) - before) / (rounds - 1) }
@@ -94,7 +98,7 @@ export class Tributary {
       .toString()
     const agent = this.#startEdge(program, 'agent', {
       token: agentToken('c'),
-      flags: ['--state-folder', join(this.#folder, 'agent'), '--port', '0'],
+      flags: ['--state-folder', join(this.#dir, 'agent'), '--port', '0'],
       env: { TRIBUTARY_SIGNING_PUBLIC_KEY: publicKey },
     })
     await new Promise((resolve) => setTimeout(resolve, settleMs))
@@ -109,12 +113,12 @@ export class Tributary {
 
   async #startHub(): Promise<void> {
     const certificate = await testCertificate()
-    const modelFile = join(this.#folder, 'model.onnx')
+    const modelFile = join(this.#dir, 'model.onnx')
     writeFileSync(modelFile, denseModel(LAYERS, 1))
     const signingKey = generateKeyPairSync('ed25519')
       .privateKey.export({ type: 'pkcs8', format: 'pem' })
       .toString()
-    const settings: HubSettings = { directory: join(this.#folder, 'hub'), certificate, signingKey, modelFile }
+    const settings: HubSettings = { directory: join(this.#dir, 'hub'), certificate, signingKey, modelFile }
     const hub = startProcess(process.execPath, [HUB, JSON.stringify(settings)], { env: {} })
     this.#processes.push(hub)
     const port = await waitFor(() => /listening on (\d+)/.exec(hub.output())?.[1], hub)
@@ -123,7 +127,7 @@ export class Tributary {
   }
 
   #startPod(program: string, node: string): void {
-    const folder = join(this.#folder, `pod-${node}`)
+    const folder = join(this.#dir, `pod-${node}`)
     mkdirSync(folder)
     const path = join(folder, 'rows.csv')
     const row = Array.from({ length: 10 }, (_, column) => column / 10).join(',')
@@ -143,26 +147,26 @@ export class Tributary {
   #startEdge(
     program: string,
     command: string,
-    given: { token: string; flags: string[]; env: Record<string, string> },
+    options: { token: string; flags: string[]; env: Record<string, string> },
   ): Running {
-    const tokenFile = join(this.#folder, `token-${this.#processes.length}`)
-    writeFileSync(tokenFile, given.token)
+    const tokenFile = join(this.#dir, `token-${this.#processes.length}`)
+    writeFileSync(tokenFile, options.token)
     const { port, authority } = this.#endpoint
     const address = formatHubAddress({ host: '127.0.0.1', port })
-    const env = { ...given.env, TRIBUTARY_HUB_ADDRESS: address, TRIBUTARY_HUB_CA: authority }
-    const args = [program, command, ...given.flags, '--token-file', tokenFile]
+    const env = { ...options.env, TRIBUTARY_HUB_ADDRESS: address, TRIBUTARY_HUB_CA: authority }
+    const args = [program, command, ...options.flags, '--token-file', tokenFile]
     const child = startProcess(process.execPath, args, { env })
     this.#processes.push(child)
     return child
   }
 
   async #admit(): Promise<void> {
-    const { control } = this.#open()
+    const { control } = this.#getClients()
     await call(control.applyModel.bind(control), modelPlan({ servingNodes: [] }), operatorToken)
   }
 
   async #apply(round?: number): Promise<void> {
-    const { control } = this.#open()
+    const { control } = this.#getClients()
     const shared = {
       ...{ attempt: 1, participants: NODES, minimumUpdates: 2, deadlineSeconds: 600 },
       ...{ rounds: 1000, population: 2 },
@@ -172,8 +176,8 @@ export class Tributary {
   }
 
   /** Watches the hub's changes, as the operator does, until the condition holds. */
-  async #until(condition: (state: CampaignState) => boolean): Promise<void> {
-    const { control } = this.#open()
+  async #waitForState(condition: (state: CampaignState) => boolean): Promise<void> {
+    const { control } = this.#getClients()
     const timeout = AbortSignal.timeout(ROUND_MS)
     const changes = control.watch({}, bearer(operatorToken))
     timeout.addEventListener('abort', () => changes.cancel())
@@ -192,7 +196,7 @@ export class Tributary {
     }
   }
 
-  #open(): Clients {
+  #getClients(): Clients {
     if (!this.#clients) throw new Error('the hub has not been started')
     return this.#clients
   }

@@ -43,24 +43,24 @@ const OURS = 'ours'
 /** A single measurement on a loaded machine is unreliable. */
 const MIN_ROUNDS = 3
 
-export async function compareSpeed(pair: Pair, each: Case, rules: CompareOptions): Promise<Row> {
+export async function compareSpeed(pair: Pair, testCase: Case, rules: CompareOptions): Promise<Row> {
   const results = new Map<string, Best | Error>()
   const begin = performance.now()
   const shouldContinue = (round: number): boolean => {
-    const times = (performance.now() - begin) / 1000 / rules.seconds
-    return round === 0 || (round < rules.rounds && times < (round < MIN_ROUNDS ? 2 : 1))
+    const budgetUsed = (performance.now() - begin) / 1000 / rules.seconds
+    return round === 0 || (round < rules.rounds && budgetUsed < (round < MIN_ROUNDS ? 2 : 1))
   }
   const names = [OURS, ...rules.ways]
   for (let round = 0; shouldContinue(round); round++) {
     for (const name of names) {
       const before = results.get(name)
       if (before instanceof Error) continue
-      results.set(name, await measureOnce(pair, { ...rules, ...each, name }, before))
+      results.set(name, await measureOnce(pair, { ...rules, ...testCase, name }, before))
     }
-    if (results.get(OURS) instanceof Error || rules.ways.every((way) => results.get(way) instanceof Error))
+    if (results.get(OURS) instanceof Error || rules.ways.every((mode) => results.get(mode) instanceof Error))
       break
   }
-  return buildRow(each, rules, results)
+  return buildRow(testCase, rules, results)
 }
 
 type MeasureRequest = Pick<CompareOptions, 'file' | 'steps' | 'limitSeconds'> & Case & { name: string }
@@ -88,8 +88,8 @@ async function measureOnce(
   }
 }
 
-function buildRow(each: Case, rules: CompareOptions, results: Results): Row {
-  const { model, optimizer, batch, threads } = each
+function buildRow(testCase: Case, rules: CompareOptions, results: Results): Row {
+  const { model, optimizer, batch, threads } = testCase
   const subject = {
     name: `${model}, ${optimizer}, batch ${batch}, ${threads} thread${threads > 1 ? 's' : ''} against ${rules.peer}`,
     goal: rules.goal,
@@ -98,8 +98,8 @@ function buildRow(each: Case, rules: CompareOptions, results: Results): Row {
     result instanceof Error ? [`${name}: ${result.message}`] : [],
   )
   const ours = results.get(OURS)
-  const theirs = rules.ways.flatMap((way) => {
-    const result = results.get(way)
+  const theirs = rules.ways.flatMap((mode) => {
+    const result = results.get(mode)
     return result instanceof Error || !result ? [] : [result]
   })
   if (!ours || ours instanceof Error || theirs.length === 0) {
@@ -109,26 +109,26 @@ function buildRow(each: Case, rules: CompareOptions, results: Results): Row {
   const seconds = Math.min(...theirs.map((result) => result[time]))
   const figures = `${milliseconds(ours[time])} against ${milliseconds(seconds)} ms per step`
   const processor = Math.min(...theirs.map(({ cpu }) => cpu))
-  const how = [
+  const details = [
     `${threads === 1 ? 'processor' : 'wall'} time, best of ${ours.rounds}`,
     ...(threads === 1 ? [] : [`CPU time ${milliseconds(ours.cpu)} against ${milliseconds(processor)}`]),
     `load ${loadavg()[0]?.toFixed(1)}`,
   ]
-  const note = [`${figures} (${how.join('; ')})`, ...failed].join('; ')
+  const note = [`${figures} (${details.join('; ')})`, ...failed].join('; ')
   return row({ ...subject, value: seconds / ours[time], note })
 }
 
 const milliseconds = (seconds: number): string => (seconds * 1000).toPrecision(3)
 
 /** Peak memory of processes that train one model only, interpreter and libraries included. */
-export async function compareMemory(pair: Pair, each: Case, rules: CompareOptions): Promise<Row> {
+export async function compareMemory(pair: Pair, testCase: Case, rules: CompareOptions): Promise<Row> {
   const results = new Map<string, Best | Error>()
   for (const name of [OURS, 'eager']) {
-    results.set(name, await measureOnce(pair, { ...rules, ...each, name }, undefined))
+    results.set(name, await measureOnce(pair, { ...rules, ...testCase, name }, undefined))
   }
   const [ours, peer] = [results.get(OURS), results.get('eager')]
   const subject = {
-    name: `peak memory, ${each.model}, ${each.optimizer}, batch ${each.batch}, against PyTorch`,
+    name: `peak memory, ${testCase.model}, ${testCase.optimizer}, batch ${testCase.batch}, against PyTorch`,
     goal: 2,
   }
   if (!ours || !peer || ours instanceof Error || peer instanceof Error) {

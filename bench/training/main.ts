@@ -33,7 +33,7 @@ const OWN_MODELS: Readonly<Record<string, (seed: number) => Uint8Array>> = {
 /** torch.compile takes up to a minute per case, so it runs only for the main models at one batch size. */
 const COMPILED = ['2nn', 'cnn', 'transformer']
 const COMPILE_SECONDS = 60
-const LIMIT_SECONDS = 120
+const TIMEOUT_SECONDS = 120
 /** Minimum time per case, for when earlier cases have used up the total budget. */
 const MIN_SECONDS = 1
 
@@ -52,8 +52,8 @@ const models = options.models.split(',').filter((name) => name in STEPS)
 const python = await getBenchmarkPython(await readRequirements(new URL('requirements.txt', import.meta.url)))
 const WORKER = new URL('worker.ts', import.meta.url).pathname
 const PEER = new URL('peer.py', import.meta.url).pathname
-const folder = await mkdtemp(join(tmpdir(), 'tributary-bench-training-'))
-const modelPath = (model: string): string => join(folder, `${model}.onnx`)
+const dir = await mkdtemp(join(tmpdir(), 'tributary-bench-training-'))
+const modelPath = (model: string): string => join(dir, `${model}.onnx`)
 
 function newPair(threads: number): Pair {
   return {
@@ -88,7 +88,7 @@ function rulesFor(each: Case, seconds: number): CompareOptions {
     peer: 'PyTorch eager',
     rounds: Number(options.rounds),
     seconds,
-    limitSeconds: LIMIT_SECONDS,
+    limitSeconds: TIMEOUT_SECONDS,
     goal: getGoal(each),
   }
 }
@@ -104,7 +104,7 @@ async function compareAll(cases: readonly Case[]): Promise<Row[]> {
   const end = performance.now() + Number(options.seconds) * 1000
   for (const threads of new Set(cases.map((each) => each.threads))) {
     await withPair(threads, async (pair) => {
-      for (const each of cases.filter((one) => one.threads === threads)) {
+      for (const each of cases.filter((candidate) => candidate.threads === threads)) {
         const left = (end - performance.now()) / 1000 / (cases.length - rows.length)
         const seconds = Math.max(left, MIN_SECONDS)
         rows.push(logRow(await compareSpeed(pair, each, rulesFor(each, seconds))))
@@ -130,9 +130,9 @@ async function exportModels(): Promise<string> {
     for (const model of models) {
       const own = OWN_MODELS[model]
       if (own) await writeFile(modelPath(model), own(1))
-      else await peer.request({ do: 'export', model, file: modelPath(model) }, LIMIT_SECONDS)
+      else await peer.request({ do: 'export', model, file: modelPath(model) }, TIMEOUT_SECONDS)
     }
-    return await peer.version()
+    return await peer.getTorchVersion()
   })
 }
 
@@ -161,5 +161,5 @@ try {
   }
   report({ rows, versions: { torch } })
 } finally {
-  await rm(folder, { recursive: true, force: true })
+  await rm(dir, { recursive: true, force: true })
 }

@@ -38,16 +38,16 @@ export class TrainerProcess {
     this.commandLine = commandLine
   }
 
-  async version(): Promise<string> {
+  async getTorchVersion(): Promise<string> {
     return (await this.ensureStarted()).torch
   }
 
   async request(request: object, limitSeconds: number): Promise<z.infer<typeof Reply>> {
     const running = await this.ensureStarted()
     running.child.stdin?.write(`${JSON.stringify(request)}\n`)
-    const answer = await this.readReply(running, limitSeconds)
-    if (answer.error !== undefined) throw new Error(answer.error)
-    return answer
+    const reply = await this.readReply(running, limitSeconds)
+    if (reply.error !== undefined) throw new Error(reply.error)
+    return reply
   }
 
   async measure(request: object, limitSeconds: number): Promise<Measurement> {
@@ -75,10 +75,10 @@ export class TrainerProcess {
 
   private async readReply({ child, lines }: Running, limitSeconds: number): Promise<z.infer<typeof Reply>> {
     const limit = AbortSignal.timeout(limitSeconds * 1000)
-    const end = (): boolean => child.kill('SIGKILL')
-    limit.addEventListener('abort', end)
+    const kill = (): boolean => child.kill('SIGKILL')
+    limit.addEventListener('abort', kill)
     const line = await lines.next()
-    limit.removeEventListener('abort', end)
+    limit.removeEventListener('abort', kill)
     if (!line.done) return Reply.parse(JSON.parse(line.value))
     this.running = undefined
     throw new Error(limit.aborted ? `no reply within ${limitSeconds} s` : 'the process exited')

@@ -18,14 +18,14 @@ interface MeasureRequest {
   steps: number
 }
 
-type Epoch = () => Promise<void>
+type RunEpoch = () => Promise<void>
 
 const threads = Number(process.argv[2])
 const onGpu = process.argv[3] === 'gpu'
 const { kernels } = loadKernels()
-const prepared = new Map<string, Epoch>()
+const prepared = new Map<string, RunEpoch>()
 
-async function prepare({ model, file, optimizer, batch, steps }: MeasureRequest): Promise<Epoch> {
+async function prepare({ model, file, optimizer, batch, steps }: MeasureRequest): Promise<RunEpoch> {
   const compiled = await compileTraining(readModel(await readFile(file)), {
     loss: { type: 'SoftmaxCrossEntropy' },
     optimizer: { type: optimizer },
@@ -73,8 +73,8 @@ async function measure(request: MeasureRequest): Promise<object> {
 
 process.stdout.write('{}\n')
 for await (const line of createInterface({ input: process.stdin })) {
-  const answer = await measure(JSON.parse(line) as MeasureRequest).catch((error: unknown) => ({
+  const reply = await measure(JSON.parse(line) as MeasureRequest).catch((error: unknown) => ({
     error: String(error),
   }))
-  process.stdout.write(`${JSON.stringify(answer)}\n`)
+  process.stdout.write(`${JSON.stringify(reply)}\n`)
 }

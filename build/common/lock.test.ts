@@ -5,16 +5,16 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { withLock, withLockWaiting } from './lock.ts'
 
 describe('withLock', () => {
-  let folder: string
+  let dir: string
   let file: string
 
   beforeEach(async () => {
-    folder = await mkdtemp(path.join(os.tmpdir(), 'tributary-lock-'))
-    file = path.join(folder, 'lock')
+    dir = await mkdtemp(path.join(os.tmpdir(), 'tributary-lock-'))
+    file = path.join(dir, 'lock')
   })
 
   afterEach(async () => {
-    await rm(folder, { recursive: true })
+    await rm(dir, { recursive: true })
   })
 
   it('rejects a second caller and names the process that holds the lock', async () => {
@@ -44,14 +44,14 @@ describe('withLock', () => {
 
   it('replaces a stale or partially written lock file', async () => {
     const reusedPid = JSON.stringify({ pid: process.pid, started: 'Thu Jan  1 00:00:00 1970' })
-    for (const left of ['', reusedPid]) {
-      await writeFile(file, left)
+    for (const contents of ['', reusedPid]) {
+      await writeFile(file, contents)
       expect(await withLock(file, 'cluster "a"', () => Promise.resolve('in'))).toBe('in')
     }
   })
 
   it('removes the lock file when the callback throws', async () => {
     await expect(withLock(file, 'x', () => Promise.reject(new Error('no')))).rejects.toThrow('no')
-    expect(await readdir(folder)).toEqual([])
+    expect(await readdir(dir)).toEqual([])
   })
 })

@@ -43,13 +43,13 @@ export async function withLockWaiting<T>(
 }
 
 async function acquireLock(file: string, what: string): Promise<void> {
-  const mine = `${file}.${randomUUID()}`
+  const tempFile = `${file}.${randomUUID()}`
   const holder: Holder = { pid: process.pid, started: (await readStartTime(process.pid)) ?? '' }
-  await writeFile(mine, JSON.stringify(holder))
+  await writeFile(tempFile, JSON.stringify(holder))
   try {
     for (let attempt = 0; attempt < 3; attempt++) {
       // link() is atomic and fails if the target exists.
-      if (await tryLink(mine, file)) return
+      if (await tryLink(tempFile, file)) return
       const other = parseHolder(await readFile(file, 'utf8').catch(() => ''))
       if (other !== undefined && (await readStartTime(other.pid)) === other.started) {
         throw new LockHeldError(
@@ -60,7 +60,7 @@ async function acquireLock(file: string, what: string): Promise<void> {
     }
     throw new Error(`${what}: failed to acquire the contended lock ${file}; retry`)
   } finally {
-    await rm(mine, { force: true })
+    await rm(tempFile, { force: true })
   }
 }
 

@@ -4,11 +4,11 @@ import { run, tryRun } from './run.ts'
 describe('run', () => {
   it('passes arguments verbatim, along with stdin and extra environment variables', async () => {
     const script = 'printf "%s|%s|%s" "$0" "$ADDED" "$(cat)"'
-    const answer = await run('sh', ['-c', script, '$(false) ; *'], {
+    const output = await run('sh', ['-c', script, '$(false) ; *'], {
       input: 'in',
       environment: { ADDED: 'here' },
     })
-    expect(answer).toBe('$(false) ; *|here|in')
+    expect(output).toBe('$(false) ; *|here|in')
   })
 
   it('reports the command line, exit code and stderr of a failed command', async () => {

@@ -32,9 +32,9 @@ export async function run(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<string> {
-  const { program, allArguments } = withEnvironment(command, args, options.environment)
+  const { program, allArguments: argv } = withEnvironment(command, args, options.environment)
   const timeoutMs = options.timeoutMs ?? defaultTimeoutMs
-  const child = spawn(program, allArguments, {
+  const child = spawn(program, argv, {
     stdio: ['pipe', 'pipe', 'pipe'],
     timeout: timeoutMs,
     killSignal: 'SIGKILL',
@@ -99,13 +99,13 @@ function collect(
   onOverflow: () => void,
   onText?: (text: string) => void,
 ): () => string {
-  const pieces: Buffer[] = []
+  const chunks: Buffer[] = []
   let size = 0
-  stream.on('data', (piece: Buffer) => {
-    size += piece.length
+  stream.on('data', (chunk: Buffer) => {
+    size += chunk.length
     if (size > outputLimit) onOverflow()
-    else pieces.push(piece)
-    onText?.(piece.toString('utf8'))
+    else chunks.push(chunk)
+    onText?.(chunk.toString('utf8'))
   })
-  return () => Buffer.concat(pieces).toString('utf8')
+  return () => Buffer.concat(chunks).toString('utf8')
 }

@@ -71,10 +71,10 @@ async function install(packages: readonly string[]): Promise<void> {
 
 export async function findMissingPackages(requirements: readonly Requirement[]): Promise<string[]> {
   const checks = await Promise.all(
-    requirements.map(async (one) =>
-      access(one.file).then(
+    requirements.map(async (requirement) =>
+      access(requirement.file).then(
         () => [],
-        () => [one.package],
+        () => [requirement.package],
       ),
     ),
   )

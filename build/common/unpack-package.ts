@@ -8,22 +8,22 @@ import { run, tryRun } from './run.ts'
 const TIMEOUT_MS = 5 * 60_000
 
 export async function ensureUnpackedPackage(name: string): Promise<string> {
-  const folder = path.join(stateFolder, 'programs', name)
-  const lock = { file: `${folder}.lock`, what: `unpacking ${name}`, limitMs: TIMEOUT_MS }
+  const dir = path.join(stateFolder, 'programs', name)
+  const lock = { file: `${dir}.lock`, what: `unpacking ${name}`, limitMs: TIMEOUT_MS }
   await withLockWaiting(lock, async () => {
-    const stamp = path.join(folder, 'complete')
+    const stamp = path.join(dir, 'complete')
     if ((await readFile(stamp, 'utf8').catch(() => undefined)) !== undefined) return
     if ((await tryRun('apt-get', ['--version'])) === undefined)
       throw new Error(`tests need the Debian package ${name}, but apt-get is not available on this machine`)
-    await rm(folder, { recursive: true, force: true })
-    await unpack(name, folder)
+    await rm(dir, { recursive: true, force: true })
+    await unpack(name, dir)
     await writeFile(stamp, '')
   })
-  return folder
+  return dir
 }
 
-async function unpack(name: string, folder: string): Promise<void> {
-  const apt = path.join(folder, 'apt')
+async function unpack(name: string, dir: string): Promise<void> {
+  const apt = path.join(dir, 'apt')
   const archives = path.join(apt, 'archives')
   await mkdir(path.join(apt, 'lists', 'partial'), { recursive: true })
   await mkdir(path.join(archives, 'partial'), { recursive: true })
@@ -46,7 +46,7 @@ async function unpack(name: string, folder: string): Promise<void> {
   await run('apt-get', [...options, 'update', '-qq'], { timeoutMs: TIMEOUT_MS })
   await run('apt-get', [...options, ...download], { timeoutMs: TIMEOUT_MS })
   for (const file of (await readdir(archives)).filter((each) => each.endsWith('.deb'))) {
-    await run('dpkg-deb', ['--extract', path.join(archives, file), folder])
+    await run('dpkg-deb', ['--extract', path.join(archives, file), dir])
   }
   await rm(apt, { recursive: true })
 }

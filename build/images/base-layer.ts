@@ -7,7 +7,7 @@ import { unpackPackages, type UnpackedPackages } from './debian.ts'
 import { copyLibraries } from './shared-libraries.ts'
 import { toNodeArchitecture, type Architecture } from './platform.ts'
 
-const modulesFolder = path.join(checkoutFolder, 'node_modules')
+const modulesDir = path.join(checkoutFolder, 'node_modules')
 
 /** Unpacks the Debian packages that provide the images' libraries and certificates. */
 export async function unpackBasePackages(architecture: Architecture): Promise<UnpackedPackages> {
@@ -20,7 +20,7 @@ export async function makeBase(root: string, architecture: Architecture): Promis
   await mkdir(path.dirname(node), { recursive: true })
   await stripInto(await ensureNodeBinary(architecture), node)
   await chmod(node, 0o755)
-  const runtime = path.join(modulesFolder, 'onnxruntime-node', onnxruntimeFolder(architecture))
+  const runtime = path.join(modulesDir, 'onnxruntime-node', onnxruntimeDir(architecture))
   const native = (await readdir(runtime)).filter((file) => /\.(node|so)/.test(file))
   await copyLibraries(
     {
@@ -41,38 +41,37 @@ export async function makeBase(root: string, architecture: Architecture): Promis
 /** Copies onnxruntime-node with only the native libraries for the target platform. */
 export async function copyOnnxRuntime(modules: string, architecture: Architecture): Promise<void> {
   for (const name of ['onnxruntime-node', 'onnxruntime-common']) {
-    const from = path.join(modulesFolder, name)
+    const from = path.join(modulesDir, name)
     const parts =
-      name === 'onnxruntime-node' ? ['dist', onnxruntimeFolder(architecture)] : ['dist/cjs', 'dist/esm']
+      name === 'onnxruntime-node' ? ['dist', onnxruntimeDir(architecture)] : ['dist/cjs', 'dist/esm']
     await copyInto(path.join(from, 'package.json'), path.join(modules, name, 'package.json'))
     for (const part of parts) await copyTree(path.join(from, part), path.join(modules, name, part))
   }
 }
 
-function onnxruntimeFolder(architecture: Architecture): string {
+function onnxruntimeDir(architecture: Architecture): string {
   return `bin/napi-v6/linux/${toNodeArchitecture(architecture)}`
 }
 
 /** Returns the checkout's Node.js binary, or downloads the same release for another architecture. */
 async function ensureNodeBinary(architecture: Architecture): Promise<string> {
-  const own = path.join(modulesFolder, 'node', 'bin', 'node')
-  const wanted = toNodeArchitecture(architecture)
-  if (process.platform === 'linux' && process.arch === wanted) return own
-  const description = await readFile(path.join(modulesFolder, 'node', 'package.json'), 'utf8')
+  const localBinary = path.join(modulesDir, 'node', 'bin', 'node')
+  const arch = toNodeArchitecture(architecture)
+  if (process.platform === 'linux' && process.arch === arch) return localBinary
+  const description = await readFile(path.join(modulesDir, 'node', 'package.json'), 'utf8')
   const { version } = JSON.parse(description) as { version: string }
-  const folder = path.join(stateFolder, 'node', `${version}-linux-${wanted}`)
-  const binary = path.join(folder, 'package', 'bin', 'node')
-  if ((await readFile(path.join(folder, 'complete'), 'utf8').catch(() => undefined)) !== undefined)
-    return binary
-  await rm(folder, { recursive: true, force: true })
-  await mkdir(folder, { recursive: true })
+  const dir = path.join(stateFolder, 'node', `${version}-linux-${arch}`)
+  const binary = path.join(dir, 'package', 'bin', 'node')
+  if ((await readFile(path.join(dir, 'complete'), 'utf8').catch(() => undefined)) !== undefined) return binary
+  await rm(dir, { recursive: true, force: true })
+  await mkdir(dir, { recursive: true })
   const timeoutMs = 10 * 60_000
-  const packed = await run('npm', ['pack', '--silent', `node-linux-${wanted}@${version}`], {
-    cwd: folder,
+  const packed = await run('npm', ['pack', '--silent', `node-linux-${arch}@${version}`], {
+    cwd: dir,
     timeoutMs,
   })
-  await run('tar', ['--extract', '--gzip', `--file=${packed.trim()}`], { cwd: folder })
-  await writeFile(path.join(folder, 'complete'), '')
+  await run('tar', ['--extract', '--gzip', `--file=${packed.trim()}`], { cwd: dir })
+  await writeFile(path.join(dir, 'complete'), '')
   return binary
 }
 
@@ -94,9 +93,9 @@ async function writeAccounts(root: string): Promise<void> {
 }
 
 async function writeCaBundle(unpacked: string, root: string): Promise<void> {
-  const folder = path.join(unpacked, 'usr/share/ca-certificates/mozilla')
+  const dir = path.join(unpacked, 'usr/share/ca-certificates/mozilla')
   const certificates = await Promise.all(
-    (await readdir(folder)).sort().map((file) => readFile(path.join(folder, file), 'utf8')),
+    (await readdir(dir)).sort().map((file) => readFile(path.join(dir, file), 'utf8')),
   )
   await mkdir(path.join(root, 'etc/ssl/certs'), { recursive: true })
   await writeFile(path.join(root, 'etc/ssl/certs/ca-certificates.crt'), certificates.join(''))

@@ -58,15 +58,15 @@ async function buildAll(architecture: Architecture, progress: Progress): Promise
 async function buildOne(
   image: ImageName,
   architecture: Architecture,
-  folders: { readonly base: string; readonly context: string },
+  dirs: { readonly base: string; readonly context: string },
 ): Promise<void> {
-  await mkdir(path.dirname(folders.context), { recursive: true })
-  await cp(folders.base, folders.context, { recursive: true, preserveTimestamps: true })
-  await cp(path.dirname(bundlePath(image)), folders.context, { recursive: true })
+  await mkdir(path.dirname(dirs.context), { recursive: true })
+  await cp(dirs.base, dirs.context, { recursive: true, preserveTimestamps: true })
+  await cp(path.dirname(bundlePath(image)), dirs.context, { recursive: true })
   await buildImage({
     reference: imageReference(image),
     containerfile: path.join(checkoutFolder, image, 'Containerfile'),
-    context: folders.context,
+    context: dirs.context,
     archive: imageArchive(image, architecture),
     platform: `linux/${architecture}`,
   })

@@ -82,28 +82,28 @@ export async function buildImage(build: ImageBuild): Promise<boolean> {
   return true
 }
 
-const storeFolder = path.join(stateFolder, 'buildah')
+const storeDir = path.join(stateFolder, 'buildah')
 
 /** Runs `work` under the image build lock, then deletes the buildah store, which would accumulate old images. */
 export async function withImageStore<T>(work: () => Promise<T>): Promise<T> {
-  const lock = { file: `${storeFolder}.lock`, what: 'building images', limitMs: LOCK_TIMEOUT_MS }
+  const lock = { file: `${storeDir}.lock`, what: 'building images', limitMs: LOCK_TIMEOUT_MS }
   return await withLockWaiting(lock, async () => {
     try {
       return await work()
     } finally {
-      await rm(storeFolder, { recursive: true, force: true })
+      await rm(storeDir, { recursive: true, force: true })
     }
   })
 }
 
 /** Zeroes timestamps so that identical files yield an identical layer, which both images share. */
-async function resetTimestamps(folder: string): Promise<void> {
-  const files = await readdir(folder, { recursive: true })
-  for (const file of files) await lutimes(path.join(folder, file), 0, 0)
+async function resetTimestamps(dir: string): Promise<void> {
+  const files = await readdir(dir, { recursive: true })
+  for (const file of files) await lutimes(path.join(dir, file), 0, 0)
 }
 
 async function buildah(args: readonly string[]): Promise<void> {
-  const store = ['--root', path.join(storeFolder, 'root'), '--runroot', path.join(storeFolder, 'run')]
+  const store = ['--root', path.join(storeDir, 'root'), '--runroot', path.join(storeDir, 'run')]
   await run('buildah', [...store, '--storage-driver', 'vfs', ...args], { timeoutMs })
 }
 
@@ -116,7 +116,7 @@ async function inputsDigest(build: ImageBuild): Promise<string> {
     const status = await lstat(full)
     hash.update(`\0${file}\0${String(status.mode)}\0`)
     if (status.isSymbolicLink()) hash.update(await readlink(full))
-    else if (status.isFile()) for await (const piece of createReadStream(full)) hash.update(piece as Buffer)
+    else if (status.isFile()) for await (const chunk of createReadStream(full)) hash.update(chunk as Buffer)
   }
   return hash.digest('hex')
 }

@@ -5,21 +5,21 @@ import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { bundle } from './bundle.ts'
 
-let folder: string
+let dir: string
 beforeEach(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'tributary-bundle-'))
+  dir = await mkdtemp(path.join(tmpdir(), 'tributary-bundle-'))
 })
-afterEach(async () => rm(folder, { recursive: true, force: true }))
+afterEach(async () => rm(dir, { recursive: true, force: true }))
 
 it('loads ONNX Runtime only when a bundled module that needs it runs', async () => {
-  const entry = path.join(folder, 'main.ts')
+  const entry = path.join(dir, 'main.ts')
   await writeFile(entry, "if (process.argv[2] === 'train') await import('./part.ts')\n")
   const part = "import { Tensor } from 'onnxruntime-node'\nprocess.stdout.write(Tensor.name)\n"
-  await writeFile(path.join(folder, 'part.ts'), part)
-  const output = path.join(folder, 'main.mjs')
+  await writeFile(path.join(dir, 'part.ts'), part)
+  const output = path.join(dir, 'main.mjs')
   await bundle(entry, output)
   // Replace the package with a stub that prints when it is loaded.
-  const runtime = path.join(folder, 'node_modules', 'onnxruntime-node')
+  const runtime = path.join(dir, 'node_modules', 'onnxruntime-node')
   await mkdir(runtime, { recursive: true })
   await writeFile(
     path.join(runtime, 'index.js'),

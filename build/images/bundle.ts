@@ -16,11 +16,11 @@ const requireBanner =
 /** Loads ONNX Runtime (20 MB) lazily with `require`. A static import would be hoisted and run in every process. */
 const lazyOnnxRuntime: Plugin = {
   name: 'lazy-onnxruntime',
-  setup: (bundling) => {
-    bundling.onResolve({ filter: /^onnxruntime-node$/ }, ({ path: name, namespace }) =>
+  setup: (builder) => {
+    builder.onResolve({ filter: /^onnxruntime-node$/ }, ({ path: name, namespace }) =>
       namespace === 'lazy' ? { path: name, external: true } : { path: name, namespace: 'lazy' },
     )
-    bundling.onLoad({ filter: /^/, namespace: 'lazy' }, ({ path: name }) => ({
+    builder.onLoad({ filter: /^/, namespace: 'lazy' }, ({ path: name }) => ({
       contents: `module.exports = require(${JSON.stringify(name)})`,
     }))
   },
@@ -36,14 +36,11 @@ export async function bundle(entry: string, output: string): Promise<void> {
 }
 
 /** Bundles several programs with shared chunks. `entries` maps output names, without .mjs, to entry points. */
-export async function bundleTogether(
-  entries: Readonly<Record<string, string>>,
-  folder: string,
-): Promise<void> {
+export async function bundleTogether(entries: Readonly<Record<string, string>>, dir: string): Promise<void> {
   await build({
     absWorkingDir: checkoutFolder,
     entryPoints: { ...entries },
-    outdir: folder,
+    outdir: dir,
     outExtension: { '.js': '.mjs' },
     splitting: true,
     bundle: true,
@@ -73,12 +70,12 @@ export async function bundleImages(): Promise<void> {
 }
 
 /** Bundles the CLI and copies the examples next to it, where `tributary new` looks for them. */
-export async function bundleCli(folder: string): Promise<void> {
-  const output = path.join(folder, 'main.mjs')
+export async function bundleCli(dir: string): Promise<void> {
+  const output = path.join(dir, 'main.mjs')
   await bundle(path.join(checkoutFolder, 'cli', 'main.ts'), output)
   await chmod(output, 0o755)
   for await (const file of glob('examples/*/{manifests/*,data/*,model.onnx}', { cwd: checkoutFolder })) {
-    await cp(path.join(checkoutFolder, file), path.join(folder, file))
+    await cp(path.join(checkoutFolder, file), path.join(dir, file))
   }
 }
 

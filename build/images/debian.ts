@@ -18,24 +18,24 @@ export async function unpackPackages(
   names: readonly string[],
   architecture: Architecture,
 ): Promise<UnpackedPackages> {
-  const folder = path.join(stateFolder, 'debian', architecture, [...names].sort().join('+'))
-  const files = path.join(folder, 'files')
-  const stamp = path.join(folder, 'unpacked.json')
+  const dir = path.join(stateFolder, 'debian', architecture, [...names].sort().join('+'))
+  const files = path.join(dir, 'files')
+  const stamp = path.join(dir, 'unpacked.json')
   const release = await readFile('/etc/debian_version', 'utf8').catch(() => undefined)
   if (release === undefined)
     throw new Error(
       'building images requires a Debian host, because their C library comes from Debian packages',
     )
-  const known = JSON.parse(await readFile(stamp, 'utf8').catch(() => '{}')) as Partial<Stamp>
-  if (known.release === release && known.packages) return { files, packages: known.packages }
-  await rm(folder, { recursive: true, force: true })
+  const cached = JSON.parse(await readFile(stamp, 'utf8').catch(() => '{}')) as Partial<Stamp>
+  if (cached.release === release && cached.packages) return { files, packages: cached.packages }
+  await rm(dir, { recursive: true, force: true })
   await mkdir(files, { recursive: true })
   const apt = await preparePrivateApt(path.join(stateFolder, 'debian', architecture, 'apt'), architecture)
   await run('apt-get', [...apt, 'update', '-qq'], { timeoutMs })
-  await run('apt-get', [...apt, 'download', '-qq', ...names], { cwd: folder, timeoutMs })
+  await run('apt-get', [...apt, 'download', '-qq', ...names], { cwd: dir, timeoutMs })
   const packages: UnpackedPackages['packages'][number][] = []
-  for (const archive of (await readdir(folder)).filter((file) => file.endsWith('.deb')).sort()) {
-    const file = path.join(folder, archive)
+  for (const archive of (await readdir(dir)).filter((file) => file.endsWith('.deb')).sort()) {
+    const file = path.join(dir, archive)
     await run('dpkg-deb', ['--extract', file, files])
     const fields = await run('dpkg-deb', ['--show', '--showformat=${Package} ${Version}', file])
     const [name = '', version = ''] = fields.split(' ')
@@ -51,17 +51,17 @@ interface Stamp extends Pick<UnpackedPackages, 'packages'> {
 }
 
 /** Returns apt options for private package lists, cache and state. */
-async function preparePrivateApt(folder: string, architecture: Architecture): Promise<string[]> {
-  await mkdir(path.join(folder, 'lists', 'partial'), { recursive: true })
-  await mkdir(path.join(folder, 'cache', 'archives', 'partial'), { recursive: true })
+async function preparePrivateApt(dir: string, architecture: Architecture): Promise<string[]> {
+  await mkdir(path.join(dir, 'lists', 'partial'), { recursive: true })
+  await mkdir(path.join(dir, 'cache', 'archives', 'partial'), { recursive: true })
   const settings = {
     'APT::Architecture': architecture,
     'APT::Architectures': architecture,
     'APT::Sandbox::User': 'root',
-    'Dir::State': folder,
-    'Dir::State::lists': path.join(folder, 'lists'),
+    'Dir::State': dir,
+    'Dir::State::lists': path.join(dir, 'lists'),
     'Dir::State::status': '/dev/null',
-    'Dir::Cache': path.join(folder, 'cache'),
+    'Dir::Cache': path.join(dir, 'cache'),
   }
   return Object.entries(settings).flatMap(([name, value]) => ['-o', `${name}=${value}`])
 }

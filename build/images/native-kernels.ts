@@ -14,10 +14,10 @@ const crossCompilers: Readonly<Record<Architecture, { prefix: string; packages: 
 /** Builds the add-on into `app`/native, where the bundle loads it from. */
 export async function addKernels(app: string, architecture: Architecture, progress: Progress): Promise<void> {
   const target = toNodeArchitecture(architecture)
-  const folder = path.join(app, 'native')
-  await mkdir(folder, { recursive: true })
+  const dir = path.join(app, 'native')
+  await mkdir(dir, { recursive: true })
   const compiler = process.arch === target ? 'cc' : await ensureCrossCompiler(architecture, progress)
-  await buildAddon(compiler, target, path.join(folder, addonName(target)))
+  await buildAddon(compiler, target, path.join(dir, addonName(target)))
 }
 
 async function ensureCrossCompiler(architecture: Architecture, progress: Progress): Promise<string> {

@@ -25,9 +25,9 @@ export async function copyLibraries(search: LibrarySearch, root: string): Promis
       const paths = available.get(name)
       if (paths === undefined)
         throw new Error(`${path.basename(file)} needs ${name}, which is in none of the packages`)
-      for (const place of paths) {
-        pending.push(place)
-        await copyAs(place, path.join(root, path.relative(search.packages, place)))
+      for (const source of paths) {
+        pending.push(source)
+        await copyAs(source, path.join(root, path.relative(search.packages, source)))
       }
     }
   }

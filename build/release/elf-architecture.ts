@@ -15,12 +15,12 @@ export type BinaryArchitectures = ReadonlyMap<string, Architecture | undefined>
 
 /** Scans all layers of an OCI archive. */
 export async function scanImageBinaries(archive: string): Promise<BinaryArchitectures> {
-  const folder = await mkdtemp(path.join(tmpdir(), 'tributary-image-'))
+  const dir = await mkdtemp(path.join(tmpdir(), 'tributary-image-'))
   try {
-    await run('tar', ['--extract', `--file=${archive}`, `--directory=${folder}`])
-    const root = path.join(folder, 'root')
+    await run('tar', ['--extract', `--file=${archive}`, `--directory=${dir}`])
+    const root = path.join(dir, 'root')
     await mkdir(root)
-    const blobs = path.join(folder, 'blobs', 'sha256')
+    const blobs = path.join(dir, 'blobs', 'sha256')
     for (const name of await readdir(blobs)) {
       const blob = path.join(blobs, name)
       if ((await readHeader(blob)).readUInt16BE(0) === GZIP)
@@ -28,30 +28,29 @@ export async function scanImageBinaries(archive: string): Promise<BinaryArchitec
     }
     return await scanBinaries(root)
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(dir, { recursive: true, force: true })
   }
 }
 
-export async function scanBinaries(folder: string): Promise<BinaryArchitectures> {
+export async function scanBinaries(dir: string): Promise<BinaryArchitectures> {
   const found = new Map<string, Architecture | undefined>()
-  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+  for (const entry of await readdir(dir, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue
     const file = path.join(entry.parentPath, entry.name)
     const bytes = await readHeader(file)
-    if (bytes.readUInt32BE(0) === ELF)
-      found.set(path.relative(folder, file), MACHINES[bytes.readUInt16LE(18)])
+    if (bytes.readUInt32BE(0) === ELF) found.set(path.relative(dir, file), MACHINES[bytes.readUInt16LE(18)])
   }
   return found
 }
 
 /** Reads the first 20 bytes, zero-padded if the file is shorter. */
 async function readHeader(file: string): Promise<Buffer> {
-  const opened = await open(file)
+  const handle = await open(file)
   try {
     const bytes = Buffer.alloc(20)
-    await opened.read(bytes, 0, bytes.length, 0)
+    await handle.read(bytes, 0, bytes.length, 0)
     return bytes
   } finally {
-    await opened.close()
+    await handle.close()
   }
 }

@@ -9,7 +9,7 @@ import { run } from '../common/run.ts'
 import { buildNpmPackage } from './npm-package.ts'
 
 const NOBODY = 65534
-const LIMIT_MS = 5 * 60_000
+const TIMEOUT_MS = 5 * 60_000
 const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin'
 
 let home: string
@@ -42,38 +42,38 @@ it('runs a campaign in child processes', async () => {
 })
 
 it('simulates a campaign in worker threads', async () => {
-  const folder = await createSimulationDir()
-  expect(await tributary('simulate', folder)).toContain('8 virtual devices')
+  const dir = await createSimulationDir()
+  expect(await tributary('simulate', dir)).toContain('8 virtual devices')
 })
 
 it('simulates a campaign from sources under node_modules, as installed from git', async () => {
-  const folder = await createSimulationDir()
-  const place = path.join(home, 'node_modules', 'tributary')
-  await mkdir(place, { recursive: true })
+  const dir = await createSimulationDir()
+  const packageDir = path.join(home, 'node_modules', 'tributary')
+  await mkdir(packageDir, { recursive: true })
   const name = await run('npm', ['pack', '--silent', checkoutFolder, `--pack-destination=${home}`])
   const tarball = path.join(home, name.trim())
-  await run('tar', ['--extract', `--file=${tarball}`, `--directory=${place}`, '--strip-components=1'])
-  await symlink(path.join(checkoutFolder, 'node_modules'), path.join(place, 'node_modules'))
-  const launcher = path.join(place, 'bin', 'tributary.mjs')
-  const text = await run(process.execPath, [launcher, 'simulate', folder], { timeoutMs: LIMIT_MS })
+  await run('tar', ['--extract', `--file=${tarball}`, `--directory=${packageDir}`, '--strip-components=1'])
+  await symlink(path.join(checkoutFolder, 'node_modules'), path.join(packageDir, 'node_modules'))
+  const launcher = path.join(packageDir, 'bin', 'tributary.mjs')
+  const text = await run(process.execPath, [launcher, 'simulate', dir], { timeoutMs: TIMEOUT_MS })
   expect(text).toContain('8 virtual devices')
 })
 
 async function createSimulationDir(): Promise<string> {
-  const folder = await mkdtemp(path.join(home, 'simulated-'))
-  await chown(folder, NOBODY, NOBODY)
-  await tributary('new', 'traffic', folder)
+  const dir = await mkdtemp(path.join(home, 'simulated-'))
+  await chown(dir, NOBODY, NOBODY)
+  await tributary('new', 'traffic', dir)
   const fleet = { devices: 8, data: { file: 'test.csv', split: { type: 'Even' } } }
-  await writeFile(path.join(folder, 'fleet.yaml'), JSON.stringify(fleet))
-  return folder
+  await writeFile(path.join(dir, 'fleet.yaml'), JSON.stringify(fleet))
+  return dir
 }
 
 async function tributary(...args: string[]): Promise<string> {
   return runAsUser(`${home}/installed/bin:${home}/bin:${SYSTEM_PATH}`, ['tributary', ...args])
 }
 
-async function runAsUser(programs: string, command: string[]): Promise<string> {
+async function runAsUser(searchPath: string, command: string[]): Promise<string> {
   const user = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups']
-  const bare = ['--ignore-environment', `HOME=${home}`, `PATH=${programs}`]
-  return run('env', [...bare, ...user, ...command], { cwd: home, timeoutMs: LIMIT_MS })
+  const bare = ['--ignore-environment', `HOME=${home}`, `PATH=${searchPath}`]
+  return run('env', [...bare, ...user, ...command], { cwd: home, timeoutMs: TIMEOUT_MS })
 }

@@ -14,7 +14,7 @@ const progress = createProgress({
 if (process.argv[2] === 'package') {
   process.stdout.write(`${await buildNpmPackage(dist, progress)}\n`)
 } else {
-  const folder = path.join(dist, 'release')
-  await buildRelease(folder, progress)
-  process.stdout.write(`${folder}\n`)
+  const dir = path.join(dist, 'release')
+  await buildRelease(dir, progress)
+  process.stdout.write(`${dir}\n`)
 }

@@ -49,6 +49,6 @@ async function stagePackage(staged: string, progress: Progress): Promise<void> {
     await cp(path.join(checkoutFolder, file), path.join(staged, file))
   }
   const { name, version, description, license, type, engines, bin } = packageDescription
-  const about = { name, version, description, license, type, engines, bin }
-  await writeFile(path.join(staged, 'package.json'), `${JSON.stringify(about, undefined, 2)}\n`)
+  const manifest = { name, version, description, license, type, engines, bin }
+  await writeFile(path.join(staged, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`)
 }

@@ -29,7 +29,7 @@ export async function generateSbom(commit: Commit): Promise<string> {
   const flags = ['--sbom-format=cyclonedx', '--package-lock-only', '--omit=dev']
   const sbom = JSON.parse(await run('npm', ['sbom', ...flags], { cwd: checkoutFolder })) as Sbom
   const { metadata, components } = sbom
-  const whole = {
+  const merged = {
     ...sbom,
     serialNumber: `urn:uuid:${deriveUuid(commit.id)}`,
     metadata: {
@@ -40,7 +40,7 @@ export async function generateSbom(commit: Commit): Promise<string> {
     },
     components: [...components, nodeJs(), ...(await debianPackages())],
   }
-  return `${JSON.stringify(whole, undefined, 2)}\n`
+  return `${JSON.stringify(merged, undefined, 2)}\n`
 }
 
 /** Derives a version 8 UUID, whose bits RFC 9562 leaves to the application. */

@@ -26,22 +26,22 @@ export function measurePage(page: Page, packages: readonly string[]): void {
     options: { collect: { type: 'string' }, page: { type: 'boolean', default: false } },
   })
   const json = join(DOCS, `${getPageName(page)}.json`)
-  const known = existsSync(json) ? ResultsFile.parse(JSON.parse(readFileSync(json, 'utf8'))) : undefined
-  if (values.page && known) {
-    write(page, known)
+  const previous = existsSync(json) ? ResultsFile.parse(JSON.parse(readFileSync(json, 'utf8'))) : undefined
+  if (values.page && previous) {
+    writePage(page, previous)
     return
   }
   const names = selectParts(page, positionals)
   const measured = values.collect === undefined ? runAll(page, names) : readAll(names, values.collect)
-  const failed = values.collect === undefined ? names.filter((name) => !has(measured, name)) : []
-  const recorded = mergeResults(known, measured, {
+  const failed = values.collect === undefined ? names.filter((name) => !hasPart(measured, name)) : []
+  const recorded = mergeResults(previous, measured, {
     machine: describeMachine(),
     versions: readVersions(packages),
     command: page.command,
     date: new Date().toISOString().slice(0, 10),
   })
   writeFileSync(json, `${JSON.stringify(recorded, null, 2)}\n`)
-  write(page, recorded)
+  writePage(page, recorded)
   if (failed.length > 0) process.stderr.write(`failed (previous results kept): ${failed.join(', ')}\n`)
   const missed = page.mustReach && measured.some(({ result }) => result.rows.some((row) => !row.reached))
   if (failed.length > 0 || missed) process.exitCode = 1
@@ -49,15 +49,15 @@ export function measurePage(page: Page, packages: readonly string[]): void {
 
 /** Returns the parts to run in page order, followed by parts that the page does not list. */
 function selectParts({ folder, parts }: Page, paths: readonly string[]): string[] {
-  const wanted = paths.map((path) => basename(path))
+  const chosen = paths.map((path) => basename(path))
   const present = readdirSync(join(ROOT, folder))
     .filter((name) => existsSync(join(ROOT, folder, name, 'main.ts')))
     .sort()
-  for (const name of wanted) {
+  for (const name of chosen) {
     if (!present.includes(name)) throw new Error(`${folder}/${name}: expected one of ${present.join(', ')}`)
   }
   return [...new Set([...Object.keys(parts), ...present])].filter(
-    (name) => present.includes(name) && (wanted.length === 0 || wanted.includes(name)),
+    (name) => present.includes(name) && (chosen.length === 0 || chosen.includes(name)),
   )
 }
 
@@ -87,11 +87,11 @@ function readAll(names: readonly string[], folder: string): PartResult[] {
     .map(({ name, path }) => ({ name, result: Result.parse(JSON.parse(readFileSync(path, 'utf8'))) }))
 }
 
-function has(measured: readonly PartResult[], name: string): boolean {
-  return measured.some((one) => one.name === name)
+function hasPart(measured: readonly PartResult[], name: string): boolean {
+  return measured.some((part) => part.name === name)
 }
 
-function write(page: Page, recorded: ResultsFile): void {
+function writePage(page: Page, recorded: ResultsFile): void {
   const file = join(DOCS, getPageName(page))
   writeFileSync(`${file}.md`, renderMarkdown(page, recorded))
   for (const { name, plots } of recorded.parts) {

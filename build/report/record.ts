@@ -45,14 +45,14 @@ export function mergeResults(
   measured: readonly PartResult[],
   { machine, versions, command, date }: RunEnvironment,
 ): ResultsFile {
-  const kept = (known?.parts ?? []).filter(({ name }) => !measured.some((one) => one.name === name))
-  const mainMachine = known && kept.length > 0 ? known.machine : machine
+  const others = (known?.parts ?? []).filter(({ name }) => !measured.some((part) => part.name === name))
+  const mainMachine = known && others.length > 0 ? known.machine : machine
   const elsewhere = machine === mainMachine ? {} : { machine }
   const fresh = measured.map(({ name, result: { rows, plots } }) => ({
     ...{ name, date, rows, plots },
     ...elsewhere,
   }))
-  const parts = [...kept, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  const parts = [...others, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1))
   const peerVersions = Object.assign({}, ...measured.map(({ result }) => result.versions)) as Record<
     string,
     string

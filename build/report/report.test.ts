@@ -12,7 +12,7 @@ import { renderLineChart } from './svg.ts'
 const fast = row({ name: 'a <fast> kernel', value: 6, goal: 3 })
 const heavy = row({ name: 'memory', value: 1.5, goal: 1.02, direction: 'atMost', note: 'spools | more' })
 const unknown = row({ name: 'upload', value: null, goal: 2, note: 'the peer does not start' })
-const where = { machine: 'm', versions: { node: '24' }, command: 'make bench', date: '2026-01-02' }
+const environment = { machine: 'm', versions: { node: '24' }, command: 'make bench', date: '2026-01-02' }
 const result = { rows: [fast, heavy, unknown], plots: [], versions: { peer: '1' } }
 const plot: Plot = {
   title: 'accuracy',
@@ -45,13 +45,13 @@ describe('result rows', () => {
 })
 
 describe('benchmark results', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'tributary-result-'))
+  const dir = mkdtempSync(join(tmpdir(), 'tributary-result-'))
   afterAll(() => {
-    rmSync(folder, { recursive: true })
+    rmSync(dir, { recursive: true })
   })
 
   it('writes the result to the --out file', () => {
-    const out = join(folder, 'part.json')
+    const out = join(dir, 'part.json')
     report({ rows: [heavy] }, ['--out', out])
     expect(Result.parse(JSON.parse(readFileSync(out, 'utf8'))).rows).toEqual([heavy])
   })
@@ -62,11 +62,11 @@ describe('benchmark results', () => {
 })
 
 describe('results file', () => {
-  const first = mergeResults(undefined, [{ name: 'one', result }], where)
-  const second = mergeResults(first, [{ name: 'two', result: { ...result, rows: [fast] } }], where)
+  const first = mergeResults(undefined, [{ name: 'one', result }], environment)
+  const second = mergeResults(first, [{ name: 'two', result: { ...result, rows: [fast] } }], environment)
 
   it('replaces only the results of the benchmark that was rerun', () => {
-    const third = mergeResults(second, [{ name: 'one', result: { ...result, rows: [heavy] } }], where)
+    const third = mergeResults(second, [{ name: 'one', result: { ...result, rows: [heavy] } }], environment)
     expect(third.parts.map(({ name, rows }) => [name, rows.map((one) => one.name)])).toEqual([
       ['one', ['memory']],
       ['two', ['a <fast> kernel']],
@@ -79,11 +79,11 @@ describe('results file', () => {
   })
 
   it('records the machine for a benchmark that ran on a different machine', () => {
-    const elsewhere = mergeResults(second, [{ name: 'two', result }], { ...where, machine: 'n' })
+    const elsewhere = mergeResults(second, [{ name: 'two', result }], { ...environment, machine: 'n' })
     expect(elsewhere.machine).toBe('m')
     expect(elsewhere.parts.map(({ machine }) => machine)).toEqual([undefined, 'n'])
     const all = ['one', 'two'].map((name) => ({ name, result }))
-    expect(mergeResults(elsewhere, all, { ...where, machine: 'n' }).machine).toBe('n')
+    expect(mergeResults(elsewhere, all, { ...environment, machine: 'n' }).machine).toBe('n')
   })
 
   it('survives a JSON round trip', () => {
@@ -92,7 +92,7 @@ describe('results file', () => {
 })
 
 describe('Markdown page', () => {
-  const recorded = mergeResults(undefined, [{ name: 'one', result }], where)
+  const recorded = mergeResults(undefined, [{ name: 'one', result }], environment)
   const page: Page = {
     ...{ title: 'Speed', command: 'make speed', folder: 'speed', intro: 'Measured.' },
     parts: { one: { text: 'About one.' } },
@@ -101,7 +101,7 @@ describe('Markdown page', () => {
   const render = (rows: Row[], part = {}): string =>
     renderMarkdown(
       { ...page, parts: { one: { text: '', ...part } } },
-      mergeResults(undefined, [{ name: 'one', result: { ...result, rows } }], where),
+      mergeResults(undefined, [{ name: 'one', result: { ...result, rows } }], environment),
     )
 
   it('shows the command, the hardware and all rows, without goals', () => {

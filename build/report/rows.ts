@@ -53,15 +53,15 @@ export function report(
   result: z.input<typeof Result>,
   args: readonly string[] = process.argv.slice(2),
 ): void {
-  const whole = Result.parse(result)
-  for (const each of whole.rows) process.stdout.write(`${formatRow(each)}\n`)
+  const parsed = Result.parse(result)
+  for (const each of parsed.rows) process.stdout.write(`${formatRow(each)}\n`)
   process.stdout.write(
     `load average ${loadavg()
       .map((load) => load.toFixed(2))
       .join(' ')}\n`,
   )
   const { values } = parseArgs({ args: [...args], options: { out: { type: 'string' } }, strict: false })
-  if (typeof values.out === 'string') writeFileSync(values.out, `${JSON.stringify(whole, null, 2)}\n`)
+  if (typeof values.out === 'string') writeFileSync(values.out, `${JSON.stringify(parsed, null, 2)}\n`)
 }
 
 export function formatRow({ name, value, unit, goal, direction, reached, note }: Row): string {

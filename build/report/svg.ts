@@ -20,10 +20,10 @@ export function renderLineChart({ title, x, y, lines: series }: Plot): string {
   const area = { left: 70, right: WIDTH - 230, top: 40, bottom: 300 }
   const points = series.flatMap(({ points: all }) => all)
   const [xs, ys] = [points.map(([value]) => value), points.map(([, value]) => value)]
-  const across = scale([Math.min(...xs), Math.max(...xs)], [area.left, area.right])
-  const up = scale([Math.min(...ys), Math.max(...ys)], [area.bottom, area.top])
+  const scaleX = scale([Math.min(...xs), Math.max(...xs)], [area.left, area.right])
+  const scaleY = scale([Math.min(...ys), Math.max(...ys)], [area.bottom, area.top])
   const drawn = series.map(({ points: all }, index) => {
-    const path = all.map(([a, b]) => `${round(across(a))},${round(up(b))}`).join(' ')
+    const path = all.map(([a, b]) => `${round(scaleX(a))},${round(scaleY(b))}`).join(' ')
     return `<polyline points="${path}" fill="none" stroke="${getColor(index)}" stroke-width="2"/>`
   })
   const legend = series.map(({ name }, index) =>
@@ -32,10 +32,10 @@ export function renderLineChart({ title, x, y, lines: series }: Plot): string {
     }),
   )
   const ticks = [Math.min(...ys), Math.max(...ys)].map((value) =>
-    text(8, up(value) + 4, String(Number(value.toPrecision(4))), {}),
+    text(8, scaleY(value) + 4, String(Number(value.toPrecision(4))), {}),
   )
   const ends = [Math.min(...xs), Math.max(...xs)].map((value) =>
-    text(across(value) - 6, area.bottom + 18, String(Number(value.toPrecision(4))), {}),
+    text(scaleX(value) - 6, area.bottom + 18, String(Number(value.toPrecision(4))), {}),
   )
   const axes = [
     line([area.left, area.top], [area.left, area.bottom], INK),

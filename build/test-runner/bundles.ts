@@ -9,25 +9,28 @@ import { ensureAddon } from '#kernels/native/build.ts'
 import { BUNDLES, bundleName, COMPILE_CACHE_ENV } from '#lib/process/testing/bundles.ts'
 
 const PROGRAMS = ['edge-agent/main.ts', 'cli/main.ts', 'operator/main.ts']
-const FOR_TESTS = ['hub/testing/hub-process.ts', 'edge-agent/testing/controller-process.ts']
+const TEST_PROGRAMS = ['hub/testing/hub-process.ts', 'edge-agent/testing/controller-process.ts']
 
 export default async function setup(): Promise<void> {
-  const folder = join(checkoutFolder, '.tributary', 'test-bundles')
-  await mkdir(folder, { recursive: true })
+  const dir = join(checkoutFolder, '.tributary', 'test-bundles')
+  await mkdir(dir, { recursive: true })
   await ensureAddon()
-  await linkAddon(folder)
+  await linkAddon(dir)
   // Build elsewhere and move entry files in last, so that a concurrent run never sees an incomplete bundle.
-  const staging = `${folder}.${process.pid}`
-  const entries = [...PROGRAMS, ...FOR_TESTS].map((entry) => [bundleName(entry).replace('.mjs', ''), entry])
+  const staging = `${dir}.${process.pid}`
+  const entries = [...PROGRAMS, ...TEST_PROGRAMS].map((entry) => [
+    bundleName(entry).replace('.mjs', ''),
+    entry,
+  ])
   await bundleTogether(Object.fromEntries(entries) as Record<string, string>, staging)
   const isEntry = (name: string) => entries.some(([entry]) => name === `${entry}.mjs`)
   const names = await readdir(staging)
-  for (const name of names.toSorted((one, other) => Number(isEntry(one)) - Number(isEntry(other)))) {
-    await rename(join(staging, name), join(folder, name))
+  for (const name of names.toSorted((a, b) => Number(isEntry(a)) - Number(isEntry(b)))) {
+    await rename(join(staging, name), join(dir, name))
   }
   await rm(staging, { recursive: true })
-  for (const entry of PROGRAMS) await warmCompileCache(join(folder, bundleName(entry)))
-  process.env[BUNDLES] = folder
+  for (const entry of PROGRAMS) await warmCompileCache(join(dir, bundleName(entry)))
+  process.env[BUNDLES] = dir
 }
 
 /** Warms the compile cache. Node.js writes it only on a normal exit, and tests kill their processes. */
@@ -37,8 +40,8 @@ async function warmCompileCache(program: string): Promise<void> {
 }
 
 /** Bundles load the native add-on from their own directory. */
-async function linkAddon(folder: string): Promise<void> {
-  const link = join(folder, 'native')
+async function linkAddon(dir: string): Promise<void> {
+  const link = join(dir, 'native')
   await rm(link, { force: true })
   await symlink(join(checkoutFolder, 'kernels', 'native'), link)
 }

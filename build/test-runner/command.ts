@@ -19,12 +19,12 @@ export function runCommand(argv: readonly string[], options: CommandOptions): Pr
     const output = onOutput ? 'pipe' : 'inherit'
     const child = spawn(command, commandLine, { stdio: ['ignore', output, output] })
     for (const stream of [child.stdout, child.stderr]) stream?.on('data', (text: Buffer) => onOutput?.(text))
-    const limit = setTimeout(() => {
+    const timer = setTimeout(() => {
       process.stderr.write(`${argv.join(' ')}: timed out after ${limitMinutes} minutes; stopping it\n`)
       child.kill('SIGTERM')
     }, limitMinutes * 60_000)
     const end = (code: number): void => {
-      clearTimeout(limit)
+      clearTimeout(timer)
       resolve(code)
     }
     child.once('error', (error) => {

@@ -14,8 +14,8 @@ interface ReportedError {
   readonly diff?: string | undefined
 }
 
-const REASON_LINES = 16
-const LINE_LENGTH = 200
+const MAX_REASON_LINES = 16
+const MAX_LINE_LENGTH = 200
 
 /** Writes the failures as JSON to the file given by `--outputFile.failures`. */
 export default class FailureReporter implements Reporter {
@@ -47,7 +47,7 @@ function toFailures(test: string, errors: readonly ReportedError[]): Failure[] {
     // Unchanged lines of a diff would crowd out the ones that matter.
     const changes = stripVTControlCharacters(diff).match(/^[-+].*/gm) ?? []
     const lines = [...stripVTControlCharacters(message).split('\n').filter(Boolean), ...changes]
-    const shown = lines.slice(0, REASON_LINES).map((line) => line.slice(0, LINE_LENGTH))
+    const shown = lines.slice(0, MAX_REASON_LINES).map((line) => line.slice(0, MAX_LINE_LENGTH))
     return { test, reason: shown.join('\n') }
   })
 }

@@ -11,14 +11,14 @@ const lock = {
   'node_modules/for-another-system': { version: '1.0.0', optional: true },
 }
 
-let folder: string
+let dir: string
 beforeEach(() => {
-  folder = mkdtempSync(path.join(tmpdir(), 'tributary-installed-'))
-  mkdirSync(path.join(folder, 'node_modules'))
-  writeFileSync(path.join(folder, 'package-lock.json'), JSON.stringify({ packages: lock }))
+  dir = mkdtempSync(path.join(tmpdir(), 'tributary-installed-'))
+  mkdirSync(path.join(dir, 'node_modules'))
+  writeFileSync(path.join(dir, 'package-lock.json'), JSON.stringify({ packages: lock }))
 })
 afterEach(() => {
-  rmSync(folder, { recursive: true })
+  rmSync(dir, { recursive: true })
 })
 
 it.each([
@@ -27,14 +27,17 @@ it.each([
   { there: { hono: '4.0.0' }, flags: ['--omit=dev'], lacks: '' },
   { there: { typescript: '5.0.0' }, flags: ['--omit=dev'], lacks: 'hono' },
   { there: { hono: '3.0.0' }, flags: ['--omit=dev'], lacks: 'hono' },
-])('finds the missing or outdated packages ("$lacks") when $there is installed, with flags $flags', ({ there, flags, lacks }) => {
-  const packages = Object.fromEntries(
-    Object.entries(there).map(([name, version]) => [`node_modules/${name}`, { version }]),
-  )
-  writeFileSync(path.join(folder, 'node_modules', '.package-lock.json'), JSON.stringify({ packages }))
-  const program = path.join(import.meta.dirname, 'installed.ts')
-  const { stderr, status } = spawnSync(process.execPath, [program, ...flags], { cwd: folder })
-  expect({ status, said: stderr.toString() }).toEqual(
-    lacks ? { status: 1, said: `node_modules lacks node_modules/${lacks}\n` } : { status: 0, said: '' },
-  )
-})
+])(
+  'finds the missing or outdated packages ("$lacks") when $there is installed, with flags $flags',
+  ({ there, flags, lacks }) => {
+    const packages = Object.fromEntries(
+      Object.entries(there).map(([name, version]) => [`node_modules/${name}`, { version }]),
+    )
+    writeFileSync(path.join(dir, 'node_modules', '.package-lock.json'), JSON.stringify({ packages }))
+    const program = path.join(import.meta.dirname, 'installed.ts')
+    const { stderr, status } = spawnSync(process.execPath, [program, ...flags], { cwd: dir })
+    expect({ status, said: stderr.toString() }).toEqual(
+      lacks ? { status: 1, said: `node_modules lacks node_modules/${lacks}\n` } : { status: 0, said: '' },
+    )
+  },
+)

@@ -15,16 +15,16 @@ const Lock = z.object({
 })
 
 const read = (file: string) => Lock.parse(JSON.parse(readFileSync(file, 'utf8'))).packages
-const wanted = read('package-lock.json')
+const locked = read('package-lock.json')
 const found = read('node_modules/.package-lock.json')
 
-const withoutDevelopment = process.argv.includes('--omit=dev')
+const omitDev = process.argv.includes('--omit=dev')
 
 // Optional packages, such as those for other platforms, may be missing.
-const stale = Object.entries(wanted).filter(([path, { version, optional, dev }]) => {
+const stale = Object.entries(locked).filter(([path, { version, optional, dev }]) => {
   const installed = found[path]
   if (path === '') return false
-  return installed ? installed.version !== version : !optional && !(dev && withoutDevelopment)
+  return installed ? installed.version !== version : !optional && !(dev && omitDev)
 })
 
 if (stale.length > 0) {
@@ -33,7 +33,7 @@ if (stale.length > 0) {
 }
 // With --omit=dev (used by the demo), a newer system Node.js is accepted too.
 const major = Number.parseInt(process.versions.node)
-if (withoutDevelopment ? major < 24 : major !== 24) {
+if (omitDev ? major < 24 : major !== 24) {
   process.stderr.write(
     `node_modules/.bin/node is ${process.version}, v24 is needed: was npm ci run with --ignore-scripts?\n`,
   )

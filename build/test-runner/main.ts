@@ -45,14 +45,14 @@ if (unknown.length > 0)
 mkdirSync(RESULTS, { recursive: true })
 const outcomes: Outcome[] = []
 for (const stage of STAGES) {
-  const [suites, beside] = [stage.suites.filter(isChosen), stage.background.filter(isChosen)]
+  const [suites, background] = [stage.suites.filter(isChosen), stage.background.filter(isChosen)]
   // A suite that runs alone inherits the terminal. Background suites buffer their output until they finish.
   const show = (text: Buffer): void => void process.stdout.write(text)
-  const isAlone = suites.length === 0 || beside.length === 0
+  const isAlone = suites.length === 0 || background.length === 0
   const foreground: RunMode = { lowPriority: false, onOutput: isAlone ? undefined : show }
   await Promise.all([
     runSequentially(suites, foreground),
-    isAlone ? runSequentially(beside, foreground) : runInBackground(beside),
+    isAlone ? runSequentially(background, foreground) : runInBackground(background),
   ])
 }
 printReport(outcomes)
@@ -93,12 +93,12 @@ async function runInBackground(names: readonly SuiteName[]): Promise<void> {
 async function runChecks({ lowPriority, onOutput }: RunMode): Promise<SuiteResult> {
   let tally = EMPTY_TALLY
   const failures: Failure[] = []
-  const waiting = [...values.check]
+  const queue = [...values.check]
   const work = async (): Promise<void> => {
-    for (let check = waiting.shift(); check !== undefined; check = waiting.shift()) {
+    for (let check = queue.shift(); check !== undefined; check = queue.shift()) {
       const chunks: Buffer[] = []
-      const keep = (text: Buffer): void => void chunks.push(text)
-      const options = { limitMinutes: CHECK_LIMIT_MINUTES, lowPriority, onOutput: keep }
+      const append = (text: Buffer): void => void chunks.push(text)
+      const options = { limitMinutes: CHECK_LIMIT_MINUTES, lowPriority, onOutput: append }
       const code = await runCommand(['make', check], options)
       const verdict = `${check}: ${code === 0 ? 'passed' : 'FAILED'}\n`
       print(onOutput, Buffer.concat([Buffer.from(title(`make ${check}`)), ...chunks, Buffer.from(verdict)]))

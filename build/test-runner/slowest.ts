@@ -18,13 +18,13 @@ const Report = z.object({
 })
 
 /** Returns the duration of every test that ran. Empty if the report is missing. */
-export function extractDurations(report: unknown, folder: string): TimedTest[] {
+export function extractDurations(report: unknown, dir: string): TimedTest[] {
   const files = Report.safeParse(report)
   if (!files.success) return []
   return files.data.testResults.flatMap(({ name, assertionResults }) =>
     assertionResults.flatMap(({ fullName, duration }) =>
       typeof duration === 'number'
-        ? [{ test: `${name.replace(`${folder}/`, '')}: ${fullName}`, seconds: duration / 1000 }]
+        ? [{ test: `${name.replace(`${dir}/`, '')}: ${fullName}`, seconds: duration / 1000 }]
         : [],
     ),
   )

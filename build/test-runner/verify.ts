@@ -32,9 +32,9 @@ function copyCheckout(checkout: string, copy: string): void {
   symlinkSync(join(checkout, 'node_modules'), join(copy, 'node_modules'))
 }
 
-function git(folder: string, ...commandLine: string[]): string {
+function git(dir: string, ...commandLine: string[]): string {
   const options = {
-    cwd: folder,
+    cwd: dir,
     encoding: 'utf8',
     maxBuffer: 64 * 1024 * 1024,
     timeout: TIMEOUT_MS,

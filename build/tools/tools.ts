@@ -59,11 +59,11 @@ async function build(tool: Tool, output: string, step: Step): Promise<void> {
 
 /** Cache key: covers the pinned versions, the module's sources, the build flags and the platform. */
 async function toolDigest(tool: Tool): Promise<string> {
-  const folder = path.join(toolModulesFolder, tool.module)
+  const dir = path.join(toolModulesFolder, tool.module)
   const hash = createHash('sha256')
   hash.update(JSON.stringify([tool, goEnvironment, process.platform, process.arch]))
-  for (const file of (await readdir(folder)).sort()) {
-    hash.update(`${file}\0`).update(await readFile(path.join(folder, file)))
+  for (const file of (await readdir(dir)).sort()) {
+    hash.update(`${file}\0`).update(await readFile(path.join(dir, file)))
   }
   return hash.digest('hex')
 }

@@ -69,7 +69,7 @@ export async function inspectDevice(target: Target, examples: number): Promise<I
   let inspection: Inspection = { name, dataset, model: model?.metadata.name ?? null, ...EMPTY_INSPECTION }
   let configuration: DatasetConfiguration | undefined
   try {
-    configuration = configure(target)
+    configuration = buildDatasetConfig(target)
     inspection = { ...inspection, timeZone: configuration.time?.timeZone ?? null }
     const data = await readDeviceData(configuration, target, (rows) => {
       inspection = {
@@ -99,7 +99,7 @@ export async function inspectDevice(target: Target, examples: number): Promise<I
   }
 }
 
-function configure({ folder, dataset }: Target): DatasetConfiguration {
+function buildDatasetConfig({ folder, dataset }: Target): DatasetConfiguration {
   const { hostPath: _hostPath, files: _files, ...settings } = dataset
   const path = resolve(resolveDatasetPath(folder, dataset))
   return readDatasetConfiguration(JSON.stringify({ path, ...settings }), '/')

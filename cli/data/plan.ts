@@ -21,7 +21,7 @@ import {
 import type { Node } from '#operator/kube/resources.ts'
 import { matchesSelector } from '#operator/runtime/selector.ts'
 import { toDataProfile } from '#operator/runtime/views.ts'
-import { candidatesOf } from '#simulation/candidates.ts'
+import { getCandidates } from '#simulation/candidates.ts'
 import type { Training } from './model-manifest.ts'
 
 export interface Target {
@@ -99,7 +99,7 @@ async function planRounds(folder: Folder): Promise<Plan> {
     const compiled = await compileForInspection(folder, model, spec)
     if ('problem' in compiled) notes.add(`${UNCHECKED}: ${compiled.problem}`)
     const training = 'manifest' in compiled && { training: compiled }
-    for (const [device, { dataset }] of candidatesOf({ ...found, nodes }, round)) {
+    for (const [device, { dataset }] of getCandidates({ ...found, nodes }, round)) {
       // Deduplicate campaigns that differ only in training settings, since they read the same data.
       const key = JSON.stringify([
         device,

@@ -9,7 +9,7 @@ const round = (status: object, name = 'digits'): Round => ({
   apiVersion: 'tributary.dev/v1alpha1',
   kind: 'FederatedRound',
   metadata: { name, namespace: 'city', uid: 'uid-1', creationTimestamp: '2026-01-01T00:00:00Z' },
-  status: status,
+  status,
 })
 const TRAINING = { phase: 'Training', roundProgress: '2/20', updatesProgress: '0/4', metric: '0.61' }
 

@@ -19,7 +19,7 @@ export function createRolloutCommand(): Command {
       .option('--context <name>', 'kubeconfig context to use')
       .option('--kubeconfig <file>', 'kubeconfig file to use instead of KUBECONFIG or ~/.kube/config')
       .option('--as <user>', 'user or service account to impersonate')
-      .option('--as-group <group>', 'group to impersonate, with --as; can be repeated', collect)
+      .option('--as-group <group>', 'group to impersonate, with --as; can be repeated', appendValue)
   const addChange = (action: Action, description: string): Command =>
     add(action, description).action((name: string, flags: ChangeFlags) =>
       runAndReportErrors(async () => (await import('./rollout.ts')).changeRollout(action, name, flags)),
@@ -66,7 +66,7 @@ function stripLeadingEquals(text: string): string {
   return text.replace(/^=/, '')
 }
 
-function collect(value: string, earlier: string[] = []): string[] {
+function appendValue(value: string, earlier: string[] = []): string[] {
   return [...earlier, value]
 }
 

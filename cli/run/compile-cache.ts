@@ -2,8 +2,8 @@
 import { constants, enableCompileCache, flushCompileCache } from 'node:module'
 
 /** Call before importing the cached modules. Returns the cache directory, or '' if the cache is unavailable. */
-export async function warmCompileCache(folder: string): Promise<string> {
-  const { status, directory } = enableCompileCache(folder)
+export async function warmCompileCache(dir: string): Promise<string> {
+  const { status, directory } = enableCompileCache(dir)
   const { ENABLED, ALREADY_ENABLED } = constants.compileCacheStatus
   if (status !== ENABLED && status !== ALREADY_ENABLED) return ''
   await Promise.all([
@@ -14,5 +14,5 @@ export async function warmCompileCache(folder: string): Promise<string> {
     import('#training/index.ts'),
   ])
   flushCompileCache()
-  return directory ?? folder
+  return directory ?? dir
 }

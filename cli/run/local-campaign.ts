@@ -49,7 +49,7 @@ export async function startLocalCampaign(
   onWarning?: (warning: string) => void,
 ): Promise<LocalCampaign> {
   const devices = join(root, 'devices')
-  const missing = await placeAllData(folder, devices)
+  const missing = await linkAllDatasets(folder, devices)
   const { clock, random, log, fetch, entry, program, environment } = runtime
   const shared = { clock, random, log }
   const plane = await startControlPlane({
@@ -78,7 +78,7 @@ export async function startLocalCampaign(
   }
 }
 
-async function placeAllData(
+async function linkAllDatasets(
   { nodes: all, data, profiles }: CampaignFolder,
   root: string,
 ): Promise<Map<string, readonly string[]>> {

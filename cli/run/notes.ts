@@ -4,12 +4,12 @@ import type { CampaignFolder } from '#local/folder/campaign-folder.ts'
 export const CLUSTER_DIFFERENCES = `Same as on a cluster: the operator's reconcilers, the hub, training, the agents, and their protocol and files.
 Not tested locally: scheduling, image pulls, memory limits, Pod Security, leader election, network links (docs/guides/local.md).`
 
-const MANY_DEVICES = 16
+const MEMORY_NOTE_THRESHOLD = 16
 /** Measured memory use: the hub plus the operator (`cloud`), one training process, and one agent. */
 const MEBIBYTES = { cloud: 290, training: 115, agent: 125 }
 
 export function formatMemoryNote(nodes: number, withData: number): string[] {
-  if (nodes <= MANY_DEVICES) return []
+  if (nodes <= MEMORY_NOTE_THRESHOLD) return []
   const gibibytes = (MEBIBYTES.cloud + MEBIBYTES.agent * nodes + MEBIBYTES.training * withData) / 1024
   return [
     `Estimated memory use: ${gibibytes.toFixed(1)} GiB. \`tributary simulate\` trains hundreds of devices in one process.`,

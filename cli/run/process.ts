@@ -41,7 +41,7 @@ export async function runAndExit(
   const print = (text: string): void => void process.stdout.write(`${text}\n`)
   try {
     const runtime = createLocalRuntime(dependencies)
-    const isCompleted = await runFolder({ folder, root, out, serve, machine: runtime, signal, print })
+    const isCompleted = await runFolder({ folder, root, out, serve, runtime, signal, print })
     if (signal.aborted) return exit(EXIT.interrupted)
     return exit(isCompleted ? EXIT.completed : EXIT.failed)
   } catch (error) {

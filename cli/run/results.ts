@@ -38,8 +38,8 @@ export async function saveResults(campaign: LocalCampaign, root: string, out: st
 async function copyModels(models: string, out: string): Promise<void> {
   for (const namespace of await readdir(models)) {
     for (const name of await readdir(join(models, namespace))) {
-      const folder = join(models, namespace, name)
-      const current = join(folder, await readFile(join(folder, 'current'), 'utf8'))
+      const dir = join(models, namespace, name)
+      const current = join(dir, await readFile(join(dir, 'current'), 'utf8'))
       await cp(join(current, 'model.onnx'), join(out, `${name}.onnx`))
       await cp(join(current, 'manifest.json'), join(out, `${name}.manifest.json`))
     }

@@ -28,14 +28,14 @@ export interface RunOptions {
   readonly out?: string | undefined
   /** Keep the agents serving until the signal aborts. */
   readonly serve?: boolean | undefined
-  readonly machine: LocalRuntime
+  readonly runtime: LocalRuntime
   readonly signal: AbortSignal
   readonly print: (text: string) => void
 }
 
 /** Returns true if all campaigns complete and all agents respond. An invalid folder throws before anything starts. */
 export async function runFolder(options: RunOptions): Promise<boolean> {
-  const { folder: path, machine, print } = options
+  const { folder: path, runtime: machine, print } = options
   const folder = await readCampaignFolder(path, { serve: options.serve })
   const suspended = folder.rounds.flatMap(validateNotSuspended)
   if (suspended.length > 0) throw new InvalidFolderError(suspended)
@@ -65,7 +65,7 @@ interface RunContext extends Omit<RunOptions, 'folder'> {
 }
 
 async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Promise<boolean> {
-  const { folder, tests, root, out, signal, print, machine, serve } = options
+  const { folder, tests, root, out, signal, print, runtime: machine, serve } = options
   for (const [device, paths] of campaign.missing) {
     print(`${device} has no file for ${paths.join(', ')}`)
   }
@@ -108,12 +108,12 @@ async function monitorCampaign(campaign: LocalCampaign, options: RunContext): Pr
   return allServeLatest
 }
 
-function formatIntro({ data, nodes, ignored: leftOut, warnings }: CampaignFolder): string {
+function formatIntro({ data, nodes, ignored, warnings }: CampaignFolder): string {
   const names = nodes.map(({ metadata }) => metadata.name)
   return [
     `${names.length} ${names.length === 1 ? 'device' : 'devices'} on this machine: ${names.slice(0, 8).join(', ')}${names.length > 8 ? ', …' : ''}`,
     ...formatMemoryNote(names.length, data.size),
-    ...(leftOut.length > 0 ? [`ignored manifests: ${leftOut.join(', ')}`] : []),
+    ...(ignored.length > 0 ? [`ignored manifests: ${ignored.join(', ')}`] : []),
     ...warnings,
   ].join('\n')
 }

@@ -68,7 +68,7 @@ async function simulateWithProgress(
   try {
     return await simulate(prepared, {
       pool: { entry, shardEntry: entry, threads },
-      startCompiler: (own) => startModelCompiler({ entry, folder: own, onWarning: warn }),
+      startCompiler: (compilerDir) => startModelCompiler({ entry, folder: compilerDir, onWarning: warn }),
       log: pino({ level: 'fatal' }, pino.destination(2)),
       onRound: (name, { round }) => replaceLine(`${name}: round ${round}`),
       onWarning: warn,
@@ -79,12 +79,12 @@ async function simulateWithProgress(
   }
 }
 
-function formatIntro({ campaign: { nodes, rounds, ignored: leftOut } }: SimulationInput): string {
+function formatIntro({ campaign: { nodes, rounds, ignored } }: SimulationInput): string {
   const names = rounds.map(({ metadata }) => metadata.name)
   const devices = `${nodes.length} virtual ${nodes.length === 1 ? 'device' : 'devices'}`
   return [
     `Simulating ${names.join(', ')} on ${devices}`,
-    ...(leftOut.length > 0 ? [`ignored manifests: ${leftOut.join(', ')}`] : []),
+    ...(ignored.length > 0 ? [`ignored manifests: ${ignored.join(', ')}`] : []),
   ].join('\n')
 }
 

@@ -36,7 +36,7 @@ export async function watchAndExit(
     const client = createKubeClient(config, { metrics, userAgent: 'kubectl-tributary' })
     const ref = { namespace: flags.namespace ?? getNamespace(config), name }
     const print = (line: string): void => void process.stdout.write(`${line}\n`)
-    const round = await watchUntilFinished(client, ref, { print, surroundings: dependencies })
+    const round = await watchUntilFinished(client, ref, { print, dependencies })
     if (round.status?.phase === 'Completed') process.exit(EXIT.completed)
     print(
       formatFailure(round, await client.listAll(events, { namespace: ref.namespace }), dependencies.now()),
@@ -50,7 +50,7 @@ export async function watchAndExit(
 async function watchUntilFinished(
   client: KubeClient,
   ref: ObjectRef,
-  { print, surroundings: dependencies }: { print: (line: string) => void; surroundings: Dependencies },
+  { print, dependencies }: { print: (line: string) => void; dependencies: Dependencies },
 ): Promise<FederatedRoundResource> {
   const first = await client.get(federatedRounds, ref)
   if (!first) throw new Error(`FederatedRound ${ref.name} not found in namespace ${ref.namespace ?? ''}`)

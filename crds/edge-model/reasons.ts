@@ -59,7 +59,8 @@ export const MODEL_REASONS = {
   WaitingForWindow: { conditions: ['RolledOut'], meaning: 'Nodes switch when the next window opens.' },
   AwaitingConfirmation: {
     conditions: ['RolledOut'],
-    meaning: 'Nodes wait for a [local confirmation](../guides/edge.md#the-owners-word) of the version.',
+    meaning:
+      'Nodes wait for a [local confirmation](../guides/edge.md#override-a-rollout-on-one-node) of the version.',
   },
   AwaitingPin: {
     conditions: ['RolledOut'],
@@ -144,7 +145,7 @@ export const MODEL_REASONS = {
   CredentialsMissing: {
     conditions: ['Published'],
     meaning:
-      'The installation has no credentials for the server: see [publishing](../guides/rollouts.md#copies-in-a-registry-or-bucket). The message names the Secret to fix.',
+      'The installation has no credentials for the server: see [publishing](../guides/rollouts.md#export-to-a-registry-or-bucket). The message names the Secret to fix.',
   },
   PublishDenied: {
     conditions: ['Published'],

@@ -60,7 +60,7 @@ export const acceptsSums = { cel: `${strategyType} in ${celList(summable)}`, typ
 
 /** Ensures that the strategy can merge every round that reaches its quorum. */
 export const aggregationRules: Rule[] = [
-  ...rows.flatMap(([type, { minUpdates: fewest = [] }]) => fewest.map((bound) => quorumRule(type, bound))),
+  ...rows.flatMap(([type, { minUpdates = [] }]) => minUpdates.map((bound) => quorumRule(type, bound))),
   rule(
     `!(${strategyType} in ${celList(comparing)}) || (has(self.participants.perRound) && self.participants.perRound <= ${MAX_PAIRWISE_UPDATES})`,
     `a strategy that compares updates pairwise requires participants.perRound of at most ${MAX_PAIRWISE_UPDATES}`,

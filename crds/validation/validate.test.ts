@@ -33,8 +33,8 @@ const validateCopy = (manifest: Manifest, before?: Fields): ValidationResult =>
 describe('validate rejects', () => {
   it.each(INVALID_MANIFESTS)('$name', ({ manifest, says }) => {
     // Round-trip through JSON, as the API server receives it.
-    const { errors: refusals } = validate(JSON.parse(JSON.stringify(manifest)) as Fields)
-    for (const words of says) expect(refusals.join('\n')).toContain(words)
+    const { errors } = validate(JSON.parse(JSON.stringify(manifest)) as Fields)
+    for (const words of says) expect(errors.join('\n')).toContain(words)
   })
 
   it.each([
@@ -49,16 +49,16 @@ describe('validate rejects', () => {
   })
 
   it('an unknown field that exists on Object.prototype', () => {
-    const { errors: refusals } = validateCopy(minimalRound({ constructor: {} }))
-    expect(refusals).toEqual(['unknown field "spec.constructor"'])
+    const { errors } = validateCopy(minimalRound({ constructor: {} }))
+    expect(errors).toEqual(['unknown field "spec.constructor"'])
   })
 
   it.each([
     { apiVersion: 'tributary.dev/v9', kind: 'FederatedRound' },
     { apiVersion: 'tributary.dev/v1alpha1', kind: 'FederatedRounds' },
   ])('the unknown kind $kind in $apiVersion', ({ apiVersion, kind }) => {
-    const { errors: refusals } = validate({ ...minimalRound(), apiVersion, kind })
-    expect(refusals).toEqual([`no matches for kind "${kind}" in version "${apiVersion}"`])
+    const { errors } = validate({ ...minimalRound(), apiVersion, kind })
+    expect(errors).toEqual([`no matches for kind "${kind}" in version "${apiVersion}"`])
   })
 
   it.each([
@@ -74,8 +74,8 @@ describe('validate rejects', () => {
     { metadata: { name: 'a', label: { a: 'b' } }, says: 'unknown field "metadata.label"' },
     { metadata: { name: 7 }, says: 'metadata.name in body must be of type string: "integer"' },
   ])('the metadata $metadata', ({ metadata, says }) => {
-    const { errors: refusals } = validate({ ...minimalRound(), metadata })
-    expect(refusals.join('\n')).toContain(says)
+    const { errors } = validate({ ...minimalRound(), metadata })
+    expect(errors.join('\n')).toContain(says)
   })
 })
 
@@ -96,8 +96,8 @@ describe('validate accepts', () => {
   ])(
     '$manifest.kind $manifest.metadata.name with the same defaults as the zod schema',
     ({ manifest, spec }) => {
-      const { object, errors: refusals } = validateCopy(manifest)
-      expect(refusals).toEqual([])
+      const { object, errors } = validateCopy(manifest)
+      expect(errors).toEqual([])
       expect(object['spec']).toEqual(spec.parse(manifest.spec))
     },
   )
@@ -108,8 +108,8 @@ describe('validate accepts', () => {
 
   it('null as an absent field, and two spellings of the same quantity', () => {
     const resources = { requests: { cpu: '700m' }, limits: { cpu: '0.7' } }
-    const { errors: refusals } = validateCopy(minimalRound({ until: null, template: { resources } }))
-    expect(refusals).toEqual([])
+    const { errors } = validateCopy(minimalRound({ until: null, template: { resources } }))
+    expect(errors).toEqual([])
   })
 })
 

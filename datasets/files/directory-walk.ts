@@ -33,7 +33,7 @@ export class DirectoryWalk {
   /** Number of entries that match the pattern but are not data. */
   auxiliary = 0
   entries = 0
-  unreadFolders = 0
+  unreadDirs = 0
   unreadPartitions = 0
   hasTableLog = false
   readonly #root: string
@@ -121,7 +121,7 @@ export class DirectoryWalk {
   }
 
   #countUnread(parent: Directory, name: string, isPartition: boolean): void {
-    this.unreadFolders += 1
+    this.unreadDirs += 1
     if (isPartition) this.unreadPartitions += 1
     if (parent.steps.some((step) => matchesSegment(name, this.#pattern[step] ?? ''))) this.auxiliary += 1
   }

@@ -71,7 +71,7 @@ function compareByName({ parts: one }: Match, { parts: other }: Match): number {
   return compare(first, second) || (first < second ? -1 : 1)
 }
 
-function describeNoFiles({ entries, unreadFolders }: DirectoryWalk): string {
+function describeNoFiles({ entries, unreadDirs: unreadFolders }: DirectoryWalk): string {
   const hint = unreadFolders > 0 ? "; to read subdirectories, begin the data set's files with **/" : ''
   return `no non-empty file matches the pattern; other entries in the directory: ${entries}${hint}`
 }

@@ -30,8 +30,8 @@ export async function readFiles(
   let { maximumBytes, maximumRows } = limits
   for (const file of listed.files) {
     try {
-      const own = { ...settings, groupNumbers, ...getPartitionValues(file, settings) }
-      const table = await read(file.path, own, { maximumBytes, maximumRows })
+      const fileSettings = { ...settings, groupNumbers, ...getPartitionValues(file, settings) }
+      const table = await read(file.path, fileSettings, { maximumBytes, maximumRows })
       maximumRows -= table.rows
       maximumBytes -= table.features.byteLength + table.labels.byteLength
       if (!failures.areFatal) parts.push({ file, table: alignColumns(parts[0]?.table ?? table, table) })

@@ -29,11 +29,15 @@ export async function readWithPartitionValues(
   })
   const named = { ...table, featureColumns: featureColumns ?? table.featureColumns }
   if (skipReason) return skipAllRows(named, skipReason)
-  const fill = (own: Float32Array, names: readonly string[], constants: ReadonlyMap<string, number>) =>
+  const fill = (
+    fileValues: Float32Array,
+    names: readonly string[],
+    constants: ReadonlyMap<string, number>,
+  ) =>
     constants.size === 0
-      ? own
+      ? fileValues
       : interleave(
-          own,
+          fileValues,
           names.map((name) => constants.get(name)),
           table.rows,
         )
@@ -85,13 +89,13 @@ function diagnoseValue(text: string, { key, classes }: ColumnRole): Diagnosis {
 
 /** @param constants one per output column; undefined takes the next value from `fileValues` */
 function interleave(
-  own: Float32Array,
+  fileValues: Float32Array,
   constants: readonly (number | undefined)[],
   rows: number,
 ): Float32Array {
   const all = new Float32Array(rows * constants.length)
   for (let [at, next] = [0, 0]; at < all.length; at++)
-    all[at] = constants[at % constants.length] ?? (own[next++] as number)
+    all[at] = constants[at % constants.length] ?? (fileValues[next++] as number)
   return all
 }
 

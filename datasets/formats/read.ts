@@ -26,9 +26,10 @@ const READERS: Readonly<Record<BinaryFormat, ReadFile>> = {
 export async function readRows(path: string, settings: TableSettings, limits: Limits): Promise<Rows> {
   if (settings.collected) return await readReadings(path, settings, limits)
   const format = detectBinaryFormat(await readStart(path))
-  const read = async (own: TableSettings) => await (format ? READERS[format] : readText)(path, own, limits)
-  const { partitionValues: folderValues } = settings
-  return await (folderValues ? readWithPartitionValues(folderValues, settings, read) : read(settings))
+  const read = async (fileSettings: TableSettings) =>
+    await (format ? READERS[format] : readText)(path, fileSettings, limits)
+  const { partitionValues } = settings
+  return await (partitionValues ? readWithPartitionValues(partitionValues, settings, read) : read(settings))
 }
 
 async function readStart(path: string): Promise<Buffer> {

@@ -90,7 +90,8 @@ export class CellReader {
     countSkipped(this.#skipped, reason)
     if (reason === 'missingLabel' && this.form.missing.has(cell)) this.#exempt += 1
     else {
-      if (role.classes && CLASS_WORDS.test(cell)) this.#classNote ??= this.#warning(MAYBE_CLASS, place, role)
+      if (role.classes && CLASS_WORDS.test(cell))
+        this.#classNote ??= this.#formatWarning(MAYBE_CLASS, place, role)
       this.#tolerate(this.#diagnose(cell, role), place, role)
     }
     return true
@@ -111,13 +112,13 @@ export class CellReader {
    */
   check(point: PointMeaning, remedy: string, rows = 0): CheckResult {
     const notes = this.precision
-      .losses()
-      .map(({ role, place }) => this.#warning(LOST_IN_FLOAT32, place, role))
+      .findLosses()
+      .map(({ role, place }) => this.#formatWarning(LOST_IN_FLOAT32, place, role))
     if (this.#classNote) notes.push(this.#classNote)
     const ambiguous = this.form.decimal ? undefined : this.marks.findAmbiguity(point !== 'unknown')
     if (ambiguous && point === 'decimal' && !this.marks.hasCommas) {
       const what = `${ambiguous.what}, and is read with a decimal point`
-      notes.push(this.#warning({ what, remedies: [remedy] }, ambiguous.line))
+      notes.push(this.#formatWarning({ what, remedies: [remedy] }, ambiguous.line))
     } else if (ambiguous) this.addError({ what: ambiguous.what, remedies: [remedy] }, ambiguous.line)
     this.#problems.check(rows, this.#exempt, this.#skipped)
     return {
@@ -140,7 +141,7 @@ export class CellReader {
     return [`${role?.column} ${kind}`, `${this.#formatLocation(place, role)} ${what}`, useful]
   }
 
-  #warning({ what, remedies }: Diagnosis, place: number, role?: ColumnRole): string {
+  #formatWarning({ what, remedies }: Diagnosis, place: number, role?: ColumnRole): string {
     return [`${this.#formatLocation(place, role)} ${what}`, ...remedies].join('; ')
   }
 

@@ -29,7 +29,7 @@ export class DecimalMarks {
   readonly #short = new Set<number>()
   #rows = 0
 
-  note(mark: DecimalMark, uses: number, line: number, column: number): void {
+  record(mark: DecimalMark, uses: number, line: number, column: number): void {
     for (const use of [CERTAIN, AMBIGUOUS]) {
       const key = `${mark}${use}`
       if ((uses & use) !== 0 && !this.#first.has(key)) this.#first.set(key, line)
@@ -38,7 +38,7 @@ export class DecimalMarks {
   }
 
   /** Records a number without a mark. */
-  noteInteger(value: number, column: number): void {
+  recordInteger(value: number, column: number): void {
     if (value !== 0 && Math.abs(value) < 1000) this.#short.add(column)
   }
 

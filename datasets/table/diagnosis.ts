@@ -40,9 +40,9 @@ const KINDS: readonly (readonly [form: RegExp, trouble: Diagnosis])[] = [
 ]
 const TEXT: Diagnosis = { what: 'is not a number', remedies: [NUMBER, WORD, NAME_COLUMNS] }
 
-export function diagnoseCell(cell: string, other = TEXT): Diagnosis {
+export function diagnoseCell(cell: string, fallback = TEXT): Diagnosis {
   const text = cell.trim()
-  return KINDS.find(([form]) => form.test(text))?.[1] ?? other
+  return KINDS.find(([form]) => form.test(text))?.[1] ?? fallback
 }
 
 /** A string in a numeric label column. */

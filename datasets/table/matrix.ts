@@ -52,11 +52,12 @@ export class Matrix {
   }
 
   /** Returns the block for the next rows, or undefined at the row limit. `fractionRead` is the file progress. */
-  getWriteBlock(share: number | undefined): MatrixBlock | undefined {
+  getWriteBlock(fractionRead: number | undefined): MatrixBlock | undefined {
     const { row, rows } = this.#last
     if (row < rows) return this.#last
     if (this.rows === this.#shape.maximumRows) return undefined
-    if (share !== undefined && this.#blocks.length === 1) this.#enlarge(Math.ceil((rows / share) * MARGIN))
+    if (fractionRead !== undefined && this.#blocks.length === 1)
+      this.#enlarge(Math.ceil((rows / fractionRead) * MARGIN))
     else {
       this.#rowsBefore += rows
       this.#last = this.#allocateBlock(this.#getRowCapacity(OTHER_BLOCKS))

@@ -14,13 +14,14 @@ export function notePandasIndex(featureColumns: readonly string[]): string[] {
   ]
 }
 
-export function dropPandasIndex<Table extends Features>(table: Table, wanted: number): Table {
+export function dropPandasIndex<Table extends Features>(table: Table, modelFeatures: number): Table {
   const { featureColumns, features, rows } = table
   const width = featureColumns.length
-  if (width !== wanted + 1 || featureColumns[0] !== '' || !hasIntegerIndex(features, width)) return table
-  const others = new Float32Array(rows * wanted)
+  if (width !== modelFeatures + 1 || featureColumns[0] !== '' || !hasIntegerIndex(features, width))
+    return table
+  const others = new Float32Array(rows * modelFeatures)
   for (let row = 0; row < rows; row++)
-    others.set(features.subarray(row * width + 1, (row + 1) * width), row * wanted)
+    others.set(features.subarray(row * width + 1, (row + 1) * width), row * modelFeatures)
   return { ...table, featureColumns: featureColumns.slice(1), features: others }
 }
 

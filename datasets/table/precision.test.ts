@@ -7,8 +7,8 @@ const ROLE: ColumnRole = { column: 0, title: 'column 1', classes: undefined }
 
 function findLosses(values: readonly number[]): number[] {
   const precision = new PrecisionCheck()
-  for (const [row, value] of values.entries()) precision.note(ROLE, row + 1, value)
-  return precision.losses().map(({ place }) => place)
+  for (const [row, value] of values.entries()) precision.record(ROLE, row + 1, value)
+  return precision.findLosses().map(({ place }) => place)
 }
 
 const rows = (value: (row: number) => number): number[] => Array.from({ length: 500 }, (_, row) => value(row))

@@ -28,7 +28,7 @@ export class PrecisionCheck {
   readonly #columns = new Map<ColumnRole, Steps>()
 
   /** @param place line or row number; only consecutive rows are compared */
-  note(role: ColumnRole, place: number, value: number): void {
+  record(role: ColumnRole, place: number, value: number): void {
     const steps = this.#columns.get(role)
     if (!steps) {
       this.#columns.set(role, { place, value, ups: 0, downs: 0, lost: 0, firstLost: 0 })
@@ -43,7 +43,7 @@ export class PrecisionCheck {
   }
 
   /** Returns the counter columns that lose increments, each with the first affected line or row. */
-  losses(): { readonly role: ColumnRole; readonly place: number }[] {
+  findLosses(): { readonly role: ColumnRole; readonly place: number }[] {
     return [...this.#columns].flatMap(([role, { ups, downs, lost, firstLost }]) => {
       const steps = ups + downs
       const isCounter = Math.max(ups, downs) >= steps * MIN_MONOTONIC_SHARE

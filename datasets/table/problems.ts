@@ -57,9 +57,9 @@ export class Problems {
   }
 
   /** `rows` is the number of rows read; `exempt` is the number of skipped rows exempt from the limit. */
-  check(rows: number, excused: number, skipped: Skipped): void {
+  check(rows: number, exempt: number, skipped: Skipped): void {
     if (this.#isFatal) throw new UnreadableError(this.#formatMessage())
-    const all = rows + excused + this.#tolerated
+    const all = rows + exempt + this.#tolerated
     if (this.#tolerated <= getBadRowLimit(all, rows)) return
     const share = `${this.#tolerated} of ${all} rows cannot be used, and at most ${TOLERATED_PERCENT} % may be skipped`
     const message = `${this.#formatMessage()}; ${rows === 0 ? 'no usable row is left' : share}`

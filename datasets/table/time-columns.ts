@@ -44,7 +44,8 @@ export class TimeColumns {
   constructor(settings: TimeSettings) {
     const { timeOfDayColumn, timeZone } = settings
     this.#zone = loadTimeZone(timeZone)
-    this.#time = timeOfDayColumn === undefined ? this.#timeColumn(settings) : this.#dateColumn(settings)
+    this.#time =
+      timeOfDayColumn === undefined ? this.#createTimeColumn(settings) : this.#createDateColumn(settings)
     if (timeOfDayColumn !== undefined) this.#timeOfDay = this.#timeOfDayColumn(timeOfDayColumn)
   }
 
@@ -77,7 +78,7 @@ export class TimeColumns {
     return value >= MARK ? this.#marked[value / MARK - 1] : undefined
   }
 
-  #timeColumn(settings: TimeSettings): KeyColumn {
+  #createTimeColumn(settings: TimeSettings): KeyColumn {
     const reader = new TimeParser(settings)
     const read = (text: string): number | undefined => {
       const parsed = reader.parse(text)
@@ -88,7 +89,7 @@ export class TimeColumns {
     return new KeyColumn(settings.column, read, (text) => reader.diagnose(text))
   }
 
-  #dateColumn(settings: TimeSettings): KeyColumn {
+  #createDateColumn(settings: TimeSettings): KeyColumn {
     const reader = new TimeParser({ ...settings, timeZone: 'UTC' })
     const read = (text: string): number | undefined => {
       const parsed = reader.parse(text)

@@ -23,13 +23,13 @@ export class TimeZone {
   }
 
   /** @param wallClock local time, expressed as if it were UTC */
-  toUtc(shown: number): LocalTime {
-    const [before, after] = [this.#offsetAt(shown - DAY_MS), this.#offsetAt(shown + DAY_MS)]
-    if (before === after) return { time: shown - before }
-    const fitsBefore = this.#offsetAt(shown - before) === before
-    const fitsAfter = this.#offsetAt(shown - after) === after
-    if (fitsBefore === fitsAfter) return { time: shown - before, shift: before - after }
-    return { time: shown - (fitsBefore ? before : after) }
+  toUtc(wallClock: number): LocalTime {
+    const [before, after] = [this.#offsetAt(wallClock - DAY_MS), this.#offsetAt(wallClock + DAY_MS)]
+    if (before === after) return { time: wallClock - before }
+    const fitsBefore = this.#offsetAt(wallClock - before) === before
+    const fitsAfter = this.#offsetAt(wallClock - after) === after
+    if (fitsBefore === fitsAfter) return { time: wallClock - before, shift: before - after }
+    return { time: wallClock - (fitsBefore ? before : after) }
   }
 
   /** Returns the zone's offset from UTC in milliseconds. */

@@ -43,11 +43,11 @@ export function resolveClockChanges(table: Rows, changes: readonly ClockChange[]
   }
   const repeated = unclear.flatMap(({ rows, shift }) => (shift > 0 ? rows : []))
   const missing = unclear.flatMap(({ rows, shift }) => (shift < 0 ? rows : []))
-  const noted = withReport(table, { notes: describe(placed, repeated.length, missing.length) })
+  const noted = withReport(table, { notes: formatNotes(placed, repeated.length, missing.length) })
   return options.needsOrder ? dropBoth(noted, repeated, missing) : noted
 }
 
-function describe(placed: number, repeated: number, missing: number): string[] {
+function formatNotes(placed: number, repeated: number, missing: number): string[] {
   const notes: [number, string][] = [
     [placed, 'fall into a clock change and were placed by their order in the file'],
     [
@@ -119,13 +119,14 @@ function findSecondPass(written: Run, times: Float64Array, isOnly: boolean): num
   const run = toAscending(written, times)
   if (!run) return undefined
   const { rows, shift, before = -Infinity, after = Infinity } = run
-  const own = rows.map((row) => times[row] as number)
-  const steps = diff(own)
+  const runTimes = rows.map((row) => times[row] as number)
+  const steps = diff(runTimes)
   const isRising = steps.every((step) => step > 0)
   // Nonexistent local times are harmless if the device merely set its clock forward late.
-  if (shift < 0) return isOnly && diff([before, ...own, after]).every((step) => step > 0) ? [] : undefined
-  if (isRising) return isOnly ? resolveSinglePass(run, own) : undefined
-  const turn = findTurn(steps, (own[0] as number) - before > shift / MAX_STEP_RATIO)
+  if (shift < 0)
+    return isOnly && diff([before, ...runTimes, after]).every((step) => step > 0) ? [] : undefined
+  if (isRising) return isOnly ? resolveSinglePass(run, runTimes) : undefined
+  const turn = findTurn(steps, (runTimes[0] as number) - before > shift / MAX_STEP_RATIO)
   return turn === undefined ? undefined : rows.slice(turn)
 }
 
@@ -139,11 +140,11 @@ function findTurn(steps: readonly number[], isHourly: boolean): number | undefin
 /** Handles times that never jump back: the data starts or ends here, covers the hour once, or is sorted. */
 function resolveSinglePass(
   { rows, shift, before, after }: Run,
-  own: readonly number[],
+  runTimes: readonly number[],
 ): number[] | undefined {
   if (after === undefined) return []
   if (before === undefined) return rows
-  const steps = diff([before, ...own, after - shift])
+  const steps = diff([before, ...runTimes, after - shift])
   const shortest = steps.reduce((least, step) => Math.min(least, step))
   return rows.length === 1 || steps.every((step) => step <= shortest * MAX_STEP_RATIO) ? [] : undefined
 }
@@ -151,11 +152,14 @@ function resolveSinglePass(
 /** Reverses a descending run. Returns undefined if the surrounding rows disagree on the direction. */
 function toAscending(run: Run, times: Float64Array): Run | undefined {
   const { rows, before, after } = run
-  const own = rows.map((row) => times[row] as number)
-  const around = [(own[0] as number) - (before ?? NaN), (after ?? NaN) - (own.at(-1) as number)]
+  const runTimes = rows.map((row) => times[row] as number)
+  const around = [(runTimes[0] as number) - (before ?? NaN), (after ?? NaN) - (runTimes.at(-1) as number)]
   const known = around.filter((step) => !Number.isNaN(step))
   if (known.some((step) => step > 0) && known.some((step) => step < 0)) return undefined
-  const direction = (known.length > 0 ? known : diff(own)).reduce((sum, step) => sum + Math.sign(step), 0)
+  const direction = (known.length > 0 ? known : diff(runTimes)).reduce(
+    (sum, step) => sum + Math.sign(step),
+    0,
+  )
   return direction >= 0 ? run : { ...run, rows: rows.toReversed(), before: after, after: before }
 }
 

@@ -109,8 +109,8 @@ export class LongCells {
     if (this.#form.missing.has(text)) return NaN
     const reading = parseNumber(text, this.#form.decimal)
     if (!reading) return isMissing(text) ? NaN : NOT_A_NUMBER
-    if (reading.mark) this.#marks.note(reading.mark, reading.use, 0, 0)
-    else this.#marks.noteInteger(reading.value, 0)
+    if (reading.mark) this.#marks.record(reading.mark, reading.use, 0, 0)
+    else this.#marks.recordInteger(reading.value, 0)
     // Keep full precision for the float32 precision check.
     const exact = Number(text)
     return Math.fround(exact) === reading.value ? exact : reading.value
@@ -130,11 +130,11 @@ export class LongCells {
   #matchTags(): { indices: Int32Array; notes: string[] } {
     const names = listTags(this.#settings)
     const written = renameColumns([...this.#tags.keys()], this.#settings.rename)
-    const { positions: places } = matchColumns(names, written)
+    const { positions } = matchColumns(names, written)
     const byText = new Map<string | undefined, number>()
     const notes: string[] = []
     for (const [index, name] of names.entries()) {
-      const text = written[places.get(name) ?? -1]
+      const text = written[positions.get(name) ?? -1]
       if (text === undefined || (text !== name && byText.has(text))) continue
       byText.set(text, index)
       if (text !== name)
@@ -156,10 +156,10 @@ export class LongCells {
       const role = this.#roles[index]?.input ?? this.#roles[index]?.label
       if (!role || code >= TEXT) continue
       counts[index] = (counts[index] as number) + 1
-      precision.note(role, counts[index], code)
+      precision.record(role, counts[index], code)
     }
     const { what, remedies } = LOST_IN_FLOAT32
-    return precision.losses().map(({ role }) => [`${role.title} ${what}`, ...remedies].join('; '))
+    return precision.findLosses().map(({ role }) => [`${role.title} ${what}`, ...remedies].join('; '))
   }
 
   #checkDecimals({ detected }: Rows): string[] {

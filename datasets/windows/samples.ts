@@ -43,7 +43,11 @@ export interface SampleRows extends Omit<Rows, 'times' | 'groups' | 'lastRow' | 
 
 const SECOND_MS = 1000
 
-export function buildSamples(table: Rows, settings: SampleSettings, later?: DelayedLabels): SampleRows {
+export function buildSamples(
+  table: Rows,
+  settings: SampleSettings,
+  delayedLabels?: DelayedLabels,
+): SampleRows {
   const { times, groups, lastRow: _lastRow, ...content } = table
   const { window, ahead = 0, labelLimits } = settings
   const isOrdered = times ?? groups ?? window ?? ahead > 0
@@ -51,7 +55,7 @@ export function buildSamples(table: Rows, settings: SampleSettings, later?: Dela
   const breaks = createBreaks()
   const all = cutTable(sortRows(table.rows, table), toWindowSpec(settings), breaks)
   const whole = settings.mayLackValues ? dropIncomplete(all, table, settings.optionalColumns) : all
-  const { cut, labels } = dropUnlabeled(whole, gatherLabels(whole, table, later, settings))
+  const { cut, labels } = dropUnlabeled(whole, gatherLabels(whole, table, delayedLabels, settings))
   const skipped = {
     gap: breaks.lostWindows,
     missingValue: all.begins.length - whole.begins.length,
@@ -180,17 +184,17 @@ function gatherWindows(
 function gatherLabels(
   cut: WindowSet,
   table: Rows,
-  later: DelayedLabels | undefined,
+  delayedLabels: DelayedLabels | undefined,
   { stepSeconds = 0 }: SampleSettings,
 ): Float32Array {
-  if (!later) return selectRows(table.labels, table.rows, labelRows(cut))
+  if (!delayedLabels) return selectRows(table.labels, table.rows, labelRows(cut))
   const { order, begins, form } = cut
   const groups = begins.map((begin) => table.groups?.[order.rows[begin] as number] ?? 0)
   const ends = Float64Array.from(
     begins,
     (begin) => (order.times[begin + form.rows - 1] as number) + stepSeconds * SECOND_MS,
   )
-  return later.match(groups, ends, findLatest(order.times))
+  return delayedLabels.match(groups, ends, findLatest(order.times))
 }
 
 function labelRows({ order, begins, form: { rows, ahead } }: WindowSet): Uint32Array {

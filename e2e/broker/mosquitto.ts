@@ -21,14 +21,14 @@ export interface BrokerOptions {
 
 export class Mosquitto {
   readonly port: number
-  readonly #folder: string
+  readonly #dir: string
   readonly #program: string
   readonly #environment: Record<string, string>
   #process: ChildProcess | undefined
 
   private constructor(port: number, folder: string, files: string, libraries: string) {
     this.port = port
-    this.#folder = folder
+    this.#dir = folder
     this.#program = path.join(files, 'usr/sbin/mosquitto')
     this.#environment = { LD_LIBRARY_PATH: libraries }
   }
@@ -46,7 +46,7 @@ export class Mosquitto {
   }
 
   async launch(): Promise<void> {
-    const child = spawn(this.#program, ['-c', path.join(this.#folder, 'conf')], {
+    const child = spawn(this.#program, ['-c', path.join(this.#dir, 'conf')], {
       env: this.#environment,
       stdio: ['ignore', 'ignore', 'pipe'],
     })
@@ -69,7 +69,7 @@ export class Mosquitto {
 
   async remove(): Promise<void> {
     await this.kill()
-    await rm(this.#folder, { recursive: true })
+    await rm(this.#dir, { recursive: true })
   }
 
   async #configure(
@@ -83,7 +83,7 @@ export class Mosquitto {
     // As root, mosquitto would switch to the `mosquitto` user, which exists only if the package is installed.
     if (process.getuid?.() === 0) lines.push('user root')
     const write = async (key: string, text: string) => {
-      const file = path.join(this.#folder, key)
+      const file = path.join(this.#dir, key)
       await writeFile(file, text, { mode: 0o600 })
       lines.push(`${key} ${file}`)
       return file
@@ -100,6 +100,6 @@ export class Mosquitto {
       await write('cafile', tls.clientAuthority)
       lines.push('require_certificate true')
     }
-    await writeFile(path.join(this.#folder, 'conf'), `${lines.join('\n')}\n`)
+    await writeFile(path.join(this.#dir, 'conf'), `${lines.join('\n')}\n`)
   }
 }

@@ -6,7 +6,7 @@ import type { Cluster } from '#e2e/cluster/cluster.ts'
 import { run } from '#build/common/run.ts'
 import { ensureUnpackedPackage } from '#build/common/unpack-package.ts'
 
-const FOLDER = '/srv/tributary/broker'
+const BROKER_DIR = '/srv/tributary/broker'
 const PORT = 1883
 
 export interface NodeBroker {
@@ -21,17 +21,17 @@ export async function startBroker(cluster: Cluster, node: string): Promise<NodeB
   try {
     const archive = path.join(folder, 'broker.tar')
     await run('tar', ['--create', `--file=${archive}`, `--directory=${files}`, 'usr/sbin', 'usr/lib'])
-    await cluster.copyToNode(node, archive, `${FOLDER}/broker.tar`)
+    await cluster.copyToNode(node, archive, `${BROKER_DIR}/broker.tar`)
   } finally {
     await rm(folder, { recursive: true })
   }
   const [architecture = ''] = (await readdir(path.join(files, 'usr/lib'))).filter((name) =>
     name.includes('linux'),
   )
-  const settings = `listener ${PORT}\\nallow_anonymous true\\nuser root\\npid_file ${FOLDER}/pid\\nmax_queued_messages 0\\n`
+  const settings = `listener ${PORT}\\nallow_anonymous true\\nuser root\\npid_file ${BROKER_DIR}/pid\\nmax_queued_messages 0\\n`
   const stop = `if [ -f pid ]; then kill "$(cat pid)" || true; rm -f pid; fi`
   const start = `LD_LIBRARY_PATH=usr/lib/${architecture} usr/sbin/mosquitto --daemon --config-file conf`
-  const script = (...steps: string[]) => ['sh', '-ec', [`cd ${FOLDER}`, ...steps].join('; ')]
+  const script = (...steps: string[]) => ['sh', '-ec', [`cd ${BROKER_DIR}`, ...steps].join('; ')]
   // First stop any broker left over from a killed test run.
   await cluster.execOnNode(node, script(stop, 'tar xf broker.tar', `printf '${settings}' > conf`, start))
   return {

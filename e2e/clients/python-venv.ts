@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 
 const run = promisify(execFile)
 const VENVS = new URL('../../.tributary/bench-venv/', import.meta.url).pathname
-const INSTALL_MS = 30 * 60_000
+const INSTALL_TIMEOUT_MS = 30 * 60_000
 
 /** Disables telemetry in the compared frameworks and their libraries. */
 export const NO_TELEMETRY = {
@@ -51,12 +51,12 @@ function hashRequirements(requirements: readonly string[]): string {
 async function install(venv: string, requirements: readonly string[]): Promise<void> {
   await mkdir(VENVS, { recursive: true })
   console.error(`Installing ${requirements.join(', ')} into ${venv}`)
-  await run('python3', ['-m', 'venv', venv], { timeout: INSTALL_MS })
+  await run('python3', ['-m', 'venv', venv], { timeout: INSTALL_TIMEOUT_MS })
   const arguments_ = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...requirements]
-  await run(join(venv, 'bin', 'python'), arguments_, { timeout: INSTALL_MS, maxBuffer: 2 ** 24 })
-  const mark = join(venv, 'complete')
-  await writeFile(`${mark}.new`, `${requirements.join('\n')}\n`)
-  await rename(`${mark}.new`, mark)
+  await run(join(venv, 'bin', 'python'), arguments_, { timeout: INSTALL_TIMEOUT_MS, maxBuffer: 2 ** 24 })
+  const marker = join(venv, 'complete')
+  await writeFile(`${marker}.new`, `${requirements.join('\n')}\n`)
+  await rename(`${marker}.new`, marker)
 }
 
 async function exists(path: string): Promise<boolean> {

@@ -43,7 +43,7 @@ export interface ApiServerOptions {
   readonly extra?: readonly string[]
 }
 
-const attempts = 3
+const MAX_ATTEMPTS = 3
 
 export async function startApiServer(options: ApiServerOptions = {}): Promise<ApiServer> {
   for (let attempt = 1; ; attempt++) {
@@ -51,7 +51,7 @@ export async function startApiServer(options: ApiServerOptions = {}): Promise<Ap
       return await start(options)
     } catch (error) {
       // The most likely cause is that another process took one of the free ports before we bound it.
-      if (attempt === attempts) throw error
+      if (attempt === MAX_ATTEMPTS) throw error
     }
   }
 }

@@ -38,23 +38,23 @@ export async function hasCommit(commit: string): Promise<boolean> {
 }
 
 /** Returns a cached directory with the commit's sources and its programs, bundled as for the images. */
-export async function sourcesOf(commit: string): Promise<string> {
+export async function ensureSources(commit: string): Promise<string> {
   const folder = join(stateFolder, 'releases', commit)
   if (existsSync(folder)) return folder
-  const making = `${folder}.${process.pid}`
-  await rm(making, { recursive: true, force: true })
-  await mkdir(making, { recursive: true })
-  await git('archive', '--output', join(making, 'sources.tar'), commit)
-  await run('tar', ['-xf', join(making, 'sources.tar'), '-C', making])
-  await rm(join(making, 'sources.tar'))
-  await installPackages(making)
-  await run(process.execPath, [findPath(making, 'build/images/bundle.ts', 'e2e/images/bundle.ts')], {
-    cwd: making,
+  const tempDir = `${folder}.${process.pid}`
+  await rm(tempDir, { recursive: true, force: true })
+  await mkdir(tempDir, { recursive: true })
+  await git('archive', '--output', join(tempDir, 'sources.tar'), commit)
+  await run('tar', ['-xf', join(tempDir, 'sources.tar'), '-C', tempDir])
+  await rm(join(tempDir, 'sources.tar'))
+  await installPackages(tempDir)
+  await run(process.execPath, [findPath(tempDir, 'build/images/bundle.ts', 'e2e/images/bundle.ts')], {
+    cwd: tempDir,
   })
   // A concurrent test may have created the same directory first.
-  await rename(making, folder).catch(async (error: unknown) => {
+  await rename(tempDir, folder).catch(async (error: unknown) => {
     if (!existsSync(folder)) throw error
-    await rm(making, { recursive: true, force: true })
+    await rm(tempDir, { recursive: true, force: true })
   })
   return folder
 }
@@ -69,12 +69,12 @@ export async function importFrom<Module>(sources: string, path: string): Promise
   return (await import(join(sources, path))) as Module
 }
 
-export async function fileOf(commit: string, path: string): Promise<string> {
+export async function readFileAt(commit: string, path: string): Promise<string> {
   return await git('show', `${commit}:${path}`)
 }
 
 async function installPackages(folder: string): Promise<void> {
-  const [wanted, present] = [await packagesOf(folder), await packagesOf(checkoutFolder)]
+  const [wanted, present] = [await readLockedPackages(folder), await readLockedPackages(checkoutFolder)]
   if (Object.entries(wanted).every(([path, entry]) => isDeepStrictEqual(entry, present[path]))) {
     await symlink(join(checkoutFolder, 'node_modules'), join(folder, 'node_modules'))
     return
@@ -88,7 +88,7 @@ async function installPackages(folder: string): Promise<void> {
 }
 
 /** Omits the lock file's root entry, whose version differs between releases. */
-async function packagesOf(folder: string): Promise<Record<string, unknown>> {
+async function readLockedPackages(folder: string): Promise<Record<string, unknown>> {
   const lock = await readFile(join(folder, 'package-lock.json'), 'utf8')
   const { packages } = JSON.parse(lock) as { packages: Record<string, unknown> }
   return Object.fromEntries(Object.entries(packages).filter(([path]) => path !== ''))

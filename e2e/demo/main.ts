@@ -17,7 +17,7 @@ import { clusterUp, productUp, step } from '#e2e/product/up.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { compare, showComparison } from '../../examples/compare.ts'
 import { openExample } from '../../examples/campaign.ts'
-import { plot, table } from '../../examples/plot.ts'
+import { renderPlot, formatTable } from '../../examples/plot.ts'
 import { followCampaign } from './follow-campaign.ts'
 
 /** Number of test samples sent to each agent. */
@@ -113,7 +113,7 @@ function formatColumns(cells: string[]): string {
 function showRounds(values: number[]): void {
   const series = [{ name: 'accuracy', values }]
   print("\nFederated evaluation on the nodes' held-out samples, after each round:\n")
-  print(`${table(series)}\n\n${plot(series)}`)
+  print(`${formatTable(series)}\n\n${renderPlot(series)}`)
 }
 
 async function showServing(cluster: Cluster, example: ExampleName, test: LabelledSample[]): Promise<void> {

@@ -11,10 +11,10 @@ export async function ensureSoftwareGpu(): Promise<void> {
   await withLockWaiting(lock, async () => {
     if (existsSync(DRIVER_FOLDER)) return
     const chromium = path.join(await ensureUnpackedPackage('chromium-common'), 'usr/lib/chromium')
-    const unfinished = `${DRIVER_FOLDER}.new`
-    await mkdir(unfinished, { recursive: true })
+    const tempDir = `${DRIVER_FOLDER}.new`
+    await mkdir(tempDir, { recursive: true })
     for (const file of [...DRIVER_FILES, 'libvulkan.so.1'])
-      await copyFile(path.join(chromium, file), path.join(unfinished, file))
-    await rename(unfinished, DRIVER_FOLDER)
+      await copyFile(path.join(chromium, file), path.join(tempDir, file))
+    await rename(tempDir, DRIVER_FOLDER)
   })
 }

@@ -21,7 +21,7 @@ interface NodeResult {
 /** An element-wise reference implementation of a strategy. It may keep state between rounds. */
 interface ReferenceStrategy {
   constants?(node: string, parameters: Float32Array): Constants
-  merge(parameters: Float32Array, learned: readonly NodeResult[], round: number): Float64Array
+  merge(parameters: Float32Array, results: readonly NodeResult[], round: number): Float64Array
 }
 
 type Vector = Float64Array
@@ -31,19 +31,19 @@ const zip = (a: ArrayLike<number>, b: ArrayLike<number>, f: (x: number, y: numbe
 const plus = (a: ArrayLike<number>, b: ArrayLike<number>): Vector => zip(a, b, (x, y) => x + y)
 const times = (factor: number, a: Vector): Vector => a.map((value) => factor * value)
 const sum = (vectors: readonly Vector[]): Vector => vectors.reduce(plus)
-const mean = (learned: readonly NodeResult[]): Vector =>
-  times(1 / learned.length, sum(learned.map(({ change }) => change)))
-const weighted = (learned: readonly NodeResult[]): Vector => {
-  const total = learned.reduce((all, { samples }) => all + samples, 0)
-  return sum(learned.map(({ change, samples }) => times(samples / total, change)))
+const mean = (results: readonly NodeResult[]): Vector =>
+  times(1 / results.length, sum(results.map(({ change }) => change)))
+const weighted = (results: readonly NodeResult[]): Vector => {
+  const total = results.reduce((all, { samples }) => all + samples, 0)
+  return sum(results.map(({ change, samples }) => times(samples / total, change)))
 }
 
 function fedAdam(): ReferenceStrategy {
   const { beta1, beta2, tau } = { beta1: 0.9, beta2: 0.99, tau: 0.001 }
   let [m, v]: [Vector, Vector] = [new Float64Array(0), new Float64Array(0)]
   return {
-    merge: (parameters, learned, round) => {
-      const change = weighted(learned)
+    merge: (parameters, results, round) => {
+      const change = weighted(results)
       const rate = (0.05 * Math.sqrt(1 - beta2 ** (round + 1))) / (1 - beta1 ** (round + 1))
       if (m.length === 0) [m, v] = [times(0, change), times(0, change)]
       m = zip(m, change, (old, now) => beta1 * old + (1 - beta1) * now)
@@ -66,10 +66,10 @@ function scaffold(): ReferenceStrategy {
       serverControl: Float32Array.from(server ?? new Float64Array(parameters.length)),
       clientControl: Float32Array.from(of(node, parameters)),
     }),
-    merge: (parameters, learned) => {
+    merge: (parameters, results) => {
       const old = server ?? new Float64Array(parameters.length)
       let moved: Vector = new Float64Array(parameters.length)
-      for (const { node, change, steps } of learned) {
+      for (const { node, change, steps } of results) {
         const before = of(node, parameters)
         const drift = times(-1 / (steps * LOCAL.learningRate), change)
         const after = plus(
@@ -83,7 +83,7 @@ function scaffold(): ReferenceStrategy {
         controls.set(node, after)
       }
       server = plus(old, times(1 / NODES.length, moved))
-      return plus(parameters, mean(learned))
+      return plus(parameters, mean(results))
     },
   }
 }
@@ -96,23 +96,23 @@ function fedDyn(alpha: number): ReferenceStrategy {
       reference: parameters,
       dynamicGradient: Float32Array.from(gradients.get(node) ?? new Float64Array(parameters.length)),
     }),
-    merge: (parameters, learned) => {
-      for (const { node, change } of learned) {
+    merge: (parameters, results) => {
+      for (const { node, change } of results) {
         const before = gradients.get(node) ?? new Float64Array(parameters.length)
         gradients.set(node, plus(before, times(-alpha, change)))
       }
-      h = plus(h ?? new Float64Array(parameters.length), times(-alpha, mean(learned)))
-      return plus(parameters, plus(mean(learned), times(-1 / alpha, h)))
+      h = plus(h ?? new Float64Array(parameters.length), times(-alpha, mean(results)))
+      return plus(parameters, plus(mean(results), times(-1 / alpha, h)))
     },
   }
 }
 
 function qFedAvg(q: number): ReferenceStrategy {
   return {
-    merge: (parameters, learned) => {
+    merge: (parameters, results) => {
       const lipschitz = 1 / LOCAL.learningRate
-      const steps = learned.map(({ change, initialLoss }) => times(initialLoss ** q * lipschitz, change))
-      const divisor = learned.reduce((all, { change, initialLoss }) => {
+      const steps = results.map(({ change, initialLoss }) => times(initialLoss ** q * lipschitz, change))
+      const divisor = results.reduce((all, { change, initialLoss }) => {
         const norm = change.reduce((squares, value) => squares + (lipschitz * value) ** 2, 0)
         return all + q * initialLoss ** (q - 1) * norm + lipschitz * initialLoss ** q
       }, 0)
@@ -123,10 +123,10 @@ function qFedAvg(q: number): ReferenceStrategy {
 
 function fedNova(): ReferenceStrategy {
   return {
-    merge: (parameters, learned) => {
-      const total = learned.reduce((all, { samples }) => all + samples, 0)
-      const effective = learned.reduce((all, { samples, steps }) => all + (samples / total) * steps, 0)
-      const directions = learned.map(({ change, samples, steps }) => times(samples / total / steps, change))
+    merge: (parameters, results) => {
+      const total = results.reduce((all, { samples }) => all + samples, 0)
+      const effective = results.reduce((all, { samples, steps }) => all + (samples / total) * steps, 0)
+      const directions = results.map(({ change, samples, steps }) => times(samples / total / steps, change))
       return plus(parameters, times(effective, sum(directions)))
     },
   }
@@ -134,32 +134,32 @@ function fedNova(): ReferenceStrategy {
 
 const fedProx: ReferenceStrategy = {
   constants: (_node, parameters) => ({ reference: parameters }),
-  merge: (parameters, learned) => plus(parameters, weighted(learned)),
+  merge: (parameters, results) => plus(parameters, weighted(results)),
 }
 
-const fedAvg: ReferenceStrategy = { merge: (parameters, learned) => plus(parameters, weighted(learned)) }
+const fedAvg: ReferenceStrategy = { merge: (parameters, results) => plus(parameters, weighted(results)) }
 
 const median: ReferenceStrategy = {
-  merge: (parameters, learned) =>
+  merge: (parameters, results) =>
     parameters.length === 0
       ? new Float64Array(0)
       : plus(
           parameters,
           Float64Array.from(parameters, (_, index) => {
-            const values = learned.map(({ change }) => change[index]!).sort((a, b) => a - b)
+            const values = results.map(({ change }) => change[index]!).sort((a, b) => a - b)
             return values[1]!
           }),
         ),
 }
 
 const krum: ReferenceStrategy = {
-  merge: (parameters, learned) => {
+  merge: (parameters, results) => {
     const distance = (a: NodeResult, b: NodeResult): number =>
       zip(a.change, b.change, (x, y) => (x - y) ** 2).reduce((all, value) => all + value, 0)
     // Krum scores an update by its n - f - 2 nearest neighbors, which is one here.
     const score = (one: NodeResult): number =>
-      Math.min(...learned.filter((other) => other !== one).map((other) => distance(one, other)))
-    const chosen = learned.toSorted((a, b) => score(a) - score(b))[0]!
+      Math.min(...results.filter((other) => other !== one).map((other) => distance(one, other)))
+    const chosen = results.toSorted((a, b) => score(a) - score(b))[0]!
     return plus(parameters, chosen.change)
   },
 }
@@ -217,7 +217,7 @@ async function trainReference(
   parameters: Float32Array,
   round: number,
 ): Promise<NodeResult[]> {
-  const learned: NodeResult[] = []
+  const results: NodeResult[] = []
   for (const node of NODES) {
     const constants = definition.constants?.(node, parameters) ?? {}
     const request = { ...localRequest(node, round), parameters, constants, measureInitialLoss: true }
@@ -227,9 +227,9 @@ async function trainReference(
       round,
       zip(after, parameters, (x, y) => x - y),
     )
-    learned.push({ node, samples, steps, initialLoss, change })
+    results.push({ node, samples, steps, initialLoss, change })
   }
-  return learned
+  return results
 }
 
 describe('a campaign with restarts in every round', () => {
@@ -252,8 +252,8 @@ describe('a campaign with restarts in every round', () => {
       const reference = { trainer, definition: define(), channel: new CodecChannel(transfer, trainer) }
       let parameters = new Float32Array(compiled.initialParameters.slice().buffer)
       for (let round = 1; round <= ROUNDS; round++) {
-        const learned = await trainReference(reference, parameters, round)
-        const expected = reference.definition.merge(parameters, learned, round)
+        const results = await trainReference(reference, parameters, round)
+        const expected = reference.definition.merge(parameters, results, round)
         const { current } = await campaign.finishRoundWithRestarts(round)
         expect(current?.received).toBe(NODES.length)
         const merged = await campaign.parameters(current?.parametersDigest ?? '')

@@ -48,11 +48,11 @@ export async function installRelease(cluster: Cluster, release: Release): Promis
     ...release.values,
   }
   await clearInterruptedInstall(cluster)
-  const arguments_ = ['upgrade', '--install', 'tributary', release.chart]
+  const args = ['upgrade', '--install', 'tributary', release.chart]
   await run(
     toolPath('helm'),
     [
-      ...arguments_,
+      ...args,
       `--namespace=${NAMESPACE}`,
       `--kubeconfig=${cluster.kubeconfig}`,
       '--wait',

@@ -44,8 +44,8 @@ export async function deferToNextBatch(
   { directory, commit }: Batch,
   nodes: readonly string[],
 ): Promise<boolean> {
-  const apart = new Set(nodes)
-  const updates = commit.updates.filter(({ participant }) => !apart.has(participant))
+  const deferred = new Set(nodes)
+  const updates = commit.updates.filter(({ participant }) => !deferred.has(participant))
   if (updates.length === 0) return false
   await writeRecord(join(directory, 'commit.json'), { ...commit, updates })
   return true

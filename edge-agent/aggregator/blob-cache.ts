@@ -16,7 +16,7 @@ import { Backoff } from '#lib/backoff.ts'
 import { sleep } from '#lib/sleep.ts'
 import { downloadBlob } from '#federation/wire/transfer/download.ts'
 import { type Sender, byteCountHeader } from '#federation/wire/transfer/http.ts'
-import { MAXIMUM_BLOB_BYTES, blobPath } from '#federation/wire/protocol.ts'
+import { MAX_BLOB_BYTES, blobPath } from '#federation/wire/protocol.ts'
 import { sendFile } from '#federation/wire/transfer/send-file.ts'
 import { DownloadError } from '#federation/wire/blob-files.ts'
 
@@ -92,7 +92,7 @@ export class BlobCache {
   /** Digests that garbage collection must retain: the campaign's blobs and the models within the size limit. */
   getRetained(): Set<string> {
     const referenced = this.#options.referenced()
-    const kept = new Set(referenced.keys())
+    const retained = new Set(referenced.keys())
     let bytes = 0
     for (const [digest, size] of [...this.#models].reverse()) {
       if (referenced.has(digest)) {
@@ -101,9 +101,9 @@ export class BlobCache {
       }
       bytes += size
       if (bytes > MAX_MODEL_BYTES) this.#models.delete(digest)
-      else kept.add(digest)
+      else retained.add(digest)
     }
-    return kept
+    return retained
   }
 
   prefetch(wanted: readonly BlobReference[]): void {
@@ -126,8 +126,8 @@ export class BlobCache {
 
   async #getOrFetch(wanted: { digest: string; size: number | undefined }): Promise<Fetch> {
     const { digest } = wanted
-    const known = this.#fetches.get(digest)
-    if (known) return await known
+    const inFlight = this.#fetches.get(digest)
+    if (inFlight) return await inFlight
     const size = await this.#options.blobs.size(digest)
     if (size !== undefined) return { digest, size, ended: Promise.resolve(), state: 'done' }
     const racing = this.#fetches.get(digest)
@@ -157,11 +157,11 @@ export class BlobCache {
     size: number | undefined
   }): Promise<Fetch> {
     const size = announced ?? (await this.#fetchSize(digest))
-    if (size > MAXIMUM_BLOB_BYTES) {
+    if (size > MAX_BLOB_BYTES) {
       throw new RequestError(
         'tooLarge',
         'BlobTooLarge',
-        `blob ${digest} has ${size} bytes; the limit is ${MAXIMUM_BLOB_BYTES}`,
+        `blob ${digest} has ${size} bytes; the limit is ${MAX_BLOB_BYTES}`,
       )
     }
     const fetch: Fetch = { digest, size, state: 'running', ended: Promise.resolve() }
@@ -256,10 +256,10 @@ export class BlobCache {
 
   /** Removes abandoned partial downloads of blobs that are no longer referenced. */
   async dropPartials(): Promise<void> {
-    const kept = this.getRetained()
+    const retained = this.getRetained()
     for (const name of await readdir(this.#dir)) {
       const digest = `sha256:${name.slice(0, 64)}`
-      if (!name.endsWith('.partial') || kept.has(digest) || this.#fetches.has(digest)) continue
+      if (!name.endsWith('.partial') || retained.has(digest) || this.#fetches.has(digest)) continue
       await rm(join(this.#dir, name), { force: true })
     }
   }

@@ -70,7 +70,7 @@ export class Controller {
   readonly #identities: Authenticator
   readonly #cache: BlobCache
   #running: Running | undefined
-  readonly #link: HubClient
+  readonly #hub: HubClient
   readonly #inbox = new PlanInbox({
     apply: async (plan) => await this.#receive(plan),
     onProblem: (error) => this.#reportPlanError(error),
@@ -91,7 +91,7 @@ export class Controller {
     this.#parts = parts
     this.#tls = tls
     this.#name = `the edge controller of ${parts.zone}`
-    this.#link = new HubClient(parts)
+    this.#hub = new HubClient(parts)
     this.#blobs = new BlobStore(stateFolder)
     this.#spares = new SpareFiles(stateFolder)
     this.#metrics = hubMetrics(registry, () => new Map())
@@ -101,7 +101,7 @@ export class Controller {
     )
     this.#cache = new BlobCache({
       blobs: this.#blobs,
-      hub: this.#link,
+      hub: this.#hub,
       referenced: () => this.#getReferencedBlobs(),
       idleMs: IDLE_MS,
       onFetched: () => undefined,
@@ -139,7 +139,7 @@ export class Controller {
   /** Receives and applies the hub's plans until aborted, then rejects with the signal's reason. */
   async follow(hello: AggregatorHello): Promise<never> {
     const { onFenced } = this.#parts
-    return await this.#link.follow({
+    return await this.#hub.follow({
       hello,
       attachStream: (send) => {
         this.#send = send
@@ -158,7 +158,7 @@ export class Controller {
     this.#running?.reporter.stop()
     await this.#running?.runner.stop()
     await this.#running?.delivery.idle()
-    this.#link.close()
+    this.#hub.close()
   }
 
   async #receive(plan: TierPlan): Promise<void> {
@@ -180,8 +180,8 @@ export class Controller {
 
   async #load(): Promise<void> {
     const { stateFolder, campaign, planStore, log } = this.#parts
-    const folder = join(stateFolder, 'campaigns')
-    for (const uid of await listDirectory(folder)) if (uid !== campaign) await removeTree(join(folder, uid))
+    const dir = join(stateFolder, 'campaigns')
+    for (const uid of await listDirectory(dir)) if (uid !== campaign) await removeTree(join(dir, uid))
     if (planStore.plan?.plan?.uid !== campaign) return
     await this.#applyPlan(planStore.plan)
     log.info({ epoch: planStore.plan.epoch }, 'resumed campaign from persisted plan')
@@ -211,7 +211,7 @@ export class Controller {
       logger,
       blobs: this.#blobs,
       spares: this.#spares,
-      hub: this.#link,
+      hub: this.#hub,
       settledRound: () => planStore.plan?.settledRound ?? 0,
     })
     const stages = new ControllerStages({

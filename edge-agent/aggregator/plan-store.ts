@@ -7,7 +7,7 @@ import { SerialQueue } from '#lib/serial-queue.ts'
 import { writeFileDurably } from '#lib/files/records.ts'
 import { readFileBounded } from '#lib/files/bounded.ts'
 import { TierPlan } from '#federation/wire/generated/tributary.ts'
-import { MAXIMUM_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
+import { MAX_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
 
 const FILE = 'tier-plan.bin'
 
@@ -23,7 +23,7 @@ export class PlanStore {
 
   static async open(dir: string): Promise<PlanStore> {
     const path = join(dir, FILE)
-    const bytes = await readFileBounded(path, MAXIMUM_MESSAGE_BYTES).catch(ignoreMissing)
+    const bytes = await readFileBounded(path, MAX_MESSAGE_BYTES).catch(ignoreMissing)
     return new PlanStore(path, bytes && decode(bytes, path))
   }
 

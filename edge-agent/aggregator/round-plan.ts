@@ -59,8 +59,8 @@ export function decideAttempt(
   if (known === 'over') return undefined
   const roster = selectRoster(wanted, basis, known)
   if (known && wanted.attempt <= known.attempt.attempt) {
-    const fewer = roster.participants.length < known.attempt.participants.length
-    if (!fewer || !known.isCollecting()) return undefined
+    const hasShrunk = roster.participants.length < known.attempt.participants.length
+    if (!hasShrunk || !known.isCollecting()) return undefined
     const carriedOver = hubRules?.takesLate ? trackCountedNodes(known.attempt, basis) : {}
     return { ...known.attempt, ...roster, ...carriedOver }
   }
@@ -152,8 +152,8 @@ export function toResultRecord(merged: MergedRound, mergedMs: number): ResultRec
 
 /** Deltas form a chain, so all are dropped if any lacks its blob. */
 function toDeltas(deltas: readonly ParameterDelta[]): Deltas {
-  const whole = deltas.flatMap(({ baseDigest, blob }) => (blob ? [{ baseDigest, blob }] : []))
-  return whole.length === deltas.length ? whole : []
+  const complete = deltas.flatMap(({ baseDigest, blob }) => (blob ? [{ baseDigest, blob }] : []))
+  return complete.length === deltas.length ? complete : []
 }
 
 /** How to close a round that the hub has moved past. Its updates are committed, as they may be accepted late. */

@@ -95,11 +95,13 @@ function listRejections({ number: round, dropped, conflicts }: Round): KeyedMess
   const late = [...dropped.keys()].map((node): KeyedMessage => {
     return [`${round}/${node}/dropped`, { kind: { $case: 'dropped', value: { node, round } } }]
   })
-  const others = [...conflicts.values()].map(({ participant: node, accepted, refused }): KeyedMessage => {
-    const value = { round, node, acceptedDigest: accepted, refusedDigest: refused }
-    return [`${round}/${node}/conflict`, { kind: { $case: 'conflict', value } }]
-  })
-  return [...late, ...others]
+  const conflicting = [...conflicts.values()].map(
+    ({ participant: node, accepted, refused }): KeyedMessage => {
+      const value = { round, node, acceptedDigest: accepted, refusedDigest: refused }
+      return [`${round}/${node}/conflict`, { kind: { $case: 'conflict', value } }]
+    },
+  )
+  return [...late, ...conflicting]
 }
 
 export class Reporter {
@@ -110,7 +112,7 @@ export class Reporter {
   readonly #sentKeys = new Set<string>()
   #reported = ''
   #throttle: NodeJS.Timeout | undefined
-  #due = false
+  #isDue = false
 
   constructor(campaign: Campaign, problem: () => Problem | undefined) {
     this.#campaign = campaign
@@ -134,13 +136,13 @@ export class Reporter {
 
   #schedule(): void {
     if (this.#throttle) {
-      this.#due = true
+      this.#isDue = true
       return
     }
-    this.#due = false
+    this.#isDue = false
     this.#throttle = setTimeout(() => {
       this.#throttle = undefined
-      if (this.#due) this.#schedule()
+      if (this.#isDue) this.#schedule()
     }, MIN_INTERVAL_MS)
     this.#flush()
   }

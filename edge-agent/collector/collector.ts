@@ -124,7 +124,8 @@ export class Collector {
     return this.#sensors.map(({ name }, index) => {
       const intake = this.#intakes[index]
       const stored = this.#store.counts(index)
-      const problem = sources[index]?.problem ?? this.#failures.get(index) ?? this.#minorProblem(index, nowMs)
+      const problem =
+        sources[index]?.problem ?? this.#failures.get(index) ?? this.#getMinorProblem(index, nowMs)
       return {
         name,
         devices: intake?.countDevices(nowMs) ?? 0,
@@ -171,7 +172,7 @@ export class Collector {
     } else if (this.#failures.delete(index)) this.#log.info({ sensor }, 'resumed writing rows')
   }
 
-  #minorProblem(index: number, nowMs: number): Problem | undefined {
+  #getMinorProblem(index: number, nowMs: number): Problem | undefined {
     if (nowMs - (this.#replacedMs.get(index) ?? -Infinity) < REPLACED_MS)
       return {
         reason: 'StoreReplaced',

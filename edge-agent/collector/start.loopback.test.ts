@@ -7,12 +7,12 @@ import { PROFILE } from '../testing/collector-process.ts'
 import { COUNTER, CollectorFixture } from '../testing/collector-fixture.ts'
 import { restartUnderTraffic } from '../testing/collector-restarts.ts'
 
-let stage: CollectorFixture
+let fixture: CollectorFixture
 beforeEach(async () => {
-  stage = await CollectorFixture.create()
+  fixture = await CollectorFixture.create()
 })
 afterEach(async () => {
-  await stage.dispose()
+  await fixture.dispose()
 })
 
 /** Publishes increasing numbers until the collector has stored one. Returns the next unused number. */
@@ -20,8 +20,8 @@ async function publishUntilStored(next: number): Promise<number> {
   const first = next
   await expect
     .poll(async () => {
-      await stage.send(`{"count":${next++}}`)
-      return (stage.counts().at(-1) ?? -1) >= first
+      await fixture.send(`{"count":${next++}}`)
+      return (fixture.counts().at(-1) ?? -1) >= first
     })
     .toBe(true)
   return next
@@ -30,22 +30,22 @@ async function publishUntilStored(next: number): Promise<number> {
 it('stores each reading exactly once across repeated kills', async () => {
   let next = 0
   for (const signal of ['SIGKILL', 'SIGTERM', 'SIGKILL'] as const) {
-    const collector = await stage.startCollector()
+    const collector = await fixture.startCollector()
     next = await publishUntilStored(next)
-    const before = stage.counts()
+    const before = fixture.counts()
     await collector.kill(signal)
-    expect(stage.counts().slice(0, before.length)).toEqual(before)
+    expect(fixture.counts().slice(0, before.length)).toEqual(before)
   }
-  const stored = stage.counts()
+  const stored = fixture.counts()
   expect(stored).toEqual([...new Set(stored)].toSorted((one, other) => one - other))
-  expect(stage.report).toMatchObject({
+  expect(fixture.report).toMatchObject({
     profile: PROFILE,
     sensors: [{ name: 'counter', refused: 0, dropped: 0, problemReason: '' }],
   })
 })
 
 it('neither loses nor duplicates QoS 1 readings across restarts, with and without steps', async () => {
-  const { sent, ...errors } = await restartUnderTraffic(stage, [
+  const { sent, ...errors } = await restartUnderTraffic(fixture, [
     { signal: 'SIGKILL', afterMs: 150 },
     { signal: 'SIGTERM', afterMs: 50 },
     { signal: 'SIGKILL', afterMs: 0 },
@@ -55,20 +55,20 @@ it('neither loses nor duplicates QoS 1 readings across restarts, with and withou
 })
 
 it('reports unreachable sources and invalid messages to the hub', async () => {
-  const problems = () => stage.report?.sensors.map(({ problemReason }) => problemReason)
+  const problems = () => fixture.report?.sensors.map(({ problemReason }) => problemReason)
   const opcua = { address: `opc.tcp://127.0.0.1:${await findStablePort()}`, security: 'None' }
-  await stage.broker.kill()
-  const collector = await stage.startCollector({ ...COUNTER, name: 'plc', opcua })
+  await fixture.broker.kill()
+  const collector = await fixture.startCollector({ ...COUNTER, name: 'plc', opcua })
   await expect.poll(problems).toEqual(['SourceUnreachable', 'SourceUnreachable'])
-  expect(stage.report?.sensors[1]?.problemMessage).toContain('cannot be established')
-  await stage.broker.launch()
+  expect(fixture.report?.sensors[1]?.problemMessage).toContain('cannot be established')
+  await fixture.broker.launch()
   await expect
     .poll(async () => {
-      await stage.send('secret')
+      await fixture.send('secret')
       return problems()
     })
     .toEqual(['MessagesRefused', 'SourceUnreachable'])
   expect(collector.log()).toContain('connected')
   expect(collector.log()).not.toContain('secret')
-  expect(JSON.stringify(stage.report)).not.toContain('secret')
+  expect(JSON.stringify(fixture.report)).not.toContain('secret')
 })

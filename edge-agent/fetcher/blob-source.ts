@@ -21,7 +21,7 @@ export const MIRROR_TIMEOUTS: MirrorTimeouts = {
 /** Stops a server that trickles bytes from stalling a transfer forever. The next sync resumes the download. */
 const HUB_TIMEOUTS = { baseMs: 600_000, bytesPerSecond: MIN_BYTES_PER_SECOND }
 /** Maximum cached mirror connections. Edge controllers of several campaigns may have models for this node. */
-const MAXIMUM_MIRRORS = 8
+const MAX_MIRRORS = 8
 /** Consecutive attempts without progress. Their backoff delays add up to less than `baseMs`. */
 const MIRROR_ATTEMPTS = 6
 
@@ -142,10 +142,10 @@ export class BlobSource {
   #connectTo(parent: Parent): Mirror | undefined {
     const { hub, connect, log } = this.#options
     const name = JSON.stringify([parent.address, parent.certificate])
-    const known = this.#mirrors.get(name)
+    const cached = this.#mirrors.get(name)
     this.#mirrors.delete(name)
     try {
-      const mirror = known ?? {
+      const mirror = cached ?? {
         http: connect(controllerEndpoint(parent, hub.readToken)),
         notBeforeMs: 0,
       }
@@ -160,7 +160,7 @@ export class BlobSource {
 
   #evictOldest(): void {
     const [oldest] = this.#mirrors
-    if (this.#mirrors.size <= MAXIMUM_MIRRORS || !oldest) return
+    if (this.#mirrors.size <= MAX_MIRRORS || !oldest) return
     const [name, { http }] = oldest
     http.destroy()
     this.#mirrors.delete(name)

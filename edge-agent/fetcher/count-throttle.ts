@@ -9,7 +9,7 @@ const INTERVAL_MS = 60_000
 export class CountThrottle {
   readonly #random: () => number
   readonly #now: () => number
-  #due = 0
+  #refreshAtMs = 0
   #loaded = ''
   #lastReported: readonly ServedModel[] = []
 
@@ -22,11 +22,11 @@ export class CountThrottle {
   /** Returns the models with their counts replaced by the last reported ones, unless a refresh is due. */
   apply(models: readonly ServedModel[], isMeasuring = false): ServedModel[] {
     const loaded = JSON.stringify(models.map((model) => [modelKey(model), model.version, model.digest]))
-    if (isMeasuring || loaded !== this.#loaded || this.#now() >= this.#due) {
+    if (isMeasuring || loaded !== this.#loaded || this.#now() >= this.#refreshAtMs) {
       this.#loaded = loaded
       this.#lastReported = models
       // Jitter, so that agents that received a version together do not report in lockstep.
-      this.#due = this.#now() + INTERVAL_MS * (0.75 + this.#random() / 2)
+      this.#refreshAtMs = this.#now() + INTERVAL_MS * (0.75 + this.#random() / 2)
     }
     return models.map(({ details, ...model }, index) => {
       const counts = this.#lastReported[index]?.details?.counts ?? []

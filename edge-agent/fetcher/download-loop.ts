@@ -8,7 +8,7 @@ import type { InstallerContext } from '../server/install/install-version.ts'
 import type { SyncResult, DesiredState } from '../server/sync-protocol.ts'
 
 /** More transfers would only compete for bandwidth. */
-const MAXIMUM_TRANSFERS = 3
+const MAX_TRANSFERS = 3
 const POLL_INTERVAL_MS = 30_000
 
 type Missing = SyncResult['missing'][number]
@@ -16,7 +16,7 @@ type Failures = DesiredState['failures']
 
 /** Calls `sync` after each download. True if every desired version is active or staged; rejects on abort. */
 export async function installWhileFetching(
-  pass: (failures: Failures) => Promise<SyncResult>,
+  sync: (failures: Failures) => Promise<SyncResult>,
   download: InstallerContext['download'],
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -33,12 +33,12 @@ export async function installWhileFetching(
   try {
     for (;;) {
       const before = new Set(fetched)
-      const { complete, missing } = await pass(failures)
+      const { complete, missing } = await sync(failures)
       if (missing.length === 0) return complete
       const stillMissing = missing.filter(({ digest }) => before.has(digest))
       failures.push(...stillMissing.map(({ digest }) => ({ digest, ...blobNotFoundFailure() })))
       const pending = missing.filter(({ digest }) => !fetched.has(digest) && !transfers.has(digest))
-      for (const blob of pending.slice(0, MAXIMUM_TRANSFERS - transfers.size))
+      for (const blob of pending.slice(0, MAX_TRANSFERS - transfers.size))
         transfers.set(blob.digest, fetch(blob))
       if (transfers.size > 0) await waitForAnyTransfer([...transfers.values()], signal)
     }

@@ -35,7 +35,7 @@ export interface ServerClientOptions {
 
 export class ServerClient implements ModelServer {
   readonly #options: ServerClientOptions
-  #known: readonly ServedModel[] = []
+  #lastReported: readonly ServedModel[] = []
   #desired: readonly InstallTarget[] = []
 
   constructor(options: ServerClientOptions) {
@@ -57,8 +57,8 @@ export class ServerClient implements ModelServer {
   async report(hubSeenSecondsAgo?: number): Promise<readonly ServedModel[]> {
     try {
       const query = hubSeenSecondsAgo === undefined ? '' : `?${HUB_SEEN_PARAM}=${hubSeenSecondsAgo}`
-      this.#known = (await this.#request(PATHS.report + query, Report)).models
-      return this.#known
+      this.#lastReported = (await this.#request(PATHS.report + query, Report)).models
+      return this.#lastReported
     } catch (error) {
       return this.#reportUnresponsive(String(error))
     }
@@ -78,7 +78,9 @@ export class ServerClient implements ModelServer {
   #reportUnresponsive(message: string): ServedModel[] {
     const failureReason: RejectionReason = 'AgentSilent'
     const failureMessage = `the server process on this node is not responding: ${message}`
-    const versions = new Map([...this.#known, ...this.#desired].map((model) => [modelKey(model), model]))
+    const versions = new Map(
+      [...this.#lastReported, ...this.#desired].map((model) => [modelKey(model), model]),
+    )
     return [...versions.values()].map(({ namespace, name, version }) => {
       return {
         namespace,

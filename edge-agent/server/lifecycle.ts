@@ -51,7 +51,7 @@ export interface ServerOptions {
   readonly signal: AbortSignal
 }
 
-const MAXIMUM_BODY_BYTES = 16 * 1024 * 1024
+const MAX_BODY_BYTES = 16 * 1024 * 1024
 const RELOAD_INTERVAL_MS = 10_000
 const CANARY_INTERVAL_MS = 2_000
 /** Polled, because the kubelet updates a mounted Secret by swapping symlinks. */
@@ -197,15 +197,15 @@ async function listen(
     drift.add(completed)
   }
   const inference = {
-    catalog: catalog,
+    catalog,
     metrics,
-    onInference: onInference,
+    onInference,
     softwareVersion,
     started,
     budget,
     tokens,
   }
-  app.route('/', createInferenceApi({ ...inference, maximumBodyBytes: MAXIMUM_BODY_BYTES }))
+  app.route('/', createInferenceApi({ ...inference, maximumBodyBytes: MAX_BODY_BYTES }))
   const onEvicted = () => metrics.countRejection('TooManyConnections')
   const port = await openPort(app, { ...options, maximumConnections: budget.maximumConnections, onEvicted })
   const reloadSecrets = async () => {

@@ -28,32 +28,32 @@ const [SEND_INTERVAL_MS, STEP_MS, DEVICES] = [3, 2_000, 3]
 const TIMEOUT_MS = 90_000
 
 export async function restartUnderTraffic(
-  stage: CollectorFixture,
+  fixture: CollectorFixture,
   restarts: readonly Restart[],
 ): Promise<RestartResult> {
   const common = {
     ...COUNTER,
-    mqtt: { address: `mqtt://127.0.0.1:${stage.broker.port}`, topic: 'line/{device}' },
+    mqtt: { address: `mqtt://127.0.0.1:${fixture.broker.port}`, topic: 'line/{device}' },
     timestamp: 'time',
   }
   const sensors = [
     { ...common, name: 'rows', properties: [{ name: 'id' }] },
     { ...common, name: 'sums', stepSeconds: STEP_MS / 1000, properties: [{ name: 'one', aggregate: 'Sum' }] },
   ]
-  let collector = await stage.startCollector(...sensors)
+  let collector = await fixture.startCollector(...sensors)
   // The broker queues messages only for subscriptions that exist.
   await waitUntil(() => countConnections(collector) >= sensors.length + 1)
-  const traffic = new Traffic(stage)
+  const traffic = new Traffic(fixture)
   const sending = setInterval(() => {
     traffic.send(Date.now())
   }, SEND_INTERVAL_MS)
   try {
     for (const { signal, afterMs } of restarts) {
-      const stored = readReadings(stage.folder, 'rows').length
-      await waitUntil(() => readReadings(stage.folder, 'rows').length > stored)
+      const stored = readReadings(fixture.folder, 'rows').length
+      await waitUntil(() => readReadings(fixture.folder, 'rows').length > stored)
       await delay(afterMs)
       await collector.kill(signal)
-      collector = await stage.startCollector(...sensors)
+      collector = await fixture.startCollector(...sensors)
     }
   } finally {
     clearInterval(sending)
@@ -68,13 +68,13 @@ export async function restartUnderTraffic(
 }
 
 class Traffic {
-  readonly #stage: CollectorFixture
+  readonly #fixture: CollectorFixture
   /** The number of sent readings per ID, and per device and step. */
   readonly #ids = new Map<string, number>()
   readonly #steps = new Map<string, number>()
 
-  constructor(stage: CollectorFixture) {
-    this.#stage = stage
+  constructor(fixture: CollectorFixture) {
+    this.#fixture = fixture
   }
 
   send(time: number): void {
@@ -93,7 +93,7 @@ class Traffic {
   }
 
   compare(): RestartResult {
-    const { folder } = this.#stage
+    const { folder } = this.#fixture
     const ids = readReadings(folder, 'rows').map(({ id }) => [String(id), 1] as const)
     const sums = readReadings(folder, 'sums').map(
       ({ device, time, one }) => [`${String(device)} ${String(time)}`, Number(one)] as const,
@@ -102,7 +102,7 @@ class Traffic {
   }
 
   #publish(device: string, reading: object): void {
-    this.#stage.device.publish(`line/${device}`, JSON.stringify(reading), { qos: 1 })
+    this.#fixture.device.publish(`line/${device}`, JSON.stringify(reading), { qos: 1 })
   }
 }
 

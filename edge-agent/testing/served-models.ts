@@ -13,10 +13,10 @@ export interface JsonResponse {
 }
 
 export class ServedModels {
-  readonly #catalogue = new Catalog()
+  readonly #catalog = new Catalog()
   readonly app: Hono = createInferenceApi({
-    catalog: this.#catalogue,
-    metrics: new AgentMetrics(this.#catalogue),
+    catalog: this.#catalog,
+    metrics: new AgentMetrics(this.#catalog),
     softwareVersion: '',
     started: () => true,
     maximumBodyBytes: 1e6,
@@ -25,7 +25,7 @@ export class ServedModels {
   async add(name: string, file: Uint8Array): Promise<void> {
     const { manifest, model } = publish({ name, model: file })
     const thread = await ModelThread.load(new URL('../server/runtime/worker.ts', import.meta.url), model)
-    this.#catalogue.activate({ manifest, manifestDigest: '', thread })
+    this.#catalog.activate({ manifest, manifestDigest: '', thread })
   }
 
   async post(name: string, request: object, path: 'infer' | 'feedback' = 'infer'): Promise<JsonResponse> {
@@ -35,6 +35,6 @@ export class ServedModels {
   }
 
   async close(): Promise<void> {
-    for (const { thread } of this.#catalogue.all()) await thread.terminate()
+    for (const { thread } of this.#catalog.all()) await thread.terminate()
   }
 }

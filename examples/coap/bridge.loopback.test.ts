@@ -11,10 +11,10 @@ import { runBridge } from './bridge.ts'
 
 it('publishes a CoAP resource to MQTT and writes MQTT commands back to it', async () => {
   const broker = await Mosquitto.start()
-  let held = '7.5'
+  let value = '7.5'
   const device = createServer((request, response) => {
-    if (request.method === 'PUT') held = request.payload.toString()
-    response.end(held)
+    if (request.method === 'PUT') value = request.payload.toString()
+    response.end(value)
   })
   const socket = createSocket('udp4').bind(0, '127.0.0.1')
   await once(socket, 'listening')
@@ -24,13 +24,13 @@ it('publishes a CoAP resource to MQTT and writes MQTT commands back to it', asyn
   const client = await connectAsync(address)
   client.on('message', (topic, payload) => received.push(`${topic} ${payload.toString()}`))
   await client.subscribeAsync('coap/+')
-  const ending = new AbortController()
+  const shutdown = new AbortController()
   const resources = new Map([['valve', new URL(`coap://127.0.0.1:${socket.address().port}/valve`)]])
-  const bridge = runBridge({ broker: address, resources, everyMs: 50, signal: ending.signal })
+  const bridge = runBridge({ broker: address, resources, intervalMs: 50, signal: shutdown.signal })
   await expect.poll(() => received.at(-1)).toBe('coap/valve 7.5')
   await client.publishAsync('coap/valve/set', '3', { qos: 1 })
   await expect.poll(() => received.at(-1)).toBe('coap/valve 3')
-  ending.abort()
+  shutdown.abort()
   await bridge
   await client.endAsync()
   device.close()

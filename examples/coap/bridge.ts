@@ -10,12 +10,12 @@ export interface BridgeOptions {
   readonly broker: string
   /** Resource URLs by name, such as coap://192.0.2.31/pressure. */
   readonly resources: ReadonlyMap<string, URL>
-  readonly everyMs: number
+  readonly intervalMs: number
   readonly signal: AbortSignal
 }
 
 /** Runs until the signal aborts. Rejects if the broker is unreachable at startup. */
-export async function runBridge({ broker, resources, everyMs, signal }: BridgeOptions): Promise<void> {
+export async function runBridge({ broker, resources, intervalMs, signal }: BridgeOptions): Promise<void> {
   const client = await connectAsync(broker)
   const report = (error: unknown) => process.stderr.write(`${String(error)}\n`)
   client.on('error', report)
@@ -30,7 +30,7 @@ export async function runBridge({ broker, resources, everyMs, signal }: BridgeOp
   while (!signal.aborted) {
     const polls = [...resources].map(async (each) => await publish(...each).catch(report))
     await Promise.race([Promise.all(polls), once(signal, 'abort')])
-    await delay(everyMs, undefined, { signal }).catch(() => {})
+    await delay(intervalMs, undefined, { signal }).catch(() => {})
   }
   await client.endAsync(true)
 }

@@ -8,8 +8,8 @@ if (resources.length === 0) {
   )
   process.exit(1)
 }
-const ending = new AbortController()
-process.once('SIGTERM', () => ending.abort()).once('SIGINT', () => ending.abort())
+const shutdown = new AbortController()
+process.once('SIGTERM', () => shutdown.abort()).once('SIGINT', () => shutdown.abort())
 await runBridge({
   broker,
   resources: new Map(
@@ -18,6 +18,6 @@ await runBridge({
       return [name, new URL(address)]
     }),
   ),
-  everyMs: 10_000,
-  signal: ending.signal,
+  intervalMs: 10_000,
+  signal: shutdown.signal,
 })

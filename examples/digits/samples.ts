@@ -64,16 +64,16 @@ function splitByLabel(digits: readonly Digit[], nodes: number, random: Random): 
   for (;;) {
     const parts = Array.from({ length: nodes }, (): Digit[] => [])
     for (let label = 0; label < CLASSES; label++) {
-      const shares = dirichlet(nodes, random)
+      const shares = sampleDirichlet(nodes, random)
       const own = digits.filter((digit) => digit.label === label)
-      for (const digit of own) parts[pick(shares, random)]?.push(digit)
+      for (const digit of own) parts[pickIndex(shares, random)]?.push(digit)
     }
     if (parts.every((part) => part.length >= MIN_ROWS)) return parts
   }
 }
 
 /** Samples Dirichlet(0.5) by normalizing squared normal variates, which are Gamma-distributed with shape 0.5. */
-function dirichlet(count: number, random: Random): number[] {
+function sampleDirichlet(count: number, random: Random): number[] {
   const weights = Array.from({ length: count }, () => normal(random) ** 2)
   const sum = weights.reduce((total, weight) => total + weight, 0)
   return weights.map((weight) => weight / sum)
@@ -81,16 +81,16 @@ function dirichlet(count: number, random: Random): number[] {
 
 /** Samples a standard normal variable (Box-Muller transform). */
 export function normal(random: Random): number {
-  const [a, b] = [uniform(random), uniform(random)]
+  const [a, b] = [sampleUniform(random), sampleUniform(random)]
   return Math.sqrt(-2 * Math.log(1 - a)) * Math.cos(2 * Math.PI * b)
 }
 
-function uniform(random: Random): number {
+function sampleUniform(random: Random): number {
   return random.uint32() / 2 ** 32
 }
 
-function pick(shares: readonly number[], random: Random): number {
-  let left = uniform(random)
+function pickIndex(shares: readonly number[], random: Random): number {
+  let left = sampleUniform(random)
   const index = shares.findIndex((share) => (left -= share) < 0)
   return index < 0 ? shares.length - 1 : index
 }

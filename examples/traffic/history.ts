@@ -39,13 +39,13 @@ const DATA = join(getExampleDir('traffic'), 'data')
 
 export function readSegments(): Segment[] {
   const lines = readLines(join(DATA, 'segments.csv'), 'with header')
-  const alone = lines.map((line) => {
+  const roads = lines.map((line) => {
     const [name = '', from = '', to = '', , limit, , , , district = ''] = line.split(',')
     return { name, from, to, district, limit: Number(limit) }
   })
-  return alone.map((segment, place) => {
+  return roads.map((segment, place) => {
     const within = (accept: (other: Road) => boolean): number[] => {
-      const found = alone.flatMap((other, at) =>
+      const found = roads.flatMap((other, at) =>
         other.district === segment.district && accept(other) ? [at] : [],
       )
       return found.length > 0 ? found : [place]

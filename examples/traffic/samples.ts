@@ -59,7 +59,7 @@ export function prepare(request: PrepareRequest): PreparedData {
       target?.push(row)
     }
   }
-  return writePrepared(request, header(), { test, nodes })
+  return writePrepared(request, buildHeader(), { test, nodes })
 }
 
 function chooseTestDays(seed: number): Set<number> {
@@ -67,7 +67,7 @@ function chooseTestDays(seed: number): Set<number> {
 }
 
 /** The model's input is [batch, series, minutes], so columns are grouped by series, oldest minute first. */
-function header(): string {
+function buildHeader(): string {
   const minutes = Array.from({ length: HISTORY_MINUTES }, (_, index) => HISTORY_MINUTES - 1 - index)
   return [...SERIES.flatMap((series) => minutes.map((ago) => `${series}_${ago}`)), 'level'].join(',')
 }
@@ -80,13 +80,16 @@ export function* generateSamples(
   for (let now = HISTORY_MINUTES - 1; now < last; now += EVERY_MINUTES) {
     for (const [index, segment] of segments.entries()) {
       const place = { segments, segment, index }
-      const row = [...features(measurements, place, now), levelAt(measurements, place, now + AHEAD_MINUTES)]
+      const row = [
+        ...buildFeatures(measurements, place, now),
+        levelAt(measurements, place, now + AHEAD_MINUTES),
+      ]
       yield { district: segment.district, row: row.join(',') }
     }
   }
 }
 
-function features(measurements: Measurements, place: Place, now: number): string[] {
+function buildFeatures(measurements: Measurements, place: Place, now: number): string[] {
   return getSeries(measurements, place).flatMap((value) =>
     Array.from({ length: HISTORY_MINUTES }, (_, step) =>
       String(Math.round(1000 * value(now - HISTORY_MINUTES + 1 + step)) / 1000),

@@ -44,18 +44,18 @@ export class UpdateCheck {
   /** Finishes validation. Call it once, after the last chunk. */
   verdict(expected: ExpectedUpdate): UpdateVerdict {
     if (this.#size !== expected.size) {
-      return toRejection(`the update has ${this.#size} bytes; expected ${expected.size}`)
+      return reject(`the update has ${this.#size} bytes; expected ${expected.size}`)
     }
     const digest = `sha256:${this.#hash.digest('hex')}`
     if (digest !== expected.digest) {
-      return toRejection(`the update has digest ${digest}; expected ${expected.digest}`)
+      return reject(`the update has digest ${digest}; expected ${expected.digest}`)
     }
     const { problem, squaredNorm } = this.#scan
-    return problem === undefined ? { ok: true, squaredNorm } : toRejection(problem)
+    return problem === undefined ? { ok: true, squaredNorm } : reject(problem)
   }
 }
 
-function toRejection(detail: string): UpdateVerdict {
+function reject(detail: string): UpdateVerdict {
   return { ok: false, detail }
 }
 
@@ -100,13 +100,13 @@ export class Float32Scan implements ValueScan {
     this.#kernels.addSquares(this.#lanes, bytes, this.#values)
     // Sums of squares of finite float32 values cannot overflow float64, so checking the sum covers every value.
     if (this.#firstNotFinite === undefined && !Number.isFinite(this.squaredNorm)) {
-      this.#firstNotFinite = this.#values + firstNotFinite(bytes)
+      this.#firstNotFinite = this.#values + findFirstNonFinite(bytes)
     }
     this.#values += bytes.length / BYTES_PER_VALUE
   }
 }
 
-function firstNotFinite(bytes: Uint8Array): number {
+function findFirstNonFinite(bytes: Uint8Array): number {
   const values = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   let at = 0
   while (at < bytes.length && Number.isFinite(values.getFloat32(at, true))) at += BYTES_PER_VALUE

@@ -50,12 +50,12 @@ export class Combiner {
   }
 
   async #add({ members, weights, passes }: Terms, slice: Slice, sums: Float64Array): Promise<void> {
-    const places = await this.#rows.locate(members)
-    if (places.in === 'Memory') {
+    const location = await this.#rows.locate(members)
+    if (location.in === 'Memory') {
       this.#kernels.accumulate(sums, await this.#rows.read(members, slice), weights)
-    } else if (places.in === 'Files' && this.#kernels.accumulateFiles) {
-      const { descriptors } = places
-      const offset = places.offset + slice.start * Float32Array.BYTES_PER_ELEMENT
+    } else if (location.in === 'Files' && this.#kernels.accumulateFiles) {
+      const { descriptors } = location
+      const offset = location.offset + slice.start * Float32Array.BYTES_PER_ELEMENT
       const buffer = this.#rows.buffer(Math.min(UPDATES_PER_PASS, members.length) * slice.length)
       await this.#kernels.accumulateFiles(sums, { descriptors, weights, offset }, buffer)
     } else {

@@ -44,7 +44,7 @@ export async function sumUpdates(options: SumOptions): Promise<number> {
       await combiner.combine(combination, slice, part)
       const rounded = out.subarray(0, slice.length)
       rounded.set(part)
-      await write(finiteBytes(rounded, slice.start, kernels))
+      await write(toFiniteBytes(rounded, slice.start, kernels))
     }
   } finally {
     await sources.close()
@@ -52,7 +52,7 @@ export async function sumUpdates(options: SumOptions): Promise<number> {
   return updates.reduce((sum, { samples }) => sum + samples, 0)
 }
 
-function finiteBytes(values: Float32Array, start: number, kernels: Kernels): Uint8Array {
+function toFiniteBytes(values: Float32Array, start: number, kernels: Kernels): Uint8Array {
   const bytes = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
   if (areFinite(kernels, bytes)) return bytes
   const badIndex = values.findIndex((value) => !Number.isFinite(value))

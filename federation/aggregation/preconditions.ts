@@ -12,8 +12,8 @@ export function validateUpdateCount(
   updates: number,
 ): string | undefined {
   const { type } = configuration
-  const { minUpdates: fewest = [ONE], comparesUpdates } = STRATEGIES[type] as StrategyRow<never>
-  for (const bound of fewest) {
+  const { minUpdates: bounds = [ONE], comparesUpdates } = STRATEGIES[type] as StrategyRow<never>
+  for (const bound of bounds) {
     const value = evaluateBound(bound, configuration)
     if (updates < value) {
       return `${describeStrategy(configuration, bound)} needs at least ${formatCount(value)}${formulaSuffix(bound)}; there are ${updates}`

@@ -26,14 +26,14 @@ export class RowReader {
   async read(members: Members, slice: Slice): Promise<readonly Float32Array[]> {
     this.#signal?.throwIfAborted()
     const { start, length } = slice
-    const places = await this.locate(members)
-    if (places.in === 'Memory') {
-      return places.values.map((values) => values.subarray(start, start + length))
+    const location = await this.locate(members)
+    if (location.in === 'Memory') {
+      return location.values.map((values) => values.subarray(start, start + length))
     }
     const rows = this.#rows(members.length, length)
-    if (places.in === 'Files' && this.#kernels.readFiles) {
-      const offset = places.offset + start * Float32Array.BYTES_PER_ELEMENT
-      await this.#kernels.readFiles(this.buffer(members.length * length), places.descriptors, offset)
+    if (location.in === 'Files' && this.#kernels.readFiles) {
+      const offset = location.offset + start * Float32Array.BYTES_PER_ELEMENT
+      await this.#kernels.readFiles(this.buffer(members.length * length), location.descriptors, offset)
       return rows
     }
     for (const [turn, member] of members.entries()) {

@@ -5,8 +5,8 @@ import { createHash, createPublicKey, sign, verify, type KeyObject } from 'node:
 import { z } from 'zod'
 
 /** A typical manifest is a few hundred bytes, and its metrics are bounded. */
-export const MAXIMUM_ENVELOPE_BYTES = 256 * 1024
-const MAXIMUM_SIGNATURES = 8
+export const MAX_ENVELOPE_BYTES = 256 * 1024
+const MAX_SIGNATURES = 8
 
 /** DSSE requires accepting both the standard and the URL-safe alphabet. Buffer decodes both. */
 const base64 = z.string().regex(/^(?:[\w+/-]{4})*(?:[\w+/-]{2}==|[\w+/-]{3}=)?$/, 'is not base64')
@@ -17,7 +17,7 @@ const Envelope = z.object({
   signatures: z
     .array(z.object({ keyid: z.string().max(128).optional(), sig: base64 }))
     .min(1, 'holds no signature')
-    .max(MAXIMUM_SIGNATURES),
+    .max(MAX_SIGNATURES),
 })
 
 /** The envelope is malformed or its signature does not verify. */
@@ -81,8 +81,10 @@ export function verifyEnvelope(
   // DSSE key IDs are unauthenticated hints, so try every trusted key.
   for (const key of trusted) {
     requireEd25519(key)
-    const good = envelope.signatures.some(({ sig }) => verify(null, signed, key, Buffer.from(sig, 'base64')))
-    if (good) return payload
+    const isValid = envelope.signatures.some(({ sig }) =>
+      verify(null, signed, key, Buffer.from(sig, 'base64')),
+    )
+    if (isValid) return payload
   }
   const signers = envelope.signatures.map((signature) => signature.keyid ?? 'unnamed').join(', ')
   throw new EnvelopeError(
@@ -91,9 +93,9 @@ export function verifyEnvelope(
 }
 
 function parseEnvelope(bytes: Uint8Array): z.infer<typeof Envelope> {
-  if (bytes.byteLength > MAXIMUM_ENVELOPE_BYTES) {
+  if (bytes.byteLength > MAX_ENVELOPE_BYTES) {
     throw new EnvelopeError(
-      `the envelope has ${bytes.byteLength} bytes; at most ${MAXIMUM_ENVELOPE_BYTES} are read`,
+      `the envelope has ${bytes.byteLength} bytes; at most ${MAX_ENVELOPE_BYTES} are read`,
     )
   }
   let json: unknown

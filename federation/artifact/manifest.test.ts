@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest'
 import {
   EnvelopeError,
   keyId,
-  MAXIMUM_ENVELOPE_BYTES,
+  MAX_ENVELOPE_BYTES,
   preAuthenticationEncoding,
   signEnvelope,
   verifyEnvelope,
@@ -64,9 +64,9 @@ describe('signed version manifests', () => {
 
   it('produces a signature that openssl verifies', async () => {
     const envelope = JSON.parse(signManifest(manifest, keys.privateKey).toString()) as EnvelopeJson
-    const folder = await mkdtemp(join(tmpdir(), 'tributary-dsse-'))
+    const dir = await mkdtemp(join(tmpdir(), 'tributary-dsse-'))
     try {
-      const [key, message, signature] = ['key.pem', 'message', 'signature'].map((name) => join(folder, name))
+      const [key, message, signature] = ['key.pem', 'message', 'signature'].map((name) => join(dir, name))
       if (!key || !message || !signature) throw new Error('unreachable')
       await writeFile(key, keys.publicKey.export({ type: 'spki', format: 'pem' }))
       const { payloadType } = envelope
@@ -89,7 +89,7 @@ describe('signed version manifests', () => {
       const { stdout } = await promisify(execFile)('openssl', verify)
       expect(stdout).toContain('Signature Verified Successfully')
     } finally {
-      await rm(folder, { recursive: true })
+      await rm(dir, { recursive: true })
     }
   })
 
@@ -159,7 +159,7 @@ describe('signed version manifests', () => {
       bytes: modifyEnvelope(envelope, (json) => (json.payload += '!')),
       said: /payload: is not base64/,
     },
-    { name: 'too many bytes', bytes: Buffer.alloc(MAXIMUM_ENVELOPE_BYTES + 1), said: /at most/ },
+    { name: 'too many bytes', bytes: Buffer.alloc(MAX_ENVELOPE_BYTES + 1), said: /at most/ },
     {
       name: 'a manifest without a version',
       bytes: signPayload({ ...manifest, version: undefined }),

@@ -52,7 +52,7 @@ export async function encodeModelDelta(
 ): Promise<Uint8Array | undefined> {
   const locations = matchWeights(locateWeights(base), locateWeights(next), rounding)
   if (locations.length === 0 || locations.length > MAX_WEIGHTS) return undefined
-  const rounded = selectQuantized(
+  const quantized = selectQuantized(
     locations.map(({ name }) => name),
     rounding,
   )
@@ -61,16 +61,16 @@ export async function encodeModelDelta(
     head.varint(inBase).varint(inNext).varint(shape.length)
     for (const size of shape) head.varint(size)
   }
-  writeQuantized(head, rounded)
+  writeQuantized(head, quantized)
   for (const [start, end] of nonWeightRanges(locations, next.length)) head.bytes(next.subarray(start, end))
   const packed = zstdCompressSync(head.finish(), {
     params: { [constants.ZSTD_c_compressionLevel]: ZSTD_LEVEL },
   })
   const layout = toLayout(locations)
-  const expected = await applyQuantized(copyWeights(locations, 'inBase', base), layout, locations, rounded)
+  const expected = await applyQuantized(copyWeights(locations, 'inBase', base), layout, locations, quantized)
   const weights = encodeParameterDelta(expected, copyWeights(locations, 'inNext', next), layout)
   const writer = new ByteWriter().uint32(MAGIC).uint32(packed.length).bytes(packed)
-  for (const step of rounded.deltas) writer.uint32(step.length).bytes(step)
+  for (const step of quantized.deltas) writer.uint32(step.length).bytes(step)
   const delta = writer.bytes(weights).finish()
   return delta.length < MAX_DELTA_SHARE * next.length ? delta : undefined
 }
@@ -91,8 +91,8 @@ export async function applyModelDelta(
   const head = new ByteReader(decompress(packed, size + MAX_LOCATION_BYTES, HEAD), HEAD)
   const locations = readLocations(head, base.length, size)
   const layout = toLayout(locations)
-  const rounded = readQuantized(head, locations.length, () => reader.bytes(reader.uint32()))
-  const expected = await applyQuantized(copyWeights(locations, 'inBase', base), layout, locations, rounded)
+  const quantized = readQuantized(head, locations.length, () => reader.bytes(reader.uint32()))
+  const expected = await applyQuantized(copyWeights(locations, 'inBase', base), layout, locations, quantized)
   const values = await applyParameterDelta(expected, bytesSource(reader.rest()), layout)
   const next = new Uint8Array(size)
   for (const [start, end] of nonWeightRanges(locations, size)) next.set(head.bytes(end - start), start)
@@ -130,18 +130,18 @@ function readLocations(head: ByteReader, baseSize: number, size: number): Weight
   const count = head.varint()
   if (count > MAX_WEIGHTS)
     throw new EncodingError(`the delta lists ${count} weights; the maximum is ${MAX_WEIGHTS}`)
-  let free = 0
+  let previousEnd = 0
   return Array.from({ length: count }, () => {
     const [inBase, inNext, dimensions] = [head.varint(), head.varint(), head.varint()]
     if (dimensions > MAX_DIMENSIONS)
       throw new EncodingError(`a weight has ${dimensions} dimensions; the maximum is ${MAX_DIMENSIONS}`)
     const location = { shape: Array.from({ length: dimensions }, () => head.varint()), inBase, inNext }
     const length = weightBytes(location)
-    if (inNext < free || inNext + length > size || inBase + length > baseSize)
+    if (inNext < previousEnd || inNext + length > size || inBase + length > baseSize)
       throw new EncodingError(
         `a weight of ${length} bytes at offsets ${inBase} and ${inNext} is out of bounds`,
       )
-    free = inNext + length
+    previousEnd = inNext + length
     return location
   })
 }

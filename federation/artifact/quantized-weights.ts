@@ -34,13 +34,13 @@ export function selectQuantized(
   names: readonly string[],
   { parameters, deltas }: QuantizedSteps,
 ): QuantizedWeights {
-  const places = new Map(names.map((name, index) => [name, index]))
+  const indices = new Map(names.map((name, index) => [name, index]))
   const tensors = parameters.flatMap(({ name, trainable }) => {
-    const weight = places.get(name)
+    const weight = indices.get(name)
     return weight === undefined ? [] : [{ weight, trainable }]
   })
-  const isWhole = tensors.length === parameters.length && deltas.length <= MAX_DELTAS
-  return isWhole ? { tensors, deltas } : NONE
+  const isComplete = tensors.length === parameters.length && deltas.length <= MAX_DELTAS
+  return isComplete ? { tensors, deltas } : NONE
 }
 
 export function writeQuantized(head: ByteWriter, { tensors, deltas }: QuantizedWeights): void {

@@ -4,7 +4,7 @@ import { EncodingError } from './errors.ts'
 export class BitWriter {
   readonly #bytes: Uint8Array
   #at = 0
-  #held = 0
+  #pending = 0
   #count = 0
 
   /** @param capacity the maximum number of bytes to be written */
@@ -21,16 +21,16 @@ export class BitWriter {
   }
 
   finish(): Uint8Array {
-    if (this.#count > 0) this.#bytes[this.#at++] = this.#held
+    if (this.#count > 0) this.#bytes[this.#at++] = this.#pending
     return this.#bytes.slice(0, this.#at)
   }
 
   #putShort(value: number, length: number): void {
-    this.#held |= value << this.#count
+    this.#pending |= value << this.#count
     this.#count += length
     while (this.#count >= 8) {
-      this.#bytes[this.#at++] = this.#held
-      this.#held >>>= 8
+      this.#bytes[this.#at++] = this.#pending
+      this.#pending >>>= 8
       this.#count -= 8
     }
   }
@@ -39,7 +39,7 @@ export class BitWriter {
 export class BitReader {
   readonly #bytes: Uint8Array
   #at = 0
-  #held = 0
+  #pending = 0
   #count = 0
 
   constructor(bytes: Uint8Array) {
@@ -55,18 +55,18 @@ export class BitReader {
 
   /** Checks that exactly all bytes were consumed and that the padding bits are 0. */
   end(): void {
-    if (this.#at === this.#bytes.length && this.#held === 0) return
+    if (this.#at === this.#bytes.length && this.#pending === 0) return
     throw new EncodingError("a block's raw bit count does not match its tokens")
   }
 
   #takeShort(length: number): number {
     while (this.#count < length) {
-      this.#held |= (this.#bytes[this.#at] ?? 0) << this.#count
+      this.#pending |= (this.#bytes[this.#at] ?? 0) << this.#count
       this.#at++
       this.#count += 8
     }
-    const value = this.#held & ((1 << length) - 1)
-    this.#held >>>= length
+    const value = this.#pending & ((1 << length) - 1)
+    this.#pending >>>= length
     this.#count -= length
     return value
   }

@@ -48,11 +48,11 @@ export class ByteReader {
   readonly #label: string
   #at = 0
 
-  constructor(bytes: Uint8Array, what: string) {
+  constructor(bytes: Uint8Array, label: string) {
     // Convert to a plain Uint8Array, because Buffer.slice returns a view instead of a copy.
     this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    this.#label = what
+    this.#label = label
   }
 
   uint8(): number {

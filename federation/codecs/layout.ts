@@ -44,7 +44,7 @@ export function updateLayout(
     group: trainable ? 0 : EXACT,
   }))
   const trained = tensors.filter((tensor) => tensor.group === 0)
-  const trainedLength = trained.reduce((sum, { shape }) => sum + count(shape), 0)
+  const trainedLength = trained.reduce((sum, { shape }) => sum + countElements(shape), 0)
   for (const [index, length] of sections.entries()) {
     const group = index + 1
     const shapes = length === trainedLength ? trained.map(({ shape }) => shape) : [[length]]
@@ -56,7 +56,7 @@ export function updateLayout(
 export function buildLayout(tensors: readonly Tensor[]): Layout {
   let offset = 0
   const matrices = tensors.map(({ shape, group }): Matrix => {
-    const length = count(shape)
+    const length = countElements(shape)
     const start = offset
     offset += length
     return { offset: start, length, group, ...matrixShape(shape, length) }
@@ -101,10 +101,10 @@ export function restoreExact(
 function matrixShape(shape: readonly number[], length: number): { rows: number; columns: number } {
   const rows = shape.length > 1 ? (shape[0] as number) : 1
   const columns = rows === 0 ? 0 : length / rows
-  const pays = length >= MIN_VALUES_PER_SCALE * (rows + columns)
-  return pays ? { rows, columns } : { rows: 1, columns: length }
+  const isWorthScaling = length >= MIN_VALUES_PER_SCALE * (rows + columns)
+  return isWorthScaling ? { rows, columns } : { rows: 1, columns: length }
 }
 
-function count(shape: readonly number[]): number {
+function countElements(shape: readonly number[]): number {
   return shape.reduce((product, size) => product * size, 1)
 }

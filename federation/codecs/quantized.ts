@@ -176,10 +176,10 @@ function computeSteps(values: Float32Array, layout: Layout, share: number): Floa
     const { offset, length, group } = matrix
     let sum = 0
     for (let i = offset; i < offset + length; i++) sum += (values[i] as number) ** 2
-    if (!Number.isFinite(sum)) throw notFinite(values, offset)
+    if (!Number.isFinite(sum)) throw nonFiniteError(values, offset)
     if (group === EXACT) continue
     squares[group] = (squares[group] as number) + sum
-    counts[group] = (counts[group] as number) + codedCount(matrix, values)
+    counts[group] = (counts[group] as number) + countCoded(matrix, values)
   }
   return Float32Array.from(squares, (sum, group) => {
     const step = Math.fround(share * Math.sqrt(sum / Math.max(1, counts[group] as number)))
@@ -188,7 +188,7 @@ function computeSteps(values: Float32Array, layout: Layout, share: number): Floa
 }
 
 /** Counts the elements outside all-zero rows and columns. Only they contribute to the error. */
-function codedCount({ offset, rows, columns }: Matrix, values: Float32Array): number {
+function countCoded({ offset, rows, columns }: Matrix, values: Float32Array): number {
   const usedRows = new Uint8Array(rows)
   const usedColumns = new Uint8Array(columns)
   for (let row = 0, i = offset; row < rows; row++) {
@@ -202,7 +202,7 @@ function codedCount({ offset, rows, columns }: Matrix, values: Float32Array): nu
   return used(usedRows) * (rows > 1 ? used(usedColumns) : columns)
 }
 
-function notFinite(values: Float32Array, offset: number): RangeError {
+function nonFiniteError(values: Float32Array, offset: number): RangeError {
   const index = values.findIndex((value, at) => at >= offset && !Number.isFinite(value))
   return new RangeError(`value ${index} is ${values[index]}; every value must be finite`)
 }

@@ -46,7 +46,7 @@ export function blockReader(
     return values
   }
   /** How many of the `count` values at `start` can be decoded as whole blocks. */
-  const inBlocks = (start: number, count: number): number => {
+  const countInWholeBlocks = (start: number, count: number): number => {
     if (start % blockLength !== 0) return 0
     const most = Math.min(count, MAX_BLOCKS_PER_CALL * blockLength)
     return start + most === length ? most : most - (most % blockLength)
@@ -58,7 +58,7 @@ export function blockReader(
       for (let done = 0; done < into.length;) {
         const at = start + done
         const block = Math.floor(at / blockLength)
-        const whole = inBlocks(at, into.length - done)
+        const whole = countInWholeBlocks(at, into.length - done)
         if (whole > 0) {
           await decode(block, into.subarray(done, done + whole))
           done += whole

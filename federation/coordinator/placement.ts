@@ -94,8 +94,8 @@ export function placeUpdate(
 /** Places a direct upload. If the node is training with its zone, the current round is kept for that update. */
 export function placeDirectUpload(campaign: CampaignView, round: RoundView, node: string): Placement {
   const { current, presence } = campaign
-  const takesPart = current !== undefined && current.isChosen(node) && !current.getFailure(node)
-  const skipsCurrent = round !== current && takesPart && presence.getRoute(node).to !== 'here'
+  const isParticipating = current !== undefined && current.isChosen(node) && !current.getFailure(node)
+  const skipsCurrent = round !== current && isParticipating && presence.getRoute(node).to !== 'here'
   return place(campaign, round, { nodes: [node], skipsCurrent })
 }
 
@@ -181,12 +181,12 @@ export function findExcludedMembers(
   const places = nodes.map((node) => ({ node, placing: placeUpdate(campaign, round, node) }))
   const rounds = places.flatMap(({ placing: placement }) => ('round' in placement ? [placement.round] : []))
   if (rounds.length === 0) return undefined
-  const soonest = Math.min(...rounds)
-  const others = places.filter(
-    ({ placing: placement }) => 'refusal' in placement || placement.round > soonest,
+  const earliest = Math.min(...rounds)
+  const excluded = places.filter(
+    ({ placing: placement }) => 'refusal' in placement || placement.round > earliest,
   )
-  const later = others.filter(({ placing: placement }) => 'round' in placement)
-  return { counted: others.map(({ node }) => node), apart: later.map(({ node }) => node) }
+  const later = excluded.filter(({ placing: placement }) => 'round' in placement)
+  return { counted: excluded.map(({ node }) => node), apart: later.map(({ node }) => node) }
 }
 
 /** Whether the node has contributed to this round. A carried-over update qualifies, except with FedBuff. */

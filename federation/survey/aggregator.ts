@@ -51,8 +51,8 @@ export class SurveyAggregator {
       Math.abs(mean) <= MAX_FLOAT32 &&
       squares >= 0 &&
       squares <= MAX_FLOAT32 ** 2 * count
-    const wrong = columns.findIndex((column) => !isValid(column))
-    return wrong < 0 ? undefined : `it reports invalid statistics for column ${wrong + 1}`
+    const invalidIndex = columns.findIndex((column) => !isValid(column))
+    return invalidIndex < 0 ? undefined : `it reports invalid statistics for column ${invalidIndex + 1}`
   }
 
   add({ samples, columns, classes }: Summary): void {
@@ -62,11 +62,11 @@ export class SurveyAggregator {
     for (const [index, { count, mean, squares, missing }] of columns.entries()) {
       const sums = this.#columns[index]
       if (!sums) continue
-      const [number, middle] = [BigInt(count), toFixedPoint(mean)]
+      const [number, fixedMean] = [BigInt(count), toFixedPoint(mean)]
       sums.count += number
       sums.missing += missing
-      sums.values += number * middle
-      sums.squares += (toFixedPoint(squares) << SCALE_BITS) + number * middle * middle
+      sums.values += number * fixedMean
+      sums.squares += (toFixedPoint(squares) << SCALE_BITS) + number * fixedMean * fixedMean
     }
     this.#classes = this.#classes.map((sum, index) => sum + (classes[index] ?? 0))
   }

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { computeFileDigest, digestHex } from '#lib/digest.ts'
-import { MAXIMUM_BLOB_BYTES } from './protocol.ts'
+import { MAX_BLOB_BYTES } from './protocol.ts'
 import type { VerifiedFiles } from './verified-files.ts'
 
 export interface BlobReference {
@@ -23,14 +23,14 @@ export class DownloadError extends Error {
 }
 
 /** Returns a blob's local path. Throws if its declared size is out of range. */
-export function blobFile(folder: string, blob: BlobReference): string {
-  if (!Number.isSafeInteger(blob.size) || blob.size < 0 || blob.size > MAXIMUM_BLOB_BYTES) {
+export function blobFile(dir: string, blob: BlobReference): string {
+  if (!Number.isSafeInteger(blob.size) || blob.size < 0 || blob.size > MAX_BLOB_BYTES) {
     throw new DownloadError(
       'BlobTooLarge',
-      `blob ${blob.digest} declares ${blob.size} bytes; expected 0 to ${MAXIMUM_BLOB_BYTES}`,
+      `blob ${blob.digest} declares ${blob.size} bytes; expected 0 to ${MAX_BLOB_BYTES}`,
     )
   }
-  return join(folder, digestHex(blob.digest))
+  return join(dir, digestHex(blob.digest))
 }
 
 export function partialFile(path: string): string {

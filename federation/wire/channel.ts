@@ -13,7 +13,7 @@ import {
 
 import { RECONNECT_BACKOFF } from '#lib/backoff.ts'
 import { type HubEndpoint, formatHubAddress, serverIdentity } from './endpoint.ts'
-import { MAXIMUM_MESSAGE_BYTES, REASON_TRAILER } from './protocol.ts'
+import { MAX_MESSAGE_BYTES, REASON_TRAILER } from './protocol.ts'
 import { proxyAddress } from './proxy.ts'
 
 type ClientConstructor<Client> = new (
@@ -52,8 +52,8 @@ export function createHubClient<Client>(
 
 const CHANNEL_OPTIONS: ClientOptions = {
   'grpc.keepalive_permit_without_calls': 0,
-  'grpc.max_receive_message_length': MAXIMUM_MESSAGE_BYTES,
-  'grpc.max_send_message_length': MAXIMUM_MESSAGE_BYTES,
+  'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
+  'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
   'grpc.initial_reconnect_backoff_ms': RECONNECT_BACKOFF.initialMs,
   'grpc.max_reconnect_backoff_ms': RECONNECT_BACKOFF.maximumMs,
   // Give each client its own connection, so that the caller alone controls retries.
@@ -74,13 +74,13 @@ function proxyOptions(hub: HubEndpoint, { username, password }: URL): ClientOpti
 const AUTH_FAILURES = new Set([status.UNAUTHENTICATED, status.PERMISSION_DENIED])
 
 /** Notifies the endpoint when a call's token is rejected. */
-function authFailureInterceptor({ onTokenRejected: onRefused }: HubEndpoint): Interceptor {
+function authFailureInterceptor({ onTokenRejected: onRejected }: HubEndpoint): Interceptor {
   return (options, nextCall) =>
     new InterceptingCall(nextCall(options), {
       start: (metadata, _listener, next) => {
         next(metadata, {
           onReceiveStatus: (outcome, pass) => {
-            if (AUTH_FAILURES.has(outcome.code)) onRefused?.()
+            if (AUTH_FAILURES.has(outcome.code)) onRejected?.()
             pass(outcome)
           },
         })

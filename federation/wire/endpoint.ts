@@ -5,7 +5,7 @@ import { type PeerCertificate, checkServerIdentity } from 'node:tls'
 import type { Parent } from './generated/tributary.ts'
 import { CONTROLLER_SERVER_NAME, HUB_SERVER_NAME } from './protocol.ts'
 
-const MAXIMUM_CERTIFICATE_LENGTH = 64 * 1024
+const MAX_CERTIFICATE_LENGTH = 64 * 1024
 
 export interface HubEndpoint {
   readonly host: string
@@ -29,7 +29,7 @@ export function controllerEndpoint(
   readToken: HubEndpoint['readToken'],
 ): HubEndpoint {
   const place = parseHubAddress(address)
-  if (certificate.length > MAXIMUM_CERTIFICATE_LENGTH || !isCertificate(certificate)) {
+  if (certificate.length > MAX_CERTIFICATE_LENGTH || !isCertificate(certificate)) {
     const given = `${certificate.length} characters`
     throw new Error(
       `certificate of the edge controller of ${tier}: ${given}; expected one X.509 certificate in PEM`,

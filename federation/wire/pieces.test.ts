@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { Piece } from './generated/tributary.ts'
-import { joinPieces, MAXIMUM_JOINED_BYTES, splitIntoPieces } from './pieces.ts'
+import { joinPieces, MAX_JOINED_BYTES, splitIntoPieces } from './pieces.ts'
 
 const KIB = 1024
 
@@ -30,7 +30,7 @@ it.each([
 })
 
 it('rejects an oversized message at its first piece', async () => {
-  const first = { bytes: Buffer.alloc(10), left: MAXIMUM_JOINED_BYTES }
+  const first = { bytes: Buffer.alloc(10), left: MAX_JOINED_BYTES }
   const taken: number[] = []
   const pieces = async function* (): AsyncGenerator<Piece> {
     for (const piece of [first, first]) {

@@ -4,7 +4,7 @@ import type { Piece } from './generated/tributary.ts'
 const PIECE_BYTES = 256 * 1024
 
 /** Enough for 50,000 nodes. A plan of this size still fits in a record on the hub's disk. */
-export const MAXIMUM_JOINED_BYTES = 8 * 1024 * 1024
+export const MAX_JOINED_BYTES = 8 * 1024 * 1024
 
 export function splitIntoPieces(message: Uint8Array): Piece[] {
   const whole = Buffer.from(message.buffer, message.byteOffset, message.byteLength)
@@ -23,8 +23,8 @@ export async function joinPieces(pieces: AsyncIterable<Piece>): Promise<Buffer> 
     parts.push(piece.bytes)
     bytes += piece.bytes.byteLength
     left = piece.left
-    if (bytes + left > MAXIMUM_JOINED_BYTES)
-      throw new Error(`a message of ${bytes + left} bytes is too large: at most ${MAXIMUM_JOINED_BYTES}`)
+    if (bytes + left > MAX_JOINED_BYTES)
+      throw new Error(`a message of ${bytes + left} bytes is too large: at most ${MAX_JOINED_BYTES}`)
   }
   if (left > 0) throw new Error(`the message is incomplete: received ${bytes} bytes`)
   return Buffer.concat(parts)

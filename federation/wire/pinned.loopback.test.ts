@@ -13,7 +13,10 @@ let controller: TestHub | undefined
 afterEach(() => controller?.close())
 
 /** Connects by gRPC and HTTP to a server that presents `shown`, with the client pinned to `introduced`. */
-async function reach(shown: TestCertificate, introduced: string): Promise<{ call: string; bytes: string }> {
+async function connectPinned(
+  shown: TestCertificate,
+  introduced: string,
+): Promise<{ call: string; bytes: string }> {
   const participation = {
     participate: (call: { write: (assignment: Assignment) => unknown; end: () => unknown }) => {
       call.write({ kind: { $case: 'idle', value: { reason: 'WaitingForRound' } } })
@@ -53,7 +56,7 @@ const REFUSED = {
 describe('certificate pinning', () => {
   it('connects to an edge controller that presents the pinned certificate', async () => {
     const shown = await selfSignedCertificate()
-    expect(await reach(shown, shown.certificate)).toEqual({ call: 'idle', bytes: '200' })
+    expect(await connectPinned(shown, shown.certificate)).toEqual({ call: 'idle', bytes: '200' })
     expect(controller?.requests.map(({ token }) => token)).toEqual(['a-token'])
   })
 
@@ -81,7 +84,7 @@ describe('certificate pinning', () => {
     },
   ])('sends no request or token to a server that presents $name', async ({ make }) => {
     const { shown, introduced } = await make()
-    expect(await reach(shown, introduced)).toEqual(REFUSED)
+    expect(await connectPinned(shown, introduced)).toEqual(REFUSED)
     expect(controller?.requests).toEqual([])
   })
 })

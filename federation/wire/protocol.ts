@@ -30,13 +30,13 @@ export const PUSHBACK_TRAILER = 'grpc-retry-pushback-ms'
 export const EPOCH_FENCED = 'EpochFenced'
 
 /** Largest gRPC message in bytes, both ways. */
-export const MAXIMUM_MESSAGE_BYTES = 4 * 1024 * 1024
+export const MAX_MESSAGE_BYTES = 4 * 1024 * 1024
 
 /** Maximum size in bytes of an update, parameter vector, graph or published model. */
-export const MAXIMUM_BLOB_BYTES = 2 * 1024 * 1024 * 1024
+export const MAX_BLOB_BYTES = 2 * 1024 * 1024 * 1024
 
 /** Maximum body size of one upload request. Larger updates are sent in several requests. */
-export const MAXIMUM_CHUNK_BYTES = 64 * 1024 * 1024
+export const MAX_CHUNK_BYTES = 64 * 1024 * 1024
 
 /** `GET` request header: the requested download rate in bytes per second, at least 1024. */
 export const TRANSFER_LIMIT_HEADER = 'transfer-limit'

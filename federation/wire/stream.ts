@@ -59,16 +59,16 @@ async function runStream<Request, Response>(options: StreamOptions<Request, Resp
   options.signal.addEventListener('abort', abort, { once: true })
   try {
     return await new Promise<Error>((resolve) => {
-      const silence = setTimeout(() => {
+      const firstMessageTimer = setTimeout(() => {
         resolve(new Error('the hub sent nothing after the stream was opened'))
         call.cancel()
       }, options.firstMessageMs ?? FIRST_MESSAGE_MS)
       call.on('data', (message: Response) => {
-        clearTimeout(silence)
+        clearTimeout(firstMessageTimer)
         if (!closed) options.onMessage(message)
       })
       const end = (error: Error) => {
-        clearTimeout(silence)
+        clearTimeout(firstMessageTimer)
         resolve(addTlsHint(error))
       }
       call.on('error', end)

@@ -11,14 +11,14 @@ const HOUR = 3600
 /** Seconds since 1970. */
 const START = 1_800_000_000
 
-let folder = ''
+let dir = ''
 let path = ''
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'token-'))
-  path = join(folder, 'token')
+  dir = await mkdtemp(join(tmpdir(), 'token-'))
+  path = join(dir, 'token')
 })
 afterEach(async () => {
-  await rm(folder, { recursive: true })
+  await rm(dir, { recursive: true })
 })
 
 describe('tokenFromFile', () => {

@@ -7,7 +7,7 @@ import { z } from 'zod'
 
 import { TOKEN_AUDIENCE } from './protocol.ts'
 
-const MAXIMUM_TOKEN_BYTES = 64 * 1024
+const MAX_TOKEN_BYTES = 64 * 1024
 /** Delay before exiting if the process already started without a valid token, since a restart did not help. */
 const RESTART_DELAY_MS = 3_600_000
 
@@ -66,7 +66,7 @@ export class PodToken {
   /** Call after the hub rejects the token. Returns a reason to exit if only a restart can supply a valid token. */
   async reasonToExit(): Promise<string | undefined> {
     await this.read()
-    const fault = this.#fault()
+    const fault = this.#describeFault()
     if (fault === undefined || this.#steadyNow() - this.#startedMs < (this.#restartDelayMs ?? 0))
       return undefined
     return (
@@ -76,7 +76,7 @@ export class PodToken {
   }
 
   /** Describes a problem that a new token would fix, if there is one. */
-  #fault(): string | undefined {
+  #describeFault(): string | undefined {
     if (!this.#cached) return 'was not issued to this pod for the hub'
     const { claims } = this.#cached
     if (!claims || !this.#hasExpired(this.#cached)) return undefined
@@ -100,7 +100,7 @@ export class PodToken {
   }
 
   async #readFile(): Promise<Token> {
-    const text = (await readStart(this.#path, MAXIMUM_TOKEN_BYTES)).toString('utf8').trim()
+    const text = (await readStart(this.#path, MAX_TOKEN_BYTES)).toString('utf8').trim()
     if (!/^[\x21-\x7e]+$/.test(text)) {
       throw new Error(`token file ${this.#path}: expected one bearer token of printable characters`)
     }

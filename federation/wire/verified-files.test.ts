@@ -6,16 +6,16 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
 import { VerifiedFiles } from './verified-files.ts'
 
-let folder: string
+let dir: string
 let path: string
 let files: VerifiedFiles
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'verified-'))
-  path = join(folder, 'blob')
+  dir = await mkdtemp(join(tmpdir(), 'verified-'))
+  path = join(dir, 'blob')
   await writeFile(path, 'bytes')
   files = new VerifiedFiles()
 })
-afterEach(async () => rm(folder, { recursive: true }))
+afterEach(async () => rm(dir, { recursive: true }))
 
 describe('VerifiedFiles', () => {
   it('reports an unmodified file as verified', async () => {
@@ -30,8 +30,8 @@ describe('VerifiedFiles', () => {
     {
       name: 'is replaced',
       touch: async () => {
-        await writeFile(join(folder, 'other'), 'bytes')
-        await rename(join(folder, 'other'), path)
+        await writeFile(join(dir, 'other'), 'bytes')
+        await rename(join(dir, 'other'), path)
       },
     },
   ])('invalidates the entry when the file $name', async ({ touch }) => {
@@ -43,7 +43,7 @@ describe('VerifiedFiles', () => {
   it('evicts the oldest entry beyond 64 files', async () => {
     await files.add(path)
     for (let i = 0; i < 64; i++) {
-      const other = join(folder, String(i))
+      const other = join(dir, String(i))
       await writeFile(other, '')
       await files.add(other)
     }
@@ -51,7 +51,7 @@ describe('VerifiedFiles', () => {
   })
 
   it('ignores a file that does not exist', async () => {
-    await files.add(join(folder, 'absent'))
-    expect(await files.has(join(folder, 'absent'))).toBe(false)
+    await files.add(join(dir, 'absent'))
+    expect(await files.has(join(dir, 'absent'))).toBe(false)
   })
 })

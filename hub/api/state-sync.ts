@@ -103,12 +103,12 @@ export class StateSync {
     const { participants, current, ...state } = this.#context.getState(campaign)
     const all = { states: participants.map(stripProgress), asked: current?.participants }
     const { changed, asked, ...changes } = this.#differ.diff(campaign, version, all)
-    const shown = current && { ...current, participants: [...asked] }
+    const currentRound = current && { ...current, participants: [...asked] }
     const response = {
       ...changes,
       plan: this.#plans.get(campaign) ?? '',
       model: undefined,
-      campaign: { ...state, participants: changed, current: shown },
+      campaign: { ...state, participants: changed, current: currentRound },
     }
     if (!campaign.plan.finished) return response
     // Finished campaigns are rarely read again, so neither side caches their node states.

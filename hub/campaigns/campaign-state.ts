@@ -71,7 +71,7 @@ function withIdleRounds({ rounds }: Campaign, states: readonly ParticipantState[
 }
 
 /** Each node has at most one conflict per round. */
-const MAXIMUM_CONFLICTS = 10
+const MAX_CONFLICTS = 10
 
 function listConflicts({ rounds }: Campaign): Conflict[] {
   return [...rounds.values()]
@@ -79,7 +79,7 @@ function listConflicts({ rounds }: Campaign): Conflict[] {
       [...conflicts.values()].map((conflict) => ({ round: number, ...conflict })),
     )
     .toSorted((a, b) => b.refusedMs - a.refusedMs)
-    .slice(0, MAXIMUM_CONFLICTS)
+    .slice(0, MAX_CONFLICTS)
     .map(({ round, participant, accepted, refused }) => ({
       round,
       node: participant,
@@ -116,13 +116,13 @@ function buildRoundState(campaign: Campaign, round: Round): RoundState {
     phase: PHASES[getPhase(getRoundFacts(campaign, round))],
     ...sumContributions(round.commit?.updates ?? [...campaign.counted.get(round.number).values()]),
     wanted: campaign.lateRule?.bufferSize ?? countExpected(campaign, round),
-    ...surveyState(campaign, round),
+    ...buildSurveyState(campaign, round),
     minimumUpdates: round.attempt.minimumUpdates,
     metrics: meanMetrics([...round.evaluations.values()]),
     evaluations: round.evaluations.size,
     openedUnixMs: round.attempt.openedMs,
     deadlineUnixMs: campaign.getDeadline(round),
-    closedUnixMs: closedMs(round),
+    closedUnixMs: getClosedAtMs(round),
     parametersDigest: round.result?.parameters.digest ?? '',
     participants: [],
     ...getRoundReason(campaign, round),
@@ -131,7 +131,7 @@ function buildRoundState(campaign: Campaign, round: Round): RoundState {
 }
 
 /** During the survey, `received` counts the nodes that have responded. */
-function surveyState({ survey }: Campaign, round: Round): Partial<RoundState> {
+function buildSurveyState({ survey }: Campaign, round: Round): Partial<RoundState> {
   const { surveys, participants } = round.attempt
   if (!surveys || !round.isCollecting()) return {}
   return {
@@ -170,7 +170,7 @@ function sumContributions(
   return { received: updates.length, samples, trainingLoss: samples > 0 ? weightedLoss / samples : 0 }
 }
 
-function closedMs(round: Round): number {
+function getClosedAtMs(round: Round): number {
   if (round.closed) return round.closed.closedMs
   return round.isShort() ? (round.short?.closedMs ?? 0) : 0
 }

@@ -27,8 +27,8 @@ function getAttemptBasis({ plan, current }: Campaign): Basis | undefined {
 
 function getRoundBasis({ plan, start, survey, current }: Campaign): Basis | undefined {
   const planned = plan.round
-  const closed = current === undefined || current.closed !== undefined
-  if (!closed || planned?.round !== (current?.number ?? 0) + 1) return undefined
+  const isClosed = current === undefined || current.closed !== undefined
+  if (!isClosed || planned?.round !== (current?.number ?? 0) + 1) return undefined
   const base = current ? current.result?.parameters : (start?.parameters ?? survey?.model)
   if (!base) return undefined
   const { rounds, population } = planned

@@ -22,7 +22,7 @@ export function awaitsSurvey(
   clock: WallClock,
 ): boolean {
   const { plan, current } = campaign
-  if (!plan.training.survey || (unlearnt === undefined && !isBalanced(campaign))) return false
+  if (!plan.training.survey || (unlearnt === undefined && !usesBalancedWeights(campaign))) return false
   // If the scales are already set, do not request column statistics.
   const columns = unlearnt === undefined ? 0 : plan.training.survey.columns
   const survey =
@@ -32,7 +32,7 @@ export function awaitsSurvey(
   return !survey.isOver(current, campaign.getDeadline(current), clock.now())
 }
 
-function isBalanced({ plan }: Campaign): boolean {
+function usesBalancedWeights({ plan }: Campaign): boolean {
   return parseTraining(plan.training).classWeights === 'Balanced'
 }
 
@@ -48,7 +48,7 @@ export function validateSurvey(
   { samples, columns, classes }: Statistics,
   { unlearnt = '' }: BaseVersion,
 ): CampaignFailureRecord | undefined {
-  if (isBalanced(campaign) && classes.length === 0) {
+  if (usesBalancedWeights(campaign) && classes.length === 0) {
     const message =
       "training.classWeights: Balanced needs the classes that the EdgeModel's spec.outputs declare"
     return { reason: 'ClassesUndeclared', message }

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import {
   blobPath,
   HUB_SERVER_NAME,
-  MAXIMUM_CHUNK_BYTES,
+  MAX_CHUNK_BYTES,
   TRANSFER_LIMIT_HEADER,
   UPLOAD_HEADERS,
   updatePath,
@@ -79,9 +79,9 @@ async function head(of: TestUpdate = update): Promise<HttpResponse> {
 
 function parseProblem(answer: HttpResponse): { title: string; detail: string; status: number } {
   expect(answer.headers['content-type']).toBe('application/problem+json')
-  const shown = JSON.parse(answer.body.toString()) as { title: string; detail: string; status: number }
-  expect(shown.status).toBe(answer.status)
-  return shown
+  const problem = JSON.parse(answer.body.toString()) as { title: string; detail: string; status: number }
+  expect(problem.status).toBe(answer.status)
+  return problem
 }
 
 async function openSocket(): Promise<TLSSocket> {
@@ -357,7 +357,7 @@ describe('upload validation', () => {
 
   it('rejects a request above the maximum chunk size', async () => {
     const path = updatePath(update.campaign, update.round, 'a')
-    const headers = { ...uploadHeaders(update), 'content-length': String(MAXIMUM_CHUNK_BYTES + 1) }
+    const headers = { ...uploadHeaders(update), 'content-length': String(MAX_CHUNK_BYTES + 1) }
     const answer = http(scenario.endpoint, { method: 'PATCH', path, token, headers }, Buffer.alloc(0))
     expect((await answer.catch(() => ({ status: 413 }))).status).toBe(413)
   })

@@ -4,7 +4,7 @@ import type { Campaign } from '#federation/coordinator/campaign/campaign.ts'
 import type { PlannedZone } from '#federation/coordinator/plan/zones.ts'
 import { getZoneMap } from '#federation/coordinator/plan/zone-map.ts'
 
-const MAX_NAMED = 5
+const MAX_NAMED_NODES = 5
 
 export function buildZoneStates(campaign: Campaign): TierState[] {
   return campaign.plan.tiers.map((zone) => buildZoneState(campaign, zone))
@@ -45,10 +45,10 @@ function getZoneProblem(
   const isInZone = (node: string): boolean => members.has(node) && campaign.getPod(node) !== undefined
   const nodes = controllers.listFallbackNodes(zone.name).filter(isInZone)
   // Unreachable takes precedence over QuorumNotReached, which it may have caused.
-  const isExplained = problemReason === '' || problemReason === 'QuorumNotReached'
-  if (!isExplained || nodes.length === 0) return { problemReason, problemMessage }
+  const canOverride = problemReason === '' || problemReason === 'QuorumNotReached'
+  if (!canOverride || nodes.length === 0) return { problemReason, problemMessage }
   const address = controllers.getEndpoint(zone)?.address ?? ''
-  const more = nodes.length > MAX_NAMED ? ` and ${nodes.length - MAX_NAMED} more` : ''
-  const message = `nodes that cannot reach ${address} fell back to the hub: ${nodes.slice(0, MAX_NAMED).join(', ')}${more}`
+  const more = nodes.length > MAX_NAMED_NODES ? ` and ${nodes.length - MAX_NAMED_NODES} more` : ''
+  const message = `nodes that cannot reach ${address} fell back to the hub: ${nodes.slice(0, MAX_NAMED_NODES).join(', ')}${more}`
   return { problemReason: 'Unreachable', problemMessage: message }
 }

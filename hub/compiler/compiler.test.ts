@@ -75,8 +75,8 @@ describe('model compiler', () => {
     const data = (count: number): string =>
       JSON.stringify({ columns: Array.from({ length: count }, () => ({ name: 'x', center: 1, width: 2 })) })
     const rejection: unknown = await compiler.admit(mlp, undefined, data(1)).catch((error: unknown) => error)
-    const wanted = /names 1 columns; the model takes (\d+) values per sample/.exec(String(rejection))?.[1]
-    const { described } = await compiler.admit(mlp, undefined, data(Number(wanted)))
+    const expected = /names 1 columns; the model takes (\d+) values per sample/.exec(String(rejection))?.[1]
+    const { described } = await compiler.admit(mlp, undefined, data(Number(expected)))
     expect(described && (await readFile(getPath(described))).includes('tributary.centers')).toBe(true)
   })
 
@@ -95,9 +95,9 @@ describe('model compiler', () => {
     const parts = { manifest: getPath(compiled.manifest), parameters: await writeTemp(parameters) }
     const next = getPath(await compiler.publish({ model: mlp, ...parts }))
     const delta = await compiler.modelDelta({ base: mlp, next })
-    const [base, wanted] = [await readFile(mlp), await readFile(next)]
-    const rebuilt = await applyModelDelta(base, await readFile(getPath(delta!)), wanted.length)
-    expect(wanted.equals(rebuilt)).toBe(true)
+    const [base, expected] = [await readFile(mlp), await readFile(next)]
+    const rebuilt = await applyModelDelta(base, await readFile(getPath(delta!)), expected.length)
+    expect(expected.equals(rebuilt)).toBe(true)
     expect(await compiler.modelDelta({ base: next, next: await writeTemp(scalar) })).toBeUndefined()
   })
 
@@ -110,9 +110,9 @@ describe('model compiler', () => {
     const next = getPath(await compiler.publish({ model: mlp, ...parts }))
     const rounding = { manifest: parts.manifest, deltas: [getPath(rounded.delta)] }
     const delta = await readFile(getPath((await compiler.modelDelta({ base: mlp, next, rounding }))!))
-    const wanted = await readFile(next)
-    expect(delta.length).toBeLessThan(0.6 * wanted.length)
-    expect(wanted.equals(await applyModelDelta(await readFile(mlp), delta, wanted.length))).toBe(true)
+    const expected = await readFile(next)
+    expect(delta.length).toBeLessThan(0.6 * expected.length)
+    expect(expected.equals(await applyModelDelta(await readFile(mlp), delta, expected.length))).toBe(true)
   })
 
   it('quantizes parameters to the values that a node decodes, and returns the residual', async () => {
@@ -126,8 +126,8 @@ describe('model compiler', () => {
     expect(
       await applyDelta(base, bytesSource(await readFile(getPath(made.delta))), updateLayout(tensors)),
     ).toEqual(parameters)
-    for (const [index, wanted] of [1.5, 2, -2, 4.25].entries()) {
-      expect(parameters[index]! + residual[index]!).toBeCloseTo(wanted, 6)
+    for (const [index, expected] of [1.5, 2, -2, 4.25].entries()) {
+      expect(parameters[index]! + residual[index]!).toBeCloseTo(expected, 6)
       expect(Math.abs(residual[index]!)).toBeLessThan(0.1)
     }
   })
@@ -223,8 +223,8 @@ describe('model compiler', () => {
 
   it('cancels running and queued jobs when their signal aborts', async () => {
     const deletion = new AbortController()
-    const wanted = [deletion.signal, deletion.signal, undefined]
-    const [running, waiting, next] = wanted.map(async (signal) => compiler.admit(mlp, signal))
+    const expected = [deletion.signal, deletion.signal, undefined]
+    const [running, waiting, next] = expected.map(async (signal) => compiler.admit(mlp, signal))
     deletion.abort(new Error('deleted'))
     await expect(running).rejects.toThrow('deleted')
     await expect(waiting).rejects.toThrow('deleted')

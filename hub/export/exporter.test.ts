@@ -35,8 +35,8 @@ async function exportVersion(to: Send, uri: string, version = aVersion()): Promi
   return copy(uri, version, new AbortController().signal)
 }
 
-const read = ({ objects: kept }: FakeServer, path: string): unknown =>
-  JSON.parse(kept.get(path)?.toString() ?? 'null')
+const read = ({ objects }: FakeServer, path: string): unknown =>
+  JSON.parse(objects.get(path)?.toString() ?? 'null')
 
 interface Manifest {
   artifactType: string

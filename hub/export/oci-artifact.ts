@@ -66,7 +66,7 @@ export function buildSignatureArtifact(
   return { manifest, blobs: [signed, config] }
 }
 
-export function signatureDescriptor({ manifest }: Artifact): Descriptor {
+export function toReferrerEntry({ manifest }: Artifact): Descriptor {
   return { ...toDescriptor(manifest, IMAGE_MANIFEST), artifactType: MANIFEST_PAYLOAD_TYPE }
 }
 

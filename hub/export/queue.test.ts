@@ -45,7 +45,7 @@ function aModel(plan: CheckedModelPlan): Model {
 }
 
 /** Loads an export queue with a fake exporter, which records exports and fails for the destinations in `away`. */
-async function startQueue(model: ExportedModel, publisher?: Exporter) {
+async function startQueue(model: ExportedModel, exporter?: Exporter) {
   const copied: string[] = []
   const away = new Set<string>()
   let changed = Promise.withResolvers<undefined>()
@@ -57,7 +57,7 @@ async function startQueue(model: ExportedModel, publisher?: Exporter) {
   }
   const publishing = await ExportQueue.load(model, {
     blobs: new BlobStore(directory),
-    exporter: publisher ?? copy,
+    exporter: exporter ?? copy,
     clock: {
       now: () => 0,
       after: (_ms, wake) => {

@@ -9,7 +9,7 @@ import {
   jsonContent,
   buildModelArtifact,
   buildSignatureArtifact,
-  signatureDescriptor,
+  toReferrerEntry,
 } from './oci-artifact.ts'
 import { IMAGE_INDEX, IMAGE_MANIFEST, parseResponse, type OciRepository } from './oci-repository.ts'
 
@@ -63,7 +63,7 @@ async function pushSignature(
   await pushUntagged(repository, signature)
   if (list) return
   const index = tagged ? parseIndex(tagged) : { schemaVersion: 2, mediaType: IMAGE_INDEX, manifests: [] }
-  const manifests = [...index.manifests, signatureDescriptor(signature)]
+  const manifests = [...index.manifests, toReferrerEntry(signature)]
   await repository.putManifest(tag, jsonContent({ ...index, manifests }), IMAGE_INDEX)
 }
 

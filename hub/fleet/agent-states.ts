@@ -94,15 +94,15 @@ export class AgentStates {
 
   /** Records a report. Returns 'news' for a state change, 'counts' if only a rollout is affected, or 'nothing'. */
   report(record: AgentRecord, details?: ServedDetails): 'news' | 'counts' | 'nothing' {
-    const known = this.#records.get(record.node)
-    const isSame = known?.version === record.version && known.digest === record.digest
-    const sinceMs = isSame ? (known.sinceMs ?? known.lastReportMs) : record.lastReportMs
-    this.#records.set(record.node, { ...record, sinceMs, ...carryLastLoaded(known, record) })
+    const previous = this.#records.get(record.node)
+    const isSame = previous?.version === record.version && previous.digest === record.digest
+    const sinceMs = isSame ? (previous.sinceMs ?? previous.lastReportMs) : record.lastReportMs
+    this.#records.set(record.node, { ...record, sinceMs, ...carryLastLoaded(previous, record) })
     const wasStale = !this.#reported.has(record.node)
     this.#reported.add(record.node)
     const before = this.#details.get(record.node)
     if (details) this.#details.set(record.node, details)
-    const hasChanged = !known || !COMPARED_FIELDS.every((field) => known[field] === record[field])
+    const hasChanged = !previous || !COMPARED_FIELDS.every((field) => previous[field] === record[field])
     if (hasChanged) this.#isSaved = false
     if (hasChanged || getWaitKey(before) !== getWaitKey(details)) return 'news'
     // A retried rollout waits for each connection's first report, so pass it on even if it is a duplicate.
@@ -182,11 +182,11 @@ export class AgentStates {
 }
 
 function carryLastLoaded(
-  known: AgentRecord | undefined,
+  previous: AgentRecord | undefined,
   report: AgentRecord,
 ): Pick<AgentRecord, 'lastLoaded'> {
-  if (!known || report.version > 0 || isVersionFailure(report.failureReason)) return {}
-  const { version, digest, lastLoaded } = known
+  if (!previous || report.version > 0 || isVersionFailure(report.failureReason)) return {}
+  const { version, digest, lastLoaded } = previous
   return { lastLoaded: version > 0 ? { version, digest } : lastLoaded }
 }
 

@@ -20,7 +20,7 @@ const versions = [1, 2, 3].map((version): VersionRecord => {
 let directory: string
 let blobs: BlobStore
 let loaded: Map<string, number>
-let wanted: number
+let targetVersion: number
 let computed: string[]
 let notified: string[]
 let deltas: ModelDeltas
@@ -30,7 +30,7 @@ beforeEach(async () => {
   blobs = new BlobStore(directory)
   await blobs.open()
   loaded = new Map()
-  wanted = 3
+  targetVersion = 3
   computed = []
   notified = []
   deltas = start(async ({ base, next }) => {
@@ -58,7 +58,7 @@ function start(
     },
     deleted: new AbortController(),
     getTarget: () => {
-      const version = records[wanted - 1]
+      const version = records[targetVersion - 1]
       return version && { version, manifest: version.manifest }
     },
   }
@@ -90,7 +90,7 @@ it('caches a delta for later nodes until another version is rolled out', async (
     ['b', 1],
     ['later', 1],
   ])
-  wanted = 2
+  targetVersion = 2
   for (const node of ['a', 'b']) deltas.getOffers(node)
   await deltas.stop()
   expect(deltas.referencedBlobs()).toHaveLength(1)
@@ -100,7 +100,7 @@ it('caches a delta for later nodes until another version is rolled out', async (
   expect(deltas.getOffers('later')).toHaveLength(1)
   expect(computed).toEqual(['1-2'])
   deltas.forget('later')
-  wanted = 3
+  targetVersion = 3
   deltas.getOffers('a')
   await deltas.stop()
   expect(computed).toEqual(['1-2', '2-3'])
@@ -138,7 +138,7 @@ it('offers a cached delta to an agent that reports later', async () => {
 
 it('computes no delta for a rollback or when no node needs it anymore', async () => {
   loaded.set('a', 3)
-  wanted = 2
+  targetVersion = 2
   expect(deltas.getOffers('a')).toEqual([])
   loaded.set('b', 1)
   deltas.getOffers('b')

@@ -88,7 +88,7 @@ it('reports DiskFull while it retries an admission on a full disk', async () => 
   const reported = Promise.withResolvers<Model['admissionError']>()
   const models = openModels(blobs, {
     compiler,
-    onChange: ({ admissionError: trouble }) => trouble && reported.resolve(trouble),
+    onChange: ({ admissionError: error }) => error && reported.resolve(error),
   })
   await models.apply(plan)
   expect(await reported.promise).toEqual({ reason: 'DiskFull', message: 'the disk of the hub is full' })

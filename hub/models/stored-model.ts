@@ -190,7 +190,7 @@ export class Model {
   state(): ModelState {
     return {
       uid: this.plan.uid,
-      ...this.#phase(),
+      ...this.#getPhase(),
       versions: this.versions.slice(-MAX_VERSIONS_SHOWN).reverse().map(toModelVersion),
       agents: limitFailureMessages(this.agents.all().map((agent) => this.#explainIfStranded(agent))),
       parameterCount: this.admission?.parameterCount ?? 0,
@@ -232,7 +232,7 @@ export class Model {
     await writeRecord(join(this.directory, 'versions', `${record.version}.json`), record)
   }
 
-  #phase(): { phase: ModelState_Phase; reason: string; message: string } {
+  #getPhase(): { phase: ModelState_Phase; reason: string; message: string } {
     const { admission, admissionError, pending } = this
     // An older operator shows this as SourceUnreachable, with the reason and the message.
     if (pending) return { ...pending, phase: ModelState_Phase.UNREACHABLE }

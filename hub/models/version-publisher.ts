@@ -77,7 +77,7 @@ export class VersionPublisher {
         const origin = {
           ...publication,
           parent: publication.baseDigest,
-          onAgents: this.#unknownVersions(model),
+          onAgents: this.#listUnknownVersions(model),
         }
         // A node may have uploaded this round's version meanwhile.
         const record =
@@ -89,7 +89,7 @@ export class VersionPublisher {
   }
 
   /** Returns the versions that agents report above the hub's latest, except those of deleted EdgeModels. */
-  #unknownVersions(model: Model): number[] {
+  #listUnknownVersions(model: Model): number[] {
     const latest = model.latest?.version ?? 0
     return model.agents
       .all()

@@ -73,7 +73,7 @@ function buildLineageInput(
   { earlier, onNodes }: Candidates,
   deletions: Deletions,
 ): LineageInput {
-  const { plan, known, admission, admissionError: trouble } = model
+  const { plan, known, admission, admissionError: error } = model
   const { reported, record } = known
   const isDeleted = (uid: string): boolean => deletions.has(uid)
   // An object that was deliberately deleted and then restored with its status starts over: its versions are gone.
@@ -84,7 +84,7 @@ function buildLineageInput(
     objectUid: plan.uid,
     uid: record.uid,
     hasTrainedVersions: hasTrainedVersions(model),
-    sourceProblem: admission?.outcome === 'Refused' ? admission.message : trouble?.message,
+    sourceProblem: admission?.outcome === 'Refused' ? admission.message : error?.message,
     exists: model.planSerial > 0,
     reported: { ...reported, ...status },
     earlier: earlier && toEarlierRecord(earlier),

@@ -24,8 +24,8 @@ export function parseHistory(text = '{}'): ModelHistory {
   }
 }
 
-export function hasVersion({ versions }: Pick<KnownHistory, 'versions'>, wanted: number): boolean {
-  return versions.some(({ version }) => version === wanted)
+export function hasVersion({ versions }: Pick<KnownHistory, 'versions'>, number: number): boolean {
+  return versions.some(({ version }) => version === number)
 }
 
 export function getHighestVersion({ record, versions }: Omit<KnownHistory, 'reported'>): number {

@@ -62,12 +62,12 @@ export class NodeView {
     const models = new Map(desired.map((model) => [modelKey(model), model]))
     const installed = this.#listInstalled()
     for (const key of models.keys()) {
-      const model = recovery.activeModel(key)
+      const model = recovery.getActiveModel(key)
       // Do not install a model from hub state that may be stale.
       if (!installed.has(key) && (model?.isFrozen || model?.mayBeOutdated)) models.delete(key)
     }
     for (const [key, each] of installed) {
-      const model = recovery.activeModel(key)
+      const model = recovery.getActiveModel(key)
       const { isInGracePeriod } = recovery
       const verdict = guardNode({
         installed: each,

@@ -53,7 +53,7 @@ export class Recovery {
     return this.#isInGracePeriod
   }
 
-  activeModel(key: string): Model | undefined {
+  getActiveModel(key: string): Model | undefined {
     return this.#active.get(key)
   }
 

@@ -163,9 +163,9 @@ export class Decider {
       return Number.POSITIVE_INFINITY
     }
     const rules = this.#getRules(modelPlan.rollout)
-    const drawn = this.#file.progress?.candidate?.version ?? versions.at(-1)?.version ?? 0
+    const orderVersion = this.#file.progress?.candidate?.version ?? versions.at(-1)?.version ?? 0
     const before = this.#file.progress?.stable ?? 0
-    const nodes = this.#fleet.nodes(drawn, {
+    const nodes = this.#fleet.nodes(orderVersion, {
       held: rules.heldNodes,
       notified: new Set(this.#file.told),
       nowMs,
@@ -197,10 +197,10 @@ export class Decider {
       getSignedAtMs: (node) => this.#fleet.getSignedAtMs(node),
       renew: this.#context.renew,
     })
-    const told = plan.progress.candidate && listEverNotified(nodes, next.notified)
+    const notified = plan.progress.candidate && listEverNotified(nodes, next.notified)
     await this.#file.write({
       progress: plan.progress,
-      told,
+      told: notified,
       back,
       baselines: this.#computeBaselines(next, nodes),
     })
@@ -210,11 +210,11 @@ export class Decider {
     return getNextWakeMs(next, nowMs)
   }
 
-  #computeBaselines({ plan, notified: told }: Decision, nodes: readonly FleetNode[]): Baselines | undefined {
+  #computeBaselines({ plan, notified }: Decision, nodes: readonly FleetNode[]): Baselines | undefined {
     const { candidate } = plan.progress
     if (!candidate?.isRetry) return undefined
     const joining = nodes
-      .filter(({ name, wasNotified: wasTold }) => told.has(name) && !wasTold)
+      .filter(({ name, wasNotified: wasSent }) => notified.has(name) && !wasSent)
       .map(({ name }) => name)
     return updateBaselines(this.#file.baselines, joining, (node) =>
       this.#fleet.getNodeCounts(node, candidate.version),

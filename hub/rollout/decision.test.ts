@@ -55,8 +55,8 @@ const CASES = [
 
 describe.each(CASES)('with $what', ({ rollout, hear: recipients, reason }) => {
   it(`sends a new version to [${recipients.join()}]`, () => {
-    const { notified: told, state } = decide(rollout, { stable: 1, refused: [] })
-    expect([[...told], state.reason]).toEqual([recipients, reason])
+    const { notified: sent, state } = decide(rollout, { stable: 1, refused: [] })
+    expect([[...sent], state.reason]).toEqual([recipients, reason])
   })
 
   it.each([
@@ -88,6 +88,6 @@ it('lists agents that are too old to support confirmation', () => {
 })
 
 it('does not send a new version to a disconnected node', () => {
-  const { plan, notified: told } = decide({}, { stable: 1, refused: [] }, { isConnected: false })
-  expect([plan.chosen.size, told.size]).toEqual([2, 0])
+  const { plan, notified: sent } = decide({}, { stable: 1, refused: [] }, { isConnected: false })
+  expect([plan.chosen.size, sent.size]).toEqual([2, 0])
 })

@@ -38,12 +38,12 @@ export function buildDecision(
   const { candidate, stable } = plan.progress
   const switchTime = rules.windowProblem === undefined ? findWindow(rules.windows, nowMs) : undefined
   // An agent that is sent no window switches immediately, so send no version if no window will ever open.
-  const neverOpens = rules.windows.length > 0 && switchTime === undefined
-  const isWindowOpen = !neverOpens && (switchTime?.opensMs ?? nowMs) <= nowMs
+  const isNeverOpen = rules.windows.length > 0 && switchTime === undefined
+  const isWindowOpen = !isNeverOpen && (switchTime?.opensMs ?? nowMs) <= nowMs
   const notifyOptions = (version: number, count: number): NotifyOptions => ({
     version,
     maxConcurrent: getMaxConcurrent(rules.concurrency, count),
-    canNotify: (node) => !neverOpens && (fleet.canDeferSwitch(node) || (isWindowOpen && !rules.confirm)),
+    canNotify: (node) => !isNeverOpen && (fleet.canDeferSwitch(node) || (isWindowOpen && !rules.confirm)),
     isPrepared: (node) => fleet.getPreparedVersion(node) === version,
     hasFailedToLoad: (node) =>
       version === stable ? node.problem?.version === version : isBlocked(node, version),

@@ -37,8 +37,8 @@ export class RolloutFile {
     this.#rolledBackNodes = new Set(record?.back?.nodes)
   }
 
-  static async open(directory: string): Promise<RolloutFile> {
-    const path = join(directory, 'rollout.json')
+  static async open(modelDirectory: string): Promise<RolloutFile> {
+    const path = join(modelDirectory, 'rollout.json')
     const storage: Storage = { write: (record) => writeRecord(path, record), remove: () => removeTree(path) }
     return new RolloutFile(storage, await readRecord(path, RolloutRecord))
   }

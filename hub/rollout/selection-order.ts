@@ -3,11 +3,11 @@
 import { createHash } from 'node:crypto'
 
 export class SelectionOrder {
-  readonly #model: string
+  readonly #modelUid: string
   #cache: { version: number; of: readonly string[]; nodes: readonly string[] } | undefined
 
-  constructor(model: string) {
-    this.#model = model
+  constructor(modelUid: string) {
+    this.#modelUid = modelUid
   }
 
   /** Cached by array identity: pass the same `nodes` array while it is unchanged. */
@@ -21,6 +21,6 @@ export class SelectionOrder {
   }
 
   #rank(version: number, node: string): string {
-    return createHash('sha256').update(`${this.#model}/${version}/${node}`).digest('hex')
+    return createHash('sha256').update(`${this.#modelUid}/${version}/${node}`).digest('hex')
   }
 }

@@ -67,12 +67,12 @@ export async function buildAddon(
   architecture: Architecture,
   output: string,
 ): Promise<void> {
-  const folder = `${output}.objects`
-  await mkdir(folder, { recursive: true })
+  const objectDir = `${output}.objects`
+  await mkdir(objectDir, { recursive: true })
   try {
     const objects: string[] = []
     const compile = async (source: string, name: string, flags: readonly string[] = []): Promise<void> => {
-      const object = path.join(folder, `${name}.o`)
+      const object = path.join(objectDir, `${name}.o`)
       objects.push(object)
       const file = path.join(sourceDir, source)
       await run(compiler, [...commonFlags, ...flags, `-I${headers}`, '-c', file, '-o', object])
@@ -86,7 +86,7 @@ export async function buildAddon(
     await run(compiler, ['-shared', '-s', '-pthread', '-o', `${output}.new`, ...objects])
     await rename(`${output}.new`, output)
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(objectDir, { recursive: true, force: true })
   }
 }
 
@@ -96,10 +96,10 @@ export async function ensureAddon(): Promise<void> {
   if (process.platform !== 'linux' || (architecture !== 'x64' && architecture !== 'arm64')) return
   const names = (await readdir(sourceDir)).filter((name) => /\.[ch]$/.test(name))
   const inputs = [...names.map((name) => path.join(sourceDir, name)), import.meta.filename]
-  const own = path.join(sourceDir, addonName(architecture))
-  const built = await getModifiedTime(own)
+  const addonPath = path.join(sourceDir, addonName(architecture))
+  const built = await getModifiedTime(addonPath)
   const newest = Math.max(...(await Promise.all(inputs.map(getModifiedTime))))
-  if (built < newest) await buildAddon('cc', architecture, own)
+  if (built < newest) await buildAddon('cc', architecture, addonPath)
 }
 
 async function getModifiedTime(file: string): Promise<number> {

@@ -10,8 +10,8 @@ import { readFileBounded } from './bounded.ts'
 
 // Kubernetes names, UIDs and digests never contain a tilde. Plain ".tmp" could match a node named "edge.tmp".
 const TEMPORARY_SUFFIX = '.tmp~'
-const MAXIMUM_RECORD_BYTES = 16 * 1024 * 1024
-const MAXIMUM_SMALL_RECORD_BYTES = 256 * 1024
+const MAX_RECORD_BYTES = 16 * 1024 * 1024
+const MAX_SMALL_RECORD_BYTES = 256 * 1024
 let temporaryFiles = 0
 
 /** Returns a temporary file name that is unique within this process. */
@@ -50,7 +50,7 @@ export async function writeRecord(path: string, record: unknown): Promise<void> 
 export async function readRecord<T>(
   path: string,
   schema: z.ZodType<T>,
-  maxBytes = MAXIMUM_RECORD_BYTES,
+  maxBytes = MAX_RECORD_BYTES,
 ): Promise<T | undefined> {
   const bytes = await readFileBounded(path, maxBytes).catch(ignoreMissing)
   if (bytes === undefined) return undefined
@@ -67,7 +67,7 @@ export async function readRecord<T>(
 
 /** Reads a small record that is safe to lose. A missing, oversized or corrupt file reads as undefined. */
 export async function tryReadRecord<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
-  return await readRecord(path, schema, MAXIMUM_SMALL_RECORD_BYTES).catch(() => undefined)
+  return await readRecord(path, schema, MAX_SMALL_RECORD_BYTES).catch(() => undefined)
 }
 
 function parseJson(text: string, path: string): unknown {

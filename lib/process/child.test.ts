@@ -73,8 +73,8 @@ describe('runInChild', () => {
   })
 
   it('stops the child when the parent dies, even if the event loop of the child is blocked', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'child-'))
-    const file = join(folder, 'number')
+    const dir = mkdtempSync(join(tmpdir(), 'child-'))
+    const file = join(dir, 'number')
     const program = fileURLToPath(new URL('./testing/parent-of-work.ts', import.meta.url))
     const parent = spawn(process.execPath, [program, file], { stdio: 'ignore' })
     try {
@@ -86,7 +86,7 @@ describe('runInChild', () => {
     } finally {
       parent.kill('SIGKILL')
       if (readProcessState(readText(file)) === 'R') process.kill(Number(readText(file)), 'SIGKILL')
-      rmSync(folder, { recursive: true })
+      rmSync(dir, { recursive: true })
     }
   })
 

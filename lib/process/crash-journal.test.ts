@@ -5,9 +5,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { CrashJournal, QuarantinedError } from './crash-journal.ts'
 
 const DAY_MS = 86_400_000
-let folder: string
+let dir: string
 let nowMs = 0
-const open = async (): Promise<CrashJournal> => CrashJournal.open(folder, () => nowMs)
+const open = async (): Promise<CrashJournal> => CrashJournal.open(dir, () => nowMs)
 const never = async (): Promise<never> => new Promise(() => undefined)
 const done = async (): Promise<string> => Promise.resolve('done')
 
@@ -26,9 +26,9 @@ async function crashDuring(...keys: string[]): Promise<void> {
 
 beforeEach(async () => {
   nowMs = 0
-  folder = await mkdtemp(join(tmpdir(), 'journal-'))
+  dir = await mkdtemp(join(tmpdir(), 'journal-'))
 })
-afterEach(async () => rm(folder, { recursive: true }))
+afterEach(async () => rm(dir, { recursive: true }))
 
 describe('CrashJournal', () => {
   it('quarantines a task after two crashes and still runs other tasks', async () => {
@@ -46,7 +46,7 @@ describe('CrashJournal', () => {
     expect(await journal.run('slow', done)).toBe('done')
     const fails = async (): Promise<never> => Promise.reject(new Error('a network error'))
     await expect(journal.run('other', fails)).rejects.toThrow('a network error')
-    expect(await readdir(folder)).toEqual([])
+    expect(await readdir(dir)).toEqual([])
   })
 
   it('isolates the culprit among tasks that ran concurrently', async () => {
@@ -54,7 +54,7 @@ describe('CrashJournal', () => {
     const journal = await open()
     const order: string[] = []
     const innocent = journal.run('innocent', async () => {
-      await access(folder)
+      await access(dir)
       order.push('innocent has ended')
     })
     await begin(journal, 'greedy')
@@ -69,7 +69,7 @@ describe('CrashJournal', () => {
   it('counts only crashes with an OOM kill when given an OOM counter', async () => {
     let memoryKills = 7
     const countKills = async (): Promise<number> => Promise.resolve(memoryKills)
-    const openCounting = async (): Promise<CrashJournal> => CrashJournal.open(folder, () => nowMs, countKills)
+    const openCounting = async (): Promise<CrashJournal> => CrashJournal.open(dir, () => nowMs, countKills)
     for (const kills of [0, 0, 0, 1, 1]) {
       await begin(await openCounting(), 'greedy')
       memoryKills += kills
@@ -110,14 +110,14 @@ describe('CrashJournal', () => {
 })
 
 it('runs tasks even when the journal cannot be written', async () => {
-  await writeFile(join(folder, 'file'), '')
-  const journal = await CrashJournal.open(join(folder, 'file', 'journal'), () => nowMs)
+  await writeFile(join(dir, 'file'), '')
+  const journal = await CrashJournal.open(join(dir, 'file', 'journal'), () => nowMs)
   expect(await journal.run('any', done)).toBe('done')
   await journal.close()
 })
 
 it('discards a truncated journal entry at startup', async () => {
-  await writeFile(join(folder, 'half.json'), '{"key":')
+  await writeFile(join(dir, 'half.json'), '{"key":')
   expect(await (await open()).run('half', done)).toBe('done')
-  expect(await readdir(folder)).toEqual([])
+  expect(await readdir(dir)).toEqual([])
 })

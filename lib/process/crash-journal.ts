@@ -41,7 +41,7 @@ export class QuarantinedError extends Error {
 }
 
 export class CrashJournal {
-  readonly #folder: string
+  readonly #dir: string
   readonly #now: () => number
   readonly #boot: string
   readonly #memoryKills: MemoryKills
@@ -51,8 +51,8 @@ export class CrashJournal {
   readonly #changes = new SerialQueue()
   #isClosed = false
 
-  private constructor(folder: string, now: () => number, boot: string, memoryKills: MemoryKills) {
-    this.#folder = folder
+  private constructor(dir: string, now: () => number, boot: string, memoryKills: MemoryKills) {
+    this.#dir = dir
     this.#now = now
     this.#boot = boot
     this.#memoryKills = memoryKills
@@ -63,12 +63,12 @@ export class CrashJournal {
    * @param memoryKills returns the OOM kill count. If given, only crashes with an OOM kill are blamed on a task.
    */
   static async open(
-    folder: string,
+    dir: string,
     now: () => number,
     memoryKills: MemoryKills = async () => Promise.resolve(undefined),
   ): Promise<CrashJournal> {
-    const journal = new CrashJournal(folder, now, await readBootId(), memoryKills)
-    for (const name of await listDirectory(folder).catch(() => [])) await journal.#load(join(folder, name))
+    const journal = new CrashJournal(dir, now, await readBootId(), memoryKills)
+    for (const name of await listDirectory(dir).catch(() => [])) await journal.#load(join(dir, name))
     return journal
   }
 
@@ -160,7 +160,7 @@ export class CrashJournal {
   }
 
   #path(key: string): string {
-    return join(this.#folder, `${digestHex(computeDigest(Buffer.from(key)))}.json`)
+    return join(this.#dir, `${digestHex(computeDigest(Buffer.from(key)))}.json`)
   }
 }
 

@@ -86,21 +86,21 @@ describe('readCampaignFolder', () => {
 })
 
 describe('readCampaignFolder validation', () => {
-  it.each<{ because: string; of: () => void; says: string[] }>([
+  it.each<{ because: string; arrange: () => void; messages: string[] }>([
     {
       because: 'a manifest is invalid',
-      of: () => {
+      arrange: () => {
         change('manifests/federated-round.yaml', 'rounds: 20', 'rounds: 0')
       },
-      says: ['federated-round.yaml: FederatedRound "digits": spec.rounds: Invalid value: 0'],
+      messages: ['federated-round.yaml: FederatedRound "digits": spec.rounds: Invalid value: 0'],
     },
     {
       because: 'a campaign references a missing model and profile',
-      of: () => {
+      arrange: () => {
         change('manifests/federated-round.yaml', 'name: digits\n  dataset', 'name: digit\n  dataset')
         change('manifests/federated-round.yaml', '[digits]', '[all]')
       },
-      says: [
+      messages: [
         'FederatedRound "digits": spec.modelRef.name: EdgeModel "digit" not found in ',
         'DeviceProfile "all" not found in ',
         'available: "digits"',
@@ -108,95 +108,97 @@ describe('readCampaignFolder validation', () => {
     },
     {
       because: 'retraining references a missing campaign',
-      of: () => {
+      arrange: () => {
         const retraining = 'retraining: { federatedRoundRef: { name: digit }, schedule: "0 2 * * *" }'
         change('manifests/edge-model.yaml', 'spec:', `spec:\n  ${retraining}`)
       },
-      says: [
+      messages: [
         'EdgeModel "digits": spec.retraining.federatedRoundRef.name: no FederatedRound "digit" in ',
         'trains this model; available: "digits"',
       ],
     },
     {
       because: 'no profile has the data set',
-      of: () => {
+      arrange: () => {
         change('manifests/federated-round.yaml', 'dataset: digits', 'dataset: numbers')
       },
-      says: ['spec.dataset: none of its profiles has data set "numbers"; available: "digits"'],
+      messages: ['spec.dataset: none of its profiles has data set "numbers"; available: "digits"'],
     },
     {
       because: 'delayed labels come from a data set without a sensor',
-      of: () => {
+      arrange: () => {
         const later = '{ dataset: findings, withinSeconds: 60 }'
         const outputs = `  outputs: [{ column: label, later: ${later} }]`
         change('manifests/edge-model.yaml', '  serving:', `${outputs}\n  serving:`)
       },
-      says: ['spec.dataset: labels come from data set "findings"; one profile must define both data sets'],
+      messages: [
+        'spec.dataset: labels come from data set "findings"; one profile must define both data sets',
+      ],
     },
     {
       because: 'two objects have the same name',
-      of: () => {
+      arrange: () => {
         write('manifests/again.yaml', readFileSync(join(folder, 'manifests/edge-model.yaml')))
       },
-      says: ['EdgeModel "digits" is defined twice'],
+      messages: ['EdgeModel "digits" is defined twice'],
     },
     {
       because: 'the model is missing',
-      of: () => {
+      arrange: () => {
         rmSync(join(folder, 'model.onnx'))
       },
-      says: [
+      messages: [
         'spec.source.storageUri: configmap://digits-model/model.onnx: model file not found; ',
         'expected it at ',
       ],
     },
     {
       because: 'the model is too large for a ConfigMap',
-      of: () => {
+      arrange: () => {
         write('model.onnx', Buffer.alloc(2 ** 20 + 1))
       },
-      says: ['a ConfigMap holds at most 1 MiB; use https://HOST/model.onnx'],
+      messages: ['a ConfigMap holds at most 1 MiB; use https://HOST/model.onnx'],
     },
     {
       because: 'a data directory has an invalid device name',
-      of: () => {
+      arrange: () => {
         mkdirSync(join(folder, 'data/Device 1'))
       },
-      says: ['data/Device 1: the directory name is not a valid device name'],
+      messages: ['data/Device 1: the directory name is not a valid device name'],
     },
     {
       because: 'there is no campaign and serving is not requested',
-      of: () => {
+      arrange: () => {
         rmSync(join(folder, 'manifests/federated-round.yaml'))
       },
-      says: ['no FederatedRound found', 'tributary run --serve'],
+      messages: ['no FederatedRound found', 'tributary run --serve'],
     },
     {
       because: 'there are no devices',
-      of: () => {
+      arrange: () => {
         rmSync(join(folder, 'data'), { recursive: true })
       },
-      says: ['no devices found; expected one directory of data per device'],
+      messages: ['no devices found; expected one directory of data per device'],
     },
     {
       because: 'the node selectors conflict',
-      of: () => {
+      arrange: () => {
         change(
           'manifests/edge-model.yaml',
           'node-role.kubernetes.io/edge, operator: Exists',
           'node-role.kubernetes.io/edge, operator: DoesNotExist',
         )
       },
-      says: ['add a Node manifest'],
+      messages: ['add a Node manifest'],
     },
     {
       because: 'there are no manifests',
-      of: () => {
+      arrange: () => {
         rmSync(join(folder, 'manifests'), { recursive: true })
       },
-      says: ['no manifests found'],
+      messages: ['no manifests found'],
     },
-  ])('rejects the folder if $because', async ({ of, says }) => {
+  ])('rejects the folder if $because', async ({ arrange: of, messages: says }) => {
     of()
     const lines = (await readErrors()).join('\n')
     for (const text of says) expect(lines).toContain(text)

@@ -87,12 +87,12 @@ export async function readCampaignFolder(
 export async function readModelSources(
   models: CampaignFolder['models'],
   others: readonly Fields[],
-  places: readonly string[],
+  searchDirs: readonly string[],
 ): Promise<Pick<CampaignFolder, 'configMaps' | 'downloads'>> {
   const given = others.filter(({ kind }) => kind === 'ConfigMap').map(withDefaultNamespace) as ConfigMap[]
   return {
-    configMaps: [...given, ...(await buildModelConfigMaps(models, given, places))],
-    downloads: findLocalDownloads(models, places),
+    configMaps: [...given, ...(await buildModelConfigMaps(models, given, searchDirs))],
+    downloads: findLocalDownloads(models, searchDirs),
   }
 }
 
@@ -111,7 +111,7 @@ export async function readFolderManifests(folder: string): Promise<FolderManifes
   const names = await withFileErrors(folder, 'read', async () => await Promise.resolve(readdirSync(folder)))
   const place = names.includes(MANIFESTS_DIR) ? join(folder, MANIFESTS_DIR) : folder
   const results = await Promise.all(listManifestFiles(place).map(readAndValidate))
-  const invalid = results.flatMap(({ errors: lines }) => lines)
+  const invalid = results.flatMap(({ errors }) => errors)
   if (invalid.length > 0) throw new InvalidFolderError(invalid)
   const valid = results.flatMap((file) => file.valid).map(withDefaultNamespace)
   const others = results.flatMap((file) => file.others)

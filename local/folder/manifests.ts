@@ -29,10 +29,10 @@ export async function readAndValidate(file: string): Promise<ValidatedFile> {
     return { errors: [escapeControlChars(`${file}: ${message}`)], warnings: [], valid: [], others: [] }
   }
   const results = objects.filter(isTributaryManifest).map((manifest) => validate(manifest))
-  const valid = results.filter(({ errors: refusals }) => refusals.length === 0).map(({ object }) => object)
+  const valid = results.filter(({ errors }) => errors.length === 0).map(({ object }) => object)
   return {
-    errors: results.flatMap(({ object, errors: refusals }) =>
-      refusals.map((refusal) => escapeControlChars(`${file}: ${formatKindAndName(object)}: ${refusal}`)),
+    errors: results.flatMap(({ object, errors }) =>
+      errors.map((error) => escapeControlChars(`${file}: ${formatKindAndName(object)}: ${error}`)),
     ),
     warnings: valid.flatMap((object) =>
       getWarnings(object).map((warning) =>

@@ -55,11 +55,11 @@ function createWriteMethods(
   store: ObjectStore,
   guard: WriteGuard | undefined,
 ): Pick<KubeClient, 'create' | 'replace' | 'apply' | 'applyStatus' | 'mergePatch' | 'delete'> {
-  const write = <T>(work: () => unknown): Promise<T> =>
+  const write = <T>(run: () => unknown): Promise<T> =>
     toPromise(() => {
       guard?.assertHeld()
       guard?.signal.throwIfAborted()
-      return work() as T
+      return run() as T
     })
   return {
     create: (type, object) =>
@@ -73,9 +73,9 @@ function createWriteMethods(
 }
 
 /** Runs a synchronous function and turns an exception into a rejected promise, like a remote call. */
-function toPromise<T>(work: () => T): Promise<T> {
+function toPromise<T>(run: () => T): Promise<T> {
   return new Promise((resolve) => {
-    resolve(work())
+    resolve(run())
   })
 }
 
@@ -87,7 +87,7 @@ function throwUnsupported(what: string): never {
 function listPage(store: ObjectStore, type: Type, options: ListOptions): ListPage<KubeObject> {
   const [version = '', last = ''] = options.continueToken?.split(' ') ?? [String(store.history.version)]
   const filter = createFilter(options)
-  const remaining = store.entriesOf(type).filter(([path, object]) => path > last && filter(object))
+  const remaining = store.listEntries(type).filter(([path, object]) => path > last && filter(object))
   const page = remaining.slice(0, options.limit ?? PAGE_SIZE)
   const items = page.map(([, object]) => structuredClone(object))
   const end = page.at(-1)

@@ -51,7 +51,7 @@ export class ObjectStore {
   }
 
   /** Returns all objects of the type as [path, object] pairs, sorted by path. */
-  entriesOf({ apiVersion, plural }: Type): [string, KubeObject][] {
+  listEntries({ apiVersion, plural }: Type): [string, KubeObject][] {
     return [...this.#entries]
       .filter(([, { type }]) => type.plural === plural && type.apiVersion === apiVersion)
       .map(([path, { object }]): [string, KubeObject] => [path, object])

@@ -11,7 +11,7 @@ const SETTINGS = {
   ...{ image: 'edge-agent:1', imagePullPolicy: 'Never' as const, hubAddress: '127.0.0.1:1' },
   ...{ hubCertificateAuthority: 'PEM', campaignsFolder: '/campaigns' },
 }
-const PLACE = { node: 'a', disk: '/run/a/disk', own: '/run/a/pods/1' }
+const PLACE = { node: 'a', disk: '/run/a/disk', podDir: '/run/a/pods/1' }
 const withUid = (pod: object): Pod => {
   const made = pod as Pod
   return { ...made, metadata: { ...made.metadata, uid: 'uid-1' } }
@@ -44,7 +44,7 @@ describe('buildPodCommand', () => {
       const { environment } = buildPodCommand(withUid(pod), {
         node: 'a',
         disk: `${root}/disk`,
-        own: `${root}/pod`,
+        podDir: `${root}/pod`,
       })
       expect(JSON.parse(environment['TRIBUTARY_DATASET'] ?? '')).toMatchObject({
         path: `${root}/disk/srv/digits/samples.csv`,

@@ -12,7 +12,7 @@ export interface PodLocation {
   /** Directory that stands in for the node's disk. */
   readonly disk: string
   /** The pod's private directory. */
-  readonly own: string
+  readonly podDir: string
 }
 
 export interface Command {
@@ -63,8 +63,8 @@ export function buildPodCommand(pod: Pod, location: PodLocation): Command {
   }
 }
 
-function getVolumeDir({ name, hostPath }: Volume, { disk, own }: PodLocation): string {
-  return hostPath ? join(disk, hostPath.path) : join(own, name)
+function getVolumeDir({ name, hostPath }: Volume, { disk, podDir }: PodLocation): string {
+  return hostPath ? join(disk, hostPath.path) : join(podDir, name)
 }
 
 function buildEnvironment(

@@ -78,7 +78,7 @@ export class LocalNodes {
     const { node } = toPodView(pod)
     await client.mergePatch(pods, { namespace, name }, { metadata: { uid }, spec: { nodeName: node } })
     const podDir = join(root, node, 'pods', `${name}-${uid}`)
-    const command = buildPodCommand(pod, { node, own: podDir, disk: getDiskDir(root, node) })
+    const command = buildPodCommand(pod, { node, podDir, disk: getDiskDir(root, node) })
     if (command.tokenFile !== undefined) {
       const serviceAccount = pod.spec?.serviceAccountName ?? 'default'
       const token = await issuer.issue({ namespace, serviceAccount, pod: { name, uid, node } })
@@ -91,7 +91,7 @@ export class LocalNodes {
       command,
       program,
       environment,
-      own: podDir,
+      podDir,
       clock: restartClock,
       updateStatus: async (status) => {
         if (this.#isStopping) return

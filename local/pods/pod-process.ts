@@ -14,14 +14,14 @@ export interface PodProcessOptions {
   /** Executable and arguments of the edge program. */
   readonly program: readonly string[]
   readonly environment: Readonly<Record<string, string>>
-  readonly own: string
+  readonly podDir: string
   readonly clock: Clock
   readonly updateStatus: (status: NonNullable<Pod['status']>) => Promise<void>
 }
 
 const RESTART_DELAYS_MS = [0, 10_000, 20_000, 40_000, 80_000, 160_000, 300_000]
 /** 128 + SIGKILL. */
-const KILLED = 137
+const KILLED_EXIT_CODE = 137
 const DEFAULT_GRACE_SECONDS = 30
 const LOG = 'log'
 
@@ -48,33 +48,33 @@ export class PodProcess {
   }
 
   async #runWithRestarts(): Promise<void> {
-    const { pod, clock, updateStatus: tell } = this.#options
+    const { pod, clock, updateStatus } = this.#options
     const { signal } = this.#stopping
     const isStopping = (): boolean => signal.aborted
     const container = pod.spec?.containers[0]?.name ?? ''
     let ended: ProcessExit | undefined
     for (let restarts = 0; !isStopping(); restarts++) {
       const running = this.#runOnce()
-      await tell(buildPodStatus({ container, restarts, state: 'running', ended }, false))
+      await updateStatus(buildPodStatus({ container, restarts, state: 'running', ended }, false))
       ended = await running
       if (isStopping()) return
       if (isFinalExit(pod, ended)) {
-        await tell(buildPodStatus({ container, restarts, state: 'ended', ended }, true))
+        await updateStatus(buildPodStatus({ container, restarts, state: 'ended', ended }, true))
         return
       }
       const delayMs = RESTART_DELAYS_MS[restarts] ?? Math.max(...RESTART_DELAYS_MS)
       const state = delayMs === 0 ? 'ended' : 'waiting'
-      await tell(buildPodStatus({ container, restarts, state, ended, delayMs }, false))
+      await updateStatus(buildPodStatus({ container, restarts, state, ended, delayMs }, false))
       await sleepUnlessAborted(delayMs, signal, clock)
     }
   }
 
   async #runOnce(): Promise<ProcessExit> {
-    const { command, program, own, clock, environment } = this.#options
-    for (const folder of [own, ...command.folders]) mkdirSync(folder, { recursive: true })
-    const terminationLog = join(own, 'termination-log')
+    const { command, program, podDir, clock, environment } = this.#options
+    for (const folder of [podDir, ...command.folders]) mkdirSync(folder, { recursive: true })
+    const terminationLog = join(podDir, 'termination-log')
     writeFileSync(terminationLog, '')
-    const log = openSync(join(own, LOG), 'a')
+    const log = openSync(join(podDir, LOG), 'a')
     const [executable = '', ...first] = program
     const child = spawn(
       executable,
@@ -85,10 +85,10 @@ export class PodProcess {
     this.#child = child
     const exitCode = await new Promise<number>((resolve) => {
       child.once('error', () => {
-        resolve(KILLED)
+        resolve(KILLED_EXIT_CODE)
       })
       child.once('exit', (code) => {
-        resolve(code ?? KILLED)
+        resolve(code ?? KILLED_EXIT_CODE)
       })
     })
     closeSync(log)

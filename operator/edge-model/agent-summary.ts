@@ -41,14 +41,14 @@ const DISCONNECT_GRACE_MS = 120_000
 
 export function summarizeAgents(
   state: ModelState,
-  { versions, serving, heldByLabel: labelled }: RolloutTarget,
+  { versions, serving, heldByLabel }: RolloutTarget,
   context: AgentContext,
 ): AgentSummary {
   const [latest] = versions
   const agents = new Map(state.agents.map((agent) => [agent.node, agent]))
   const behind: AgentIssue[] = []
   const disconnected: AgentIssue[] = []
-  const byLabel = new Set(labelled)
+  const byLabel = new Set(heldByLabel)
   let [updated, held] = [0, 0]
   for (const node of serving) {
     const agent = agents.get(node.name)
@@ -117,7 +117,7 @@ function diagnoseAgent(input: AgentInput): Cause | undefined {
 
 /** Explains why a connected agent lacks the target version; undefined if its version is allowed. */
 function diagnoseVersion(
-  { latest, versions, hasHoldLabel: isLabelled }: AgentInput,
+  { latest, versions, hasHoldLabel }: AgentInput,
   agent: AgentState,
 ): Cause | undefined {
   if (agent.failureReason !== '' && agent.failedVersion === latest.version)
@@ -127,7 +127,7 @@ function diagnoseVersion(
       reason: 'Held',
       message: `held by a local override since ${formatTimestamp(agent.heldSinceUnixMs)}; serving version ${agent.version}`,
     }
-  if (isLabelled)
+  if (hasHoldLabel)
     return { reason: 'Held', message: `held by the label ${HOLD_LABEL}; serving version ${agent.version}` }
   if (versions.some((version) => hasLoaded(agent, version))) return undefined
   return {

@@ -114,14 +114,15 @@ const HUB_OUTDATED: ConditionState = {
 const NOT_CONNECTED_HINT = 'the others are not connected to the hub, see status.agents'
 
 /** Offline nodes keep the model Ready. A disconnected agent on a Ready node may have crashed: Unknown. */
-function evaluateReady(fact: ConditionState, rollout: AgentSummary | undefined): ConditionState {
+function evaluateReady(condition: ConditionState, rollout: AgentSummary | undefined): ConditionState {
   // After a rollback the fleet serves the previous version, so the model is Ready.
-  const rolledOut: ConditionState = fact.reason === 'RolledBack' ? { ...fact, status: 'True' } : fact
+  const rolledOut: ConditionState =
+    condition.reason === 'RolledBack' ? { ...condition, status: 'True' } : condition
   if (rolledOut.status !== 'True' || !rollout || rollout.disconnected.length === 0) return rolledOut
-  const { disconnected: silent, serving, updated, latest, behind } = rollout
+  const { disconnected, serving, updated, latest, behind } = rollout
   const count = `${updated} of ${serving.length} agents serve version ${latest?.version ?? 0}`
   const has = (matches: (reason: string) => boolean) =>
-    silent.some(({ reason }: AgentIssue) => matches(reason))
+    disconnected.some(({ reason }: AgentIssue) => matches(reason))
   if (has((reason) => ![...OFFLINE_REASONS, 'NotConnected'].includes(reason)))
     return {
       status: 'False',
@@ -136,8 +137,8 @@ function evaluateReady(fact: ConditionState, rollout: AgentSummary | undefined):
   return { ...rolledOut, message: `${count}; ${offline} have loaded it and are offline` }
 }
 
-export function derivePhase(facts: ConditionInput[]): string {
-  const ready = facts.find((fact) => fact.type === 'Ready')
+export function derivePhase(conditions: ConditionInput[]): string {
+  const ready = conditions.find((condition) => condition.type === 'Ready')
   if (ready?.status === 'True') return ready.reason === 'RolledBack' ? 'RolledBack' : 'Ready'
   const phases: Record<string, string> = {
     ModelRefused: 'Refused',

@@ -36,8 +36,8 @@ export function decide(observed: Observation): Decision {
   const isAwaitingHub = [isRolloutUnreported, isExportUnacknowledged, isHubUnconfirmed].some((isPending) =>
     isPending(observed),
   )
-  const settled = !isChanging && !isAwaitingHub && SETTLED_PHASES.includes(status.phase ?? '')
-  const requeueMs = Math.min(settled ? Infinity : REQUEUE_MS, retraining?.requeueMs ?? Infinity)
+  const isSettled = !isChanging && !isAwaitingHub && SETTLED_PHASES.includes(status.phase ?? '')
+  const requeueMs = Math.min(isSettled ? Infinity : REQUEUE_MS, retraining?.requeueMs ?? Infinity)
   return {
     actions: [
       ...(hasFinalizer ? [] : [{ kind: 'addFinalizer' as const }]),

@@ -11,7 +11,7 @@ export interface Drift {
 }
 
 /** Returns undefined without spec.retraining.drift. */
-export function evaluateDrift({ model, hub }: Observation, serving: number): Drift | undefined {
+export function evaluateDrift({ model, hub }: Observation, servingCount: number): Drift | undefined {
   const driftSpec = model.spec.retraining?.drift
   if (!driftSpec) return undefined
   const toDrift = (verdict: ConditionState, nodes?: number): Drift => ({
@@ -24,16 +24,16 @@ export function evaluateDrift({ model, hub }: Observation, serving: number): Dri
     const message = "no node has made enough predictions yet on both the version's first day and a later day"
     return toDrift({ status: 'Unknown', reason: 'NotEnoughData', message }, drift?.drifted)
   }
-  return toDrift(compareWithThreshold(drift, serving, driftSpec.nodesPercent), drift.drifted)
+  return toDrift(compareWithThreshold(drift, servingCount, driftSpec.nodesPercent), drift.drifted)
 }
 
 function compareWithThreshold(
   { drifted, version }: DriftState,
-  serving: number,
+  servingCount: number,
   percent: number,
 ): ConditionState {
-  const message = `predictions on ${drifted} of ${serving} nodes have drifted since the first day of version ${version}`
-  return drifted > 0 && drifted * 100 >= percent * serving
+  const message = `predictions on ${drifted} of ${servingCount} nodes have drifted since the first day of version ${version}`
+  return drifted > 0 && drifted * 100 >= percent * servingCount
     ? { status: 'True', reason: 'Drifted', message }
     : { status: 'False', reason: 'NotDrifted', message }
 }

@@ -15,12 +15,12 @@ export function hasNameConflict(one: NamedModel, other: NamedModel): boolean {
 
 /** The condition is omitted unless it is True. */
 export function buildNameConflictConditions(
-  { model, nodes, conflictingModels: namesakes = [] }: Observation,
+  { model, nodes, conflictingModels = [] }: Observation,
   serving: readonly NodeView[],
 ): ConditionInput[] {
-  if (namesakes.length === 0) return []
+  if (conflictingModels.length === 0) return []
   const own = new Set(serving.map(({ name }) => name))
-  const others = namesakes.filter(
+  const others = conflictingModels.filter(
     ({ spec }) =>
       spec.serving && selectNodes(spec.serving.nodeSelector, nodes).some(({ name }) => own.has(name)),
   )

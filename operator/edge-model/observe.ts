@@ -29,7 +29,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
   // Read campaigns first, so that the hub's state includes the version of every campaign seen as finished.
   const campaigns = listCampaigns(sources, model)
   const hub = await tryHubCall(() => sources.hub.getModel(model.uid))
-  const namesakes = [...sources.models.values()]
+  const conflictingModels = [...sources.models.values()]
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined && hasNameConflict(model, metadata))
     .map((each) => toObserved(each))
   return {
@@ -37,7 +37,7 @@ export async function observe(sources: Sources, ref: ObjectRef): Promise<Observa
     model,
     nodes,
     campaigns,
-    conflictingModels: namesakes,
+    conflictingModels,
     agentPods: indexAgentPods(sources.ownPods),
     hub,
   }

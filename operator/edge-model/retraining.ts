@@ -11,7 +11,7 @@ import { getCopyName, buildCampaignCopy } from './campaign-copy.ts'
 import type { Action, CampaignView, Observation } from './types.ts'
 import { evaluateDrift } from './drift.ts'
 
-const KEPT_COPIES = 3
+const MAX_FINISHED_COPIES = 3
 
 const DAY_MS = 86_400_000
 /** The minimum lets a new copy reach the cache. The maximum polls for clock jumps and prediction drift. */
@@ -35,11 +35,11 @@ interface ScheduleState {
 }
 
 /** Returns undefined without spec.retraining. */
-export function planRetraining(observed: Observation, serving: number): Retraining | undefined {
+export function planRetraining(observed: Observation, servingCount: number): Retraining | undefined {
   const { model, campaigns, now } = observed
   const spec = model.spec.retraining
   if (!spec) return undefined
-  const drift = evaluateDrift(observed, serving)
+  const drift = evaluateDrift(observed, servingCount)
   const original = campaigns.find(({ name }) => name === spec.federatedRoundRef.name)
   const ready = evaluateReadiness(spec, original, model.name)
   const actions = pruneOldCopies(spec, campaigns)
@@ -139,7 +139,7 @@ function pruneOldCopies({ federatedRoundRef }: Spec, campaigns: readonly Campaig
         copiedFor !== undefined && hasEnded && name !== federatedRoundRef.name,
     )
     .sort((a, b) => b.createdAt - a.createdAt)
-    .slice(KEPT_COPIES)
+    .slice(MAX_FINISHED_COPIES)
     .filter(({ deleting }) => !deleting)
     .map(({ name, uid }) => ({ kind: 'deleteCampaign', name, uid }))
 }

@@ -33,7 +33,7 @@ export function buildStatus(
     return model.status
   const state = hub.kind === 'known' && !isRecovering ? hub.state : undefined
   const rollout = state && summarizeAgents(state, getRolloutTarget(observed, state, serving), observed)
-  const facts = [
+  const conditions = [
     ...buildConditions(observed, rollout),
     ...buildNameConflictConditions(observed, serving),
     ...(retraining?.facts ?? []),
@@ -44,8 +44,8 @@ export function buildStatus(
       : keepHubFields(model.status)),
     ...(isRecovering && buildRecoveryStatus(observed, serving)),
     ...(retraining && { retraining: retraining.status }),
-    ...buildCommonStatus(model, facts, now),
-    phase: derivePhase(facts),
+    ...buildCommonStatus(model, conditions, now),
+    phase: derivePhase(conditions),
   }
 }
 
@@ -161,7 +161,7 @@ function buildHubFields(
   rollout: AgentSummary,
   staged: RolloutState | undefined,
 ): Partial<EdgeModelStatus> {
-  const { latest, serving, updated, behind, disconnected: silent, held } = rollout
+  const { latest, serving, updated, behind, disconnected, held } = rollout
   const metric = latest && (latest.metrics['accuracy'] ?? latest.metrics['loss'])
   return {
     ...(latest ? { latestVersion: `v${latest.version}` } : {}),
@@ -169,7 +169,7 @@ function buildHubFields(
     ...(metric === undefined ? {} : { metric: metric.toFixed(3) }),
     ...(state.parameterCount > 0 ? { parameterCount: state.parameterCount } : {}),
     versions: state.versions.slice(0, 10).map(toVersionStatus),
-    agents: [...behind, ...silent].slice(0, MAX_AGENTS),
+    agents: [...behind, ...disconnected].slice(0, MAX_AGENTS),
     ...buildHistoryStatus(state.history),
     ...(staged && { rollout: buildRolloutStatus(staged, held) }),
   }

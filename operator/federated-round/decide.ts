@@ -120,8 +120,8 @@ function planRoundActions(observation: Observation, placed: Placement[], round: 
   // Replacing a profile deletes it briefly; its nodes must keep training meanwhile.
   const isEligible = (node: string): boolean => matching.has(node) || observation.missingProfiles.length > 0
   const wanted = round.participants.flatMap((node) => matching.get(node) ?? [])
-  const kept = observation.pods.filter((pod) => isEligible(pod.node)).map((pod) => pod.node)
-  const nodes = [...new Set([...selected, ...kept])].sort()
+  const podNodes = observation.pods.filter((pod) => isEligible(pod.node)).map((pod) => pod.node)
+  const nodes = [...new Set([...selected, ...podNodes])].sort()
   const tiers = buildZonePlans(observation, placed, round.participants)
   const shouldDelete = (pod: PodView): boolean =>
     !isEligible(pod.node) ||
@@ -152,8 +152,8 @@ function isReplaceable({ phase, reason, createdAt }: PodView, now: number): bool
 }
 
 /** Whether the pod's DeviceProfile has changed since the pod was created. */
-function isOutdated({ configKey: madeOf }: PodView, candidate: Candidate | undefined): boolean {
-  return madeOf !== undefined && candidate !== undefined && madeOf !== desiredConfigKey(candidate)
+function isOutdated({ configKey }: PodView, candidate: Candidate | undefined): boolean {
+  return configKey !== undefined && candidate !== undefined && configKey !== desiredConfigKey(candidate)
 }
 
 function createPods(observation: Observation, wanted: readonly Candidate[]): Action[] {

@@ -106,10 +106,15 @@ function formatPods(observed: Observation): string {
 }
 
 /** Keeps the last status and marks the campaign as Deleting. */
-function buildDeletingStatus({ campaign, now }: Observation, fact: ConditionInput): FederatedRoundStatus {
-  const facts = [fact, { ...fact, type: 'Ready' }]
-  const { observedGeneration, conditions } = buildCommonStatus(campaign, facts, now)
-  const others = campaign.status?.conditions?.filter(({ type }) => !facts.some((each) => each.type === type))
+function buildDeletingStatus(
+  { campaign, now }: Observation,
+  condition: ConditionInput,
+): FederatedRoundStatus {
+  const updated = [condition, { ...condition, type: 'Ready' }]
+  const { observedGeneration, conditions } = buildCommonStatus(campaign, updated, now)
+  const others = campaign.status?.conditions?.filter(
+    ({ type }) => !updated.some((each) => each.type === type),
+  )
   return {
     ...campaign.status,
     observedGeneration,

@@ -7,15 +7,15 @@ import { findLastDoneRound, findRoundBelowQuorum } from './progress.ts'
 import type { Observation } from './types.ts'
 
 export function planNextRound(observed: Observation): RoundPlan {
-  const short = findRoundBelowQuorum(observed)
-  const round = short?.round ?? (findLastDoneRound(observed)?.round ?? 0) + 1
-  const attempt = (short?.attempt ?? 0) + 1
+  const failed = findRoundBelowQuorum(observed)
+  const round = failed?.round ?? (findLastDoneRound(observed)?.round ?? 0) + 1
+  const attempt = (failed?.attempt ?? 0) + 1
   const { minUpdates, deadlineSeconds } = observed.campaign.spec.completion
   const usable = getUsableNodes(observed)
   // Nodes still training for a failed attempt keep training, but are not guaranteed a place in the retry.
-  const isRepeated = short !== undefined && !isBuffered(observed.campaign.spec)
+  const isRepeated = failed !== undefined && !isBuffered(observed.campaign.spec)
   const training = isRepeated ? [] : listTrainingNodes(usable, getParticipantStates(observed))
-  const keep = [...new Set([...listKeptNodes(observed), ...training])]
+  const keep = [...new Set([...listCarriedNodes(observed), ...training])]
   const participants = sampleParticipants(observed.campaign, usable, { round, attempt, keep })
   return {
     round,
@@ -44,12 +44,12 @@ export function countNodes(
 }
 
 /** Lists nodes whose update carries over to the next attempt or, with FedBuff, to the next round. */
-export function listKeptNodes(observed: Observation): string[] {
-  const short = findRoundBelowQuorum(observed)
-  const counts = ({ round, updateAccepted, countsNext }: ParticipantState): boolean =>
-    short ? round === short.round && updateAccepted : countsNext
+export function listCarriedNodes(observed: Observation): string[] {
+  const failed = findRoundBelowQuorum(observed)
+  const carriesOver = ({ round, updateAccepted, countsNext }: ParticipantState): boolean =>
+    failed ? round === failed.round && updateAccepted : countsNext
   return getParticipantStates(observed)
-    .filter(counts)
+    .filter(carriesOver)
     .map(({ node }) => node)
 }
 

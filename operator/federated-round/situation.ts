@@ -19,7 +19,7 @@ import type { CampaignResult } from './restore/record.ts'
 import { getReportedRejection } from './training-pod/rejected-pods.ts'
 import { describeRestored, findLostProgress } from './restore/restore.ts'
 import { findProfileError } from './participants/profile-errors.ts'
-import { countNodes, getParticipantStates, listKeptNodes, planNextRound } from './next-round.ts'
+import { countNodes, getParticipantStates, listCarriedNodes, planNextRound } from './next-round.ts'
 
 export type Situation =
   | {
@@ -209,7 +209,7 @@ function checkBackoff(observed: Observation): Situation | undefined {
 function checkEnoughNodes(observed: Observation): Situation | undefined {
   const profileError = findProfileError(observed)
   if (profileError) return waitOrTimeOut(observed, profileError.reason, profileError.message)
-  const { isEnough, message } = countNodes(observed, listKeptNodes(observed))
+  const { isEnough, message } = countNodes(observed, listCarriedNodes(observed))
   return isEnough ? undefined : waitOrTimeOut(observed, 'NotEnoughNodes', message)
 }
 

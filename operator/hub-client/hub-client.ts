@@ -124,13 +124,13 @@ async function watchWithRetry(
     if (wasDisconnected) listener.onReconnect()
     wasDisconnected = false
   }
-  const changed = (change: Change): void => {
+  const onChange = (change: Change): void => {
     listener.onChange(change)
   }
   const isAborted = (): boolean => signal.aborted
   const connectTimeoutMs = options.connectTimeoutMs ?? 10_000
   while (!isAborted()) {
-    const reason = await watchOnce(reconnect(), { opened, onChange: changed, connectTimeoutMs }, signal)
+    const reason = await watchOnce(reconnect(), { opened, onChange, connectTimeoutMs }, signal)
     if (isAborted()) return
     wasDisconnected = true
     options.onStreamError(reason)
@@ -147,7 +147,7 @@ interface StreamEvents {
 /** Resolves with the reason when the stream has ended. */
 function watchOnce(
   client: ControlClient,
-  { opened, onChange: changed, connectTimeoutMs }: StreamEvents,
+  { opened, onChange, connectTimeoutMs }: StreamEvents,
   signal: AbortSignal,
 ): Promise<string> {
   return new Promise((resolve) => {
@@ -170,7 +170,7 @@ function watchOnce(
       clearTimeout(timeout)
       opened()
     })
-    stream.on('data', changed)
+    stream.on('data', onChange)
     stream.on('error', (error: Error) => {
       end(error.message)
     })

@@ -195,14 +195,14 @@ describe('runWatch', () => {
     const sink = (output: WatchOutput<KubeObject>): void => {
       outputs.push(output.type)
     }
-    const onTrouble = (interruption: WatchInterruption): void => {
+    const onInterruption = (interruption: WatchInterruption): void => {
       interruptions.push(interruption)
     }
     const timing = { ...WATCH_TIMING, backOffMinMs: 100, backOffMaxMs: 1000, healthyAfterMs: 5000 }
     runWatch({
       source,
       sink,
-      onInterruption: onTrouble,
+      onInterruption,
       timing,
       clock,
       random: () => 1,

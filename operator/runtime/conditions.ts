@@ -24,28 +24,28 @@ interface StatusOwner {
 /** Builds the status fields that all three kinds share. */
 export function buildCommonStatus(
   { generation, status }: StatusOwner,
-  facts: ConditionInput[],
+  inputs: ConditionInput[],
   now: number,
 ): { observedGeneration: number; conditions: Condition[] } {
   return {
     observedGeneration: generation,
-    conditions: buildConditions(facts, status?.conditions, { now, generation }),
+    conditions: buildConditions(inputs, status?.conditions, { now, generation }),
   }
 }
 
 /** @param previous supplies lastTransitionTime for conditions whose status is unchanged */
 export function buildConditions(
-  facts: ConditionInput[],
+  inputs: ConditionInput[],
   previous: Condition[] | undefined,
   at: { now: number; generation: number },
 ): Condition[] {
-  return facts.map((fact) => {
-    const before = previous?.find((condition) => condition.type === fact.type)
+  return inputs.map((input) => {
+    const before = previous?.find((condition) => condition.type === input.type)
     const lastTransitionTime =
-      before?.status === fact.status ? before.lastTransitionTime : formatTimestamp(at.now)
+      before?.status === input.status ? before.lastTransitionTime : formatTimestamp(at.now)
     return {
-      ...fact,
-      message: truncate(fact.message, 1024),
+      ...input,
+      message: truncate(input.message, 1024),
       observedGeneration: at.generation,
       lastTransitionTime,
     }

@@ -130,5 +130,5 @@ async function writeStatus<Observation, Status extends object, Action>(
   const observed = { ...toObjectStub(type, subject), status: subject.status }
   const written = await ensureStatus(client, type as ResourceType<typeof observed>, observed, status)
   if (written === observed) return
-  for (const fact of transitions(subject.status, status)) events.record(observed, fact)
+  for (const event of transitions(subject.status, status)) events.record(observed, event)
 }

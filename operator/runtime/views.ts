@@ -128,13 +128,13 @@ export function trimDaemonSet(daemonSet: DaemonSet, cached?: DaemonSet): DaemonS
   const { apiVersion, kind, metadata, spec } = daemonSet
   const { name, namespace, uid, labels, annotations, ownerReferences } = metadata
   const kept = { name, namespace, uid, labels, annotations, ownerReferences }
-  const small = { apiVersion, kind, metadata: kept, spec }
+  const trimmed = { apiVersion, kind, metadata: kept, spec }
   if (
     cached &&
-    equalValues(small, { ...cached, metadata: { ...cached.metadata, resourceVersion: undefined } })
+    equalValues(trimmed, { ...cached, metadata: { ...cached.metadata, resourceVersion: undefined } })
   )
     return cached
-  return { ...small, metadata: { ...kept, resourceVersion: metadata.resourceVersion } }
+  return { ...trimmed, metadata: { ...kept, resourceVersion: metadata.resourceVersion } }
 }
 
 export const toPodView = memoize((pod: Pod): PodView => {

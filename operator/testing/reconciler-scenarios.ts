@@ -575,14 +575,14 @@ const OUTAGES: Scenario[] = [
         client,
         hub,
         namespace,
-        errorLog: troubles,
+        errorLog,
       }: RunningOperator): Promise<void> => {
         const read = () => client.get(edgeModels, ref(namespace))
         hub.silent = true
         await apply(model(namespace))
         await until('the finalizer', async () => (await read())?.metadata.finalizers?.[0] === FINALIZER)
         await client.delete(edgeModels, ref(namespace))
-        await until('four attempts', () => troubles().split('reconcile failed').length > 4)
+        await until('four attempts', () => errorLog().split('reconcile failed').length > 4)
         hub.recover()
         await until('the EdgeModel is deleted', async () => (await read()) === undefined)
       }

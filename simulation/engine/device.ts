@@ -48,14 +48,14 @@ export interface DeviceParts extends DeviceSpeed {
 interface Running {
   readonly key: string
   readonly work: Work
-  readonly over: AbortController
+  readonly abort: AbortController
   cancel: () => void
 }
 
 export class Device {
   readonly name: string
   /** Set while the device is connected to the hub. */
-  attendance: ParticipantHandler | undefined
+  connection: ParticipantHandler | undefined
   readonly #parts: DeviceParts
   readonly #context: DeviceContext
   readonly #state: ClientState
@@ -105,16 +105,16 @@ export class Device {
 
   #cancelWork(): void {
     if (this.#running?.work.kind === 'train') this.#context.traffic.dropped += 1
-    this.#running?.over.abort(new Error('assignment canceled by the hub'))
+    this.#running?.abort.abort(new Error('assignment canceled by the hub'))
     this.#running?.cancel()
     this.#running = undefined
   }
 
   #start(key: string, work: Work): void {
     const { eventQueue, traffic } = this.#context
-    const running: Running = { key, work, over: new AbortController(), cancel: () => undefined }
+    const running: Running = { key, work, abort: new AbortController(), cancel: () => undefined }
     this.#running = running
-    const { bytes, held } = planDownload(work, this.#cachedBlobs)
+    const { bytes, cached: held } = planDownload(work, this.#cachedBlobs)
     this.#cachedBlobs = held
     traffic.fetchedBytes += bytes
     const ready = this.#getTransferEndMs(eventQueue.now(), bytes)
@@ -202,12 +202,12 @@ export class Device {
 
   /** Messages sent while disconnected are dropped; the hub repeats the assignment later. */
   async #sendMessage(message: ParticipantMessage): Promise<void> {
-    await this.attendance?.receive(message)
+    await this.connection?.receive(message)
   }
 
-  #runWork({ work, over }: Running): Promise<WorkAnswer> {
+  #runWork({ work, abort }: Running): Promise<WorkAnswer> {
     const place = { ...this.#context, device: this.name, state: this.#state }
-    return this.#queue.run(() => executeWork(work, place, over.signal))
+    return this.#queue.run(() => executeWork(work, place, abort.signal))
   }
 }
 

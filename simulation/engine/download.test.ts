@@ -21,11 +21,11 @@ it.each([
 ])('a device with %j cached downloads %i bytes', (held, bytes) => {
   const fetched = planDownload({ kind: 'train', value: assignment }, new Set(held))
   expect(fetched.bytes).toBe(bytes)
-  expect([...fetched.held].sort()).toEqual(['c', 'e', 'm', 'p3', 't'])
+  expect([...fetched.cached].sort()).toEqual(['c', 'e', 'm', 'p3', 't'])
 })
 
 it('a device keeps the blob named in keptParameters cached, but does not download it', () => {
   const value = { ...assignment, keptParameters: 'p0' }
-  expect(planDownload({ kind: 'train', value }, new Set(['p0'])).held).toContain('p0')
-  expect(planDownload({ kind: 'train', value }, new Set(['p1'])).held).not.toContain('p0')
+  expect(planDownload({ kind: 'train', value }, new Set(['p0'])).cached).toContain('p0')
+  expect(planDownload({ kind: 'train', value }, new Set(['p1'])).cached).not.toContain('p0')
 })

@@ -7,20 +7,20 @@ import { listGraphBlobs } from '#federation/wire/graphs.ts'
 export interface Download {
   readonly bytes: number
   /** Digests in the device's cache after the download. */
-  readonly held: ReadonlySet<string>
+  readonly cached: ReadonlySet<string>
 }
 
-export function planDownload({ kind, value: assignment }: Work, held: ReadonlySet<string>): Download {
-  if (kind === 'survey') return { bytes: 0, held }
+export function planDownload({ kind, value: assignment }: Work, cached: ReadonlySet<string>): Download {
+  if (kind === 'survey') return { bytes: 0, cached }
   const { graphs, parameters, deltas, keptParameters = '' } = assignment
   const control = 'serverControl' in assignment ? assignment.serverControl : undefined
   const whole = [...Object.values(listGraphBlobs(graphs)), ...(control ? [control] : [])]
-  const missing = whole.filter(({ digest }) => !held.has(digest))
+  const missing = whole.filter(({ digest }) => !cached.has(digest))
   return {
-    bytes: sumSizes(missing) + (parameters ? countParameterBytes(parameters, deltas, held) : 0),
-    held: new Set([
+    bytes: sumSizes(missing) + (parameters ? countParameterBytes(parameters, deltas, cached) : 0),
+    cached: new Set([
       ...[...whole, ...(parameters ? [parameters] : [])].map(({ digest }) => digest),
-      ...(held.has(keptParameters) ? [keptParameters] : []),
+      ...(cached.has(keptParameters) ? [keptParameters] : []),
     ]),
   }
 }
@@ -29,10 +29,10 @@ export function planDownload({ kind, value: assignment }: Work, held: ReadonlySe
 function countParameterBytes(
   { digest, size }: Blob,
   deltas: TrainAssignment['deltas'],
-  held: ReadonlySet<string>,
+  cached: ReadonlySet<string>,
 ): number {
-  if (held.has(digest)) return 0
-  const start = deltas.findIndex(({ baseDigest }) => held.has(baseDigest))
+  if (cached.has(digest)) return 0
+  const start = deltas.findIndex(({ baseDigest }) => cached.has(baseDigest))
   if (start < 0) return size
   return sumSizes(deltas.slice(0, start + 1).flatMap(({ blob }) => (blob ? [blob] : [])))
 }

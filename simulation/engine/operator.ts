@@ -88,7 +88,7 @@ export class SimulatedOperator {
 }
 
 function listObjects<T extends KubeObject>(store: ObjectStore, type: ResourceType<T>): T[] {
-  return store.entriesOf(type).map(([, object]) => object as T)
+  return store.listEntries(type).map(([, object]) => object as T)
 }
 
 /** A cache that reads the store directly and is therefore never stale. */

@@ -45,12 +45,12 @@ export interface SimulationRunParts {
 export class SimulationRun {
   readonly #parts: SimulationRunParts
   readonly #startedMs: number
-  #stage = ''
+  #progressKey = ''
   #round: FederatedRoundResource | undefined
   #cancelRequeue = (): void => undefined
   #isReconcileDue = true
   #late = 0
-  #reported = 0
+  #lastReportedRound = 0
 
   constructor(parts: SimulationRunParts) {
     this.#parts = parts
@@ -59,13 +59,13 @@ export class SimulationRun {
 
   /** Resolves with the FederatedRound once it has completed or failed. */
   async run(): Promise<FederatedRoundResource> {
-    const { eventQueue, lookahead: ahead, signal, devices } = this.#parts
+    const { eventQueue, lookahead, signal, devices } = this.#parts
     for (const device of devices.values()) this.#scheduleOutage(device)
     await this.settle()
     for (;;) {
       if (this.#round && ['Completed', 'Failed'].includes(this.#round.status?.phase ?? '')) return this.#round
       signal.throwIfAborted()
-      for (const event of eventQueue.peek(ahead)) event.prepare?.()
+      for (const event of eventQueue.peek(lookahead)) event.prepare?.()
       const event = await eventQueue.step()
       if (!event) throw new Error('simulation deadlocked: the event queue is empty')
       if (!devices.has(event.name)) await this.settle()
@@ -80,7 +80,7 @@ export class SimulationRun {
     const blocker = campaign?.blockers.current
     // On a cluster, a blocker may clear over time. In virtual time the hub would retry forever, so fail instead.
     if (blocker) throw new Error(`simulation cannot continue: ${blocker.message}`)
-    if (this.#isReconcileDue || (campaign && getProgressKey(campaign) !== this.#stage)) {
+    if (this.#isReconcileDue || (campaign && getProgressKey(campaign) !== this.#progressKey)) {
       await this.#reconcile()
       return
     }
@@ -115,20 +115,20 @@ export class SimulationRun {
   #snapshotState(): string {
     const { hub, store } = this.#parts
     const campaign = hub.campaign()
-    this.#stage = campaign ? getProgressKey(campaign) : ''
-    return JSON.stringify([this.#stage, store.history.version, campaign?.presence.streams])
+    this.#progressKey = campaign ? getProgressKey(campaign) : ''
+    return JSON.stringify([this.#progressKey, store.history.version, campaign?.presence.streams])
   }
 
   /** Connects a device to the hub if its training pod is running and it is online. */
   async #connect(device: Device): Promise<void> {
     const { hub, eventQueue } = this.#parts
     const campaign = hub.campaign()
-    if (device.attendance || !campaign?.getPod(device.name)) return
+    if (device.connection || !campaign?.getPod(device.name)) return
     if (this.#getOutage(device).from <= eventQueue.now()) return
     const hello = { campaign: campaign.uid, softwareVersion: '', round: device.round }
     const attending = { campaign, node: device.name, clock: eventQueue }
-    device.attendance = new ParticipantHandler(attending, { ...hello, kept: undefined, left: undefined })
-    await device.attendance.recordIfLate()
+    device.connection = new ParticipantHandler(attending, { ...hello, kept: undefined, left: undefined })
+    await device.connection.recordIfLate()
   }
 
   /** Schedules the device's next disconnect or reconnect. */
@@ -140,8 +140,8 @@ export class SimulationRun {
     const run = async (): Promise<void> => {
       if (isOffline) await this.#connect(device)
       else {
-        device.attendance?.end()
-        device.attendance = undefined
+        device.connection?.end()
+        device.connection = undefined
       }
       this.#scheduleOutage(device)
       await this.settle(device)
@@ -158,8 +158,8 @@ export class SimulationRun {
     const campaign = hub.campaign()
     if (!campaign) return
     const { history } = await hub.client.getCampaign(campaign.uid)
-    for (const round of history.filter(({ round }) => round > this.#reported).reverse()) {
-      this.#reported = round.round
+    for (const round of history.filter(({ round }) => round > this.#lastReportedRound).reverse()) {
+      this.#lastReportedRound = round.round
       this.#late += round.late?.counted ?? 0
       onRound({
         round: round.round,
@@ -176,6 +176,6 @@ export class SimulationRun {
 }
 
 async function sendAssignment(device: Device): Promise<void> {
-  const assignment = device.attendance?.nextAssignment()
+  const assignment = device.connection?.nextAssignment()
   if (assignment) await device.handleAssignment(assignment)
 }

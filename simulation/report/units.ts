@@ -17,12 +17,12 @@ const SIZES: readonly Unit[] = ['bytes', 'kB', 'MB', 'GB', 'TB'].map((name, powe
 /** Switch to a larger unit once the value is at least this many of that unit, such as 5 minutes. */
 const [MIN_TIME_UNITS, MIN_SIZE_UNITS] = [5, 1]
 
-export function chooseTimeUnit(seconds: number): Unit {
-  return findLargestUnit(TIMES, seconds / MIN_TIME_UNITS)
+export function chooseTimeUnit(maxSeconds: number): Unit {
+  return findLargestUnit(TIMES, maxSeconds / MIN_TIME_UNITS)
 }
 
-export function chooseSizeUnit(bytes: number): Unit {
-  return findLargestUnit(SIZES, bytes / MIN_SIZE_UNITS)
+export function chooseSizeUnit(maxBytes: number): Unit {
+  return findLargestUnit(SIZES, maxBytes / MIN_SIZE_UNITS)
 }
 
 function findLargestUnit(units: readonly Unit[], value: number): Unit {

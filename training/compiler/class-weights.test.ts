@@ -35,17 +35,17 @@ describe('class weights', () => {
     const { manifest } = await compileTraining(MODEL, settings({}))
     const [width, classes] = [manifest.input.shape[1] ?? 0, manifest.label.classes ?? 0]
     const row = (sample: number) => Array.from({ length: width }, (_, index) => Math.sin(sample * 7 + index))
-    const of = (rows: readonly number[]): Samples => ({
+    const toSamples = (rows: readonly number[]): Samples => ({
       x: Float32Array.from(rows.flatMap(row)),
       y: Int32Array.from(rows, (sample) => sample % 2),
       count: rows.length,
     })
     const classWeights = Array.from({ length: classes }, (_, index) => (index === 1 ? 2 : 1))
-    const weighted = await train(of([0, 1, 2, 3]), { classWeights, threads: 2 })
-    const repeated = await train(of([0, 1, 1, 2, 3, 3]), {})
+    const weighted = await train(toSamples([0, 1, 2, 3]), { classWeights, threads: 2 })
+    const repeated = await train(toSamples([0, 1, 1, 2, 3, 3]), {})
     expect(weighted.length).toBe(repeated.length)
     for (const [index, value] of weighted.entries()) expect(value).toBeCloseTo(repeated[index] ?? NaN, 5)
-    expect(weighted).not.toEqual(await train(of([0, 1, 2, 3]), {}))
+    expect(weighted).not.toEqual(await train(toSamples([0, 1, 2, 3]), {}))
   })
 
   it.each([

@@ -54,12 +54,12 @@ export async function compileTraining(
   const settings = readConfiguration(configuration)
   const plain = prepareModel(selectOutput(model, settings.output), settings.frozen)
   const whole = settings.adapters ? insertAdapters(plain, settings.adapters, getFrameworkNames(model)) : plain
-  const { warnings, ...subject } = await analyzeModel(whole, settings)
-  const { prepared, discovered } = subject
-  const unsharded = await compileWithinLimit(settings.memoryLimitBytes, subject)
-  const graphs = (await compileInShards(subject, unsharded)) ?? { ...unsharded, shards: 1 }
+  const { warnings, ...analyzed } = await analyzeModel(whole, settings)
+  const { prepared, discovered } = analyzed
+  const unsharded = await compileWithinLimit(settings.memoryLimitBytes, analyzed)
+  const graphs = (await compileInShards(analyzed, unsharded)) ?? { ...unsharded, shards: 1 }
   const { training, evaluation, memory, shards } = graphs
-  const gpu = await compileForGpu(subject, training.plan)
+  const gpu = await compileForGpu(analyzed, training.plan)
   const counts = prepared.parameters.map(({ value }) => elementCount(value.shape))
   const manifest: TrainingManifest = {
     version: 1,
@@ -112,28 +112,28 @@ interface Graphs {
   memory: number
 }
 
-async function compileWithinLimit(limit: number | undefined, subject: AnalyzedModel): Promise<Graphs> {
-  const { prepared, settings } = subject
+async function compileWithinLimit(limit: number | undefined, analyzed: AnalyzedModel): Promise<Graphs> {
+  const { prepared, settings } = analyzed
   const baseline = await compileWithPlan(
     UNLIMITED,
-    subject,
-    await buildEvaluation(subject, settings.batchSize),
+    analyzed,
+    await buildEvaluation(analyzed, settings.batchSize),
   )
   if (!baseline) throw new Error('unreachable: the unlimited memory plan always compiles')
   if (limit === undefined || baseline.memory <= limit) return baseline
-  const evaluation = await shrinkEvaluation(limit, baseline.evaluation, subject)
-  const nature = {
+  const evaluation = await shrinkEvaluation(limit, baseline.evaluation, analyzed)
+  const traits = {
     batchSize: settings.batchSize,
     mixesRows: mixesRows(prepared),
     isPrivate: settings.privacy !== undefined,
   }
   let smallest = baseline
-  for (const plan of [UNLIMITED, ...listMemoryPlans(nature)]) {
-    const graphs = await compileWithPlan(plan, subject, evaluation)
+  for (const plan of [UNLIMITED, ...listMemoryPlans(traits)]) {
+    const graphs = await compileWithPlan(plan, analyzed, evaluation)
     if (graphs && graphs.memory <= limit) return graphs
     if (graphs && graphs.memory < smallest.memory) smallest = graphs
   }
-  throw memoryLimitError(limit, { bytes: smallest.memory, plan: smallest.training.plan }, nature)
+  throw memoryLimitError(limit, { bytes: smallest.memory, plan: smallest.training.plan }, traits)
 }
 
 async function compileWithPlan(
@@ -204,12 +204,12 @@ const EVALUATION_SHARE = 0.1
 async function shrinkEvaluation(
   limit: number,
   baseline: CompiledEvaluation,
-  subject: AnalyzedModel,
+  analyzed: AnalyzedModel,
 ): Promise<CompiledEvaluation> {
   let found = baseline
-  if (subject.settings.evaluationBatchSize !== undefined) return found
+  if (analyzed.settings.evaluationBatchSize !== undefined) return found
   while (found.arenaBytes > EVALUATION_SHARE * limit && found.batchSize > 1) {
-    found = await buildEvaluation(subject, Math.ceil(found.batchSize / 2))
+    found = await buildEvaluation(analyzed, Math.ceil(found.batchSize / 2))
   }
   return found
 }

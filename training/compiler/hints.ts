@@ -53,11 +53,11 @@ export function collectHints(model: Model, found: FoundParameters): string[] {
 const LAYER_PARAMETER = /(weight|bias)(_\w+)?$|\.original\d$/
 
 /** PyTorch's older exporter does not distinguish parameters from buffers. */
-function bufferHints({ metadata: notes }: Model, all: readonly ModelParameter[]): string[] {
-  if (!notes.keepsNames) return []
+function bufferHints({ metadata }: Model, all: readonly ModelParameter[]): string[] {
+  if (!metadata.keepsNames) return []
   const own = all
     .map(({ initializer }) => initializer)
-    .filter((name) => notes.parameters.has(name) && !LAYER_PARAMETER.test(name))
+    .filter((name) => metadata.parameters.has(name) && !LAYER_PARAMETER.test(name))
   if (own.length === 0) return []
   return [
     `treated as trainable: ${formatNames(own)}; freeze any that are buffers in PyTorch, since the exporter does not mark them`,
@@ -97,14 +97,14 @@ function sharedWeightHints(all: readonly ModelParameter[], names: FrameworkNames
 }
 
 /** Finds a framework parameter stored in two initializers because the exporter transposed it for one use. */
-function untiedWeightHints({ metadata: notes }: Model, all: readonly ModelParameter[]): string[] {
+function untiedWeightHints({ metadata }: Model, all: readonly ModelParameter[]): string[] {
   const named = Map.groupBy(
     all.filter(({ initializer }) => !isGeneratedName(initializer)),
     ({ value }) => value.shape.join(),
   )
   return all.flatMap((parameter) => {
     if (!isGeneratedName(parameter.initializer) || parameter.value.shape.length !== 2) return []
-    const sources = notes.foldedFrom.get(parameter.initializer) ?? []
+    const sources = metadata.foldedFrom.get(parameter.initializer) ?? []
     const other = named
       .get(parameter.value.shape.toReversed().join())
       ?.find((each) => sources.includes(each.initializer) || isTransposeOf(parameter.value, each.value))
@@ -125,18 +125,22 @@ function isTransposeOf({ shape, data }: TensorValue, other: TensorValue): boolea
 }
 
 /** Data-movement operators. Training their output is equivalent to training the parameter. */
-const MOVING =
+const DATA_MOVEMENT =
   /^(alias|cat|clone|contiguous|detach|embedding|expand|flatten|permute|reshape|select|slice|squeeze|stack|t|transpose|unsqueeze|view)(_\d+)?$/
 
 /** Finds values that the exporter precomputed from parameters, such as the exponential of a learned scale. */
-function precomputedHints({ metadata: notes }: Model, all: readonly ModelParameter[]): string[] {
+function precomputedHints({ metadata }: Model, all: readonly ModelParameter[]): string[] {
   return all
     .filter(
       ({ initializer }) =>
-        !notes.parameters.has(initializer) && !isGeneratedName(initializer) && !MOVING.test(initializer),
+        !metadata.parameters.has(initializer) &&
+        !isGeneratedName(initializer) &&
+        !DATA_MOVEMENT.test(initializer),
     )
     .flatMap(({ initializer }) => {
-      const sources = (notes.foldedFrom.get(initializer) ?? []).filter((name) => notes.parameters.has(name))
+      const sources = (metadata.foldedFrom.get(initializer) ?? []).filter((name) =>
+        metadata.parameters.has(name),
+      )
       if (sources.length === 0) return []
       return [
         `${quote(initializer)} was computed from ${formatNames(sources)} and is trained in its place; export with ${NEW_EXPORTER}`,
@@ -170,11 +174,11 @@ function foldedNormHints(all: readonly ModelParameter[]): string[] {
 
 /** Finds parameters that PyTorch's newer exporter lists but stores in no initializer. */
 function droppedHints(model: Model, all: readonly ModelParameter[], names: FrameworkNames): string[] {
-  const { parameters, operands, layers, foldedFrom: madeOf } = model.metadata
+  const { parameters, operands, layers, foldedFrom } = model.metadata
   if (operands.size === 0) return []
-  const kept = new Set([
+  const present = new Set([
     ...model.initializers.keys(),
-    ...[...madeOf.values()].flat(),
+    ...[...foldedFrom.values()].flat(),
     ...all.flatMap((each) => names.getNames(each)),
   ])
   // The exporter uses only one name for a parameter shared by two layers. Do not report the other name as dropped.
@@ -184,12 +188,12 @@ function droppedHints(model: Model, all: readonly ModelParameter[], names: Frame
       return layer !== '' && taken.some((name) => !name.startsWith(`${layer}.`)) ? [layer] : []
     }),
   )
-  const lost = [...parameters].filter(
-    (name) => !kept.has(name) && !renamed.has(name.slice(0, Math.max(0, name.lastIndexOf('.')))),
+  const dropped = [...parameters].filter(
+    (name) => !present.has(name) && !renamed.has(name.slice(0, Math.max(0, name.lastIndexOf('.')))),
   )
-  if (lost.length === 0) return []
+  if (dropped.length === 0) return []
   return [
-    `the exporter dropped ${formatNames(lost)}: it folds BatchNormalization and removes additions of 0 and multiplications by 1; export with ${NEW_EXPORTER}`,
+    `the exporter dropped ${formatNames(dropped)}: it folds BatchNormalization and removes additions of 0 and multiplications by 1; export with ${NEW_EXPORTER}`,
   ]
 }
 

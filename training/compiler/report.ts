@@ -138,7 +138,7 @@ export function buildReport(compilation: Compilation): CompileReport {
       recomputedNodes: trainingStep.recomputedNodes,
     },
     multiplyAddsPerSample:
-      sum(prepared.nodes.map((node) => countMacs(node, compilation))) / manifest.batchSize,
+      sum(prepared.nodes.map((node) => countMulAdds(node, compilation))) / manifest.batchSize,
     files: { trainingStep: trainingStep.bytes.length, evaluation: evaluation.bytes.length },
   }
 }
@@ -219,7 +219,7 @@ function allNodes(graph: Graph): Node[] {
   ])
 }
 
-function countMacs(node: Node, compilation: Compilation): number {
+function countMulAdds(node: Node, compilation: Compilation): number {
   const outputCount = countElements(compilation, node.outputs[0])
   const inputShape = (index: number): Shape => compilation.shapes.get(node.inputs[index] ?? '') ?? []
   switch (node.op) {

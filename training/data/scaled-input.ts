@@ -58,7 +58,7 @@ function buildScalingNodes(
   const numbers = (name: string, valueOf: (scale: Scale) => number): Node =>
     constant(name, floatTensor(scales.map(valueOf), shape))
   const hasSubstitutes = scales.some(({ substitute }) => substitute !== undefined)
-  const [missing, whole, centred] = [`${from}.missing`, `${from}.whole`, `${from}.centred`]
+  const [missing, whole, centered] = [`${from}.missing`, `${from}.whole`, `${from}.centred`]
   return [
     numbers(CENTERS, ({ center }) => center),
     numbers(WIDTHS, ({ width }) => width),
@@ -69,8 +69,8 @@ function buildScalingNodes(
           operator('Where', [missing, SUBSTITUTES, from], whole),
         ]
       : []),
-    operator('Sub', [hasSubstitutes ? whole : from, CENTERS], centred),
-    operator('Div', [centred, WIDTHS], to),
+    operator('Sub', [hasSubstitutes ? whole : from, CENTERS], centered),
+    operator('Div', [centered, WIDTHS], to),
   ]
 }
 

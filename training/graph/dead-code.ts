@@ -3,12 +3,12 @@ import { type Graph, type Node, getValuesRead } from './graph.ts'
 
 export function removeDeadNodes(graph: Graph): Graph {
   const needed = new Set(graph.outputs.map(({ name }) => name))
-  const kept: Node[] = []
+  const live: Node[] = []
   for (const node of graph.nodes.toReversed()) {
     if (!node.outputs.some((name) => needed.has(name))) continue
-    kept.push(node)
+    live.push(node)
     for (const name of getValuesRead(node)) needed.add(name)
   }
   const initializers = new Map([...graph.initializers].filter(([name]) => needed.has(name)))
-  return { ...graph, initializers, nodes: kept.reverse() }
+  return { ...graph, initializers, nodes: live.reverse() }
 }

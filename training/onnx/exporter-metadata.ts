@@ -89,10 +89,12 @@ const isParameter = (info: ValueInfoProto): boolean => getInputKind(info) === 'P
 
 function collectDefined<Entry, Value>(
   entries: readonly Entry[],
-  of: (entry: Entry) => readonly [string | undefined, Value | undefined],
+  toEntry: (entry: Entry) => readonly [string | undefined, Value | undefined],
 ): Map<string, Value> {
   return new Map(
-    entries.map(of).flatMap(([name = '', value]) => (value === undefined ? [] : [[name, value] as const])),
+    entries
+      .map(toEntry)
+      .flatMap(([name = '', value]) => (value === undefined ? [] : [[name, value] as const])),
   )
 }
 

@@ -139,8 +139,8 @@ export class FrameworkNames {
 
   /** Lists the parameters that an initializer was folded from. Exporter constants have no layer prefix. */
   #findSources(initializer: string): string[] {
-    const { foldedFrom: madeOf, parameters } = this.#model.metadata
-    const sources = madeOf.get(initializer) ?? []
+    const { foldedFrom, parameters } = this.#model.metadata
+    const sources = foldedFrom.get(initializer) ?? []
     const known = sources.filter((name) => parameters.has(name))
     return known.length > 0 ? known : sources.filter(isPath)
   }

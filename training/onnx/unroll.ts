@@ -23,7 +23,7 @@ import { canBeTrainable } from './proto/constant-weights.ts'
 
 const TRUE: TensorValue = { type: 'bool', shape: [], data: Uint8Array.of(1) }
 /** Limit on the total size of the unrolled nodes, whose attributes may be large. */
-const BYTES_LIMIT = 2 ** 25
+const MAX_BYTES = 2 ** 25
 
 interface Settings {
   /** Approximate limit on the number of nodes that all loops may expand to. */
@@ -149,9 +149,9 @@ class Unroller {
     this.#nodes += nodes
     this.#bytes += bytes
     const { nodes: limit } = this.#settings
-    if (this.#nodes <= limit && this.#bytes <= BYTES_LIMIT) return
+    if (this.#nodes <= limit && this.#bytes <= MAX_BYTES) return
     throw new ModelError(
-      `the model's loops have more than ${limit} nodes or ${BYTES_LIMIT} bytes when unrolled, which exceeds the limit`,
+      `the model's loops have more than ${limit} nodes or ${MAX_BYTES} bytes when unrolled, which exceeds the limit`,
     )
   }
 

@@ -68,8 +68,8 @@ export class WeightEditor {
     dropUnusedInitializers(this.#graph, this.#separated)
     const used = getUsedValues(this.#graph)
     const isUnused = (name: string): boolean => this.#separated.has(name) && !used.has(name)
-    const kept = this.#graph.node.filter(({ output }) => !output.some(isUnused))
-    this.#graph.node = [...this.#newNodes, ...kept]
+    const remaining = this.#graph.node.filter(({ output }) => !output.some(isUnused))
+    this.#graph.node = [...this.#newNodes, ...remaining]
   }
 
   #find(name: string): TensorProto | undefined {

@@ -14,8 +14,8 @@ const dropoutOperator: Operator = {
       emitReplacement(node, emitter, { op: 'Identity', inputs: [x], attributes: {} })
       return (dy) => [() => dy]
     }
-    const kept = builder.add('GreaterOrEqual', [emitter.uniform(emitter.shape(x)), builder.scalar(ratio)])
-    const factor = builder.add('Mul', [builder.cast(kept, 'float32'), builder.scalar(1 / (1 - ratio))])
+    const keepMask = builder.add('GreaterOrEqual', [emitter.uniform(emitter.shape(x)), builder.scalar(ratio)])
+    const factor = builder.add('Mul', [builder.cast(keepMask, 'float32'), builder.scalar(1 / (1 - ratio))])
     emitReplacement(node, emitter, { op: 'Mul', inputs: [x, factor], attributes: {} })
     return (dy) => [() => builder.add('Mul', [dy, factor])]
   },

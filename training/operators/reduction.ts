@@ -40,11 +40,11 @@ function reduction(op: string, gradient: Gradient): Operator {
         inputs: [x, builder.int64(axes)],
         attributes: { keepdims: int(getInt(node, 'keepdims', 1)) },
       })
-      const kept = shape.map((size, axis) => (axes.includes(axis) ? 1 : size))
-      const count = elementCount(shape) / elementCount(kept)
+      const keptShape = shape.map((size, axis) => (axes.includes(axis) ? 1 : size))
+      const count = elementCount(shape) / elementCount(keptShape)
       return (dy) => [
         () => {
-          const [whole, wholeDy] = [output(node), dy].map((value) => builder.reshape(value, kept))
+          const [whole, wholeDy] = [output(node), dy].map((value) => builder.reshape(value, keptShape))
           return gradient({ builder, x, y: whole ?? '', dy: wholeDy ?? '', shape, axes, count })
         },
       ]

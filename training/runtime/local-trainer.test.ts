@@ -49,10 +49,10 @@ describe('LocalTrainer.trainEpochs', () => {
     async (type) => {
       const { trainer, request } = await setUpTrainer({ optimizer: { type } })
       const fresh = await trainer.trainEpochs(request)
-      const kept = { ...request, memory: new BufferPool() }
-      const { parameters } = await trainer.trainEpochs(kept)
+      const pooled = { ...request, memory: new BufferPool() }
+      const { parameters } = await trainer.trainEpochs(pooled)
       parameters.fill(NaN)
-      const again = await trainer.trainEpochs(kept)
+      const again = await trainer.trainEpochs(pooled)
       expect(again).toEqual(fresh)
       expect(again.parameters).toBe(parameters)
     },

@@ -17,7 +17,7 @@ const LOG = pino({ level: 'silent' })
 export interface AgentOptions {
   readonly node: string
   readonly hub: HubEndpoint
-  readonly emit: (said: Omit<NodeEvent, 'atMs'>) => void
+  readonly emit: (event: Omit<NodeEvent, 'atMs'>) => void
 }
 
 /** Metrics that pass the model's rollout gates. */
@@ -43,7 +43,7 @@ export class Agent {
     const { node, hub, emit } = options
     this.#http = new HubHttp(hub)
     const models: ModelServer = {
-      install: async (wanted, signal) => this.#install(wanted, signal),
+      install: async (getDesired, signal) => this.#install(getDesired, signal),
       report: () => Promise.resolve(this.#served.map((model) => this.#applyFailure(model))),
     }
     const signal = this.#abort.signal
@@ -77,11 +77,11 @@ export class Agent {
   }
 
   async #install(
-    wanted: Parameters<ModelServer['install']>[0],
+    getDesired: Parameters<ModelServer['install']>[0],
     signal: AbortSignal,
   ): ReturnType<ModelServer['install']> {
     const served: ServedModel[] = []
-    for (const { namespace, name, version, manifest } of wanted()) {
+    for (const { namespace, name, version, manifest } of getDesired()) {
       const before = this.#served.find((model) => model.namespace === namespace && model.name === name)
       if (before?.version === version) {
         served.push(before)

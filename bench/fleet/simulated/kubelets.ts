@@ -23,8 +23,8 @@ export class Kubelets {
   readonly #options: KubeletOptions
   readonly #informer: Informer<Pod>
   readonly #seen = new Set<string>()
-  readonly #waiting: Pod[] = []
-  #working = 0
+  readonly #queue: Pod[] = []
+  #inFlight = 0
 
   constructor(options: KubeletOptions) {
     this.#options = options
@@ -32,15 +32,15 @@ export class Kubelets {
     this.#informer = startInformer({ ...createHarness(), client, type: pods, namespace })
     this.#informer.cache.subscribe(({ type, object }) => {
       const { uid = '', deletionTimestamp } = object.metadata
-      const what = `${deletionTimestamp === undefined ? 'run' : 'end'} ${uid}`
-      if (type === 'deleted' || this.#seen.has(what)) return
-      this.#seen.add(what)
-      this.#waiting.push(object)
-      this.#next()
+      const key = `${deletionTimestamp === undefined ? 'run' : 'end'} ${uid}`
+      if (type === 'deleted' || this.#seen.has(key)) return
+      this.#seen.add(key)
+      this.#queue.push(object)
+      this.#processNext()
     })
   }
 
-  get pods(): number {
+  get podCount(): number {
     return this.#informer.cache.size
   }
 
@@ -48,12 +48,12 @@ export class Kubelets {
     await this.#informer.stop()
   }
 
-  #next(): void {
-    if (this.#working >= CONCURRENCY) return
-    const pod = this.#waiting.shift()
+  #processNext(): void {
+    if (this.#inFlight >= CONCURRENCY) return
+    const pod = this.#queue.shift()
     if (!pod) return
-    this.#working += 1
-    const work = pod.metadata.deletionTimestamp === undefined ? this.#run(pod) : this.#end(pod)
+    this.#inFlight += 1
+    const work = pod.metadata.deletionTimestamp === undefined ? this.#startPod(pod) : this.#stopPod(pod)
     work
       .catch((error: unknown) => {
         const detail = `kubelet: ${String(error)}`
@@ -61,13 +61,13 @@ export class Kubelets {
         this.#options.crowds.events.push({ kind: 'trouble', node, number: 0, detail, atMs: Date.now() })
       })
       .finally(() => {
-        this.#working -= 1
-        this.#next()
+        this.#inFlight -= 1
+        this.#processNext()
       })
       .catch(() => undefined)
   }
 
-  async #run(pod: Pod): Promise<void> {
+  async #startPod(pod: Pod): Promise<void> {
     const { client, crowds } = this.#options
     const { name, namespace, uid = '' } = pod.metadata
     const ref = { namespace, name }
@@ -81,7 +81,7 @@ export class Kubelets {
     crowds.send(node, { kind: 'participate', node, campaign: getCampaignUid(pod), token })
   }
 
-  async #end(pod: Pod): Promise<void> {
+  async #stopPod(pod: Pod): Promise<void> {
     const { client, crowds } = this.#options
     const { name, namespace, uid } = pod.metadata
     const { node } = toPodView(pod)

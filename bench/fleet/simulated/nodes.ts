@@ -26,8 +26,8 @@ export async function makeNodes(client: KubeClient, count: number, selected: num
 
 /** Updates each node's status every five minutes, as kubelets do even when nothing changes. */
 export async function runHeartbeats(client: KubeClient, count: number, signal: AbortSignal): Promise<void> {
-  const together = Math.ceil((count * STEP_SECONDS) / HEARTBEAT_SECONDS)
-  for (let first = 0; !signal.aborted; first += together) {
+  const batchSize = Math.ceil((count * STEP_SECONDS) / HEARTBEAT_SECONDS)
+  for (let first = 0; !signal.aborted; first += batchSize) {
     const lastHeartbeatTime = new Date().toISOString().replace(/\.\d+Z$/, 'Z')
     const ready = {
       type: 'Ready',
@@ -35,7 +35,7 @@ export async function runHeartbeats(client: KubeClient, count: number, signal: A
       lastTransitionTime: READY_SINCE,
       lastHeartbeatTime,
     }
-    await forEachIndex(together, 4, async (index) => {
+    await forEachIndex(batchSize, 4, async (index) => {
       const metadata = { name: nodeName((first + index) % count) }
       await client.applyStatus(nodes, {
         apiVersion: 'v1',

@@ -22,7 +22,7 @@ export interface ParticipantOptions {
   readonly hub: HubEndpoint
   /** Every node uploads the same file. */
   readonly update: { readonly path: string; readonly size: number; readonly digest: string }
-  readonly emit: (said: Omit<NodeEvent, 'atMs'>) => void
+  readonly emit: (event: Omit<NodeEvent, 'atMs'>) => void
 }
 
 const MIN_TRAINING_MS = 200
@@ -33,8 +33,8 @@ export class Participant {
   readonly #http: HubHttp
   readonly #abort = new AbortController()
   readonly #fetched = new Set<string>()
-  #trained = 0
-  #evaluated = 0
+  #trainedRound = 0
+  #evaluatedRound = 0
   #send: (message: ParticipantMessage) => void = () => undefined
 
   constructor(task: ParticipantOptions) {
@@ -53,8 +53,8 @@ export class Participant {
       onOpen: (send) => {
         this.#send = send
         // An evaluation may have been lost with the previous stream, in which case the hub requests it again.
-        this.#evaluated = 0
-        const value = { campaign: task.campaign, softwareVersion: 'fleet', round: this.#trained }
+        this.#evaluatedRound = 0
+        const value = { campaign: task.campaign, softwareVersion: 'fleet', round: this.#trainedRound }
         send({ kind: { $case: 'hello', value } })
       },
       onMessage: (assignment) => {
@@ -81,18 +81,19 @@ export class Participant {
 
   async #receive({ kind }: Assignment): Promise<void> {
     if (kind?.$case === 'finished') this.stop()
-    if (kind?.$case === 'train' && kind.value.round > this.#trained) await this.#train(kind.value)
-    if (kind?.$case === 'evaluate' && kind.value.round > this.#evaluated) await this.#evaluate(kind.value)
+    if (kind?.$case === 'train' && kind.value.round > this.#trainedRound) await this.#train(kind.value)
+    if (kind?.$case === 'evaluate' && kind.value.round > this.#evaluatedRound)
+      await this.#evaluate(kind.value)
   }
 
   async #train({ round, graphs, parameters }: TrainAssignment): Promise<void> {
-    this.#trained = round
+    this.#trainedRound = round
     this.#emit('train', round)
     for (const blob of [graphs?.manifest, graphs?.trainingStep, graphs?.evaluation, parameters])
       await this.#fetch(blob?.digest)
     await sleep(MIN_TRAINING_MS + Math.random() * (MAX_TRAINING_MS - MIN_TRAINING_MS))
     const { campaign, node, update } = this.#task
-    const facts = {
+    const metadata = {
       parameters: parameters?.digest ?? '',
       samples: 100,
       steps: 10,
@@ -100,7 +101,7 @@ export class Participant {
       neverSent: true,
     }
     const outcome = await uploadUpdate(
-      { campaign, round, participant: node, ...update, ...facts },
+      { campaign, round, participant: node, ...update, ...metadata },
       {
         ...{ http: this.#http, signal: this.#abort.signal, random: Math.random },
         onRetry: (error) => {
@@ -113,7 +114,7 @@ export class Participant {
   }
 
   async #evaluate({ round, parameters }: EvaluateAssignment): Promise<void> {
-    this.#evaluated = round
+    this.#evaluatedRound = round
     await this.#fetch(parameters?.digest)
     const metrics = { loss: 0.4, accuracy: 0.9 }
     const value = { round, parametersDigest: parameters?.digest ?? '', samples: 20, metrics }

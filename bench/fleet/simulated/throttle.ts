@@ -15,20 +15,20 @@ export async function keepOpenThrottled<Request, Response>(
   const backoff = new Backoff(stream.random)
   for (;;) {
     const [responded, failed] = [Promise.withResolvers<undefined>(), Promise.withResolvers<Error>()]
-    const over = new AbortController()
+    const abort = new AbortController()
     await AGENT_LIMITER.run(async () => {
       const onMessage = (message: Response): void => {
         responded.resolve(undefined)
         backoff.reset()
         stream.onMessage(message)
       }
-      keepStreamOpen({ ...stream, onMessage, onRetry: failed.resolve, signal: over.signal }).catch(
+      keepStreamOpen({ ...stream, onMessage, onRetry: failed.resolve, signal: abort.signal }).catch(
         failed.resolve,
       )
       await Promise.race([responded.promise, failed.promise])
     })
     const error = await failed.promise
-    over.abort()
+    abort.abort()
     const waitMs = backoff.next(pushbackMs(error))
     stream.onRetry(error, waitMs)
     await sleep(waitMs, stream.signal)

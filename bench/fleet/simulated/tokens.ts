@@ -15,10 +15,10 @@ export async function requestToken(client: KubeClient, account: ObjectRef, bound
     ...{ apiVersion: 'v1', kind: 'TokenRequest', plural: `serviceaccounts/${account.name}/token` },
     namespaced: true,
   })
-  const made = await client.create(type, {
+  const created = await client.create(type, {
     ...{ apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: account },
     spec: { audiences: [TOKEN_AUDIENCE], expirationSeconds: 7200, boundObjectRef: bound },
   })
-  if (!made.status) throw new Error(`no token for ${account.name}`)
-  return made.status.token
+  if (!created.status) throw new Error(`no token for ${account.name}`)
+  return created.status.token
 }

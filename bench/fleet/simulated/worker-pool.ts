@@ -7,7 +7,7 @@ import type { WorkerCommand, WorkerConfig } from './worker.ts'
 import type { NodeEvent } from './node-event.ts'
 
 /** Ignores send errors, which occur after a worker has been stopped. */
-const ignored = (): void => undefined
+const ignoreError = (): void => undefined
 
 export class WorkerPool {
   readonly events: NodeEvent[] = []
@@ -17,7 +17,7 @@ export class WorkerPool {
     this.#processes = Array.from({ length: count }, () => {
       const child = fork(join(import.meta.dirname, './worker.ts'), { execArgv: [] })
       child.on('message', (event: NodeEvent) => this.events.push(event))
-      child.send({ kind: 'place', place } satisfies WorkerCommand, ignored)
+      child.send({ kind: 'place', place } satisfies WorkerCommand, ignoreError)
       return child
     })
   }
@@ -25,11 +25,11 @@ export class WorkerPool {
   /** Sends a command to the worker that hosts this node. */
   send(node: string, command: WorkerCommand): void {
     const sum = Buffer.from(node).reduce((total, byte) => total + byte)
-    this.#processes[sum % this.#processes.length]?.send(command, ignored)
+    this.#processes[sum % this.#processes.length]?.send(command, ignoreError)
   }
 
   broadcast(command: WorkerCommand): void {
-    for (const child of this.#processes) child.send(command, ignored)
+    for (const child of this.#processes) child.send(command, ignoreError)
   }
 
   /** Summarizes the errors reported since event index `from`, most frequent first. */
@@ -37,7 +37,7 @@ export class WorkerPool {
     const counts = new Map<string, number>()
     for (const { kind, detail } of this.events.slice(from))
       if (kind === 'trouble') counts.set(detail, (counts.get(detail) ?? 0) + 1)
-    return [...counts].toSorted(([, a], [, b]) => b - a).map(([what, count]) => `${count} × ${what}`)
+    return [...counts].toSorted(([, a], [, b]) => b - a).map(([message, count]) => `${count} × ${message}`)
   }
 
   async stop(): Promise<void> {

@@ -17,7 +17,7 @@ export class FlatTable {
 
   long(field: number): number {
     const at = this.#find(field)
-    return at === undefined ? 0 : this.#size(at)
+    return at === undefined ? 0 : this.#readSize(at)
   }
 
   table(field: number): FlatTable | undefined {
@@ -31,7 +31,7 @@ export class FlatTable {
 
   /** The 64-bit number at `offset` in each struct of a vector. */
   longs(field: number, structBytes: number, offset = 0): number[] {
-    return this.#items(field, structBytes).map((at) => this.#size(at + offset))
+    return this.#items(field, structBytes).map((at) => this.#readSize(at + offset))
   }
 
   /** Returns the length of a vector or string after checking that it is within bounds. */
@@ -62,7 +62,7 @@ export class FlatTable {
     return at + this.#view.getUint32(at, true)
   }
 
-  #size(at: number): number {
+  #readSize(at: number): number {
     const size = Number(this.#view.getBigInt64(at, true))
     if (size < 0) throw new RangeError('negative size')
     return size

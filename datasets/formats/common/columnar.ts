@@ -54,10 +54,10 @@ export async function readColumnar(
   const columns = await listColumns(file)
   const names = columns.map(({ name }) => name)
   const table = new TypedColumns(names, file.rows, { settings, limits })
-  const forms = getDurationUnits(names, settings)
+  const units = getDurationUnits(names, settings)
   const createFill = (columnIndex: number): Fill => {
     const { path, list } = columns[columnIndex] as Column
-    const select = createSelector(path.slice(1), file.timeTypeAt(path), forms.get(columnIndex))
+    const select = createSelector(path.slice(1), file.timeTypeAt(path), units.get(columnIndex))
     return (part) => {
       // Longer lists are fine if the model names its inputs: it may use only the first elements.
       if (list && !settings.featureColumns) checkLengths(part, list, columnIndex)
@@ -65,15 +65,15 @@ export async function readColumnar(
     }
   }
   const getRoot = (columnIndex: number): string => columns[columnIndex]?.path[0] ?? ''
-  const wanted = [...table.columns]
+  const usedColumns = [...table.columns]
   const steps = [true, false].flatMap((decides) => {
-    const places = wanted.filter((columnIndex) => table.decidesSkipping(columnIndex) === decides)
+    const places = usedColumns.filter((columnIndex) => table.decidesSkipping(columnIndex) === decides)
     return [...Map.groupBy(places, getRoot)].map(([root, inside]) => ({
       root,
       fill: combineFills(inside.map(createFill)),
     }))
   })
-  for await (const read of file.batches(new Set(wanted.map(getRoot))))
+  for await (const read of file.batches(new Set(usedColumns.map(getRoot))))
     for (const { root, fill } of steps) for await (const part of read(root)) fill(part)
   return table.end()
 }
@@ -125,8 +125,8 @@ function getDurationUnits(
 ): Map<number | undefined, string> {
   if (!time) return new Map()
   const findColumn = (name: string) => matchColumns([name], renameColumns(names, rename)).positions.get(name)
-  const forms = new Map<number | undefined, string>([[findColumn(time.column), time.format]])
-  return time.timeOfDayColumn === undefined ? forms : forms.set(findColumn(time.timeOfDayColumn), 'Clock')
+  const units = new Map<number | undefined, string>([[findColumn(time.column), time.format]])
+  return time.timeOfDayColumn === undefined ? units : units.set(findColumn(time.timeOfDayColumn), 'Clock')
 }
 
 function createSelector(inside: readonly string[], time: TimeType | undefined, form: string | undefined) {

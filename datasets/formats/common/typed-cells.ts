@@ -66,8 +66,8 @@ export class TypedCells {
     const text = toText(cell)
     const reading = text === undefined ? undefined : this.#cells.read(text, role)
     if (!reading) this.#reject(text, role, place)
-    else if (reading.mark) this.#cells.marks.note(reading.mark, reading.use, place, role.column)
-    else this.#cells.marks.noteInteger(reading.value, role.column)
+    else if (reading.mark) this.#cells.marks.record(reading.mark, reading.use, place, role.column)
+    else this.#cells.marks.recordInteger(reading.value, role.column)
     return reading?.value ?? NaN
   }
 
@@ -121,7 +121,7 @@ export class TypedCells {
   /** Precision loss affects a whole column, so a sample of rows is enough. */
   #samplePrecision(value: number, role: ColumnRole, place: number): void {
     if (Math.abs(value) < LARGE || (place > FIRST_ROWS && place % SAMPLE_PERIOD >= SAMPLE_ROWS)) return
-    this.#cells.precision.note(role, place, value)
+    this.#cells.precision.record(role, place, value)
   }
 
   #isMissing(value: number): boolean {

@@ -38,13 +38,13 @@ export class TypedLayout {
     const columns = settings.rename ? renameColumns(names, settings.rename) : names
     this.#keys = new RowKeyReader(settings)
     const keyColumns = this.#keys.columns
-    const { positions: places, missing, notes } = matchColumns(listNamedColumns(settings), columns)
+    const { positions, missing, notes } = matchColumns(listNamedColumns(settings), columns)
     if (missing.length > 0)
       throw new MismatchError(
         `${describeMissing(missing, settings)} not in the file, which has ${columns.length} columns${hintAtList(missing[0] ?? '', columns)}`,
       )
     this.#notes = notes
-    this.roles = assignRoles(columns, { places, keyColumns }, settings)
+    this.roles = assignRoles(columns, { places: positions, keyColumns }, settings)
     const { features, labels } = this.roles
     if (features.length === 0 && !settings.featureColumns)
       throw new UnreadableError('every column is a label; expected features too')

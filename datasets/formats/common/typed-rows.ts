@@ -53,8 +53,8 @@ export class TypedRows {
   }
 
   /** Returns false if skipped. `place` is the line or row number; `fractionRead` is the file progress, if known. */
-  add(getCell: (column: number) => unknown, place: number, share?: number): boolean {
-    const target = this.#matrix.getWriteBlock(share)
+  add(getCell: (column: number) => unknown, place: number, fractionRead?: number): boolean {
+    const target = this.#matrix.getWriteBlock(fractionRead)
     if (!target) throw tooManyRows(this.#layout)
     const { values, firstLabel, row } = target
     const { features, labels, keys } = this.#layout.roles

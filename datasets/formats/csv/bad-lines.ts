@@ -41,16 +41,16 @@ export class BadLines {
     this.#skipped = skipped
   }
 
-  handleUnsplit({ text, line, isUnterminated: isCut, afterZeros }: Line): void {
+  handleUnsplit({ text, line, isUnterminated, afterZeros }: Line): void {
     if (afterZeros) return
     if (isComment(text)) countSkipped(this.#skipped, 'comment')
-    else if (isCut) countSkipped(this.#skipped, 'brokenLine')
+    else if (isUnterminated) countSkipped(this.#skipped, 'brokenLine')
     else this.#cells.skipBrokenLine(QUOTE, line)
   }
 
   handle(line: SplitLine, layout: Layout): void {
     const names = compareWithHeader(line, layout, this.#header, this.#rename)
-    const reason = this.#harmlessReason(line, layout, names === 'same')
+    const reason = this.#findHarmlessReason(line, layout, names === 'same')
     if (reason === 'repeatedHeader') this.#repeatedAt = line.line
     if (reason === 'comment' && names === 'reordered' && this.notes.length === 0)
       this.notes.push(
@@ -61,7 +61,7 @@ export class BadLines {
     else this.#handleDamaged(line, layout)
   }
 
-  #harmlessReason(line: SplitLine, layout: Layout, hasSameNames: boolean): SkipReason | undefined {
+  #findHarmlessReason(line: SplitLine, layout: Layout, hasSameNames: boolean): SkipReason | undefined {
     const columns = layout.columns.length
     const reason = getHarmlessReason(line, columns, this.#header.cells) ?? this.#reasonAtTop(line, layout)
     if (reason) return reason
@@ -82,7 +82,7 @@ export class BadLines {
         Number(line.afterZeros === 'cutting' && line.cells.length >= columns),
       )
     else if (line.cells.length === columns) this.#handleFullWidth(line, layout)
-    else this.#cells.skipBrokenLine(this.#wrongLength(line, columns), line.line)
+    else this.#cells.skipBrokenLine(this.#diagnoseLength(line, columns), line.line)
   }
 
   /** A line without numbers directly below the header holds units, unless one of its cells looks like data. */
@@ -127,7 +127,7 @@ export class BadLines {
     this.#cells.endLine(line)
   }
 
-  #wrongLength({ cells: { length } }: SplitLine, columns: number): Diagnosis {
+  #diagnoseLength({ cells: { length } }: SplitLine, columns: number): Diagnosis {
     const remedies = length > columns && this.#header.delimiter === ',' ? [DECIMAL_COMMAS] : []
     return { kind: 'cells', what: `has ${length} cells, expected ${columns} as in the header`, remedies }
   }

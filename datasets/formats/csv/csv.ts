@@ -29,7 +29,7 @@ export interface Leniency {
 }
 
 export class CsvReader {
-  readonly #model: TableSettings
+  readonly #settings: TableSettings
   readonly #maximumRows: number
   readonly #search: HeaderSearch
   readonly #keys: RowKeyReader
@@ -44,7 +44,7 @@ export class CsvReader {
     () => this.#rows,
   )
   readonly #skipped: Skipped = {}
-  #lines = 0
+  #lineCount = 0
   #emptyLines = 0
   /** The first line that is not valid UTF-8. */
   #windowsLine: number | undefined
@@ -55,17 +55,17 @@ export class CsvReader {
   #rest = 0
 
   constructor(
-    model: TableSettings,
+    settings: TableSettings,
     maximumRows: number,
     { allowsZeros = false, allowsShortRows = false }: Leniency = {},
   ) {
     this.#breaksAtZeros = !allowsZeros
     this.#allowsShortRows = allowsShortRows
-    this.#model = model
+    this.#settings = settings
     this.#maximumRows = maximumRows
-    this.#keys = new RowKeyReader(model)
-    this.#search = new HeaderSearch(model)
-    const { skipLines = [] } = model.csv ?? {}
+    this.#keys = new RowKeyReader(settings)
+    this.#search = new HeaderSearch(settings)
+    const { skipLines = [] } = settings.csv ?? {}
     this.#skipLines = new Set(skipLines)
     this.#lastSkipped = Math.max(0, ...skipLines)
   }
@@ -121,12 +121,12 @@ export class CsvReader {
   #readLines(bytes: Buffer, end: number): void {
     let at = 0
     while (at < end) {
-      const next = this.#lines + 1
+      const next = this.#lineCount + 1
       const mayScan = next > this.#lastSkipped && !this.#joiner.isOpen && !this.#zeros
       const plain = mayScan ? this.#rows?.scan(bytes, at, end, next) : undefined
       if (plain) {
         at = plain.at
-        this.#lines += plain.rows
+        this.#lineCount += plain.rows
       }
       const filled = this.#zeros ? at : this.#skipEmptyLines(bytes, at, end)
       at = filled > at || at === end ? filled : this.#readLine(bytes, at)
@@ -144,7 +144,7 @@ export class CsvReader {
         next = at + 1
       } else if (byte !== SPACE && byte !== TAB && byte !== CARRIAGE_RETURN) break
     }
-    this.#lines += lines
+    this.#lineCount += lines
     this.#emptyLines += lines
     if (this.#emptyLines > MAX_EMPTY_LINES)
       throw new UnreadableError(`it has more than ${MAX_EMPTY_LINES} empty lines; remove them`)
@@ -159,7 +159,7 @@ export class CsvReader {
     // NUL bytes truncated the line, possibly in the middle of a number.
     if (bytes[end] === NUL) return this.#skipZeros(bytes, end, end > start)
     this.#processLine(bytes.subarray(start, end), false)
-    this.#lines += 1
+    this.#lineCount += 1
     return end + (bytes[end] === CARRIAGE_RETURN && bytes[end + 1] === LINE_FEED ? 2 : 1)
   }
 
@@ -172,8 +172,8 @@ export class CsvReader {
     return end
   }
 
-  #processLine(bytes: Buffer, isCut: boolean): void {
-    const line = this.#lines + 1
+  #processLine(bytes: Buffer, isUnterminated: boolean): void {
+    const line = this.#lineCount + 1
     const zeros = this.#zeros
     this.#zeros = undefined
     if (zeros && zeros.runs > 1) {
@@ -185,7 +185,7 @@ export class CsvReader {
     if (text.trim() === '') return
     if (this.#skipLines.has(line)) countSkipped(this.#skipped, 'listedLine')
     else if (this.#isComment(text)) countSkipped(this.#skipped, 'comment')
-    else this.#joiner.push({ text, line, isUnterminated: isCut, ...(zeros && { afterZeros: zeros.place }) })
+    else this.#joiner.push({ text, line, isUnterminated, ...(zeros && { afterZeros: zeros.place }) })
   }
 
   /** Several NUL runs in one line indicate two power failures or a binary file. */
@@ -212,13 +212,13 @@ export class CsvReader {
   }
 
   #isComment(text: string): boolean {
-    const { comment } = this.#model.csv ?? {}
+    const { comment } = this.#settings.csv ?? {}
     return comment !== undefined && text.startsWith(comment)
   }
 
   #startRows({ header, above, below }: HeaderMatch): CsvRowReader {
     countSkipped(this.#skipped, 'preamble', above)
-    const rows = new CsvRowReader(header, this.#model, {
+    const rows = new CsvRowReader(header, this.#settings, {
       maximumRows: this.#maximumRows,
       bytes: this.#total,
       keys: this.#keys,

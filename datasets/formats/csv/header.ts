@@ -46,7 +46,7 @@ export interface HeaderMatch {
 }
 
 export class HeaderSearch {
-  readonly #model: TableSettings
+  readonly #settings: TableSettings
   readonly #delimiters: readonly Delimiter[]
   readonly #names: readonly string[]
   /** Consumed lines that may include the header. */
@@ -61,17 +61,17 @@ export class HeaderSearch {
   #fallback: Candidate | undefined
   #isBelowData = false
 
-  constructor(model: TableSettings) {
-    this.#model = model
-    const { delimiter } = model.csv ?? {}
+  constructor(settings: TableSettings) {
+    this.#settings = settings
+    const { delimiter } = settings.csv ?? {}
     this.#delimiters = delimiter === undefined ? DELIMITERS : [delimiter]
-    this.#names = listNamedColumns(model)
+    this.#names = listNamedColumns(settings)
   }
 
   /** Consumes the next non-blank line. Returns undefined until the header is found. */
   push(line: Line): HeaderMatch | undefined {
     this.#count += 1
-    const names = this.#model.csv?.header
+    const names = this.#settings.csv?.header
     if (names) return this.#matchDeclared(names, line)
     if (!this.#isBelowData && COMMENT.test(line.text)) {
       this.#checkComment(line)
@@ -84,11 +84,11 @@ export class HeaderSearch {
 
   /** Called at end of file or at the line limit. Returns the fallback candidate or throws. */
   end(): HeaderMatch {
-    const names = this.#model.csv?.header
-    if (names && this.#lines[0]) throw this.#wrongLength(names, this.#lines[0])
+    const names = this.#settings.csv?.header
+    if (names && this.#lines[0]) throw this.#lengthError(names, this.#lines[0])
     if (this.#comment) return this.#toMatch(this.#comment, [], IN_COMMENT)
     const header = this.#fallback
-    if (!header) throw this.#failure()
+    if (!header) throw this.#createError()
     return this.#toMatch(
       header,
       this.#lines.filter(({ line }) => line > header.line),
@@ -137,14 +137,14 @@ export class HeaderSearch {
     if (delimiter === undefined) return this.#lines.length > MAX_LINES ? this.end() : undefined
     const header = this.#candidate(names, delimiter, line.line)
     if (this.#hasAllNames(header)) return { header, above: 0, below: this.#lines }
-    throw mismatchError(header.missing, this.#model, `in ${HEADER_SETTING}`)
+    throw mismatchError(header.missing, this.#settings, `in ${HEADER_SETTING}`)
   }
 
   #cellCounts({ text }: Line): number[] {
     return this.#delimiters.map((delimiter) => splitCells(text, delimiter)?.length ?? 0)
   }
 
-  #wrongLength(names: readonly string[], line: Line): Error {
+  #lengthError(names: readonly string[], line: Line): Error {
     const cells = Math.max(...this.#cellCounts(line))
     return new UnreadableError(
       `line ${line.line} has ${cells} cells, expected ${names.length} as in ${HEADER_SETTING}`,
@@ -155,7 +155,7 @@ export class HeaderSearch {
   #toMatch(header: Header, below: readonly Line[], doubt?: string): HeaderMatch {
     const notes = [
       ...(doubt ? [`line ${header.line} is used as the header, although ${doubt}`] : []),
-      ...matchColumns(Object.keys(this.#model.rename ?? {}), header.cells).notes,
+      ...matchColumns(Object.keys(this.#settings.rename ?? {}), header.cells).notes,
       ...header.notes,
     ]
     return { header: { ...header, notes }, above: this.#count - below.length - 1, below }
@@ -169,12 +169,12 @@ export class HeaderSearch {
   }
 
   #candidate(cells: readonly string[], delimiter: Delimiter, line: number): Candidate {
-    const columns = renameColumns(cells, this.#model.rename)
+    const columns = renameColumns(cells, this.#settings.rename)
     return { line, delimiter, cells, columns, ...matchColumns(this.#names, columns) }
   }
 
   #hasAllNames({ columns, missing }: Candidate): boolean {
-    const { featureColumns, labelColumns } = this.#model
+    const { featureColumns, labelColumns } = this.#settings
     return missing.length === 0 && (featureColumns !== undefined || columns.length > labelColumns.length)
   }
 
@@ -187,23 +187,23 @@ export class HeaderSearch {
     return this.#comment?.delimiter === delimiter && this.#comment.columns.length === columns.length
   }
 
-  #failure(): Error {
+  #createError(): Error {
     const best = this.#best
     if (!best)
       return new (this.#count === 0 ? NoRowsError : UnreadableError)(
         'it is empty; expected a header line and rows of numbers',
       )
     if (!this.#hasAllNames(best))
-      return mismatchError(best.missing, this.#model, `in the header: ${describe(best)}`)
+      return mismatchError(best.missing, this.#settings, `in the header: ${describe(best)}`)
     return new MismatchError(
       `line ${best.line} has the expected column names, but also numbers; if it is the header, list the lines above it in the data set's csv.skipLines`,
     )
   }
 }
 
-function mismatchError(missing: readonly string[], model: TableSettings, where: string): Error {
+function mismatchError(missing: readonly string[], settings: TableSettings, where: string): Error {
   if (missing.length === 0) return new UnreadableError('every column is a label; expected features too')
-  return new MismatchError(`${describeMissing(missing, model)} not ${where}`)
+  return new MismatchError(`${describeMissing(missing, settings)} not ${where}`)
 }
 
 function countNonEmpty(columns: readonly string[]): number {

@@ -77,14 +77,14 @@ function createScanner(
     decimal: delimiter === mark ? -1 : code(mark),
     quotedDecimals: (csv?.decimal ? [csv.decimal] : ['.', ',']).map(code),
     comment: csv?.comment?.charCodeAt(0),
-    lacksLabel: missingLabelTest(settings),
+    lacksLabel: createMissingLabelTest(settings),
   })
   if (csv?.decimal) scanner.knownUses = ANY_USE
   return scanner
 }
 
 /** Returns undefined if no number is declared to mark a missing label. */
-function missingLabelTest({
+function createMissingLabelTest({
   missing,
   labelColumns,
   labelClasses,

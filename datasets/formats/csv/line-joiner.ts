@@ -22,13 +22,13 @@ const [MAX_LINES, MAX_CHARACTERS] = [64, 65_536]
 
 export class LineJoiner {
   readonly #emit: (line: Line) => void
-  readonly #form: () => RowFormat | undefined
+  readonly #getFormat: () => RowFormat | undefined
   #open: Line[] = []
   #characters = 0
 
   constructor(emit: (line: Line) => void, form: () => RowFormat | undefined) {
     this.#emit = emit
-    this.#form = form
+    this.#getFormat = form
   }
 
   get isOpen(): boolean {
@@ -54,13 +54,13 @@ export class LineJoiner {
 
   #endsInQuotes(text: string): boolean {
     if (!text.includes('"')) return false
-    const form = this.#form()
+    const form = this.#getFormat()
     if (!form) return text.split('"').length % 2 === 0
     return !splitCells(text, form.delimiter) && splitCells(`${text}"`, form.delimiter) !== undefined
   }
 
   #close(text: string, last: Line): void {
-    const form = this.#form()
+    const form = this.#getFormat()
     if (form && !form.fits(splitCells(text, form.delimiter) ?? [])) this.#abandonJoin()
     else this.#emit({ ...last, ...this.#drain()[0], text, isUnterminated: last.isUnterminated === true })
   }

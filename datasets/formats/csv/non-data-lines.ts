@@ -32,8 +32,8 @@ export function getHarmlessReason(
   columns: number,
   header: readonly string[],
 ): SkipReason | undefined {
-  const { text, cells, isUnterminated: isCut } = line
-  if (isCut && isTruncated(line, columns)) return 'brokenLine'
+  const { text, cells, isUnterminated } = line
+  if (isUnterminated && isTruncated(line, columns)) return 'brokenLine'
   if (isHeader(cells, header)) return 'repeatedHeader'
   if (isComment(text)) return 'comment'
   if (cells.length >= columns) return undefined
@@ -62,12 +62,12 @@ export function beginsInNumber({ cells }: SplitLine, { used: [first] }: Layout):
 
 /** Returns notes about a line that is read as a row although it may be incomplete. */
 export function noteIncompleteRow(
-  { cells, line, isUnterminated: isCut, afterZeros }: SplitLine,
+  { cells, line, isUnterminated, afterZeros }: SplitLine,
   { used }: Layout,
 ): string[] {
   if (afterZeros && used[0]?.column === 0)
     return [`line ${line} follows zero bytes, so its first value may be incomplete`]
-  if (isCut && used.some(({ column }) => column === cells.length - 1))
+  if (isUnterminated && used.some(({ column }) => column === cells.length - 1))
     return [`line ${line} has no trailing newline, so its last value may be incomplete`]
   return []
 }

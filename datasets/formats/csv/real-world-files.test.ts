@@ -184,8 +184,8 @@ describe('CSV files that need a setting', () => {
     },
   ])(
     'rejects a file with $name until it is configured',
-    async ({ content, without, wantError: says, settings, want = ROWS }) => {
-      await expect(read(content, without)).rejects.toThrow(says)
+    async ({ content, without, wantError, settings, want = ROWS }) => {
+      await expect(read(content, without)).rejects.toThrow(wantError)
       expect(await read(content, settings)).toEqual(want)
     },
   )

@@ -17,11 +17,11 @@ export function compareWithHeader(
   const [{ cells, wrong }, { columns }] = [line, header]
   if (wrong.length === 0 || cells.length < neededCells || cells.some(isNumber)) return undefined
   const getName = ({ column }: ColumnRole): string => stripComment(columns[column] ?? '', column)
-  const { positions: places, missing } = matchColumns(
+  const { positions, missing } = matchColumns(
     used.map(getName),
     renameColumns(cells.map(stripComment), rename),
   )
-  const findIndex = (role: ColumnRole): number => places.get(getName(role)) ?? -1
+  const findIndex = (role: ColumnRole): number => positions.get(getName(role)) ?? -1
   if (!wrong.some((role) => findIndex(role) >= 0 && !isBlank(getName(role)))) return undefined
   const moved = used.filter((role) => findIndex(role) !== role.column)
   if (moved.length === 0) return 'same'

@@ -37,7 +37,7 @@ const MAX_NOTES = 3
 const POINTS: Partial<Record<Delimiter, PointMeaning>> = { ',': 'decimal', ';': 'unknown' }
 
 /** Budgets for sampling scanned rows in the precision check. */
-const [FIRST_LOOK_BYTES, LOOK_BYTES, LOOK_SHARE] = [16_384, 2048, 0.01]
+const [INITIAL_BYTES, SAMPLE_BYTES, SAMPLE_SHARE] = [16_384, 2048, 0.01]
 const LONG_NUMBER = /\d[\d.,]{7}/
 
 interface Context {
@@ -51,7 +51,7 @@ interface Context {
 
 export class CsvRowReader {
   readonly #header: Header
-  readonly #model: TableSettings
+  readonly #settings: TableSettings
   readonly #context: Context
   readonly #cells: CellReader
   readonly #bad: BadLines
@@ -63,12 +63,12 @@ export class CsvRowReader {
   #sampledBytes = 0
   #layout: Layout | undefined
 
-  constructor(header: Header, model: TableSettings, context: Context) {
+  constructor(header: Header, settings: TableSettings, context: Context) {
     this.#header = header
-    this.#model = model
+    this.#settings = settings
     this.#context = context
-    this.#cells = new CellReader(model, 'line')
-    this.#bad = new BadLines(header, this.#cells, context.skipped, model.rename)
+    this.#cells = new CellReader(settings, 'line')
+    this.#bad = new BadLines(header, this.#cells, context.skipped, settings.rename)
     this.#short = new ShortRows(context.allowsShortRows)
     const layout = (): Layout => this.#layout as Layout
     this.#totals = new Totals({
@@ -90,12 +90,12 @@ export class CsvRowReader {
 
   /** Fast path: reads rows from line number `line` up to the first line that needs the slow path. */
   scan(bytes: Buffer, start: number, end: number, line: number): { at: number; rows: number } {
-    if (!this.#layout?.scanner || this.#cells.marks.isUndecided || this.#totals.isHolding)
+    if (!this.#layout?.scanner || this.#cells.marks.isUndecided || this.#totals.isBuffering)
       return { at: start, rows: 0 }
     const { matrix, scanner } = this.#layout
     const before = matrix.rows
     let at = start
-    let target = this.#target(matrix)
+    let target = this.#getWriteBlock(matrix)
     while (target && at < end) {
       const [first, row] = [line + matrix.rows - before, target.row]
       const next = scanner.scan(bytes, at, end, target)
@@ -104,15 +104,15 @@ export class CsvRowReader {
       this.#bytes += next - at
       at = next
       if (target.row < target.rows) break
-      target = this.#target(matrix)
+      target = this.#getWriteBlock(matrix)
     }
     return { at, rows: matrix.rows - before }
   }
 
   push(line: Line): void {
-    const { text, isUnterminated: isCut } = line
+    const { text, isUnterminated } = line
     const cells = splitCells(text, this.#header.delimiter)
-    if (isCut && this.#model.grows && !isComment(text))
+    if (isUnterminated && this.#settings.grows && !isComment(text))
       countSkipped(this.#context.skipped, 'unterminatedLine')
     else if (!cells) this.#bad.handleUnsplit(line)
     else if (isEmptyRow(cells) || isGroupAnnotation(text)) countSkipped(this.#context.skipped, 'comment')
@@ -130,7 +130,7 @@ export class CsvRowReader {
     this.#short.check(matrix.rows)
     const checked = this.#cells.check(POINTS[this.#header.delimiter] ?? 'usual', DECIMAL_MARK, matrix.rows)
     const featureColumns =
-      this.#model.featureColumns ?? features.map(({ column }) => (columns[column] ?? '').trim())
+      this.#settings.featureColumns ?? features.map(({ column }) => (columns[column] ?? '').trim())
     const { delimiter, line } = this.#header
     const decimal = this.#cells.form.decimal ?? (this.#cells.marks.hasCommas ? ',' : '.')
     return {
@@ -147,7 +147,7 @@ export class CsvRowReader {
       ...(checked.skippedAt && { skippedAt: checked.skippedAt }),
       skipped: sumSkipped([skipped, checked.skipped, { totals: this.#totals.count }]),
       detected: [
-        { format: 'CSV', delimiter, decimal, ...(!this.#model.csv?.header && { headerLine: line }) },
+        { format: 'CSV', delimiter, decimal, ...(!this.#settings.csv?.header && { headerLine: line }) },
       ],
       ...keys.keys(matrix.rows),
       featureColumns,
@@ -160,7 +160,7 @@ export class CsvRowReader {
     // Rebuild the layout until the first data row, because the lines above it are not representative.
     const isOpen =
       this.#layout?.matrix.rows === 0 &&
-      !this.#totals.isHolding &&
+      !this.#totals.isBuffering &&
       given.line <= this.#header.line + LINES_BEFORE_LAYOUT
     if (!this.#layout || isOpen)
       this.#layout = this.#createLayout(cells, this.#layout?.firstLine ?? given.line)
@@ -178,12 +178,12 @@ export class CsvRowReader {
   }
 
   /** Runs in time proportional to the line's cells, regardless of the header's width. */
-  #findInvalid(cells: readonly string[], isCut: boolean): ColumnRole[] {
+  #findInvalid(cells: readonly string[], isUnterminated: boolean): ColumnRole[] {
     const wrong: ColumnRole[] = []
     for (const role of (this.#layout as Layout).used) {
       if (role.column >= cells.length) break
       // An empty last cell of an unterminated line may not be written yet, so it does not count as missing.
-      const isOpen = isCut && role.column === cells.length - 1
+      const isOpen = isUnterminated && role.column === cells.length - 1
       if (!this.#read(cells, isOpen ? { ...role, isOptional: false } : role)) wrong.push(role)
     }
     return wrong
@@ -199,7 +199,7 @@ export class CsvRowReader {
 
   #createLayout(firstRow: readonly string[], firstLine: number): Layout {
     const { keys, maximumRows } = this.#context
-    return createLayout(this.#header, this.#model, {
+    return createLayout(this.#header, this.#settings, {
       firstRow,
       firstLine,
       keyColumns: keys.columns,
@@ -207,7 +207,7 @@ export class CsvRowReader {
     })
   }
 
-  #target(matrix: Matrix): MatrixBlock | undefined {
+  #getWriteBlock(matrix: Matrix): MatrixBlock | undefined {
     const { bytes } = this.#context
     return matrix.getWriteBlock(bytes === undefined ? undefined : this.#bytes / bytes)
   }
@@ -215,22 +215,22 @@ export class CsvRowReader {
   #add(given: SplitLine): void {
     const { cells, line } = given
     const { matrix, features, labels, keys, scanner, mark } = this.#layout as Layout
-    const target = this.#target(matrix)
+    const target = this.#getWriteBlock(matrix)
     if (!target) throw new UnreadableError(`it has more than ${this.#context.maximumRows} rows`)
-    const wereOpen = this.#cells.marks.isUndecided
+    const wasUndecided = this.#cells.marks.isUndecided
     const read = (role: ColumnRole): number => {
       const { value = NaN, mark: used, use = 0 } = this.#read(cells, role) ?? {}
-      if (used) this.#cells.marks.note(used, use, line, role.column)
-      else this.#cells.marks.noteInteger(value, role.column)
+      if (used) this.#cells.marks.record(used, use, line, role.column)
+      else this.#cells.marks.recordInteger(value, role.column)
       return value
     }
     const { values, firstLabel, row } = target
     values.set(features.map(read), row * features.length)
     values.set(labels.map(read), firstLabel + row * labels.length)
     for (const { key, column } of keys) key.put(matrix.rows, cells[column] ?? '')
-    if (this.#cells.marks.isUndecided && !wereOpen)
+    if (this.#cells.marks.isUndecided && !wasUndecided)
       forEachInteger(target, { features, labels }, (value, column) => {
-        this.#cells.marks.noteInteger(value, column)
+        this.#cells.marks.recordInteger(value, column)
       })
     this.#notePrecision(cells, line)
     if (this.#notes.length < MAX_NOTES) this.#notes.push(...noteIncompleteRow(given, this.#layout as Layout))
@@ -254,8 +254,8 @@ export class CsvRowReader {
 
   /** Checks a sample of the scanned rows, which is enough because precision loss affects a whole column. */
   #samplePrecision(bytes: Buffer, start: number, end: number, line: number): void {
-    if (this.#sampledBytes > FIRST_LOOK_BYTES + this.#bytes * LOOK_SHARE) return
-    const text = bytes.toString('latin1', start, Math.min(end, start + LOOK_BYTES))
+    if (this.#sampledBytes > INITIAL_BYTES + this.#bytes * SAMPLE_SHARE) return
+    const text = bytes.toString('latin1', start, Math.min(end, start + SAMPLE_BYTES))
     this.#sampledBytes += text.length
     if (!LONG_NUMBER.test(text)) return
     // Drop the last line, which may be truncated.
@@ -269,7 +269,7 @@ export class CsvRowReader {
     for (const role of [...features, ...labels]) {
       const cell = cells[role.column]
       const value = role.classes || isBlank(cell) ? NaN : Number(cell?.replace(',', '.'))
-      if (!Number.isNaN(value)) this.#cells.precision.note(role, line, value)
+      if (!Number.isNaN(value)) this.#cells.precision.record(role, line, value)
     }
   }
 }

@@ -127,8 +127,8 @@ export class RowScanner {
   }
 
   /** @param newUses decimal mark flags first seen in this row */
-  #scanLineEnd(unknown: number): boolean {
-    if (unknown !== 0) return false
+  #scanLineEnd(newUses: number): boolean {
+    if (newUses !== 0) return false
     const bytes = this.#bytes
     while (bytes[this.#at] === this.#config.delimiter) this.#at += 1
     const byte = bytes[this.#at]
@@ -172,8 +172,8 @@ export class RowScanner {
     let at = start
     while (!isTextEnd(bytes[at] as number, end)) at += 1
     this.#at = at
-    const { consume: take } = this.#config.columns[column] ?? {}
-    if (take) return consumeKey(bytes.toString('utf8', start, at), take)
+    const { consume } = this.#config.columns[column] ?? {}
+    if (consume) return consumeKey(bytes.toString('utf8', start, at), consume)
     const classes = this.#classes[column]
     return classes ? (classes.get(bytes.toString('latin1', start, at).trim()) ?? NaN) : 0
   }
@@ -254,8 +254,8 @@ export class RowScanner {
 }
 
 /** Returns 0, or NaN to defer to the slow path, which also handles other encodings. */
-function consumeKey(text: string, take: (text: string) => boolean): number {
-  return !text.includes('\uFFFD') && take(text) ? 0 : NaN
+function consumeKey(text: string, consume: (text: string) => boolean): number {
+  return !text.includes('\uFFFD') && consume(text) ? 0 : NaN
 }
 
 function toByteKey([text, number]: readonly [string, number]): [string, number] {

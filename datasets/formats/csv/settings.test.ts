@@ -183,7 +183,7 @@ describe('data set settings', () => {
       settings: { rename: { b: 'a' } },
       wantError: 'the header gives columns 1 and 2 the same name',
     },
-  ])('rejects $name', async ({ content, settings, wantError: says }) => {
-    expect(await readError(content, settings)).toContain(says)
+  ])('rejects $name', async ({ content, settings, wantError }) => {
+    expect(await readError(content, settings)).toContain(wantError)
   })
 })

@@ -19,14 +19,14 @@ export class ShortRows {
   }
 
   /** Counts a short line that has all required columns, and returns whether to accept it as a row. */
-  accept(rows: number): boolean {
+  accept(rowsRead: number): boolean {
     this.#count += 1
-    if (this.#count % CHECK_INTERVAL === 0) this.check(rows)
+    if (this.#count % CHECK_INTERVAL === 0) this.check(rowsRead)
     return this.areAllowed
   }
 
-  check(rows: number): void {
-    if (!this.areAllowed && this.#count > getBadRowLimit(rows + this.#count, rows))
+  check(rowsRead: number): void {
+    if (!this.areAllowed && this.#count > getBadRowLimit(rowsRead + this.#count, rowsRead))
       throw new ManyShortRowsError()
   }
 

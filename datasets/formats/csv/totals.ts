@@ -24,7 +24,7 @@ export class Totals {
   /** Keywords found to mark totals (true) or to be data values (false). */
   readonly #meanings = new Map<string, boolean>()
   /** Buffered lines, by keyword, that count as totals if no data row follows. */
-  readonly #held = new Map<string, SplitLine>()
+  readonly #buffered = new Map<string, SplitLine>()
   /** Index of the first row after the last keyword line. */
   #firstRow = 0
   readonly #notes: string[] = []
@@ -36,8 +36,8 @@ export class Totals {
     this.#sink = sink
   }
 
-  get isHolding(): boolean {
-    return this.#held.size > 0
+  get isBuffering(): boolean {
+    return this.#buffered.size > 0
   }
 
   /**
@@ -48,31 +48,31 @@ export class Totals {
     const first = line.cells.findIndex((cell) => !isBlank(cell))
     const word = (line.cells[first] ?? '').trim().toLowerCase()
     if (!TOTAL.test(word) || isValue(first)) return false
-    if (isRow && (this.#held.has(word) || this.#held.size === MAX_LINES)) this.release()
+    if (isRow && (this.#buffered.has(word) || this.#buffered.size === MAX_LINES)) this.release()
     if (this.#meanings.get(word) === false) return false
     if (!isRow || this.#isCertain(word, line)) this.count += 1
-    else this.#held.set(word, line)
+    else this.#buffered.set(word, line)
     this.#firstRow = this.#sink.rows()
     return true
   }
 
   /** Adds the buffered lines as data rows, because another row follows them. */
   release(): void {
-    for (const [word, line] of this.#held) {
+    for (const [word, line] of this.#buffered) {
       this.#meanings.set(word, false)
       this.#notes.push(
         `line ${line.line} begins like a line of totals, but is read as a row, as are others like it`,
       )
       this.#sink.add(line)
     }
-    this.#held.clear()
+    this.#buffered.clear()
   }
 
   /** Returns the notes. */
   end(): readonly string[] {
-    if (this.#held.size > this.#sink.rows()) this.release()
-    this.count += this.#held.size
-    const lines = [...this.#held.values()].map(({ line }) => line)
+    if (this.#buffered.size > this.#sink.rows()) this.release()
+    this.count += this.#buffered.size
+    const lines = [...this.#buffered.values()].map(({ line }) => line)
     if (this.#firstUncertain !== undefined) lines.unshift(this.#firstUncertain)
     return [
       ...this.#notes,

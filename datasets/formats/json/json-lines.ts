@@ -63,9 +63,9 @@ export class JsonLinesReader {
   #total: number | undefined
   /** Chunks of the current incomplete line. */
   #rest: Buffer[] = []
-  #lines = 0
+  #lineCount = 0
   /** Buffered until the columns are known. */
-  #first: Line[] = []
+  #firstLines: Line[] = []
   /** Line numbers of invalid lines, buffered until the columns are known. */
   readonly #broken: number[] = []
   #table: Table | undefined
@@ -94,7 +94,7 @@ export class JsonLinesReader {
   }
 
   async end(): Promise<Rows> {
-    this.#lines += 1
+    this.#lineCount += 1
     this.#processLine(
       Buffer.concat(this.#rest).toString(),
       this.#settings.grows ? 'unterminatedLine' : 'brokenLine',
@@ -114,7 +114,7 @@ export class JsonLinesReader {
   /** @param text ends with a line feed */
   #processLines(text: string): void {
     for (let start = 0; start < text.length; start++) {
-      this.#lines += 1
+      this.#lineCount += 1
       if (text.charCodeAt(start) === LINE_FEED) continue
       const end = text.indexOf('\n', start)
       this.#characters += end + 1 - start
@@ -124,11 +124,11 @@ export class JsonLinesReader {
   }
 
   /** @param cutReason the skip reason if the line is unterminated and not a complete object */
-  #processLine(line: string, ifCut?: SkipReason): void {
+  #processLine(line: string, cutReason?: SkipReason): void {
     if (line.includes('\0')) this.#processDamaged(line)
     else if (this.#processObject(line)) return
-    else if (ifCut) countSkipped(this.#skipped, ifCut)
-    else this.#skipBroken(this.#lines)
+    else if (cutReason) countSkipped(this.#skipped, cutReason)
+    else this.#skipBroken(this.#lineCount)
   }
 
   /** A power failure leaves NUL bytes, possibly with truncated lines before and after them. */
@@ -136,7 +136,7 @@ export class JsonLinesReader {
     let isWhole = true
     for (const part of line.split(/\0+/)) if (!this.#processObject(part)) isWhole = false
     if (isWhole)
-      this.#notes.zeros ??= `line ${this.#lines} has zero bytes, which may have replaced whole lines`
+      this.#notes.zeros ??= `line ${this.#lineCount} has zero bytes, which may have replaced whole lines`
     else countSkipped(this.#skipped, 'zeroBytes')
   }
 
@@ -149,9 +149,9 @@ export class JsonLinesReader {
       json.startsWith('{') && json.endsWith('}') ? parse(json, this.#getReviver(json)) : undefined
     if (!isContainer(object)) return false
     const share = this.#total === undefined ? undefined : Math.max(1, this.#characters) / this.#total
-    const line = { object, number: this.#lines, share }
+    const line = { object, number: this.#lineCount, share }
     if (this.#table) this.#add(this.#table, line)
-    else if (this.#first.push(line) === SAMPLE_LINES) this.#inferColumns()
+    else if (this.#firstLines.push(line) === SAMPLE_LINES) this.#inferColumns()
     return true
   }
 
@@ -160,22 +160,22 @@ export class JsonLinesReader {
   }
 
   #inferColumns(): Table {
-    if (this.#first.length === 0) throw this.#noObjectsError()
+    if (this.#firstLines.length === 0) throw this.#noObjectsError()
     const columns = findColumns(
-      this.#first.map(({ object }) => object),
+      this.#firstLines.map(({ object }) => object),
       this.#settings,
     )
     const rows = new TypedRows(columns.names, this.#settings, { ...this.#limits, unit: 'line' })
     this.#table = { columns, rows }
     for (const number of this.#broken) this.#skipBroken(number)
-    for (const line of this.#first) this.#add(this.#table, line)
-    this.#first = []
+    for (const line of this.#firstLines) this.#add(this.#table, line)
+    this.#firstLines = []
     return this.#table
   }
 
   #noObjectsError(): UnreadableError {
     const message = "it has no JSON objects; write one per line, as jq -c '.[]' does"
-    const isCutObject = this.#lines === 1 && Buffer.concat(this.#rest).toString().trim().startsWith('{')
+    const isCutObject = this.#lineCount === 1 && Buffer.concat(this.#rest).toString().trim().startsWith('{')
     return isCutObject ? new NoRowsError(message, this.#skipped) : new UnreadableError(message)
   }
 
@@ -224,12 +224,12 @@ export class JsonLinesReader {
 function findColumns(objects: readonly object[], settings: TableSettings): JsonFields {
   const all = new JsonFields(objects)
   if (settings.featureColumns || settings.labelColumns.length === 0) return all
-  const { positions: places, missing } = matchColumns(
+  const { positions, missing } = matchColumns(
     settings.labelColumns,
     renameColumns(all.names, settings.rename),
   )
   if (missing.length > 0) return all
-  const paths = [...places.values()].map((place) => all.fields[place]?.path ?? [])
+  const paths = [...positions.values()].map((place) => all.fields[place]?.path ?? [])
   const labeled = objects.filter((object) => paths.some((path) => getAtPath(object, path) !== undefined))
   return labeled.length === objects.length ? all : new JsonFields(labeled)
 }

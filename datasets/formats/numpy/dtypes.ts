@@ -59,7 +59,7 @@ const UNITS: ReadonlyMap<string, bigint> = new Map([
   ['us', 1000n],
   ['ns', 1n],
 ])
-const NOT_A_TIME = -(2n ** 63n)
+const NUMPY_NAT = -(2n ** 63n)
 const NAME = /^([<>|=]?)([a-zA-Z])(\d*)(?:\[(\w+)\])?$/
 
 export function parseDType(name: string): DType {
@@ -67,9 +67,10 @@ export function parseDType(name: string): DType {
   const isLittle = order !== '>'
   const size = Number(digits)
   const number = NUMBERS[kind + digits]
-  if (number) return { ...numberType(number, size, isLittle), fitsFloat32: size <= (kind === 'f' ? 4 : 2) }
+  if (number)
+    return { ...createNumberType(number, size, isLittle), fitsFloat32: size <= (kind === 'f' ? 4 : 2) }
   const step = UNITS.get(unit)
-  if (step && /^[Mm]8$/.test(kind + digits)) return timeType(kind, step, isLittle)
+  if (step && /^[Mm]8$/.test(kind + digits)) return createTimeType(kind, step, isLittle)
   if (kind === 'S') return { size, read: (bytes, at) => readByteString(bytes, { at, size }) }
   if (kind === 'U')
     return { size: size * 4, read: (bytes, at) => readUnicodeString(bytes, { at, size, isLittle }) }
@@ -77,7 +78,7 @@ export function parseDType(name: string): DType {
   throw new UnreadableError(`an array holds ${what}; save numbers, strings or datetime64`)
 }
 
-function numberType({ read, view }: NumberType, size: number, isLittle: boolean): DType {
+function createNumberType({ read, view }: NumberType, size: number, isLittle: boolean): DType {
   const readAll = (bytes: Buffer): NumberArray => {
     const count = bytes.length / size
     if (isLittle || size === 1) return view(bytes.buffer, count)
@@ -98,10 +99,10 @@ function widen(buffer: ArrayBufferLike, count: number, High: NumberArrayType): F
 }
 
 /** A datetime64 (`M`) is a wall-clock time, as NumPy has no time zones. A timedelta64 (`m`) becomes seconds. */
-function timeType(kind: string, step: bigint, isLittle: boolean): DType {
+function createTimeType(kind: string, step: bigint, isLittle: boolean): DType {
   const read = (bytes: DataView, at: number): string | number | undefined => {
     const count = bytes.getBigInt64(at, isLittle)
-    if (count === NOT_A_TIME) return undefined
+    if (count === NUMPY_NAT) return undefined
     return kind === 'M' ? formatTime(count * step) : Number(count * step) / Number(SECOND)
   }
   return { size: 8, read }

@@ -110,13 +110,13 @@ async function readHeader(open: NamedArray['open']): Promise<NpyHeader> {
 /** Archives often include test arrays too. Selects the arrays with as many rows as the named columns. */
 function selectArrays(arrays: readonly NamedArray[], settings: TableSettings): readonly NamedArray[] {
   if (new Set(arrays.map(({ header }) => header.rows)).size === 1) return arrays
-  const { positions: places, missing } = matchColumns(
+  const { positions, missing } = matchColumns(
     listNamedColumns(settings),
     renameColumns(nameAllColumns(arrays), settings.rename),
   )
-  const named = new Set(places.values())
+  const named = new Set(positions.values())
   const lengths = new Set(
-    withPositions(arrays, (column) => named.has(column)).map(({ header }) => header.rows),
+    locateArrays(arrays, (column) => named.has(column)).map(({ header }) => header.rows),
   )
   if (lengths.size > 1)
     throw new UnreadableError('the columns named in the manifests have different numbers of rows')
@@ -133,15 +133,15 @@ function nameAllColumns(arrays: readonly NamedArray[]): string[] {
 }
 
 /** Returns the arrays that contain a selected column, each with its column offset. */
-function withPositions(
+function locateArrays(
   arrays: readonly NamedArray[],
-  isWanted: (column: number) => boolean,
+  isSelected: (column: number) => boolean,
 ): (NamedArray & { readonly before: number })[] {
   let end = 0
   return arrays.flatMap((array) => {
     const before = end
     end += array.header.columns
-    for (let column = before; column < end; column++) if (isWanted(column)) return [{ ...array, before }]
+    for (let column = before; column < end; column++) if (isSelected(column)) return [{ ...array, before }]
     return []
   })
 }
@@ -152,13 +152,13 @@ async function readArrays(
   limits: Limits,
 ): Promise<Rows> {
   const table = new TypedColumns(nameAllColumns(arrays), arrays[0]?.header.rows ?? 0, { settings, limits })
-  const wanted = withPositions(arrays, (column) => table.uses(column))
-  checkUnpackedSize(wanted, limits.maximumBytes * MAX_SIZE_RATIO)
+  const usedArrays = locateArrays(arrays, (column) => table.uses(column))
+  checkUnpackedSize(usedArrays, limits.maximumBytes * MAX_SIZE_RATIO)
   const deciding = new Set(
-    withPositions(arrays, (column) => table.decidesSkipping(column)).map(({ open }) => open),
+    locateArrays(arrays, (column) => table.decidesSkipping(column)).map(({ open }) => open),
   )
   const rank = ({ open }: NamedArray): number => (deciding.has(open) ? 0 : 1)
-  for (const { open, before } of wanted.toSorted((one, other) => rank(one) - rank(other))) {
+  for (const { open, before } of usedArrays.toSorted((one, other) => rank(one) - rank(other))) {
     await using reader = await open()
     for await (const block of reader.read())
       table.fillBlock({ ...block, firstColumn: before + block.firstColumn })

@@ -37,9 +37,6 @@ export async function readParquet(path: string, settings: TableSettings, limits:
 }
 
 function isNamed(column: string, settings: TableSettings): boolean {
-  const { positions: places } = matchColumns(
-    listNamedColumns(settings),
-    renameColumns([column], settings.rename),
-  )
-  return [...places.values()].includes(0)
+  const { positions } = matchColumns(listNamedColumns(settings), renameColumns([column], settings.rename))
+  return [...positions.values()].includes(0)
 }

@@ -32,10 +32,10 @@ export function checkPageV2(
 ): void {
   const v2 = header.data_page_header_v2
   if (!v2) return
-  const { num_values: values, repetition_levels_byte_length: border } = v2
+  const { num_values: values, repetition_levels_byte_length: levelsEnd } = v2
   const [repetition, definition] = getMaxLevels(decoder)
-  if (repetition > 0) checkLevels(levels.subarray(0, border), repetition, values)
-  if (definition > 0) checkLevels(levels.subarray(border), definition, values)
+  if (repetition > 0) checkLevels(levels.subarray(0, levelsEnd), repetition, values)
+  if (definition > 0) checkLevels(levels.subarray(levelsEnd), definition, values)
   checkValues(body, v2.encoding, { values, type: decoder.type })
 }
 

@@ -106,7 +106,7 @@ export class ParquetSource {
     const [group] = this.#groups
     if (!group) return undefined
     this.#check(group.chunks.get(column) ?? [])
-    const [first] = await withSafeErrors('Parquet', async () => await this.#assemble(column, group, 1))
+    const [first] = await withSafeErrors('Parquet', async () => await this.#readNested(column, group, 1))
     return first?.[0]
   }
 
@@ -138,7 +138,7 @@ export class ParquetSource {
   async #open(column: string, group: RowGroup): Promise<Iterator<ArrayLike<unknown>>> {
     const [tree, [chunk] = []] = [this.#columns.get(column), group.chunks.get(column)]
     if (!tree || !chunk) throw new Error('a row group lacks a column')
-    if (tree.children.length > 0) return (await this.#assemble(column, group, group.rows)).values()
+    if (tree.children.length > 0) return (await this.#readNested(column, group, group.rows)).values()
     const start = Number(chunk.dictionary_page_offset ?? 0n) || Number(chunk.data_page_offset)
     const bytes = await this.#file.slice(start, start + Number(chunk.total_compressed_size))
     const form = { pathInSchema: [column], schemaPath: [this.#root, tree], element: tree.element }
@@ -146,7 +146,11 @@ export class ParquetSource {
   }
 
   /** Reads a nested column. Passes only its metadata, or each library call would scan the whole footer. */
-  async #assemble(column: string, { chunks, rows }: RowGroup, rowEnd: number): Promise<ArrayLike<unknown>[]> {
+  async #readNested(
+    column: string,
+    { chunks, rows }: RowGroup,
+    rowEnd: number,
+  ): Promise<ArrayLike<unknown>[]> {
     const columns = (chunks.get(column) ?? []).map((meta_data) => ({ meta_data, file_offset: 0n }))
     const metadata = {
       ...this.metadata,

@@ -15,7 +15,7 @@ interface KindNode {
   readonly address: string
 }
 
-const cutRules = [
+const disconnectRules = [
   ['INPUT', '--in-interface'],
   ['OUTPUT', '--out-interface'],
   ['FORWARD', '--in-interface'],
@@ -75,7 +75,7 @@ export class KindCluster implements Cluster {
 
   /** Drops packets with iptables, because taking the link down would delete the container's routes. */
   async disconnectNode(node: string): Promise<void> {
-    for (const [chain, direction] of cutRules) {
+    for (const [chain, direction] of disconnectRules) {
       const rule = [chain, direction, 'eth0', '--jump', 'DROP']
       if (!(await this.#hasRule(node, rule)))
         await this.execOnNode(node, ['iptables', '--wait', '--insert', ...rule])
@@ -83,7 +83,7 @@ export class KindCluster implements Cluster {
   }
 
   async reconnectNode(node: string): Promise<void> {
-    for (const [chain, direction] of cutRules) {
+    for (const [chain, direction] of disconnectRules) {
       const rule = [chain, direction, 'eth0', '--jump', 'DROP']
       if (await this.#hasRule(node, rule))
         await this.execOnNode(node, ['iptables', '--wait', '--delete', ...rule])

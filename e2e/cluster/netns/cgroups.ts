@@ -28,20 +28,20 @@ export async function ensureNodeCgroup(cgroup: string): Promise<void> {
 
 /** The cgroup.procs files that a process writes its pid to in order to join the node's cgroup. */
 export async function systemProcsFiles(cgroup: string): Promise<string[]> {
-  const marking = hierarchiesInUse(await readHierarchies()).filter(
+  const hierarchies = hierarchiesInUse(await readHierarchies()).filter(
     (one) => one.version === 2 || one.controllers.includes('pids'),
   )
-  return marking.map((one) => path.join(one.folder, cgroup, systemGroup, 'cgroup.procs'))
+  return hierarchies.map((one) => path.join(one.folder, cgroup, systemGroup, 'cgroup.procs'))
 }
 
 /** Limits the node's memory. Returns the cgroup.procs file that a process must join for the limit to apply. */
 export async function limitMemory(cgroup: string, bytes: number): Promise<string> {
-  const limiting = hierarchiesInUse(await readHierarchies()).find(
+  const hierarchy = hierarchiesInUse(await readHierarchies()).find(
     (one) => one.version === 2 || one.controllers.includes('memory'),
   )
-  if (!limiting) throw new Error('no cgroup hierarchy has the memory controller')
-  const folder = path.join(limiting.folder, cgroup, systemGroup)
-  const file = limiting.version === 2 ? 'memory.max' : 'memory.limit_in_bytes'
+  if (!hierarchy) throw new Error('no cgroup hierarchy has the memory controller')
+  const folder = path.join(hierarchy.folder, cgroup, systemGroup)
+  const file = hierarchy.version === 2 ? 'memory.max' : 'memory.limit_in_bytes'
   await writeFile(path.join(folder, file), String(bytes))
   return path.join(folder, 'cgroup.procs')
 }

@@ -27,8 +27,8 @@ export async function ensureCredentials(
   block: AddressBlock,
   nodes: readonly NodeLayout[],
 ): Promise<void> {
-  const finished = path.join(layout.credentialsFolder, 'complete')
-  if (await exists(finished)) return
+  const markerFile = path.join(layout.credentialsFolder, 'complete')
+  if (await exists(markerFile)) return
   const folder = layout.credentialsFolder
   const { authority, admin } = await writeCredentials(folder, [
     '127.0.0.1',
@@ -43,7 +43,7 @@ export async function ensureCredentials(
     await access.writeFor(path.join(folder, `${name}.kubeconfig`), `system:${name}`)
   }
   for (const node of nodes) await writeNodeCredentials(access, authority, node)
-  await writeFile(finished, '')
+  await writeFile(markerFile, '')
 }
 
 async function writeNodeCredentials(
@@ -99,7 +99,7 @@ export async function ensureControlPlane(
   await ensureRunning(layout, 'kube-scheduler', () => scheduler(layout, block))
 }
 
-export async function missingControlPlane(layout: NetnsLayout): Promise<string[]> {
+export async function findStoppedComponents(layout: NetnsLayout): Promise<string[]> {
   const running = await Promise.all(controlPlane.map((name) => isRunning(layout.recordsFolder, name)))
   return controlPlane.filter((_, index) => running[index] !== true)
 }

@@ -11,10 +11,13 @@ interface Link {
 }
 
 /** Claims an address block by adding an altname to the bridge. Altnames are unique, so clusters cannot collide. */
-export async function ensureBridge(layout: NetnsLayout, wanted: number | undefined): Promise<AddressBlock> {
+export async function ensureBridge(
+  layout: NetnsLayout,
+  blockIndex: number | undefined,
+): Promise<AddressBlock> {
   const exists = (await listLinks()).some((link) => link.ifname === layout.bridge)
   if (!exists) await run('ip', ['link', 'add', 'name', layout.bridge, 'type', 'bridge'])
-  const block = (await findClaimedBlock(layout)) ?? (await claimBlock(layout, wanted))
+  const block = (await findClaimedBlock(layout)) ?? (await claimBlock(layout, blockIndex))
   await run('ip', ['address', 'replace', `${block.gateway}/24`, 'dev', layout.bridge])
   await run('ip', ['link', 'set', 'dev', layout.bridge, 'up'])
   return block
@@ -83,19 +86,19 @@ export async function removeNetwork(layout: NetnsLayout): Promise<void> {
   const { links, namespaces } = await listNetworkResources(layout)
   for (const link of links) await tryRun('ip', ['link', 'delete', 'dev', link])
   for (const namespace of namespaces) await run('ip', ['netns', 'delete', namespace])
-  await removeNamespaceFolder()
+  await unmountNetnsDir()
 }
 
 /** `ip netns add` bind-mounts /run/netns onto itself and never unmounts it. Unmounting fails while it is in use. */
-async function removeNamespaceFolder(): Promise<void> {
+async function unmountNetnsDir(): Promise<void> {
   const names = await readdir('/run/netns').catch(() => ['unknown'])
   if (names.length === 0) await tryRun('umount', ['/run/netns'])
 }
 
-async function claimBlock(layout: NetnsLayout, wanted: number | undefined): Promise<AddressBlock> {
+async function claimBlock(layout: NetnsLayout, blockIndex: number | undefined): Promise<AddressBlock> {
   const routes = await listHostRoutes()
-  const first = wanted ?? Number.parseInt(layout.cgroup.slice(-2), 16) % blockCount
-  const candidates = Array.from({ length: wanted === undefined ? blockCount : 1 }, (_, step) =>
+  const first = blockIndex ?? Number.parseInt(layout.cgroup.slice(-2), 16) % blockCount
+  const candidates = Array.from({ length: blockIndex === undefined ? blockCount : 1 }, (_, step) =>
     addressBlock((first + step) % blockCount),
   )
   for (const block of candidates) {

@@ -93,7 +93,7 @@ export async function stopKubelet(layout: NetnsLayout, node: NodeLayout): Promis
   await stopProcess(layout.recordsFolder, recordName(node, 'kubelet'))
 }
 
-export async function missingProcesses(layout: NetnsLayout, node: NodeLayout): Promise<string[]> {
+export async function findStoppedProcesses(layout: NetnsLayout, node: NodeLayout): Promise<string[]> {
   const wanted: Role[] = [
     'keeper',
     'containerd',

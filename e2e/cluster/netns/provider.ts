@@ -17,7 +17,7 @@ import { tearDownCluster } from './cleanup.ts'
 import {
   ensureControlPlane,
   ensureCredentials,
-  missingControlPlane,
+  findStoppedComponents,
   writeNodeConfigs,
 } from './control-plane.ts'
 import { netnsLayout, nodeLayouts, type NetnsLayout, type NodeLayout } from './layout.ts'
@@ -30,7 +30,7 @@ import {
   ensureKeeper,
   ensureKubelet,
   ensureKubeProxy,
-  missingProcesses,
+  findStoppedProcesses,
   runInNode,
 } from './node-processes.ts'
 import { readState, writeState } from './state.ts'
@@ -61,8 +61,8 @@ export const netnsProvider: ClusterProvider = {
     const state = await readState(layout)
     if (state === undefined) return undefined
     const nodes = nodeLayouts(layout, state.topology.nodes, addressBlock(state.block))
-    const missing = await Promise.all(nodes.map((node) => missingProcesses(layout, node)))
-    if ([...(await missingControlPlane(layout)), ...missing.flat()].length > 0) return undefined
+    const missing = await Promise.all(nodes.map((node) => findStoppedProcesses(layout, node)))
+    if ([...(await findStoppedComponents(layout)), ...missing.flat()].length > 0) return undefined
     return new NetnsCluster(layout, nodes)
   },
 

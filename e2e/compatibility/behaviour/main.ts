@@ -2,7 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
-import { RELEASES, sourcesOf } from '../release.ts'
+import { RELEASES, ensureSources } from '../release.ts'
 import { Observer } from './observe/corpus.ts'
 import { KINDS, type Outcomes, recordingPath } from './outcome.ts'
 
@@ -12,7 +12,7 @@ if (kinds.length < named.length)
   throw new Error(`expected some of ${KINDS.join(', ')}; got ${named.join(', ')}`)
 
 for (const release of RELEASES) {
-  await using observer = new Observer(await sourcesOf(release))
+  await using observer = new Observer(await ensureSources(release))
   for (const kind of kinds) {
     const outcomes = await observer.observe(kind)
     const path = recordingPath(release, kind)

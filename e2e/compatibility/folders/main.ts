@@ -10,7 +10,7 @@ import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 import { run } from '#build/common/run.ts'
 
 import { type Packed, pack } from './packed.ts'
-import { RECORDED, parseRelease, sourcesOf } from '../release.ts'
+import { RECORDED, parseRelease, ensureSources } from '../release.ts'
 import type { Expected } from './recording.ts'
 import {
   NODES,
@@ -24,7 +24,7 @@ import type { Program } from '../testing/program.ts'
 import { Site } from '../testing/site.ts'
 
 const commit = parseRelease(process.argv[2])
-const sources = await sourcesOf(commit)
+const sources = await ensureSources(commit)
 const site = await Site.open()
 try {
   await runFirstRounds()

@@ -168,9 +168,13 @@ export const FORMATS: Readonly<Record<string, Format>> = {
     // Append first, to check that the collector can still write to the old database.
     read: async (load, folder) => {
       await appendReading(load, folder, 2000)
-      const { newestRows } = await load<typeof Recall>('edge-agent/collector/actuators/recent-rows.ts')
+      const { readRecentRows } = await load<typeof Recall>('edge-agent/collector/actuators/recent-rows.ts')
       const sensor = { name: 'road', properties: [{ name: 'speed' }, { name: 'rain' }] }
-      return newestRows(join(folder, 'road.sqlite'), sensor as never, { rows: 9, among: 9, beforeMs: DAY_MS })
+      return readRecentRows(join(folder, 'road.sqlite'), sensor as never, {
+        rows: 9,
+        among: 9,
+        beforeMs: DAY_MS,
+      })
     },
   },
   TRM1: {

@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import { run } from '#build/common/run.ts'
 
 import { pack } from '../folders/packed.ts'
-import { RECORDED, importFrom, parseRelease, sourcesOf } from '../release.ts'
+import { RECORDED, importFrom, parseRelease, ensureSources } from '../release.ts'
 import { FORMATS, type Load } from './formats.ts'
 
 const release = parseRelease(process.argv[2])
-const sources = await sourcesOf(release)
+const sources = await ensureSources(release)
 const load: Load = async (path) => await importFrom(sources, path)
 const recording: Record<string, unknown> = {}
 for (const [name, { write, read }] of Object.entries(FORMATS)) {

@@ -4,16 +4,16 @@ import { join } from 'node:path'
 
 import { run } from '#build/common/run.ts'
 
-import { RECORDED, fileOf, parseRelease, sourcesOf } from '../release.ts'
+import { RECORDED, readFileAt, parseRelease, ensureSources } from '../release.ts'
 import { readSurface } from './surface.ts'
 
 const commit = parseRelease(process.argv[2])
 const folder = join(RECORDED, commit)
 await mkdir(join(folder, 'wire'), { recursive: true })
 const path = join(folder, 'surface.json')
-await writeFile(path, JSON.stringify(await readSurface(await sourcesOf(commit))))
+await writeFile(path, JSON.stringify(await readSurface(await ensureSources(commit))))
 await run('prettier', ['--write', path])
 await writeFile(
   join(folder, 'wire', 'tributary.proto'),
-  await fileOf(commit, 'federation/wire/tributary.proto'),
+  await readFileAt(commit, 'federation/wire/tributary.proto'),
 )

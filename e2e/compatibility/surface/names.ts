@@ -12,7 +12,7 @@ export interface Names {
 }
 
 /** Source directories to scan. A release may lack some of them. */
-const PRODUCT = 'crds operator hub federation training kernels datasets lib edge-agent cli'.split(' ')
+const SOURCE_DIRS = 'crds operator hub federation training kernels datasets lib edge-agent cli'.split(' ')
 const REASON = /(?<=['\s])([A-Z][a-z]+[A-Za-z]*)(?=':|:|')/g
 const METRIC = /'(tributary_[a-z_]+)'/g
 /** Matches a flag definition: a flag with a value placeholder, or a bare flag passed to an option call. */
@@ -21,7 +21,7 @@ const IN_DOCUMENTATION = /`([A-Z][a-z]+[A-Za-z]*)`/g
 
 export async function extractNames(sources: string): Promise<Names> {
   const code = await readAllFiles(
-    PRODUCT.map((folder) => join(sources, folder)).filter(existsSync),
+    SOURCE_DIRS.map((folder) => join(sources, folder)).filter(existsSync),
     isProduct,
   )
   const documentation = new Set(

@@ -18,7 +18,7 @@ import type {
 import { CAMPAIGN, MODEL } from './campaign.ts'
 
 const NAMES = { namespace: 'city', name: 'traffic' }
-const [PLACE, FINALIZERS] = [{ apiVersion: API_VERSION }, [FINALIZER]]
+const [TYPE_META, FINALIZERS] = [{ apiVersion: API_VERSION }, [FINALIZER]]
 const CREATED = { generation: 1, resourceVersion: '1', creationTimestamp: '2026-01-01T00:00:00Z' }
 
 export interface Decisions {
@@ -33,12 +33,12 @@ export interface Decisions {
 export async function computeDecisions(hub: HubClient, rollout?: object): Promise<Decisions> {
   const serving = { nodeSelector: { matchLabels: { site: 'north' } } }
   const model: EdgeModelResource = {
-    ...{ ...PLACE, kind: 'EdgeModel', status: { observedGeneration: 1 } },
+    ...{ ...TYPE_META, kind: 'EdgeModel', status: { observedGeneration: 1 } },
     metadata: { ...NAMES, ...CREATED, uid: MODEL, finalizers: FINALIZERS },
     spec: EdgeModelSpec.parse({ source: { storageUri: 'configmap://model/model.onnx' }, serving, rollout }),
   }
   const campaign: FederatedRoundResource = {
-    ...{ ...PLACE, kind: 'FederatedRound' },
+    ...{ ...TYPE_META, kind: 'FederatedRound' },
     metadata: { ...NAMES, ...CREATED, uid: CAMPAIGN, finalizers: FINALIZERS },
     spec: FederatedRoundSpec.parse({
       ...{
@@ -63,11 +63,14 @@ export async function computeDecisions(hub: HubClient, rollout?: object): Promis
     ...{ pods: createCache(), ownPods: createCache(), listPods: async () => Promise.resolve([]) },
     ...{ hub, now: () => Date.now() },
   }
-  const [ofModel, ofCampaign] = [await observeModel(sources, NAMES), await observeCampaign(sources, NAMES)]
-  if (!ofModel || !ofCampaign) throw new Error('unreachable: both are in the caches')
-  const { status, actions } = decideCampaign(ofCampaign)
+  const [modelView, campaignView] = [
+    await observeModel(sources, NAMES),
+    await observeCampaign(sources, NAMES),
+  ]
+  if (!modelView || !campaignView) throw new Error('unreachable: both are in the caches')
+  const { status, actions } = decideCampaign(campaignView)
   return {
-    rolledOut: getReason(decideModel(ofModel).status, 'RolledOut'),
+    rolledOut: getReason(decideModel(modelView).status, 'RolledOut'),
     progressing: getReason(status, 'Progressing'),
     publishes: actions.some(({ kind }) => kind === 'publishVersion'),
   }
@@ -83,6 +86,6 @@ function createCache<T extends KubeObject>(...objects: T[]): Cache<T> {
   const cache = new Cache<T>((error) => {
     throw error
   })
-  for (const object of objects) cache.receive({ type: 'applied', object }, (kept) => kept)
+  for (const object of objects) cache.receive({ type: 'applied', object }, (cached) => cached)
   return cache
 }

@@ -68,7 +68,7 @@ export class Site {
     this.#parts = parts
     this.folder = parts.folder
     this.signingKey = parts.signingKey
-    this.#operator = this.#newOperator()
+    this.#operator = this.#createHubClient()
   }
 
   /** @param unixMs the time at which the programs' clocks start; defaults to the real time */
@@ -111,12 +111,12 @@ export class Site {
     await this.until(async () => !program.isRunning || (await isPortOpen(port)), 'the hub to listen')
     if (!program.isRunning && preloads.length === 0) throw new Error(`the hub exited:\n${program.logTail}`)
     this.#operator.close()
-    this.#operator = this.#newOperator()
+    this.#operator = this.#createHubClient()
     return program
   }
 
   async startController(sources: string, zone: ZoneName, preloads: readonly URL[] = []): Promise<Program> {
-    const token = await this.#tokenFile(`zone-${zone}`, { node: `node-of-${zone}`, pod: zonePod(zone) })
+    const token = await this.#writeTokenFile(`zone-${zone}`, { node: `node-of-${zone}`, pod: zonePod(zone) })
     return await this.#start(`zone-${zone}`, {
       ...{ sources, entry: 'edge-agent/main.ts', preloads },
       args: ['aggregate', '--token-file', token, '--state-folder', join(this.folder, `zone-${zone}`)],
@@ -147,7 +147,7 @@ export class Site {
     const path = join(data, 'samples.csv')
     await mkdir(data, { recursive: true })
     await writeFile(path, csv)
-    const token = await this.#tokenFile(`node-${node}`, trainingPod(node))
+    const token = await this.#writeTokenFile(`node-${node}`, trainingPod(node))
     return await this.#start(`node-${node}`, {
       ...{ sources, entry: 'edge-agent/main.ts', preloads },
       args: ['train', '--token-file', token, '--data-folder', data, '--work-folder', work],
@@ -162,7 +162,7 @@ export class Site {
 
   /** @param keys public keys to trust in addition to this site's signing key */
   async startAgent(sources: string, port: number, keys = ''): Promise<Program> {
-    const token = await this.#tokenFile('agent', AGENT_POD)
+    const token = await this.#writeTokenFile('agent', AGENT_POD)
     const state = join(this.folder, 'agent')
     return await this.#start('agent', {
       ...{ sources, entry: 'edge-agent/main.ts' },
@@ -265,7 +265,7 @@ export class Site {
   }
 
   /** Always uses the current client code, regardless of the hub's release. */
-  #newOperator(): HubClient {
+  #createHubClient(): HubClient {
     const { port, certificate } = this.#parts
     const readToken = async (): Promise<string> => await this.#operatorToken()
     const endpoint = { host: '127.0.0.1', port, authority: certificate.authority, readToken }
@@ -275,7 +275,7 @@ export class Site {
   }
 
   #logTails(): string {
-    return [...this.#programs.values()].map(({ logTail: lastWords }) => lastWords).join('\n')
+    return [...this.#programs.values()].map(({ logTail: tail }) => tail).join('\n')
   }
 
   async #start(place: string, start: ProgramStart): Promise<Program> {
@@ -296,7 +296,7 @@ export class Site {
     return await this.#parts.issuer.token(pod)
   }
 
-  async #tokenFile(name: string, pod: Parameters<TestIssuer['token']>[0]): Promise<string> {
+  async #writeTokenFile(name: string, pod: Parameters<TestIssuer['token']>[0]): Promise<string> {
     const path = join(this.#parts.secrets, `${name}.token`)
     await writeFile(path, await this.#parts.issuer.token(pod))
     return path

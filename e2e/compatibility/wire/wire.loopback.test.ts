@@ -5,7 +5,7 @@ import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { type CampaignPlan, ModelState_Phase } from '#federation/wire/generated/tributary.ts'
 import { findStablePort } from '#federation/wire/testing/stable-port.ts'
 
-import { hasCommit, PRESENT, RELEASED, RELEASES, sourcesOf } from '../release.ts'
+import { hasCommit, PRESENT, RELEASED, RELEASES, ensureSources } from '../release.ts'
 import { type NodeName, buildPlan } from '../testing/campaign.ts'
 import { Site } from '../testing/site.ts'
 
@@ -57,7 +57,7 @@ describe.skipIf(!(await hasCommit(RELEASED))).each(RELEASES)(
   (release) => {
     let released: string
     beforeAll(async () => {
-      released = await sourcesOf(release)
+      released = await ensureSources(release)
     }, TIMEOUT_MS)
 
     it('completes a round with an older hub and newer nodes', async () => {

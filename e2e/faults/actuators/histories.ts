@@ -47,25 +47,25 @@ export async function runHistories({
   })
   const expectedState = ({ level }: Device) =>
     level === undefined ? options.failSafe : level > 5 ? 'ON' : 'OFF'
-  const areSettled = () =>
+  const allInExpectedState = () =>
     devices.every((device) => device.isConnected && device.state === expectedState(device))
   try {
     await plant.startCollector()
-    await waitUntil(areSettled)
+    await waitUntil(allInExpectedState)
     // A restarted collector only knows devices whose rows were persisted, so wait for a flush.
     await delay(2_000)
-    const [backMs, ...decidedMs] = await Promise.all([
+    const [recoveredAt, ...decidedMs] = await Promise.all([
       injectPlantOutages(plant, rng.fork('plant'), stormMs),
       ...devices.map(
         async (device, index) => await injectDeviceOutages(device, rng.fork(`d${index}`), stormMs),
       ),
     ])
-    await waitUntil(areSettled)
+    await waitUntil(allInExpectedState)
     await delay(watchMs)
     return devices.map((device, index) => {
       const demandedMs =
         device.level === undefined ? device.sentMs + FAIL_SAFE_SECONDS * 1000 : decidedMs[index]
-      const startMs = Math.max(backMs, device.connectedMs, demandedMs ?? 0)
+      const startMs = Math.max(recoveredAt, device.connectedMs, demandedMs ?? 0)
       return { demanded: expectedState(device), ...evaluateDevice(device, startMs, options.failSafe) }
     })
   } finally {
@@ -91,13 +91,13 @@ function evaluateDevice(
 /** Kills and restarts broker and collector at random. Returns the time of the collector's last recovery. */
 async function injectPlantOutages(plant: Plant, rng: Rng, stormMs: number): Promise<number> {
   for (let leftMs = stormMs; leftMs > 0;) {
-    const [calmMs, awayMs] = [rng.between(0.1, 0.4) * stormMs, rng.between(0.05, 0.25) * stormMs]
+    const [uptimeMs, outageMs] = [rng.between(0.1, 0.4) * stormMs, rng.between(0.05, 0.25) * stormMs]
     const away = rng.pick({ broker: 2, collector: 2, both: 1 })
-    leftMs -= calmMs + awayMs
-    await delay(calmMs)
+    leftMs -= uptimeMs + outageMs
+    await delay(uptimeMs)
     if (away !== 'broker') await plant.killCollector()
     if (away !== 'collector') await plant.broker.kill()
-    await delay(awayMs)
+    await delay(outageMs)
     if (away !== 'collector') await plant.broker.launch()
     if (away !== 'broker') await plant.startCollector()
     await plant.waitForCollector()
@@ -110,19 +110,19 @@ async function injectDeviceOutages(device: Device, rng: Rng, stormMs: number): P
   const flip = () => (device.level = Number(rng.pick({ 0: 2, 5: 1, 9: 2 })))
   // Runs longer than the broker and collector outages, because their restarts take extra time.
   for (let leftMs = rng.between(1, 2) * stormMs; leftMs > 0;) {
-    const isAway = rng.chance(0.3)
-    const ms = isAway ? MIN_OUTAGE_MS + rng.between(0, 0.25) * stormMs : rng.between(300, 3_000)
+    const isOffline = rng.chance(0.3)
+    const ms = isOffline ? MIN_OUTAGE_MS + rng.between(0, 0.25) * stormMs : rng.between(300, 3_000)
     leftMs -= ms
-    if (isAway) device.disconnect()
+    if (isOffline) device.disconnect()
     flip()
     await delay(ms)
-    if (isAway) device.connect()
+    if (isOffline) device.connect()
   }
-  const endsAway = rng.chance(0.5)
-  if (endsAway) device.disconnect()
+  const endsOffline = rng.chance(0.5)
+  if (endsOffline) device.disconnect()
   device.level = { on: 9, off: 0, silent: undefined }[rng.pick({ on: 1, off: 1, silent: 1 })]
   const decidedMs = performance.now()
-  if (!endsAway) return decidedMs
+  if (!endsOffline) return decidedMs
   await delay(MIN_OUTAGE_MS + rng.between(0, 0.3) * stormMs)
   device.connect()
   return decidedMs

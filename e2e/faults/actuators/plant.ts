@@ -19,7 +19,7 @@ export const HOLD_SECONDS = 2
 export const REPEAT_SECONDS = 8
 export const FAIL_SAFE_SECONDS = 4
 
-const START_MS = 120_000
+const START_TIMEOUT_MS = 120_000
 
 export interface PlantOptions {
   readonly failSafe: string
@@ -91,7 +91,7 @@ export class Plant {
     try {
       await client.subscribeAsync('plant/probe/answer')
       await once(client as unknown as NodeJS.EventEmitter, 'message', {
-        signal: AbortSignal.timeout(START_MS),
+        signal: AbortSignal.timeout(START_TIMEOUT_MS),
       })
     } finally {
       clearInterval(probing)

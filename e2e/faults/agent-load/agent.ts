@@ -27,14 +27,14 @@ export interface ServedVersion {
 
 export class LimitedAgent {
   readonly port: number
-  readonly #folder: string
+  readonly #dir: string
   readonly #distribution: ScriptedDistribution
   #process: ChildProcess | undefined
   #log = ''
 
   private constructor(port: number, folder: string, distribution: ScriptedDistribution) {
     this.port = port
-    this.#folder = folder
+    this.#dir = folder
     this.#distribution = distribution
   }
 
@@ -89,20 +89,20 @@ export class LimitedAgent {
     this.#distribution.hub.close()
     await killProcessesIn(this.#cgroup)
     await removeCgroup(this.#cgroup)
-    await rm(this.#folder, { recursive: true })
+    await rm(this.#dir, { recursive: true })
   }
 
   get #cgroup(): string {
-    return basename(this.#folder)
+    return basename(this.#dir)
   }
 
   async #spawn(): Promise<void> {
     const { endpoint } = this.#distribution.hub
-    const tokenFile = join(this.#folder, 'token')
+    const tokenFile = join(this.#dir, 'token')
     await writeFile(tokenFile, await endpoint.readToken())
     await ensureNodeCgroup(this.#cgroup)
     const procs = await limitMemory(this.#cgroup, LIMIT_MIB * 2 ** 20)
-    const flags = ['--state-folder', join(this.#folder, 'state'), '--token-file', tokenFile]
+    const flags = ['--state-folder', join(this.#dir, 'state'), '--token-file', tokenFile]
     const command = [
       process.execPath,
       PROGRAM,

@@ -42,11 +42,11 @@ const toGzipPayload = (body: string | Uint8Array): Payload => ({
 
 function requestCase(name: string, allowed: readonly string[], build: () => Payload, count = 1): Case {
   let payload: Payload | undefined
-  const one = async (port: number) => await send(port, (payload ??= build()))
+  const sendOne = async (port: number) => await send(port, (payload ??= build()))
   return {
     name,
     allowed,
-    run: async (port) => await Promise.all(Array.from({ length: count }, async () => await one(port))),
+    run: async (port) => await Promise.all(Array.from({ length: count }, async () => await sendOne(port))),
   }
 }
 

@@ -56,9 +56,9 @@ export async function loadAgent({ seconds, print = () => {} }: LoadOptions): Pro
       if (!allowed.includes(outcome)) wrongOutcomes.push(`${name}: ${outcome}`)
     }
   }
-  const ending = new AbortController()
+  const stop = new AbortController()
   const sendValidRequests = async () => {
-    while (!ending.signal.aborted) await run(GOOD_CLIENT).then(async () => await delay(GOOD_PAUSE_MS))
+    while (!stop.signal.aborted) await run(GOOD_CLIENT).then(async () => await delay(GOOD_PAUSE_MS))
   }
   try {
     const digits = { name: 'digits', model: await readFile(DIGITS) }
@@ -81,7 +81,7 @@ export async function loadAgent({ seconds, print = () => {} }: LoadOptions): Pro
     }
     // Loading a new version makes the agent report its counts immediately.
     await agent.serve([{ ...digits, version: 3 }])
-    ending.abort()
+    stop.abort()
     await validRequests
     const { isRunning } = agent
     return {
@@ -92,7 +92,7 @@ export async function loadAgent({ seconds, print = () => {} }: LoadOptions): Pro
       peakMebibytes: await agent.peakMebibytes(),
     }
   } finally {
-    ending.abort()
+    stop.abort()
     await agent.stop()
   }
 }

@@ -8,27 +8,27 @@ const BURST = 1_000
 const QUIET_MS = 10_000
 
 export async function sendBursts(sent: number): Promise<{ sent: number; stored: number; perSecond: number }> {
-  const stage = await CollectorFixture.create([])
+  const fixture = await CollectorFixture.create([])
   try {
-    const collector = await stage.startCollector()
+    const collector = await fixture.startCollector()
     while (!collector.log().includes('"connected"')) await delay(10)
     const startMs = performance.now()
     for (let first = 0; first < sent; first += BURST) {
       const payloads = Array.from({ length: BURST }, (_, index) => `{"count":${first + index}}`)
       await Promise.all(
         payloads.map(
-          async (payload) => await stage.device.publishAsync('plant/press/count', payload, { qos: 1 }),
+          async (payload) => await fixture.device.publishAsync('plant/press/count', payload, { qos: 1 }),
         ),
       )
     }
-    let [stored, grownMs] = [0, performance.now()]
-    while (stored < sent && performance.now() - grownMs < QUIET_MS) {
+    let [stored, lastRowAt] = [0, performance.now()]
+    while (stored < sent && performance.now() - lastRowAt < QUIET_MS) {
       await delay(250)
-      const { length } = stage.counts()
-      if (length > stored) [stored, grownMs] = [length, performance.now()]
+      const { length } = fixture.counts()
+      if (length > stored) [stored, lastRowAt] = [length, performance.now()]
     }
-    return { sent, stored, perSecond: (1000 * stored) / (grownMs - startMs) }
+    return { sent, stored, perSecond: (1000 * stored) / (lastRowAt - startMs) }
   } finally {
-    await stage.dispose()
+    await fixture.dispose()
   }
 }

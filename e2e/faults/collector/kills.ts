@@ -18,32 +18,32 @@ const PUBLISH_INTERVAL_MS = 5
 /** Spans two database commits. */
 const MAX_LIFETIME_MS = 2_500
 
-export async function killCollectors(stage: CollectorFixture, killCount: number): Promise<KillStats> {
+export async function killCollectors(fixture: CollectorFixture, killCount: number): Promise<KillStats> {
   const sentMs: number[] = []
   const counting = setInterval(() => {
-    stage.device.publish('plant/press/count', `{"count":${sentMs.length}}`)
+    fixture.device.publish('plant/press/count', `{"count":${sentMs.length}}`)
     sentMs.push(performance.now())
   }, PUBLISH_INTERVAL_MS)
   const stats: KillStats = { kills: 0, lost: 0, doubled: 0, gaps: 0, longestLossMs: 0 }
-  let kept: number[] = []
+  let persisted: number[] = []
   try {
     while (stats.kills < killCount) {
       const firstNumber = sentMs.length
-      const collector = await stage.startCollector()
-      while (stage.counts().length === kept.length) await delay(50)
+      const collector = await fixture.startCollector()
+      while (fixture.counts().length === persisted.length) await delay(50)
       await delay(Math.random() * MAX_LIFETIME_MS)
-      const before = stage.counts()
+      const before = fixture.counts()
       const killedMs = performance.now()
       await collector.kill('SIGKILL')
-      const after = stage.counts()
+      const after = fixture.counts()
       // Skip older values: the persistent MQTT session may redeliver one message from before the previous kill.
-      const own = after.slice(kept.length).filter((number) => number >= firstNumber)
+      const own = after.slice(persisted.length).filter((number) => number >= firstNumber)
       stats.kills += 1
       stats.lost += before.filter((number, index) => after[index] !== number).length
       stats.doubled += after.length - new Set(after).size
       stats.gaps += own.filter((number, index) => index > 0 && number !== (own[index - 1] ?? 0) + 1).length
       stats.longestLossMs = Math.max(stats.longestLossMs, killedMs - (sentMs[own.at(-1) ?? 0] ?? 0))
-      kept = after
+      persisted = after
     }
   } finally {
     clearInterval(counting)

@@ -19,28 +19,28 @@ const TICK_MS = 10
 const TIMEOUT_MS = 150_000
 
 export async function loadCollector(
-  stage: CollectorFixture,
+  fixture: CollectorFixture,
   { perSecond, seconds, payload }: { perSecond: number; seconds: number; payload: (n: number) => string },
 ): Promise<Load> {
-  const collector = await stage.startCollector()
+  const collector = await fixture.startCollector()
   while (!collector.log().includes('"connected"')) await delay(TICK_MS)
   const startMs = performance.now()
   let sent = 0
   while (sent < perSecond * seconds) {
     const due = Math.min(perSecond * seconds, ((performance.now() - startMs) * perSecond) / 1000)
-    while (sent < due) stage.device.publish('plant/press/count', payload(++sent))
+    while (sent < due) fixture.device.publish('plant/press/count', payload(++sent))
     await delay(TICK_MS)
   }
   // The collector reports to the hub once a minute.
   const endMs = performance.now() + TIMEOUT_MS
-  while (stage.processedCount < sent && performance.now() < endMs) await delay(TICK_MS)
+  while (fixture.processedCount < sent && performance.now() < endMs) await delay(TICK_MS)
   const status = await readFile(`/proc/${collector.pid}/status`, 'utf8')
   const kilobytes = Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1])
   const result = {
     sent,
-    accounted: stage.processedCount,
-    dropped: stage.report?.sensors[0]?.dropped ?? 0,
-    stored: stage.counts().length,
+    accounted: fixture.processedCount,
+    dropped: fixture.report?.sensors[0]?.dropped ?? 0,
+    stored: fixture.counts().length,
     megabytes: (kilobytes * 1024) / 1e6,
   }
   await collector.kill('SIGTERM')

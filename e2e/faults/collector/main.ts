@@ -14,20 +14,22 @@ import { loadCollector } from './load.ts'
 const PER_SECOND = 10_000
 const INVALID_PAYLOADS = ['{"count":', 'text', '{"count":"text"}', '{"other":1}', '[]', 'null', '\0']
 
-const kills = await withFixture(async (stage) => await killCollectors(stage, 200))
+const kills = await withFixture(async (fixture) => await killCollectors(fixture, 200))
 const restarts = Array.from({ length: 60 }, (_, index) => ({
   signal: index % 3 === 0 ? ('SIGTERM' as const) : ('SIGKILL' as const),
   afterMs: Math.random() * 2_500,
 }))
-const { sent, rows, sums } = await withFixture(async (stage) => await restartUnderTraffic(stage, restarts))
+const { sent, rows, sums } = await withFixture(
+  async (fixture) => await restartUnderTraffic(fixture, restarts),
+)
 const bursts = await sendBursts(100_000)
 const load = await withFixture(
-  async (stage) =>
-    await loadCollector(stage, { perSecond: PER_SECOND, seconds: 60, payload: (n) => `{"count":${n}}` }),
+  async (fixture) =>
+    await loadCollector(fixture, { perSecond: PER_SECOND, seconds: 60, payload: (n) => `{"count":${n}}` }),
 )
 const wrong = await withFixture(
-  async (stage) =>
-    await loadCollector(stage, {
+  async (fixture) =>
+    await loadCollector(fixture, {
       ...{ perSecond: PER_SECOND, seconds: 1 },
       payload: (n) => INVALID_PAYLOADS[n % INVALID_PAYLOADS.length] ?? '',
     }),
@@ -75,11 +77,11 @@ report({
   ],
 })
 
-async function withFixture<Outcome>(work: (stage: CollectorFixture) => Promise<Outcome>): Promise<Outcome> {
-  const stage = await CollectorFixture.create()
+async function withFixture<Outcome>(work: (fixture: CollectorFixture) => Promise<Outcome>): Promise<Outcome> {
+  const fixture = await CollectorFixture.create()
   try {
-    return await work(stage)
+    return await work(fixture)
   } finally {
-    await stage.dispose()
+    await fixture.dispose()
   }
 }

@@ -23,7 +23,7 @@ const { values } = parseArgs({
 const minutes = Number(values.minutes)
 
 /** The measurement starts after this long without a write. */
-const SETTLED_MS = 40_000
+const QUIET_MS = 40_000
 
 const server = await startApiServer()
 const kubectl = createKubectl(server)
@@ -49,7 +49,7 @@ async function watchIdle(api: ApiServer, running: Install): Promise<void> {
     failed: 'Failed',
   })
   await markPodsRunning(kubectl)
-  const before = await waitUntilSettled(api)
+  const before = await waitUntilQuiet(api)
   const ends = performance.now() + minutes * 60_000
   const half = performance.now() + minutes * 30_000
   let isRestarted = false
@@ -81,14 +81,14 @@ async function watchIdle(api: ApiServer, running: Install): Promise<void> {
 }
 
 /** Waits until writes stop, and returns the number of writes so far. */
-async function waitUntilSettled(api: ApiServer): Promise<number> {
+async function waitUntilQuiet(api: ApiServer): Promise<number> {
   let count = (await listOperatorWrites(api)).length
   let since = performance.now()
   return waitFor({ what: 'writes to stop', timeoutMs: 300_000, intervalMs: 2_000 }, async () => {
     const now = (await listOperatorWrites(api)).length
     if (now !== count) since = performance.now()
     count = now
-    return performance.now() - since > SETTLED_MS ? count : undefined
+    return performance.now() - since > QUIET_MS ? count : undefined
   })
 }
 

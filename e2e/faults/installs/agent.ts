@@ -28,14 +28,14 @@ export function createInstallerContext(
   load: ModelLoader['load'] = async (bytes) => await ModelThread.load(ENTRY, bytes),
 ): InstallerContext {
   const store = new ModelStore(join(state, 'models'))
-  const catalogue = new Catalog()
+  const catalog = new Catalog()
   const downloadFolder = join(state, 'downloads')
   const circumstances = 'a pod'
   return {
     store,
-    catalog: catalogue,
+    catalog,
     crashGuard: new CrashLoopGuard({ store, circumstances }),
-    trials: new ShadowTrials({ store, circumstances, counts: catalogue.counts }),
+    trials: new ShadowTrials({ store, circumstances, counts: catalog.counts }),
     keys,
     downloadFolder,
     download: async ({ digest }) => {

@@ -124,15 +124,15 @@ async function killOnce(
 }
 
 /** Returns the served version. Each test model multiplies its input by its version number. */
-async function getServedVersion({ catalog: catalogue }: InstallerContext): Promise<number | undefined> {
+async function getServedVersion({ catalog }: InstallerContext): Promise<number | undefined> {
   const input = { name: 'x', type: 'float32', shape: [1, 3], data: Float32Array.of(1, 1, 1) } as const
-  const outputs = await catalogue.serving(TRAFFIC)?.thread.run([input], [])
+  const outputs = await catalog.serving(TRAFFIC)?.thread.run([input], [])
   return (outputs?.[0]?.data as Float32Array | undefined)?.[0]
 }
 
-async function stop({ catalog: catalogue, crashGuard: firstMinutes }: InstallerContext): Promise<void> {
-  firstMinutes.close()
-  for (const { thread } of catalogue.all()) await thread.terminate()
+async function stop({ catalog, crashGuard }: InstallerContext): Promise<void> {
+  crashGuard.close()
+  for (const { thread } of catalog.all()) await thread.terminate()
 }
 
 /** Describes the failure at a kill point, or returns undefined if there is none. */

@@ -154,13 +154,13 @@ class KillTest {
   /** Runs rounds without a kill to measure their duration and number of disk operations. */
   async runBaselineRounds(): Promise<void> {
     // Round 1 includes compilation. The operation count of round 2 is only written when round 3 starts.
-    for (let calm = 0; calm < 3; calm++) {
+    for (let round = 0; round < 3; round++) {
       this.#setCrashPoint(NEVER)
-      const begun = performance.now()
+      const startedAt = performance.now()
       await this.#startRound()
-      if (calm === 0) await this.#parts.topology.startControllers()
+      if (round === 0) await this.#parts.topology.startControllers()
       await this.#waitForRoundEnd()
-      this.#baselineMs = performance.now() - begun
+      this.#baselineMs = performance.now() - startedAt
       await this.#checkRound()
     }
     this.#operations = readOperationCount(this.#parts.ordersPath)
@@ -170,22 +170,22 @@ class KillTest {
   async runRoundWithKill(index: number): Promise<KillPoint | undefined> {
     this.#restarter ??= new Restarter(this.#victim, () => this.#inspect())
     const rng = this.#rng.fork(`point ${index}, round ${this.#round}`)
-    const dies = this.#restarter.nextCrash()
+    const nextCrash = this.#restarter.nextCrash()
     const where = this.#scheduleKill(index, rng)
     const roundEnds = this.#startRound().then(() => this.#waitForRoundEnd())
-    const death = await Promise.race([dies, roundEnds.then(() => undefined)])
+    const crash = await Promise.race([nextCrash, roundEnds.then(() => undefined)])
     where.cancel()
-    if (!death) {
+    if (!crash) {
       this.#setCrashPoint(NEVER)
       await this.#checkRound()
       return undefined
     }
-    const back = await death.back
+    const back = await crash.back
     const resumedMs = await this.#timeUntilProgress(back)
     const lost = await roundEnds
     const endedMs = performance.now() - back
     const findings = lost.length > 0 ? lost : await this.#checkRound()
-    return { round: this.#round, where: where.description, ...death.scene, resumedMs, endedMs, findings }
+    return { round: this.#round, where: where.description, ...crash.scene, resumedMs, endedMs, findings }
   }
 
   /** Reads the round's state from disk after the victim has been killed. */
@@ -215,8 +215,8 @@ class KillTest {
     return { description: `${when} disk operation ${operation}`, cancel: () => undefined }
   }
 
-  #setCrashPoint(orders: CrashPoint): void {
-    writeFileSync(this.#parts.ordersPath, JSON.stringify(orders))
+  #setCrashPoint(crashPoint: CrashPoint): void {
+    writeFileSync(this.#parts.ordersPath, JSON.stringify(crashPoint))
   }
 
   async #startRound(): Promise<void> {

@@ -25,10 +25,16 @@ const LANES: readonly Pick<KillSettings, 'victim' | 'controllers'>[] = [
 ]
 const HUB_LANES = LANES.filter(({ victim }) => victim === 'hub').length
 
-const each = Math.ceil(Number(values.points) / HUB_LANES)
+const pointsPerLane = Math.ceil(Number(values.points) / HUB_LANES)
 const campaigns = LANES.map(async (lane, index) => {
   const seed = `${String(values.seed)} ${index}`
-  const settings = { seed, participants: PARTICIPANTS, points: each, backoff: RECONNECT_BACKOFF, ...lane }
+  const settings = {
+    seed,
+    participants: PARTICIPANTS,
+    points: pointsPerLane,
+    backoff: RECONNECT_BACKOFF,
+    ...lane,
+  }
   const points = await killAtPoints(settings, (point) => printPoint(`${seed}, ${lane.victim}`, point))
   return { ...lane, points }
 })

@@ -12,8 +12,8 @@ export class Restarter<Snapshot> {
   readonly #process: Victim['process']
   readonly #inspect: () => Snapshot
   readonly #watching: Promise<void>
-  #onCrash: (death: Crash<Snapshot>) => void = () => undefined
-  #back: Promise<unknown> = Promise.resolve()
+  #onCrash: (crash: Crash<Snapshot>) => void = () => undefined
+  #restarted: Promise<unknown> = Promise.resolve()
   #isStopped = false
 
   /** @param inspect called after each exit, before the restart */
@@ -31,7 +31,7 @@ export class Restarter<Snapshot> {
   async end(): Promise<void> {
     this.#isStopped = true
     // Wait for any start in progress, because it would retry if the process were killed now.
-    await this.#back
+    await this.#restarted
     this.#process.sendKill()
     await this.#watching
   }
@@ -42,7 +42,7 @@ export class Restarter<Snapshot> {
       if (this.#isStopped) return
       const scene = this.#inspect()
       const back = this.#process.start().then(() => performance.now())
-      this.#back = back
+      this.#restarted = back
       this.#onCrash({ scene, back })
       await back
     }

@@ -15,12 +15,12 @@ export interface Victim {
 }
 
 /** `controller` selects the first zone's edge controller. */
-export function selectVictim(name: VictimName, { hub, controllers: seats }: Topology): Victim {
-  const accepts = [hub.directory, ...seats.map(({ folder }) => folder)]
+export function selectVictim(name: VictimName, { hub, controllers }: Topology): Victim {
+  const accepts = [hub.directory, ...controllers.map(({ folder }) => folder)]
   if (name === 'hub') return { process: hub, volume: hub.directory, accepts, progressKey: hubProgressKey }
-  const [seat] = seats
-  if (!seat) throw new Error('cannot kill an edge controller: the topology has none')
-  const { edgeController, folder, zone } = seat
+  const [controller] = controllers
+  if (!controller) throw new Error('cannot kill an edge controller: the topology has none')
+  const { edgeController, folder, zone } = controller
   return {
     process: edgeController,
     volume: folder,

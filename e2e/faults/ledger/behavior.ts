@@ -25,7 +25,7 @@ export type Behavior = keyof typeof BEHAVIORS
 
 export interface BehaviorContext {
   /** Uploads the update as a real pod does. Resolves to undefined if aborted. */
-  readonly own: (patienceMs?: number) => Promise<UploadOutcome | undefined>
+  readonly own: (timeoutMs?: number) => Promise<UploadOutcome | undefined>
   /** Starts a background upload on a separate connection. */
   readonly aside: (variant: number, to: 'parent' | 'hub') => void
   readonly rng: Rng

@@ -51,16 +51,16 @@ export const CHAOS_BACKOFF = { initialMs: 20, maximumMs: 2_000 }
 const PACE = { windowMs: 1_000, minimumBytes: 1 }
 
 /** Returns the upload's outcome, or undefined if it was aborted first. */
-export async function deliver(at: RoundContext, delivery: Delivery): Promise<UploadOutcome | undefined> {
+export async function deliver(context: RoundContext, delivery: Delivery): Promise<UploadOutcome | undefined> {
   const { participant, to, signal, rng, backoff = CHAOS_BACKOFF } = delivery
-  const update = await writeUpdate(at, delivery)
+  const update = await writeUpdate(context, delivery)
   const chunkBytes = rng.pick(CHUNK_WEIGHTS) === 'one' ? update.size : Math.ceil(update.size / 3)
-  at.ledger.sent(participant, update.digest)
+  context.ledger.sent(participant, update.digest)
   try {
     const outcome = await uploadUpdate(update, {
       ...{ http: to.http, signal, random: rng.uniform, backoff, pace: PACE, chunkBytes },
     })
-    at.ledger.recordResponse(participant, update.digest, { outcome, by: to.answeredBy })
+    context.ledger.recordResponse(participant, update.digest, { outcome, by: to.answeredBy })
     return outcome
   } catch (error) {
     if (signal.aborted) return undefined
@@ -68,12 +68,12 @@ export async function deliver(at: RoundContext, delivery: Delivery): Promise<Upl
   }
 }
 
-async function writeUpdate(at: RoundContext, { participant, variant, rng }: Delivery): Promise<Update> {
-  const { seed, campaign, round, shape, parameters } = at
+async function writeUpdate(context: RoundContext, { participant, variant, rng }: Delivery): Promise<Update> {
+  const { seed, campaign, round, shape, parameters } = context
   const bytes = toBytes(buildVector({ seed, round, participant, variant }, shape))
-  const path = join(at.folder, `${round}-${participant}-${variant}`)
+  const path = join(context.folder, `${round}-${participant}-${variant}`)
   await writeFile(path, bytes)
-  const key = { campaign, round, participant: at.nameOf(participant) }
+  const key = { campaign, round, participant: context.nameOf(participant) }
   const facts = { samples: 1, steps: 1, loss: 0.5, parameters, neverSent: rng.chance(0.5) }
   return { ...key, ...facts, path, size: bytes.byteLength, digest: computeDigest(bytes) }
 }

@@ -97,11 +97,11 @@ export class FaultyLink {
 
   /** Draws a fault only once the server accepts, so that no budget is spent while it is down. */
   #connect(client: Socket, upstreamSocket: Socket, draw: () => LinkFault): void {
-    const away = (): void => resetSocket(client)
+    const resetClient = (): void => resetSocket(client)
     client.on('error', () => client.destroy())
-    upstreamSocket.once('error', away)
+    upstreamSocket.once('error', resetClient)
     upstreamSocket.once('connect', () => {
-      upstreamSocket.off('error', away)
+      upstreamSocket.off('error', resetClient)
       this.#serve(client, upstreamSocket, draw())
     })
   }

@@ -27,7 +27,7 @@ export interface Answer {
 
 export class Ledger {
   readonly #accounts: readonly Account[]
-  readonly #wrongAnswers: string[] = []
+  readonly #invalidResponses: string[] = []
   #firstBy: string | undefined
 
   constructor(participants: number) {
@@ -81,7 +81,7 @@ export class Ledger {
         const text = formatResponse(`${outcome.reason}: ${outcome.detail}`)
         // This rejection is valid only if it names both the rejected and the accepted digest.
         if (outcome.reason === 'OtherBytesAccepted' && hasBothDigests(outcome.detail, digest)) break
-        if (by === HUB || !CONTROLLER_REJECTIONS.has(outcome.reason)) this.#wrongAnswers.push(text)
+        if (by === HUB || !CONTROLLER_REJECTIONS.has(outcome.reason)) this.#invalidResponses.push(text)
         else account.doubts.push(text)
       }
     }
@@ -92,7 +92,7 @@ export class Ledger {
     const doubts = this.#accounts.flatMap(({ sent, doubts: own }, participant) =>
       sent.size === 1 && !counted.has(participant) ? own : [],
     )
-    return [...this.#wrongAnswers, ...doubts]
+    return [...this.#invalidResponses, ...doubts]
   }
 
   /** Finds updates that the hub acknowledged but no longer lists. Collect `acknowledged` before fetching the state. */

@@ -49,7 +49,7 @@ export async function runPod(options: PodOptions): Promise<void> {
   const { hub, folder, nameOf, random, backoff, clockSpeed, signal } = options
   const log = pino({ level: 'silent' })
   await mkdir(folder, { recursive: true })
-  const memory = new JsonFile(folder, 'parent.json', ParentRecord, log)
+  const stateFile = new JsonFile(folder, 'parent.json', ParentRecord, log)
   let currentEndpoint = hub
   let answeredBy = ''
   const connect = (endpoint: HubEndpoint): HubHttp => {
@@ -57,7 +57,7 @@ export async function runPod(options: PodOptions): Promise<void> {
     return new ObservedHttp(endpoint, () => (answeredBy = nameOf(endpoint)))
   }
   const now = (): number => performance.now() * clockSpeed
-  const uplink = await Uplink.open({ hub, connect, stateFile: memory, log, random, now, backoff })
+  const uplink = await Uplink.open({ hub, connect, stateFile, log, random, now, backoff })
   const way: PodConnections = {
     parent: {
       http: uplink,
@@ -86,7 +86,7 @@ export async function runPod(options: PodOptions): Promise<void> {
     if (!signal.aborted) throw error
   })
   participant.stop('test finished')
-  await memory.flush()
+  await stateFile.flush()
 }
 
 export function openConnection(

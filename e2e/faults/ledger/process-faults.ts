@@ -77,16 +77,16 @@ async function killControllers(settings: ProcessFaultSettings): Promise<void> {
   const { topology, round, ledger, rng, kills, counts, end } = settings
   if (topology.controllers.length === 0) return
   const own = rng.fork('controllers')
-  const kill = async (seat: ControllerInstance | undefined): Promise<void> => {
-    if (!seat || end.aborted) return
-    await seat.edgeController.kill()
+  const kill = async (instance: ControllerInstance | undefined): Promise<void> => {
+    if (!instance || end.aborted) return
+    await instance.edgeController.kill()
     counts.controllerKills += 1
-    await seat.edgeController.start()
+    await instance.edgeController.start()
   }
   const randomController = (): ControllerInstance | undefined =>
     topology.controllers[own.integer(0, topology.controllers.length - 1)]
   const acknowledged = (): ControllerInstance | undefined =>
-    topology.controllers.find((seat) => controllerName(seat) === ledger.firstAcknowledgedBy)
+    topology.controllers.find((instance) => controllerName(instance) === ledger.firstAcknowledgedBy)
   const sending = (): ControllerInstance | undefined =>
     topology.controllers.find(({ folder }) =>
       existsSync(join(roundDir(folder, round), 'batches', '1', 'outgoing')),

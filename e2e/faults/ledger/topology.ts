@@ -131,10 +131,10 @@ export class Topology {
   }
 
   async stop(): Promise<void> {
-    const seats = [...this.controllers, ...this.replaced]
-    await Promise.all(seats.map(async ({ edgeController }) => edgeController.kill()))
+    const instances = [...this.controllers, ...this.replaced]
+    await Promise.all(instances.map(async ({ edgeController }) => edgeController.kill()))
     await this.hub.remove()
-    const links = [...seats.map(({ link }) => link), ...(this.#links ?? [])]
+    const links = [...instances.map(({ link }) => link), ...(this.#links ?? [])]
     await Promise.all(links.map(async (link) => link?.close()))
     await rm(this.#folder, { recursive: true, force: true })
   }

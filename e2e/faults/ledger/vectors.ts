@@ -20,7 +20,7 @@ export interface Submission {
 
 /** Payload values are from -512 to 511. */
 const HALF_RANGE = 512
-const BITS = 2 * HALF_RANGE - 1
+const BIT_MASK = 2 * HALF_RANGE - 1
 
 export function buildVector({ seed, round, participant, variant }: Submission, shape: Shape): Float32Array {
   const vector = new Float32Array(shape.length)
@@ -29,7 +29,7 @@ export function buildVector({ seed, round, participant, variant }: Submission, s
   for (let at = shape.participants, block = 0; at < shape.length; block++) {
     const bytes = createHash('sha512').update(key).update(String(block)).digest()
     for (let byte = 0; byte < bytes.length && at < shape.length; byte += 2) {
-      vector[at++] = (bytes.readUInt16LE(byte) & BITS) - HALF_RANGE
+      vector[at++] = (bytes.readUInt16LE(byte) & BIT_MASK) - HALF_RANGE
     }
   }
   return vector

@@ -26,11 +26,11 @@ function plusConstant(nodes: readonly Node[], initializers: ModelParts['initiali
 
 /** Builds a model with `products` multiplications of large constant matrices, which run at compile time. */
 function slowToCompileModel(products: number): Uint8Array {
-  const made = [node('ConstantOfShape', ['sides'], 'product0')]
+  const nodes = [node('ConstantOfShape', ['sides'], 'product0')]
   for (let i = 1; i <= products; i++) {
-    made.push(node('MatMul', [`product${i - 1}`, 'product0'], i === products ? 'constant' : `product${i}`))
+    nodes.push(node('MatMul', [`product${i - 1}`, 'product0'], i === products ? 'constant' : `product${i}`))
   }
-  return plusConstant(made, { sides: integers(3000, 3000) })
+  return plusConstant(nodes, { sides: integers(3000, 3000) })
 }
 
 /** Builds a text model (an embedding and dense layers) with about `megabytes` of weights. */

@@ -27,7 +27,7 @@ async function measurePeak<T>(work: Promise<T>): Promise<{ result: T; mebibytes:
   return { result, mebibytes: Math.ceil(peak / 1024 / 1024) }
 }
 
-const getPath = (made: CompilerOutput): string => ('path' in made ? made.path : '')
+const getPath = (output: CompilerOutput): string => ('path' in output ? output.path : '')
 
 try {
   process.stdout.write('| model | admission | compiling | publishing |\n|---|---|---|---|\n')

@@ -20,7 +20,7 @@ export interface Source {
 const SERVER = 'model-server'
 const PORT = 9443
 /** The same path on the cloud node and in the server's pod. */
-const FOLDER = '/srv/model-server'
+const SERVER_DIR = '/srv/model-server'
 /** Safely below the ConfigMap size limit. */
 const MAX_CONFIGMAP_BYTES = 1_000_000
 
@@ -44,7 +44,7 @@ async function startServer(cluster: Cluster): Promise<void> {
   await cluster.copyToNode(
     cloudNode(cluster),
     join(import.meta.dirname, 'server/main.ts'),
-    `${FOLDER}/main.mts`,
+    `${SERVER_DIR}/main.mts`,
   )
   const metadata = { name: SERVER, namespace: NAMESPACE }
   const trusted = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'ca.crt': authority.certificate } }
@@ -60,9 +60,9 @@ function serverPod(cluster: Cluster): object {
   const container = {
     name: 'server',
     image: imageReference('operator'),
-    command: ['/usr/local/bin/node', `${FOLDER}/main.mts`, FOLDER, String(PORT)],
+    command: ['/usr/local/bin/node', `${SERVER_DIR}/main.mts`, SERVER_DIR, String(PORT)],
     readinessProbe: { tcpSocket: { port: PORT }, periodSeconds: 1 },
-    volumeMounts: [{ name: 'files', mountPath: FOLDER, readOnly: true }],
+    volumeMounts: [{ name: 'files', mountPath: SERVER_DIR, readOnly: true }],
   }
   return {
     apiVersion: 'v1',
@@ -72,7 +72,7 @@ function serverPod(cluster: Cluster): object {
       nodeSelector: { 'kubernetes.io/hostname': cloudNode(cluster) },
       hostNetwork: true,
       containers: [container],
-      volumes: [{ name: 'files', hostPath: { path: FOLDER } }],
+      volumes: [{ name: 'files', hostPath: { path: SERVER_DIR } }],
     },
   }
 }
@@ -96,10 +96,10 @@ export async function withModelFile<T>(
       return await use({ storageUri: `configmap://${name}/model.onnx`, digest })
     }
     const cloud = cloudNode(cluster)
-    await cluster.copyToNode(cloud, path, `${FOLDER}/${name}.onnx`)
+    await cluster.copyToNode(cloud, path, `${SERVER_DIR}/${name}.onnx`)
     const storageUri = `https://${cluster.nodeAddress(cloud)}:${String(PORT)}/${name}.onnx`
     const result = await use({ storageUri, digest })
-    await cluster.execOnNode(cloud, ['rm', `${FOLDER}/${name}.onnx`])
+    await cluster.execOnNode(cloud, ['rm', `${SERVER_DIR}/${name}.onnx`])
     return result
   } finally {
     await rm(folder, { recursive: true })
@@ -116,7 +116,7 @@ async function putOnNode(cluster: Cluster, files: Readonly<Record<string, string
   try {
     for (const [name, content] of Object.entries(files)) {
       await writeFile(join(folder, name), content)
-      await cluster.copyToNode(cloudNode(cluster), join(folder, name), `${FOLDER}/${name}`)
+      await cluster.copyToNode(cloudNode(cluster), join(folder, name), `${SERVER_DIR}/${name}`)
     }
   } finally {
     await rm(folder, { recursive: true })

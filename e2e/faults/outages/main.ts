@@ -14,8 +14,8 @@ import {
 import { step } from '#e2e/product/up.ts'
 import { runOnCluster } from '../on-cluster.ts'
 
-const ZONE = 2
-const ALL = 4
+const NODES_PER_ZONE = 2
+const NODE_COUNT = 4
 
 await runOnCluster({ name: 'outages', topology: defaultTopology }, async (cluster, progress) => {
   const runScenario = async <T>(what: string, scenario: (namespace: string) => Promise<T>): Promise<T> =>
@@ -40,12 +40,12 @@ function partitionRows({ missed, late, served }: ZonePartitionResult): Row[] {
   return [
     row({
       name: 'updates in the round during the partition (quorum 2)',
-      ...{ value: missed.updates, goal: ALL - ZONE, unit: 'updates' },
+      ...{ value: missed.updates, goal: NODE_COUNT - NODES_PER_ZONE, unit: 'updates' },
       note: `${String(missed.wanted)} requested`,
     }),
     row({
       name: 'late updates from that zone counted under lateUpdates',
-      ...{ value: late.counted, goal: ZONE, unit: 'updates' },
+      ...{ value: late.counted, goal: NODES_PER_ZONE, unit: 'updates' },
       note: `${String(late.dropped)} were dropped`,
     }),
     row({
@@ -60,7 +60,7 @@ function controllerLossRows({ before, after, without, surplus }: ControllerLossR
   return [
     row({
       name: 'updates after losing the controller node, from 3 connected nodes',
-      ...{ value: without.updates, goal: ALL - 1, unit: 'updates' },
+      ...{ value: without.updates, goal: NODE_COUNT - 1, unit: 'updates' },
       note: `the controller of ${before.zone} moved from ${before.node} to ${after.node}, epoch ${String(before.epoch)} to ${String(after.epoch)}`,
     }),
     row({

@@ -31,7 +31,7 @@ export interface InjectorContext {
 export function installFault(plan: Plan | undefined, parts: InjectorContext): FaultInjector {
   const { proxy, tracker } = parts
   let isHit = false
-  const holding = new EventDelay()
+  const eventDelay = new EventDelay()
   const shouldFire = (on: Plan['on'], key: string): boolean => {
     if (isHit || plan?.on !== on || plan.target !== key) return false
     isHit = true
@@ -41,7 +41,7 @@ export function installFault(plan: Plan | undefined, parts: InjectorContext): Fa
     match: { watch: true },
     fault: {
       kind: 'events',
-      fate: (event) => (shouldFire('event', tracker.event(event)) ? toEventFate(plan, holding) : 'pass'),
+      fate: (event) => (shouldFire('event', tracker.event(event)) ? toEventFate(plan, eventDelay) : 'pass'),
     },
   })
   // This rule never matches. It assigns each request its key exactly once, before the fault rule is evaluated.
@@ -77,7 +77,7 @@ export function installFault(plan: Plan | undefined, parts: InjectorContext): Fa
       return isHit
     },
     get isHolding() {
-      return holding.isHolding
+      return eventDelay.isHolding
     },
     call: (method, detail) => {
       const key = tracker.call(method, detail)
@@ -108,12 +108,12 @@ class EventDelay {
   }
 }
 
-function toEventFate(plan: Plan | undefined, holding: EventDelay): EventFate {
+function toEventFate(plan: Plan | undefined, eventDelay: EventDelay): EventFate {
   switch (plan?.fault) {
     case 'drop':
       return { lostForMs: LOST_FOR_MS }
     case 'delay':
-      holding.begin(DELAY_MS)
+      eventDelay.begin(DELAY_MS)
       return { delayMs: DELAY_MS }
     case 'twice':
       return 'twice'

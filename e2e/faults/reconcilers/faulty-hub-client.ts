@@ -88,13 +88,13 @@ export class FaultyHubClient implements HubClient {
     return this.#call('readCollection', '', () => this.#options.hub.readCollection(request))
   }
 
-  watch(news: HubListener, signal: AbortSignal): Promise<void> {
+  watch(listener: HubListener, signal: AbortSignal): Promise<void> {
     const alive: HubListener = {
       onChange: (change) => {
-        if (!this.#dead) news.onChange(change)
+        if (!this.#dead) listener.onChange(change)
       },
       onReconnect: () => {
-        if (!this.#dead) news.onReconnect()
+        if (!this.#dead) listener.onReconnect()
       },
     }
     return this.#options.hub.watch(alive, signal)

@@ -39,8 +39,8 @@ const CLOCK_SPEED = 20
 const QUIET_MS = { learning: 1_000, judging: 150 }
 
 /** Maximum number of forced reconciles at a checkpoint, and how long to wait after each. */
-const POKES = 8
-const POKE_MS = 120
+const MAX_FORCED_RECONCILES = 8
+const RECONCILE_WAIT_MS = 120
 
 export class Fixture {
   readonly hub = new ScriptedHub()
@@ -55,7 +55,7 @@ export class Fixture {
   #proxy!: FaultProxy
   #runner!: OperatorRunner
   #injector!: FaultInjector
-  #pokes = 0
+  #forcedReconciles = 0
 
   private constructor(options: FixtureOptions, namespace: string) {
     this.#options = options
@@ -120,29 +120,29 @@ export class Fixture {
 
   /** Waits for the golden state, then checks that further reconciles cause no writes. */
   async checkpoint(name: string): Promise<void> {
-    const wanted = this.#options.golden?.[name]
-    if (this.#options.golden && !wanted) throw new Error(`the golden run has no checkpoint ${name}`)
+    const expected = this.#options.golden?.[name]
+    if (this.#options.golden && !expected) throw new Error(`the golden run has no checkpoint ${name}`)
     const wasHit = this.hit
-    let late = await this.#waitForState(name, wanted)
+    let late = await this.#waitForState(name, expected)
     // The fault may have fired only after the state was reached, so give the operator time to recover.
-    if (late !== undefined && this.hit && !wasHit) late = await this.#waitForState(name, wanted)
+    if (late !== undefined && this.hit && !wasHit) late = await this.#waitForState(name, expected)
     if (late !== undefined) throw new Error(`${name}: state changed after settling: ${late}`)
-    await this.#poke(name)
+    await this.#assertNoWrites(name)
     // Record the state last, because a slow response may have caused another write.
     this.states[name] = this.#state()
   }
 
   /** Waits until the operator is idle, and returns the first difference from the expected state, if any. */
-  async #waitForState(name: string, wanted: State | undefined): Promise<string | undefined> {
+  async #waitForState(name: string, expected: State | undefined): Promise<string | undefined> {
     let difference: string | undefined
     const isReached = (): boolean => {
-      difference = wanted && findFirstDifference(wanted, this.#state())
+      difference = expected && findFirstDifference(expected, this.#state())
       return difference === undefined
     }
     await this.until('', isReached).catch(() => undefined)
     if (difference !== undefined) throw new Error(`${name}: state differs from the golden run: ${difference}`)
-    await this.#settle(wanted ? QUIET_MS.judging : QUIET_MS.learning)
-    return wanted && findFirstDifference(wanted, this.#state())
+    await this.#waitUntilIdle(expected ? QUIET_MS.judging : QUIET_MS.learning)
+    return expected && findFirstDifference(expected, this.#state())
   }
 
   #state(): State {
@@ -210,7 +210,7 @@ export class Fixture {
     )
   }
 
-  async #settle(quietMs: number): Promise<void> {
+  async #waitUntilIdle(quietMs: number): Promise<void> {
     let before = -1
     let since = performance.now()
     const isQuiet = (): boolean => {
@@ -224,14 +224,14 @@ export class Fixture {
   }
 
   /** Forces reconciles by changing a node label. Tolerates a late write, but fails if every reconcile writes. */
-  async #poke(name: string): Promise<void> {
+  async #assertNoWrites(name: string): Promise<void> {
     let written: RecordedRequest[] = []
-    for (let attempt = 0; attempt < POKES; attempt++) {
-      this.#pokes += 1
+    for (let attempt = 0; attempt < MAX_FORCED_RECONCILES; attempt++) {
+      this.#forcedReconciles += 1
       const before = this.#writes.length
-      const labels = { poke: `${this.namespace}-${this.#pokes}` }
+      const labels = { poke: `${this.namespace}-${this.#forcedReconciles}` }
       await this.direct.mergePatch(nodes, { name: this.node(0) }, { metadata: { labels } })
-      await sleep(POKE_MS)
+      await sleep(RECONCILE_WAIT_MS)
       written = this.#writes.slice(before)
       if (written.length === 0) return
     }

@@ -19,7 +19,7 @@ export class InvariantChecker {
   readonly #hub: ScriptedHub
   readonly violations = new Set<string>()
   /** UIDs of objects that were seen with the operator's finalizer. */
-  readonly #held = new Set<string>()
+  readonly #withFinalizer = new Set<string>()
   /** The phase in each object's newest version, by UID. Versions are compared because a plan may serve stale reads. */
   readonly #phases = new Map<string, { version: number; phase: string }>()
   /** The highest epoch seen in a status, by object UID and zone. */
@@ -48,7 +48,7 @@ export class InvariantChecker {
 
   onObject({ metadata, status }: Body): void {
     const uid = metadata?.uid ?? ''
-    if (metadata?.finalizers?.includes(FINALIZER)) this.#held.add(uid)
+    if (metadata?.finalizers?.includes(FINALIZER)) this.#withFinalizer.add(uid)
     for (const { zone, epoch } of status?.tiers ?? []) {
       const key = `${uid}/${zone}`
       this.#epochs.set(key, Math.max(epoch, this.#epochs.get(key) ?? 0))
@@ -60,7 +60,8 @@ export class InvariantChecker {
 
   /** Called before the hub receives a plan for this object. `opens` is true if the plan opens a round. */
   onPlan(uid: string, opens: boolean): void {
-    if (!this.#held.has(uid)) this.violations.add('hub received a plan for an object without a finalizer')
+    if (!this.#withFinalizer.has(uid))
+      this.violations.add('hub received a plan for an object without a finalizer')
     if (opens && !ACTIVE_PHASES.includes(this.#phases.get(uid)?.phase ?? ''))
       this.violations.add('hub received a round before the status recorded it')
   }

@@ -21,24 +21,24 @@ export function snapshotState(
     ...{ state, name: plan.name, training: plan.training, modelUid: plan.modelUid },
   }))
   const models = [...hub.models.values()].map(({ plan, state }) => ({ plan, state }))
-  const whole = {
+  const state = {
     objects: Object.fromEntries(
       objects
         .map((object): [string, KubeObject] => [getObjectKey(object), stripVolatileFields(object)])
         .sort(([a], [b]) => (a < b ? -1 : 1)),
     ),
     hub: { campaigns, models },
-    made: counts(made),
-    gone: counts(gone),
+    made: countUids(made),
+    gone: countUids(gone),
     opened: [...opened].sort(),
   }
-  return JSON.parse(applyMask(JSON.stringify(whole).replace(DELETED_CAMPAIGNS, ''), mask)) as State
+  return JSON.parse(applyMask(JSON.stringify(state).replace(DELETED_CAMPAIGNS, ''), mask)) as State
 }
 
 /** Not compared, because a fault may drop a campaign from this cleanup list. Its directory then stays for weeks. */
 const DELETED_CAMPAIGNS = /,\{"name":"TRIBUTARY_DELETED_CAMPAIGNS","value":"[^"]*"\}/g
 
-function counts(uids: ReadonlyMap<string, ReadonlySet<string>>): Record<string, number> {
+function countUids(uids: ReadonlyMap<string, ReadonlySet<string>>): Record<string, number> {
   return Object.fromEntries(
     [...uids]
       .map(([place, each]): [string, number] => [place, each.size])

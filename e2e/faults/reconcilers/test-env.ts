@@ -59,12 +59,12 @@ export async function joinTestEnv(
   kubeConfig.loadFromFile(kubeconfig)
   const direct = createKubeClient(kubeConfig, { metrics: createKubeMetrics(new Registry()) })
   const names = Array.from({ length: lanes }, (_, index) => `lane-${prefix}${String(index)}`)
-  const made = await Promise.all(names.map((name) => createLane(direct, name)))
+  const createdLanes = await Promise.all(names.map((name) => createLane(direct, name)))
   let count = 0
   return {
     kubeConfig,
     direct,
-    lanes: made,
+    lanes: createdLanes,
     namespace: async () => {
       count += 1
       const name = `plan-${prefix}${String(count)}`

@@ -19,7 +19,7 @@ import { runOnCluster } from '../on-cluster.ts'
 
 const MINUTE = 60_000
 const ROUNDS = 5
-const FOLDER = path.join(checkoutFolder, 'dist', 'release')
+const RELEASE_DIR = path.join(checkoutFolder, 'dist', 'release')
 const TOPOLOGY = { ...defaultTopology, nodes: defaultTopology.nodes.slice(0, 3) }
 const REF = { namespace: 'release', name: EXAMPLE }
 
@@ -53,8 +53,8 @@ async function checkReproducible(progress: Progress): Promise<Row> {
   for (const _ of [1, 2]) {
     for (const architecture of ['amd64', 'arm64'] as const)
       for (const image of images) await rm(imageArchive(image, architecture), { force: true })
-    await buildRelease(FOLDER, progress)
-    sums.push((await readFile(path.join(FOLDER, releaseFiles.sums), 'utf8')).trimEnd().split('\n'))
+    await buildRelease(RELEASE_DIR, progress)
+    sums.push((await readFile(path.join(RELEASE_DIR, releaseFiles.sums), 'utf8')).trimEnd().split('\n'))
   }
   const [first = [], second = []] = sums
   const differing = second.filter((line) => !first.includes(line))
@@ -67,7 +67,9 @@ async function checkReproducible(progress: Progress): Promise<Row> {
 
 async function checkArm64Images(): Promise<Row> {
   const programs = await Promise.all(
-    images.map(async (image) => scanImageBinaries(path.join(FOLDER, releaseFiles.image(image, 'arm64')))),
+    images.map(async (image) =>
+      scanImageBinaries(path.join(RELEASE_DIR, releaseFiles.image(image, 'arm64'))),
+    ),
   )
   const processors = programs.flatMap((each) => [...each.values()])
   return row({
@@ -84,9 +86,9 @@ async function install(cluster: Cluster, progress: Progress): Promise<void> {
   await step(progress, 'load images onto the nodes', async () => {
     const architecture = toImageArchitecture(process.arch)
     for (const image of images)
-      await cluster.loadImage(path.join(FOLDER, releaseFiles.image(image, architecture)))
+      await cluster.loadImage(path.join(RELEASE_DIR, releaseFiles.image(image, architecture)))
   })
   await step(progress, 'helm install: packaged chart', async () =>
-    installRelease(cluster, { chart: path.join(FOLDER, releaseFiles.chart) }),
+    installRelease(cluster, { chart: path.join(RELEASE_DIR, releaseFiles.chart) }),
   )
 }

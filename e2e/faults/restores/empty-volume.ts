@@ -31,7 +31,7 @@ export const emptyVolume: Scenario = {
   name: 'empty volume',
   models: MODELS,
   run: async (cluster, log) => {
-    await Promise.all([deployTrainedModel(cluster, PLAIN), placePinned(cluster), placeStaged(cluster)])
+    await Promise.all([deployTrainedModel(cluster, PLAIN), setUpPinned(cluster), setUpStaged(cluster)])
     await cluster.kubectl(['label', 'node', HELD, `${HOLD_LABEL}=yes`])
     await patchSpec(cluster, PINNED, { rollout: { version: 3 } })
     await waitForServed(cluster, PINNED, [3, 3, 2])
@@ -40,7 +40,7 @@ export const emptyVolume: Scenario = {
 }
 
 /** Sets up a model with version 2 pinned, and versions 3 and 4 published but not served. */
-async function placePinned(cluster: Cluster): Promise<void> {
+async function setUpPinned(cluster: Cluster): Promise<void> {
   await deployModel(cluster, PINNED.namespace)
   await waitForServed(cluster, PINNED, 1)
   await patchSpec(cluster, PINNED, { rollout: { version: 1 } })
@@ -50,7 +50,7 @@ async function placePinned(cluster: Cluster): Promise<void> {
 }
 
 /** Sets up a model where version 2 is stable, 3 failed a gate, and 4 is soaking on the canary. */
-async function placeStaged(cluster: Cluster): Promise<void> {
+async function setUpStaged(cluster: Cluster): Promise<void> {
   await deployTrainedModel(cluster, STAGED)
   const steps = [
     { nodes: 1, nodeSelector: { matchLabels: { 'kubernetes.io/hostname': CANARY } }, minReadySeconds: 3600 },

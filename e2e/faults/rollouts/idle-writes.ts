@@ -7,7 +7,7 @@ import { ObjectStore } from '#local/kube/store.ts'
 
 const POLL_MS = 5_000
 /** The measurement starts after this long without a write. */
-const SETTLED_MS = 30_000
+const QUIET_MS = 30_000
 const TIMEOUT_MS = 300_000
 
 /** Returns a live list of this process's object writes from now on, including no-op writes. */
@@ -37,7 +37,7 @@ export async function measureIdleWrites(
 ): Promise<IdleWrites> {
   const end = performance.now() + TIMEOUT_MS
   let [objects, files, sinceMs] = [writes.length, await snapshotFiles(folder), performance.now()]
-  while (performance.now() - sinceMs < SETTLED_MS) {
+  while (performance.now() - sinceMs < QUIET_MS) {
     if (performance.now() > end)
       throw new Error(`timed out waiting for writes to stop: ${writes.slice(-5).join(', ')}`)
     await sleep(POLL_MS)

@@ -32,8 +32,8 @@ interface Pair {
   zones: Measurement
 }
 
-function toRows(one: Pair, more: Pair): Row[] {
-  const all = [one.flat, one.zones, more.flat, more.zones]
+function toRows(oneRound: Pair, more: Pair): Row[] {
+  const all = [oneRound.flat, oneRound.zones, more.flat, more.zones]
   const distance = ({ flat, zones }: Pair): number =>
     relativeDistance(flat.artifacts.parameters, zones.artifacts.parameters)
   const { flat, zones } = more
@@ -45,7 +45,7 @@ function toRows(one: Pair, more: Pair): Row[] {
     }),
     row({
       name: 'difference between the zoned and flat models after one merge',
-      ...{ value: distance(one), goal: 1e-6, unit: 'of its largest value', direction: 'atMost' },
+      ...{ value: distance(oneRound), goal: 1e-6, unit: 'of its largest value', direction: 'atMost' },
       note: `${distance(more).toExponential(1)} after ${MAX_ROUNDS} rounds, as rounding differences accumulate`,
     }),
     row({
@@ -74,7 +74,7 @@ await runOnCluster({ name: 'tiers', topology: TOPOLOGY }, async (cluster, progre
       return await measureCampaign(cluster, { namespace, rounds, hierarchy })
     })
   }
-  const one = { flat: await campaign('flat', 1), zones: await campaign('zones', 1) }
+  const oneRound = { flat: await campaign('flat', 1), zones: await campaign('zones', 1) }
   const more = { flat: await campaign('flat', MAX_ROUNDS), zones: await campaign('zones', MAX_ROUNDS) }
-  return { rows: toRows(one, more) }
+  return { rows: toRows(oneRound, more) }
 })

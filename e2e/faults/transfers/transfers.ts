@@ -41,7 +41,7 @@ export type TransferFault = Pick<LinkOptions, 'cutEvery'> & {
 /** A hub with an open round, whose parameters and expected update have the same size. */
 export class Transfers {
   readonly #hub: KillableHub
-  readonly #folder: string
+  readonly #dir: string
   readonly #size: number
   readonly #parameters: BlobReference
   readonly #bytesPerSecond: number
@@ -59,20 +59,20 @@ export class Transfers {
   private constructor(hub: KillableHub, folder: string, parameters: BlobReference, bytesPerSecond: number) {
     this.#bytesPerSecond = bytesPerSecond
     this.#hub = hub
-    this.#folder = folder
+    this.#dir = folder
     this.#size = parameters.size
     this.#parameters = parameters
   }
 
   async close(): Promise<void> {
     await this.#hub.remove()
-    await rm(this.#folder, { recursive: true, force: true })
+    await rm(this.#dir, { recursive: true, force: true })
   }
 
   /** Uploads an update. Call at most once per instance, because the hub accepts one update per node. */
   async up(fault: TransferFault): Promise<Outcome> {
     const bytes = toBytes(randomValues(this.#size, 2))
-    const path = join(this.#folder, 'update')
+    const path = join(this.#dir, 'update')
     await writeFile(path, bytes)
     const digest = sha256Digest(bytes)
     const facts = { samples: 10, steps: 10, loss: 0.5, parameters: this.#parameters.digest }
@@ -94,7 +94,7 @@ export class Transfers {
 
   async down(fault: TransferFault): Promise<Outcome> {
     return await this.#transfer('down', fault, async (http, signal) => {
-      const folder = await mkdtemp(join(this.#folder, 'blobs-'))
+      const folder = await mkdtemp(join(this.#dir, 'blobs-'))
       const path = await downloadBlob(this.#parameters, folder, { http, signal, random: () => 0.5 })
       return sha256Digest(await readFile(path)) === this.#parameters.digest
     })

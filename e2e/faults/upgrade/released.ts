@@ -3,7 +3,7 @@ import path from 'node:path'
 import type { Cluster } from '#e2e/cluster/cluster.ts'
 import type { Progress } from '#build/common/progress.ts'
 import { run } from '#build/common/run.ts'
-import { RELEASED, sourcesOf } from '#e2e/compatibility/release.ts'
+import { RELEASED, ensureSources } from '#e2e/compatibility/release.ts'
 import { images } from '#build/images/bundle.ts'
 import { installRelease } from '#e2e/product/install.ts'
 import { imagesUp, step } from '#e2e/product/up.ts'
@@ -16,7 +16,7 @@ const BUILD_TIMEOUT_MS = 20 * 60_000
 
 /** Also loads the current images, for the later upgrade. */
 export async function installReleased(cluster: Cluster, progress: Progress): Promise<void> {
-  const sources = await sourcesOf(RELEASED)
+  const sources = await ensureSources(RELEASED)
   await step(progress, `images of release ${RELEASED}`, async () => {
     await run(process.execPath, ['e2e/images/build.ts'], { cwd: sources, timeoutMs: BUILD_TIMEOUT_MS })
     for (const image of images) {

@@ -150,13 +150,13 @@ export class Zone {
 export class Zones {
   readonly campaign: LocalCampaign
   readonly issuer: TestIssuer
-  readonly #folder: string
+  readonly #dir: string
   readonly #zones: Zone[] = []
 
   private constructor(campaign: LocalCampaign, issuer: TestIssuer, folder: string) {
     this.campaign = campaign
     this.issuer = issuer
-    this.#folder = folder
+    this.#dir = folder
   }
 
   static async begin(settings: CampaignSettings, changes: Partial<HubOptions> = {}): Promise<Zones> {
@@ -171,7 +171,7 @@ export class Zones {
   }
 
   /** @param disk parent of the controller's state directory; defaults to a temporary directory */
-  zone(name: string, nodes: readonly string[], changes: Partial<TierNode> = {}, disk = this.#folder): Zone {
+  zone(name: string, nodes: readonly string[], changes: Partial<TierNode> = {}, disk = this.#dir): Zone {
     const node = { ...tierNode(name, nodes), deadlineSeconds: 300, ...changes }
     const zone = new Zone(this, node, join(disk, `${name}-${node.epoch}`))
     this.#zones.push(zone)
@@ -181,9 +181,9 @@ export class Zones {
   /** Includes these zones in all later plans. */
   planWith(...zones: readonly Zone[]): void {
     const { campaign } = this
-    const planOf = campaign.buildPlan.bind(campaign)
+    const buildBasePlan = campaign.buildPlan.bind(campaign)
     campaign.buildPlan = (round, changes) => {
-      return { ...planOf(round), tiers: zones.map(({ node }) => node), ...changes }
+      return { ...buildBasePlan(round), tiers: zones.map(({ node }) => node), ...changes }
     }
   }
 
@@ -243,6 +243,6 @@ export class Zones {
     this.campaign.stop.abort(new Error('the test is over'))
     await Promise.all(this.#zones.map(async (zone) => await zone.stop()))
     await this.campaign.end()
-    await rm(this.#folder, { recursive: true, force: true })
+    await rm(this.#dir, { recursive: true, force: true })
   }
 }

@@ -12,7 +12,7 @@ import { getFixedDevice } from '../payloads/read.ts'
 import type { Row } from '../row.ts'
 import { ActuatorLoop } from './control-loop.ts'
 import { AgentClient } from './agent-client.ts'
-import { newestRows } from './recent-rows.ts'
+import { readRecentRows } from './recent-rows.ts'
 import { DeviceList } from './device-list.ts'
 import type { Target } from './target.ts'
 
@@ -49,7 +49,7 @@ export class Actuators {
 
   /** Restores recent rows from the sensor databases, which may block for a second. */
   constructor(options: ActuatorsOptions) {
-    const { configuration, createTarget: targetOf, signal } = options
+    const { configuration, createTarget, signal } = options
     const protection = configuration.agent && {
       folder: join(options.secretsFolder, configuration.agent.secret),
       tls: configuration.agent.tls,
@@ -63,7 +63,14 @@ export class Actuators {
       const roster = actuator.failSafe && new DeviceList(options.readingsFolder, actuator.name, options.log)
       const known = roster?.restored ?? []
       const isRestart = known.length > 0 || existsSync(options.getDatabasePath(sensor))
-      const loop = new ActuatorLoop({ actuator, sensor, agent, target: targetOf(actuator), clock, isRestart })
+      const loop = new ActuatorLoop({
+        actuator,
+        sensor,
+        agent,
+        target: createTarget(actuator),
+        clock,
+        isRestart,
+      })
       const device = getFixedDevice(sensor, options.node)
       if (device !== undefined) loop.register(device)
       for (const name of known) loop.register(name)
@@ -98,7 +105,7 @@ function restoreRecentRows(
   loop: ActuatorLoop,
   { input, failSafe }: Actuator,
   sensor: Sensor,
-  { getDatabasePath: fileOf, now }: ActuatorsOptions,
+  { getDatabasePath, now }: ActuatorsOptions,
 ): void {
   const beforeMs = (failSafe?.afterSeconds ?? 0) * 1000
   const limits = { rows: input?.rows ?? 1, among: RECENT_ROWS, beforeMs }
@@ -106,6 +113,6 @@ function restoreRecentRows(
   const stepMs = (sensor.stepSeconds ?? 0) * 1000
   // An OPC UA sensor without steps stores only changes, so an old row may have been valid until the restart.
   const isOnChange = sensor.opcua !== undefined && sensor.stepSeconds === undefined
-  for (const row of newestRows(fileOf(sensor), sensor, limits))
+  for (const row of readRecentRows(getDatabasePath(sensor), sensor, limits))
     loop.restoreRow(row, isOnChange ? 0 : now() - row.timeMs - stepMs)
 }

@@ -6,7 +6,7 @@ import { LruMap } from '#lib/lru-map.ts'
 
 import type { Sensor } from '../configuration.ts'
 import type { Actuator } from './settings.ts'
-import { MAXIMUM_DEVICES } from '../intake/row-builder.ts'
+import { MAX_DEVICES } from '../intake/row-builder.ts'
 import type { Problem } from '../problems.ts'
 import { type Row, getRowEndMs } from '../row.ts'
 import type { AgentClient } from './agent-client.ts'
@@ -64,7 +64,7 @@ export class ActuatorLoop {
   readonly #options: LoopOptions
   readonly #samples: SampleBuffer | undefined
   readonly #queue: CoalescingQueue<Sample>
-  readonly #devices = new LruMap<Device>(MAXIMUM_DEVICES)
+  readonly #devices = new LruMap<Device>(MAX_DEVICES)
   readonly #missingColumn: string | undefined
   readonly #ignored: Partial<Record<IgnoreReason, number>> = {}
   #sent = 0
@@ -157,7 +157,7 @@ export class ActuatorLoop {
   }
 
   report(): ActuatorReport {
-    const problem = this.#currentProblem()
+    const problem = this.#getProblem()
     return {
       name: this.#options.actuator.name,
       sent: this.#sent,
@@ -168,7 +168,7 @@ export class ActuatorLoop {
     }
   }
 
-  #currentProblem(): Problem | undefined {
+  #getProblem(): Problem | undefined {
     const { target, sensor, clock } = this.#options
     if (this.#missingColumn !== undefined) {
       const message = `sensor ${sensor.name} has no property ${this.#missingColumn}, which the model requires`

@@ -28,9 +28,9 @@ const PREDICTION_WAIT_MS = 1_000
 /** Assumed latency from the broker to a connected device. */
 const TRANSIT_MS = 250
 /** With holdSeconds, messages expire quickly so that a persistent session cannot queue several changes. */
-const HELD_EXPIRY_SECONDS = 1
+const HOLD_EXPIRY_SECONDS = 1
 /** Longest time a broker queues a message with that expiry, which it counts in whole seconds. */
-const QUEUED_MS = (HELD_EXPIRY_SECONDS + 1) * 1000
+const QUEUED_MS = (HOLD_EXPIRY_SECONDS + 1) * 1000
 
 /** How long a broker may queue a message for an offline device. Undefined means no limit. */
 export function getExpirySeconds(
@@ -38,7 +38,7 @@ export function getExpirySeconds(
   { kind }: Command,
 ): number | undefined {
   if (kind === 'event') return undefined
-  if (holdSeconds > 0) return HELD_EXPIRY_SECONDS
+  if (holdSeconds > 0) return HOLD_EXPIRY_SECONDS
   return repeatSeconds > 0 ? repeatSeconds : undefined
 }
 

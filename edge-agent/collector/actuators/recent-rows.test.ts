@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 
 import { SensorDatabase } from '../store/database.ts'
 import { makeSensor } from '../testing/sensors.ts'
-import { type ScanLimits, newestRows } from './recent-rows.ts'
+import { type ScanLimits, readRecentRows } from './recent-rows.ts'
 
 const sensor = makeSensor({ properties: [{ name: 'speed' }, { name: 'later' }] })
 
@@ -36,7 +36,7 @@ function storeAndRestore(devices: string, limits: Partial<ScanLimits>): string[]
   })
   database.append(rows)
   database.close()
-  const found = newestRows(file, sensor, { rows: 2, among: 100, beforeMs: 0, ...limits })
+  const found = readRecentRows(file, sensor, { rows: 2, among: 100, beforeMs: 0, ...limits })
   expect(found.every(({ timeMs, values }) => values[0] === timeMs && values[1] === null)).toBe(true)
   return found.map(({ device, timeMs }) => `${device}${timeMs}`)
 }
@@ -52,14 +52,14 @@ it('returns the last row of devices that have been silent for a while', () => {
 
 it('returns no rows if the database is missing or corrupt', () => {
   const limits = { rows: 2, among: 100, beforeMs: 0 }
-  expect(newestRows(file, sensor, limits)).toEqual([])
+  expect(readRecentRows(file, sensor, limits)).toEqual([])
   writeFileSync(file, 'no database at all '.repeat(100))
-  expect(newestRows(file, sensor, limits)).toEqual([])
+  expect(readRecentRows(file, sensor, limits)).toEqual([])
 })
 
 it('returns no rows from a database written by a newer release', () => {
   expect(storeAndRestore('a', {})).toEqual(['a0'])
   using database = new DatabaseSync(file)
   database.exec('PRAGMA user_version = 2')
-  expect(newestRows(file, sensor, { rows: 2, among: 100, beforeMs: 0 })).toEqual([])
+  expect(readRecentRows(file, sensor, { rows: 2, among: 100, beforeMs: 0 })).toEqual([])
 })

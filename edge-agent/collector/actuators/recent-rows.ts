@@ -18,7 +18,7 @@ export interface ScanLimits {
 const MAX_ROWS = 1_000_000
 
 /** Returns rows oldest first, or none if the database is missing, corrupt or too new (the writer reports errors). */
-export function newestRows(file: string, { name, properties }: Sensor, limits: ScanLimits): Row[] {
+export function readRecentRows(file: string, { name, properties }: Sensor, limits: ScanLimits): Row[] {
   if (!existsSync(file)) return []
   const found: Row[] = []
   const counts = new Map<string, number>()

@@ -13,7 +13,7 @@ import type { Row } from '../row.ts'
 import { SensorDatabase } from '../store/database.ts'
 import { makeSensor } from '../testing/sensors.ts'
 import { toInputTensors } from './agent-client.ts'
-import { newestRows } from './recent-rows.ts'
+import { readRecentRows } from './recent-rows.ts'
 import { type SampleRow, SampleBuffer } from './sample-buffer.ts'
 
 const MINUTE = 60_000
@@ -145,7 +145,11 @@ describe('inference input', () => {
     const rows = manyRows().slice(0, 100)
     const [before, after] = [new SampleBuffer(form), new SampleBuffer(form)]
     for (const row of rows.slice(0, 60)) before.add(row)
-    const known = newestRows(store(rows.slice(0, 60)), sensor, { rows: window.rows, among: 60, beforeMs: 0 })
+    const known = readRecentRows(store(rows.slice(0, 60)), sensor, {
+      rows: window.rows,
+      among: 60,
+      beforeMs: 0,
+    })
     for (const row of known) after.add(row)
     expect(collectInputs(after, rows.slice(60))).toEqual(collectInputs(before, rows.slice(60)))
   })

@@ -1,7 +1,7 @@
 // Buffers each device's newest rows and builds the same sample that training would build from stored rows.
 import { cutWindows } from '#datasets/windows/windows.ts'
 import { LruMap } from '#lib/lru-map.ts'
-import { MAX_CLOCK_SKEW_MS, MAXIMUM_DEVICES } from '../intake/row-builder.ts'
+import { MAX_CLOCK_SKEW_MS, MAX_DEVICES } from '../intake/row-builder.ts'
 import type { Row } from '../row.ts'
 
 export interface SampleShape {
@@ -47,7 +47,7 @@ export class SampleBuffer {
   constructor(form: SampleShape) {
     this.#shape = form
     const values = form.rows * (form.places.length + ROW_OVERHEAD)
-    this.#maximumDevices = Math.max(1, Math.min(MAXIMUM_DEVICES, Math.floor(MAX_VALUES / values)))
+    this.#maximumDevices = Math.max(1, Math.min(MAX_DEVICES, Math.floor(MAX_VALUES / values)))
     this.#devices = new LruMap(this.#maximumDevices)
   }
 

@@ -1,7 +1,7 @@
 // Ingests one sensor's messages. Each message either contributes to a row or is counted with a skip reason.
 import type { LegacyStep } from './legacy-steps.ts'
 import type { Sensor } from '../configuration.ts'
-import { RowBuilder, MAXIMUM_DEVICES, type Outcome } from './row-builder.ts'
+import { RowBuilder, MAX_DEVICES, type Outcome } from './row-builder.ts'
 import type { Problem } from '../problems.ts'
 import { MessageReader, type Reading, type Withdrawal } from '../payloads/read.ts'
 import type { RowListener } from '../row.ts'
@@ -18,7 +18,7 @@ const DETAILS: Record<Exclude<Outcome, 'taken'>, string> = {
   late: 'reading falls in a time range that its step has already stored: check whether the device sends readings twice',
   future: 'timestamp is more than a minute in the future: compare the clocks of device and node',
   tooOld: 'timestamp is older than retentionSeconds: compare the clocks of device and node',
-  tooManyDevices: `more than ${MAXIMUM_DEVICES} devices within an hour: readings from further devices are dropped`,
+  tooManyDevices: `more than ${MAX_DEVICES} devices within an hour: readings from further devices are dropped`,
   unknownTime: 'message was queued at the broker and has no timestamp, so its step is unknown: set timestamp',
 }
 

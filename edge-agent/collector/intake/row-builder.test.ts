@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 
-import { RowBuilder, MAXIMUM_DEVICES } from './row-builder.ts'
+import { RowBuilder, MAX_DEVICES } from './row-builder.ts'
 import type { Row } from '../row.ts'
 import { SensorState } from '../store/state.ts'
 import { makeSensor } from '../testing/sensors.ts'
@@ -279,10 +279,10 @@ describe('timestamp limits', () => {
 it('limits the number of devices, and evicts a device that was silent for an hour', () => {
   const devices = createBuilder({ stepSeconds: 600 })
   const add = (device: string, nowMs: number) => devices.add({ device, timeMs: nowMs, values: [1] }, nowMs)
-  for (let number = 0; number < MAXIMUM_DEVICES; number++) add(`d${number}`, NOON)
+  for (let number = 0; number < MAX_DEVICES; number++) add(`d${number}`, NOON)
   expect(add('another', NOON + 1)).toBe('tooManyDevices')
   expect(add('d0', NOON + 1)).toBe('taken')
-  expect(devices.count(NOON + 1)).toBe(MAXIMUM_DEVICES)
+  expect(devices.count(NOON + 1)).toBe(MAX_DEVICES)
   expect(add('another', NOON + HOUR)).toBe('taken')
   expect(rows.map(({ device }) => device)).toEqual(['d1'])
   expect(devices.count(NOON + HOUR)).toBe(2)

@@ -20,7 +20,7 @@ interface Device {
   readonly steps: Step[]
 }
 
-export const MAXIMUM_DEVICES = 10_000
+export const MAX_DEVICES = 10_000
 /** How far a device clock may be ahead of the node's. */
 export const MAX_CLOCK_SKEW_MS = 60_000
 /** How long a step stays open after its end for readings still in transit. */
@@ -156,7 +156,8 @@ export class RowBuilder {
       this.#recordCarried(device, reading, nowMs)
       return 'unknownTime'
     }
-    const step = device.steps.find((known) => known.beginMs === beginMs) ?? this.#open(device, beginMs, nowMs)
+    const step =
+      device.steps.find((known) => known.beginMs === beginMs) ?? this.#openStep(device, beginMs, nowMs)
     if (step.covers(reading)) return 'late'
     const values = applyMedians(device, reading.values)
     step.add(timeMs, values)
@@ -172,7 +173,7 @@ export class RowBuilder {
     return 'taken'
   }
 
-  #open(device: Device, beginMs: number, nowMs: number): Step {
+  #openStep(device: Device, beginMs: number, nowMs: number): Step {
     const { steps } = device
     // Steps dated in the future predate a correction of the node's clock.
     const isFuture = (step: Step) => step.beginMs > nowMs + MAX_CLOCK_SKEW_MS
@@ -223,7 +224,7 @@ export class RowBuilder {
   #getOrAddDevice(name: string, nowMs: number): Device | undefined {
     const known = this.#devices.get(name)
     if (known) return known
-    if (this.#devices.size >= MAXIMUM_DEVICES && !this.#evictIdleDevice(nowMs)) return undefined
+    if (this.#devices.size >= MAX_DEVICES && !this.#evictIdleDevice(nowMs)) return undefined
     const { properties } = this.#sensor
     const device = {
       ...{ name, heardMs: -Infinity, carried: undefined, steps: [] },

@@ -43,4 +43,4 @@ export interface DecoderContext {
 }
 
 /** Payload size limit, which also applies after decompression. */
-export const MAXIMUM_BYTES = 1024 * 1024
+export const MAX_BYTES = 1024 * 1024

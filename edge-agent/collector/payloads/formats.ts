@@ -1,12 +1,12 @@
 // Selects each message's decoder: the sensor's configured format, or auto-detection, which tries JSON first.
 import { PayloadError, SWITCH_WORDS, isNumber } from './fields.ts'
-import { type Decoder, type DecoderContext, type Entry, MAXIMUM_BYTES } from './decoder.ts'
+import { type Decoder, type DecoderContext, type Entry, MAX_BYTES } from './decoder.ts'
 import { decodeInflux } from './influx.ts'
 import { isOneReading, parseJson, splitJson } from './json.ts'
 import { decodeSenml, isSenml } from './senml.ts'
 import { SparkplugDecoder, isSparkplugTopic } from './sparkplug.ts'
 
-const MAXIMUM_ENTRIES = 20_000
+const MAX_ENTRIES = 20_000
 /** Placeholders that devices send for a missing value. */
 const NO_VALUE = /^(?:|[+-]?(?:nan|inf|infinity)|unavailable|unknown|none)$/i
 /** Matches text that starts like JSON or a number. */
@@ -40,10 +40,10 @@ export function createDecoder(context: DecoderContext): Decoder {
   }
   const decode = sensor.format === undefined ? detect : decoders[sensor.format]
   return (message) => {
-    if (message.payload.byteLength > MAXIMUM_BYTES) throwInvalid(`payload exceeds ${MAXIMUM_BYTES} bytes`)
+    if (message.payload.byteLength > MAX_BYTES) throwInvalid(`payload exceeds ${MAX_BYTES} bytes`)
     const entries = decode(message)
-    return entries.length > MAXIMUM_ENTRIES
-      ? throwInvalid(`payload has more than ${MAXIMUM_ENTRIES} readings`)
+    return entries.length > MAX_ENTRIES
+      ? throwInvalid(`payload has more than ${MAX_ENTRIES} readings`)
       : entries
   }
 }

@@ -85,8 +85,8 @@ export class MessageReader {
       device: device === undefined ? undefined : levels[device],
       property: property === undefined ? undefined : (levels[property] ?? ''),
     }
-    const entries = this.#trySkipping(() => this.#decodeEntries(addressed)) ?? []
-    const readings = entries.flatMap((entry) => this.#trySkipping(() => this.#read(entry, addressed)) ?? [])
+    const entries = this.#catchAsSkip(() => this.#decodeEntries(addressed)) ?? []
+    const readings = entries.flatMap((entry) => this.#catchAsSkip(() => this.#read(entry, addressed)) ?? [])
     return readings.sort((one, other) => one.timeMs - other.timeMs)
   }
 
@@ -102,7 +102,7 @@ export class MessageReader {
   }
 
   /** Counts a PayloadError as a skip and returns undefined. */
-  #trySkipping<Result>(action: () => Result, reason?: string): Result | undefined {
+  #catchAsSkip<Result>(action: () => Result, reason?: string): Result | undefined {
     try {
       return action()
     } catch (error) {
@@ -131,7 +131,7 @@ export class MessageReader {
     let nulls = 0
     const values = properties.map((property, place) => {
       if (!present.has(property)) return undefined
-      const value = this.#trySkipping(() => {
+      const value = this.#catchAsSkip(() => {
         const raw = getRawValue(property, content)
         if (raw === null) nulls += 1
         return toPropertyValue(property, raw)

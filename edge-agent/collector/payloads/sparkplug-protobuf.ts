@@ -4,7 +4,7 @@ import { unzipSync } from 'node:zlib'
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
 
 import { PayloadError } from './fields.ts'
-import { MAXIMUM_BYTES } from './decoder.ts'
+import { MAX_BYTES } from './decoder.ts'
 
 export interface Metric {
   name?: string
@@ -30,7 +30,7 @@ export interface Payload {
 
 const { Varint, Bit32, Bit64, LengthDelimited } = WireType
 const COMPRESSED = 'SPBV1.0_COMPRESSED'
-const MAXIMUM_TEMPLATE_DEPTH = 8
+const MAX_TEMPLATE_DEPTH = 8
 const BOOLEAN = 11
 /** The specification defines 0 as bad, 192 as good and 500 as stale. As in OPC, the lowest six bits only add detail. */
 const isGoodQuality = (code: number) => code >> 6 === 3
@@ -41,9 +41,9 @@ export function decodePayload(bytes: Uint8Array): Payload {
     const payload = readPayload(bytes)
     if (payload.uuid !== COMPRESSED || !payload.body) return payload
     // Recognizes both DEFLATE and GZIP by their headers.
-    return readPayload(unzipSync(payload.body, { maxOutputLength: MAXIMUM_BYTES }))
+    return readPayload(unzipSync(payload.body, { maxOutputLength: MAX_BYTES }))
   } catch {
-    throw new PayloadError(`payload is not valid Sparkplug B, or exceeds ${MAXIMUM_BYTES} bytes`)
+    throw new PayloadError(`payload is not valid Sparkplug B, or exceeds ${MAX_BYTES} bytes`)
   }
 }
 
@@ -123,7 +123,7 @@ const TEMPLATE: Fields<{ members: Metric[]; isDefinition?: boolean }> = {
 }
 
 function readMembers(bytes: Uint8Array, depth: number): Metric[] {
-  if (depth > MAXIMUM_TEMPLATE_DEPTH) throw new RangeError('templates are nested too deeply')
+  if (depth > MAX_TEMPLATE_DEPTH) throw new RangeError('templates are nested too deeply')
   const { members, isDefinition } = readFields(bytes, TEMPLATE, { members: [] }, depth)
   // A definition holds defaults, not measurements.
   return isDefinition ? [] : members

@@ -5,7 +5,7 @@ import { PayloadError } from './fields.ts'
 /** Larger numbers are read in the next finer unit. 1e11 is the year 5138 in seconds and 1973 in milliseconds. */
 const MAX_SECONDS = 1e11
 const UNITS_MS = [1000, 1, 1e-3, 1e-6]
-const MAXIMUM_CHARACTERS = 256
+const MAX_CHARACTERS = 256
 const HOUR_MS = 3_600_000
 
 export interface Timestamp {
@@ -45,7 +45,7 @@ export class TimestampReader {
   }
 
   #readText(text: string, arrivedMs: number): Timestamp | undefined {
-    const utcMs = text.length > MAXIMUM_CHARACTERS ? undefined : this.#utc.read(text)
+    const utcMs = text.length > MAX_CHARACTERS ? undefined : this.#utc.read(text)
     if (utcMs === undefined) return undefined
     const hasOffset = this.#shifted.read(text) === utcMs
     if (hasOffset || this.#timeZone === undefined)

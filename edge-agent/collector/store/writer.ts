@@ -44,10 +44,10 @@ export class Writer {
   ): void {
     this.#database ??= new SensorDatabase(this.#settings)
     this.#database.deleteOld(nowMs)
-    const { maxBatchRows: mostAtOnce } = this.#database
+    const { maxBatchRows } = this.#database
     if (rows.length === 0 && state.length === 0) return
     do {
-      const batch = rows.slice(written.taken, written.taken + mostAtOnce)
+      const batch = rows.slice(written.taken, written.taken + maxBatchRows)
       const isLast = written.taken + batch.length === rows.length
       const { stored, late } = this.#database.append(batch, isLast ? state : [])
       written.stored += stored

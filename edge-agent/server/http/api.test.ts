@@ -53,7 +53,7 @@ beforeAll(async () => {
   metrics = new AgentMetrics(catalog)
   started = true
   const options = {
-    catalog: catalog,
+    catalog,
     metrics,
     softwareVersion: '1.2.3',
     started: () => started,
@@ -367,11 +367,14 @@ describe('binary and compressed bodies', () => {
     { ignored: 'binary_data', json: output({ binary_data: 'false' }) },
     { ignored: 'binary_data_output', json: { parameters: { binary_data_output: 0 } } },
     { ignored: 'binary_data_size', json: { inputs: [tensor({ parameters: { binary_data_size: 12 } })] } },
-  ])('ignores an invalid $ignored with a warning, for compatibility with 0.1.0: $headers', async ({ ignored, headers = {}, json }) => {
-    const response = await send(Buffer.from(JSON.stringify({ inputs: [tensor()], ...json })), headers)
-    expect(await response.json()).toMatchObject({ outputs: [{ data: [2, 4, 6] }] })
-    expect(response.headers.get('warning')).toContain(ignored)
-  })
+  ])(
+    'ignores an invalid $ignored with a warning, for compatibility with 0.1.0: $headers',
+    async ({ ignored, headers = {}, json }) => {
+      const response = await send(Buffer.from(JSON.stringify({ inputs: [tensor()], ...json })), headers)
+      expect(await response.json()).toMatchObject({ outputs: [{ data: [2, 4, 6] }] })
+      expect(response.headers.get('warning')).toContain(ignored)
+    },
+  )
 
   it.each([
     {

@@ -19,7 +19,7 @@ import type { CompletedInference } from '../monitoring/shadow-runner.ts'
 import { InvalidTensorError, DATATYPES } from './json-tensors.ts'
 
 /** Error messages quote names from the request, which can be arbitrarily long. */
-const MAXIMUM_ERROR_LENGTH = 4096
+const MAX_ERROR_LENGTH = 4096
 const FEEDBACK_PATH = /^\/v2\/models\/[^/]+\/feedback$/
 
 export interface OpenInferenceOptions {
@@ -58,7 +58,7 @@ export function createInferenceApi(options: OpenInferenceOptions): Hono {
   })
   get('/v2', (c) => c.json({ name: 'tributary', version: softwareVersion, extensions }))
   for (const path of ['/v2/models/:name', '/v2/models/:name/versions/:version']) {
-    get(path, (c) => c.json(metadata(resolveModel(c, options))))
+    get(path, (c) => c.json(toModelMetadata(resolveModel(c, options))))
     get(`${path}/ready`, (c) => {
       const { manifest, thread } = resolveModel(c, options)
       return c.json({ name: manifest.name, ready: thread.alive }, thread.alive ? 200 : 503)
@@ -84,7 +84,7 @@ export function createInferenceApi(options: OpenInferenceOptions): Hono {
       ...(error instanceof HttpError && error.headers),
       ...(status === 503 && { 'Retry-After': '1' }),
     }
-    return c.json({ error: error.message.slice(0, MAXIMUM_ERROR_LENGTH) }, status, headers)
+    return c.json({ error: error.message.slice(0, MAX_ERROR_LENGTH) }, status, headers)
   })
   return app
 }
@@ -124,7 +124,7 @@ function resolveModel(c: Context, { catalog, started }: OpenInferenceOptions): A
   return lookup.serving
 }
 
-function metadata({ manifest, thread }: ActiveModel) {
+function toModelMetadata({ manifest, thread }: ActiveModel) {
   const { inputs, outputs, data } = thread.description
   return {
     name: manifest.name,
@@ -166,17 +166,18 @@ async function handleFeedback(c: Context, context: ApiContext, memory: Reservati
   const feedback = parseJson(c, body, Feedback)
   const cached = cache.find(model, feedback.id)
   if (!cached) {
-    const kept = 'predictions are cached for a day, or until their feedback arrives or the agent restarts'
+    const retentionHint =
+      'predictions are cached for a day, or until their feedback arrives or the agent restarts'
     throw new HttpError(
       404,
-      `id: no prediction is cached for request ${JSON.stringify(feedback.id)}; ${kept}`,
+      `id: no prediction is cached for request ${JSON.stringify(feedback.id)}; ${retentionHint}`,
     )
   }
-  const share = scoreFeedback(cached, feedback)
+  const score = scoreFeedback(cached, feedback)
   cache.forget(model, feedback.id)
-  catalog.counts.add(cached.manifest, 'accuracy', share)
+  catalog.counts.add(cached.manifest, 'accuracy', score)
   const { name, version } = cached.manifest
-  return c.json({ model_name: name, model_version: String(version), id: feedback.id, ...share })
+  return c.json({ model_name: name, model_version: String(version), id: feedback.id, ...score })
 }
 
 function toHttpStatus(error: unknown): HttpError['status'] | 500 | 503 | 504 {

@@ -11,7 +11,7 @@ import { SettingsError } from '../../settings-error.ts'
 const SCOPES = ['inference', 'feedback'] as const
 export type Scope = (typeof SCOPES)[number]
 
-const MAXIMUM_FILE_BYTES = 1024 * 1024
+const MAX_FILE_BYTES = 1024 * 1024
 /** Printable ASCII without spaces. */
 const TOKEN = /^[!-~]+$/
 
@@ -23,18 +23,18 @@ export class BearerTokens {
   /** Last observed state of each file, so that only changes are logged. */
   readonly #states = new Map<Scope, string>()
 
-  private constructor(folder: string, log: Logger) {
-    this.#dir = folder
+  private constructor(dir: string, log: Logger) {
+    this.#dir = dir
     this.#log = log
   }
 
-  static async open(folder: string, log: Logger): Promise<BearerTokens> {
-    const tokens = new BearerTokens(folder, log)
+  static async open(dir: string, log: Logger): Promise<BearerTokens> {
+    const tokens = new BearerTokens(dir, log)
     await tokens.reload().catch(() => undefined)
     if (tokens.#digests.size > 0) return tokens
     const expected =
       'expected a directory with a file named inference or feedback, with one bearer token per line'
-    throw new SettingsError(`--tokens-folder ${folder}: ${expected}`)
+    throw new SettingsError(`--tokens-folder ${dir}: ${expected}`)
   }
 
   allows(scope: Scope, authorization = ''): boolean {
@@ -56,7 +56,7 @@ export class BearerTokens {
   async #read(scope: Scope): Promise<void> {
     let text: string
     try {
-      text = Buffer.from(await readFileBounded(join(this.#dir, scope), MAXIMUM_FILE_BYTES)).toString()
+      text = Buffer.from(await readFileBounded(join(this.#dir, scope), MAX_FILE_BYTES)).toString()
     } catch (error) {
       // A file is also briefly unreadable while the kubelet swaps it.
       this.#digests.set(scope, this.#digests.get(scope) ?? [])

@@ -22,8 +22,8 @@ export function fromBinary(given: BinaryTensor, expected: TensorDescription): Te
   const Elements = ELEMENT_ARRAYS[type]
   const size = count * Elements.BYTES_PER_ELEMENT
   if (bytes.byteLength !== size) {
-    const wanted = `${size} expected for ${DATATYPES[type]} of shape [${shape.join(', ')}]`
-    throw new InvalidTensorError(`input ${name}: ${bytes.byteLength} bytes given, ${wanted}`)
+    const expectedSize = `${size} expected for ${DATATYPES[type]} of shape [${shape.join(', ')}]`
+    throw new InvalidTensorError(`input ${name}: ${bytes.byteLength} bytes given, ${expectedSize}`)
   }
   if (type === 'bool' && bytes.some((byte) => byte > 1))
     throw new InvalidTensorError(`input ${name}: a byte is neither 0 nor 1; expected booleans`)

@@ -37,9 +37,9 @@ function predictClassNames(outputs: readonly TensorValue[], data: DataDescriptio
   const { classes = [], threshold } = data
   const found = findClassOutput(outputs, data)
   if (!found) {
-    const one = 'or one that ends in Sigmoid for two classes'
+    const binaryHint = 'or one that ends in Sigmoid for two classes'
     throw new InvalidTensorError(
-      `${PREDICT} needs an output with a score for each of the ${classes.length} classes, ${one}`,
+      `${PREDICT} needs an output with a score for each of the ${classes.length} classes, ${binaryHint}`,
     )
   }
   const numbers = found.data as Float32Array

@@ -31,16 +31,16 @@ export function scoreFeedback(cached: CachedPrediction, { outputs }: Feedback): 
     if (label.name === PREDICT && cached.classes) return classNamesToTruth(data, cached, field)
     const prediction = cached.predictions.find(({ name }) => name === label.name)
     if (prediction) return valuesToTruth(data, prediction, field)
-    const known = [...cached.predictions.map(({ name }) => name), ...(cached.classes ? [PREDICT] : [])]
+    const outputNames = [...cached.predictions.map(({ name }) => name), ...(cached.classes ? [PREDICT] : [])]
     throw new HttpError(
       400,
-      `${field}.name is ${label.name}; the response had the outputs ${known.join(', ')}`,
+      `${field}.name is ${label.name}; the response had the outputs ${outputNames.join(', ')}`,
     )
   })
-  const named = labels.map(({ name }) => name)
+  const labelNames = labels.map(({ name }) => name)
   return countDifferences(
     labels,
-    cached.predictions.filter(({ name }) => named.includes(name)),
+    cached.predictions.filter(({ name }) => labelNames.includes(name)),
   )
 }
 

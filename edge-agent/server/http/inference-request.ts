@@ -59,12 +59,12 @@ export interface InferenceRequest {
 export function parseInferenceRequest(
   c: Context,
   body: Buffer,
-  model: readonly TensorDescription[],
+  modelInputs: readonly TensorDescription[],
   memory: Reservation,
 ): InferenceRequest {
   const length = readJsonLength(c, body)
   memory.add(body.byteLength - length)
-  if (length === 0 && body.byteLength > 0) return parseRawRequest(body, model)
+  if (length === 0 && body.byteLength > 0) return parseRawRequest(body, modelInputs)
   const json = body.subarray(0, length)
   reserveForJson(json, memory)
   const request = parseJson(c, json, InferRequest)
@@ -86,8 +86,8 @@ function parseRawRequest(
   data: Uint8Array,
   [input, ...others]: readonly TensorDescription[],
 ): InferenceRequest {
-  const varying = input?.shape.filter((size) => size === -1).length ?? 0
-  if (!input || others.length > 0 || input.type === 'string' || varying > 1) {
+  const dynamicAxes = input?.shape.filter((size) => size === -1).length ?? 0
+  if (!input || others.length > 0 || input.type === 'string' || dynamicAxes > 1) {
     const allowed = 'a single numeric input and at most one dynamic dimension'
     throw new HttpError(400, `${JSON_LENGTH} is 0: a body without JSON requires a model with ${allowed}`)
   }

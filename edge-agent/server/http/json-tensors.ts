@@ -79,9 +79,9 @@ export function assertTypeAndShape(given: Omit<JsonTensor, 'data'>, expected: Te
 /** Converts the elements from `start` up to `end`. Throws InvalidOutputError for a non-finite number. */
 export function toJsonElements({ name, type, data }: TensorValue, start = 0, end = data.length): unknown[] {
   const values = Array.from(data.slice(start, end) as Iterable<unknown>, (value) => fromElement(value, type))
-  const broken = values.findIndex((value) => typeof value === 'number' && !Number.isFinite(value))
-  if (broken < 0) return values
-  const element = `element ${start + broken} is ${String(values[broken])}`
+  const invalidAt = values.findIndex((value) => typeof value === 'number' && !Number.isFinite(value))
+  if (invalidAt < 0) return values
+  const element = `element ${start + invalidAt} is ${String(values[invalidAt])}`
   throw new InvalidOutputError(
     `output ${name}: ${element}, which JSON cannot represent; request binary output`,
   )

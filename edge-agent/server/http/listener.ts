@@ -24,7 +24,7 @@ const TIMEOUTS = {
 }
 /** Timeout for a client that stops reading its response. */
 const INACTIVITY_MS = 60_000
-const MAXIMUM_PEM_BYTES = 1024 * 1024
+const MAX_PEM_BYTES = 1024 * 1024
 
 export interface PortOptions {
   /** Address to listen on; defaults to all interfaces. */
@@ -63,18 +63,18 @@ export async function openPort(app: Hono, options: PortOptions): Promise<Port> {
 }
 
 async function createHttpsServer(
-  folder: string,
+  dir: string,
   log: Logger,
 ): Promise<{ server: Server } & Pick<Port, 'reloadCertificate'>> {
-  let current = await readKeyPair(folder).catch((error: unknown) => {
+  let current = await readKeyPair(dir).catch((error: unknown) => {
     const expected = 'expected a certificate in tls.crt and its key in tls.key, as PEM'
-    throw new SettingsError(`--tls-folder ${folder}: ${expected}: ${String(error)}`)
+    throw new SettingsError(`--tls-folder ${dir}: ${expected}: ${String(error)}`)
   })
   const server = createTlsServer({ ...TIMEOUTS, ...current, handshakeTimeout: TIMEOUTS.headersTimeout })
   let lastError = ''
   const reloadCertificate = async () => {
     try {
-      const next = await readKeyPair(folder)
+      const next = await readKeyPair(dir)
       lastError = ''
       if (next.cert === current.cert) return
       server.setSecureContext(next)
@@ -89,9 +89,9 @@ async function createHttpsServer(
   return { server, reloadCertificate }
 }
 
-async function readKeyPair(folder: string): Promise<{ cert: string; key: string }> {
+async function readKeyPair(dir: string): Promise<{ cert: string; key: string }> {
   const read = async (name: string) =>
-    Buffer.from(await readFileBounded(join(folder, name), MAXIMUM_PEM_BYTES)).toString()
+    Buffer.from(await readFileBounded(join(dir, name), MAX_PEM_BYTES)).toString()
   const pair = { cert: await read('tls.crt'), key: await read('tls.key') }
   // createSecureContext() alone accepts empty files and a key of the wrong type.
   if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))

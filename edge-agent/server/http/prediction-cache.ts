@@ -28,13 +28,13 @@ export function toCachedPrediction(
 
 interface Entry extends CachedPrediction {
   readonly size: number
-  readonly since: number
+  readonly cachedAtMs: number
 }
 
 const MAX_ENTRIES = 10_000
 const TTL_MS = 86_400_000
 /** Each value takes about 8 bytes. */
-const MAXIMUM_VALUES = 1_000_000
+const MAX_VALUES = 1_000_000
 
 export class PredictionCache {
   /** Oldest first. */
@@ -55,10 +55,10 @@ export class PredictionCache {
       (sum, prediction) => sum + estimateSize(prediction),
       key.length / 8,
     )
-    this.#entries.set(key, { ...cached, size, since: this.#now() })
+    this.#entries.set(key, { ...cached, size, cachedAtMs: this.#now() })
     this.#size += size
     for (const [oldest, entry] of this.#entries) {
-      const fits = this.#entries.size <= MAX_ENTRIES && this.#size <= MAXIMUM_VALUES
+      const fits = this.#entries.size <= MAX_ENTRIES && this.#size <= MAX_VALUES
       if (fits && this.#isFresh(entry)) break
       this.#drop(oldest)
     }
@@ -74,7 +74,7 @@ export class PredictionCache {
     this.#drop(`${modelKey(model)} ${id}`)
   }
 
-  #isFresh({ since }: Entry): boolean {
+  #isFresh({ cachedAtMs: since }: Entry): boolean {
     return this.#now() - since < TTL_MS
   }
 

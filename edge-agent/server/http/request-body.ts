@@ -11,7 +11,7 @@ import { measureJson } from './json-size.ts'
 import type { Reservation } from './request-budget.ts'
 
 /** Generous: tensors have at most 16 dimensions. */
-const MAXIMUM_DEPTH = 1024
+const MAX_DEPTH = 1024
 const DECOMPRESSORS = { gzip: createGunzip, deflate: createInflate }
 /** Content types that clients send with JSON bodies, including curl's default. */
 const MAY_BE_JSON = /json|octet-stream|x-www-form-urlencoded|text\/plain/
@@ -103,11 +103,8 @@ export function findPlainJsonEnd(body: Buffer): number | undefined {
 /** Reserves memory for `copies` copies of the parsed value. */
 export function reserveForJson(json: Uint8Array, memory: Reservation, copies = 1): void {
   const { depth, memoryBytes, heapBytes } = measureJson(json)
-  if (depth > MAXIMUM_DEPTH)
-    throw new HttpError(
-      400,
-      `the request body is nested ${depth} levels deep; expected at most ${MAXIMUM_DEPTH}`,
-    )
+  if (depth > MAX_DEPTH)
+    throw new HttpError(400, `the request body is nested ${depth} levels deep; expected at most ${MAX_DEPTH}`)
   memory.add(copies * memoryBytes, copies * heapBytes)
 }
 

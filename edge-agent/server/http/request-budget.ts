@@ -16,7 +16,7 @@ const SMALL_BYTES = 512 * KIB
 const SMALL_SHARE = 1 / 32
 /** A connection with a half-sent request takes about 64 KiB, so connections stay within an eighth of the limit. */
 const LIMIT_PER_CONNECTION = 512 * KIB
-const MAXIMUM_CONNECTIONS = 16_384
+const MAX_CONNECTIONS = 16_384
 /** Garbage collection blocks for tens of milliseconds, so it is only forced when it can free this much. */
 const GC_THRESHOLD_BYTES = 8 * MIB
 const COLLECT_INTERVAL_MS = 1_000
@@ -60,10 +60,10 @@ export class RequestBudget {
   /** Lowest memory usage since the last model load. */
   #idleBytes: number
   #garbageBytes = 0
-  #collectedMs = -Infinity
+  #lastGcAtMs = -Infinity
 
   constructor(limitBytes: number, probe: MemoryProbe = OWN_PROCESS) {
-    this.maximumConnections = Math.min(MAXIMUM_CONNECTIONS, Math.ceil(limitBytes / LIMIT_PER_CONNECTION))
+    this.maximumConnections = Math.min(MAX_CONNECTIONS, Math.ceil(limitBytes / LIMIT_PER_CONNECTION))
     this.#usableBytes = limitBytes * USABLE_SHARE
     this.#smallPoolBytes = limitBytes * SMALL_SHARE
     this.#probe = probe
@@ -116,14 +116,14 @@ export class RequestBudget {
     }
   }
 
-  #admit(held: number, bytes: number, heapBytes: number): void {
-    const total = held + bytes
+  #admit(reserved: number, bytes: number, heapBytes: number): void {
+    const total = reserved + bytes
     if (total <= SMALL_BYTES && this.#reservedBySmall + bytes <= this.#smallPoolBytes) return
     // The request's earlier reservation is already part of the measured usage; do not count it twice.
-    if (this.#fits(bytes - held, heapBytes)) return
-    const isDue = performance.now() - this.#collectedMs >= COLLECT_INTERVAL_MS
+    if (this.#fits(bytes - reserved, heapBytes)) return
+    const isDue = performance.now() - this.#lastGcAtMs >= COLLECT_INTERVAL_MS
     if (isDue || this.#garbageBytes >= GC_THRESHOLD_BYTES) this.#collect()
-    if (this.#fits(bytes - held, heapBytes)) return
+    if (this.#fits(bytes - reserved, heapBytes)) return
     this.#assertPossible(total, heapBytes)
     const message = `not enough free memory for this request (about ${formatMiB(total)}); retry, or send a smaller batch`
     throw new HttpError(503, message)
@@ -160,7 +160,7 @@ export class RequestBudget {
   #collect(): void {
     this.#probe.collect()
     this.#garbageBytes = 0
-    this.#collectedMs = performance.now()
+    this.#lastGcAtMs = performance.now()
   }
 }
 

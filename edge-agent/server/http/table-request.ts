@@ -43,10 +43,10 @@ export function fromTable(given: readonly RequestTensor[], inputs: readonly Tabl
     columns.map((column) => [column, encodeColumn(tensors.get(column.name) as RequestTensor, column)]),
   )
   const [[first, { length: rows }] = [undefined, []], ...others] = values
-  const wrong = others.find(([, { length }]) => length !== rows)
-  if (wrong)
+  const mismatch = others.find(([, { length }]) => length !== rows)
+  if (mismatch)
     throw new InvalidTensorError(
-      `column ${quoteName(wrong[0])} has ${wrong[1].length} values, ${quoteName(first)} has ${rows}`,
+      `column ${quoteName(mismatch[0])} has ${mismatch[1].length} values, ${quoteName(first)} has ${rows}`,
     )
   return inputs.map((input) => buildInput(input, { values, rows }))
 }
@@ -136,8 +136,8 @@ function readCells(given: RequestTensor): (Cell | null)[] {
   if (data instanceof Uint8Array) return toCells(fromBinary({ ...given, data }, described))
   const cells = flatten({ ...given, data }, name)
   const placeholder = { string: '', bool: false }[type as string] ?? 0
-  const whole = fromJson({ ...given, data: cells.map((cell) => cell ?? placeholder) }, described)
-  return toCells(whole).map((element, index) => (cells[index] === null ? null : element))
+  const filled = fromJson({ ...given, data: cells.map((cell) => cell ?? placeholder) }, described)
+  return toCells(filled).map((element, index) => (cells[index] === null ? null : element))
 }
 
 function toCells({ type, data }: TensorValue): Cell[] {

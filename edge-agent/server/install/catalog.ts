@@ -17,7 +17,7 @@ export interface ActiveModel {
   readonly thread: ModelThread
 }
 
-const MAXIMUM_MESSAGE_LENGTH = 1024
+const MAX_MESSAGE_LENGTH = 1024
 /** Failures that the agent retries soon, so clients are told that the model is still loading. */
 const TRANSIENT: readonly RejectionReason[] = ['DownloadFailed', 'LoadInterrupted']
 
@@ -180,7 +180,7 @@ function toFailureFields(
   const { version, rejection } = failure
   return {
     failureReason: rejection.reason,
-    failureMessage: rejection.message.slice(0, MAXIMUM_MESSAGE_LENGTH),
+    failureMessage: rejection.message.slice(0, MAX_MESSAGE_LENGTH),
     failedVersion: version,
   }
 }

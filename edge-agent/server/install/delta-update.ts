@@ -36,12 +36,12 @@ export async function buildFromDelta(
   if (downloadedBytes + delta.size >= manifest.model.size) return undefined
   const { namespace, name, version } = manifest
   try {
-    const work = {
+    const job = {
       base: store.modelFile(found),
       delta: await fetch(delta),
       next: { path, ...manifest.model },
     }
-    await loader.runGuarded(delta.digest, async () => await mapLoadErrors(loader.rebuild(work, signal)))
+    await loader.runGuarded(delta.digest, async () => await mapLoadErrors(loader.rebuild(job, signal)))
     log.info({ namespace, name, version, bytes: delta.size }, 'built model version from delta')
     return path
   } catch (error) {

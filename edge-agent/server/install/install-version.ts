@@ -1,12 +1,12 @@
 // Installs one version: fetch, verify, smoke-test, load, persist, activate. Nothing is loaded before it is verified,
 // and nothing serves before it is on disk. Steps that are already done are skipped.
-import { MAXIMUM_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
+import { MAX_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { getErrorMessage } from '#lib/errors.ts'
 import { readFileBounded } from '#lib/files/bounded.ts'
 import type { Parent, SwitchRules } from '#federation/wire/generated/tributary.ts'
-import { MAXIMUM_BLOB_BYTES } from '#federation/wire/protocol.ts'
+import { MAX_BLOB_BYTES } from '#federation/wire/protocol.ts'
 import { type BlobReference, DownloadError } from '#federation/wire/blob-files.ts'
 
 import { applyRolloutRules } from './rollout-rules.ts'
@@ -116,11 +116,11 @@ async function fetchVerifiedManifest(
   if (!envelope) {
     const { mirror } = model
     const file = await fetchBlob(context, model.manifest, {
-      maximumBytes: MAXIMUM_ENVELOPE_BYTES,
+      maximumBytes: MAX_ENVELOPE_BYTES,
       mirror,
       signal,
     })
-    envelope = await readFileBounded(file, MAXIMUM_ENVELOPE_BYTES)
+    envelope = await readFileBounded(file, MAX_ENVELOPE_BYTES)
   }
   return { manifest: checkManifest(envelope, model, keys), envelope }
 }
@@ -157,7 +157,7 @@ async function fetchAndSmokeTest(
     return undefined
   }
   const fetchModel = async (blob: BlobReference): Promise<string> =>
-    await fetchBlob(context, blob, { maximumBytes: MAXIMUM_BLOB_BYTES, mirror, signal })
+    await fetchBlob(context, blob, { maximumBytes: MAX_BLOB_BYTES, mirror, signal })
   const rebuilt = await buildFromDelta(context, manifest, { deltas, fetch: fetchModel, signal })
   const file = rebuilt ?? (await fetchModel(model))
   await loader.runGuarded(
@@ -222,7 +222,7 @@ async function fetchBlob(
     signal.throwIfAborted()
     if (error instanceof BlobPendingError) throw error
     const message = getErrorMessage(error)
-    const disk = error instanceof DownloadError && error.reason === 'DiskUnusable'
-    throw new ModelRejectedError(disk ? 'DiskUnusable' : 'DownloadFailed', message)
+    const isDiskError = error instanceof DownloadError && error.reason === 'DiskUnusable'
+    throw new ModelRejectedError(isDiskError ? 'DiskUnusable' : 'DownloadFailed', message)
   }
 }

@@ -13,24 +13,24 @@ export async function applyRolloutRules(
   manifest: ModelVersionManifest,
   rules: SwitchRules | undefined,
 ): Promise<void> {
-  const { store, catalog: catalogue } = context
+  const { store, catalog } = context
   const before = await readRolloutState(store, manifest)
   const candidate = rules?.candidate === true
   const attempt = rules ? (rules.attempt ?? 0) : before.attempt
   const isRetry = attempt > before.attempt
   const failure = candidate && !isRetry ? before.failure : undefined
   if (isRetry) await clearFailures(context, manifest)
-  else if (failure !== before.failure) catalogue.counts.reset(manifest)
+  else if (failure !== before.failure) catalog.counts.reset(manifest)
   if (candidate !== before.candidate || attempt !== before.attempt || failure !== before.failure)
     await writeRolloutState(store, manifest, { candidate, attempt, failure })
   if (failure !== undefined) throw new ModelRejectedError('ModelFailing', failure)
 }
 
 async function clearFailures(context: LoadingContext, manifest: ModelVersionManifest): Promise<void> {
-  const { catalog: catalogue, loader, crashGuard, trials, log } = context
+  const { catalog, loader, crashGuard, trials, log } = context
   const { namespace, name, version, model } = manifest
-  catalogue.clearFailure(manifest)
-  catalogue.counts.reset(manifest)
+  catalog.clearFailure(manifest)
+  catalog.counts.reset(manifest)
   await loader.forget?.(model.digest)
   await crashGuard.forget(manifest, model.digest)
   await trials.forget(manifest)

@@ -26,9 +26,9 @@ export async function installAndCompare(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { shadow, trials } = context
-  const kept = await findShadowModels(context, desired)
-  await shadow.retainOnly(kept)
-  const onTrial = new Set(kept.filter(({ isNext }) => isNext).map(({ manifest }) => modelKey(manifest)))
+  const retained = await findShadowModels(context, desired)
+  await shadow.retainOnly(retained)
+  const onTrial = new Set(retained.filter(({ isNext }) => isNext).map(({ manifest }) => modelKey(manifest)))
   for (const model of desired) if (!onTrial.has(modelKey(model))) trials.end(model)
   const complete = await installModels(context, desired, signal)
   for (const shadowModel of await findShadowModels(context, desired)) {

@@ -29,8 +29,8 @@ interface ModelCounts {
 }
 
 /** The loaded version plus its predecessors, which the hub may use as a baseline. */
-const KEPT_VERSIONS = 4
-const MAXIMUM_REPORTED = 8
+const MAX_VERSIONS = 4
+const MAX_REPORTED = 8
 /** Minimum sample size for evaluating the recent error rate. */
 const RECENT_REQUESTS = 20
 const NONE: BadRatio = { bad: 0, total: 0 }
@@ -67,7 +67,7 @@ export class InferenceStats {
       recent: NONE,
     }
     const others = counts.versions.filter((known) => known.version !== version.version)
-    counts.versions = [entry, ...others].slice(0, KEPT_VERSIONS)
+    counts.versions = [entry, ...others].slice(0, MAX_VERSIONS)
   }
 
   /** Ignores a version that is no longer tracked. */
@@ -126,9 +126,9 @@ export class InferenceStats {
     const { rules, versions = [] } = this.#models.get(modelKey(model)) ?? {}
     if (!rules) return []
     const counts = versions.flatMap(({ version, metrics }) =>
-      [...metrics].map(([metric, share]) => ({ version, metric, ...share })),
+      [...metrics].map(([metric, ratio]) => ({ version, metric, ...ratio })),
     )
-    return counts.slice(0, MAXIMUM_REPORTED)
+    return counts.slice(0, MAX_REPORTED)
   }
 
   #find(version: Version): VersionCounts | undefined {

@@ -130,10 +130,10 @@ it('monitors only the class output when the model has one', () => {
 
 it('includes the drift index in the hub report once it is known', () => {
   const indexes: number[] = []
-  const catalogue = new Catalog({ getIndex: () => indexes[0] })
+  const catalog = new Catalog({ getIndex: () => indexes[0] })
   const thread = { alive: true } as Partial<ModelThread> as ModelThread
-  catalogue.activate({ manifest: V1, manifestDigest: 'sha256:m', thread })
-  const getDetails = () => Report.parse({ models: catalogue.report() }).models[0]?.details
+  catalog.activate({ manifest: V1, manifestDigest: 'sha256:m', thread })
+  const getDetails = () => Report.parse({ models: catalog.report() }).models[0]?.details
   expect(getDetails()).not.toHaveProperty('drift')
   indexes.push(0.25)
   expect(getDetails()).toHaveProperty('drift', 0.25)

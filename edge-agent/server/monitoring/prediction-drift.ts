@@ -68,8 +68,8 @@ export class PredictionDrift {
 
   /** Drops the counts of all models that are not in `models`. */
   async save(models: readonly ModelName[]): Promise<void> {
-    const kept = new Set(models.map(modelKey))
-    for (const key of this.#states.keys()) if (!kept.has(key)) this.#states.delete(key)
+    const retained = new Set(models.map(modelKey))
+    for (const key of this.#states.keys()) if (!retained.has(key)) this.#states.delete(key)
     await writeRecord(this.#options.file, Object.fromEntries(this.#states))
   }
 

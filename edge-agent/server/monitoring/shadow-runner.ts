@@ -66,8 +66,8 @@ export class ShadowRunner {
   async start(shadowModel: ShadowModel): Promise<boolean> {
     const key = modelKey(shadowModel.manifest)
     const loaded = this.#loaded.get(key)
-    const isKept = loaded && isSame(loaded, shadowModel) && loaded.thread?.alive !== false
-    const thread = isKept ? loaded.thread : await this.#load(shadowModel)
+    const canReuse = loaded && isSame(loaded, shadowModel) && loaded.thread?.alive !== false
+    const thread = canReuse ? loaded.thread : await this.#load(shadowModel)
     this.#loaded.set(key, { ...shadowModel, thread })
     return thread !== undefined
   }

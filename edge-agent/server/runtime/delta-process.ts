@@ -5,12 +5,12 @@ import { ownRole } from '#lib/process/role.ts'
 import { serveParent } from '#lib/process/serve-parent.ts'
 import { computeDigest } from '#lib/digest.ts'
 import { readFileBounded } from '#lib/files/bounded.ts'
-import { MAXIMUM_BLOB_BYTES } from '#federation/wire/protocol.ts'
+import { MAX_BLOB_BYTES } from '#federation/wire/protocol.ts'
 
 import type { DeltaJob } from './messages.ts'
 
 export async function applyDelta({ base, delta, next }: DeltaJob): Promise<void> {
-  const older = await readFileBounded(base, MAXIMUM_BLOB_BYTES)
+  const older = await readFileBounded(base, MAX_BLOB_BYTES)
   const bytes = await applyModelDelta(older, await readFileBounded(delta, next.size), next.size)
   const digest = computeDigest(bytes)
   if (digest !== next.digest)

@@ -12,8 +12,8 @@ export async function preferGpu(
   onCpu: InferenceSession,
   probe: InferenceSession.FeedsType,
 ): Promise<{ session: InferenceSession; whyNoGpu?: string }> {
-  const missing = await findGpuProblem()
-  if (missing !== undefined) return { session: onCpu, whyNoGpu: missing }
+  const gpuProblem = await findGpuProblem()
+  if (gpuProblem !== undefined) return { session: onCpu, whyNoGpu: gpuProblem }
   let onGpu: InferenceSession | undefined
   try {
     onGpu = await InferenceSession.create(bytes, gpuOptions(1))

@@ -62,7 +62,7 @@ const REMEDIES = { memory: `; ${MEMORY_REMEDY}`, time: `; ${CPU_REMEDY}`, crash:
 
 interface Failure {
   readonly times: number
-  readonly failedMs: number
+  readonly failedAtMs: number
   readonly memoryBytes: number
   readonly rejection: ModelRejectedError
 }
@@ -104,7 +104,7 @@ export class IsolatedLoader implements ModelLoader {
     const { memoryBytes } = limits
     const { now = () => performance.now() } = this.#options
     const last = this.#failures.get(digest)
-    const before = last && now() - last.failedMs < FAILURE_TTL_MS ? last : undefined
+    const before = last && now() - last.failedAtMs < FAILURE_TTL_MS ? last : undefined
     if (before && before.times >= MAX_ATTEMPTS && memoryBytes < before.memoryBytes * RETRY_MEMORY_FACTOR)
       throw before.rejection
     const killsBefore = await memoryKills()
@@ -125,7 +125,7 @@ export class IsolatedLoader implements ModelLoader {
         isInconclusive(error, times) ? 'LoadInterrupted' : 'ModelUnusable',
         message,
       )
-      this.#failures.set(digest, { times, failedMs: now(), memoryBytes, rejection })
+      this.#failures.set(digest, { times, failedAtMs: now(), memoryBytes, rejection })
       throw rejection
     }
   }
@@ -166,8 +166,8 @@ export class IsolatedLoader implements ModelLoader {
 }
 
 /** The first kill or timeout is not conclusive: a busy node or another pod's memory use may have caused it. */
-function isInconclusive({ wasKilled, failure: why }: ChildProcessError, times: number): boolean {
-  return times < MAX_ATTEMPTS && (wasKilled || why === 'time')
+function isInconclusive({ wasKilled, failure }: ChildProcessError, times: number): boolean {
+  return times < MAX_ATTEMPTS && (wasKilled || failure === 'time')
 }
 
 /** A SIGKILL is attributed to the OOM killer only if the kernel's OOM kill count has increased. */

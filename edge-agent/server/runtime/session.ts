@@ -12,7 +12,7 @@ import {
 import { Profile } from './working-memory.ts'
 
 /** Limits the memory used to probe a fixed batch size. */
-const MAXIMUM_FIXED_BATCH = 4096
+const MAX_FIXED_BATCH = 4096
 
 export class Session {
   description: ModelDescription
@@ -21,8 +21,8 @@ export class Session {
   private constructor(session: ort.InferenceSession, data?: DataDescription, whyNoGpu?: string) {
     this.#session = session
     this.description = {
-      inputs: withColumns(session.inputMetadata.map(describe), data),
-      outputs: session.outputMetadata.map(describe),
+      inputs: withColumns(session.inputMetadata.map(describeTensor), data),
+      outputs: session.outputMetadata.map(describeTensor),
       data,
       ...(whyNoGpu !== undefined && { whyNoGpu }),
     }
@@ -59,7 +59,7 @@ export class Session {
       // Errors are thrown anyway, and ONNX Runtime's log would quote request data.
       logSeverityLevel: 4,
     })
-    const probe = () => toFeeds(onCpu.inputMetadata.map(describe).map(createProbeInput))
+    const probe = () => toFeeds(onCpu.inputMetadata.map(describeTensor).map(createProbeInput))
     // Imported lazily, so that agents without a GPU do not load it.
     const chosen = gpu
       ? await (await import('./gpu-session.ts')).preferGpu(bytes, onCpu, probe())
@@ -82,7 +82,7 @@ export class Session {
     const { inputs: declared, outputs } = this.description
     if (!declared.some(({ shape }) => shape[0] === -1)) return false
     const size = outputs.map(({ shape }) => shape[0] ?? -1).find((first) => first > 1)
-    if (size === undefined || size > MAXIMUM_FIXED_BATCH) return false
+    if (size === undefined || size > MAX_FIXED_BATCH) return false
     const inputs = declared.map((input) =>
       input.shape[0] === -1 ? { ...input, shape: input.shape.with(0, size) } : input,
     )
@@ -109,7 +109,7 @@ function release({ buffer, byteLength }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }
 
-function describe(metadata: ort.InferenceSession.ValueMetadata): TensorDescription {
+function describeTensor(metadata: ort.InferenceSession.ValueMetadata): TensorDescription {
   const { name } = metadata
   if (!metadata.isTensor) throw new Error(`${name} is not a tensor; only tensors are served`)
   const type = metadata.type

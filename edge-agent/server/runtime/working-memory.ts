@@ -25,16 +25,16 @@ export interface Profiled {
 export class Profile {
   readonly #dir: string
 
-  private constructor(folder: string) {
-    this.#dir = folder
+  private constructor(dir: string) {
+    this.#dir = dir
   }
 
   /** Returns undefined if the model has loops or the disk is not writable; it is then served without an estimate. */
   static async create(model: Uint8Array, parent: string): Promise<Profile | undefined> {
     const bytes = Buffer.from(model.buffer, model.byteOffset, model.byteLength)
     if (LOOPS.some((loop) => bytes.includes(loop))) return undefined
-    const folder = await mkdtemp(join(parent, 'profile-')).catch(() => undefined)
-    return folder === undefined ? undefined : new Profile(folder)
+    const dir = await mkdtemp(join(parent, 'profile-')).catch(() => undefined)
+    return dir === undefined ? undefined : new Profile(dir)
   }
 
   get sessionOptions(): { enableProfiling: boolean; profileFilePrefix: string } {

@@ -9,7 +9,7 @@ import type { SignedVersion } from './downgrade-check.ts'
 import type { ModelName } from './verify.ts'
 
 /** The oldest entries are dropped first. */
-const MAXIMUM_MODELS = 1000
+const MAX_MODELS = 1000
 
 /** The file is an array, so each entry carries its own format version. */
 const Removed = z.object({
@@ -39,7 +39,7 @@ export class RemovedModels {
   async add({ namespace, name, uid, version, created, model }: Removed): Promise<void> {
     const others = (await this.#read()).filter((removed) => !isSame(removed, { namespace, name }))
     const last = { namespace, name, uid, version, created, model }
-    await writeRecord(this.#file, [...others, last].slice(-MAXIMUM_MODELS))
+    await writeRecord(this.#file, [...others, last].slice(-MAX_MODELS))
   }
 
   /** A corrupt file must not block all future installs. */

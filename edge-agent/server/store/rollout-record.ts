@@ -10,7 +10,7 @@ import { formatVersion } from '#lib/files/format-version.ts'
 import { readOptionalRecord } from './optional-record.ts'
 import { type ModelStore, versionName } from './store.ts'
 
-const KEPT_VERSIONS = 8
+const MAX_VERSIONS = 8
 
 const RolloutState = z.object({
   candidate: z.boolean(),
@@ -39,7 +39,7 @@ export async function writeRolloutState(
   state: RolloutState,
 ): Promise<void> {
   const others = (await readVersions(store, manifest)).filter(({ key }) => key !== versionKey(manifest))
-  const versions = [...others, { key: versionKey(manifest), state }].slice(-KEPT_VERSIONS)
+  const versions = [...others, { key: versionKey(manifest), state }].slice(-MAX_VERSIONS)
   await writeRecord(getRecordPath(store, manifest), { versions })
 }
 

@@ -7,14 +7,14 @@
 import { mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 
-import { MAXIMUM_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
+import { MAX_ENVELOPE_BYTES } from '#federation/artifact/dsse.ts'
 import type { ModelVersionManifest } from '#federation/artifact/manifest.ts'
 import { getFileSize } from '#lib/files/records.ts'
 import { digestHex, computeDigest } from '#lib/digest.ts'
 import { isMissing } from '#lib/files/disk-errors.ts'
 import { fsyncPath, writeDurably } from '#lib/files/durable.ts'
 import { readFileBounded } from '#lib/files/bounded.ts'
-import { MAXIMUM_BLOB_BYTES } from '#federation/wire/protocol.ts'
+import { MAX_BLOB_BYTES } from '#federation/wire/protocol.ts'
 
 import type { WarningLog } from './optional-record.ts'
 import { RemovedModels } from './removed-models.ts'
@@ -71,11 +71,11 @@ export class ModelStore {
   }
 
   async readManifest({ folder }: StoredDir): Promise<Uint8Array> {
-    return await readFileBounded(join(folder, MANIFEST), MAXIMUM_ENVELOPE_BYTES)
+    return await readFileBounded(join(folder, MANIFEST), MAX_ENVELOPE_BYTES)
   }
 
   async readModel({ folder }: StoredDir, manifest: ModelVersionManifest): Promise<Uint8Array> {
-    return await readFileBounded(join(folder, MODEL), Math.min(manifest.model.size, MAXIMUM_BLOB_BYTES))
+    return await readFileBounded(join(folder, MODEL), Math.min(manifest.model.size, MAX_BLOB_BYTES))
   }
 
   modelFile({ folder }: StoredDir): string {
@@ -108,8 +108,8 @@ export class ModelStore {
 
   /** Returns the stored signed manifest with this digest, if any. */
   async findManifest(model: ModelName, digest: string): Promise<Uint8Array | undefined> {
-    const prepared = await this.findStaged(model)
-    for (const stored of [...(prepared ? [prepared] : []), ...(await listVersions(this.folder(model)))]) {
+    const staged = await this.findStaged(model)
+    for (const stored of [...(staged ? [staged] : []), ...(await listVersions(this.folder(model)))]) {
       const envelope = await this.readManifest(stored).catch(() => undefined)
       if (envelope && computeDigest(envelope) === digest) return envelope
     }
@@ -149,7 +149,7 @@ export class ModelStore {
       await rename(found.folder, versionFolder)
     }
     await writeDurably(join(versionFolder, MANIFEST), envelope)
-    for (const made of [folder, dirname(folder), this.#root]) await fsyncPath(made)
+    for (const dir of [folder, dirname(folder), this.#root]) await fsyncPath(dir)
     const before = await this.#current(manifest)
     if (before === name) return
     await writeDurably(join(folder, CURRENT), name)

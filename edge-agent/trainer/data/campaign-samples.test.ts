@@ -174,7 +174,7 @@ describe('CampaignSamples', () => {
         let time = 0
         while (time < 40) node.addRow(time % 2, (time += 1))
         for (const [index, all] of events.entries()) {
-          for (const one of all) node.applyEvent(one, (time += 1))
+          for (const entry of all) node.applyEvent(entry, (time += 1))
           // A round with too few samples is rejected.
           const divided = await node.train(index + 1).catch(() => undefined)
           if (!divided) continue

@@ -61,8 +61,8 @@ export async function probeDevices(
   signal: AbortSignal | undefined,
   trial: (device: AcceleratorUse['device']) => Promise<Trial>,
 ): Promise<AcceleratorUse> {
-  const missing = await findGpuProblem()
-  if (missing !== undefined) return fallBackToCpu(request, 'NoGpu', missing)
+  const gpuProblem = await findGpuProblem()
+  if (gpuProblem !== undefined) return fallBackToCpu(request, 'NoGpu', gpuProblem)
   const cpu = await trial('CPU')
   const gpu = await trial('GPU').catch(describeGpuFailure)
   signal?.throwIfAborted()

@@ -113,10 +113,10 @@ function subtractInPlace(after: Float32Array<ArrayBuffer>, before: Float32Array)
     nanCheck += value * 0
   }
   if (nanCheck === 0) return values
-  const wrong = values.findIndex((value) => !Number.isFinite(value))
+  const invalidAt = values.findIndex((value) => !Number.isFinite(value))
   throw new TrainingFailure(
     'TrainingDiverged',
-    `the change of value ${wrong} is ${values[wrong]}, which is outside the float32 range`,
+    `the change of value ${invalidAt} is ${values[invalidAt]}, which is outside the float32 range`,
   )
 }
 

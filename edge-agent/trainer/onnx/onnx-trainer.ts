@@ -186,9 +186,12 @@ async function withGraphErrors<Result>(signal: AbortSignal, run: () => Promise<R
 
 /** Throws if any metric is not finite, because the hub accepts only finite values. */
 function requireFiniteMetrics(metrics: Readonly<Record<string, number>>): Record<string, number> {
-  const broken = Object.entries(metrics).find(([, value]) => !Number.isFinite(value))
-  if (!broken) return { ...metrics }
-  throw new TrainingFailure('TrainingDiverged', `metric ${broken[0]} on the held-out samples is ${broken[1]}`)
+  const nonFinite = Object.entries(metrics).find(([, value]) => !Number.isFinite(value))
+  if (!nonFinite) return { ...metrics }
+  throw new TrainingFailure(
+    'TrainingDiverged',
+    `metric ${nonFinite[0]} on the held-out samples is ${nonFinite[1]}`,
+  )
 }
 
 /** Converts per-batch losses into the mean over all samples seen so far. */

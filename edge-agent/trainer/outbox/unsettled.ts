@@ -11,7 +11,7 @@ import { tryReadRecord } from '#lib/files/records.ts'
 import { FinishedUpdate } from './outbox.ts'
 
 /** Bounds disk usage if rounds are never finalized. */
-const MAX_KEPT = 8
+const MAX_UPDATES = 8
 const RECORD_NAME = /^(\d{1,9})\.json$/
 
 export interface StoredUpdate {
@@ -22,7 +22,7 @@ export interface StoredUpdate {
 export class UnsettledUpdates {
   readonly #dir: string
   #settledRound = 0
-  #kept: readonly number[] = []
+  #rounds: readonly number[] = []
   readonly #changes = new SerialQueue()
 
   constructor(dir: string) {
@@ -37,7 +37,7 @@ export class UnsettledUpdates {
 
   /** The rounds with a stored update, ascending. */
   get rounds(): readonly number[] {
-    return this.#kept
+    return this.#rounds
   }
 
   /** Returns this round's update if it is stored, matches its digest and, if given, was trained from `parameters`. */
@@ -69,7 +69,7 @@ export class UnsettledUpdates {
       await rm(copy, { force: true })
       await writeDurably(join(this.#dir, `${round}.json`), JSON.stringify(update))
       const kept = await this.#listRounds()
-      for (const old of kept.slice(0, Math.max(0, kept.length - MAX_KEPT))) await this.#drop(old)
+      for (const old of kept.slice(0, Math.max(0, kept.length - MAX_UPDATES))) await this.#drop(old)
     })
   }
 
@@ -106,7 +106,7 @@ export class UnsettledUpdates {
   async #change(change: () => Promise<void>): Promise<void> {
     await this.#changes.run(async () => {
       await change()
-      this.#kept = await this.#listRounds()
+      this.#rounds = await this.#listRounds()
     })
   }
 }

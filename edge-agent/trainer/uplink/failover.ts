@@ -112,11 +112,11 @@ function handleAssignment(state: FailoverState): FailoverState {
 function handleIntroduction(state: FailoverState, parent: Parent, context: EventContext): FailoverState {
   const { tier, epoch } = parent
   if (epoch < (state.epochs[tier] ?? 0)) return state
-  const known = isSameController(state.parent, parent)
-  if (known && state.at === 'controller') return state
+  const isSame = isSameController(state.parent, parent)
+  if (isSame && state.at === 'controller') return state
   const epochs = { ...state.epochs, [tier]: epoch }
-  if (known && state.retryAtMs > context.nowMs) return { ...state, epochs }
-  return switchTo({ ...state, epochs, parent, failures: known ? state.failures : 0 }, 'controller', context)
+  if (isSame && state.retryAtMs > context.nowMs) return { ...state, epochs }
+  return switchTo({ ...state, epochs, parent, failures: isSame ? state.failures : 0 }, 'controller', context)
 }
 
 function handleDisconnect(

@@ -8,7 +8,7 @@ import {
   FACTOR_CLASS,
   headerBound,
   MAGIC,
-  MAXIMUM_RANK,
+  MAX_RANK,
   PREFIX_BYTES,
   type Units,
 } from './container.ts'
@@ -145,10 +145,8 @@ async function readPrefix(source: ByteSource, kind: number): Promise<number> {
 
 function readScales(reader: ByteReader, { rows, columns }: Matrix): Float32Array {
   const rank = reader.uint8()
-  if (rank > MAXIMUM_RANK || rank > Math.min(rows, columns)) {
-    throw new EncodingError(
-      `a matrix of ${rows} × ${columns} has rank ${rank}; the maximum is ${MAXIMUM_RANK}`,
-    )
+  if (rank > MAX_RANK || rank > Math.min(rows, columns)) {
+    throw new EncodingError(`a matrix of ${rows} × ${columns} has rank ${rank}; the maximum is ${MAX_RANK}`)
   }
   return Float32Array.from({ length: 2 * rank }, () => reader.scale())
 }

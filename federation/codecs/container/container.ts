@@ -10,13 +10,13 @@ import { Magnitudes, magnitudesSize } from './magnitudes.ts'
 
 /** Number of values per block. */
 export const BLOCK_LENGTH = 16_384
-export const MAXIMUM_RANK = 32
+export const MAX_RANK = 32
 
 export const MAGIC = 0x31425254 // 'TRB1'
 export const PREFIX_BYTES = 12
 const ZSTD_LEVEL = 9
 /** 8 MiB (RFC 8878): a tiny frame could otherwise request a huge zstd window. ZSTD_LEVEL needs at most 4 MiB. */
-export const MAXIMUM_WINDOW_LOG = 23
+export const MAX_WINDOW_LOG = 23
 /** The magnitude class of factor integers, whose standard deviation is 128. */
 export const FACTOR_CLASS = UNIT_CLASS + 2 * Math.log2(STEPS_PER_STDDEV)
 const TABLES_BOUND = 16 * (2 + 80 * 2)
@@ -85,14 +85,14 @@ function factorIntegers(lowRanks: Contents['lowRanks']): Int32Array {
 
 /** Upper bound on the container size in bytes. Receivers can reject larger input without reading it. */
 export function containerSizeBound(layout: Layout, fieldsSize: number): number {
-  const factors = layout.matrices.reduce((sum, { rows, columns }) => sum + rows + columns, 0) * MAXIMUM_RANK
+  const factors = layout.matrices.reduce((sum, { rows, columns }) => sum + rows + columns, 0) * MAX_RANK
   const integers = layout.length + factors
   const header = headerBound(layout, fieldsSize)
   return PREFIX_BYTES + header + 64 + (header >> 7) + integers * 8 + 16 * (2 + countBlocks(layout))
 }
 
 export function headerBound(layout: Layout, fieldsSize: number): number {
-  const ranks = layout.matrices.length * (1 + 2 * 4 * MAXIMUM_RANK)
+  const ranks = layout.matrices.length * (1 + 2 * 4 * MAX_RANK)
   return fieldsSize + ranks + magnitudesSize(layout) + TABLES_BOUND + 5 * (1 + countBlocks(layout))
 }
 

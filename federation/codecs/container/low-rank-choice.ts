@@ -1,4 +1,4 @@
-import { MAXIMUM_RANK } from './container.ts'
+import { MAX_RANK } from './container.ts'
 import { EXACT, type Matrix } from '../layout.ts'
 import { approximate, fillProduct, type LowRank } from './low-rank.ts'
 
@@ -8,22 +8,18 @@ const MIN_ELEMENTS_PER_FACTOR = 24
 const BITS_PER_FACTOR = 10
 
 /** Returns an approximation only if it saves more bits on the residual than its factors cost. */
-export function chooseLowRank(
-  matrix: Matrix,
-  values: Float32Array,
-  maximumRank: number,
-): LowRank | undefined {
+export function chooseLowRank(matrix: Matrix, values: Float32Array, maxRank: number): LowRank | undefined {
   const { rows, columns, length } = matrix
   const factors = rows + columns
-  const rank = Math.min(maximumRank, MAXIMUM_RANK, Math.floor(length / factors / MIN_ELEMENTS_PER_FACTOR))
+  const rank = Math.min(maxRank, MAX_RANK, Math.floor(length / factors / MIN_ELEMENTS_PER_FACTOR))
   if (rows === 1 || rank === 0 || matrix.group === EXACT) return undefined
   const lowRank = approximate(matrix, values, rank)
-  const [all, left] = energies(matrix, values, lowRank)
+  const [all, left] = computeEnergies(matrix, values, lowRank)
   const savedBits = left > 0 ? 0.5 * Math.log2(all / left) * length : 0
   return savedBits > rank * factors * BITS_PER_FACTOR ? lowRank : undefined
 }
 
-function energies(matrix: Matrix, values: Float32Array, lowRank: LowRank): [number, number] {
+function computeEnergies(matrix: Matrix, values: Float32Array, lowRank: LowRank): [number, number] {
   const predicted = new Float64Array(matrix.columns)
   let all = 0
   let left = 0

@@ -34,7 +34,7 @@ export async function encodeQuantizedDelta(request: QuantizedDeltaRequest): Prom
   const change = computeResidual(base, request)
   const delta = encodeQuantized(change, layout, request.quantization, request.seed)
   const published = await applyQuantizedDelta(base, bytesSource(delta), layout)
-  return { published, delta, carry: withoutExact(computeResidual(published, request), layout) }
+  return { published, delta, carry: zeroExact(computeResidual(published, request), layout) }
 }
 
 /** Computes next + carry − given. Uses a loop because TypedArray.from with a callback takes ten times the memory. */
@@ -49,7 +49,7 @@ function computeResidual(
 }
 
 /** Zeroes the carry for running state. It is not quantized, and a carry could make a small variance negative. */
-function withoutExact(values: Float32Array<ArrayBuffer>, { matrices }: Layout): Float32Array<ArrayBuffer> {
+function zeroExact(values: Float32Array<ArrayBuffer>, { matrices }: Layout): Float32Array<ArrayBuffer> {
   for (const { group, offset, length } of matrices) {
     if (group === EXACT) values.fill(0, offset, offset + length)
   }

@@ -236,9 +236,9 @@ export class Campaign {
 
   /** Removes rounds that can no longer receive updates and are not shown in the status. */
   async pruneOldRounds(): Promise<void> {
-    const kept = Math.max(RETAINED_ROUNDS, (this.lateRule?.maxStaleness ?? 0) + 1)
+    const retainedCount = Math.max(RETAINED_ROUNDS, (this.lateRule?.maxStaleness ?? 0) + 1)
     const newest = this.current?.number ?? 0
-    for (const round of [...this.#rounds.values()].filter(({ number }) => number <= newest - kept)) {
+    for (const round of [...this.#rounds.values()].filter(({ number }) => number <= newest - retainedCount)) {
       this.#rounds.delete(round.number)
       this.counted.delete(round.number)
       await round.remove()

@@ -96,13 +96,13 @@ export class Round {
 
   /** A new attempt reopens the round. Only an edge controller reopens a committed round, at the hub's request. */
   async saveAttempt(next: AttemptRecord): Promise<void> {
-    const isFurther = next.attempt > this.attempt.attempt
+    const isNewAttempt = next.attempt > this.attempt.attempt
     const handedOn = this.commit ? [...this.updates.keys()].sort() : this.attempt.handedOn
-    if (this.commit && isFurther) {
+    if (this.commit && isNewAttempt) {
       await rm(join(this.directory, 'commit.json'), { force: true })
       this.commit = undefined
     }
-    const attempt = isFurther ? { ...withAskedBefore(next, this.attempt), handedOn } : next
+    const attempt = isNewAttempt ? { ...withAskedBefore(next, this.attempt), handedOn } : next
     await writeRecord(join(this.directory, 'plan.json'), attempt)
     this.attempt = attempt
     this.#chosen = new Set(attempt.participants)
@@ -195,7 +195,7 @@ export class Round {
   async #spools(): Promise<Spool[]> {
     const nodes = await listDirectory(join(this.directory, 'updates'))
     const offers = await this.#offerDirectories()
-    const keyOf = (directory: string): string => relative(join(this.directory, 'tiers'), directory)
+    const toKey = (directory: string): string => relative(join(this.directory, 'tiers'), directory)
     return [
       ...nodes.map((node) => ({
         directory: this.uploadDirectory(node),
@@ -203,7 +203,7 @@ export class Round {
       })),
       ...offers.map((directory) => ({
         directory,
-        accepted: () => this.sums.get(keyOf(directory)),
+        accepted: () => this.sums.get(toKey(directory)),
       })),
     ]
   }
@@ -226,8 +226,8 @@ export class Round {
   getFailure(participant: string): FailureRecord | undefined {
     const failure = this.failures.get(participant)
     if (failure?.during !== 'training') return failure
-    const counts = failure.attempt === this.attempt.attempt && !this.updates.has(participant)
-    return counts ? failure : undefined
+    const isCurrent = failure.attempt === this.attempt.attempt && !this.updates.has(participant)
+    return isCurrent ? failure : undefined
   }
 
   failedInTraining(): Set<string> {

@@ -72,11 +72,11 @@ async function extendChain(
   // An oversized delta is stored anyway; the next sweep removes it.
   const all = [{ baseDigest: base.digest, blob: await blobs.put(delta) }, ...earlier]
   let bytes = 0
-  const tooMany = all.findIndex(({ blob }) => {
+  const firstExcess = all.findIndex(({ blob }) => {
     bytes += blob.size
     return bytes >= base.size
   })
-  return tooMany < 0 ? all : all.slice(0, tooMany)
+  return firstExcess < 0 ? all : all.slice(0, firstExcess)
 }
 
 /** Deterministic per round, so that a merge repeated after a crash is bit-identical. */

@@ -95,8 +95,8 @@ export function updatesToMerge(
   const local = toUpdateRanges(start.localRanges, counts)
   const into = float32File(blobs.path(round.attempt.base.digest))
   const running = { start: start.trainableCount, end: counts.parameterCount }
-  const own = round.commit.updates.filter(({ through }) => through === undefined)
-  const updates = own.map(({ digest, trainedFrom = round.number, ...update }) => {
+  const direct = round.commit.updates.filter(({ through }) => through === undefined)
+  const updates = direct.map(({ digest, trainedFrom = round.number, ...update }) => {
     const path = uploadPath(campaign.roundDirectory(trainedFrom), update.participant, digest)
     const bytes = campaign.codec.open(path, kernels)
     const from = trainedFrom === round.number ? undefined : openBase(campaign, trainedFrom, blobs)

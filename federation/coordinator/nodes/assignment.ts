@@ -91,7 +91,7 @@ function assignTraining(campaign: Campaign, round: Round, start: StartRecord): A
     measureInitialLoss: campaign.strategy.needsInitialLoss,
     transfer: campaign.plan.training.transfer,
     deltas: round.attempt.deltas ?? campaign.rounds.get(round.number - 1)?.result?.deltas ?? [],
-    ...keptParameters(campaign, start),
+    ...getKeptParameters(campaign, start),
   }
   return { kind: { $case: 'train', value } }
 }
@@ -104,13 +104,13 @@ function assignEvaluation(campaign: Campaign, round: Round, start: StartRecord):
     training: getLocalTraining(campaign.plan, round),
     deadlineUnixMs: round.result?.evaluationDeadlineMs ?? 0,
     deltas: round.result?.deltas ?? [],
-    ...keptParameters(campaign, start),
+    ...getKeptParameters(campaign, start),
   }
   return { kind: { $case: 'evaluate', value } }
 }
 
 /** With quantized downloads, pods keep the initial parameters as the base of the last round's delta. */
-function keptParameters(
+function getKeptParameters(
   { download }: Campaign,
   { parameters }: StartRecord,
 ): Pick<TrainAssignment, 'keptParameters'> {

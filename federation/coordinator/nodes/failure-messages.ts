@@ -7,14 +7,14 @@ interface NodeState {
   readonly failureMessage: string
 }
 
-const MAXIMUM_MESSAGES = 50
-const MAXIMUM_LENGTH = 512
+const MAX_MESSAGES = 50
+const MAX_LENGTH = 512
 
 export function limitFailureMessages<State extends NodeState>(states: readonly State[]): State[] {
   const failing = states.filter(({ failureReason }) => failureReason !== '').map(({ node }) => node)
-  const explained = new Set(failing.sort().slice(0, MAXIMUM_MESSAGES))
+  const explained = new Set(failing.sort().slice(0, MAX_MESSAGES))
   return states.map((state) => {
-    const failureMessage = explained.has(state.node) ? state.failureMessage.slice(0, MAXIMUM_LENGTH) : ''
+    const failureMessage = explained.has(state.node) ? state.failureMessage.slice(0, MAX_LENGTH) : ''
     return failureMessage === state.failureMessage ? state : { ...state, failureMessage }
   })
 }

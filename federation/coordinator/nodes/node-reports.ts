@@ -16,8 +16,8 @@ import { findTrainingRound } from '../placement.ts'
 import { DataReport } from '#federation/wire/reports/data-report.ts'
 import { AcceleratorUse } from '#federation/wire/reports/accelerator.ts'
 
-const MAXIMUM_REASON = 64
-const MAXIMUM_MESSAGE = 1024
+const MAX_REASON_LENGTH = 64
+const MAX_MESSAGE_LENGTH = 1024
 
 /** A node's message as forwarded by its edge controller. */
 type ForwardedReport = Exclude<NonNullable<AggregatorMessage['kind']>, { $case: 'hello' | 'report' }>
@@ -109,8 +109,8 @@ export async function recordFailure(
       participant: node,
       attempt: round.attempt.attempt,
       during,
-      reason: failure.reason.slice(0, MAXIMUM_REASON),
-      message: failure.message.slice(0, MAXIMUM_MESSAGE),
+      reason: failure.reason.slice(0, MAX_REASON_LENGTH),
+      message: failure.message.slice(0, MAX_MESSAGE_LENGTH),
     })
   })
   campaign.changedFor(node)

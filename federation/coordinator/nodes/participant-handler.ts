@@ -74,8 +74,8 @@ export class ParticipantHandler {
     this.#lastAssignment = text
     const { presence } = this.#campaign
     const trainsFrom = nextTrainingRound(assignment, presence.get(this.#node).trainsFrom)
-    const isToTrain = assignment.kind?.$case === 'train'
-    presence.update(this.#node, { trainsFrom, ...(isToTrain && { assignedMs: this.#clock.now() }) })
+    const isTraining = assignment.kind?.$case === 'train'
+    presence.update(this.#node, { trainsFrom, ...(isTraining && { assignedMs: this.#clock.now() }) })
     return assignment
   }
 

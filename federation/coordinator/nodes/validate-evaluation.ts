@@ -2,7 +2,7 @@
 import { Metric } from '#training/manifest.ts'
 import { isDigest } from '#lib/digest.ts'
 import type { EvaluationResult } from '../../wire/generated/tributary.ts'
-import { MAXIMUM_METRIC, MAXIMUM_SAMPLES } from '../updates/bounds.ts'
+import { MAX_METRIC, MAX_SAMPLES } from '../updates/bounds.ts'
 
 const METRICS: readonly string[] = Metric.options
 const MAX_QUOTED_LENGTH = 64
@@ -11,15 +11,15 @@ const MAX_QUOTED_LENGTH = 64
 export function validateEvaluation({ samples, metrics, columns }: EvaluationResult): string | undefined {
   const entries = Object.entries(metrics)
   const minimum = entries.length === 0 ? 0 : 1
-  if (!Number.isSafeInteger(samples) || samples < minimum || samples > MAXIMUM_SAMPLES) {
-    return `the evaluation's samples are ${samples}; expected an integer from ${minimum} to ${MAXIMUM_SAMPLES}`
+  if (!Number.isSafeInteger(samples) || samples < minimum || samples > MAX_SAMPLES) {
+    return `the evaluation's samples are ${samples}; expected an integer from ${minimum} to ${MAX_SAMPLES}`
   }
   if (columns !== undefined && !isDigest(columns)) return "the evaluation's columns field is not a digest"
   const unknown = entries.find(([name]) => !METRICS.includes(name))
   if (unknown) {
     return `the evaluation's metric "${unknown[0].slice(0, MAX_QUOTED_LENGTH)}" is not known; expected ${METRICS.join(', ')}`
   }
-  const outOfRange = entries.find(([, value]) => !(Math.abs(value) <= MAXIMUM_METRIC))
+  const outOfRange = entries.find(([, value]) => !(Math.abs(value) <= MAX_METRIC))
   if (!outOfRange) return undefined
-  return `the evaluation's metric ${outOfRange[0]} is ${outOfRange[1]}; expected a number of at most ±${MAXIMUM_METRIC}`
+  return `the evaluation's metric ${outOfRange[0]} is ${outOfRange[1]}; expected a number of at most ±${MAX_METRIC}`
 }

@@ -1,15 +1,18 @@
 // Schemas of plan fields. UIDs and node names become file names, so only Kubernetes' characters are allowed.
 import { z } from 'zod'
 
-const MAXIMUM_NAME = 200
+const MAX_NAME_LENGTH = 200
 
 export const uid = z
   .string()
   .regex(/^[0-9a-zA-Z][0-9a-zA-Z-]{0,63}$/, 'is not a UID (letters, digits and dashes, at most 64)')
 export const name = z
   .string()
-  .max(MAXIMUM_NAME)
-  .regex(/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/, `is not a Kubernetes name of at most ${MAXIMUM_NAME} characters`)
+  .max(MAX_NAME_LENGTH)
+  .regex(
+    /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/,
+    `is not a Kubernetes name of at most ${MAX_NAME_LENGTH} characters`,
+  )
 export const seconds = z
   .int()
   .min(1)

@@ -19,13 +19,13 @@ import { name, seconds, uid } from './fields.ts'
 
 const positiveInt = z.int().min(1)
 
-const MAXIMUM_CONFIGURATION = 64 * 1024
+const MAX_JSON_LENGTH = 64 * 1024
 
 /** Schema for a JSON configuration string. Fills in defaults, so that equivalent plans compare equal. */
 function configuration(schema: z.ZodType): z.ZodType<string, string> {
   return z
     .string()
-    .max(MAXIMUM_CONFIGURATION)
+    .max(MAX_JSON_LENGTH)
     .transform((text, context): unknown => {
       try {
         return JSON.parse(text)
@@ -177,7 +177,7 @@ export const ModelPlanSchema = z.object({
   /** If absent, a new version goes to all nodes at once. */
   rollout: z
     .object({
-      rollout: z.string().max(MAXIMUM_CONFIGURATION),
+      rollout: z.string().max(MAX_JSON_LENGTH),
       steps: z.array(z.object({ step: z.int().min(0), nodes: z.array(name).max(20_000) })).max(16),
       heldNodes: z.array(name).max(20_000),
     })
@@ -187,7 +187,7 @@ export const ModelPlanSchema = z.object({
     .object({ storageUris: z.array(z.string().min(1).max(2048)).max(16), rolledOut: z.int().min(0) })
     .optional(),
   /** The EdgeModel's version history as JSON. Absent in plans from older operators. */
-  history: z.string().max(MAXIMUM_CONFIGURATION).optional(),
+  history: z.string().max(MAX_JSON_LENGTH).optional(),
 })
 export type CheckedModelPlan = z.infer<typeof ModelPlanSchema>
 

@@ -81,10 +81,10 @@ function findDuplicates(
 }
 
 function checkLimits(zone: PlannedZone, maxSeconds: number | undefined): ZoneProblem[] {
-  const { name: called, nodes, minimumUpdates, deadlineSeconds } = zone
+  const { name: label, nodes, minimumUpdates, deadlineSeconds } = zone
   const problems: ZoneProblem[] = []
   if (minimumUpdates > nodes.length) {
-    const message = `is ${minimumUpdates}; ${nodes.length} nodes belong to ${called}`
+    const message = `is ${minimumUpdates}; ${nodes.length} nodes belong to ${label}`
     problems.push({ path: ['minimumUpdates'], message })
   }
   if (maxSeconds !== undefined && deadlineSeconds > maxSeconds) {

@@ -81,8 +81,8 @@ export class EdgeControllers {
   }
 
   /** 0 if the controller never connected. Not persisted: after a restart it defaults to the process start time. */
-  lastSeenMs(zone: PlannedZone, processBeganMs: number): number {
-    return this.#states.get(zone.name)?.lastSeenMs ?? (this.#getHello(zone) ? processBeganMs : 0)
+  lastSeenMs(zone: PlannedZone, processStartMs: number): number {
+    return this.#states.get(zone.name)?.lastSeenMs ?? (this.#getHello(zone) ? processStartMs : 0)
   }
 
   getReport(zone: string): CheckedReport | undefined {

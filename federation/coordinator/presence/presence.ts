@@ -42,12 +42,12 @@ export type NodeRoute =
 
 export class Presence {
   readonly controllers: EdgeControllers
-  readonly #zones: () => { readonly tiers: readonly PlannedZone[] }
+  readonly #getPlan: () => { readonly tiers: readonly PlannedZone[] }
   readonly #nodes = new Map<string, NodeRecord>()
 
   constructor(controllers: EdgeControllers, plan: () => { readonly tiers: readonly PlannedZone[] }) {
     this.controllers = controllers
-    this.#zones = plan
+    this.#getPlan = plan
   }
 
   get(node: string): NodeRecord {
@@ -64,7 +64,7 @@ export class Presence {
   }
 
   getZone(node: string): PlannedZone | undefined {
-    return getZoneMap(this.#zones()).getZoneByNode(node)
+    return getZoneMap(this.#getPlan()).getZoneByNode(node)
   }
 
   /** A node that cannot reach its edge controller falls back to the hub. */
@@ -117,7 +117,7 @@ export class Presence {
   listAbandoned({ round, attempt, openedMs }: AttemptRecord, startedMs: number): string[] {
     // After a restart the hub does not know which nodes it assigned directly, so any node may still be training.
     if (startedMs > openedMs) return []
-    const reports = this.#zones().tiers.map(({ name }) => this.controllers.getReport(name))
+    const reports = this.#getPlan().tiers.map(({ name }) => this.controllers.getReport(name))
     const attemptReports = reports.filter((report) => report?.round === round && report.attempt === attempt)
     // A node that fell back to the hub continues that training even after it is redirected to its controller.
     const isTrainingHere = (node: string): boolean =>

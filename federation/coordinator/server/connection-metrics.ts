@@ -14,19 +14,19 @@ interface Instrumentation {
 
 export function createConnectionLimits(
   { metrics, logger, clock }: Instrumentation,
-  most = DEFAULT_MAX_CONNECTIONS,
+  maxConnections = DEFAULT_MAX_CONNECTIONS,
 ): ConnectionLimits {
   let loggedMs = -Infinity
   const log = (reason: RejectionReason): void => {
     if (clock.now() - loggedMs < LOG_EVERY_MS) return
     loggedMs = clock.now()
     logger.warn(
-      { reason, most },
+      { reason, most: maxConnections },
       'connection limit reached; rejecting connections (more memory raises the limit)',
     )
   }
   return {
-    maxConnections: most,
+    maxConnections,
     onCount: (open) => metrics.connections.set(open),
     onRejected: (reason) => {
       metrics.connectionsRefused.inc({ reason })

@@ -1,7 +1,7 @@
 // Routes HTTP requests and returns errors as application/problem+json.
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import type { Logger } from 'pino'
-import { MAXIMUM_CHUNK_BYTES } from '#federation/wire/protocol.ts'
+import { MAX_CHUNK_BYTES } from '#federation/wire/protocol.ts'
 import { RequestError, toRequestError } from '../errors.ts'
 
 export interface Exchange {
@@ -80,7 +80,7 @@ export function sendProblem({ request, response }: Exchange, error: RequestError
 /** Discards the body so that a client still sending sees the response. Cuts off an unbounded or oversized body. */
 function drain(request: IncomingMessage, response: ServerResponse): boolean {
   const { 'content-length': length = '0', 'transfer-encoding': encoding } = request.headers
-  const isBounded = encoding === undefined && Number(length) <= MAXIMUM_CHUNK_BYTES
+  const isBounded = encoding === undefined && Number(length) <= MAX_CHUNK_BYTES
   if (isBounded) request.resume()
   else response.once('finish', () => request.destroy())
   return isBounded

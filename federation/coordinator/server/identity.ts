@@ -26,9 +26,9 @@ const VALID_TTL_MS = 60_000
 const INVALID_TTL_MS = 10_000
 const MAX_VALID_ENTRIES = 20_000
 const MAX_INVALID_ENTRIES = 5_000
-const MAXIMUM_TOKEN_BYTES = 16 * 1024
+const MAX_TOKEN_BYTES = 16 * 1024
 const REVIEW_TIMEOUT_MS = 10_000
-const MAXIMUM_REVIEWS: Limits = { running: 32, waiting: 1_000, waitMs: 10_000 }
+const REVIEW_LIMITS: Limits = { running: 32, waiting: 1_000, waitMs: 10_000 }
 
 interface CacheEntry {
   readonly identity: ReviewedIdentity | undefined
@@ -44,7 +44,7 @@ export class Authenticator {
   readonly #invalid = new Map<string, CacheEntry>()
   readonly #inFlight = new Map<string, Promise<ReviewedIdentity | undefined>>()
 
-  constructor(review: TokenReviewer, clock: WallClock, limits: Limits = MAXIMUM_REVIEWS) {
+  constructor(review: TokenReviewer, clock: WallClock, limits: Limits = REVIEW_LIMITS) {
     this.#review = review
     this.#clock = clock
     this.#limiter = new ConcurrencyLimiter(limits)
@@ -53,7 +53,7 @@ export class Authenticator {
   /** @param authorization the header's value */
   async identify(authorization: string | undefined): Promise<ReviewedIdentity> {
     const token = /^Bearer ([!-~]+)$/i.exec(authorization ?? '')?.[1]
-    if (!token || token.length > MAXIMUM_TOKEN_BYTES) {
+    if (!token || token.length > MAX_TOKEN_BYTES) {
       throw new RequestError(
         'unauthenticated',
         'TokenMissing',

@@ -9,7 +9,7 @@ import {
 import { createServer as createHttpServer, type RequestListener, type Server as HttpServer } from 'node:http'
 import { createServer as createTcpServer, type AddressInfo, type Server as TcpServer } from 'node:net'
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
-import { MAXIMUM_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
+import { MAX_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
 import { Connections, type ConnectionLimits } from './connections.ts'
 import { limitCalls, limitRequests } from './overload.ts'
 
@@ -41,8 +41,8 @@ export interface MuxServer {
 }
 
 const HANDSHAKE_TIMEOUT_MS = 10_000
-const MAXIMUM_HEADER_BYTES = 32 * 1024
-const MAXIMUM_STREAMS_PER_CONNECTION = 100
+const MAX_HEADER_BYTES = 32 * 1024
+const MAX_STREAMS_PER_CONNECTION = 100
 /** Maximum connection age, which forces clients to reauthenticate periodically. */
 const MAX_CONNECTION_AGE_MS = 30 * 60_000
 const DRAIN_MS = 1_000
@@ -98,9 +98,9 @@ export async function startMuxServer(options: MuxOptions): Promise<MuxServer> {
 function grpcServer(options: MuxOptions, interceptor: ServerInterceptor): GrpcServer {
   const server = new GrpcServer({
     interceptors: [interceptor],
-    'grpc.max_receive_message_length': MAXIMUM_MESSAGE_BYTES,
-    'grpc.max_send_message_length': MAXIMUM_MESSAGE_BYTES,
-    'grpc.max_concurrent_streams': MAXIMUM_STREAMS_PER_CONNECTION,
+    'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
+    'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
+    'grpc.max_concurrent_streams': MAX_STREAMS_PER_CONNECTION,
     'grpc.keepalive_time_ms': options.keepaliveMs,
     'grpc.keepalive_timeout_ms': options.keepaliveMs,
     'grpc.max_connection_age_ms': MAX_CONNECTION_AGE_MS,
@@ -114,7 +114,7 @@ function httpServer(options: MuxOptions, onRequest: RequestListener): HttpServer
   const checkMs = Math.ceil(options.idleMs / CHECKS_PER_IDLE_PERIOD)
   const server = createHttpServer(
     {
-      maxHeaderSize: MAXIMUM_HEADER_BYTES,
+      maxHeaderSize: MAX_HEADER_BYTES,
       headersTimeout: options.idleMs - checkMs,
       connectionsCheckingInterval: checkMs,
       keepAliveTimeout: 60_000,

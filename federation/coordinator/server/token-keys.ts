@@ -7,7 +7,7 @@ import { TOKEN_AUDIENCE } from '#federation/wire/protocol.ts'
 import type { WallClock } from '#lib/clock.ts'
 import type { ReviewedIdentity, TokenReviewer } from './identity.ts'
 
-const MAXIMUM_KEY_SET = 256 * 1024
+const MAX_KEY_SET_LENGTH = 256 * 1024
 /** Allowed signature algorithms. The token's `alg` header must also match the key. */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA']
 /** Allowed clock skew between an edge node and the token issuer. */
@@ -32,8 +32,10 @@ const KubernetesClaims = z.object({
 
 export function parseTokenKeys({ issuer, keySet }: TokenKeys): JSONWebKeySet {
   if (issuer === '') throw new Error('token keys: issuer is empty; expected the issuer of the cluster')
-  if (keySet.length > MAXIMUM_KEY_SET) {
-    throw new Error(`token keys: key_set has ${keySet.length} characters; the maximum is ${MAXIMUM_KEY_SET}`)
+  if (keySet.length > MAX_KEY_SET_LENGTH) {
+    throw new Error(
+      `token keys: key_set has ${keySet.length} characters; the maximum is ${MAX_KEY_SET_LENGTH}`,
+    )
   }
   const parsed = KeySet.safeParse(parseJson(keySet))
   if (parsed.success) return parsed.data

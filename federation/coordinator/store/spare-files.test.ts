@@ -2,7 +2,7 @@ import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/pro
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { MAXIMUM_CHUNK_BYTES } from '#federation/wire/protocol.ts'
+import { MAX_CHUNK_BYTES } from '#federation/wire/protocol.ts'
 import { removeTemporaryFiles } from '#lib/files/records.ts'
 import { SpareFiles } from './spare-files.ts'
 
@@ -53,23 +53,23 @@ describe('SpareFiles', () => {
     const long = async (name: string): Promise<string> => {
       const path = join(directory, name)
       await writeFile(path, '')
-      await truncate(path, MAXIMUM_CHUNK_BYTES)
+      await truncate(path, MAX_CHUNK_BYTES)
       return path
     }
     for (let time = 0; time < 3; time++) {
       const discarding = spares.discard(await long('on its way'))
       while ((await files()).length > 0) await spares.drop()
       await discarding
-      await spares.take(MAXIMUM_CHUNK_BYTES, join(directory, 'spares', 'taken'))
+      await spares.take(MAX_CHUNK_BYTES, join(directory, 'spares', 'taken'))
     }
     await rm(join(directory, 'spares', 'taken'))
-    const maxFiles = 1024 ** 3 / MAXIMUM_CHUNK_BYTES
+    const maxFiles = 1024 ** 3 / MAX_CHUNK_BYTES
     for (let count = 0; count < maxFiles + 3; count++) await spares.discard(await long('old'))
     expect(await countSpares()).toBe(maxFiles)
   })
 
   it('deletes a file that is too large for a single request', async () => {
-    for (const size of [MAXIMUM_CHUNK_BYTES, MAXIMUM_CHUNK_BYTES + 1]) {
+    for (const size of [MAX_CHUNK_BYTES, MAX_CHUNK_BYTES + 1]) {
       const path = join(directory, 'long')
       await writeFile(path, '')
       await truncate(path, size)

@@ -3,7 +3,7 @@
 // size deletes one, and a full disk deletes all. They are removed at the next startup.
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { MAXIMUM_CHUNK_BYTES } from '#federation/wire/protocol.ts'
+import { MAX_CHUNK_BYTES } from '#federation/wire/protocol.ts'
 import { makeDirectory, getFileSize, temporaryPath } from '#lib/files/records.ts'
 import { registerReclaimer } from '#lib/files/reclaim-space.ts'
 
@@ -30,7 +30,7 @@ export class SpareFiles {
   async discard(path: string): Promise<void> {
     const size = (await getFileSize(path)) ?? 0
     // Larger updates arrive in several requests, which never use a spare.
-    const isReusable = size >= MIN_FILE_BYTES && size <= MAXIMUM_CHUNK_BYTES
+    const isReusable = size >= MIN_FILE_BYTES && size <= MAX_CHUNK_BYTES
     if (!isReusable || this.#bytes + size > MAX_POOL_BYTES) {
       await rm(path, { force: true })
       return

@@ -1,8 +1,8 @@
 // Parses and validates the headers of an upload before its body is read.
 import type { IncomingHttpHeaders } from 'node:http'
 import { isDigest } from '#lib/digest.ts'
-import { MAXIMUM_BLOB_BYTES, MAXIMUM_CHUNK_BYTES, UPLOAD_HEADERS } from '#federation/wire/protocol.ts'
-import { MAXIMUM_METRIC, MAXIMUM_SAMPLES, MAXIMUM_STEPS } from './bounds.ts'
+import { MAX_BLOB_BYTES, MAX_CHUNK_BYTES, UPLOAD_HEADERS } from '#federation/wire/protocol.ts'
+import { MAX_METRIC, MAX_SAMPLES, MAX_STEPS } from './bounds.ts'
 import { RequestError, type ErrorKind } from '../errors.ts'
 
 /** Headers common to all uploads. */
@@ -23,16 +23,16 @@ export interface UpdateHeaders extends TransferHeaders {
 
 export function readTransferHeaders(headers: IncomingHttpHeaders): TransferHeaders {
   const length = readInteger(headers, UPLOAD_HEADERS.length, { minimum: 1, maximum: Number.MAX_SAFE_INTEGER })
-  if (length > MAXIMUM_BLOB_BYTES) {
+  if (length > MAX_BLOB_BYTES) {
     throw new RequestError(
       'tooLarge',
       'UpdateTooLarge',
-      `the update has ${length} bytes; the maximum is ${MAXIMUM_BLOB_BYTES}`,
+      `the update has ${length} bytes; the maximum is ${MAX_BLOB_BYTES}`,
     )
   }
   const offset = readInteger(headers, UPLOAD_HEADERS.offset, { minimum: 0, maximum: length })
   const body = headers['content-length']
-  const maxBytes = Math.min(MAXIMUM_CHUNK_BYTES, length - offset)
+  const maxBytes = Math.min(MAX_CHUNK_BYTES, length - offset)
   if (body !== undefined && Number(body) > maxBytes) {
     throw new RequestError(
       'tooLarge',
@@ -55,13 +55,8 @@ export function readUpdateHeaders(headers: IncomingHttpHeaders): UpdateHeaders {
       : { initialLoss: readFiniteNumber(headers, UPLOAD_HEADERS.initialLoss) }
   return {
     ...readTransferHeaders(headers),
-    samples: readInteger(
-      headers,
-      UPLOAD_HEADERS.samples,
-      { minimum: 1, maximum: MAXIMUM_SAMPLES },
-      'refused',
-    ),
-    steps: readInteger(headers, UPLOAD_HEADERS.steps, { minimum: 1, maximum: MAXIMUM_STEPS }, 'refused'),
+    samples: readInteger(headers, UPLOAD_HEADERS.samples, { minimum: 1, maximum: MAX_SAMPLES }, 'refused'),
+    steps: readInteger(headers, UPLOAD_HEADERS.steps, { minimum: 1, maximum: MAX_STEPS }, 'refused'),
     loss: readFiniteNumber(headers, UPLOAD_HEADERS.loss),
     ...initialLoss,
   }
@@ -99,8 +94,8 @@ function readInteger(
 function readFiniteNumber(headers: IncomingHttpHeaders, name: string): number {
   const value = readHeader(headers, name)
   const number = value.trim() === '' ? Number.NaN : Number(value)
-  if (Math.abs(number) <= MAXIMUM_METRIC) return number
-  throw invalidHeaderError(name, value, `a finite number of at most ±${MAXIMUM_METRIC}`, 'refused')
+  if (Math.abs(number) <= MAX_METRIC) return number
+  throw invalidHeaderError(name, value, `a finite number of at most ±${MAX_METRIC}`, 'refused')
 }
 
 function readHeader(headers: IncomingHttpHeaders, name: string): string {

@@ -8,7 +8,7 @@ import type { Kernels } from '#kernels/kernels.ts'
 import type { UploadCodec } from '#federation/codecs/configuration.ts'
 import { receiveBody, type BodyEnd } from '#federation/wire/transfer/receive-body.ts'
 import { syncOrTruncate } from '#lib/files/durable.ts'
-import { MAXIMUM_CHUNK_BYTES, UPLOAD_HEADERS } from '#federation/wire/protocol.ts'
+import { MAX_CHUNK_BYTES, UPLOAD_HEADERS } from '#federation/wire/protocol.ts'
 import { IdleTimer } from '../server/blob-server.ts'
 import { RequestError } from '../errors.ts'
 import { requireMethod, type Exchange, type UpdateKey } from '../server/http.ts'
@@ -154,12 +154,12 @@ export class Uploads {
       const check = await this.#checks.take(path, handle, { size, codec: getCodecType(target) })
       const directorySynced = file.syncDirectory()
       directorySynced.catch(() => undefined)
-      const room = Math.min(MAXIMUM_CHUNK_BYTES, transfer.length - size)
+      const room = Math.min(MAX_CHUNK_BYTES, transfer.length - size)
       const end = await this.#receive(request, { file: handle, check, room })
       if (end !== 'whole') {
         await file.keepPartial(check.size)
         this.#checks.put(path, check)
-        throw end === 'tooLong' ? tooLargeError(room) : interruptedError()
+        throw end === 'tooLong' ? bodyTooLargeError(room) : interruptedError()
       }
       await Promise.all([file.finish(check.size), directorySynced])
       return { path, check }
@@ -235,7 +235,7 @@ function interruptedError(): RequestError {
   )
 }
 
-function tooLargeError(room: number): RequestError {
+function bodyTooLargeError(room: number): RequestError {
   return new RequestError(
     'tooLarge',
     'BodyTooLarge',

@@ -49,7 +49,7 @@ export function formatCounts(counts: SkipCounts): string {
 
 /** Undefined unless the node drops more than 1 % of its data. */
 export function describeLoss({ rows, samples, skipped }: DataReport): string | undefined {
-  const [lostRows, lostSamples] = [lossesIn(skipped, 'row'), lossesIn(skipped, 'sample')]
+  const [lostRows, lostSamples] = [filterLosses(skipped, 'row'), filterLosses(skipped, 'sample')]
   const share = 1 - keptShare(rows, lostRows) * keptShare(samples, lostSamples)
   // The margin absorbs rounding at exactly 1 %.
   if (share <= WARNING_SHARE + 1e-12) return undefined
@@ -65,7 +65,7 @@ export function describeData(report: DataReport): string[] {
 }
 
 /** Excludes `gap`: windows that would span a gap never existed, so they are not lost data. */
-function lossesIn(skipped: SkipCounts, unit: 'row' | 'sample'): SkipCounts {
+function filterLosses(skipped: SkipCounts, unit: 'row' | 'sample'): SkipCounts {
   const isLoss = (reason: string): boolean =>
     reason !== 'gap' &&
     Object.hasOwn(SKIP_REASONS, reason) &&

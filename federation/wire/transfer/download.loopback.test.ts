@@ -20,20 +20,20 @@ const BYTES = randomBytes(300_000)
 
 let hub: TestHub
 let http: HubHttp
-let folder: string
+let dir: string
 let blob: BlobReference
 
 beforeEach(async () => {
   hub = await TestHub.start()
   http = new HubHttp(hub.endpoint)
-  folder = await mkdtemp(join(tmpdir(), 'download-'))
+  dir = await mkdtemp(join(tmpdir(), 'download-'))
   blob = hub.addBlob(BYTES)
 })
 
 afterEach(async () => {
   http.destroy()
   hub.close()
-  await rm(folder, { recursive: true })
+  await rm(dir, { recursive: true })
 })
 
 function options(changes: Partial<DownloadOptions> = {}): DownloadOptions {
@@ -46,21 +46,21 @@ function options(changes: Partial<DownloadOptions> = {}): DownloadOptions {
   }
 }
 
-const partialPath = () => join(folder, `${digestHex(blob.digest)}.partial`)
+const partialPath = () => join(dir, `${digestHex(blob.digest)}.partial`)
 
 describe('downloadBlob', () => {
   it('stores only the complete file and does not download it twice', async () => {
-    const path = await downloadBlob(blob, folder, options())
+    const path = await downloadBlob(blob, dir, options())
     expect((await readFile(path)).equals(BYTES)).toBe(true)
-    expect(await readdir(folder)).toEqual([digestHex(blob.digest)])
-    expect(await downloadBlob(blob, folder, options())).toBe(path)
+    expect(await readdir(dir)).toEqual([digestHex(blob.digest)])
+    expect(await downloadBlob(blob, dir, options())).toBe(path)
     expect(hub.requests).toHaveLength(1)
   })
 
   it('restarts from zero after a failed fsync', async () => {
     await failNext('datasync', 'EIO')
-    await expect(downloadBlob(blob, folder, options())).rejects.toMatchObject({ reason: 'DiskUnusable' })
-    const path = await downloadBlob(blob, folder, options())
+    await expect(downloadBlob(blob, dir, options())).rejects.toMatchObject({ reason: 'DiskUnusable' })
+    const path = await downloadBlob(blob, dir, options())
     expect((await readFile(path)).equals(BYTES)).toBe(true)
     expect(hub.requests.map(({ range }) => range)).toEqual([undefined, undefined])
   })
@@ -70,14 +70,14 @@ describe('downloadBlob', () => {
     http.destroy()
     http = new HubHttp({ ...hub.endpoint, readToken: async () => `token-${++count}` })
     hub.faults = [{ cutResponseAfter: 1000 }]
-    await downloadBlob(blob, folder, options())
+    await downloadBlob(blob, dir, options())
     expect(hub.requests.map(({ token }) => token)).toEqual(['token-1', 'token-2'])
   })
 
   it('resumes after a disconnect at any byte', async () => {
     const cuts = Array.from({ length: 12 }, () => Math.floor(Math.random() * 60_000))
     hub.faults = cuts.map((cutResponseAfter) => ({ cutResponseAfter }))
-    const path = await downloadBlob(blob, folder, options({ maxStalledAttempts: 100 }))
+    const path = await downloadBlob(blob, dir, options({ maxStalledAttempts: 100 }))
     expect((await readFile(path)).equals(BYTES), `cuts at ${cuts.join(', ')}`).toBe(true)
     const starts = hub.requests.map(({ range }) => Number(/\d+/.exec(range ?? '0')?.[0]))
     expect(starts).toEqual([...starts].sort((a, b) => a - b))
@@ -86,15 +86,15 @@ describe('downloadBlob', () => {
 
   it('sends its bandwidth limit to the hub only if it has one', async () => {
     const limited = new HubHttp(hub.endpoint, { pacer: new Pacer(125_000) })
-    await downloadBlob(blob, folder, options({ http: limited }))
-    await downloadBlob(hub.addBlob(randomBytes(10)), folder, options())
+    await downloadBlob(blob, dir, options({ http: limited }))
+    await downloadBlob(hub.addBlob(randomBytes(10)), dir, options())
     expect(hub.requests.map(({ limit }) => limit)).toEqual(['125000', undefined])
     limited.destroy()
   })
 
   it('resumes a partial file left by an earlier process', async () => {
     await writeFile(partialPath(), BYTES.subarray(0, 100_000))
-    await downloadBlob(blob, folder, options())
+    await downloadBlob(blob, dir, options())
     expect(hub.requests.map(({ range }) => range)).toEqual(['bytes=100000-'])
   })
 
@@ -103,30 +103,30 @@ describe('downloadBlob', () => {
     { name: 'is longer than the blob', left: randomBytes(300_001) },
   ])('restarts from zero when the partial file $name', async ({ left }) => {
     await writeFile(partialPath(), left)
-    const path = await downloadBlob(blob, folder, options())
+    const path = await downloadBlob(blob, dir, options())
     expect((await readFile(path)).equals(BYTES)).toBe(true)
   })
 
   it('downloads again when the final file is corrupt', async () => {
-    await writeFile(join(folder, digestHex(blob.digest)), randomBytes(300_000))
-    const path = await downloadBlob(blob, folder, options())
+    await writeFile(join(dir, digestHex(blob.digest)), randomBytes(300_000))
+    const path = await downloadBlob(blob, dir, options())
     expect((await readFile(path)).equals(BYTES)).toBe(true)
   })
 
   it('downloads a verified file again only if it was modified', async () => {
     const verified = new VerifiedFiles()
-    const path = await downloadBlob(blob, folder, options({ verified }))
-    await downloadBlob(blob, folder, options({ verified }))
+    const path = await downloadBlob(blob, dir, options({ verified }))
+    await downloadBlob(blob, dir, options({ verified }))
     expect(hub.requests).toHaveLength(1)
     await writeFile(path, randomBytes(300_000))
-    await downloadBlob(blob, folder, options({ verified }))
+    await downloadBlob(blob, dir, options({ verified }))
     expect((await readFile(path)).equals(BYTES)).toBe(true)
     expect(hub.requests).toHaveLength(2)
   })
 
   it('retries after a byte is corrupted in transit', async () => {
     hub.faults = [{ flipByte: 77 }]
-    const path = await downloadBlob(blob, folder, options())
+    const path = await downloadBlob(blob, dir, options())
     expect((await readFile(path)).equals(BYTES)).toBe(true)
     expect(hub.requests.map(({ range }) => range)).toEqual([undefined, undefined])
   })
@@ -139,8 +139,8 @@ describe('downloadBlob', () => {
       { flipByte: 3 },
       { flipByte: 4 },
     ]
-    await expect(downloadBlob(blob, folder, options())).rejects.toMatchObject({ reason: 'BlobCorrupt' })
-    expect(await readdir(folder)).toEqual([])
+    await expect(downloadBlob(blob, dir, options())).rejects.toMatchObject({ reason: 'BlobCorrupt' })
+    expect(await readdir(dir)).toEqual([])
   })
 
   it.each<{ name: string; fault: Fault }>([
@@ -152,14 +152,14 @@ describe('downloadBlob', () => {
     },
   ])('never writes more than the expected size when the hub $name', async ({ fault }) => {
     hub.faults = [fault]
-    await expect(downloadBlob(blob, folder, options())).rejects.toMatchObject({ reason: 'BlobSizeMismatch' })
+    await expect(downloadBlob(blob, dir, options())).rejects.toMatchObject({ reason: 'BlobSizeMismatch' })
     expect((await stat(partialPath())).size).toBeLessThanOrEqual(blob.size)
     expect(hub.requests).toHaveLength(1)
   })
 
   it.each([401, 429, 500, 503])('retries after status %i', async (status) => {
     hub.faults = [{ status }]
-    await downloadBlob(blob, folder, options())
+    await downloadBlob(blob, dir, options())
     expect(hub.requests).toHaveLength(2)
   })
 
@@ -168,7 +168,7 @@ describe('downloadBlob', () => {
     { status: 404, title: 'UnknownBlob' },
   ])('does not retry status $status and reports its reason', async ({ status, title }) => {
     hub.faults = [{ status, title }]
-    await expect(downloadBlob(blob, folder, options())).rejects.toMatchObject({ reason: title })
+    await expect(downloadBlob(blob, dir, options())).rejects.toMatchObject({ reason: title })
     expect(hub.requests).toHaveLength(1)
   })
 
@@ -176,7 +176,7 @@ describe('downloadBlob', () => {
     hub.faults = [{ silent: true }]
     const errors: string[] = []
     const onRetry = (error: Error) => errors.push(error.message)
-    await downloadBlob(blob, folder, options({ onRetry, pace: { windowMs: 200, minimumBytes: 1 } }))
+    await downloadBlob(blob, dir, options({ onRetry, pace: { windowMs: 200, minimumBytes: 1 } }))
     expect(errors).toEqual(['the connection stalled: fewer than 1 bytes in 0.2 s moved'])
   })
 
@@ -185,7 +185,7 @@ describe('downloadBlob', () => {
     const behindLink = new HubHttp({ ...hub.endpoint, port: link.port })
     const running = downloadBlob(
       blob,
-      folder,
+      dir,
       options({ http: behindLink, pace: { windowMs: 600, minimumBytes: 1 } }),
     )
     await expect.poll(() => link.crossed.down, { interval: 5 }).toBeGreaterThan(50_000)
@@ -198,7 +198,7 @@ describe('downloadBlob', () => {
 
   it('fails after the maximum number of attempts without progress', async () => {
     hub.faults = Array.from({ length: 9 }, () => ({ status: 503, title: 'Busy' }))
-    const attempt = downloadBlob(blob, folder, options({ maxStalledAttempts: 3 }))
+    const attempt = downloadBlob(blob, dir, options({ maxStalledAttempts: 3 }))
     await expect(attempt).rejects.toThrow('the hub answered 503 Busy')
     expect(hub.requests).toHaveLength(3)
   })
@@ -206,13 +206,13 @@ describe('downloadBlob', () => {
   it("rejects with the signal's reason on abort", async () => {
     hub.faults = [{ silent: true }]
     const controller = new AbortController()
-    const running = downloadBlob(blob, folder, options({ signal: controller.signal }))
+    const running = downloadBlob(blob, dir, options({ signal: controller.signal }))
     setTimeout(() => controller.abort(new Error('a newer round')), 50)
     await expect(running).rejects.toThrow('a newer round')
   })
 
   it('downloads an empty blob', async () => {
-    const path = await downloadBlob(hub.addBlob(Buffer.alloc(0)), folder, options())
+    const path = await downloadBlob(hub.addBlob(Buffer.alloc(0)), dir, options())
     expect((await stat(path)).size).toBe(0)
   })
 
@@ -224,9 +224,7 @@ describe('downloadBlob', () => {
   ])(
     'rejects the invalid reference $digest with $size bytes without sending a request',
     async (announced) => {
-      await expect(downloadBlob(announced, folder, options())).rejects.toThrow(
-        /expected sha256|expected 0 to/,
-      )
+      await expect(downloadBlob(announced, dir, options())).rejects.toThrow(/expected sha256|expected 0 to/)
       expect(hub.requests).toEqual([])
     },
   )
@@ -237,7 +235,7 @@ describe('download TLS', () => {
     http.destroy()
     const { authority } = await testCertificate()
     http = new HubHttp({ ...hub.endpoint, authority })
-    const attempt = downloadBlob(blob, folder, options({ maxStalledAttempts: 1 }))
+    const attempt = downloadBlob(blob, dir, options({ maxStalledAttempts: 1 }))
     await expect(attempt).rejects.toThrow(/certificate/)
     expect(hub.requests).toEqual([])
   })

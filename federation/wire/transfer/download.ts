@@ -40,19 +40,19 @@ export interface DownloadOptions {
 
 const DEFAULT_STALLED_ATTEMPTS = 8
 /** Maximum number of completed downloads that may have a digest mismatch. */
-const MAXIMUM_CORRUPT = 3
+const MAX_CORRUPT = 3
 /** Retryable 4xx statuses: token rotation, timeout, overload. */
 const RETRYABLE_STATUSES = new Set([401, 408, 425, 429])
 
 /** Returns the path of the complete, verified file. */
 export async function downloadBlob(
   blob: BlobReference,
-  folder: string,
+  dir: string,
   options: DownloadOptions,
 ): Promise<string> {
-  const path = blobFile(folder, blob)
+  const path = blobFile(dir, blob)
   const partial = new PartialDownload(partialFile(path))
-  await mkdir(folder, { recursive: true })
+  await mkdir(dir, { recursive: true })
   if (await isBlobComplete(path, blob, options.verified)) return path
   const retries = new RetryPolicy(options)
   for (;;) {
@@ -60,7 +60,7 @@ export async function downloadBlob(
     try {
       await fetchRest(blob, partial, options)
       await rename(partial.path, path)
-      await fsyncPath(folder)
+      await fsyncPath(dir)
       await options.verified?.add(path)
       return path
     } catch (error) {
@@ -113,7 +113,7 @@ class RetryPolicy {
     if (progress) this.#backoff.reset()
     this.#stalled = progress ? 0 : this.#stalled + 1
     if (retryable instanceof BlobCorruptError) this.#corrupt += 1
-    if (this.#corrupt >= MAXIMUM_CORRUPT) throw new DownloadError('BlobCorrupt', retryable.message)
+    if (this.#corrupt >= MAX_CORRUPT) throw new DownloadError('BlobCorrupt', retryable.message)
     if (this.#stalled >= (this.#options.maxStalledAttempts ?? DEFAULT_STALLED_ATTEMPTS)) throw retryable
     const waitMs = this.#backoff.next(pushbackMs(retryable))
     this.#options.onRetry?.(retryable, waitMs)

@@ -12,7 +12,7 @@ import { type HubEndpoint, serverIdentity } from '../endpoint.ts'
 import { TRANSFER_LIMIT_HEADER } from '../protocol.ts'
 import type { Pacer } from './pacer.ts'
 
-const MAXIMUM_PROBLEM_BYTES = 64 * 1024
+const MAX_PROBLEM_BYTES = 64 * 1024
 
 /** Minimum throughput. A connection is aborted if it transfers less than `minimumBytes` in any window. */
 export interface MinThroughput {
@@ -85,7 +85,7 @@ export class HubHttp {
       signal: hubRequest.signal,
       headers: {
         ...hubRequest.headers,
-        ...this.#limit(hubRequest),
+        ...this.#getLimitHeader(hubRequest),
         host: this.#serverName,
         authorization: `Bearer ${token}`,
       },
@@ -97,7 +97,7 @@ export class HubHttp {
     return response
   }
 
-  #limit({ method }: HubRequest): Record<string, string> {
+  #getLimitHeader({ method }: HubRequest): Record<string, string> {
     const limit = method === 'GET' ? this.#pacer?.bytesPerSecond : undefined
     return limit === undefined ? {} : { [TRANSFER_LIMIT_HEADER]: String(limit) }
   }
@@ -148,16 +148,16 @@ export function abortOnStall(outgoing: ClientRequest, pace: MinThroughput): void
 
 /** Parses an error response. Never throws; falls back to the status code. */
 export async function readProblem(response: IncomingMessage): Promise<Problem> {
-  const unnamed = {
+  const fallback = {
     title: `Status${response.statusCode ?? 0}`,
     detail: 'the hub gave no further explanation',
   }
   try {
-    const text = await readStreamBounded(response, MAXIMUM_PROBLEM_BYTES)
+    const text = await readStreamBounded(response, MAX_PROBLEM_BYTES)
     const parsed = ProblemBody.safeParse(JSON.parse(text.toString('utf8')))
-    return parsed.success ? parsed.data : unnamed
+    return parsed.success ? parsed.data : fallback
   } catch {
-    return unnamed
+    return fallback
   } finally {
     response.destroy()
   }

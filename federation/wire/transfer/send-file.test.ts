@@ -9,16 +9,16 @@ import { sendFile } from './send-file.ts'
 
 const BYTES = randomBytes(700_001)
 
-let folder: string
+let dir: string
 let file: FileHandle
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'send-file-'))
-  await writeFile(join(folder, 'file'), BYTES)
-  file = await open(join(folder, 'file'))
+  dir = await mkdtemp(join(tmpdir(), 'send-file-'))
+  await writeFile(join(dir, 'file'), BYTES)
+  file = await open(join(dir, 'file'))
 })
 afterEach(async () => {
   await file.close()
-  await rm(folder, { recursive: true })
+  await rm(dir, { recursive: true })
 })
 
 /** Copies each chunk asynchronously, like a socket, to expose premature buffer reuse. */

@@ -18,14 +18,14 @@ const PATH = updatePath('campaign', 3, 'node-a')
 
 let hub: TestHub
 let http: HubHttp
-let folder: string
+let dir: string
 let update: Update
 
 beforeEach(async () => {
   hub = await TestHub.start()
   http = new HubHttp(hub.endpoint)
-  folder = await mkdtemp(join(tmpdir(), 'upload-'))
-  const path = join(folder, 'update')
+  dir = await mkdtemp(join(tmpdir(), 'upload-'))
+  const path = join(dir, 'update')
   await writeFile(path, BYTES)
   update = {
     campaign: 'campaign',
@@ -44,7 +44,7 @@ beforeEach(async () => {
 afterEach(async () => {
   http.destroy()
   hub.close()
-  await rm(folder, { recursive: true })
+  await rm(dir, { recursive: true })
 })
 
 function options(changes: Partial<UploadOptions> = {}): UploadOptions {

@@ -7,7 +7,7 @@ import type { Writable } from 'node:stream'
 import { Backoff, type BackoffOptions } from '#lib/backoff.ts'
 import { sleep } from '#lib/sleep.ts'
 import { type MinThroughput, type Sender, byteCountHeader, readProblem } from './http.ts'
-import { MAXIMUM_BLOB_BYTES, MAXIMUM_CHUNK_BYTES, UPLOAD_HEADERS, updatePath } from '../protocol.ts'
+import { MAX_BLOB_BYTES, MAX_CHUNK_BYTES, UPLOAD_HEADERS, updatePath } from '../protocol.ts'
 import type { Pacer } from './pacer.ts'
 import { toRetryableError, pushbackMs } from '../pushback.ts'
 import { type ByteRange, sendFile } from './send-file.ts'
@@ -142,7 +142,7 @@ async function queryOffset(update: UpdateId & { size?: number }, options: Upload
     return isComplete(response.headers) ? ACCEPTED : { offset: offsetHeader(response.headers, update) }
   }
   // A HEAD response has no body with the error, so continue with a PATCH to get the reason.
-  if (isFinal(response.statusCode ?? 0)) return { offset: 0 }
+  if (isFinalStatus(response.statusCode ?? 0)) return { offset: 0 }
   throw toRetryableError(
     `failed to query the upload offset: the hub answered ${response.statusCode ?? 0}`,
     response,
@@ -150,7 +150,7 @@ async function queryOffset(update: UpdateId & { size?: number }, options: Upload
 }
 
 async function sendFrom(offset: number, update: AnyUpdate, options: UploadOptions): Promise<Step> {
-  const length = Math.min(options.chunkBytes ?? MAXIMUM_CHUNK_BYTES, update.size - offset)
+  const length = Math.min(options.chunkBytes ?? MAX_CHUNK_BYTES, update.size - offset)
   const range = { start: offset, end: offset + length }
   const response = await options.http.send({
     method: 'PATCH',
@@ -207,7 +207,7 @@ async function parseResponse(response: IncomingMessage, update: AnyUpdate, sentF
   const { title, detail } = await readProblem(response)
   if (status === 409 && title === 'OffsetMismatch') return nextOffset(response.headers, update, sentFrom)
   if (status === 410) return { outcome: { kind: 'late', detail } }
-  if (isFinal(status)) return { outcome: { kind: 'refused', reason: title, detail } }
+  if (isFinalStatus(status)) return { outcome: { kind: 'refused', reason: title, detail } }
   throw toRetryableError(
     `failed to upload the update from byte ${sentFrom}: the hub answered ${status} ${title}: ${detail}`,
     response,
@@ -221,10 +221,7 @@ function nextOffset(headers: IncomingHttpHeaders, update: AnyUpdate, sentFrom: n
   return { offset }
 }
 
-function offsetHeader(
-  headers: IncomingHttpHeaders,
-  { size = MAXIMUM_BLOB_BYTES }: { size?: number },
-): number {
+function offsetHeader(headers: IncomingHttpHeaders, { size = MAX_BLOB_BYTES }: { size?: number }): number {
   const offset = byteCountHeader(headers, UPLOAD_HEADERS.offset)
   if (offset !== undefined && offset <= size) return offset
   const got = String(headers[UPLOAD_HEADERS.offset])
@@ -236,7 +233,7 @@ function isComplete(headers: IncomingHttpHeaders): boolean {
 }
 
 /** 4xx statuses are final, except for the retryable ones: token rotation, timeout, overload. */
-function isFinal(status: number): boolean {
+function isFinalStatus(status: number): boolean {
   return status >= 400 && status < 500 && ![401, 408, 425, 429].includes(status)
 }
 

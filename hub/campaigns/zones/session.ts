@@ -55,7 +55,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
   #keysTimer: NodeJS.Timeout | undefined
   #sent = ''
   /** Fraction of the attempt's time left. Fixed once sent, because the controller runs its own timer. */
-  #left = { attempt: '', share: 1 }
+  #timeLeft = { attempt: '', share: 1 }
   #closed = false
 
   static async open(parts: SessionParts, hello: AggregatorHello): Promise<ControllerSession> {
@@ -110,10 +110,10 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     const { campaign, call, context } = this.#parts
     context.metrics.streams.inc({ service: 'Aggregation' })
     this.#markSeen()
-    this.#stopObserving = campaign.observe(() => this.#send(), zoneKey(this.#name))
+    this.#stopObserving = campaign.observe(() => this.#sendIfChanged(), zoneKey(this.#name))
     call.once('close', () => this.close())
     campaign.changed()
-    this.#send()
+    this.#sendIfChanged()
     this.#refreshKeys()
   }
 
@@ -133,7 +133,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     tokenKeys()
       .then((keys) => {
         this.#keys = keys
-        this.#send()
+        this.#sendIfChanged()
         scheduleRefresh(KEYS_REFRESH_MS)
       })
       .catch((error: unknown) => {
@@ -142,7 +142,7 @@ export class ControllerSession implements Listener<AggregatorMessage> {
       })
   }
 
-  #send(): void {
+  #sendIfChanged(): void {
     const { call, campaign } = this.#parts
     if (this.#closed || isCancelled(call)) return
     try {
@@ -164,25 +164,25 @@ export class ControllerSession implements Listener<AggregatorMessage> {
     const { campaign, context } = this.#parts
     const { agentUsername } = context
     const value = {
-      ...buildZonePlan(campaign, zone, this.#shareLeft()),
+      ...buildZonePlan(campaign, zone, this.#getTimeLeftFraction()),
       tokenKeys: this.#keys,
       agentUsername,
     }
     return { kind: { $case: 'plan', value } }
   }
 
-  #shareLeft(): number {
+  #getTimeLeftFraction(): number {
     const { context, campaign } = this.#parts
     const { current } = campaign
     if (!current) return 1
     const { round, attempt: number, openedMs } = current.attempt
     const attempt = `${round}/${number}`
-    if (this.#left.attempt !== attempt) {
+    if (this.#timeLeft.attempt !== attempt) {
       const deadlineMs = campaign.getDeadline(current)
       const share = (deadlineMs - context.clock.now()) / Math.max(1, deadlineMs - openedMs)
-      this.#left = { attempt, share: Math.min(1, Math.max(0, share)) }
+      this.#timeLeft = { attempt, share: Math.min(1, Math.max(0, share)) }
     }
-    return this.#left.share
+    return this.#timeLeft.share
   }
 }
 

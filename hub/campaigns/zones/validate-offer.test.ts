@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { IntermediateOffer, type Member } from '#federation/wire/generated/tributary.ts'
-import { MAXIMUM_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
+import { MAX_MESSAGE_BYTES } from '#federation/wire/protocol.ts'
 import { offerDigest } from '#federation/coordinator/campaign/sum-members.ts'
 import { validateOffer } from './validate-offer.ts'
 
@@ -38,7 +38,7 @@ describe('validateOffer', () => {
     )
     const whole = offer(nodes.map((node) => member(node, { samples: 1e9, steps: 1e9, loss: 1 / 3 })))
     expect(validateOffer(whole).members).toHaveLength(10_000)
-    expect(IntermediateOffer.encode(whole).finish().byteLength).toBeLessThan(MAXIMUM_MESSAGE_BYTES / 2)
+    expect(IntermediateOffer.encode(whole).finish().byteLength).toBeLessThan(MAX_MESSAGE_BYTES / 2)
   })
 
   it('yields a digest that depends on every member field and nothing else', () => {

@@ -2,7 +2,7 @@
 import { isDigest } from '#lib/digest.ts'
 import type { IntermediateOffer, Member } from '#federation/wire/generated/tributary.ts'
 import { RequestError } from '#federation/coordinator/errors.ts'
-import { MAXIMUM_METRIC, MAXIMUM_SAMPLES, MAXIMUM_STEPS } from '#federation/coordinator/updates/bounds.ts'
+import { MAX_METRIC, MAX_SAMPLES, MAX_STEPS } from '#federation/coordinator/updates/bounds.ts'
 import type { OfferRecord } from '#federation/coordinator/store/records.ts'
 
 const MAX_MEMBERS = 20_000
@@ -33,10 +33,10 @@ function validateMember(
   if (!isDigest(digest)) return `digest is "${digest.slice(0, 100)}"; expected sha256:<64 hex>`
   const isCount = (value: number, max: number): boolean =>
     Number.isSafeInteger(value) && value >= 1 && value <= max
-  if (!isCount(samples, MAXIMUM_SAMPLES)) return `samples is ${samples}; expected 1 to ${MAXIMUM_SAMPLES}`
-  if (!isCount(steps, MAXIMUM_STEPS)) return `steps is ${steps}; expected 1 to ${MAXIMUM_STEPS}`
-  if (Math.abs(loss) <= MAXIMUM_METRIC) return undefined
-  return `loss is ${loss}; expected a finite number of at most ±${MAXIMUM_METRIC}`
+  if (!isCount(samples, MAX_SAMPLES)) return `samples is ${samples}; expected 1 to ${MAX_SAMPLES}`
+  if (!isCount(steps, MAX_STEPS)) return `steps is ${steps}; expected 1 to ${MAX_STEPS}`
+  if (Math.abs(loss) <= MAX_METRIC) return undefined
+  return `loss is ${loss}; expected a finite number of at most ±${MAX_METRIC}`
 }
 
 function invalidOfferError(detail: string): RequestError {

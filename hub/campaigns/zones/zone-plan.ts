@@ -21,7 +21,7 @@ export function buildZonePlan(
   left: number,
 ): Omit<TierPlan, 'tokenKeys' | 'agentUsername'> {
   const members = getZoneMap(campaign.plan).members(zone.name)
-  const round = roundToCollect(campaign)
+  const round = findCollectingRound(campaign)
   const plan = buildCampaignPlan(campaign, zone, round && buildZoneRound(campaign, zone, { round, left }))
   return {
     epoch: zone.epoch,
@@ -34,7 +34,7 @@ export function buildZonePlan(
 }
 
 /** Returns the round that is currently collecting updates. Later plan changes do not alter its settings. */
-function roundToCollect({ current, plan, failure }: Campaign): Round | undefined {
+function findCollectingRound({ current, plan, failure }: Campaign): Round | undefined {
   if (!current?.isCollecting() || current.attempt.pausedMs !== undefined) return undefined
   // The hub runs the survey itself.
   if (current.attempt.surveys) return undefined

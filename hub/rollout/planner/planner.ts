@@ -49,9 +49,9 @@ function planAfterRequests(input: PlannerInput, before: Progress, progress: Prog
     return planStep(input, progress, isPromoted ? excuseOffline(input.nodes, candidate) : candidate)
   }
   // `wasNotified` still refers to the old candidate, so start the next candidate in the next reconcile.
-  if (before.candidate) return { ...planSettled(input, progress), wakeAtMs: nowMs }
+  if (before.candidate) return { ...planIdle(input, progress), wakeAtMs: nowMs }
   const next = listQueuedVersions(versions, progress).at(-1)
-  if (next === undefined || spec.paused) return planSettled(input, progress)
+  if (next === undefined || spec.paused) return planIdle(input, progress)
   // A pin may have interrupted an earlier attempt, whose counts agents still report.
   const isRetry = next <= (progress.pinnedAway ?? 0)
   return planStep(input, progress, {
@@ -80,14 +80,14 @@ function planPinned(input: PlannerInput, progress: Progress, pin: number): Plan 
     const paused = { ...input, spec: { ...spec, pin: undefined, paused: true } }
     return { ...planAfterRequests(paused, progress, progress), reason: 'VersionNotFound', message }
   }
-  const plan = planSettled({ ...input, spec: { ...spec, paused: false } }, { ...progress, refused: [] })
+  const plan = planIdle({ ...input, spec: { ...spec, paused: false } }, { ...progress, refused: [] })
   const reason = plan.reason === 'AllAgentsUpdated' ? 'Pinned' : plan.reason
   const waiting = listQueuedVersions(versions, progress)
   const note = waiting.length > 0 ? `; versions blocked by the pin: ${formatList(waiting.toReversed())}` : ''
   return { ...plan, progress, reason, message: plan.message + note }
 }
 
-function planSettled(input: PlannerInput, progress: Progress): Plan {
+function planIdle(input: PlannerInput, progress: Progress): Plan {
   const { versions, nodes, spec } = input
   const { stable, refused, gates = [] } = progress
   const ahead = new Set(nodes.filter((node) => isAhead(progress, getInstalledVersion(node))))
@@ -111,10 +111,10 @@ function planSettled(input: PlannerInput, progress: Progress): Plan {
   const isWaiting = spec.paused && listQueuedVersions(versions, progress).length > 0
   if (isWaiting) return { ...base, reason: 'Paused', message: `spec.rollout.paused is true; ${count}` }
   const isServed = nodes.length === ahead.size || nodes.some(({ version }) => version === stable)
-  return { ...base, reason: getSettledReason(behind, stable, isServed), message: count }
+  return { ...base, reason: getIdleReason(behind, stable, isServed), message: count }
 }
 
-function getSettledReason(behind: readonly FleetNode[], stable: number, isServed: boolean): Plan['reason'] {
+function getIdleReason(behind: readonly FleetNode[], stable: number, isServed: boolean): Plan['reason'] {
   if (behind.length === 0) return isServed ? 'AllAgentsUpdated' : 'RollingOut'
   return behind.every(({ problem }) => problem?.version === stable) ? 'AgentsFailing' : 'RollingOut'
 }
@@ -129,12 +129,12 @@ function planStep(input: PlannerInput, before: Progress, entered: Candidate): Pl
   const selected = selectStepNodes(nodes, steps, version)
   const isOvertaken = selected.length === 0 && nodes.length < input.nodes.length
   if (isOvertaken && listQueuedVersions(versions, progress).length > 0)
-    return { ...planSettled(input, withoutCandidate(progress)), wakeAtMs: nowMs }
+    return { ...planIdle(input, withoutCandidate(progress)), wakeAtMs: nowMs }
   const evidence = gatherEvidence(input, candidate, selected)
   const gates = evidence.gates.map(toGateRecord)
   const rejection = findRejection(evidence)
   if (rejection)
-    return planSettled(input, { ...withRejection(progress, { version, ...rejection, atMs: nowMs }), gates })
+    return planIdle(input, { ...withRejection(progress, { version, ...rejection, atMs: nowMs }), gates })
   const has = (node: FleetNode): boolean => getInstalledVersion(node) === version || hasFailed(node, version)
   const chosen = new Set((spec.paused ? selected.filter(has) : selected).map(({ name }) => name))
   const waiting = findStepWait(evidence, nowMs)
@@ -148,7 +148,7 @@ function planStep(input: PlannerInput, before: Progress, entered: Candidate): Pl
   if (selected.length === nodes.length) {
     // The next version selects its own nodes in the next reconcile.
     const ended = { ...completeRollout(progress, version), gates }
-    return { ...planSettled(input, ended), wakeAtMs: nowMs }
+    return { ...planIdle(input, ended), wakeAtMs: nowMs }
   }
   const message = `the last step completed with ${selected.length} of ${nodes.length} nodes; set spec.rollout.promote.version to ${version} to update the rest`
   return { progress, chosen, gates, reason: 'AwaitingPin', message }
@@ -162,7 +162,7 @@ function gatherEvidence(
   const members = selected.filter(({ isHeld }) => !isHeld)
   const connected = members.filter(({ isConnected }) => isConnected)
   // Include nodes that are only shadowing the version, so that it can fail before any client sees it.
-  const measured = candidate.isRetry ? connected.filter(({ wasNotified: wasTold }) => wasTold) : connected
+  const measured = candidate.isRetry ? connected.filter(({ wasNotified: wasSent }) => wasSent) : connected
   const gates = spec.gates.map((gate) => ({ gate, result: evaluateGate(gate, candidate.version, measured) }))
   return { spec, candidate, members, connected, gates }
 }

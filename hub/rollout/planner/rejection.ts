@@ -47,7 +47,7 @@ export function findLostCanaries({ spec, candidate, members }: StepEvidence): Fl
 export function findRejection(evidence: StepEvidence): Pick<Rejection, 'reason' | 'message'> | undefined {
   const { spec, candidate, connected, gates } = evidence
   const { version } = candidate
-  const failed = gates.find(({ result: judgement }) => judgement.verdict === 'Failed')
+  const failed = gates.find(({ result: outcome }) => outcome.verdict === 'Failed')
   if (failed && !isReconnecting(evidence)) {
     const { metric, value = 0, total, limit = '' } = toGateRecord(failed)
     const { failedNodes } = failed.result
@@ -71,7 +71,7 @@ function describeFailures({ candidate, members, gates }: StepEvidence): string[]
       causes.size === 0 && problem?.message ? `: ${problem.message.slice(0, MAX_QUOTE_LENGTH)}` : ''
     causes.set(name, `${problem?.reason ?? 'failed'}${quote}`)
   }
-  for (const { gate, result: judgement } of gates)
-    for (const name of judgement.failedNodes) if (!causes.has(name)) causes.set(name, `gate ${gate.metric}`)
+  for (const { gate, result: outcome } of gates)
+    for (const name of outcome.failedNodes) if (!causes.has(name)) causes.set(name, `gate ${gate.metric}`)
   return [...causes].map(([name, cause]) => `${name}: ${cause}`)
 }

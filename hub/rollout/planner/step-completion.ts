@@ -47,9 +47,9 @@ function findNodeWait(evidence: StepEvidence, count: string): StepWait | undefin
   // Only step 1 needs matching nodes. A later step that matches none is measured on the nodes of earlier steps.
   if (step === 0 && spec.steps[0]?.selected?.size === 0)
     return { reason: 'NoMatchingNodes', message: describeEmptySelector(0) }
-  const spare = getFailureBudget(evidence) - members.filter((node) => hasFailed(node, version)).length
+  const budgetLeft = getFailureBudget(evidence) - members.filter((node) => hasFailed(node, version)).length
   const lostCanaries = findLostCanaries(evidence)
-  if (lostCanaries.length > spare) {
+  if (lostCanaries.length > budgetLeft) {
     const reason = lostCanaries.every(({ isExpected }) => isExpected) ? 'RollingOut' : 'CanariesLost'
     const lost = lostCanaries.every(({ isUnseen }) => isUnseen)
       ? `${formatNodes(lostCanaries)} did not reconnect after the hub restarted`
@@ -59,7 +59,7 @@ function findNodeWait(evidence: StepEvidence, count: string): StepWait | undefin
   const lacking = connected.filter((node) => node.version !== version && !hasFailed(node, version))
   // A blocked node (e.g. full disk) is no evidence against the version. Tolerate it within the failure budget.
   const isTolerated =
-    lacking.every((node) => isBlocked(node, version)) && lacking.length + lostCanaries.length <= spare
+    lacking.every((node) => isBlocked(node, version)) && lacking.length + lostCanaries.length <= budgetLeft
   if (!isTolerated || listServingNodes(evidence).length === 0)
     return { reason: 'RollingOut', message: [count, ...explainAbsence(evidence, lacking)].join('; ') }
   if (!isReconnecting(evidence)) return undefined
@@ -83,7 +83,7 @@ function findResultWait(evidence: StepEvidence, count: string, nowMs: number): S
   }
   // Omit the number of predictions, or the message would change with every request.
   const open = gates
-    .filter(({ result: judgement }) => judgement.verdict !== 'Passed')
+    .filter(({ result: outcome }) => outcome.verdict !== 'Passed')
     .map(({ gate }) => gate.metric)
   return open.length > 0
     ? { reason: 'Measuring', message: `${count}; undecided gates: ${open.join(', ')}` }

@@ -22,9 +22,9 @@ export const CHANGES_SOURCES = 'mutant'
 
 /** Returns the entry's bundle, or the source file if there is none or a preload patches the sources. */
 export function resolveEntry(source: URL, preloads: readonly URL[] = []): URL {
-  const folder = process.env[BUNDLES]
-  if (folder === undefined || preloads.some(({ searchParams }) => searchParams.has(CHANGES_SOURCES)))
+  const dir = process.env[BUNDLES]
+  if (dir === undefined || preloads.some(({ searchParams }) => searchParams.has(CHANGES_SOURCES)))
     return source
-  const bundle = join(folder, bundleName(relative(ROOT, fileURLToPath(source))))
+  const bundle = join(dir, bundleName(relative(ROOT, fileURLToPath(source))))
   return existsSync(bundle) ? pathToFileURL(bundle) : source
 }

@@ -9,8 +9,8 @@ import type { FederatedRound } from '#operator/runtime/types.ts'
 import type { EdgeControllerPod } from '../types.ts'
 import {
   buildCampaignEnv,
-  campaignPreparation,
-  campaignToken,
+  buildPrepareContainer,
+  buildCampaignToken,
   buildPodMetadata,
   pinToNode,
   tolerateOffline,
@@ -51,9 +51,9 @@ export function buildEdgeControllerPod(
       ...(imagePullSecrets ? { imagePullSecrets } : {}),
       ...(priorityClassName === undefined ? {} : { priorityClassName }),
       securityContext: podSecurity,
-      initContainers: [{ ...campaignPreparation(campaign, settings), resources: controller.resources }],
+      initContainers: [{ ...buildPrepareContainer(campaign, settings), resources: controller.resources }],
       containers: [buildContainer(campaign, { ...controller, ...pod }, settings)],
-      volumes: [campaignToken(campaign), ...buildHostVolumes(campaign, pod.zone, settings)],
+      volumes: [buildCampaignToken(campaign), ...buildHostVolumes(campaign, pod.zone, settings)],
     },
   }
 }

@@ -56,7 +56,7 @@ export function placeControllers(observed: Observation, mode: PlacementMode): Pl
   const training = listTrainingZones(observed, zones)
   const nodes = Map.groupBy(observed.nodes, (node) => getZone(node, zones))
   return limitZones([...recorded.keys()], [...training]).map((zone): Placement => {
-    const facts = { seen: observed, zones, zone, nodes: nodes.get(zone) ?? [] }
+    const facts = { observed, zones, zone, nodes: nodes.get(zone) ?? [] }
     const before = readPlacement(facts, recorded.get(zone))
     // Replacing a profile deletes it briefly; its zones must keep their controllers meanwhile.
     const mayTrain = training.has(zone) || (observed.missingProfiles.length > 0 && before.node !== '')
@@ -86,12 +86,12 @@ function listTrainingZones(observed: Observation, zones: Zones): Set<string> {
 
 /** Applies the zone limit. Zones already in the status take priority, then new zones in name order. */
 function limitZones(recorded: string[], training: string[]): string[] {
-  const fresh = training.filter((zone) => !recorded.includes(zone)).sort(compareNames)
-  return [...recorded, ...fresh].slice(0, MAX_ZONES).sort(compareNames)
+  const newZones = training.filter((zone) => !recorded.includes(zone)).sort(compareNames)
+  return [...recorded, ...newZones].slice(0, MAX_ZONES).sort(compareNames)
 }
 
 interface ZoneFacts {
-  seen: Observation
+  observed: Observation
   zones: Zones
   zone: string
   nodes: NodeView[]
@@ -105,7 +105,7 @@ function readPlacement(facts: ZoneFacts, recorded: ZoneStatus | undefined): Plac
     node,
     pod,
     placedAt,
-    podUid: podUid ?? facts.seen.edgeControllers.find(({ name }) => pod !== '' && name === pod)?.uid,
+    podUid: podUid ?? facts.observed.edgeControllers.find(({ name }) => pod !== '' && name === pod)?.uid,
     members: facts.nodes.map(({ name }) => name).sort(compareNames),
     hasCandidates: true,
     lostReason: undefined,
@@ -117,7 +117,7 @@ function readPlacement(facts: ZoneFacts, recorded: ZoneStatus | undefined): Plac
 }
 
 /** Nodes wait up to lostAfterSeconds for a disconnected controller, whatever the cause. */
-function shouldNodesWait({ seen: observed, zones }: ZoneFacts, before: Placement): boolean {
+function shouldNodesWait({ observed, zones }: ZoneFacts, before: Placement): boolean {
   const { whenLost, lostAfterSeconds } = zones.controller
   return whenLost === 'Replace' && observed.now - getLastContactMs(observed, before) < lostAfterSeconds * 1000
 }
@@ -153,7 +153,7 @@ function placeZone(facts: ZoneFacts, before: Placement): Placement {
   )
   // Prefer the old node, which has the controller's state, only if the controller ever connected from there.
   const order = ended === undefined ? [elsewhere] : [elsewhere, here]
-  if (hasEverConnected(facts.seen, before)) order.reverse()
+  if (hasEverConnected(facts.observed, before)) order.reverse()
   const fallback: Placement = ended === undefined ? before : { ...before, lostReason: ended }
   return startEpoch(facts, fallback, { nodes: order.find(({ length }) => length > 0) ?? [], replaceReason })
 }
@@ -170,7 +170,7 @@ function startEpoch(
   before: Placement,
   { nodes, replaceReason }: { nodes: NodeView[]; replaceReason: string | undefined },
 ): Placement {
-  const { seen: observed, zone } = facts
+  const { observed, zone } = facts
   const node = pickNextNode(nodes, `${observed.campaign.uid}/${zone}`, before.node)
   if (node === undefined) return before
   const epoch = before.epoch + 1
@@ -187,7 +187,7 @@ function startEpoch(
 }
 
 /** Lists the nodes that can run the zone's controller now. */
-function listEligibleNodes({ seen: observed, zones, nodes }: ZoneFacts): NodeView[] {
+function listEligibleNodes({ observed, zones, nodes }: ZoneFacts): NodeView[] {
   const { nodeSelector } = zones.controller
   const { tolerations } = observed.campaign.spec.template
   return nodes.filter(
@@ -215,7 +215,7 @@ interface Loss {
   isNodeDeleted: boolean
 }
 
-function detectNodeLoss({ seen: observed, zones, zone }: ZoneFacts, before: Placement): Loss | undefined {
+function detectNodeLoss({ observed, zones, zone }: ZoneFacts, before: Placement): Loss | undefined {
   const { whenLost, lostAfterSeconds } = zones.controller
   const node = findNode(observed, before.node)
   const shouldMove = whenLost === 'Replace'
@@ -246,10 +246,10 @@ export function findControllerState({ hub }: Observation, { zone, epoch }: Place
  */
 function detectPodEnd(facts: ZoneFacts, before: Placement): string | undefined {
   const { pod, podUid } = before
-  const found = facts.seen.edgeControllers.find(({ name }) => name === pod)
+  const found = facts.observed.edgeControllers.find(({ name }) => name === pod)
   if (!found || found.uid !== podUid) return podUid === undefined ? undefined : `pod ${pod} was deleted`
   // A node that rejected this pod would likely reject the next one too, so wait out the grace period.
-  if (!isFinished(found) || (!hasEverConnected(facts.seen, before) && isInGracePeriod(facts, before)))
+  if (!isFinished(found) || (!hasEverConnected(facts.observed, before) && isInGracePeriod(facts, before)))
     return undefined
   return `pod ${pod} terminated: ${found.message || found.reason || found.phase}`
 }
@@ -260,7 +260,7 @@ export function hasEverConnected(observed: Observation, placement: Placement): b
 }
 
 /** The grace period doubles per epoch, so that a zone with no usable node does not cycle constantly. */
-function isInGracePeriod({ seen: observed, zones }: ZoneFacts, before: Placement): boolean {
+function isInGracePeriod({ observed, zones }: ZoneFacts, before: Placement): boolean {
   const firstMs = Math.max(zones.controller.lostAfterSeconds * 1000, MIN_GRACE_MS)
   const graceMs = Math.min(firstMs * 2 ** (before.epoch - 1), Math.max(firstMs, MAX_GRACE_MS))
   return observed.now - getLastContactMs(observed, before) < graceMs
@@ -268,7 +268,7 @@ function isInGracePeriod({ seen: observed, zones }: ZoneFacts, before: Placement
 
 /** Returns why the pod cannot run on its Ready node, once the grace period has expired. */
 function detectStuckPod(facts: ZoneFacts, before: Placement): string | undefined {
-  const { seen: observed, zones } = facts
+  const { observed, zones } = facts
   const { pod, node } = before
   const found = observed.edgeControllers.find(({ name }) => name === pod)
   const isNodeReady = findNode(observed, node)?.ready === 'True'

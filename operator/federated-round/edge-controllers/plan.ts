@@ -15,8 +15,8 @@ export function buildZonePlans(
   const zones = getZoneSettings(campaign.spec.hierarchy)
   if (!zones) return []
   return placements
-    .filter(({ node, isNodeDeleted: gone }) => node !== '' && !gone)
-    .map(({ zone, node, pod, epoch, members, isAwaited: awaited }) => ({
+    .filter(({ node, isNodeDeleted }) => node !== '' && !isNodeDeleted)
+    .map(({ zone, node, pod, epoch, members, isAwaited }) => ({
       name: zone,
       parent: '',
       node,
@@ -25,7 +25,7 @@ export function buildZonePlans(
       nodes: members,
       minimumUpdates: getZoneQuorum(zones, countSelected(members, participants)),
       deadlineSeconds: getZoneDeadline(zones, campaign.spec.completion.deadlineSeconds),
-      replacedWhenLost: awaited,
+      replacedWhenLost: isAwaited,
     }))
 }
 

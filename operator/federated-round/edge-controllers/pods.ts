@@ -19,7 +19,7 @@ export function findSupersededPods(
 export function createEdgeControllers(observed: Observation, placements: Placement[]): Action[] {
   const { edgeControllers } = observed
   return placements
-    .filter(({ node, lostReason: lost, podUid }) => node !== '' && lost === undefined && podUid === undefined)
+    .filter(({ node, lostReason, podUid }) => node !== '' && lostReason === undefined && podUid === undefined)
     .filter(
       ({ zone, node }) =>
         !edgeControllers.some((pod) => pod.zone === zone && pod.node === node && !isFinished(pod)),

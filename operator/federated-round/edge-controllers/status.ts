@@ -54,8 +54,8 @@ interface Diagnosis {
 
 /** The first problem found wins, in this order: the zone, the node, the connection, the controller's own report. */
 function diagnoseZone(observed: Observation, placement: Placement): Diagnosis {
-  const { node, lostReason: lost, hasCandidates: trains } = placement
-  if (!trains) return { state: 'Empty', message: 'no node in the zone matches the campaign anymore' }
+  const { node, lostReason, hasCandidates } = placement
+  if (!hasCandidates) return { state: 'Empty', message: 'no node in the zone matches the campaign anymore' }
   if (node === '' && !hasStarted(observed)) return { state: 'Starting', message: 'no round has started yet' }
   if (node === '')
     return {
@@ -63,7 +63,7 @@ function diagnoseZone(observed: Observation, placement: Placement): Diagnosis {
       message:
         "no Ready node in this zone matches the controller's nodeSelector and tolerations; its nodes connect directly to the hub",
     }
-  if (lost !== undefined) return { state: 'Lost', message: lost }
+  if (lostReason !== undefined) return { state: 'Lost', message: lostReason }
   const state = findControllerState(observed, placement)
   if (!state?.connected) return diagnoseDisconnected(observed, placement)
   if (state.problemReason !== '') return { state: state.problemReason, message: state.problemMessage }
@@ -78,7 +78,7 @@ function hasStarted({ hub }: Observation): boolean {
 function diagnoseDisconnected(observed: Observation, placement: Placement): Diagnosis {
   const pod = observed.edgeControllers.find(({ name }) => name === placement.pod)
   const podProblem = pod ? describePodProblem(pod) : ''
-  if (!pod || isNew(observed, placement))
+  if (!pod || isStarting(observed, placement))
     return { state: 'Starting', message: podProblem || (placement.replaceReason ?? '') }
   const fallback =
     pod.phase === 'Running'
@@ -88,7 +88,7 @@ function diagnoseDisconnected(observed: Observation, placement: Placement): Diag
 }
 
 /** Whether the epoch began so recently that the pod may still be starting. */
-function isNew(observed: Observation, placement: Placement): boolean {
+function isStarting(observed: Observation, placement: Placement): boolean {
   const controller = getZoneSettings(observed.campaign.spec.hierarchy)?.controller
   const placedMs = Date.parse(placement.placedAt ?? '')
   return (

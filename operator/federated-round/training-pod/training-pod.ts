@@ -50,7 +50,7 @@ export function buildTrainingPod(
       ...(priorityClassName === undefined ? {} : { priorityClassName }),
       ...(runtimeClassName === undefined ? {} : { runtimeClassName }),
       securityContext: podSecurity,
-      initContainers: [campaignPreparation(campaign, settings)],
+      initContainers: [buildPrepareContainer(campaign, settings)],
       containers: [
         buildContainer(
           campaign,
@@ -101,7 +101,7 @@ function buildContainer(
 }
 
 /** Prepares the campaign directory and removes those of deleted campaigns. Does not mount the data set. */
-export function campaignPreparation(campaign: FederatedRound, settings: PodSettings): Container {
+export function buildPrepareContainer(campaign: FederatedRound, settings: PodSettings): Container {
   const { deletedCampaigns: deleted = [] } = settings
   return buildInitContainer(settings, {
     env: [
@@ -113,13 +113,13 @@ export function campaignPreparation(campaign: FederatedRound, settings: PodSetti
   })
 }
 
-export function campaignToken({ spec }: FederatedRound): Volume {
+export function buildCampaignToken({ spec }: FederatedRound): Volume {
   return buildTokenVolume(getTokenSeconds(spec.maxOfflineSeconds))
 }
 
 function buildVolumes(campaign: FederatedRound, dataDir: string, { campaignsFolder }: PodSettings): Volume[] {
   return [
-    campaignToken(campaign),
+    buildCampaignToken(campaign),
     // With DirectoryOrCreate a missing directory yields DatasetUnreadable instead of a pod stuck in ContainerCreating.
     { name: DATA_VOLUME, hostPath: { path: dataDir, type: 'DirectoryOrCreate' } },
     { name: 'campaigns', hostPath: { path: campaignsFolder, type: 'DirectoryOrCreate' } },

@@ -84,7 +84,7 @@ function createAdapter(
 
 /** Emits the model's nodes and the adapter nodes. Returns the constant nodes. */
 function emitNodes(builder: GraphBuilder, plain: PreparedModel, adapters: readonly Adapter[]): Set<Node> {
-  const beside = new Map(
+  const branchAdapters = new Map(
     adapters.flatMap((each) => (each.products ?? []).map((node) => [node, each] as const)),
   )
   const sums = new Map(
@@ -95,7 +95,7 @@ function emitNodes(builder: GraphBuilder, plain: PreparedModel, adapters: readon
   const fixed = new Set(plain.model.nodes.filter((node) => !varying.has(getKey(node))))
   for (const original of plain.model.nodes) {
     const node = varying.get(getKey(original))
-    const adapter = node && beside.get(node)
+    const adapter = node && branchAdapters.get(node)
     const reading = node ? { ...node, inputs: node.inputs.map((name) => sums.get(name) ?? name) } : original
     if (adapter) emitParallelBranch(builder, reading, adapter)
     else builder.append(reading)

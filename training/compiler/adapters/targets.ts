@@ -74,16 +74,16 @@ function matchPatterns(
 function toTarget(weight: ModelParameter, nodes: readonly Node[]): Target[] {
   const [rows, columns, ...kernel] = weight.value.shape
   if (rows === undefined || columns === undefined || kernel.some((size) => size !== 1)) return []
-  const readings = findUses(weight.name, nodes, false)
+  const uses = findUses(weight.name, nodes, false)
   const multiplies = ({ node }: WeightUse): boolean =>
     kernel.length === 0 ? PRODUCTS.has(node.op) : node.op === 'Conv'
-  const first = readings.find(multiplies)
+  const first = uses.find(multiplies)
   if (!first) return []
   const { transposed = false } = first
-  const isPlain = readings.every((reading) => multiplies(reading) && reading.transposed === transposed)
+  const isPlain = uses.every((reading) => multiplies(reading) && reading.transposed === transposed)
   const [inputs, outputs] = transposed ? [rows, columns] : [columns, rows]
   return [
-    { weight, inputs, outputs, transposed, products: isPlain ? readings.map(({ node }) => node) : undefined },
+    { weight, inputs, outputs, transposed, products: isPlain ? uses.map(({ node }) => node) : undefined },
   ]
 }
 

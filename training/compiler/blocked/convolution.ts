@@ -58,10 +58,10 @@ class BlockedConvolutions {
 
   /** Emits the node or its blocked equivalent. Returns whether it was rewritten. */
   visit(node: NodeProto): boolean {
-    const described = this.describe(node)
-    if (described) this.convolution(described)
+    const conv = this.describe(node)
+    if (conv) this.convolution(conv)
     else this.rewriting.nodes.push(node)
-    return described !== undefined
+    return conv !== undefined
   }
 
   private describe(node: NodeProto): ConvInfo | undefined {
@@ -78,18 +78,18 @@ class BlockedConvolutions {
     const { rewriting } = this
     const data = form === 'fewInputs' ? x : this.toBlocked(x)
     const inputs = [data, this.weight(w, form, kernel), ...bias]
-    const made = rewriting.add({ op: 'Conv', domain: BLOCKED_DOMAIN, inputs, attributes })
+    const result = rewriting.add({ op: 'Conv', domain: BLOCKED_DOMAIN, inputs, attributes })
     const channels = writeAttributes({ channels: int(kernel[0] ?? 0) })
-    rewriting.add({ op: 'ReorderOutput', domain: BLOCKED_DOMAIN, inputs: [made], attributes: channels }, y)
+    rewriting.add({ op: 'ReorderOutput', domain: BLOCKED_DOMAIN, inputs: [result], attributes: channels }, y)
   }
 
   /** Reorders [batch, channels, height, width] so that channel blocks are innermost. */
   private toBlocked(value: string): string {
     const known = this.reordered.get(value)
     if (known !== undefined) return known
-    const made = this.reshapeBlocked(value) ?? this.reorder(value)
-    this.reordered.set(value, made)
-    return made
+    const result = this.reshapeBlocked(value) ?? this.reorder(value)
+    this.reordered.set(value, result)
+    return result
   }
 
   private reorder(value: string): string {
@@ -112,9 +112,9 @@ class BlockedConvolutions {
     const known = this.weights.get(w)
     if (known !== undefined) return known
     const reshaped = form === 'perChannel' ? this.reshapeBlocked(w) : undefined
-    const made = reshaped ?? this.reorderWeight(w, form, kernel)
-    this.weights.set(w, made)
-    return made
+    const result = reshaped ?? this.reorderWeight(w, form, kernel)
+    this.weights.set(w, result)
+    return result
   }
 
   private reorderWeight(w: string, form: Form, kernel: Shape): string {

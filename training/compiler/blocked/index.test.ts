@@ -77,8 +77,8 @@ describe('specializeForCpu', () => {
 
   it('rewrites a computed weight only if the file declares its shape', async () => {
     const described = doubledWeight()
-    const { values: _, ...silent } = described
-    expect(await listOperators(silent)).toContain(' Conv')
+    const { values: _, ...undeclared } = described
+    expect(await listOperators(undeclared)).toContain(' Conv')
     expect(await listOperators(described)).not.toContain((await hasBlocks()) ? ' Conv' : 'none')
     expect(await difference(described)).toBeLessThan(2e-6)
   })

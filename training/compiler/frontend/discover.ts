@@ -120,7 +120,7 @@ type Weightless = Model & { readonly weights: readonly SizedInput[] }
 async function runOnZeros(model: Weightless, given: readonly SizedInput[], wanted: Fetches): Promise<Run> {
   const outputs = [...new Set([...wanted.shapes, ...wanted.values])]
   const inputs = [...given, ...model.weights]
-  const graph = { inputs, outputs: outputs.map((name) => ({ name })), ...pick(model) }
+  const graph = { inputs, outputs: outputs.map((name) => ({ name })), ...pickGraph(model) }
   const session = await loadSession(writeModel(graph, 'discovery', model.opset))
   try {
     const inferred = inferredShapes(session)
@@ -158,7 +158,7 @@ function zeros({ type, shape }: SizedInput): ort.Tensor {
   return new ort.Tensor(type, allocateZeros(type, elementCount(shape)), shape)
 }
 
-function pick({ initializers, nodes }: Model): Pick<Model, 'initializers' | 'nodes'> {
+function pickGraph({ initializers, nodes }: Model): Pick<Model, 'initializers' | 'nodes'> {
   return { initializers, nodes }
 }
 

@@ -27,14 +27,14 @@ const PASS_THROUGH = {
 }
 
 export function exposeLogits(prepared: PreparedModel, loss: Loss, discovered: Discovered): Head {
-  const own = getLossActivation(loss)
-  if (!own) return { prepared }
+  const activation = getLossActivation(loss)
+  if (!activation) return { prepared }
   const endings = new ActivationMatcher(prepared.nodes, discovered.constants)
   const ending = endings.findFinalActivation(prepared.output)
   const unchanged = (problem: string): Head => {
-    if (ending && isFinal(ending, PASS_THROUGH[own])) throw new ModelError(problem)
+    if (ending && isFinal(ending, PASS_THROUGH[activation])) throw new ModelError(problem)
     return {
-      prepared: { ...prepared, ...(own === 'Softmax' && { classAxis: 1 }) },
+      prepared: { ...prepared, ...(activation === 'Softmax' && { classAxis: 1 }) },
       warning: `${problem}. Training treats the output as logits`,
     }
   }
@@ -43,7 +43,7 @@ export function exposeLogits(prepared: PreparedModel, loss: Loss, discovered: Di
     : probabilitiesProblem(endings, prepared.output, loss)
   if (problem !== undefined) return unchanged(problem)
   const nodes = stripActivation(prepared.nodes, ending)
-  if (own !== 'Softmax') return { prepared: { ...prepared, nodes } }
+  if (activation !== 'Softmax') return { prepared: { ...prepared, nodes } }
   const classAxis = findClassAxis(prepared, discovered, ending)
   if (typeof classAxis !== 'number') return unchanged(classAxis.problem)
   return { prepared: { ...prepared, classAxis, nodes } }

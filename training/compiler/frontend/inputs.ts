@@ -35,8 +35,8 @@ function validateInputs(inputs: readonly ValueInfo[]): string[] {
   const batch = getBatchSize(first, 0)
   const others = inputs.flatMap((input, index) => {
     const own = getBatchSize(input, index)
-    const isOther = typeof own !== typeof batch || (typeof own === 'number' && own !== batch)
-    return isOther && input.shape.length > 0 && first.shape.length > 0 ? [{ name: input.name, own }] : []
+    const isMismatch = typeof own !== typeof batch || (typeof own === 'number' && own !== batch)
+    return isMismatch && input.shape.length > 0 && first.shape.length > 0 ? [{ name: input.name, own }] : []
   })
   return [
     ...inputs.slice(0, 10).flatMap((input, index) => validateInput(input, axes[index] ?? 0)),

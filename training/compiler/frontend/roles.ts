@@ -80,9 +80,9 @@ export class RoleClassifier {
   }
 
   private getOrigin(initializer: string): InitializerInfo['origin'] {
-    const { parameters, foldedFrom: madeOf } = this.notes
+    const { parameters, foldedFrom } = this.notes
     if (parameters.has(initializer)) return 'parameter'
-    const sources = madeOf.get(initializer) ?? []
+    const sources = foldedFrom.get(initializer) ?? []
     if (sources.some((name) => parameters.has(name) || name.includes('.'))) return 'parameter'
     return isGeneratedName(initializer) ? 'exporter' : 'unknown'
   }

@@ -8,7 +8,7 @@ import type { Model } from '../../onnx/read.ts'
 import type { Role } from './roles.ts'
 
 /** Identifies a layer by its first unshared parameter: the name that nodes read, and the underlying initializer. */
-interface Mark {
+interface LayerMark {
   name: string
   initializer: string
 }
@@ -18,12 +18,12 @@ interface Mark {
  * have distinct parameters with equal values, they are copies of each other, so their matrices are distinct too.
  */
 class CopyCounter {
-  readonly #numbers = new Map<string, Map<string, number>>()
+  readonly #indices = new Map<string, Map<string, number>>()
 
-  getIndex(mark: Mark | undefined): number {
+  getIndex(mark: LayerMark | undefined): number {
     if (!mark) return 0
-    const numbers = this.#numbers.get(mark.initializer) ?? new Map<string, number>()
-    this.#numbers.set(mark.initializer, numbers)
+    const numbers = this.#indices.get(mark.initializer) ?? new Map<string, number>()
+    this.#indices.set(mark.initializer, numbers)
     const number = numbers.get(mark.name) ?? numbers.size
     numbers.set(mark.name, number)
     return number
@@ -34,7 +34,7 @@ export class TieResolver {
   readonly #model: Model
   readonly #names: FrameworkNames
   readonly #ownValues = new Set<string>()
-  readonly #marks = new Map<string, Mark>()
+  readonly #marks = new Map<string, LayerMark>()
 
   /** @param uses the uses of each initializer that is not a default fill */
   constructor(model: Model, names: FrameworkNames, uses: Iterable<readonly [string, readonly Use[]]>) {
@@ -47,7 +47,7 @@ export class TieResolver {
     }
   }
 
-  #mark(mark: Mark): void {
+  #mark(mark: LayerMark): void {
     if (isGeneratedName(mark.name)) return
     for (const layer of enclosingLayers(mark.name)) if (!this.#marks.has(layer)) this.#marks.set(layer, mark)
   }
@@ -85,7 +85,7 @@ export class TieResolver {
   }
 
   /** Returns the mark of the innermost marked layer. Repeated calls of a layer have a numeric suffix. */
-  #findMark(use: Use): Mark | undefined {
+  #findMark(use: Use): LayerMark | undefined {
     const layer = this.#getLayer(use)
     const known = this.#marks.has(layer) ? layer : layer.replace(/_\d+$/, '')
     return enclosingLayers(`${known}.`)

@@ -57,12 +57,12 @@ class Planner {
 
   visit(node: Node): void {
     for (const name of node.outputs) if (name !== '' && !this.outside.has(name)) this.assignBuffer(name, node)
-    const kept = new Set(node.outputs.map((name) => this.getOwner(name)))
+    const outputOwners = new Set(node.outputs.map((name) => this.getOwner(name)))
     for (const read of getValuesRead(node)) {
       const name = this.resolveView(read)
       const left = (this.remaining.get(name) ?? Infinity) - 1
       this.remaining.set(name, left)
-      if (left === 0 && !kept.has(this.getOwner(name))) this.release(name)
+      if (left === 0 && !outputOwners.has(this.getOwner(name))) this.release(name)
     }
     for (const name of node.outputs) if (this.remaining.get(name) === 0) this.release(name)
   }

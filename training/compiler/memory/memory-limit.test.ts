@@ -220,20 +220,20 @@ function measureMemoryGrowth({
   evaluation,
   initialParameters,
 }: CompiledModel): number {
-  const folder = mkdtempSync(path.join(tmpdir(), 'tributary-memory-'))
+  const dir = mkdtempSync(path.join(tmpdir(), 'tributary-memory-'))
   try {
     const files = {
       'step.onnx': trainingStep,
       'evaluation.onnx': evaluation,
       'parameters.bin': initialParameters,
     }
-    for (const [name, bytes] of Object.entries(files)) writeFileSync(path.join(folder, name), bytes)
-    writeFileSync(path.join(folder, 'manifest.json'), JSON.stringify(manifest))
+    for (const [name, bytes] of Object.entries(files)) writeFileSync(path.join(dir, name), bytes)
+    writeFileSync(path.join(dir, 'manifest.json'), JSON.stringify(manifest))
     const entry = fileURLToPath(new URL('../../testing/training-process.ts', import.meta.url))
     return Number(
-      execFileSync(process.execPath, ['--expose-gc', entry, folder], { timeout: 120_000 }).toString(),
+      execFileSync(process.execPath, ['--expose-gc', entry, dir], { timeout: 120_000 }).toString(),
     )
   } finally {
-    rmSync(folder, { recursive: true })
+    rmSync(dir, { recursive: true })
   }
 }

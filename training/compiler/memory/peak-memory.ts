@@ -50,19 +50,19 @@ class RunSimulation {
 
   private step(node: Node, index: number): void {
     for (const name of node.outputs) {
-      const place = this.getOwner(name)
-      if (name === '' || this.outside.has(place) || this.held.has(place)) continue
-      if (place === name) this.held.set(name, this.arena.allocate(getValueBytes(name, this.shapes)))
+      const owner = this.getOwner(name)
+      if (name === '' || this.outside.has(owner) || this.held.has(owner)) continue
+      if (owner === name) this.held.set(name, this.arena.allocate(getValueBytes(name, this.shapes)))
     }
     const scratch = scratchBytes(node, this.shapes)
     if (scratch > 0) this.arena.free(this.arena.allocate(scratch))
     for (const body of getSubgraphs(node)) this.iterate(body)
     for (const name of [...getValuesRead(node), ...node.outputs]) {
-      const place = this.getOwner(name)
-      const allocation = this.held.get(place)
-      if (!allocation || this.lastUses.get(place) !== index) continue
+      const owner = this.getOwner(name)
+      const allocation = this.held.get(owner)
+      if (!allocation || this.lastUses.get(owner) !== index) continue
       this.arena.free(allocation)
-      this.held.delete(place)
+      this.held.delete(owner)
     }
   }
 
@@ -110,12 +110,12 @@ function scratchBytes(node: Node, shapes: Shapes): number {
   const { op, inputs, outputs } = node
   const [x = '', w = ''] = inputs
   const [y = ''] = outputs
-  const shapeOf = (name: string): readonly number[] => shapes.get(name)?.shape ?? []
-  const filter = elementCount(shapeOf(w).slice(1))
+  const getShape = (name: string): readonly number[] => shapes.get(name)?.shape ?? []
+  const filter = elementCount(getShape(w).slice(1))
   if (op === 'Conv') {
-    const columns = FLOAT_BYTES * filter * elementCount(shapeOf(y).slice(2))
+    const columns = FLOAT_BYTES * filter * elementCount(getShape(y).slice(2))
     return Math.max(columns, getValueBytes(x, shapes) + getValueBytes(y, shapes))
   }
   if (op !== 'ConvTranspose') return 0
-  return FLOAT_BYTES * filter * elementCount(shapeOf(x).slice(2)) * getInt(node, 'group', 1)
+  return FLOAT_BYTES * filter * elementCount(getShape(x).slice(2)) * getInt(node, 'group', 1)
 }

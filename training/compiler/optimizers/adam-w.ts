@@ -6,9 +6,10 @@ export function adamW(options: OptimizerOptions<'AdamW'>, context: OptimizerCont
   const { builder, learningRate } = context
   const emitStep = adamStep(options, context)
   const decay = builder.add('Mul', [learningRate, builder.scalar(options.weightDecay)])
-  const kept = builder.add('Sub', [builder.scalar(1), decay])
+  const decayFactor = builder.add('Sub', [builder.scalar(1), decay])
   return (parameter) => {
-    const shrunk = options.weightDecay === 0 ? parameter.name : builder.add('Mul', [parameter.name, kept])
+    const shrunk =
+      options.weightDecay === 0 ? parameter.name : builder.add('Mul', [parameter.name, decayFactor])
     return builder.add('Sub', [shrunk, emitStep(parameter)], {}, `${parameter.name}.next`)
   }
 }

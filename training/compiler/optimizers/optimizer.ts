@@ -47,8 +47,8 @@ export function decayingSum(
   builder: GraphBuilder,
   { previous, factor, summand }: { previous: string; factor: number; summand: string },
 ): string {
-  const kept = builder.add('Mul', [previous, builder.scalar(factor)])
-  return builder.add('Add', [kept, summand], {}, `${previous}.next`)
+  const decayed = builder.add('Mul', [previous, builder.scalar(factor)])
+  return builder.add('Add', [decayed, summand], {}, `${previous}.next`)
 }
 
 export function square(builder: GraphBuilder, value: string): string {

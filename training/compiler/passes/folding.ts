@@ -31,12 +31,12 @@ export async function foldConstants(graph: Graph): Promise<Graph> {
 /** Returns the nodes that depend only on initializers and produce no graph output. */
 function constantNodes({ initializers, outputs, nodes }: Graph): Node[] {
   const known = new Set([...initializers.keys(), ''])
-  const wanted = new Set(outputs.map(({ name }) => name))
+  const outputNames = new Set(outputs.map(({ name }) => name))
   return nodes.filter((node) => {
     const isConstant =
       getSubgraphs(node).length === 0 &&
       node.inputs.every((name) => known.has(name)) &&
-      !node.outputs.some((name) => wanted.has(name))
+      !node.outputs.some((name) => outputNames.has(name))
     if (isConstant) for (const name of node.outputs) known.add(name)
     return isConstant
   })

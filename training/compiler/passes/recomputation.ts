@@ -96,17 +96,17 @@ class Checkpointer {
 
   cutAt(cuts: readonly number[]): Recomputation {
     const getSegment = (index: number): number => cuts.filter((cut) => cut <= index).length
-    const kept = new Set<string>()
+    const checkpoints = new Set<string>()
     for (const [index, node] of this.forward.entries()) {
       for (const name of listReads(node)) {
         const made = this.producerIndex.get(name)
-        if (made !== undefined && getSegment(made) !== getSegment(index)) kept.add(name)
+        if (made !== undefined && getSegment(made) !== getSegment(index)) checkpoints.add(name)
       }
     }
     const flowing = this.findGradientNodes((index) => getSegment(index) === cuts.length)
     const isFree = (name: string, segment: number): boolean => {
       const index = this.producerIndex.get(name)
-      return index !== undefined && getSegment(index) === segment && !kept.has(name)
+      return index !== undefined && getSegment(index) === segment && !checkpoints.has(name)
     }
     for (let segment = cuts.length - 1; segment >= 0; segment--) {
       this.recomputeSegment(flowing, (name) => isFree(name, segment))
@@ -116,8 +116,8 @@ class Checkpointer {
 
   /** Emits the recomputation of the values selected by `isFree`, for use in the backward pass. */
   private recomputeSegment(flowing: ReadonlySet<Node>, isFree: (name: string) => boolean): void {
-    const wanted = new Set(this.backward.flatMap((node) => listReads(node).filter(isFree)))
-    const after = descendants(this.backward, wanted)
+    const needed = new Set(this.backward.flatMap((node) => listReads(node).filter(isFree)))
+    const after = descendants(this.backward, needed)
     const before = ancestors(
       this.backward,
       this.backward.flatMap((node) => (after.has(node) ? listReads(node) : [])),
@@ -130,13 +130,13 @@ class Checkpointer {
     const gradient = arrived?.outputs[0]
     if (gradient === undefined) return
     const segment = new Segment({ ...this.tools(), isFree, one: this.emitDependentOne(gradient) })
-    for (const name of wanted) this.clones.set(name, segment.value(name))
+    for (const name of needed) this.clones.set(name, segment.value(name))
     this.count += segment.count
   }
 
   private tools(): Omit<SegmentContext, 'isFree' | 'one'> {
-    const { builder, shapes, forward, producerIndex: madeAt, batch } = this
-    return { builder, shapes, forward, producerIndex: madeAt, batch }
+    const { builder, shapes, forward, producerIndex, batch } = this
+    return { builder, shapes, forward, producerIndex, batch }
   }
 
   /** Emits a tensor of shape [1] that always equals 1 but has a data dependency on the gradient. */
@@ -227,8 +227,8 @@ class Segment {
   }
 
   private repeat(name: string): void {
-    const { builder, forward, producerIndex: madeAt, shapes } = this.tools
-    const node = forward[madeAt.get(name) ?? -1]
+    const { builder, forward, producerIndex, shapes } = this.tools
+    const node = forward[producerIndex.get(name) ?? -1]
     if (!node) throw new Error(`unreachable: no node produces ${name}`)
     const inputs = new Map(listReads(node).map((each) => [each, this.value(each)]))
     const outputs = node.outputs.map((each) => (each === '' ? '' : builder.fresh(`${each}.again`)))
@@ -244,9 +244,9 @@ class Segment {
 
   /** Returns a checkpoint value. A batch-dependent value is gated so that it is ready only after the gradient. */
   private gateCheckpoint(name: string): string {
-    const { builder, shapes, producerIndex: madeAt, batch, one } = this.tools
+    const { builder, shapes, producerIndex, batch, one } = this.tools
     const value = shapes.get(name)
-    const varies = madeAt.has(name) || batch.has(name)
+    const varies = producerIndex.has(name) || batch.has(name)
     if (!varies || value?.type !== 'float32' || value.shape.length === 0) return name
     const again = builder.add('Mul', [name, one], {}, `${name}.again`)
     shapes.set(again, value)
@@ -266,12 +266,12 @@ function renameInputs(node: Node, names: ReadonlyMap<string, string>): Node {
 
 /** The nodes that these values depend on. */
 function ancestors(nodes: readonly Node[], values: Iterable<string>): Set<Node> {
-  const wanted = new Set(values)
+  const needed = new Set(values)
   const found = new Set<Node>()
   for (const node of nodes.toReversed()) {
-    if (!node.outputs.some((name) => wanted.has(name))) continue
+    if (!node.outputs.some((name) => needed.has(name))) continue
     found.add(node)
-    for (const name of listReads(node)) wanted.add(name)
+    for (const name of listReads(node)) needed.add(name)
   }
   return found
 }

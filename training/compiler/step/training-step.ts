@@ -69,8 +69,8 @@ export async function compileStep(
 ): Promise<CompiledStep | undefined> {
   const compile = async (update: Settings['update']): Promise<CompiledStep | undefined> =>
     await compileStepWith(prepared, discovered, { ...settings, update }, plan)
-  const { update, stepsPerCall: wanted } = settings
-  const isFixed = update !== undefined || wanted !== undefined
+  const { update, stepsPerCall: configuredSteps } = settings
+  const isFixed = update !== undefined || configuredSteps !== undefined
   // With one step per call anyway, the optimizer is cheaper on the host.
   if (!isFixed && (plan.singleStep || isLargeForGraph(prepared, settings.optimizer)))
     return await compile('Host')
@@ -96,10 +96,10 @@ export async function compileGpuStep(
   settings: TrainingConfiguration,
   plan: MemoryPlan,
 ): Promise<{ bytes: Uint8Array; step: GpuStep }> {
-  const one = await buildSingleStep(prepared, discovered, { ...settings, update: 'Graph' }, plan)
-  if (!one) throw new Error('unreachable: the same plan compiled for the CPU')
-  const { graph, shapes } = one.refined
-  const { parameters, ...described } = one.described
+  const single = await buildSingleStep(prepared, discovered, { ...settings, update: 'Graph' }, plan)
+  if (!single) throw new Error('unreachable: the same plan compiled for the CPU')
+  const { graph, shapes } = single.refined
+  const { parameters, ...described } = single.described
   const lowered = addBaseInputs(lowerForGpu(graph, shapes), prepared.base)
   return {
     bytes: writeModel(lowered, 'gpu-step', COMPILED_OPSET),
@@ -149,9 +149,9 @@ async function compileStepWith(
   settings: Settings,
   plan: MemoryPlan,
 ): Promise<CompiledStep | undefined> {
-  const one = await buildSingleStep(prepared, discovered, settings, plan)
-  if (!one) return undefined
-  const { refined, fusions, described } = one
+  const single = await buildSingleStep(prepared, discovered, settings, plan)
+  if (!single) return undefined
+  const { refined, fusions, described } = single
   const { input, label, sampleWeight, learningRate, corrections, uniforms, normals } = described
   const roles: StepRoles = {
     samples: [input.name, label.name],

@@ -27,8 +27,8 @@ export function emitFullAxis(node: Node, convolution: Convolution): Backward | u
     y: [...y.slice(0, 2), ...left.map((axis) => at(y, axis + 2))],
   }
   const values = { x: joined.merge(input(node, 0), x), w: joined.merge(input(node, 1), w) }
-  const made = left.length === 0 ? emitGemm(node, emitter, values) : emitConv(node, narrow, values)
-  emitReplacement(node, emitter, { op: 'Reshape', inputs: [made, builder.int64(y)], attributes: {} })
+  const result = left.length === 0 ? emitGemm(node, emitter, values) : emitConv(node, narrow, values)
+  emitReplacement(node, emitter, { op: 'Reshape', inputs: [result, builder.int64(y)], attributes: {} })
   return (dy) => {
     const gradient = builder.reshape(dy, narrow.y)
     const isProduct = left.length === 0

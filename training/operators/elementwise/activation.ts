@@ -49,8 +49,8 @@ const clip = unary(({ dy, x, builder }, node) => {
     ...(high === '' ? [] : [builder.add('Less', [x, high])]),
   ]
   if (inside.length === 0) return dy
-  const kept = inside.reduce((a, b) => builder.add('And', [a, b]))
-  return builder.add('Mul', [dy, builder.cast(kept, 'float32')])
+  const isInside = inside.reduce((a, b) => builder.add('And', [a, b]))
+  return builder.add('Mul', [dy, builder.cast(isInside, 'float32')])
 })
 
 const identity: Operator = {

@@ -38,8 +38,8 @@ const celu = unary(({ dy, x, y, builder }, node) => {
 })
 
 const thresholdedRelu = unary(({ dy, x, builder }, node) => {
-  const kept = builder.add('Greater', [x, builder.scalar(getFloat(node, 'alpha', 1))])
-  return builder.add('Mul', [dy, builder.cast(kept, 'float32')])
+  const isAbove = builder.add('Greater', [x, builder.scalar(getFloat(node, 'alpha', 1))])
+  return builder.add('Mul', [dy, builder.cast(isAbove, 'float32')])
 })
 
 /** α·x + β between 0 and 1. */

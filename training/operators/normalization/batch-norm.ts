@@ -133,9 +133,9 @@ export function inverseDeviation(builder: GraphBuilder, variance: string, node: 
 }
 
 function movingAverage(builder: GraphBuilder, running: string, batch: string, momentum: number): string {
-  const kept = builder.add('Mul', [running, builder.scalar(momentum)])
+  const decayed = builder.add('Mul', [running, builder.scalar(momentum)])
   const moving = builder.add('Mul', [batch, builder.scalar(1 - momentum)])
-  return builder.add('Add', [kept, moving], {}, `${running}.next`)
+  return builder.add('Add', [decayed, moving], {}, `${running}.next`)
 }
 
 /** Returns [1, channels, 1, …], which broadcasts along all other axes. */

@@ -100,8 +100,8 @@ function affineGradients(
   { builder, value }: Pick<Normalized, 'builder' | 'value'>,
   { dy, scale, bias, shape }: Affine,
 ): { scale: () => string; bias: (() => string) | undefined } {
-  const summed = (gradient: string, of: string): string => {
-    return unbroadcast(builder, gradient, shape, emitter.shape(of))
+  const summed = (gradient: string, target: string): string => {
+    return unbroadcast(builder, gradient, shape, emitter.shape(target))
   }
   return {
     scale: () => summed(builder.add('Mul', [dy, value]), scale),

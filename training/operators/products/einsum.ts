@@ -81,9 +81,9 @@ function emitOperandGradient(index: number, { node, emitter, operands, output, d
   const values = [dy, ...node.inputs.filter((_, other) => other !== index)]
   const gradient = builder.add('Einsum', values, { equation: { kind: 'string', value: equation } })
   if (reached.length === own.length) return gradient
-  const kept = own.map((label) => (known.has(label) ? (sizes.get(label) ?? 1) : 1))
+  const keptShape = own.map((label) => (known.has(label) ? (sizes.get(label) ?? 1) : 1))
   const whole = shape(node.inputs[index] ?? '')
-  return builder.add('Expand', [builder.reshape(gradient, kept), builder.int64(whole)])
+  return builder.add('Expand', [builder.reshape(gradient, keptShape), builder.int64(whole)])
 }
 
 /** Returns the size of every index. Rejects operands that broadcast against each other. */

@@ -54,8 +54,8 @@ export const gruResetAfter: Cell = (direction, [start = '']) => {
     },
   })
   const [gates = '', candidate = '', ofH = '', y = ''] = outputs
-  const kept = { gates, candidate, y, start }
-  return { y, states, backward: (gradients) => backwardAfter(direction, { ...kept, ofH }, gradients) }
+  const saved = { gates, candidate, y, start }
+  return { y, states, backward: (gradients) => backwardAfter(direction, { ...saved, ofH }, gradients) }
 }
 
 function blendState(
@@ -73,13 +73,13 @@ function zerosLike(builder: GraphBuilder, value: string): string {
 /** Each pre-activation gradient is the gradient of h' times a factor that can be precomputed for all steps. */
 function backwardAfter(
   direction: Direction,
-  kept: Saved & { ofH: string },
+  saved: Saved & { ofH: string },
   gradients: CellGradients,
 ): CellBackward {
   const { builder, steps, batch, backwards, r } = direction
-  const { z, reset, ofZ, ofCandidate, before } = computeFactors(direction, kept)
-  const [, resetSlope = ''] = gateSlopes(direction, kept)
-  const ofReset = builder.add('Mul', [ofCandidate, builder.add('Mul', [kept.ofH, resetSlope])])
+  const { z, reset, ofZ, ofCandidate, before } = computeFactors(direction, saved)
+  const [, resetSlope = ''] = gateSlopes(direction, saved)
+  const ofReset = builder.add('Mul', [ofCandidate, builder.add('Mul', [saved.ofH, resetSlope])])
   const factors = concatColumns(builder, [ofZ, ofReset, builder.add('Mul', [ofCandidate, reset])])
   const dh = hiddenGradients(direction, gradients)
   const { states, outputs } = emitRecurrence(builder, {
@@ -88,9 +88,9 @@ function backwardAfter(
     backwards: !backwards,
     states: [dh.start],
     sequences: [factors, ofCandidate, z, ...(dh.before === undefined ? [] : [dh.before])],
-    step: (body, { states: [ofH = ''], elements: [factor = '', ofProposal = '', kept = '', ...others] }) => {
+    step: (body, { states: [ofH = ''], elements: [factor = '', ofProposal = '', saved = '', ...others] }) => {
       const sums = body.add('Mul', [concatColumns(body, [ofH, ofH, ofH]), factor])
-      const direct = body.add('Mul', [ofH, kept])
+      const direct = body.add('Mul', [ofH, saved])
       const added = others.map((other) => body.add('Add', [direct, other]))
       return {
         states: [body.add('Gemm', [sums, r, added[0] ?? direct])],
@@ -119,18 +119,18 @@ interface Factors {
   before: string
 }
 
-function computeFactors(direction: Direction, kept: Saved): Factors {
+function computeFactors(direction: Direction, saved: Saved): Factors {
   const { builder, hidden } = direction
-  const [z = '', reset = ''] = splitColumns(builder, kept.gates, [hidden, hidden])
-  const [zSlope = ''] = gateSlopes(direction, kept)
-  const before = shiftByOneStep(direction, kept.y, kept.start)
-  const difference = builder.add('Sub', [before, kept.candidate])
+  const [z = '', reset = ''] = splitColumns(builder, saved.gates, [hidden, hidden])
+  const [zSlope = ''] = gateSlopes(direction, saved)
+  const before = shiftByOneStep(direction, saved.y, saved.start)
+  const difference = builder.add('Sub', [before, saved.candidate])
   const rest = builder.add('Sub', [builder.scalar(1), z])
   return {
     z,
     reset,
     ofZ: builder.add('Mul', [difference, zSlope]),
-    ofCandidate: builder.add('Mul', [rest, tanhSlope(builder, kept.candidate)]),
+    ofCandidate: builder.add('Mul', [rest, tanhSlope(builder, saved.candidate)]),
     before,
   }
 }
@@ -160,8 +160,8 @@ export const gruResetBefore: Cell = (direction, [start = '']) => {
     },
   })
   const [gates = '', candidate = '', y = ''] = outputs
-  const kept = { gates, candidate, y, start }
-  return { y, states, backward: (gradients) => backwardBefore(direction, { ...kept, weights }, gradients) }
+  const saved = { gates, candidate, y, start }
+  return { y, states, backward: (gradients) => backwardBefore(direction, { ...saved, weights }, gradients) }
 }
 
 interface Weights {
@@ -183,12 +183,12 @@ function splitWeights({ builder, hidden, r }: Direction): Weights {
 
 function backwardBefore(
   direction: Direction,
-  kept: Saved & { weights: Weights },
+  saved: Saved & { weights: Weights },
   gradients: CellGradients,
 ): CellBackward {
   const { builder, steps, batch, backwards } = direction
-  const { z, reset, ofZ, ofCandidate, before } = computeFactors(direction, kept)
-  const [, resetSlope = ''] = gateSlopes(direction, kept)
+  const { z, reset, ofZ, ofCandidate, before } = computeFactors(direction, saved)
+  const [, resetSlope = ''] = gateSlopes(direction, saved)
   const ofReset = builder.add('Mul', [before, resetSlope])
   const dh = hiddenGradients(direction, gradients)
   const { states, outputs } = emitRecurrence(builder, {
@@ -201,14 +201,14 @@ function backwardBefore(
       const [zFactor = '', candidateFactor = '', resetFactor = '', keptZ = '', keptReset = '', ...others] =
         elements
       const candidate = body.add('Mul', [ofH, candidateFactor])
-      const scaled = body.add('Gemm', [candidate, kept.weights.candidate])
+      const scaled = body.add('Gemm', [candidate, saved.weights.candidate])
       const gates = concatColumns(body, [
         body.add('Mul', [ofH, zFactor]),
         body.add('Mul', [scaled, resetFactor]),
       ])
       const direct = [body.add('Mul', [ofH, keptZ]), body.add('Mul', [scaled, keptReset]), ...others]
       return {
-        states: [body.add('Gemm', [gates, kept.weights.gates, body.sum(direct)])],
+        states: [body.add('Gemm', [gates, saved.weights.gates, body.sum(direct)])],
         outputs: [gates, candidate],
       }
     },

@@ -68,8 +68,8 @@ export const lstm: Cell = (direction, [h = '', c = '']): EmittedCell => {
   const [i = '', o = '', f = '', candidate = '', remembered = '', added = '', squashed = ''] = outputs
   // Compute h' for all steps at once, because a step that also output its state would copy it each time.
   const y = builder.add('Mul', [o, squashed])
-  const kept = { i, o, f, candidate, remembered, added, squashed, y, start: h }
-  return { y, states, backward: (gradients) => backward(direction, kept, gradients) }
+  const saved = { i, o, f, candidate, remembered, added, squashed, y, start: h }
+  return { y, states, backward: (gradients) => backward(direction, saved, gradients) }
 }
 
 /** x · wᵀ + biases of each gate, for all steps at once. */
@@ -85,16 +85,16 @@ function splitGates(builder: GraphBuilder, value: string): string[] {
   return builder.addMultiOutput('Split', [value], 4, { axis: int(0), num_outputs: int(4) })
 }
 
-function backward(direction: Direction, kept: Saved, gradients: CellGradients): CellBackward {
+function backward(direction: Direction, saved: Saved, gradients: CellGradients): CellBackward {
   const { builder, steps, batch, backwards, r } = direction
-  const { factors, throughCell } = computeFactors(builder, kept)
+  const { factors, throughCell } = computeFactors(builder, saved)
   const dh = hiddenGradients(direction, gradients)
   const { states, outputs } = emitRecurrence(builder, {
     steps,
     rows: batch,
     backwards: !backwards,
     states: [dh.start, gradients.states[1] ?? zeros(direction)],
-    sequences: [factors, throughCell, kept.f, ...(dh.before === undefined ? [] : [dh.before])],
+    sequences: [factors, throughCell, saved.f, ...(dh.before === undefined ? [] : [dh.before])],
     step: (
       body,
       { states: [ofH = '', ofC = ''], elements: [factor = '', through = '', f = '', ...before] },
@@ -109,7 +109,7 @@ function backward(direction: Direction, kept: Saved, gradients: CellGradients): 
     },
   })
   const [sums = ''] = outputs
-  return { projected: sums, recurrent: sums, before: shiftByOneStep(direction, kept.y, kept.start), states }
+  return { projected: sums, recurrent: sums, before: shiftByOneStep(direction, saved.y, saved.start), states }
 }
 
 /**

@@ -16,8 +16,8 @@ const counting = (first: number, step: number, length = 6): string[] =>
   Array.from({ length }, (_, row) => String(first + row * step))
 
 /** Prefixes for the first column name that look like another format's magic bytes or a comment marker. */
-const BEGINNINGS = ['{', '{"', '[', 'PAR1', 'BZh', 'BZh91AY&SY', 'PK', 'SQLite format 3', 'NUMPY', 'ARROW1']
-const MORE_BEGINNINGS = ['ORC', 'Obj', '<', '<?xml', '%PDF', '#', '# ', '//', '%', ';', 'sep=', '7z', 'Rar!']
+const PREFIXES = ['{', '{"', '[', 'PAR1', 'BZh', 'BZh91AY&SY', 'PK', 'SQLite format 3', 'NUMPY', 'ARROW1']
+const MORE_PREFIXES = ['ORC', 'Obj', '<', '<?xml', '%PDF', '#', '# ', '//', '%', ';', 'sep=', '7z', 'Rar!']
 const quoted = (name: string): string => (name.includes('"') ? `"${name.replaceAll('"', '""')}"` : name)
 
 export const DATA_FILES: Readonly<Record<string, DataCase>> = {
@@ -37,7 +37,7 @@ export const DATA_FILES: Readonly<Record<string, DataCase>> = {
   'Latin-1 in a name': { content: Buffer.from(`°C,b,label\n${ROWS}`, 'latin1') },
   'brackets in the file name': { content: PLAIN, file: 'samples[1].csv' },
   ...Object.fromEntries(
-    [...BEGINNINGS, ...MORE_BEGINNINGS].map((text) => [
+    [...PREFIXES, ...MORE_PREFIXES].map((text) => [
       `header begins with '${text}'`,
       withHeader(`${quoted(`${text}a`)},b,label`),
     ]),

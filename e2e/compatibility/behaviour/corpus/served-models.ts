@@ -3,7 +3,7 @@ import { type ModelCase, readCorpusFile } from './cases.ts'
 import { DataType, type Graph, encodeModel, floats, integers, node, value, weight } from './onnx.ts'
 
 /** Builds a model that computes a linear layer `z` from `x`, followed by the given nodes. */
-function behindLinear({ nodes = [], initializers = [], ...changes }: Partial<Graph>): ModelCase {
+function afterLinear({ nodes = [], initializers = [], ...changes }: Partial<Graph>): ModelCase {
   return {
     onnx: encodeModel({
       inputs: [value('x', ['N', 4])],
@@ -15,7 +15,7 @@ function behindLinear({ nodes = [], initializers = [], ...changes }: Partial<Gra
   }
 }
 
-function ofInputType(type: DataType): ModelCase {
+function withInputType(type: DataType): ModelCase {
   return {
     onnx: encodeModel({
       inputs: [value('x', ['N', 4], type)],
@@ -29,45 +29,45 @@ function ofInputType(type: DataType): ModelCase {
 export const SERVED_MODELS: Readonly<Record<string, ModelCase>> = {
   'argmax-only': { onnx: readCorpusFile('argmax-only.onnx') },
   'score-of-batch': { onnx: readCorpusFile('score-of-batch.onnx') },
-  'int32-output': behindLinear({
+  'int32-output': afterLinear({
     outputs: [value('y', ['N', 2], DataType.INT32)],
     nodes: [node('y = Cast z', { to: DataType.INT32 })],
   }),
-  'boolean-output': behindLinear({
+  'boolean-output': afterLinear({
     outputs: [value('y', ['N', 2], DataType.BOOL)],
     nodes: [node('y = Greater z limit')],
     initializers: [floats('limit', 0.01)],
   }),
-  'top-k': behindLinear({
+  'top-k': afterLinear({
     outputs: [value('y', ['N', 1]), value('index', ['N', 1], DataType.INT64)],
     nodes: [node('y index = TopK z k')],
     initializers: [integers('k', 1)],
   }),
-  'sign-output': behindLinear({ nodes: [node('y = Sign z')] }),
-  'mean-over-batch': behindLinear({
+  'sign-output': afterLinear({ nodes: [node('y = Sign z')] }),
+  'mean-over-batch': afterLinear({
     outputs: [value('y', [2])],
     nodes: [node('y = ReduceMean z', { axes: [0], keepdims: 0 })],
   }),
-  'batch-last-output': behindLinear({ outputs: [value('y', [2, 'N'])], nodes: [node('y = Transpose z')] }),
-  'flattened-output': behindLinear({
+  'batch-last-output': afterLinear({ outputs: [value('y', [2, 'N'])], nodes: [node('y = Transpose z')] }),
+  'flattened-output': afterLinear({
     outputs: [value('y', ['M'])],
     nodes: [node('y = Reshape z shape')],
     initializers: [integers('shape', -1)],
   }),
-  'pairwise-scores': behindLinear({
+  'pairwise-scores': afterLinear({
     outputs: [value('y', ['N', 'N'])],
     nodes: [node('t = Transpose z'), node('y = MatMul z t')],
   }),
-  'two-inputs': behindLinear({
+  'two-inputs': afterLinear({
     inputs: [value('x', ['N', 4]), value('offset', ['N', 2])],
     nodes: [node('y = Add z offset')],
   }),
-  'no-batch': behindLinear({
+  'no-batch': afterLinear({
     inputs: [value('x', [4])],
     outputs: [value('y', [2])],
     nodes: [node('y = Relu z')],
   }),
-  'varying-length': behindLinear({
+  'varying-length': afterLinear({
     inputs: [value('x', ['N', 'T', 4])],
     nodes: [node('y = ReduceMean z', { axes: [1], keepdims: 0 })],
   }),
@@ -78,8 +78,8 @@ export const SERVED_MODELS: Readonly<Record<string, ModelCase>> = {
       nodes: [node('y = Relu x')],
     }),
   },
-  'uint8-input': ofInputType(DataType.UINT8),
-  'double-input': ofInputType(DataType.DOUBLE),
-  'unknown-operator': behindLinear({ nodes: [node('y = NoSuchOperator z')] }),
+  'uint8-input': withInputType(DataType.UINT8),
+  'double-input': withInputType(DataType.DOUBLE),
+  'unknown-operator': afterLinear({ nodes: [node('y = NoSuchOperator z')] }),
   'not-onnx': { onnx: Buffer.from('not a model') },
 }

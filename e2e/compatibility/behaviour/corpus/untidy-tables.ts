@@ -4,14 +4,14 @@ import type { DataCase } from './cases.ts'
 const lines = (...all: string[]): string => `${all.join('\n')}\n`
 const TIME = { time: { column: 'time' } }
 const BERLIN = { time: { column: 'time', timeZone: 'Europe/Berlin' } }
-const windowOf = (rows: number) => ({ window: { rows, order: 'RowsFirst' } })
+const windowSettings = (rows: number) => ({ window: { rows, order: 'RowsFirst' } })
 const withTimes = (times: readonly (string | number)[], settings: object = TIME): DataCase => ({
   content: lines('time,x,label', ...times.map((time, row) => `${time},${row},${row % 2}`)),
   settings,
 })
 const withGroups = (...groups: string[]): DataCase => ({
   content: lines('id,x,label', ...groups.map((group, row) => `${group},${row},0`)),
-  settings: { groupBy: ['id'], ...windowOf(2) },
+  settings: { groupBy: ['id'], ...windowSettings(2) },
 })
 const hours = (...all: number[]): string[] => all.map((hour) => `2026-03-01 0${hour}:00`)
 const SPEED = { featureColumns: ['speed'] }
@@ -57,8 +57,11 @@ export const UNTIDY_TABLES: Readonly<Record<string, DataCase>> = {
     content: lines('a,label,b', '1,0,1250', '2,1,12\0\0\0\0.7,0,1262', '3,0,1255'),
   },
   'equal times without a window': withTimes(hours(1, 1, 2, 2)),
-  'equal times with other values in windows': withTimes(hours(1, 2, 3, 3, 4, 5), { ...TIME, ...windowOf(2) }),
-  'times in descending order': withTimes(hours(4, 3, 2, 1), { ...TIME, ...windowOf(2) }),
+  'equal times with other values in windows': withTimes(hours(1, 2, 3, 3, 4, 5), {
+    ...TIME,
+    ...windowSettings(2),
+  }),
+  'times in descending order': withTimes(hours(4, 3, 2, 1), { ...TIME, ...windowSettings(2) }),
   'Unix seconds that look like yyyymmddhh in one row': withTimes(
     [2_026_030_100, 2_026_030_160, 2_026_030_220],
     {
@@ -69,11 +72,11 @@ export const UNTIDY_TABLES: Readonly<Record<string, DataCase>> = {
   'Unix milliseconds as times': withTimes([1_772_323_800_020, 1_772_323_800_000, 1_772_323_800_010]),
   'local times when clocks go back': withTimes(
     AUTUMN.map((time) => `2026-10-25 ${time}`),
-    { ...BERLIN, ...windowOf(3) },
+    { ...BERLIN, ...windowSettings(3) },
   ),
   'local times when clocks go forward': withTimes(
     ['01:00', '01:30', '03:00', '03:30'].map((time) => `2026-03-29 ${time}`),
-    { ...BERLIN, ...windowOf(2) },
+    { ...BERLIN, ...windowSettings(2) },
   ),
   'a time that clocks skip': withTimes(
     ['01:30', '02:30', '04:00'].map((time) => `2026-03-29 ${time}`),

@@ -37,13 +37,15 @@ export class Observer implements AsyncDisposable {
 
   async observe(kind: Kind): Promise<Outcomes> {
     const sources = this.#sources
-    if (kind === 'data') return await observeEach(DATA_FILES, async (one) => observeDataFile(sources, one))
-    if (kind === 'commands') return await observeEach(COMMANDS, async (one) => observeCommand(sources, one))
+    if (kind === 'data')
+      return await observeEach(DATA_FILES, async (testCase) => observeDataFile(sources, testCase))
+    if (kind === 'commands')
+      return await observeEach(COMMANDS, async (testCase) => observeCommand(sources, testCase))
     const serving = await (this.#serving ??= this.#serveModels())
     if (kind === 'models') return serving.models
     if (kind === 'requests')
-      return await observeEach(REQUESTS, async (one) => observeRequest(serving.port, one))
-    return await observeEach(TRAININGS, async (one, name) => observeTraining(serving, one, name))
+      return await observeEach(REQUESTS, async (testCase) => observeRequest(serving.port, testCase))
+    return await observeEach(TRAININGS, async (testCase, name) => observeTraining(serving, testCase, name))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -55,7 +57,9 @@ export class Observer implements AsyncDisposable {
     const installation = { site, sources: this.#sources, port: await findStablePort() }
     await site.startHub(this.#sources)
     await site.startAgent(this.#sources, installation.port)
-    const models = await observeEach(MODELS, async (one, name) => observeModel(installation, one, name))
+    const models = await observeEach(MODELS, async (testCase, name) =>
+      observeModel(installation, testCase, name),
+    )
     return { ...installation, models }
   }
 }

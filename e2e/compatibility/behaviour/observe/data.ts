@@ -15,12 +15,12 @@ interface Reader {
   readonly readDatasetConfiguration: typeof readDatasetConfiguration
 }
 
-export async function observeDataFile(sources: string, one: DataCase): Promise<Outcome> {
+export async function observeDataFile(sources: string, testCase: DataCase): Promise<Outcome> {
   const reader = await loadReader(sources)
   await using folder = await mkdtempDisposable(join(tmpdir(), 'tributary-data-'))
-  const path = join(folder.path, one.file ?? 'samples.csv')
-  await writeFile(path, one.content)
-  const settings = JSON.stringify({ path, labelColumns: ['label'], ...one.settings })
+  const path = join(folder.path, testCase.file ?? 'samples.csv')
+  await writeFile(path, testCase.content)
+  const settings = JSON.stringify({ path, labelColumns: ['label'], ...testCase.settings })
   try {
     const table = await reader.readDataset(reader.readDatasetConfiguration(settings, folder.path))
     // An empty table is treated as rejected, because no release can train on it.

@@ -5,7 +5,7 @@ import type { Secret } from '../secret.ts'
 
 const PORTS = { mqtt: 1883, mqtts: 8883, ws: 80, wss: 443 }
 /** Size limit of a WebSocket message, which may contain several MQTT packets. */
-const MAXIMUM_FRAME_BYTES = 16 * 1024 * 1024
+const MAX_FRAME_BYTES = 16 * 1024 * 1024
 
 export function toClientOptions(address: string, secret: Secret): IClientOptions {
   const { protocol: scheme, hostname, port, pathname } = new URL(address)
@@ -21,7 +21,7 @@ export function toClientOptions(address: string, secret: Secret): IClientOptions
     port: port === '' ? PORTS[protocol] : Number(port),
     // MQTT.js builds a URL for WebSockets, in which an IPv6 address keeps its brackets.
     ...(protocol.startsWith('ws')
-      ? { hostname, path: pathname, wsOptions: { maxPayload: MAXIMUM_FRAME_BYTES } }
+      ? { hostname, path: pathname, wsOptions: { maxPayload: MAX_FRAME_BYTES } }
       : { host: hostname.replace(/^\[(.+)\]$/, '$1') }),
     ...(username !== undefined && { username }),
     ...(password !== undefined && { password }),

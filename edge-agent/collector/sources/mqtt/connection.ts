@@ -22,7 +22,7 @@ export interface MqttOptions extends ReconnectOptions {
 const CONNECT_MS = 15_000
 const KEEPALIVE_SECONDS = 30
 /** An MQTT 5 broker discards larger messages. Smaller ones above the payload limit are received and counted. */
-const MAXIMUM_PACKET_BYTES = 8 * 1024 * 1024
+const MAX_PACKET_BYTES = 8 * 1024 * 1024
 const BASE_OPTIONS: IClientOptions = {
   // ReconnectingClient handles reconnects, so that each attempt uses the current Secret.
   reconnectPeriod: 0,
@@ -121,7 +121,7 @@ export class MqttConnection extends ReconnectingClient<MqttOptions> {
     const client = connect({
       ...{ ...options, clientId, clean: sessionExpiryInterval === 0 },
       properties: {
-        maximumPacketSize: MAXIMUM_PACKET_BYTES,
+        maximumPacketSize: MAX_PACKET_BYTES,
         // Mosquitto queues only 1,000 messages beyond this window and drops the rest of a burst.
         receiveMaximum: RECEIVE_MAXIMUM,
         sessionExpiryInterval,

@@ -43,7 +43,7 @@ export class SecondResampler {
   /** Sets the property's value from the current time on. */
   set(index: number, value: number | undefined): void {
     this.#current[index] = value
-    this.#hold(index, 0)
+    this.#extend(index, 0)
   }
 
   /** Extends the current values up to `timeMs`. Earlier times are ignored. */
@@ -51,13 +51,13 @@ export class SecondResampler {
     while (this.#atMs < timeMs) {
       const endMs = (Math.floor(this.#atMs / SECOND_MS) + 1) * SECOND_MS
       const untilMs = Math.min(endMs, timeMs)
-      for (const index of this.#aggregates.keys()) this.#hold(index, untilMs - this.#atMs)
+      for (const index of this.#aggregates.keys()) this.#extend(index, untilMs - this.#atMs)
       this.#atMs = untilMs
       if (untilMs === endMs) this.#finish(endMs - SECOND_MS)
     }
   }
 
-  #hold(index: number, durationMs: number): void {
+  #extend(index: number, durationMs: number): void {
     const value = this.#current[index]
     if (value === undefined) return
     const summary = this.#summaries[index] ?? { smallest: value, largest: value, last: 0, mean: 0, heldMs: 0 }
