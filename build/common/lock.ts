@@ -50,13 +50,16 @@ async function acquireLock(file: string, what: string): Promise<void> {
     for (let attempt = 0; attempt < 3; attempt++) {
       // link() is atomic and fails if the target exists.
       if (await tryLink(tempFile, file)) return
-      const other = parseHolder(await readFile(file, 'utf8').catch(() => ''))
+      const text = await readFile(file, 'utf8').catch(() => undefined)
+      const other = parseHolder(text ?? '')
       if (other !== undefined && (await readStartTime(other.pid)) === other.started) {
         throw new LockHeldError(
           `${what}: process ${String(other.pid)} holds the lock ${file}; retry when it has finished`,
         )
       }
-      await rm(file, { force: true })
+      // While `ps` ran, the holder may have released the lock and another process may have acquired it.
+      if (text !== undefined && text === (await readFile(file, 'utf8').catch(() => undefined)))
+        await rm(file, { force: true })
     }
     throw new Error(`${what}: failed to acquire the contended lock ${file}; retry`)
   } finally {
